@@ -26,8 +26,8 @@ from programs import (  # noqa: F401  tests take from here what they need
 
 TESTS = pathlib.Path(__file__).resolve().parent.parent
 KEYSPACES = {"default": {"policy": "siblings"}, "lww": {"policy": "lww"}}
-# For tests about when nodes are missed: as nodes have it that are told nothing.
-DEFAULT_GOSSIP = {"gossip.heartbeat-ms": 1000, "gossip.probe-ms": 500}
+# Twice the default of limits.drain-timeout-ms, and half of the node's own alarm.
+PROMPT_STOP_SECONDS = 20
 
 TLS_OPTIONS = "--tls-cert", "--tls-key", "--tls-ca"
 
@@ -64,8 +64,8 @@ class Cluster:
     """Nodes n1, n2, ... of one cluster, with what they need in a temporary directory."""
 
     node_type = Node
-    # A node that comes back is met soon.
-    common_knobs = {"links.retry-max-ms": 250}
+    # Empty for tests: they run with the shipped defaults.
+    common_knobs: dict = {}
 
     def __init__(self, size=3, keyspaces=None, knobs=None, certificates=None):
         self.home = pathlib.Path(tempfile.mkdtemp(prefix="covey-process-"))
@@ -198,10 +198,11 @@ class Cluster:
             node.wait()
 
     def terminate_all(self):
-        """Asks all for a clean stop side by side; returns their exit codes."""
-        for node in self:
-            node.signal(signal.SIGTERM)
-        return [node.wait() for node in self]
+        """Like `Node.terminate`, for all running nodes at once."""
+        running = [node for node in self if node.process]
+        for node in running:
+            node.ask_to_stop()
+        return [node.wait_for_clean_exit() for node in running]
 
     def tails(self):
         """The end of each node's log."""
@@ -212,26 +213,35 @@ class Cluster:
         return "\n".join(parts)
 
     def close(self):
-        """Kills what runs and removes everything; fails if a node had crashed."""
+        """Stops and removes everything; fails if a node crashed or does not stop cleanly."""
         crashed = [
             f"{node.name} with code {node.process.returncode}"
             for node in self
             if node.ended_by_itself()
         ]
-        self.kill_all()
-        self.last_words = self.tails()
-        shutil.rmtree(self.home)
-        if crashed:
-            raise AssertionError("ended by itself: " + ", ".join(crashed))
+        try:
+            if crashed:
+                raise AssertionError("ended by itself: " + ", ".join(crashed))
+            self.terminate_all()
+        finally:
+            self.kill_all()
+            self.last_words = self.tails()
+            shutil.rmtree(self.home)
+
+
+def use_small_log_files() -> None:
+    """The engine preallocates its 64 MB log files, so each start would write 200 MB."""
+    os.environ.setdefault("WIREDTIGER_CONFIG", "log=(file_max=4MB)")
 
 
 def be_quick() -> None:
-    """For all clusters from now on: less to wait for. Not for what measures nodes."""
-    # News are with everybody soon.
-    Cluster.common_knobs |= {"gossip.heartbeat-ms": 250, "gossip.probe-ms": 250}
-    # The engine fills its log files with zeros before it needs them. They have 64 MB each, so
-    # that every start of a node writes 200 MB.
-    os.environ.setdefault("WIREDTIGER_CONFIG", "log=(file_max=4MB)")
+    """Shortens failure detection in all later clusters, for chaos runs with short faults."""
+    Cluster.common_knobs |= {
+        "gossip.heartbeat-ms": 250,
+        "gossip.probe-ms": 250,
+        "links.retry-max-ms": 250,
+    }
+    use_small_log_files()
 
 
 def start_cluster(*args, **kwargs):
@@ -240,6 +250,7 @@ def start_cluster(*args, **kwargs):
         cluster.start()
     except AssertionError as failure:
         words = cluster.tails()
+        cluster.kill_all()
         cluster.close()
         raise AssertionError(f"{failure}\n{words}") from None
     return cluster
@@ -254,7 +265,8 @@ class ProcessTest(unittest.TestCase):
 
     def __init_subclass__(cls, **kwargs):
         super().__init_subclass__(**kwargs)
-        be_quick()
+        Node.stop_seconds = PROMPT_STOP_SECONDS
+        use_small_log_files()
 
     @classmethod
     def share_cluster(cls, *args, **kwargs):

@@ -4,7 +4,7 @@ import json
 import time
 import unittest
 
-from cluster import DEFAULT_GOSSIP, Cluster, ProcessTest, wait_until
+from cluster import Cluster, ProcessTest, wait_until
 
 # Reaching it is a failure; the times that are measured are printed.
 NOTICE_SECONDS = 60
@@ -109,7 +109,7 @@ class MembershipTest(ProcessTest):
         self.assertEqual(cluster.statistic("n3", "members.downs"), 0)
 
     def test_a_freeze_of_three_seconds_makes_nobody_down(self):
-        cluster = self.start_five(DEFAULT_GOSSIP)
+        cluster = self.start_five()
         before = self.sum_of(cluster, "members.downs")
         cluster["n2"].freeze()
         # The length of the freeze is the test, not a wait for something.

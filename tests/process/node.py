@@ -40,6 +40,8 @@ PORT_POOL = PortPool()
 class Node:
     """One coveyd, which may be started more than once."""
 
+    stop_seconds = STOP_SECONDS
+
     def __init__(self, name, port, home):
         self.name = name
         self.port = port
@@ -85,19 +87,29 @@ class Node:
         self.wait()
 
     def terminate(self):
-        """Asks for a clean stop and returns the exit code."""
+        """Sends SIGTERM; fails unless the node exits in time with 0, which it returns."""
+        self.ask_to_stop()
+        return self.wait_for_clean_exit()
+
+    def ask_to_stop(self):
         self.signal(signal.SIGTERM)
-        return self.wait()
+        self.thaw()
+
+    def wait_for_clean_exit(self):
+        code = self.wait()
+        if code != 0:
+            raise AssertionError(f"{self.name} exited with {code} instead of 0")
+        return code
 
     def wait(self):
         process, self.process = self.process, None
         try:
-            return process.wait(STOP_SECONDS)
+            return process.wait(self.stop_seconds)
         except subprocess.TimeoutExpired:
             process.kill()
             process.wait()
             raise AssertionError(
-                f"{self.name} does not stop within {STOP_SECONDS} s"
+                f"{self.name} does not stop within {self.stop_seconds} s"
             ) from None
 
     def freeze(self):

@@ -19,7 +19,7 @@ try:
 except ImportError:
     redis = None
 
-KEYSPACES = {"default": {"policy": "lww"}, "siblings": {"policy": "siblings"}}
+KEYSPACES = {"default": {}, "lww": {"policy": "lww"}}
 
 
 def with_redis(cluster: Any, **knobs: Any) -> dict[str, int]:
@@ -210,7 +210,7 @@ class RedisPyTest(RedisCase):
         return states.get("n4") == "member" and not told["changes"]
 
     def test_a_set_replaces_siblings_and_commands_of_ours_show_them(self) -> None:
-        _, ports = self.start_redis(1, **{"redis.databases": '["default", "siblings"]'})
+        _, ports = self.start_redis(1, **{"redis.databases": '["lww", "default"]'})
         client = redis.Redis(port=ports["n1"], db=1)
         client.execute_command("COVEY.PUT", "k", "a")
         client.execute_command("COVEY.PUT", "k", "b")
