@@ -134,6 +134,7 @@ add_subdirectory(storage/crash)
 add_subdirectory(storage/faults)
 add_subdirectory(chaos)
 add_subdirectory(process)
+add_subdirectory(histories)
 
 add_test(NAME tidy.layers COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tidy/layers.sh)
 set_tests_properties(tidy.layers PROPERTIES LABELS tidy WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})

@@ -1,0 +1,10 @@
+# Linearizability of Redis commands on real nodes under faults (docs/developing.md).
+add_test(NAME histories.checker
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/checker_test.py)
+set_tests_properties(histories.checker PROPERTIES LABELS "unit;histories" TIMEOUT 60)
+
+add_test(NAME histories.short
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/histories.py --seconds 4 --cut-if-able)
+set_tests_properties(histories.short PROPERTIES
+  LABELS "process;histories" TIMEOUT 600 COST 60
+  ENVIRONMENT "COVEY_BIN=$<TARGET_FILE_DIR:coveyd>")

@@ -1,0 +1,77 @@
+"""A history: the commands that a few clients sent to one key, with times and replies."""
+
+import itertools
+import math
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from enum import Enum
+from typing import Any
+
+# A Redis command without its key. ("TXN", seen, command) is MULTI, command, EXEC after a WATCH
+# and a GET that returned `seen`.
+Command = tuple[Any, ...]
+# When something was done to the cluster, and what.
+Event = tuple[float, str]
+
+# In the order of their Redis database numbers.
+POLICIES = "siblings", "lww"
+# These errors promise that the command was not applied and never will be.
+REFUSALS = "TRYAGAIN", "CLUSTERDOWN", "EXECABORT"
+
+
+class Error(str):
+    """An error reply, or the failure of the connection."""
+
+
+class Outcome(Enum):
+    DONE = "done"  # took effect once, between start and end
+    UNSENT = "unsent"  # there was no connection
+    REFUSED = "refused"  # must not take effect
+    UNKNOWN = "unknown"  # may take effect once, at any time after start
+
+
+def outcome_of(reply: Any) -> Outcome:
+    if not isinstance(reply, Error):
+        return Outcome.DONE
+    return Outcome.REFUSED if reply.startswith(REFUSALS) else Outcome.UNKNOWN
+
+
+@dataclass
+class Op:
+    node: str
+    command: Command
+    start: float
+    end: float = math.inf
+    outcome: Outcome = Outcome.UNKNOWN
+    reply: Any = None
+
+    @property
+    def done(self) -> bool:
+        return self.outcome is Outcome.DONE
+
+    @property
+    def wrote(self) -> bool:
+        """It succeeded, and its condition, if any, held."""
+        reads = "GET", "SMEMBERS", "WATCH", "UNWATCH"
+        return self.done and self.command[0] not in reads and bool(self.reply)
+
+
+@dataclass
+class History:
+    workload: str
+    policy: str
+    key: str
+    ops: list[Op] = field(default_factory=list)
+    # Checked too, but no sign of progress: expiries, and reads after all faults have healed.
+    extra_ops: list[Op] = field(default_factory=list)
+    serial: Iterator[int] = field(default_factory=lambda: itertools.count(1))
+
+    def describe(self, events: list[Event]) -> str:
+        """The operations and nearby faults, in milliseconds since the first operation."""
+        zero = self.ops[0].start
+        lines = [(time, f"{'':9} -- {text}") for time, text in events if -10 < time - zero < 15]
+        for op in self.ops + self.extra_ops:
+            text = f"{op.node} {' '.join(map(str, op.command))} -> {op.reply!r}"
+            remark = "" if op.done else f" [{op.outcome.value}]"
+            lines.append((op.start, f"{(op.end - zero) * 1000:9.1f} {text}{remark}"))
+        return "".join(f"{(time - zero) * 1000:9.1f} {text}\n" for time, text in sorted(lines))

@@ -1,0 +1,125 @@
+"""A Redis client that records what it does. It never retries and follows no redirects."""
+
+import asyncio
+from collections import defaultdict
+from dataclasses import dataclass
+from time import monotonic
+from typing import Any
+
+from history import POLICIES, Command, Error, History, Op, Outcome, outcome_of
+
+# Above the server's own 5 s, so that its error is seen.
+TIMEOUT_S = 8
+
+
+@dataclass
+class Connection:
+    reader: asyncio.StreamReader
+    writer: asyncio.StreamWriter
+
+    async def call(self, *commands: tuple[Any, ...]) -> Any:
+        """Sends the commands in one write and returns the last reply."""
+        lines = []
+        for words in commands:
+            lines += [f"*{len(words)}\r\n", *(f"${len(str(x))}\r\n{x}\r\n" for x in words)]
+        self.writer.write("".join(lines).encode())
+        return [await self.reply() for _ in commands][-1]
+
+    async def reply(self) -> Any:
+        line = (await self.reader.readuntil(b"\r\n")).decode()
+        kind, text = line[0], line[1:-2]
+        if kind in "+-:":
+            return {"+": str, "-": Error, ":": int}[kind](text)
+        if text == "-1":
+            return None
+        if kind == "$":
+            return (await self.reader.readexactly(int(text) + 2))[:-2].decode()
+        return [await self.reply() for _ in range(int(text))]
+
+    async def execute(self, key: str, command: Command) -> Any:
+        if command[0] == "TXN":
+            verb, *arguments = command[2]
+            reply = await self.call(("MULTI",), (verb, key, *arguments), ("EXEC",))
+            return reply[0] if isinstance(reply, list) else reply
+        if command[0] == "UNWATCH":
+            return await self.call(command)
+        reply = await self.call((command[0], key, *command[1:]))
+        return sorted(reply) if isinstance(reply, list) else reply
+
+
+class Endpoint:
+    """The Redis port of a node, with a pool of idle connections for each policy."""
+
+    def __init__(self, name: str, host: str, port: int) -> None:
+        self.name, self.host, self.port = name, host, port
+        self.idle: dict[str, list[Connection]] = defaultdict(list)
+
+    async def connect(self, policy: str) -> Connection:
+        while self.idle[policy]:
+            connection = self.idle[policy].pop()
+            if not connection.reader.at_eof() and not connection.writer.is_closing():
+                return connection
+            connection.writer.close()
+        connection = Connection(*await asyncio.open_connection(self.host, self.port))
+        if (reply := await connection.call(("SELECT", POLICIES.index(policy)))) != "OK":
+            connection.writer.close()
+            raise ConnectionError(reply)
+        return connection
+
+    def close(self) -> None:
+        for pool in self.idle.values():
+            while pool:
+                pool.pop().writer.close()
+
+
+class Client:
+    """Sends one command at a time to one node."""
+
+    def __init__(self, endpoint: Endpoint, history: History) -> None:
+        self.endpoint, self.history = endpoint, history
+        self.connection: Connection | None = None
+        self.last_seen = "nothing"
+        self.failed = False
+
+    def unique(self) -> str:
+        """A number that increments of another such number never reach."""
+        return f"{next(self.history.serial)}000"
+
+    def release(self) -> None:
+        if self.connection:
+            self.endpoint.idle[self.history.policy].append(self.connection)
+        self.connection = None
+
+    async def do(self, *command: Any) -> Op:
+        op = await self.send(command)
+        self.history.ops.append(op)
+        return op
+
+    async def send(self, command: Command) -> Op:
+        """Like `do`, without adding to the history."""
+        op = Op(self.endpoint.name, command, monotonic(), outcome=Outcome.UNSENT)
+        try:
+            async with asyncio.timeout(TIMEOUT_S):
+                if not self.connection:
+                    self.connection = await self.endpoint.connect(self.history.policy)
+                op.outcome = Outcome.UNKNOWN
+                op.reply = await self.connection.execute(self.history.key, command)
+            op.outcome = outcome_of(op.reply)
+        except (OSError, EOFError) as error:
+            op.reply = Error(type(error).__name__)
+            if self.connection:
+                self.connection.writer.close()
+            self.connection = None
+        op.end = monotonic()
+        self.failed = not op.done
+        return op
+
+    async def insist(self, *command: Any) -> Op:
+        """Repeats a command until it succeeds, for a minute at most."""
+        deadline = monotonic() + 60
+        while not (op := await self.send(command)).done:
+            if monotonic() > deadline:
+                raise AssertionError(f"{self.history.key} stays unavailable: {op}")
+            await asyncio.sleep(0.2)
+        self.release()
+        return op

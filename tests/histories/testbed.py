@@ -1,0 +1,103 @@
+"""A cluster with default settings and Redis ports, optionally on a private network."""
+
+import asyncio
+import os
+import random
+import subprocess
+import sys
+from pathlib import Path
+from time import monotonic
+from typing import Any
+
+from history import POLICIES, Event, History
+from resp_client import Client, Endpoint
+
+sys.path.append(str(Path(__file__).resolve().parents[1] / "process"))
+from cluster import PORT_POOL, PROMPT_STOP_SECONDS, Cluster, Node  # noqa: E402
+
+UNSHARE = ["unshare", "--net"] + ([] if os.geteuid() == 0 else ["--map-root-user"])
+
+
+def can_isolate() -> bool:
+    probe = [*UNSHARE, "ip", "link", "add", "name", "hub", "type", "bridge"]
+    return subprocess.run(probe, capture_output=True).returncode == 0
+
+
+def ip(*lines: str, pid: int = os.getpid()) -> None:
+    """Runs `ip` commands in the network namespace of a process."""
+    command = ["nsenter", "--net", f"--target={pid}", "ip", "-batch", "-"]
+    subprocess.run(command, input="\n".join(lines) + "\n", text=True, check=True)
+
+
+class RedisNode(Node):
+    stop_seconds = PROMPT_STOP_SECONDS
+
+    def __init__(self, name: str, port: int, home: Path) -> None:
+        super().__init__(name, port, home)
+        self.redis = Endpoint(name, "127.0.0.1", PORT_POOL.take())
+
+    def command(self, **replaced: Any) -> list[str]:
+        redis = {"redis.port": self.redis.port, "redis.databases": '["default", "lww"]'}
+        return super().command(**redis, **replaced)
+
+
+class IsolatedNode(RedisNode):
+    """Has a network namespace of its own, attached to the bridge of the test's namespace."""
+
+    def __init__(self, name: str, port: int, home: Path) -> None:
+        super().__init__(name, port, home)
+        # Keeps the namespace while the node is down; exits when its stdin closes.
+        self.holder = subprocess.Popen(
+            ["unshare", "--net", "sh", "-c", "echo; exec cat"],
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+        )
+        assert self.holder.stdout and self.holder.stdout.readline()
+        pid, host = self.holder.pid, f"192.0.2.{name[1:]}"
+        ip(f"link add name {name} type veth peer name eth0 netns {pid}")
+        ip(f"link set dev {name} master hub up")
+        ip(f"addr add {host}/24 dev eth0", "link set eth0 up", "link set lo up", pid=pid)
+        self.redis.host, self.address = host, f"{host}:{port}"
+
+    def command(self, **replaced: Any) -> list[str]:
+        listen = {"node.address": self.redis.host, "security.insecure": "true"}
+        enter = ["nsenter", "--net", f"--target={self.holder.pid}"]
+        return enter + super().command(**listen, **replaced)
+
+    def block(self, peer: RedisNode) -> None:
+        """Silently drops packets to a peer, by sending them to an unused hardware address."""
+        nowhere = "02:00:00:00:00:00"
+        ip(f"neigh replace {peer.redis.host} lladdr {nowhere} dev eth0", pid=self.holder.pid)
+
+    def unblock(self, peer: RedisNode) -> None:
+        ip(f"neigh del {peer.redis.host} dev eth0", pid=self.holder.pid)
+
+
+class Testbed(Cluster):
+    def __init__(self, size: int, isolated: bool) -> None:
+        """`isolated`: this process runs under UNSHARE."""
+        if isolated:
+            ip("link add name hub address 02:00:00:00:00:fe type bridge")
+            ip("addr add 192.0.2.254/24 dev hub", "link set hub up", "link set lo up")
+        self.node_type = IsolatedNode if isolated else RedisNode
+        super().__init__(size)
+        # The nodes that new clients connect to.
+        self.members = list(self)
+        self.events: list[Event] = []
+
+    def shuffled(self) -> list[Any]:
+        return random.sample(self.members, len(self.members))
+
+    def note(self, event: str) -> None:
+        self.events.append((monotonic(), event))
+
+    async def serves(self, *nodes: RedisNode) -> None:
+        """Waits until a read-modify-write succeeds through each node."""
+        for node in nodes:
+            await Client(node.redis, History("", POLICIES[0], "ready")).insist("INCR")
+
+    async def admin(self, *arguments: str) -> bytes:
+        outcome = await asyncio.to_thread(self.covey, *arguments, via=self.members[0].name)
+        if outcome.code != 0:
+            raise AssertionError(f"covey {' '.join(arguments)}: {outcome.err}")
+        return outcome.out
