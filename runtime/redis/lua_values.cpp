@@ -78,9 +78,9 @@ struct budget {
   size_t bytes = 0;
   bool exceeded = false;
 
-  bool take(size_t more) {
-    auto fits = items > 0 && more <= bytes;
-    items -= fits ? 1 : 0;
+  bool take(size_t more, size_t count = 1) {
+    auto fits = count <= items && more <= bytes;
+    items -= fits ? count : 0;
     bytes -= fits ? more : 0;
     exceeded = exceeded || !fits;
     return fits;
@@ -105,9 +105,9 @@ reply reply_at(lua_State* lua, int depth, budget& left) {
   }
   std::string text;
   if (read_field(lua, "err", text))
-    return reply::error(text);
+    return left.take(text.size(), 0) ? reply::error(text) : reply{};
   if (read_field(lua, "ok", text))
-    return reply::status(text);
+    return left.take(text.size(), 0) ? reply::status(text) : reply{};
   std::vector<reply> items;
   left.exceeded = left.exceeded || depth == most_depth;
   for (int i = 1; !left.exceeded; ++i) {

@@ -2,14 +2,13 @@
 
 #include "covey/core/commands/arguments.hpp"
 #include "covey/messages/network/digest.hpp"
-#include "covey/runtime/redis/lua_text.hpp"
+#include "covey/runtime/redis/lua_library.hpp"
+#include "covey/runtime/redis/lua_sandbox.hpp"
 #include "covey/runtime/redis/lua_values.hpp"
 
 #include <algorithm>
 #include <array>
 #include <cstdio>
-#include <cstdlib>
-#include <ctime>
 #include <lua.hpp>
 #include <string_view>
 
@@ -19,11 +18,10 @@ namespace {
 
 using core::reply;
 
-/// The thread is that of all requests.
-constexpr uint64_t most_us = 20'000;
-/// Between two looks at the clock.
-constexpr int instructions = 1'000;
-constexpr size_t most_memory = 16 << 20;
+/// CPU time: scripts block the event loop.
+constexpr uint64_t max_run_us = 20'000;
+/// For compiling a script and passing it its arguments.
+constexpr uint64_t max_load_us = 100'000;
 
 /// What commands of the script that runs work on.
 struct running {
@@ -32,17 +30,10 @@ struct running {
   const core::command_context& context;
   /// EVAL_RO.
   bool reads_only = false;
-  uint64_t until_us = 0;
-  bool stopped = false;
+  /// Of the current redis.call. A Lua error would skip the destructor of a
+  /// local variable.
+  reply answer{};
 };
-
-/// By this thread: a busy machine is no fault of the script's.
-uint64_t used_us() {
-  timespec now{};
-  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
-  return static_cast<uint64_t>(now.tv_sec) * 1'000'000
-         + static_cast<uint64_t>(now.tv_nsec) / 1'000;
-}
 
 constexpr char running_key = 0;
 
@@ -52,28 +43,6 @@ running& running_in(lua_State* lua) {
   auto* result = static_cast<running*>(lua_touserdata(lua, -1));
   lua_pop(lua, 1);
   return *result;
-}
-
-struct memory {
-  size_t bytes = 0;
-  size_t limit = most_memory;
-};
-
-/// Counts what the interpreter has, and gives it no more than it may have.
-void* allocate(void* used, void* block, size_t before, size_t size) {
-  auto& x = *static_cast<memory*>(used);
-  auto had = block != nullptr ? before : 0;
-  if (size == 0) {
-    std::free(block);
-    x.bytes -= had;
-    return nullptr;
-  }
-  if (size > had && x.bytes + size - had > x.limit)
-    return nullptr;
-  auto* result = std::realloc(block, size);
-  if (result != nullptr)
-    x.bytes += size - had;
-  return result;
 }
 
 /// All its digits, which Lua would round.
@@ -132,22 +101,20 @@ reply call(running& x, std::vector<std::string> arguments) {
   return core::execute(arguments, x.state, x.context);
 }
 
-/// Pushes the answer. Nothing of C++ may be alive when Lua raises an error: it
-/// jumps.
-bool push_answer(lua_State* lua) {
+reply call_from_stack(lua_State* lua, running& x) {
   std::vector<std::string> arguments;
-  auto answer = read_arguments(lua, arguments)
-                  ? call(running_in(lua), std::move(arguments))
-                  : reply::error("ERR Lua redis lib command arguments must be "
-                                 "strings or integers");
-  // An error here would jump over what is alive.
-  void* used = nullptr;
-  lua_getallocf(lua, &used);
-  auto& limit = static_cast<memory*>(used)->limit;
-  limit = SIZE_MAX;
-  push(lua, answer);
-  limit = most_memory;
-  return !answer.is_error();
+  return read_arguments(lua, arguments)
+           ? call(x, std::move(arguments))
+           : reply::error("ERR Lua redis lib command arguments must be "
+                          "strings or integers");
+}
+
+/// Runs the command on the stack and pushes its reply; false for an error.
+bool push_answer(lua_State* lua) {
+  auto& x = running_in(lua);
+  x.answer = call_from_stack(lua, x);
+  push(lua, x.answer);
+  return !x.answer.is_error();
 }
 
 int redis_call(lua_State* lua) {
@@ -183,20 +150,6 @@ int error_reply(lua_State* lua) {
   return make_field(lua, "err");
 }
 
-/// pcall, but that an error of redis.call is its text, as in Redis.
-int protected_call(lua_State* lua) {
-  luaL_checkany(lua, 1);
-  auto failed = lua_pcall(lua, lua_gettop(lua) - 1, LUA_MULTRET, 0) != 0;
-  if (failed && lua_istable(lua, -1)) {
-    lua_pushstring(lua, "err");
-    lua_rawget(lua, -2);
-    lua_remove(lua, lua_isstring(lua, -1) != 0 ? -2 : -1);
-  }
-  lua_pushboolean(lua, failed ? 0 : 1);
-  lua_insert(lua, 1);
-  return lua_gettop(lua);
-}
-
 int sha1hex(lua_State* lua) {
   size_t size = 0;
   const auto* text = luaL_checklstring(lua, 1, &size);
@@ -219,54 +172,8 @@ int nothing(lua_State*) {
   return 0;
 }
 
-void stop(lua_State* lua, lua_Debug*) {
-  if (used_us() < running_in(lua).until_us)
-    return;
-  running_in(lua).stopped = true;
-  // Whatever catches this is stopped at its next instruction.
-  lua_sethook(lua, stop, LUA_MASKCOUNT, 1);
-  luaL_error(lua, "the script takes too long");
-}
-
-/// A new one for each script: none sees what another one has left.
-struct interpreter {
-  interpreter() : lua(lua_newstate(allocate, &used)) {}
-  ~interpreter() {
-    if (lua != nullptr)
-      lua_close(lua);
-  }
-  interpreter(const interpreter&) = delete;
-  interpreter& operator=(const interpreter&) = delete;
-
-  memory used;
-  lua_State* lua;
-};
-
 void open_libraries(lua_State* lua) {
-  const luaL_Reg libraries[] = {{"", luaopen_base},
-                                {LUA_TABLIBNAME, luaopen_table},
-                                {LUA_STRLIBNAME, luaopen_string},
-                                {LUA_MATHLIBNAME, luaopen_math}};
-  for (const auto& x : libraries) {
-    lua_pushcfunction(lua, x.func);
-    lua_pushstring(lua, x.name);
-    lua_call(lua, 1, 0);
-  }
-  // What reads files, or code that no check has seen.
-  for (const auto* name : {"dofile", "loadfile", "load", "loadstring", "print",
-                           "newproxy", "collectgarbage", "coroutine"}) {
-    lua_pushnil(lua);
-    lua_setglobal(lua, name);
-  }
-  lua_getglobal(lua, LUA_STRLIBNAME);
-  for (const auto* name : {"match", "gmatch", "gsub", "gfind", "dump"}) {
-    lua_pushnil(lua);
-    lua_setfield(lua, -2, name);
-  }
-  lua_pushcfunction(lua, repeat);
-  lua_setfield(lua, -2, "rep");
-  lua_pushcfunction(lua, find_plain);
-  lua_setfield(lua, -2, "find");
+  open_bounded_library(lua);
   const luaL_Reg functions[] = {{"call", redis_call},
                                 {"pcall", redis_pcall},
                                 {"error_reply", error_reply},
@@ -284,7 +191,6 @@ void open_libraries(lua_State* lua) {
     lua_pushinteger(lua, level++);
     lua_setfield(lua, -2, name);
   }
-  lua_register(lua, "pcall", protected_call);
   lua_settop(lua, 0);
 }
 
@@ -318,19 +224,29 @@ int prepare(lua_State* lua) {
 }
 
 /// Leaves the script to be called on the stack; else says why it is none.
-std::string compile(lua_State* lua, std::string_view script) {
+std::string compile(lua_sandbox& sandbox, std::string_view script) {
   // Compiled code is trusted by the interpreter.
   if (!script.empty() && script.front() == LUA_SIGNATURE[0])
     return "ERR Error compiling script: it is no text";
   // "#!lua": lines keep their numbers.
   if (script.substr(0, 5) == "#!lua")
     script.remove_prefix(std::min(script.find('\n'), script.size()));
-  if (luaL_loadbuffer(lua, script.data(), script.size(), "@user_script") != 0)
-    return "ERR Error compiling script (new function): " + text_at(lua, -1);
+  auto code = sandbox.load(script);
+  if (sandbox.timed_out())
+    return "ERR Error compiling script: it takes too long; simplify it";
+  if (code != 0)
+    return "ERR Error compiling script (new function): "
+           + text_at(sandbox.lua(), -1);
   return {};
 }
 
-reply failure(lua_State* lua) {
+reply failure(lua_sandbox& sandbox) {
+  if (sandbox.timed_out())
+    return reply::error("ERR Error running script: the script takes too long "
+                        "and was rolled back; the limit is "
+                        + std::to_string(max_run_us / 1'000) + " ms");
+  sandbox.lift_limits();
+  auto* lua = sandbox.lua();
   std::string text;
   if (lua_istable(lua, -1) && read_field(lua, "err", text))
     return reply::error(text);
@@ -340,9 +256,11 @@ reply failure(lua_State* lua) {
 } // namespace
 
 std::string why_no_script(const std::string& script) {
-  interpreter one;
-  return one.lua != nullptr ? compile(one.lua, script)
-                            : "ERR there is no memory for the script";
+  lua_sandbox sandbox;
+  if (sandbox.lua() == nullptr)
+    return "ERR there is no memory for the script";
+  sandbox.limit(max_load_us);
+  return compile(sandbox, script);
 }
 
 reply run_script(const std::vector<std::string>& arguments,
@@ -353,29 +271,30 @@ reply run_script(const std::vector<std::string>& arguments,
   if (!keys || *keys < 0 || *keys > 1
       || arguments.size() < 3 + static_cast<size_t>(*keys))
     return reply::error("ERR a script names one key at most");
-  interpreter one;
-  auto* lua = one.lua;
+  // A new one for each script, so that scripts share no state.
+  lua_sandbox sandbox;
+  auto* lua = sandbox.lua();
   if (lua == nullptr)
     return reply::error("ERR there is no memory for the script");
   running with{*keys == 1 ? &arguments[3] : nullptr, state, context,
                core::lower(arguments.front()) == "eval_ro"};
   prepared x{arguments, static_cast<size_t>(*keys), with};
+  sandbox.limit(max_load_us);
   if (lua_cpcall(lua, prepare, &x) != 0)
-    return failure(lua);
-  if (auto why = compile(lua, arguments[1]); !why.empty())
+    return failure(sandbox);
+  if (auto why = compile(sandbox, arguments[1]); !why.empty())
     return reply::error(std::move(why));
   auto before = state;
-  with.until_us = used_us() + most_us;
-  lua_sethook(lua, stop, LUA_MASKCOUNT, instructions);
+  sandbox.limit(max_run_us);
   auto code = lua_pcall(lua, 0, 1, 0);
-  auto failed = code != 0;
   // Half of what a script does is worth nothing. One that fails by itself has
   // done what it wanted, as in Redis.
-  if (with.stopped || code == LUA_ERRMEM)
+  if (sandbox.timed_out() || code == LUA_ERRMEM)
     state = std::move(before);
-  // Nothing catches what fails from here on.
-  one.used.limit = SIZE_MAX;
-  return failed ? failure(lua) : reply_at_top(lua, most_memory);
+  if (code != 0 || sandbox.timed_out())
+    return failure(sandbox);
+  sandbox.lift_limits();
+  return reply_at_top(lua, lua_sandbox::max_bytes);
 }
 
 reply execute_with_scripts(const std::vector<std::string>& arguments,
