@@ -109,8 +109,9 @@ void byte_stream::abort() {
   auto guard = reader_ ? reader_ : writer_;
   want_writable(false);
   tell_lost();
-  if (reader_)
-    reader_->io_failure(&backend(), operation::read);
+  // Also if the manager has paused reading.
+  if (guard)
+    guard->io_failure(&backend(), operation::read);
   stop();
 }
 
@@ -265,6 +266,8 @@ void byte_stream::next_write() {
   sending_.swap(output_);
   if (!sending_.empty())
     return;
+  // The second buffer is needed only while the socket is full.
+  buffer{}.swap(sending_);
   state_.writing = false;
   want_writable(false);
   if (state_.shutting_down)

@@ -10,6 +10,9 @@
 
 #include <chrono>
 #include <list>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
 
 namespace covey::network {
 
@@ -19,6 +22,17 @@ using caf::io::network::default_multiplexer;
 
 /// Connections whose handshake goes on, oldest first.
 using waiting_room = std::list<connection*>;
+
+/// Detects a vanished peer within two minutes; the default takes two hours.
+void enable_keepalive(native_socket fd) {
+  caf::io::network::keepalive(fd, true);
+  auto set = [fd](int option, int value) {
+    ::setsockopt(fd, IPPROTO_TCP, option, &value, sizeof(value));
+  };
+  set(TCP_KEEPIDLE, 60);
+  set(TCP_KEEPINTVL, 15);
+  set(TCP_KEEPCNT, 4);
+}
 
 /// Says a thing once a minute at most: strangers must not fill the log.
 class rare_word {
@@ -68,7 +82,7 @@ public:
       return false;
     }
     caf::io::network::nonblocking(fd, true);
-    caf::io::network::keepalive(fd, true);
+    enable_keepalive(fd);
     byte_stream::events on;
     on.overfull = [say = warn_overfull_] {
       (*say)("a connection is ended: its other end asks, but does not take the "
