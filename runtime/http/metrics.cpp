@@ -3,6 +3,7 @@
 #include "covey/messages/data_centres.hpp"
 #include "covey/runtime/http/metric_names.hpp"
 
+#include <algorithm>
 #include <map>
 #include <utility>
 #include <vector>
@@ -66,6 +67,24 @@ private:
   std::vector<std::string> families_;
 };
 
+/// A member and its replacement share a name, but a series may occur only once.
+/// Folds rows of the same name into the first of them.
+template <class Row, class Merge>
+std::vector<Row>
+merged_by_name(const google::protobuf::RepeatedPtrField<Row>& rows,
+               Merge merge) {
+  std::vector<Row> result;
+  std::map<std::string_view, size_t> places;
+  for (const auto& row : rows) {
+    auto [i, fresh] = places.emplace(row.name(), result.size());
+    if (fresh)
+      result.push_back(row);
+    else
+      merge(result[i->second], row);
+  }
+  return result;
+}
+
 void add_overview(const wire::StatusReply& status, exposition& out) {
   out.add("node_info", "gauge", "What runs here; always 1.",
           label("cluster", status.cluster()) + ','
@@ -74,7 +93,11 @@ void add_overview(const wire::StatusReply& status, exposition& out) {
           "1");
   out.add("uptime_seconds", "gauge", "Since the node began to serve.", {},
           std::to_string(status.uptime_s()));
-  for (const auto& m : status.members()) {
+  auto merge = [](auto& first, const auto& other) {
+    first.set_up(first.up() || other.up());
+    first.set_slots(std::max(first.slots(), other.slots()));
+  };
+  for (const auto& m : merged_by_name(status.members(), merge)) {
     auto member = label("member", m.name());
     out.add("member_up", "gauge",
             "Whether this node is connected to a member, or is it.", member,
@@ -187,7 +210,10 @@ std::string metrics_text(const wire::StatusReply& status,
   exposition out;
   add_overview(status, out);
   add_data_centres(status, out);
-  for (const auto& x : status.statistics())
+  auto merge = [](auto& first, const auto& other) {
+    first.set_value(std::max(first.value(), other.value()));
+  };
+  for (const auto& x : merged_by_name(status.statistics(), merge))
     add_statistic(x, out);
   add_latencies(latencies, out);
   return out.str();

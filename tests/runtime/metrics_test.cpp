@@ -6,6 +6,9 @@
 
 #include <caf/test/unit_test.hpp>
 
+#include <set>
+#include <sstream>
+
 namespace metrics_test {
 
 using namespace covey;
@@ -45,6 +48,21 @@ CAF_TEST(a statistic comes with help and type and in base units) {
                   "covey_requests_p99_seconds 0.0015\n"));
   CAF_CHECK(tells("covey_clock_ahead_seconds 60\n"));
   CAF_CHECK(tells("covey_moves_set_bytes_per_second 20971520\n"));
+}
+
+CAF_TEST(a member and its replacement share one series) {
+  for (auto up : {false, true}) {
+    auto* member = status.add_members();
+    member->set_name("n3");
+    member->set_up(up);
+    add("hints.pending.n3", up ? 2 : 7);
+  }
+  CAF_CHECK(tells("covey_member_up{member=\"n3\"} 1\n"));
+  std::istringstream text{metrics_text(status, latencies)};
+  std::set<std::string> series;
+  for (std::string line; std::getline(text, line);)
+    if (line.front() != '#')
+      CAF_CHECK(series.insert(line.substr(0, line.rfind(' '))).second);
 }
 
 CAF_TEST(statistics of members are samples of one metric) {
