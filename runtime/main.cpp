@@ -7,6 +7,7 @@
 #include "covey/runtime/node.hpp"
 #include "covey/runtime/settling.hpp"
 #include "covey/runtime/store_check.hpp"
+#include "covey/runtime/systemd_watchdog.hpp"
 #include "covey/storage/failure.hpp"
 
 #include <spdlog/spdlog.h>
@@ -18,11 +19,13 @@
 #include <cstdio>
 #include <cstdlib>
 #include <exception>
+#include <future>
 #include <linux/close_range.h>
 #include <new>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <system_error>
+#include <thread>
 #include <unistd.h>
 
 static_assert(covey::core::slot_count == 16384,
@@ -115,7 +118,6 @@ bool wait_for(std::chrono::milliseconds time) {
 /// The same process begins anew, without what CAF would not let go of.
 [[noreturn]] void start_anew(char** arguments) {
   spdlog::default_logger()->flush();
-  alarm(0);
   ::close_range(3, ~0U, CLOSE_RANGE_CLOEXEC);
   ::execv("/proc/self/exe", arguments);
   give_up("it cannot start itself anew");
@@ -163,6 +165,20 @@ bool wait_for_end(const covey::runtime::node_config& config) {
   }
 }
 
+/// A shutdown that hangs is a failure, and is reported as one.
+void stop_within(std::unique_ptr<covey::runtime::node> node,
+                 std::chrono::milliseconds timeout) {
+  std::promise<void> stopped;
+  std::thread timer{[timeout, done = stopped.get_future()] {
+    if (done.wait_for(timeout) == std::future_status::timeout)
+      give_up("shutdown timed out before the store was closed; the next start "
+              "recovers it");
+  }};
+  node.reset();
+  stopped.set_value();
+  timer.join();
+}
+
 int run(covey::runtime::node_config config, char** arguments) {
   // Threads inherit the mask: signals are for sigwait alone.
   auto signals = awaited_signals();
@@ -173,13 +189,15 @@ int run(covey::runtime::node_config config, char** arguments) {
     return fail("this process may have " + std::to_string(files)
                 + " files open, and needs " + std::to_string(min_descriptors)
                 + " at the very least: raise the limit (ulimit -n)");
+  auto loop = std::make_shared<covey::runtime::loop_monitor>();
+  covey::runtime::systemd_watchdog watchdog{loop};
   failure error;
   auto next = covey::runtime::settle(config, wait_for, error);
   if (next == next_step::restart)
     start_anew(arguments);
   if (next != next_step::serve)
     return next == next_step::stop ? 0 : fail(error);
-  auto node = covey::runtime::node::start(config, node_events(), error);
+  auto node = covey::runtime::node::start(config, node_events(), error, loop);
   if (!node)
     return end_or_come_back(config, error, arguments);
   spdlog::info("node {} of cluster {} is ready at {}:{}, run {}",
@@ -196,12 +214,8 @@ int run(covey::runtime::node_config config, char** arguments) {
   sigdelset(&signals, SIGHUP);
   pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);
   auto clean = node->drain();
-  // CAF 0.17 may hang while it ends detached actors. By then the marks are set:
-  // what is cut off is at worst recovered at the next start.
-  alarm(static_cast<unsigned>(config.limits.drain_timeout.count() / 1000 * 3)
-        + 10);
-  node->stop();
-  node.reset();
+  stop_within(std::move(node),
+              config.limits.drain_timeout * 3 + std::chrono::seconds{10});
   spdlog::info("node {} has stopped{}", config.node.name,
                clean ? "" : ", not cleanly: the next start recovers");
   if (begins_anew)

@@ -74,6 +74,7 @@ struct node::impl {
   node_config config;
   std::shared_ptr<request_latencies> latencies
     = std::make_shared<request_latencies>();
+  std::shared_ptr<loop_monitor> loop;
   /// Null if there is none.
   std::unique_ptr<operator_port> http;
   std::unique_ptr<storage::data_directory> directory;
@@ -118,7 +119,7 @@ bool node::impl::open_http(storage::failure& error) {
   if (config.http.port == 0)
     return true;
   std::string why;
-  http = operator_port::open(config.http, latencies, why);
+  http = operator_port::open(config.http, latencies, loop, why);
   if (!http)
     error = why;
   return http != nullptr;
@@ -281,11 +282,13 @@ node::~node() {
 }
 
 std::unique_ptr<node> node::start(const node_config& config, node_events events,
-                                  storage::failure& error) {
+                                  storage::failure& error,
+                                  std::shared_ptr<loop_monitor> loop) {
   // Bytes from outside that do not parse are ours to report, not Protobuf's.
   google::protobuf::SetLogHandler(nullptr);
   auto files = tls_files_of(config.security);
   auto x = std::make_unique<impl>(config);
+  x->loop = std::move(loop);
   x->tls = network::make_tls_context(
     files, network::tls_role::node, [](const std::string& problem) {
       spdlog::error("node goes on with the certificates it has: {}", problem);
@@ -304,6 +307,9 @@ std::unique_ptr<node> node::start(const node_config& config, node_events events,
   note_epoch(config, x->seed_hash(), *x->first_epoch);
   x->sys = std::make_unique<caf::actor_system>(x->caf_settings);
   x->start_actors(std::move(events));
+  x->loop->attach([&backend = x->sys->middleman().backend()](auto probe) {
+    backend.post(std::move(probe));
+  });
   auto published = x->open_redis(error) && x->publish(error);
   if (published)
     x->serve_http();
@@ -320,6 +326,7 @@ bool node::drain() {
   if (x.clean)
     return *x.clean;
   x.clean = false;
+  x.loop->detach();
   if (x.http)
     x.http->stops();
   caf::scoped_actor self{*x.sys};

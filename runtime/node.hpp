@@ -4,6 +4,7 @@
 
 #include "covey/messages/handles.hpp"
 #include "covey/runtime/config.hpp"
+#include "covey/runtime/loop_monitor.hpp"
 #include "covey/storage/failure.hpp"
 
 #include <functional>
@@ -27,9 +28,11 @@ struct node_events {
 class node {
 public:
   /// Opens the data directory, starts the actors and publishes the supervisor.
-  /// Nothing but an `error` when it cannot.
+  /// Nothing but an `error` when it cannot. `loop` follows the event loop while
+  /// the node serves.
   static std::unique_ptr<node>
-  start(const node_config& config, node_events events, storage::failure& error);
+  start(const node_config& config, node_events events, storage::failure& error,
+        std::shared_ptr<loop_monitor> loop = std::make_shared<loop_monitor>());
   ~node();
 
   /// Finishes the requests and sets the clean-stop marks. False if it could

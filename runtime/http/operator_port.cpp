@@ -3,6 +3,7 @@
 #include "covey/runtime/http/metrics.hpp"
 #include "covey/runtime/http/status_json.hpp"
 #include "covey/runtime/http/status_page.hpp"
+#include "covey/runtime/node_clocks.hpp"
 
 #include <utility>
 
@@ -22,9 +23,9 @@ void say(const http_server::reply& reply, unsigned status,
 std::unique_ptr<operator_port>
 operator_port::open(const http_section& at,
                     std::shared_ptr<const request_latencies> latencies,
-                    std::string& error) {
+                    std::shared_ptr<loop_monitor> loop, std::string& error) {
   std::unique_ptr<operator_port> result{
-    new operator_port{std::move(latencies)}};
+    new operator_port{std::move(latencies), std::move(loop)}};
   http_server_config config;
   config.address = at.address;
   config.port = at.port;
@@ -74,6 +75,8 @@ std::string operator_port::why_not_ready() {
 }
 
 void operator_port::sample() {
+  // Keeps probing, so that infrequent health checks see a blocked loop too.
+  loop_->is_blocked(steady_ms());
   std::lock_guard<std::mutex> guard{mutex_};
   if (node_)
     minutes_.add(node_->counters, node_->wall_us() / 1'000);
@@ -94,6 +97,9 @@ void operator_port::answer(const std::string& path,
                   [this](const auto& status) {
                     return metrics_text(status, *latencies_);
                   });
+  } else if ((path == "/health/live" || path == "/health/ready")
+             && loop_->is_blocked(steady_ms())) {
+    say(reply, 503, "the event loop is blocked");
   } else if (path == "/health/live") {
     say(reply, 200, "the node runs");
   } else if (path == "/health/ready") {

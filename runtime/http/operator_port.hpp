@@ -9,6 +9,7 @@
 #include "covey/runtime/http/history.hpp"
 #include "covey/runtime/http/http_server.hpp"
 #include "covey/runtime/http/status_reader.hpp"
+#include "covey/runtime/loop_monitor.hpp"
 
 #include <functional>
 #include <memory>
@@ -24,7 +25,8 @@ public:
   /// Null, and `error` says why, if it cannot listen.
   static std::unique_ptr<operator_port>
   open(const http_section& at,
-       std::shared_ptr<const request_latencies> latencies, std::string& error);
+       std::shared_ptr<const request_latencies> latencies,
+       std::shared_ptr<loop_monitor> loop, std::string& error);
 
   /// The node serves; `gateway` gives its gateway, or null while there is none.
   void serves(caf::actor_system& sys, node_context_ptr node,
@@ -35,8 +37,9 @@ public:
   void disconnect();
 
 private:
-  explicit operator_port(std::shared_ptr<const request_latencies> latencies)
-    : latencies_(std::move(latencies)) {}
+  operator_port(std::shared_ptr<const request_latencies> latencies,
+                std::shared_ptr<loop_monitor> loop)
+    : latencies_(std::move(latencies)), loop_(std::move(loop)) {}
 
   void answer(const std::string& path, const http_server::reply& reply);
   /// `write` makes a text of that type from the status.
@@ -48,6 +51,7 @@ private:
   std::string why_not_ready();
 
   std::shared_ptr<const request_latencies> latencies_;
+  std::shared_ptr<loop_monitor> loop_;
   status_reader status_;
   std::mutex mutex_;
   /// Null until the node serves.

@@ -2,6 +2,7 @@
 
 #include <caf/actor_system.hpp>
 #include <caf/event_based_actor.hpp>
+#include <caf/logger.hpp>
 
 #include <utility>
 
@@ -54,6 +55,9 @@ void status_reader::read(taker take) {
           answer(nullptr);
         });
   });
+  // spawn() leaves a thread-local reference to the system's logger, and the
+  // system's destructor waits until it is released. This thread outlives it.
+  caf::logger::set_current_actor_system(nullptr);
 }
 
 void status_reader::answer(const status_ptr& status) {
