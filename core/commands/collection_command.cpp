@@ -98,13 +98,16 @@ reply scan_items(const command_call& x, const collection_items& items,
       return reply::error(n ? syntax_error : not_an_integer);
   }
   std::vector<reply> found;
+  bounded_glob glob;
   for (const auto& [field, value] : items) {
-    if (!matches(pattern, field))
+    if (!glob.matches(pattern, field))
       continue;
     found.push_back(reply::bulk(std::string{field}));
     if (with_values)
       found.push_back(reply::bulk(std::string{value}));
   }
+  if (glob.exhausted())
+    return reply::error(bounded_glob::too_complex);
   return reply::array({reply::bulk("0"), reply::array(std::move(found))});
 }
 

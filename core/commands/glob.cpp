@@ -43,15 +43,17 @@ bool takes(std::string_view& pattern, char c) {
   return found != inverted;
 }
 
-} // namespace
-
-bool matches(std::string_view pattern, std::string_view text) {
+/// Gives up when `steps`, in bytes of the pattern visited, fall below zero.
+bool matches_within(std::string_view pattern, std::string_view text,
+                    int64_t& steps) {
   // After the last star, and where it began to match: only that is ever tried
   // again.
   auto star = std::string_view{};
   auto from = std::string_view{};
   auto has_star = false;
   while (!text.empty()) {
+    if (--steps < 0)
+      return false;
     if (!pattern.empty() && pattern.front() == '*') {
       pattern.remove_prefix(1);
       star = pattern;
@@ -59,7 +61,10 @@ bool matches(std::string_view pattern, std::string_view text) {
       has_star = true;
       continue;
     }
-    if (!pattern.empty() && takes(pattern, text.front())) {
+    auto before = pattern.size();
+    auto taken = !pattern.empty() && takes(pattern, text.front());
+    steps -= static_cast<int64_t>(before - pattern.size());
+    if (taken) {
       text.remove_prefix(1);
       continue;
     }
@@ -69,7 +74,19 @@ bool matches(std::string_view pattern, std::string_view text) {
     text = from;
     pattern = star;
   }
-  return pattern.find_first_not_of('*') == std::string_view::npos;
+  auto stars = std::min(pattern.find_first_not_of('*'), pattern.size());
+  steps -= static_cast<int64_t>(stars);
+  return stars == pattern.size();
+}
+
+} // namespace
+
+bool bounded_glob::matches(std::string_view pattern, std::string_view text) {
+  constexpr int64_t steps_per_byte = 16;
+  if (exhausted())
+    return false;
+  steps_ += steps_per_byte * static_cast<int64_t>(text.size());
+  return matches_within(pattern, text, steps_);
 }
 
 std::string_view fixed_prefix(std::string_view pattern) {

@@ -19,6 +19,14 @@ reply hget(const command_call& x, const collection_items& items) {
 }
 
 reply hmget(const command_call& x, const collection_items& items) {
+  // A large field may be named any number of times.
+  constexpr size_t max_bytes = 32 << 20;
+  size_t bytes = 0;
+  for (size_t i = 2; i < x.arguments.size(); ++i)
+    if (const auto* value = find_item(items, x.arguments[i]))
+      bytes += value->size();
+  if (bytes > max_bytes)
+    return reply::error("ERR the reply is too large: ask for less at a time");
   std::vector<reply> result;
   for (size_t i = 2; i < x.arguments.size(); ++i)
     result.push_back(held(find_item(items, x.arguments[i])));

@@ -2,6 +2,7 @@
 // key to a home of it. Any other node answers it as well.
 
 #include "covey/core/commands/arguments.hpp"
+#include "covey/core/requests/slot_availability.hpp"
 #include "covey/runtime/redis/redis_host.hpp"
 
 #include <algorithm>
@@ -150,6 +151,25 @@ void nodes(const redis_call& call) {
   call.done(reply::bulk(std::move(result)));
 }
 
+/// Slots of the client's database that it cannot read, or cannot write.
+uint32_t failed_slots(const redis_call& call) {
+  const auto& view = call.host.view();
+  const auto* ks
+    = view.find_keyspace(call.host.databases()[call.client.database]);
+  if (ks == nullptr)
+    return core::slot_count;
+  std::vector<bool> up(view.members());
+  for (member_index m = 0; m < up.size(); ++m)
+    up[m] = call.host.is_up(m);
+  auto at_level = [&](const core::consistency& level) {
+    return core::unavailable_slots(view, *ks, level,
+                                   view.at(call.host.self()).data_centre, up);
+  };
+  if (call.client.level.level != core::consistency_level::keyspace_default)
+    return at_level(call.client.level);
+  return std::max(at_level(ks->default_read), at_level(ks->default_write));
+}
+
 void info(const redis_call& call) {
   auto runs = runs_of(call);
   std::vector<bool> seen(call.host.view().members());
@@ -157,13 +177,16 @@ void info(const redis_call& call) {
     seen[run.home] = true;
   auto n = std::to_string(std::count(seen.begin(), seen.end(), true));
   auto epoch = std::to_string(call.host.view().id().number);
-  call.done(reply::bulk(
-    std::string{"cluster_enabled:1\r\ncluster_state:"}
-    + (runs.empty() ? "fail" : "ok")
-    + "\r\ncluster_slots_assigned:16384\r\ncluster_slots_ok:16384\r\n"
-      "cluster_slots_pfail:0\r\ncluster_slots_fail:0\r\ncluster_known_nodes:"
-    + n + "\r\ncluster_size:" + n + "\r\ncluster_current_epoch:" + epoch
-    + "\r\ncluster_my_epoch:" + epoch + "\r\n"));
+  auto failed = failed_slots(call);
+  call.done(
+    reply::bulk(std::string{"cluster_enabled:1\r\ncluster_state:"}
+                + (failed > 0 ? "fail" : "ok")
+                + "\r\ncluster_slots_assigned:16384\r\ncluster_slots_ok:"
+                + std::to_string(core::slot_count - failed)
+                + "\r\ncluster_slots_pfail:0\r\ncluster_slots_fail:"
+                + std::to_string(failed) + "\r\ncluster_known_nodes:" + n
+                + "\r\ncluster_size:" + n + "\r\ncluster_current_epoch:" + epoch
+                + "\r\ncluster_my_epoch:" + epoch + "\r\n"));
 }
 
 void cluster(redis_call& call) {

@@ -3,7 +3,7 @@
 
 #include "covey/core/commands/arguments.hpp"
 #include "covey/core/commands/combination.hpp"
-#include "covey/runtime/redis/redis_host.hpp"
+#include "covey/runtime/redis/key_batch.hpp"
 
 #include <algorithm>
 
@@ -25,38 +25,29 @@ using values_to = std::function<void(const std::vector<std::string>&)>;
 /// answered: also if one has a value of another kind.
 void read_all(redis_call& call, std::vector<std::string> keys,
               core::value_kind kind, values_to then) {
-  std::vector<client_op> ops;
-  ops.reserve(keys.size());
-  for (auto& key : keys)
-    ops.push_back(operation(call, client_verb::get, std::move(key)));
-  ask_in_parts(call.host, std::move(ops),
-               [kind, done = call.done, then = std::move(then)](auto& answers) {
-                 std::vector<std::string> values;
-                 size_t bytes = 0;
-                 for (auto& a : answers) {
-                   if (a.code != errc::none) {
-                     done(error_of(a));
-                     return;
-                   }
-                   auto& value = values.emplace_back();
-                   if (a.values.empty())
-                     continue;
-                   value = std::move(a.values[a.youngest]);
-                   bytes += value.size();
-                   if (core::kind_of(value) != kind) {
-                     done(reply::error(core::wrong_kind));
-                     return;
-                   }
-                 }
-                 if (bytes > most_bytes(kind))
-                   done(reply::error("ERR the values have "
-                                     + std::to_string(bytes >> 20)
-                                     + " MB together, the limit is "
-                                     + std::to_string(most_bytes(kind) >> 20)
-                                     + " MB: take fewer keys at a time"));
-                 else
-                   then(values);
-               });
+  struct operands {
+    std::vector<std::string> values;
+    bool wrong_kind = false;
+  };
+  auto found = std::make_shared<operands>();
+  found->values.resize(keys.size());
+  auto batch = read_batch(call, std::move(keys));
+  batch.max_kept_bytes = most_bytes(kind);
+  batch.consume = [found, kind](size_t i, client_answer& a) {
+    auto value = state_of(a).value;
+    if (value && core::kind_of(*value) != kind)
+      found->wrong_kind = true;
+    else if (value)
+      found->values[i] = std::move(*value);
+    return found->values[i].size();
+  };
+  batch.on_success = [found, done = call.done, then = std::move(then)] {
+    if (found->wrong_kind)
+      done(reply::error(core::wrong_kind));
+    else
+      then(found->values);
+  };
+  run_batch(call.host, std::move(batch));
 }
 
 /// Gives the key that value, or none, and then answers.

@@ -216,6 +216,7 @@ std::vector<reply> all_commands() {
 }
 
 void command(redis_call& call) {
+  constexpr size_t max_described = 10'000;
   if (call.arguments.size() == 1) {
     call.done(reply::array(all_commands()));
     return;
@@ -230,6 +231,8 @@ void command(redis_call& call) {
     for (auto& x : all_commands())
       names.push_back(std::move(x.items.front()));
     call.done(reply::array(std::move(names)));
+  } else if (part == "info" && call.arguments.size() > max_described) {
+    call.done(reply::error("ERR too many names: ask for less at a time"));
   } else if (part == "info") {
     std::vector<reply> found;
     auto all = all_commands();
@@ -270,14 +273,16 @@ void config(redis_call& call) {
     {"maxmemory-policy", "noeviction"},
     {"save", ""}};
   std::vector<reply> found;
+  core::bounded_glob glob;
   for (const auto& [name, value] : all)
-    for (size_t i = 2; i < call.arguments.size(); ++i)
-      if (core::matches(lower(call.arguments[i]), name)) {
+    for (size_t i = 2; i < call.arguments.size() && !glob.exhausted(); ++i)
+      if (glob.matches(lower(call.arguments[i]), name)) {
         found.push_back(reply::bulk(name));
         found.push_back(reply::bulk(value));
         break;
       }
-  call.done(reply::map(std::move(found)));
+  call.done(glob.exhausted() ? reply::error(core::bounded_glob::too_complex)
+                             : reply::map(std::move(found)));
 }
 
 void info(redis_call& call) {

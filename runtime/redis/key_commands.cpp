@@ -1,9 +1,10 @@
 // Commands on several keys, and those with contexts and siblings.
 
 #include "covey/core/commands/arguments.hpp"
-#include "covey/runtime/redis/redis_host.hpp"
+#include "covey/runtime/redis/key_batch.hpp"
 
-#include <algorithm>
+#include <string_view>
+#include <unordered_set>
 
 namespace covey::runtime {
 
@@ -19,31 +20,26 @@ reply youngest(client_answer& a) {
   return is_string ? reply::bulk(std::move(a.values[a.youngest])) : reply{};
 }
 
-/// The first answer that is an error.
-const client_answer* failed(const std::vector<client_answer>& answers) {
-  auto i = std::find_if(answers.begin(), answers.end(), [](const auto& a) {
-    return a.code != errc::none;
-  });
-  return i != answers.end() ? &*i : nullptr;
+/// The arguments without the name of the command.
+std::vector<std::string> take_operands(redis_call& call) {
+  call.arguments.erase(call.arguments.begin());
+  return std::move(call.arguments);
 }
 
 void mget(redis_call& call) {
-  std::vector<client_op> ops;
-  for (size_t i = 1; i < call.arguments.size(); ++i)
-    ops.push_back(
-      operation(call, client_verb::get, std::move(call.arguments[i])));
-  ask_in_parts(call.host, std::move(ops),
-               [done = std::move(call.done)](auto& answers) {
-                 if (const auto* a = failed(answers)) {
-                   done(error_of(*a));
-                   return;
-                 }
-                 std::vector<reply> values;
-                 values.reserve(answers.size());
-                 for (auto& a : answers)
-                   values.push_back(youngest(a));
-                 done(reply::array(std::move(values)));
-               });
+  auto batch = read_batch(call, take_operands(call));
+  auto values = std::make_shared<std::vector<reply>>();
+  batch.max_kept_bytes = call.host.most_answer_bytes();
+  batch.consume = [values](size_t i, client_answer& a) {
+    if (i >= values->size())
+      values->resize(i + 1);
+    (*values)[i] = youngest(a);
+    return (*values)[i].text.size();
+  };
+  batch.on_success = [values, done = call.done] {
+    done(reply::array(std::move(*values)));
+  };
+  run_batch(call.host, std::move(batch));
 }
 
 void mset(redis_call& call) {
@@ -51,54 +47,65 @@ void mset(redis_call& call) {
     call.done(core::wrong_arity("mset"));
     return;
   }
-  std::vector<client_op> ops;
-  for (size_t i = 1; i + 1 < call.arguments.size(); i += 2) {
-    // Before others are written.
-    if (call.arguments[i].empty()) {
-      client_answer refused;
-      refused.code = errc::empty_key;
-      call.done(error_of(refused));
-      return;
-    }
-    auto op = operation(call, client_verb::put, std::move(call.arguments[i]));
-    op.replaces = true;
-    op.value = std::move(call.arguments[i + 1]);
-    ops.push_back(std::move(op));
+  auto xs = take_operands(call);
+  // Requests may be reordered, so only the last value of a key is written.
+  std::unordered_set<std::string_view> seen;
+  std::vector<size_t> places;
+  for (auto i = xs.size(); i > 0; i -= 2)
+    if (seen.insert(xs[i - 2]).second)
+      places.push_back(i - 2);
+  if (seen.count("") > 0) {
+    client_answer refused;
+    refused.code = errc::empty_key;
+    call.done(error_of(refused));
+    return;
   }
-  ask_in_parts(call.host, std::move(ops),
-               [done = std::move(call.done)](auto& answers) {
-                 const auto* a = failed(answers);
-                 done(a == nullptr ? reply::ok() : error_of(*a));
-               });
+  key_batch batch;
+  batch.size = places.size();
+  batch.request
+    = [put = operation(call, client_verb::put, {}), xs = std::move(xs),
+       places = std::move(places)](size_t i) mutable {
+        auto place = places[places.size() - 1 - i];
+        auto op = put;
+        op.replaces = true;
+        op.key = std::move(xs[place]);
+        op.value = std::move(xs[place + 1]);
+        return op;
+      };
+  batch.consume = [](size_t, client_answer&) {
+    return size_t{0};
+  };
+  batch.on_success = [done = call.done] {
+    done(reply::ok());
+  };
+  batch.on_error = call.done;
+  run_batch(call.host, std::move(batch));
 }
 
 /// Adds up what the command answers for each key alone.
 void sum(redis_call& call) {
   auto writes = changes(call.arguments);
-  std::vector<client_op> ops;
-  for (size_t i = 1; i < call.arguments.size(); ++i) {
-    auto op = operation(call, writes ? client_verb::put : client_verb::get,
-                        call.arguments[i]);
-    op.updates = writes;
-    op.replaces = writes;
+  auto batch = read_batch(call, take_operands(call));
+  if (writes)
+    batch.request = [get = std::move(batch.request)](size_t i) {
+      auto op = get(i);
+      op.verb = client_verb::put;
+      op.updates = op.replaces = true;
+      op.value = core::encode({"del", op.key});
+      return op;
+    };
+  auto n = std::make_shared<int64_t>(0);
+  batch.consume = [n, writes](size_t, const client_answer& a) {
     if (writes)
-      op.value = core::encode({"del", std::move(call.arguments[i])});
-    ops.push_back(std::move(op));
-  }
-  ask_in_parts(call.host, std::move(ops),
-               [writes, done = std::move(call.done)](auto& answers) {
-                 if (const auto* a = failed(answers)) {
-                   done(error_of(*a));
-                   return;
-                 }
-                 int64_t n = 0;
-                 for (const auto& a : answers)
-                   if (writes)
-                     n += core::decode_reply(a.reply).value_or(reply{}).number;
-                   else
-                     n += a.values.empty() ? 0 : 1;
-                 done(reply::integer(n));
-               });
+      *n += core::decode_reply(a.reply).value_or(reply{}).number;
+    else
+      *n += a.values.empty() ? 0 : 1;
+    return size_t{0};
+  };
+  batch.on_success = [n, done = call.done] {
+    done(reply::integer(*n));
+  };
+  run_batch(call.host, std::move(batch));
 }
 
 /// OBJECT ENCODING, REFCOUNT and IDLETIME of a key: the last two are known of

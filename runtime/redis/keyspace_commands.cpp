@@ -21,7 +21,8 @@ constexpr size_t most_keys = 1'000'000;
 /// Goes through slots, page by page.
 struct walk {
   walk(redis_host& node, client_op first, std::string keys_like)
-    : host(node), next(std::move(first)), pattern(std::move(keys_like)) {}
+    : host(node), next(std::move(first)), pattern(std::move(keys_like)),
+      kept(node.memory().charge()) {}
 
   redis_host& host;
   client_op next;
@@ -36,7 +37,15 @@ struct walk {
   std::shared_ptr<bool> is_wanted;
   bool counts_only = false;
   std::vector<reply> keys;
-  std::function<void(walk&, const client_answer*)> done;
+  /// The memory of `keys`.
+  core::answer_charge kept;
+  size_t key_bytes = 0;
+  /// Gets the error, if there is one.
+  std::function<void(walk&, const reply*)> done;
+
+  void fail(const reply& error) {
+    done(*this, &error);
+  }
 };
 
 void go_on(const std::shared_ptr<walk>& x) {
@@ -45,17 +54,31 @@ void go_on(const std::shared_ptr<walk>& x) {
   x->host.ask({x->next}, [x](auto& answers) {
     const auto& a = answers.front();
     if (a.code != errc::none) {
-      x->done(*x, &a);
+      x->fail(error_of(a));
       return;
     }
+    core::bounded_glob glob;
     for (const auto& entry : a.entries) {
-      if (entry.values.empty() || !core::matches(x->pattern, entry.key)
+      if (entry.values.empty() || !glob.matches(x->pattern, entry.key)
           || (!x->kind.empty()
               && x->kind != to_string(core::kind_of(entry.values.front()))))
         continue;
       ++x->count;
-      if (!x->counts_only)
-        x->keys.push_back(reply::bulk(entry.key));
+      if (x->counts_only)
+        continue;
+      x->keys.push_back(reply::bulk(entry.key));
+      x->key_bytes += entry.key.size();
+    }
+    x->kept.resize(x->key_bytes + x->keys.size() * sizeof(reply));
+    const auto* error
+      = glob.exhausted() ? core::bounded_glob::too_complex
+        : x->key_bytes > x->host.most_answer_bytes()
+          ? "ERR the reply is too large: use SCAN with a small COUNT"
+        : x->host.memory().must_release(x->kept.bytes()) ? client_memory_full
+                                                         : nullptr;
+    if (error != nullptr) {
+      x->fail(reply::error(error));
+      return;
     }
     x->pages -= x->pages > 0 ? 1 : 0;
     x->next.slot = static_cast<uint16_t>(a.next_slot);
@@ -120,19 +143,20 @@ void scan(redis_call& call) {
   x->kind = std::move(kind);
   x->wanted = static_cast<size_t>(wanted);
   x->pages = scanned_pages;
-  x->done = [done = std::move(call.done)](walk& w, const client_answer* a) {
-    done(a != nullptr ? error_of(*a)
-                      : reply::array({reply::bulk(std::to_string(w.next.slot)),
-                                      reply::array(std::move(w.keys))}));
+  x->done = [done = std::move(call.done)](walk& w, const reply* error) {
+    done(error != nullptr
+           ? *error
+           : reply::array({reply::bulk(std::to_string(w.next.slot)),
+                           reply::array(std::move(w.keys))}));
   };
   go_on(x);
 }
 
 void keys(redis_call& call) {
   auto x = walk_through(call, call.arguments[1]);
-  x->done = [done = std::move(call.done)](walk& w, const client_answer* a) {
-    if (a != nullptr)
-      done(error_of(*a));
+  x->done = [done = std::move(call.done)](walk& w, const reply* error) {
+    if (error != nullptr)
+      done(*error);
     else if (w.keys.size() > most_keys)
       done(reply::error("ERR too many keys for one answer: use SCAN"));
     else
@@ -144,11 +168,10 @@ void keys(redis_call& call) {
 void dbsize(redis_call& call) {
   auto x = walk_through(call, "*");
   x->counts_only = true;
-  x->done
-    = [done = std::move(call.done)](const walk& w, const client_answer* a) {
-        done(a != nullptr ? error_of(*a)
+  x->done = [done = std::move(call.done)](const walk& w, const reply* error) {
+    done(error != nullptr ? *error
                           : reply::integer(static_cast<int64_t>(w.count)));
-      };
+  };
   go_on(x);
 }
 
@@ -160,9 +183,9 @@ void randomkey(redis_call& call) {
   auto draw = call.host.random();
   auto wraps = std::make_shared<bool>(x->next.slot != 0);
   std::weak_ptr<walk> weak = x;
-  x->done = [=, done = std::move(call.done)](walk& w, const client_answer* a) {
-    if (a != nullptr) {
-      done(error_of(*a));
+  x->done = [=, done = std::move(call.done)](walk& w, const reply* error) {
+    if (error != nullptr) {
+      done(*error);
     } else if (!w.keys.empty()) {
       done(w.keys[draw % w.keys.size()]);
     } else if (std::exchange(*wraps, false)) {

@@ -1,6 +1,7 @@
 #include "covey/runtime/redis/redis_gateway.hpp"
 
 #include "covey/messages/network/doorman.hpp"
+#include "covey/runtime/node_clocks.hpp"
 
 #include <caf/io/middleman.hpp>
 #include <caf/io/network/default_multiplexer.hpp>
@@ -12,25 +13,43 @@ namespace covey::runtime {
 
 namespace {
 
+using slice_atom = caf::atom_constant<caf::atom("slice")>;
+using resend_atom = caf::atom_constant<caf::atom("resend")>;
+
+constexpr auto resend_period = std::chrono::milliseconds{4};
 constexpr auto tick_period = std::chrono::seconds{1};
 /// Less than what connections read at once: those are copied, not asked for.
 constexpr size_t most_read = 32 << 10;
-/// At once to a client that may not take it.
-constexpr size_t most_sent = 4 << 20;
+/// A connection buffers two such chunks outside the memory budget.
+constexpr size_t most_sent = 128 << 10;
 /// The node answers by the deadline; this is for a gateway that has crashed.
 constexpr uint64_t longest_answer_ms = 60'000;
 constexpr auto emptying_patience = std::chrono::seconds{10};
 
+/// A message that an actor sends to itself is handled before the loop polls its
+/// sockets or runs other actors, so this one takes a detour through the loop.
+void request_slice(caf::io::broker* broker) {
+  broker->system().middleman().backend().post([to = caf::actor{broker}] {
+    caf::anon_send(to, slice_atom::value);
+  });
+}
+
 } // namespace
+
+redis_gateway_state::redis_gateway_state(caf::io::broker* self)
+  : self_(self), slicer_(uptime_us, [self] {
+      request_slice(self);
+    }) {}
 
 caf::behavior redis_gateway_state::start(
   const std::shared_ptr<redis_gateway_config>& config) {
   config_ = config;
   view_ = config_->node->newest_view();
+  memory_.emplace(config_->node->answers->limit(),
+                  config_->client_answer_bytes);
   random_.seed(config_->seed);
   network::middleman_config doors;
   doors.tls = config_->tls;
-  doors.max_unsent_bytes = config_->max_unsent_bytes;
   doors.warn = [log = config_->node->log](const std::string& what) {
     log->warn("redis-gateway: {}", what);
   };
@@ -67,7 +86,17 @@ caf::behavior redis_gateway_state::start(
     },
     [this](client_answers& x) {
       for (auto& a : x.answers)
-        board_.answer(std::move(a));
+        slicer_.run([this, answer = std::move(a)]() mutable {
+          board_.answer(std::move(answer), now_ms());
+        });
+      flush();
+    },
+    [this](slice_atom) {
+      slicer_.next_slice();
+      flush();
+    },
+    [this](resend_atom) {
+      retry_armed_ = false;
       flush();
     },
     [this](go_atom) {
@@ -118,10 +147,8 @@ void redis_gateway_state::take(handle x, const std::vector<char>& bytes) {
   auto session = i->second.session;
   i->second.heard_ms = now_ms();
   session->feed({bytes.data(), bytes.size()});
-  if (session->is_full() && !i->second.halted) {
-    i->second.halted = true;
-    self_->halt(x);
-  }
+  if (session->is_full())
+    set_halted(x, i->second, true);
   // Others may have sent something, too: one message for all.
   if (!armed_) {
     armed_ = true;
@@ -130,15 +157,32 @@ void redis_gateway_state::take(handle x, const std::vector<char>& bytes) {
 }
 
 void redis_gateway_state::flush() {
-  finish_leaving();
-  // What is sent makes room for commands that are answered at once.
-  while (!dirty_.empty())
-    for (auto x : std::exchange(dirty_, {}))
-      if (auto i = connections_.find(x); i != connections_.end())
-        send(x, i->second);
+  // Sending replies starts commands, and sending requests can fail commands.
+  do {
+    finish_leaving();
+    while (!dirty_.empty())
+      for (auto x : std::exchange(dirty_, {}))
+        if (auto i = connections_.find(x); i != connections_.end())
+          send(x, i->second);
+    evict();
+    send_requests();
+  } while (!dirty_.empty());
+}
+
+void redis_gateway_state::send_requests() {
   // While it is started anew they wait for the next tick.
   auto gateway = config_->gateway();
-  auto ops = gateway ? board_.take_ops() : std::vector<client_op>{};
+  if (!gateway)
+    return;
+  // A gateway that has crashed will not respond.
+  if (std::exchange(gateway_id_, gateway.id()) != gateway.id())
+    board_.expire(UINT64_MAX);
+  // A quarter of the node's limit is left to native clients.
+  uint64_t limit = config_->node->counters.load_limit;
+  auto ops
+    = board_.take_ops({limit - limit / 4, memory_->request_window()}, now_ms());
+  if (board_.has_retries() && !std::exchange(retry_armed_, true))
+    self_->delayed_send(self_, resend_period, resend_atom::value);
   if (ops.empty())
     return;
   commands_ += ops.size();
@@ -150,7 +194,7 @@ void redis_gateway_state::flush() {
 void redis_gateway_state::finish_leaving() {
   auto done = [](const std::shared_ptr<redis_session>& x) {
     while (x->has_output())
-      x->take_output(SIZE_MAX);
+      x->sent(x->output().size());
     return x->is_idle();
   };
   leaving_.erase(std::remove_if(leaving_.begin(), leaving_.end(), done),
@@ -161,35 +205,87 @@ void redis_gateway_state::send(handle x, connection& to) {
   to.dirty = false;
   // What the socket does not take stays in its buffer.
   while (!to.congested && to.session->has_output()) {
-    auto text = to.session->take_output(most_sent);
+    // A halted connection cannot start a write.
+    set_halted(x, to, false);
+    auto text = to.session->output().substr(0, most_sent);
     auto& out = self_->wr_buf(x);
     out.insert(out.end(), text.begin(), text.end());
     self_->flush(x);
     to.congested = !self_->wr_buf(x).empty();
     if (to.congested)
       self_->ack_writes(x, true);
+    to.heard_ms = now_ms();
+    to.session->sent(text.size());
   }
-  if (to.session->ends()) {
-    connections_.erase(x);
-    self_->close(x);
-  } else if (to.halted && !to.session->is_full()) {
-    to.halted = false;
+  release_write_buffer(x);
+  if (to.session->ends())
+    disconnect(x);
+  else
+    set_halted(x, to, to.session->is_full());
+}
+
+void redis_gateway_state::set_halted(handle x, connection& c, bool halted) {
+  if (std::exchange(c.halted, halted) == halted)
+    return;
+  if (halted)
+    self_->halt(x);
+  else
     self_->trigger(x);
-  }
+}
+
+void redis_gateway_state::release_write_buffer(handle x) {
+  auto& buffer = self_->wr_buf(x);
+  if (buffer.empty() && buffer.capacity() > core::byte_queue::kept_bytes)
+    std::vector<char>{}.swap(buffer);
+}
+
+void redis_gateway_state::evict() {
+  if (!memory_->is_exhausted())
+    return;
+  std::vector<std::pair<uint64_t, handle>> largest;
+  for (const auto& [x, c] : connections_)
+    if (memory_->must_release(c.session->memory_bytes()))
+      largest.emplace_back(c.session->memory_bytes(), x);
+  std::sort(largest.rbegin(), largest.rend());
+  for (const auto& [bytes, x] : largest)
+    if (memory_->must_release(bytes))
+      drop(x, "client buffers exceed twice limits.answers-mb");
+}
+
+void redis_gateway_state::drop(handle x, const char* why) {
+  config_->node->log->warn(
+    "redis-gateway: disconnecting {}:{}, which holds {} bytes: {}",
+    self_->remote_addr(x), self_->remote_port(x),
+    connections_.at(x).session->memory_bytes(), why);
+  ++config_->node->counters.clients_dropped;
+  disconnect(x);
+}
+
+void redis_gateway_state::disconnect(handle x) {
+  connections_.at(x).session->abandon();
+  connections_.erase(x);
+  self_->close(x);
 }
 
 void redis_gateway_state::tick() {
   auto now = now_ms();
   board_.expire(now - std::min(now, longest_answer_ms));
-  if (config_->idle_ms != 0) {
-    std::vector<handle> silent;
-    for (const auto& [x, c] : connections_)
-      if (c.heard_ms + config_->idle_ms < now
-          && (c.congested || c.session->is_idle()))
-        silent.push_back(x);
-    for (auto x : silent) {
-      connections_.erase(x);
-      self_->close(x);
+  for (auto i = connections_.begin(); i != connections_.end();) {
+    auto x = i->first;
+    auto& c = (i++)->second;
+    // Time spent waiting for the node does not count against the client.
+    auto silent_ms = c.congested || c.session->is_idle()
+                       ? now - std::min(now, c.heard_ms)
+                       : 0;
+    if (memory_->is_stalled(c.session->memory_bytes(),
+                            c.session->output().size(), silent_ms)) {
+      drop(x, "the client has stopped reading or sending");
+    } else if (config_->idle_ms != 0 && silent_ms > config_->idle_ms) {
+      disconnect(x);
+    } else {
+      // The client's limits rise when other clients release memory.
+      c.session->sent(0);
+      send(x, c);
     }
   }
   flush();
@@ -242,6 +338,7 @@ std::map<std::string, std::string> redis_gateway_state::figures() const {
                        + line("process_id", static_cast<uint64_t>(::getpid()))},
           {"Clients", line("connected_clients", connections_.size())},
           {"Memory", line("used_memory", config_->node->answers->held())
+                       + line("mem_clients_normal", memory_->held())
                        + line("maxmemory", 0)},
           {"Persistence", "loading:0\r\naof_enabled:1\r\n"},
           {"Stats", line("total_connections_received", last_client_)

@@ -27,7 +27,8 @@ struct redis_gateway_config {
   int socket = -1;
   /// Null: plain connections.
   network::tls_context_ptr tls;
-  uint64_t max_unsent_bytes = 64 << 20;
+  /// limits.client-answer-mb.
+  uint64_t client_answer_bytes = 16 << 20;
   size_t max_clients = 10'000;
   /// 0: clients may be silent for as long as they like.
   uint64_t idle_ms = 0;
@@ -49,7 +50,7 @@ public:
 
   static inline constexpr const char* name = "redis-gateway";
 
-  explicit redis_gateway_state(caf::io::broker* self) : self_(self) {}
+  explicit redis_gateway_state(caf::io::broker* self);
 
   caf::behavior start(const std::shared_ptr<redis_gateway_config>& config);
 
@@ -60,6 +61,9 @@ public:
   }
   core::member_index self() const override {
     return config_->node->self;
+  }
+  bool is_up(core::member_index m) const override {
+    return m == self() || config_->node->peers[m].up;
   }
   uint16_t redis_port(core::member_index m) const override;
   bool is_cluster() const override {
@@ -78,7 +82,7 @@ public:
     return config_->limits.argument_bytes;
   }
   size_t most_answer_bytes() const override {
-    return config_->max_unsent_bytes / 2;
+    return 2 * config_->client_answer_bytes;
   }
   bool has_users() const override {
     return !config_->users.empty();
@@ -87,10 +91,16 @@ public:
                const std::string& password) const override {
     return config_->users.contains(user, password);
   }
-  std::map<std::string, std::string>& scripts() override {
+  core::script_cache& scripts() override {
     return scripts_;
   }
   std::map<std::string, std::string> figures() const override;
+  const core::client_memory& memory() const override {
+    return *memory_;
+  }
+  core::time_slicer& slicer() override {
+    return slicer_;
+  }
 
 private:
   using handle = caf::io::connection_handle;
@@ -112,6 +122,14 @@ private:
   /// Sends what sessions have for their clients, and requests to the gateway.
   void flush();
   void send(handle x, connection& to);
+  void send_requests();
+  void set_halted(handle x, connection& c, bool halted);
+  void release_write_buffer(handle x);
+  /// Disconnects the largest clients while the memory budget is exhausted.
+  void evict();
+  /// Closes a connection for the memory it holds.
+  void drop(handle x, const char* why);
+  void disconnect(handle x);
   /// Those who have gone were answered by nobody: what they have sent is done.
   void finish_leaving();
   void tick();
@@ -123,11 +141,16 @@ private:
   std::vector<handle> dirty_;
   std::vector<std::shared_ptr<redis_session>> leaving_;
   request_board board_;
-  std::map<std::string, std::string> scripts_;
+  /// The gateway that has the requests in flight.
+  caf::actor_id gateway_id_ = 0;
+  core::script_cache scripts_;
+  std::optional<core::client_memory> memory_;
+  core::time_slicer slicer_;
   std::mt19937_64 random_;
   uint64_t last_client_ = 0;
   uint64_t commands_ = 0;
   bool armed_ = false;
+  bool retry_armed_ = false;
 };
 
 /// Spawn with `sys.middleman().spawn_broker(redis_gateway, config)`.

@@ -3,7 +3,10 @@
 #pragma once
 
 #include "covey/core/commands/reply.hpp"
+#include "covey/core/commands/script_cache.hpp"
 #include "covey/core/commands/value_command.hpp"
+#include "covey/core/flow/client_memory.hpp"
+#include "covey/core/flow/time_slicer.hpp"
 #include "covey/core/ring/cluster_view.hpp"
 #include "covey/messages/local.hpp"
 
@@ -43,13 +46,15 @@ public:
   virtual ~redis_host() = default;
 
   /// Asks the node's gateway, like any other client of it; the answers are in
-  /// the order of `ops`.
+  /// the order of `ops`. Requests wait while the node is overloaded.
   virtual void ask(std::vector<client_op> ops, answers_to done) = 0;
   /// Deletes all that a keyspace has.
   virtual void empty_keyspace(const std::string& name, reply_to done) = 0;
 
   virtual const core::cluster_view& view() const = 0;
   virtual core::member_index self() const = 0;
+  /// Whether this node is that member, or is connected to it.
+  virtual bool is_up(core::member_index m) const = 0;
   /// Where a member speaks this protocol; 0: it does not, has not said so, or
   /// cannot be reached.
   virtual uint16_t redis_port(core::member_index m) const = 0;
@@ -73,13 +78,17 @@ public:
   virtual bool is_user(const std::string& name,
                        const std::string& password) const = 0;
   /// Scripts that clients have sent, by the SHA-1 of their text.
-  virtual std::map<std::string, std::string>& scripts() = 0;
+  virtual core::script_cache& scripts() = 0;
   /// Names and figures for INFO, by section.
   virtual std::map<std::string, std::string> figures() const = 0;
-
-  /// Of answers that no client has taken yet.
-  size_t waiting_bytes = 0;
+  virtual const core::client_memory& memory() const = 0;
+  /// All work for clients runs through it.
+  virtual core::time_slicer& slicer() = 0;
 };
+
+inline constexpr const char* client_memory_full
+  = "OOM the node has no memory left for client buffers: send less at a time, "
+    "or raise limits.answers-mb";
 
 /// A command that is being run: `done` is to be called.
 struct redis_call {

@@ -24,7 +24,7 @@ std::shared_ptr<redis_gateway_config> open_redis_port(const node_config& config,
     return nullptr;
   }
   out->socket = *socket;
-  out->max_unsent_bytes = (4 * config.limits.client_answer_mb) << 20;
+  out->client_answer_bytes = config.limits.client_answer_mb << 20;
   out->max_clients = at.clients;
   out->idle_ms
     = static_cast<uint64_t>(std::chrono::milliseconds{at.idle}.count());

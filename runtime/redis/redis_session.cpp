@@ -38,6 +38,26 @@ bool runs_alone(const std::string& name) {
          || (i != all.end() && i->second.alone);
 }
 
+bool is_script(const std::string& name) {
+  return name.rfind("eval", 0) == 0;
+}
+
+/// The memory of the arguments from `first` on.
+size_t argument_bytes(const std::vector<std::string>& xs, size_t first = 0) {
+  size_t result = 0;
+  for (auto i = first; i < xs.size(); ++i)
+    result += xs[i].size() + sizeof(std::string);
+  return result;
+}
+
+/// A lower bound on what `write_reply` writes.
+size_t min_reply_bytes(const reply& x) {
+  auto result = x.text.size() + 3;
+  for (const auto& item : x.items)
+    result += min_reply_bytes(item);
+  return result;
+}
+
 } // namespace
 
 void write_reply(const reply& x, int protocol, std::string& out) {
@@ -89,29 +109,32 @@ void write_reply(const reply& x, int protocol, std::string& out) {
 void redis_session::feed(std::string_view bytes) {
   if (ends_)
     return;
-  in_ += bytes;
+  in_.append(bytes);
   pump();
 }
 
 bool redis_session::next_command() {
-  auto rest = std::string_view{in_}.substr(read_);
-  auto found = parser_.next(rest);
-  for (; found == core::resp_parser::outcome::refused;
-       found = parser_.next(rest)) {
+  using outcome = core::resp_parser::outcome;
+  for (;;) {
+    auto rest = in_.view();
+    auto counted = parser_.arguments.size();
+    auto found = parser_.next(rest);
+    in_.consume(in_.size() - rest.size());
+    parsed_bytes_ += argument_bytes(parser_.arguments, counted);
+    if (found == outcome::more)
+      return false;
+    auto xs = std::exchange(parser_.arguments, {});
+    if (found == outcome::command) {
+      held_ = std::move(xs);
+      return true;
+    }
+    parsed_bytes_ = 0;
     aborted_ = gathers_;
+    ends_ = found == outcome::error;
     refuse(parser_.error);
+    if (ends_)
+      return false;
   }
-  read_ = in_.size() - rest.size();
-  if (found == core::resp_parser::outcome::more)
-    return false;
-  if (found == core::resp_parser::outcome::command) {
-    held_ = std::move(parser_.arguments);
-    parser_.arguments.clear();
-    return true;
-  }
-  ends_ = true;
-  refuse(parser_.error);
-  return false;
 }
 
 void redis_session::refuse(std::string why) {
@@ -120,49 +143,70 @@ void redis_session::refuse(std::string why) {
 }
 
 void redis_session::pump() {
-  if (std::exchange(pumping_, true))
-    return;
-  while (!ends_ && (held_ || next_command()) && may_start(*held_)) {
+  if (!ends_ && (held_ || in_.size() > 0) && !std::exchange(pumping_, true))
+    host_.slicer().run([weak = weak_from_this()] {
+      if (auto self = weak.lock())
+        self->start_commands();
+    });
+  update_charge();
+}
+
+void redis_session::start_commands() {
+  auto has_time = true;
+  while (has_time && !ends_ && (held_ || next_command()) && may_start(*held_)) {
     auto xs = std::move(*held_);
     held_.reset();
     start(std::move(xs));
+    has_time = host_.slicer().has_time();
   }
-  in_.erase(0, std::exchange(read_, 0));
   pumping_ = false;
+  if (has_time)
+    update_charge();
+  else
+    pump();
+  on_output_();
 }
 
-std::string redis_session::take_output(size_t most) {
-  std::string result;
-  if (taken_ == 0 && output_.size() <= most) {
-    result.swap(output_);
-  } else {
-    result = output_.substr(taken_, most);
-    taken_ += result.size();
-    // Seldom, for the rest is moved each time.
-    if (taken_ > output_.size() / 2)
-      output_.erase(0, std::exchange(taken_, 0));
-  }
-  host_.waiting_bytes -= result.size();
+void redis_session::update_charge() {
+  constexpr size_t watched_key_bytes = 1 << 10;
+  charge_.resize(in_.size() + parsed_bytes_ + slot_bytes_ + queued_bytes_
+                 + output_.size() + client_.name.size()
+                 + watched_.fingerprints.size() * watched_key_bytes);
+}
+
+void redis_session::sent(size_t n) {
+  output_.consume(n);
   // Commands may have waited for that.
   pump();
-  return result;
+}
+
+void redis_session::abandon() {
+  ends_ = true;
+  in_.consume(in_.size());
+  output_.consume(output_.size());
+  // A running transaction keeps this object alive. No other client should be
+  // disconnected for memory that is about to be released.
+  charge_ = {};
 }
 
 size_t redis_session::room() const {
-  auto most = host_.waiting_bytes < much_output ? most_output : least_output;
-  if (waiting() >= most)
+  auto limit = host_.memory().reply_limit();
+  if (output_.size() >= limit || slot_bytes_ >= max_slot_bytes)
     return 0;
-  auto n = most_bytes_in_flight / std::max<size_t>(usual_answer_, 1);
+  auto n = (limit - output_.size()) / std::max<size_t>(usual_answer_, 1);
   return std::clamp<size_t>(n, 1, most_in_flight);
 }
 
 bool redis_session::may_start(const arguments& xs) const {
   if (alone_ || slots_.size() >= room())
     return false;
-  if (gathers_ && lower(xs.front()) != "exec")
+  auto name = lower(xs.front());
+  if (gathers_ && name != "exec")
     return true;
-  if (runs_alone(lower(xs.front())))
+  if (runs_alone(name))
     return slots_.empty();
+  if (is_script(name) && scripts_in_flight_ >= max_scripts_in_flight)
+    return false;
   if (holds_.empty())
     return true;
   auto writes = changes(xs);
@@ -176,18 +220,23 @@ bool redis_session::may_start(const arguments& xs) const {
 
 void redis_session::start(arguments xs) {
   auto number = first_slot_ + slots_.size();
-  slots_.emplace_back();
+  auto name = lower(xs.front());
+  auto& entry = slots_.emplace_back();
+  entry.argument_bytes
+    = std::exchange(parsed_bytes_, 0) + (name == "exec" ? queued_bytes_ : 0);
+  slot_bytes_ += entry.argument_bytes;
+  entry.is_script = is_script(name);
+  scripts_in_flight_ += entry.is_script ? 1 : 0;
   if (!gathers_) {
-    auto& x = slots_.back();
-    x.writes = changes(xs);
+    entry.writes = changes(xs);
     for (auto key : keys_of(xs)) {
-      x.keys.push_back(core::hash64(key));
-      auto& held = holds_[x.keys.back()];
+      entry.keys.push_back(core::hash64(key));
+      auto& held = holds_[entry.keys.back()];
       ++held.all;
-      held.writes += x.writes ? 1 : 0;
+      held.writes += entry.writes ? 1 : 0;
     }
   }
-  if (runs_alone(lower(xs.front())))
+  if (runs_alone(name))
     alone_ = number;
   run(std::move(xs), [weak = weak_from_this(), number](const reply& x) {
     if (auto self = weak.lock())
@@ -231,7 +280,7 @@ void redis_session::run(arguments xs, reply_to done) {
       return;
     }
     watched_ = {};
-    queued_.clear();
+    take_queued();
     done(name == "discard"
            ? reply::ok()
            : reply::error("EXECABORT Transaction discarded because of "
@@ -246,7 +295,7 @@ void redis_session::run(arguments xs, reply_to done) {
     queue(std::move(xs), done);
   } else {
     gathers_ = aborted_ = false;
-    queued_.clear();
+    take_queued();
     if (name == "reset" || name == "unwatch")
       watched_ = {};
     run_command({host_, client_, std::move(xs), std::move(done)});
@@ -265,28 +314,41 @@ void redis_session::queue(arguments xs, const reply_to& done) {
                                   : 0;
   auto n = static_cast<int>(xs.size());
   auto fits = arity > 0 ? n == arity : arity < 0 && n >= -arity;
-  if (queued_.empty())
-    queued_bytes_ = 0;
-  for (const auto& x : xs)
-    queued_bytes_ += x.size() + sizeof(std::string);
-  if (fits && queued_bytes_ <= most_queued_bytes) {
+  auto bytes = queued_bytes_ + argument_bytes(xs);
+  if (fits && aborted_) {
+    // EXEC will fail, so there is no need to keep it.
+    done(reply::status("QUEUED"));
+    return;
+  }
+  if (fits && bytes <= most_queued_bytes
+      && host_.memory().admits_transaction(bytes)) {
+    queued_bytes_ = bytes;
     queued_.push_back(std::move(xs));
     done(reply::status("QUEUED"));
     return;
   }
   aborted_ = true;
+  take_queued();
   if (arity == 0)
     // It says what is wrong with it.
     run_command({host_, client_, std::move(xs), done});
+  else if (!fits)
+    done(core::wrong_arity(name));
   else
-    done(fits ? reply::error("ERR too much between MULTI and EXEC")
-              : core::wrong_arity(name));
+    done(reply::error(bytes > most_queued_bytes
+                        ? "ERR too much between MULTI and EXEC"
+                        : client_memory_full));
+}
+
+std::vector<redis_session::arguments> redis_session::take_queued() {
+  queued_bytes_ = 0;
+  return std::exchange(queued_, {});
 }
 
 void redis_session::execute_queued(const reply_to& done) {
   auto watched = std::exchange(watched_, {});
   auto transaction = std::make_shared<redis_transaction>(
-    host_, lasting_client(), std::exchange(queued_, {}), done);
+    host_, lasting_client(), take_queued(), done);
   if (watched.fingerprints.empty())
     transaction->run();
   else
@@ -295,14 +357,15 @@ void redis_session::execute_queued(const reply_to& done) {
 
 void redis_session::finish(uint64_t number, const reply& x) {
   auto& done = slots_[number - first_slot_];
-  write_reply(x, client_.protocol, done.bytes);
-  if (done.bytes.size() > host_.most_answer_bytes()) {
-    auto size = std::to_string(done.bytes.size() >> 20);
-    done.bytes.clear();
-    write_reply(reply::error("ERR the answer would have " + size
+  if (auto size = min_reply_bytes(x); size > host_.most_answer_bytes())
+    write_reply(reply::error("ERR the answer would have "
+                             + std::to_string(size >> 20)
                              + " MB: ask for less at a time"),
                 client_.protocol, done.bytes);
-  }
+  else
+    write_reply(x, client_.protocol, done.bytes);
+  slot_bytes_ = slot_bytes_ - done.argument_bytes + done.bytes.size();
+  scripts_in_flight_ -= done.is_script ? 1 : 0;
   usual_answer_ = std::max(done.bytes.size(), usual_answer_ / 4 * 3);
   done.ready = true;
   for (auto key : done.keys) {
@@ -315,11 +378,11 @@ void redis_session::finish(uint64_t number, const reply& x) {
     alone_.reset();
   auto had = output_.size();
   while (!slots_.empty() && slots_.front().ready) {
-    output_ += slots_.front().bytes;
+    output_.append(slots_.front().bytes);
+    slot_bytes_ -= slots_.front().bytes.size();
     slots_.pop_front();
     ++first_slot_;
   }
-  host_.waiting_bytes += output_.size() - had;
   if (output_.size() != had)
     on_output_();
   pump();

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/commands/resp_parser.hpp"
+#include "covey/core/flow/byte_queue.hpp"
 #include "covey/runtime/redis/redis_host.hpp"
 #include "covey/runtime/redis/redis_transaction.hpp"
 
@@ -23,53 +24,59 @@ void write_reply(const core::reply& x, int protocol, std::string& out);
 /// nobody could tell: not if one changes a key that another one names.
 class redis_session : public std::enable_shared_from_this<redis_session> {
 public:
-  /// `on_output` is called when there is something to send.
+  /// `on_output` is called when there is something to send, or room for input.
   redis_session(redis_host& host, redis_client client,
                 const core::resp_parser::limits& limits,
                 std::function<void()> on_output)
     : host_(host), client_(std::move(client)), limits_(limits),
       parser_(client_.is_known ? limits : stranger()),
-      on_output_(std::move(on_output)) {}
+      on_output_(std::move(on_output)), charge_(host.memory().charge()) {}
 
   ~redis_session() {
     *client_.is_there = false;
-    host_.waiting_bytes -= waiting();
   }
   redis_session(const redis_session&) = delete;
   redis_session& operator=(const redis_session&) = delete;
 
   /// Takes what has come.
   void feed(std::string_view bytes);
-  /// `most` bytes of it at most.
-  std::string take_output(size_t most);
-  bool has_output() const {
-    return waiting() > 0;
+  /// Unsent replies; valid until the next call.
+  std::string_view output() const {
+    return output_.view();
   }
+  /// The first `n` bytes of the output have been sent.
+  void sent(size_t n);
+  bool has_output() const {
+    return output_.size() > 0;
+  }
+  /// What this client holds of the node's budget.
+  uint64_t memory_bytes() const {
+    return charge_.bytes();
+  }
+  /// Drops the buffers, and the commands that have not started.
+  void abandon();
   /// To be closed: all that it has said was taken.
   bool ends() const {
     return ends_ && slots_.empty() && !has_output();
   }
   /// Too much is unanswered: nothing more is to be read.
   bool is_full() const {
-    return in_.size() > limits_.argument_bytes + most_unread;
+    return (held_ || pumping_)
+           && in_.size() > host_.memory().input_limit(output_.size());
   }
   /// All that has come is answered, or is no whole command.
   bool is_idle() const {
-    return slots_.empty() && (!held_ || ends_) && !has_output();
+    return slots_.empty() && (!held_ || ends_) && !pumping_ && !has_output();
   }
 
 private:
   using arguments = std::vector<std::string>;
 
-  static constexpr size_t most_unread = 1 << 20;
   static constexpr size_t most_in_flight = 256;
-  /// Of answers, as large as the last ones were.
-  static constexpr size_t most_bytes_in_flight = 16 << 20;
-  /// Of answers that are not taken: many clients read nothing before they have
-  /// sent all. Less while those of all clients have much.
-  static constexpr size_t most_output = 64 << 20;
-  static constexpr size_t least_output = 4 << 20;
-  static constexpr size_t much_output = 256 << 20;
+  /// A replica may run these back to back, each up to its time limit.
+  static constexpr size_t max_scripts_in_flight = 16;
+  /// Arguments of the commands in flight, and replies waiting behind them.
+  static constexpr size_t max_slot_bytes = 16 << 20;
   static constexpr size_t most_queued_bytes = 64 << 20;
 
   /// What somebody may send who has not said who it is.
@@ -83,6 +90,8 @@ private:
     /// Hashes of the keys that the command names.
     std::vector<uint64_t> keys;
     bool writes = false;
+    bool is_script = false;
+    size_t argument_bytes = 0;
   };
   /// How many commands under way name a key, and how many of them change it.
   struct hold {
@@ -90,10 +99,10 @@ private:
     uint32_t writes = 0;
   };
 
-  size_t waiting() const {
-    return output_.size() - taken_;
-  }
+  /// Starts as many commands as possible, now or in a later time slice.
   void pump();
+  void start_commands();
+  void update_charge();
   bool next_command();
   /// Answers a command that cannot be read.
   void refuse(std::string why);
@@ -103,6 +112,7 @@ private:
   void start(arguments xs);
   void run(arguments xs, reply_to done);
   void queue(arguments xs, const reply_to& done);
+  std::vector<arguments> take_queued();
   void execute_queued(const reply_to& done);
   /// Keeps this session while it is used.
   std::shared_ptr<redis_client> lasting_client() {
@@ -115,14 +125,16 @@ private:
   core::resp_parser::limits limits_;
   core::resp_parser parser_;
   std::function<void()> on_output_;
-  std::string in_;
-  /// Of `in_`: taken already.
-  size_t read_ = 0;
-  std::string output_;
-  /// Of `output_`: sent already.
-  size_t taken_ = 0;
+  core::answer_charge charge_;
+  core::byte_queue in_;
+  core::byte_queue output_;
+  /// Of the command that is being parsed, or is in `held_`.
+  size_t parsed_bytes_ = 0;
+  /// Held by `slots_`.
+  size_t slot_bytes_ = 0;
+  size_t scripts_in_flight_ = 0;
   /// Bytes of answers: the largest, and less with each that is smaller.
-  size_t usual_answer_ = most_bytes_in_flight / 16;
+  size_t usual_answer_ = 1 << 20;
   /// Read, and not begun yet.
   std::optional<arguments> held_;
   std::deque<slot> slots_;
@@ -130,6 +142,7 @@ private:
   std::unordered_map<uint64_t, hold> holds_;
   /// The slot of a command that runs alone.
   std::optional<uint64_t> alone_;
+  /// `start_commands` is running, or waiting for a time slice.
   bool pumping_ = false;
   bool ends_ = false;
   /// Between MULTI and EXEC.

@@ -11,21 +11,14 @@ namespace {
 
 using core::reply;
 
-/// Together: clients send a script again if it is not known.
-constexpr size_t most_bytes = 16 << 20;
-
-std::string remember(redis_host& host, const std::string& script) {
-  auto name = network::sha1(script);
-  auto& known = host.scripts();
-  if (known.count(name) > 0)
-    return name;
-  auto bytes = script.size();
-  for (const auto& x : known)
-    bytes += x.second.size();
-  if (bytes > most_bytes)
-    known.clear();
-  known[name] = script;
-  return name;
+reply load_script(redis_host& host, const std::string& source) {
+  if (auto why = why_no_script(source); !why.empty())
+    return reply::error(std::move(why));
+  auto sha = network::sha1(source);
+  if (!host.scripts().load(sha, source))
+    return reply::error("OOM too many loaded scripts: run SCRIPT FLUSH, and "
+                        "pass varying values as arguments");
+  return reply::bulk(std::move(sha));
 }
 
 /// `arguments` are those of EVAL.
@@ -49,8 +42,13 @@ void run(redis_call call) {
     return;
   }
   if (*keys == 0) {
-    core::value_state none;
-    call.done(run_script(call.arguments, none, context_of(call.host)));
+    // Other clients get a turn between the scripts of a transaction, too.
+    call.host.slicer().run([&host = call.host,
+                            arguments = std::move(call.arguments),
+                            done = std::move(call.done)] {
+      core::value_state none;
+      done(run_script(arguments, none, context_of(host)));
+    });
     return;
   }
   auto key = call.arguments[3];
@@ -61,21 +59,21 @@ void run(redis_call call) {
 void eval(redis_call& call) {
   auto& name = call.arguments.front();
   name = core::lower(name);
-  remember(call.host, call.arguments[1]);
+  call.host.scripts().remember(network::sha1(call.arguments[1]),
+                               call.arguments[1]);
   run(std::move(call));
 }
 
 /// Also EVALSHA_RO.
 void evalsha(redis_call& call) {
-  const auto& known = call.host.scripts();
-  auto i = known.find(core::lower(call.arguments[1]));
-  if (i == known.end()) {
+  const auto* source = call.host.scripts().find(core::lower(call.arguments[1]));
+  if (source == nullptr) {
     call.done(reply::error("NOSCRIPT No matching script. Please use EVAL."));
     return;
   }
   auto& name = call.arguments.front();
   name = core::lower(name) == "evalsha_ro" ? "eval_ro" : "eval";
-  call.arguments[1] = i->second;
+  call.arguments[1] = *source;
   run(std::move(call));
 }
 
@@ -83,14 +81,12 @@ void script(redis_call& call) {
   auto part = core::lower(call.arguments[1]);
   auto& known = call.host.scripts();
   if (part == "load" && call.arguments.size() == 3) {
-    auto why = why_no_script(call.arguments[2]);
-    call.done(why.empty() ? reply::bulk(remember(call.host, call.arguments[2]))
-                          : reply::error(std::move(why)));
+    call.done(load_script(call.host, call.arguments[2]));
   } else if (part == "exists") {
     std::vector<reply> result;
     for (size_t i = 2; i < call.arguments.size(); ++i)
       result.push_back(reply::integer(
-        static_cast<int64_t>(known.count(core::lower(call.arguments[i])))));
+        known.find(core::lower(call.arguments[i])) != nullptr ? 1 : 0));
     call.done(reply::array(std::move(result)));
   } else if (part == "flush"
              && (call.arguments.size() == 2

@@ -18,6 +18,10 @@ namespace {
 using outcome = resp_parser::outcome;
 using arguments = std::vector<std::string>;
 
+bool matches(std::string_view pattern, std::string_view text) {
+  return bounded_glob{}.matches(pattern, text);
+}
+
 /// Feeds `text` in pieces of `size`, and returns all commands, or the error.
 std::vector<arguments> parse(const std::string& text, size_t size,
                              std::string* error = nullptr) {

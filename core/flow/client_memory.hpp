@@ -1,0 +1,81 @@
+// The node-wide memory budget of Redis clients.
+
+#pragma once
+
+#include "covey/core/flow/answer_budget.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+
+namespace covey::core {
+
+/// Counts unread input, commands, open transactions and unsent replies. Above
+/// half of the budget large transactions are refused; above the budget clients
+/// are slowed down; above twice the budget the largest are disconnected.
+class client_memory {
+public:
+  /// A client that holds no more than this is never refused or disconnected.
+  static constexpr uint64_t small_bytes = 64 << 10;
+  static constexpr uint64_t stall_timeout_ms = 30'000;
+
+  /// `client_bytes` limits the unsent replies of one client.
+  client_memory(uint64_t node_bytes, uint64_t client_bytes)
+    : budget_(std::make_shared<answer_budget>(node_bytes)),
+      client_bytes_(client_bytes) {}
+
+  /// An empty charge against the budget.
+  answer_charge charge() const {
+    return {budget_, 0};
+  }
+  uint64_t held() const {
+    return budget_->held();
+  }
+
+  /// A client starts no command while it has, or expects, this many bytes of
+  /// unsent replies.
+  uint64_t reply_limit() const {
+    return is_tight() ? small_bytes : client_bytes_;
+  }
+  /// How much input to read ahead. Many clients send a whole pipeline before
+  /// they read any reply, and would deadlock if the node stopped reading.
+  uint64_t input_limit(uint64_t unsent_bytes) const {
+    return !is_tight() && unsent_bytes >= client_bytes_ ? 4 * client_bytes_
+                                                        : small_bytes;
+  }
+  /// Bytes of requests and expected responses in flight, for all clients.
+  uint64_t request_window() const {
+    return budget_->limit() / (is_tight() ? 256 : 4);
+  }
+  /// Whether an open transaction may grow to `bytes`.
+  bool admits_transaction(uint64_t bytes) const {
+    return bytes <= small_bytes || others(bytes) <= budget_->limit() / 2;
+  }
+  bool is_exhausted() const {
+    return held() > 2 * budget_->limit();
+  }
+  /// Whether a holder of `bytes` has to give them up now.
+  bool must_release(uint64_t bytes) const {
+    return is_exhausted() && bytes > small_bytes;
+  }
+  /// Whether to disconnect a client that has made no progress for `silent_ms`.
+  bool is_stalled(uint64_t bytes, uint64_t unsent_bytes,
+                  uint64_t silent_ms) const {
+    return silent_ms >= stall_timeout_ms
+           && (unsent_bytes >= client_bytes_ / 2
+               || (is_tight() && bytes > small_bytes));
+  }
+
+private:
+  bool is_tight() const {
+    return held() > budget_->limit();
+  }
+  uint64_t others(uint64_t own_bytes) const {
+    return held() - std::min(held(), own_bytes);
+  }
+
+  std::shared_ptr<answer_budget> budget_;
+  uint64_t client_bytes_;
+};
+
+} // namespace covey::core

@@ -1,0 +1,136 @@
+// The limits that keep one Redis client from starving the others.
+
+#define CAF_SUITE core.client_limits
+
+#include "covey/core/commands/script_cache.hpp"
+#include "covey/core/flow/client_memory.hpp"
+#include "covey/core/flow/request_queue.hpp"
+#include "covey/core/flow/time_slicer.hpp"
+
+#include <caf/test/unit_test.hpp>
+
+namespace client_limits_test {
+
+using namespace covey::core;
+using ids = std::vector<uint64_t>;
+
+constexpr uint64_t mb = 1 << 20;
+
+ids admitted(request_queue& queue, request_queue::window room,
+             uint64_t now_ms = 0) {
+  ids result;
+  while (auto id = queue.next(room, now_ms))
+    result.push_back(*id);
+  return result;
+}
+
+CAF_TEST(a hot key leaves room for other keys) {
+  request_queue queue;
+  for (uint64_t id = 0; id < 3000; ++id)
+    queue.add(id, 1, 10);
+  queue.add(3000, 2, 10);
+  auto sent = admitted(queue, {192, mb});
+  CAF_REQUIRE_EQUAL(sent.size(), request_queue::max_per_lane + 1);
+  CAF_CHECK_EQUAL(sent.back(), 3000u);
+  queue.remove(0);
+  CAF_CHECK(admitted(queue, {192, mb}) == ids{request_queue::max_per_lane});
+}
+
+CAF_TEST(reads wait while recent reads were large) {
+  request_queue queue;
+  for (uint64_t id = 0; id < 100; ++id) {
+    queue.observe_read(2 * mb);
+    queue.add(id, id, std::nullopt);
+  }
+  CAF_CHECK(admitted(queue, {1000, mb}) == ids{0});
+  for (int i = 0; i < 200; ++i)
+    queue.observe_read(100);
+  CAF_CHECK_EQUAL(admitted(queue, {1000, mb}).size(), 99u);
+}
+
+CAF_TEST(a refused request keeps its place until its deadline) {
+  request_queue queue;
+  queue.add(1, 1, 10);
+  queue.add(2, 2, 10);
+  CAF_CHECK(admitted(queue, {1, mb}) == ids{1});
+  CAF_CHECK(queue.retry(1, 0, 100));
+  CAF_CHECK(admitted(queue, {1, mb}).empty());
+  CAF_CHECK(admitted(queue, {1, mb}, 50) == ids{1});
+  CAF_CHECK(!queue.retry(1, 100, 100));
+  queue.remove(1);
+  CAF_CHECK(admitted(queue, {1, mb}, 100) == ids{2});
+}
+
+CAF_TEST(long tasks take turns and yield to the event loop) {
+  uint64_t now_us = 0;
+  std::string order;
+  time_slicer slicer{[&] {
+                       return now_us;
+                     },
+                     [&] {
+                       order += '|';
+                     }};
+  std::function<void(char)> submit = [&](char name) {
+    slicer.run([&, name] {
+      order += name;
+      now_us += time_slicer::slice_us / 2;
+      submit(name);
+    });
+  };
+  submit('a');
+  submit('b');
+  for (int i = 0; i < 3; ++i)
+    slicer.next_slice();
+  CAF_CHECK_EQUAL(order, "aa|aa|bb|aa|");
+}
+
+CAF_TEST(memory pressure escalates and spares small clients) {
+  client_memory memory{256 * mb, 16 * mb};
+  auto charge = memory.charge();
+  charge.resize(200 * mb);
+  CAF_CHECK(!memory.admits_transaction(mb));
+  CAF_CHECK_EQUAL(memory.reply_limit(), 16 * mb);
+  CAF_CHECK(!memory.is_stalled(mb, 0, 30'000));
+  charge.resize(300 * mb);
+  CAF_CHECK_LESS(memory.reply_limit(), mb);
+  CAF_CHECK(memory.is_stalled(mb, 0, 30'000));
+  CAF_CHECK(!memory.must_release(mb));
+  charge.resize(600 * mb);
+  CAF_CHECK(memory.must_release(mb));
+  CAF_CHECK(memory.admits_transaction(1000));
+  CAF_CHECK(!memory.must_release(1000));
+  CAF_CHECK(!memory.is_stalled(1000, 1000, 30'000));
+}
+
+CAF_TEST(a client that leaves large replies unread times out) {
+  client_memory memory{256 * mb, 16 * mb};
+  CAF_CHECK(!memory.is_stalled(8 * mb, 8 * mb, 29'999));
+  CAF_CHECK(memory.is_stalled(8 * mb, 8 * mb, 30'000));
+}
+
+CAF_TEST(only the least recently used scripts of EVAL are evicted) {
+  script_cache cache;
+  cache.remember("loaded", "return 1");
+  CAF_CHECK(cache.load("loaded", "return 1"));
+  cache.remember("used", "return 2");
+  for (int i = 0; i < 100'000; ++i) {
+    cache.remember(std::to_string(i), "return 3");
+    cache.find("used");
+  }
+  CAF_CHECK(cache.find("loaded") != nullptr);
+  CAF_CHECK(cache.find("used") != nullptr);
+  CAF_CHECK(cache.find("0") == nullptr);
+}
+
+CAF_TEST(loading scripts fails at the limit until they are flushed) {
+  script_cache cache;
+  std::string half(script_cache::max_loaded_bytes / 2, ' ');
+  CAF_CHECK(cache.load("a", half));
+  CAF_CHECK(cache.load("a", half));
+  CAF_CHECK(!cache.load("b", half));
+  cache.clear();
+  CAF_CHECK(cache.find("a") == nullptr);
+  CAF_CHECK(cache.load("b", half));
+}
+
+} // namespace client_limits_test
