@@ -30,11 +30,12 @@ void slot_mover_state::adopt(view_ptr next) {
   }
   auto moves = core::moves_of(*view);
   auto same_gone = moves.gone == moves_.gone;
+  auto same_handovers = moves.handovers == moves_.handovers;
   moves_ = std::move(moves);
   const auto* now = view->change();
   const auto* old = before ? before->change() : nullptr;
   auto goes_on = now != nullptr && old != nullptr && now->since == old->since
-                 && view->epoch().lost == before->epoch().lost
+                 && view->epoch().lost == before->epoch().lost && same_handovers
                  && (same_gone || now->kind != core::change_kind::replication);
   if (!goes_on) {
     start();

@@ -119,6 +119,8 @@ private:
 
   // slot_mover_sources.cpp
   core::slot_sources sources_of(const group_slot& what) const;
+  /// The same without handovers (core/changes/handover.hpp).
+  core::slot_sources copy_sources_of(const group_slot& what) const;
   core::slot_sources former_homes_of(const group_slot& what) const;
   std::vector<core::member_index>
   any_but(const group_slot& what,

@@ -34,6 +34,10 @@ void slot_mover_state::start() {
     for (const auto& x : moves)
       if (x.to == node->self)
         gained_[{group, x.slot}] = x.displaced;
+  if (auto own = moves_.handovers.find(node->self);
+      own != moves_.handovers.end())
+    for (const auto& [what, from] : own->second)
+      gained_.try_emplace(what);
   if (gained_.empty()) {
     copy_all_but({});
     return;

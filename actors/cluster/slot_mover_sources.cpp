@@ -18,6 +18,13 @@ core::preference_list homes_of(const core::cluster_view& view,
   return {};
 }
 
+bool was_replica(const core::preference_list& list, core::member_index m) {
+  for (uint32_t i = 0; i < list.homes; ++i)
+    if (list[i] == m)
+      return core::contains(list.before, i);
+  return false;
+}
+
 } // namespace
 
 /// What the planted defect copies from.
@@ -51,11 +58,7 @@ slot_mover_state::former_homes_of(const group_slot& what) const {
   auto lossy = !view->epoch().lost.empty();
   result.members = core::sources_of_replication(list, view->epoch().members,
                                                 node->self, {lossy, when});
-  auto was_home = false;
-  for (uint32_t i = 0; i < list.homes; ++i)
-    was_home
-      = was_home || (list[i] == node->self && core::contains(list.before, i));
-  result.read = was_home ? 0 : 1;
+  result.read = was_replica(list, node->self) ? 0 : 1;
   // By the order of members nobody waits for whom it keeps waiting.
   auto first = core::forerunner(list, view->epoch().members, node->self);
   if (!first || result.members.empty() || moves_.awaited.count(*first) == 0
@@ -74,6 +77,30 @@ slot_mover_state::former_homes_of(const group_slot& what) const {
 }
 
 core::slot_sources slot_mover_state::sources_of(const group_slot& what) const {
+  auto own = moves_.handovers.find(node->self);
+  if (own == moves_.handovers.end() || own->second.count(what) == 0)
+    return copy_sources_of(what);
+  core::slot_sources result;
+  auto& from = result.members;
+  if (!was_replica(homes_of(*view, what), node->self)) {
+    result = copy_sources_of(what);
+    if (from.empty())
+      return result;
+  }
+  // The additional sources are only compared, once they refuse older epochs.
+  result.read = std::min(result.read, from.size());
+  for (auto m : own->second.at(what)) {
+    if (std::find(from.begin(), from.end(), m) != from.end())
+      continue;
+    if (!may_ask(m) || told_by(m).adopted < change().since.number)
+      return {};
+    from.push_back(m);
+  }
+  return result;
+}
+
+core::slot_sources
+slot_mover_state::copy_sources_of(const group_slot& what) const {
   if (change().kind == core::change_kind::replication)
     return former_homes_of(what);
   auto displaced = gained_.at(what);

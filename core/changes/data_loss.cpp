@@ -32,6 +32,10 @@ std::set<member_index> waited_for(const cluster_view& view,
            : gone.count(m) != 0 ? answers::never
                                 : answers::later;
   };
+  for (const auto& [to, slots] : under_way.handovers)
+    for (const auto& [slot, from] : slots)
+      std::remove_copy_if(from.begin(), from.end(),
+                          std::inserter(result, result.end()), there);
   auto lost = lost_members(view.epoch());
   for (const auto& [group, moves] : under_way.by_group) {
     const auto& keyspaces = view.keyspaces();

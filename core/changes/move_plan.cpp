@@ -1,6 +1,7 @@
 #include "covey/core/changes/move_plan.hpp"
 
 #include "covey/core/changes/given_up.hpp"
+#include "covey/core/changes/handover.hpp"
 #include "covey/core/changes/replication_change.hpp"
 
 #include <algorithm>
@@ -36,6 +37,27 @@ bool can_follow(member_index to, member_index from,
   };
   return near(from)
          || std::none_of(before.begin(), before.begin() + before.homes, near);
+}
+
+void plan_handovers(const placed_keyspace& ks, const epoch& x,
+                    moves_under_way& out) {
+  auto gone = out.gone;
+  for (const auto& id : x.lost)
+    if (auto m = x.find_member(id))
+      gone.insert(*m);
+  for (uint32_t i = 0; i < slot_count; ++i) {
+    auto slot = static_cast<uint16_t>(i);
+    auto list = ks.at(slot);
+    for (uint32_t j = 0; list.moves() && j < list.homes; ++j) {
+      if (!contains(list.after, j) || gone.count(list[j]) != 0)
+        continue;
+      auto from = handover_sources(list, x.members, list[j], gone);
+      if (from.empty())
+        continue;
+      out.handovers[list[j]][{ks.group, slot}] = std::move(from);
+      out.awaited.insert(list[j]);
+    }
+  }
 }
 
 } // namespace
@@ -154,6 +176,8 @@ moves_under_way moves_of(const cluster_view& view) {
       for (const auto& x : moves)
         if (!lost[x.to] && behind.count(x.to) == 0)
           result.awaited.insert(x.to);
+      if (change->kind != change_kind::replication)
+        plan_handovers(ks, view.epoch(), result);
     }
   if (change->kind == change_kind::leave)
     result.awaited.insert(view.member_of(change->member).value());

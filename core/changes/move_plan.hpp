@@ -4,6 +4,7 @@
 
 #include "covey/core/membership/gossip.hpp"
 #include "covey/core/ring/cluster_view.hpp"
+#include "covey/core/ring/group_slot.hpp"
 #include "covey/core/ring/ring.hpp"
 
 #include <cstdint>
@@ -75,6 +76,9 @@ struct moves_under_way {
   std::set<member_index> awaited;
   /// Given up by this change, or by one that waits.
   std::set<member_index> gone;
+  /// By receiver and slot: `handover_sources`. Receivers are awaited, too.
+  std::map<member_index, std::map<group_slot, std::vector<member_index>>>
+    handovers{};
 };
 /// Nothing moves, and nobody is awaited, if no change is under way.
 moves_under_way moves_of(const cluster_view& view);

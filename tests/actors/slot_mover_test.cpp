@@ -54,6 +54,32 @@ CAF_TEST(each slot that is gained comes from the home that it displaces) {
   CAF_CHECK_EQUAL(node->moves.copied.load(), view->id().number);
 }
 
+CAF_TEST(a replica that stays syncs from one that leaves its data centre) {
+  auto x = std::make_shared<core::epoch>(view->epoch());
+  x->members.push_back(make_member("n4"));
+  x->members[0].data_centre = x->members[2].data_centre = "dc2";
+  x->keyspaces = {make_keyspace("three", 3)};
+  view = std::make_shared<const core::cluster_view>(x);
+  become_fourth();
+  start();
+  tell(aut, peer_up_atom::value, uint16_t{0}, n4.handle);
+  decide(core::leave_member{view->at(1).id});
+  all_adopt();
+  work(4000);
+  const auto& ks = keyspace("three");
+  size_t shared = 0;
+  for (uint16_t slot = 0; slot < core::slot_count; ++slot) {
+    auto before = ks.slots->before->at(slot);
+    if (!before.is_home(1) || !before.is_home(3))
+      continue;
+    ++shared;
+    CAF_REQUIRE(compared[{ks.group, slot}] == std::set<core::member_index>{1});
+    CAF_REQUIRE(read_from.count({ks.id, slot}) == 0);
+  }
+  CAF_CHECK(shared > 100);
+  CAF_CHECK_EQUAL(node->moves.copied.load(), view->id().number);
+}
+
 CAF_TEST(nothing is done that was not compared or is not on disk) {
   start();
   weigh(0, 2);

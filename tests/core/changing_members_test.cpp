@@ -256,13 +256,23 @@ private:
       else
         from = sources_without(ks.at(move.slot), now_.members, move.to, when);
       require(!from.empty(), "a slot has no sources");
-      for (size_t i = 0; move.slot % slot_step == 0 && i < before.size(); ++i)
-        if (before[i].slot == move.slot
-            && std::any_of(from.begin(), from.end(), [&](member_index m) {
-                 return before[i].holders.count(m) != 0;
-               }))
-          writes_[i].holders.insert(move.to);
+      transfer(before, move.slot, from, move.to);
     }
+    for (const auto& [to, slots] : moves_.handovers)
+      for (const auto& [what, from] : slots)
+        if (!mixed_ || to % 2 == 0)
+          transfer(before, what.slot, from, to);
+  }
+
+  /// `to` gets the writes to `slot` that any of `from` had `before`.
+  void transfer(const std::vector<write>& before, uint16_t slot,
+                const std::vector<member_index>& from, member_index to) {
+    for (size_t i = 0; slot % slot_step == 0 && i < before.size(); ++i)
+      if (before[i].slot == slot
+          && std::any_of(from.begin(), from.end(), [&](member_index m) {
+               return before[i].holders.count(m) != 0;
+             }))
+        writes_[i].holders.insert(to);
   }
 
   void go_on() {
@@ -302,6 +312,11 @@ private:
 CAF_TEST(changes come to an end without the dead and lose nothing) {
   for (uint64_t i = 0; i < runs; ++i)
     run{base_seed() + i, false}.play();
+}
+
+CAF_TEST(a data centre that loses a replica keeps its local writes) {
+  for (uint64_t seed : {23, 1101, 4004, 5087})
+    run{seed, false}.play();
 }
 
 CAF_TEST(quorums lose nothing beside members that copy by older rules) {

@@ -1,0 +1,39 @@
+#include "covey/core/changes/handover.hpp"
+
+namespace covey::core {
+
+std::vector<member_index> handover_sources(const preference_list& replicas,
+                                           const std::vector<member>& members,
+                                           member_index to,
+                                           const std::set<member_index>& gone) {
+  auto those = [&](auto predicate) {
+    home_set found = 0;
+    for (uint32_t i = 0; i < replicas.homes; ++i)
+      if (predicate(replicas[i]))
+        found |= only(i);
+    return found;
+  };
+  auto live = those([&](member_index m) {
+    return gone.count(m) == 0;
+  });
+  auto outgoing = live & replicas.before & ~replicas.after;
+  auto incoming = live & replicas.after & ~replicas.before;
+  std::vector<member_index> result;
+  for (uint32_t i = 0; i < replicas.homes; ++i) {
+    if (!contains(outgoing, i))
+      continue;
+    const auto& centre = members[replicas[i]].data_centre;
+    auto local = those([&](member_index m) {
+      return members[m].data_centre == centre;
+    });
+    if (count(local) == replicas.homes
+        || count(incoming & local) >= count(outgoing & local))
+      continue;
+    if (members[to].data_centre == centre
+        || (live & local & replicas.after) == 0)
+      result.push_back(replicas[i]);
+  }
+  return result;
+}
+
+} // namespace covey::core
