@@ -78,6 +78,9 @@ struct call {
   caf::actor_clock::time_point not_before;
   /// Sessions that were tried.
   std::vector<uint32_t> tried;
+  /// Set if the last attempt found no quorum. Reported if no retry is sent.
+  errc last_code = errc::none;
+  std::string last_text;
   /// Gets of the same that get this one's answer.
   std::vector<call> joined;
   /// This is one of the copies of a get (client/router/hedge.hpp).

@@ -95,6 +95,9 @@ struct node_session {
   time_point last_success;
   /// It answered `unavailable`, or nothing: others come first until then.
   time_point avoid_until;
+  /// The error text, if its latest reply was `unavailable`: it is then slow
+  /// because it waits for replicas, not because it is overloaded.
+  std::optional<std::string> missing_replicas;
   /// Why nothing more is sent, if so: the session rests once all is answered.
   std::string leaving;
   /// Calls to be sent here.

@@ -298,6 +298,8 @@ void router_state::take(node_session& s, Reply&& reply) {
   if (o.code == errc::none)
     note_success(s, c);
   note_end(s, c, o.code != errc::overloaded);
+  if (o.code == errc::unavailable)
+    s.missing_replicas = o.text;
   if (o.code == errc::shutting_down) {
     s.leaving = to_string(o.code);
   } else if (o.code == errc::unavailable) {

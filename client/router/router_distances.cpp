@@ -21,7 +21,7 @@ void router_state::measure() {
         || (rested && (best == nullptr || best->now == phase::resting)))
       best = s.get();
   }
-  for (auto& [name, s] : asked) {
+  for (auto& [centre, s] : asked) {
     if (s == nullptr || s->connecting() || s->renewing)
       continue;
     if (s->now == phase::resting) {

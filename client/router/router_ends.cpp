@@ -16,6 +16,19 @@ bool in_burst(const call& c) {
   return !is_about_node(c.request);
 }
 
+/// Blames a missing quorum, if there is one, for a call that was not sent.
+void explain_unsent(const call& c, const node_session* at, outcome& o) {
+  if (c.last_code != errc::none) {
+    o.code = c.last_code;
+    o.text = c.last_text;
+  } else if (o.code == errc::overloaded && at != nullptr
+             && at->missing_replicas) {
+    o.code = errc::unavailable;
+    o.text = "not sent; the previous request to " + to_string(at->where)
+             + " failed: " + *at->missing_replicas;
+  }
+}
+
 } // namespace
 
 void router_state::settle(call&& c, outcome&& o, const node_session* by) {
@@ -39,6 +52,10 @@ bool router_state::repeat(call& c, const outcome& o, const node_session* by) {
     return false;
   if (by != nullptr)
     c.tried.push_back(by->id);
+  auto no_quorum
+    = o.code == errc::unavailable || o.code == errc::quorum_not_met;
+  c.last_code = no_quorum ? o.code : errc::none;
+  c.last_text = o.text;
   // The first repetition goes to another node at once; with only one node it
   // would meet the same answer.
   auto again = c.attempts++;
@@ -86,6 +103,7 @@ void router_state::refuse(const node_session& s, call&& c) {
   outcome o;
   o.code = errc::overloaded;
   o.text = to_string(s.where) + " is overloaded; not sent, try again later";
+  explain_unsent(c, &s, o);
   finish(std::move(c), std::move(o));
 }
 
@@ -94,6 +112,7 @@ double router_state::draw() {
 }
 
 void router_state::note_end(node_session& s, const call& c, bool served) {
+  s.missing_replicas.reset();
   s.overload.on_answer(now(), served, draw());
   // It is counted no more among those in flight.
   auto full = s.under_way() + 1 >= s.window.size();
@@ -115,6 +134,7 @@ void router_state::expire(call&& c, const node_session* at) {
       o.text
         = "sent, but the connection broke before the answer; then " + o.text;
   }
+  explain_unsent(c, at, o);
   finish(std::move(c), std::move(o));
 }
 
