@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(covey VERSION 0.1.0 LANGUAGES CXX C)
+project(covey VERSION 0.3.0 LANGUAGES CXX C)
 
 # Another project, which has this one by FetchContent or add_subdirectory, gets
 # the client library: nodes need more of Debian's packages.
@@ -47,7 +47,7 @@ find_library(CAF_CORE caf_core REQUIRED)
 find_library(CAF_IO caf_io REQUIRED)
 file(STRINGS "${CAF_INCLUDE_DIR}/caf/config.hpp" caf_version REGEX "#define CAF_VERSION 1706")
 if(NOT caf_version)
-  message(FATAL_ERROR "CAF 0.17.6 is required, exactly: install libcaf-dev of Debian 12.")
+  message(FATAL_ERROR "CAF 0.17.6 is required, exactly: install libcaf-dev of Debian 12 or 13.")
 endif()
 if(NOT COVEY_CLIENT_ONLY)
   find_package(spdlog REQUIRED)
@@ -112,8 +112,16 @@ function(covey_library name)
   endif()
 endfunction()
 
+# Checked on every build. Only this one source is recompiled for a new commit.
+set(commit_source ${PROJECT_BINARY_DIR}/generated/commit.cpp)
+add_custom_target(covey_commit
+  COMMAND ${CMAKE_COMMAND} -DOUTPUT=${commit_source} -P ${PROJECT_SOURCE_DIR}/scripts/commit.cmake
+  BYPRODUCTS ${commit_source} COMMENT "Checking the commit" VERBATIM)
+set_source_files_properties(${commit_source} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS core/*.cpp)
-covey_library(core ${sources} LINKS Threads::Threads)
+covey_library(core ${sources} ${commit_source} LINKS Threads::Threads)
+add_dependencies(covey_core covey_commit)
 target_include_directories(covey_core SYSTEM PRIVATE ${XXHASH_INCLUDE_DIR})
 
 if(NOT COVEY_CLIENT_ONLY)
@@ -135,6 +143,7 @@ if(NOT COVEY_FUZZ)
   endforeach()
   file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/generated)
   add_custom_target(covey_generated DEPENDS ${generated})
+  add_dependencies(covey_generated covey_commit)
   set_source_files_properties(${generated} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
   file(GLOB sources CONFIGURE_DEPENDS messages/*.cpp)
   covey_library(messages ${sources} ${generated}

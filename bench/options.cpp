@@ -117,8 +117,7 @@ void add_report_options(CLI::App& app, options& out, raw_options& raw) {
   app.add_flag("--json", out.json,
                "Write one JSON object, with the series, for programs");
   app.set_help_flag("-h,--help", "Print this and exit");
-  app.set_version_flag("--version",
-                       std::string{"covey-bench "} + client::version,
+  app.set_version_flag("--version", core::version_line("covey-bench"),
                        "Print the version and exit");
   app.footer(footer);
 }

@@ -66,7 +66,8 @@ find_dependency(OpenSSL)
 find_dependency(ZLIB)
 include(${CMAKE_CURRENT_LIST_DIR}/covey.cmake)
 ]])
+# Programs that ask for 0.1 must still find it.
 write_basic_package_version_file(${PROJECT_BINARY_DIR}/coveyConfigVersion.cmake
-                                 COMPATIBILITY SameMinorVersion)
+                                 COMPATIBILITY SameMajorVersion)
 install(FILES ${PROJECT_BINARY_DIR}/coveyConfig.cmake
               ${PROJECT_BINARY_DIR}/coveyConfigVersion.cmake DESTINATION ${package})

@@ -20,7 +20,7 @@ struct epoch_word {
   core::epoch_id id;
   std::string epoch;
   /// What led to it; empty if the sender does not say, and without the bytes.
-  core::epoch_history history;
+  core::epoch_history history{};
 };
 
 std::string serialize(const core::paxos_message& in);

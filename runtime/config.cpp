@@ -202,7 +202,7 @@ parse_result parse_node_config(const std::vector<std::string>& arguments) {
   if (line.help)
     return printed(help_text());
   if (line.version)
-    return printed(std::string{"coveyd "} + version + "\n");
+    return printed(core::version_line("coveyd") + "\n");
   if (line.file.empty())
     line.errors.emplace_back("command line: give a configuration file, as in "
                              "coveyd --config-file=configs/single.conf");

@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "covey/core/base/build.hpp"
 #include "covey/core/ring/epoch.hpp"
 #include "covey/runtime/logging.hpp"
 #include "covey/storage/wiredtiger_engine.hpp"
@@ -213,6 +214,8 @@ struct node_config {
   /// Members that the configuration lists, once `epoch` is another: where they
   /// are counts, who they are does not.
   std::vector<core::member> listed;
+  /// Keyspaces as configured, also once `epoch` is another.
+  std::vector<core::keyspace> listed_keyspaces;
   /// This node in `epoch.members`.
   core::member_index self = 0;
   /// Hash of the epoch that the cluster began with, if `epoch` is another.
@@ -233,7 +236,7 @@ struct parse_result {
 };
 
 /// Version of coveyd, as `--version` prints it.
-inline constexpr const char* version = "0.1.0";
+inline constexpr const char* version = core::build_version;
 
 /// Reads the command line and the file that it names. Opens nothing else: the
 /// data directory and the log file are for the caller to try.

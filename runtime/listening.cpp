@@ -2,23 +2,52 @@
 
 #include "covey/messages/network/socket.hpp"
 
+#include <cerrno>
+
 namespace covey::runtime {
 
-storage::failure why_not_listening(const node_section& x) {
-  if (auto why = network::why_unknown(x.address); !why.empty())
-    return {storage::failure_kind::passing,
-            "cannot listen at " + x.address + ":" + std::to_string(x.port)
-              + ": the name " + x.address + " cannot be looked up (" + why
-              + "): start again once it can, or change node.address"};
-  return "cannot listen at " + x.address + ":" + std::to_string(x.port)
-         + ": the address is in use or not of this machine; stop the other "
-           "process or change node.port";
+namespace {
+
+storage::failure diagnose_port(const std::string& address, uint16_t port,
+                               const char* address_setting,
+                               const char* port_setting) {
+  constexpr auto transient = storage::failure_kind::passing;
+  auto what = "cannot listen at " + address + ":" + std::to_string(port);
+  if (auto why = network::why_unknown(address); !why.empty())
+    return {transient, what + ": the name " + address + " cannot be looked up ("
+                         + why + "): start again once it can, or change "
+                         + address_setting};
+  switch (network::listen_error(address, port)) {
+    case EADDRINUSE:
+      return what + ": the address is in use; stop the other process or change "
+             + port_setting;
+    case EACCES:
+      return what + ": permission denied; grant CAP_NET_BIND_SERVICE or change "
+             + port_setting;
+    case EADDRNOTAVAIL:
+      return {transient, what
+                           + ": no network interface has this address; start "
+                             "again once the network is up, or change "
+                           + address_setting};
+    default:
+      return {transient, what + ": start again; if it keeps failing, check "
+                           + address_setting + " and the limit of open files"};
+  }
 }
 
-std::string port_in_use(const std::string& address, uint16_t port,
-                        const char* knob) {
-  return "cannot listen at " + address + ":" + std::to_string(port)
-         + ": stop the other process or change " + knob;
+} // namespace
+
+storage::failure why_not_listening(const node_section& node) {
+  return diagnose_port(node.address, node.port, "node.address", "node.port");
+}
+
+storage::failure why_not_listening(const http_section& http) {
+  return diagnose_port(http.address, http.port, "http.address", "http.port");
+}
+
+storage::failure why_not_listening(const node_section& node,
+                                   const redis_section& redis) {
+  return diagnose_port(node.address, redis.port, "node.address", "redis.port");
 }
 
 } // namespace covey::runtime

@@ -5,16 +5,13 @@
 #include "covey/runtime/config.hpp"
 #include "covey/storage/failure.hpp"
 
-#include <cstdint>
-#include <string>
-
 namespace covey::runtime {
 
-/// Why nobody can listen at the address of `x`, and what to do.
-storage::failure why_not_listening(const node_section& x);
-
-/// What to say of another port of the node that cannot be opened.
-std::string port_in_use(const std::string& address, uint16_t port,
-                        const char* knob);
+/// Why a port could not be opened, and what to do. A name that does not resolve
+/// and an address that no interface has are transient: both are common at boot.
+storage::failure why_not_listening(const node_section& node);
+storage::failure why_not_listening(const http_section& http);
+storage::failure why_not_listening(const node_section& node,
+                                   const redis_section& redis);
 
 } // namespace covey::runtime

@@ -17,6 +17,10 @@ std::string written_row(const core::uuid& peer) {
   return "written/" + core::to_string(peer);
 }
 
+std::string epoch_format_row(const core::uuid& peer) {
+  return "reads-epochs/" + core::to_string(peer);
+}
+
 /// Of a row that has exactly `count`.
 std::optional<std::vector<uint64_t>>
 read_integers(storage::session& from, const std::string& name, size_t count) {
@@ -50,6 +54,8 @@ void load_met_peers(storage::engine& engine, const node_context& node) {
     const auto& id = view->at(m).id;
     if (auto run = read_integers(*session, storage::met_name(id), 1))
       node.peers[m].run = run->front();
+    if (auto format = read_integers(*session, epoch_format_row(id), 1))
+      node.peers[m].epoch_format = static_cast<uint32_t>(format->front());
     if (auto written = read_integers(*session, written_row(id), 2)) {
       node.peers[m].written_run = written->front();
       node.peers[m].written = written->back();
@@ -63,6 +69,10 @@ kept_rows met_run(const core::uuid& peer, uint64_t run) {
 
 kept_rows met_written(const core::uuid& peer, uint64_t run, uint64_t written) {
   return row_of(written_row(peer), {run, written});
+}
+
+kept_rows met_epoch_format(const core::uuid& peer, uint32_t format) {
+  return row_of(epoch_format_row(peer), {format});
 }
 
 void load_token_format(storage::engine& engine, const node_context& node) {

@@ -7,6 +7,7 @@
 #include "covey/runtime/disk_doubt.hpp"
 #include "covey/runtime/few_threads.hpp"
 #include "covey/runtime/http/operator_port.hpp"
+#include "covey/runtime/ignored_settings.hpp"
 #include "covey/runtime/listening.hpp"
 #include "covey/runtime/met_peers.hpp"
 #include "covey/runtime/node_clocks.hpp"
@@ -121,7 +122,7 @@ bool node::impl::open_http(storage::failure& error) {
   std::string why;
   http = operator_port::open(config.http, latencies, loop, why);
   if (!http)
-    error = why;
+    error = why_not_listening(config.http);
   return http != nullptr;
 }
 
@@ -167,6 +168,7 @@ void node::impl::start_actors(node_events events) {
   for (const auto& x : config.join)
     context->addresses.unnamed.push_back({{}, x.host, x.port});
   context->redis_port = config.redis.port;
+  context->build = core::build_id();
   context->wall_us = [begun_us = wall_us() - uptime_us()] {
     return begun_us + uptime_us();
   };
@@ -192,6 +194,10 @@ void node::impl::start_actors(node_events events) {
   context->on_run_met = [this](const core::uuid& peer, uint64_t run) {
     keep(met_run(peer, run));
   };
+  context->on_epoch_format_met
+    = [this](const core::uuid& peer, uint32_t format) {
+        keep(met_epoch_format(peer, format));
+      };
   context->on_written_met
     = [this](const core::uuid& peer, uint64_t run, uint64_t written) {
         keep(met_written(peer, run, written));
@@ -305,6 +311,9 @@ std::unique_ptr<node> node::start(const node_config& config, node_events events,
     return nullptr;
   }
   note_epoch(config, x->seed_hash(), *x->first_epoch);
+  for (const auto& line :
+       ignored_settings(config.listed_keyspaces, *x->first_epoch))
+    spdlog::warn("node: {}", line);
   x->sys = std::make_unique<caf::actor_system>(x->caf_settings);
   x->start_actors(std::move(events));
   x->loop->attach([&backend = x->sys->middleman().backend()](auto probe) {
@@ -359,15 +368,25 @@ void node::stop() {
       self->wait_for(x.redis);
       x.redis = nullptr;
     }
-    std::lock_guard<std::mutex> guard{x.children_mutex};
-    for (auto& [name, child] : x.children) {
+    // Not under the lock: a child may need it to finish its last message.
+    std::map<std::string, caf::strong_actor_ptr> children;
+    {
+      std::lock_guard<std::mutex> guard{x.children_mutex};
+      children.swap(x.children);
+    }
+    for (auto& [name, child] : children) {
       auto actor = caf::actor_cast<caf::actor>(child);
       self->send_exit(actor, caf::exit_reason::user_shutdown);
       self->wait_for(actor);
     }
-    x.children.clear();
+    children.clear();
     self->send_exit(x.supervisor, caf::exit_reason::user_shutdown);
     self->wait_for(x.supervisor);
+    {
+      // Links that the supervisor started in the meantime.
+      std::lock_guard<std::mutex> guard{x.children_mutex};
+      x.children.clear();
+    }
     self->send_exit(x.knocker, caf::exit_reason::user_shutdown);
     self->wait_for(x.knocker);
     x.knocker = knocker_actor{};

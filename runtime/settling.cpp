@@ -92,11 +92,11 @@ bool can_open_ports(const node_config& config, storage::failure& error) {
     return false;
   }
   if (http.port != 0 && !network::can_listen(http.address, http.port)) {
-    error = port_in_use(http.address, http.port, "http.port");
+    error = why_not_listening(http);
     return false;
   }
   if (redis.port != 0 && !network::can_listen(node.address, redis.port)) {
-    error = port_in_use(node.address, redis.port, "redis.port");
+    error = why_not_listening(node, redis);
     return false;
   }
   return true;
@@ -108,7 +108,8 @@ next_step apply(const node_config& config, storage::member_mark& mark,
   core::backoff pauses{250, 10'000};
   std::random_device entropy;
   std::set<std::string> told;
-  auto began = std::chrono::steady_clock::now();
+  // Counted from the first refusal: the cluster may be down for long.
+  auto give_up_at = std::chrono::steady_clock::time_point::max();
   for (;;) {
     applicant candidate{config, mark};
     if (!can_open_ports(config, error))
@@ -133,9 +134,10 @@ next_step apply(const node_config& config, storage::member_mark& mark,
           return next_step::fail;
         break;
       }
-      auto patient
-        = std::chrono::steady_clock::now() < began + refusal_patience;
-      if (answer.refused && (answer.final || !patient)) {
+      auto now = std::chrono::steady_clock::now();
+      if (answer.refused)
+        give_up_at = std::min(give_up_at, now + refusal_patience);
+      if (answer.refused && (answer.final || now >= give_up_at)) {
         // Nobody has taken the id: the next start begins anew.
         storage::forget_member(config.node.data_directory);
         error = answer.text;
@@ -230,6 +232,7 @@ next_step settle(node_config& config, const interruptible_wait& wait,
     error = network::check(files, network::tls_role::node);
   if (!error.empty())
     return next_step::fail;
+  config.listed_keyspaces = config.epoch.keyspaces;
   auto next = identify(config, wait, error);
   if (next != next_step::serve || serves_without_data(config))
     return next;

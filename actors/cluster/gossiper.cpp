@@ -99,6 +99,7 @@ core::own_state gossiper_state::own() {
   out.disk_full = node->disk_full;
   out.told = node->peers[node->self].told.get();
   out.redis_port = node->redis_port;
+  out.build = node->build;
   const auto& me = view->at(node->self);
   const auto& here = node->addresses.own;
   if (here.host != me.host || here.port != me.port) {
@@ -291,7 +292,12 @@ void gossiper_state::count() {
     if (m == node->self)
       continue;
     peer.health = static_cast<uint8_t>(membership->view().state_of(m));
-    peer.epoch_format = row.epoch_format;
+    // Until it is heard from, the format stored by an earlier run applies.
+    // The first version of a row is blank.
+    if (row.version > 1
+        && peer.epoch_format.exchange(row.epoch_format) != row.epoch_format
+        && node->on_epoch_format_met)
+      node->on_epoch_format_met(row.id, row.epoch_format);
     peer.told.set(row.told);
     peer.redis_port = row.redis_port;
   }

@@ -14,11 +14,11 @@ gossiper_state::names_of(const std::vector<core::member_index>& members) const {
 
 void gossiper_state::log_health(core::member_index m) const {
   const auto& now = membership->view().members[m];
-  const auto& name = view->at(m).name;
+  const auto& peer = view->at(m).name;
   if (now.state == core::health::up)
-    node->log->info("gossiper: {} is up, run {}", name, now.run);
+    node->log->info("gossiper: {} is up, run {}", peer, now.run);
   else
-    node->log->warn("gossiper: {} is {}, run {}: not heard by {}", name,
+    node->log->warn("gossiper: {} is {}, run {}: not heard by {}", peer,
                     now.state == core::health::down ? "down" : "suspect",
                     now.run, names_of(now.accusers));
 }

@@ -112,6 +112,8 @@ struct node_context {
   std::shared_ptr<spdlog::logger> log;
   /// Where this node speaks the Redis protocol; 0: nowhere.
   uint16_t redis_port = 0;
+  /// Version and commit of this program.
+  std::string build;
   core::member_index self = 0;
   /// Number of the epoch that the process began with.
   uint64_t first_epoch = 0;
@@ -170,6 +172,9 @@ struct node_context {
   std::function<void()> on_disk_whole;
   /// A later run of a peer was met than before; may be empty.
   std::function<void(const core::uuid& peer, uint64_t run)> on_run_met;
+  /// A peer reports another epoch format than before; may be empty.
+  std::function<void(const core::uuid& peer, uint32_t format)>
+    on_epoch_format_met;
   /// A peer has told now and then how much it has written; may be empty.
   std::function<void(const core::uuid& peer, uint64_t run, uint64_t written)>
     on_written_met;

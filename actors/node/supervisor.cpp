@@ -100,7 +100,7 @@ void supervisor_state::drain() {
       },
       [this](const caf::error&) {
         node->log->warn("supervisor stops with {} requests in flight",
-                        node->counters.inflight);
+                        node->counters.inflight.load());
         drain_shards();
       });
 }

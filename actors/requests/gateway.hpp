@@ -196,8 +196,9 @@ struct gateway_state {
   caf::typed_response_promise<wire::KeyspaceReply>
   change_keyspace(const wire::KeyspaceRequest& in);
   /// `format`: what the epoch needs that was asked for.
-  void answer_keyspace(const std::string& name, const epoch_outcome& outcome,
-                       uint32_t format, wire::KeyspaceReply out,
+  void answer_keyspace(const std::string& keyspace,
+                       const epoch_outcome& outcome, uint32_t format,
+                       wire::KeyspaceReply out,
                        caf::typed_response_promise<wire::KeyspaceReply> to);
 
   // gateway_members.cpp

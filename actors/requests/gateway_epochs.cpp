@@ -56,10 +56,14 @@ void gateway_state::propose(
 }
 
 const core::member* gateway_state::too_old_for(uint32_t format) const {
+  // Every member already has to read the current epoch.
+  if (format <= core::format_of(view->epoch()))
+    return nullptr;
   const auto& members = view->epoch().members;
   for (core::member_index m = 0; m < members.size(); ++m)
     if (members[m].state != core::member_state::removed && m != node->self
-        && liveness->epoch_format(m) < format)
+        && liveness->epoch_format(m) < format
+        && node->peers[m].epoch_format < format)
       return &members[m];
   return nullptr;
 }
@@ -113,17 +117,17 @@ gateway_state::change_keyspace(const wire::KeyspaceRequest& in) {
   }
   propose(std::move(change), error, in.dry_run(), in.deadline_us(),
           [this, promise, format, id = in.id(),
-           name = in.name()](const epoch_outcome& x) {
+           keyspace = in.name()](const epoch_outcome& x) {
             wire::KeyspaceReply out;
             out.set_id(id);
             to_wire(x, out);
-            answer_keyspace(name, x, format, std::move(out), promise);
+            answer_keyspace(keyspace, x, format, std::move(out), promise);
           });
   return promise;
 }
 
 void gateway_state::answer_keyspace(
-  const std::string& name, const epoch_outcome& outcome, uint32_t format,
+  const std::string& keyspace, const epoch_outcome& outcome, uint32_t format,
   wire::KeyspaceReply out,
   caf::typed_response_promise<wire::KeyspaceReply> to) {
   if (outcome.code == errc::none && format == core::emptied_epoch_format) {
@@ -135,7 +139,7 @@ void gateway_state::answer_keyspace(
     return;
   }
   const auto& made = outcome.made;
-  const auto* ks = made ? made->find_keyspace(name) : nullptr;
+  const auto* ks = made ? made->find_keyspace(keyspace) : nullptr;
   auto change
     = ks != nullptr ? core::id_of_group(core::group_of(*ks)) : core::uuid{};
   // Of another node's epoch it may be known that this replication holds.

@@ -184,6 +184,11 @@ void gateway_state::answer_members(const wire::MemberRequest& in,
     if (auto known = outcome.before; known && brings_a_node(in))
       if (auto who = concerned(in, *known); known->find_member(who))
         out.set_member_id(core::to_string(who));
+    // A refusal would make the new node exit, but a full queue drains.
+    if (brings_a_node(in) && outcome.code == errc::change_refused
+        && out.member_id().empty() && outcome.before
+        && outcome.before->changes.size() >= core::max_changes)
+      out.set_code(static_cast<uint32_t>(errc::unavailable));
     promise.deliver(std::move(out));
     return;
   }

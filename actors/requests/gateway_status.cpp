@@ -139,6 +139,7 @@ void add_liveness(const node_context& node, const core::cluster_view& view,
   row.set_run(std::max<uint64_t>(x.run, node.peers[m].run));
   row.set_stalled(x.stalled);
   row.set_disk_full(x.disk_full);
+  row.set_build(x.build);
   row.set_catching_up(x.catching_up);
   for (auto accuser : x.accusers)
     row.add_accusers(view.at(accuser).name);

@@ -56,7 +56,8 @@ ordered_json members_json(const wire::StatusReply& s) {
        {"clock_ahead_us", m.clock_ahead_us()},
        {"clock_off", m.clock_off()},
        {"requests_in_flight", m.load()},
-       {"unflushed_ms", m.unflushed_ms()}});
+       {"unflushed_ms", m.unflushed_ms()},
+       {"version", m.build()}});
   auto changes = ordered_json::array();
   for (auto& c : s.changes())
     changes.push_back({{"member", c.member()},
@@ -113,7 +114,7 @@ std::string changes_text(const wire::StatusReply& s) {
 
 std::string members_text(const wire::StatusReply& s) {
   table t{{"MEMBER", "ID", "ADDRESS", "RACK", "DC", "STATE", "FOR",
-           "ACCORDING TO", "RUN", "HEARTBEAT", "ROUND TRIP"},
+           "ACCORDING TO", "RUN", "HEARTBEAT", "ROUND TRIP", "VERSION"},
           {6, 8, 9, 10}};
   for (auto& m : s.members()) {
     auto other = m.name() != s.node();
@@ -122,7 +123,8 @@ std::string members_text(const wire::StatusReply& s) {
            m.data_centre(), state_text(m), show_seconds(lasts_ms(s, m) / 1000),
            according_to(m), met ? std::to_string(m.run()) : "-",
            met && other ? show_microseconds(m.heartbeat_age_ms() * 1000) : "-",
-           m.up() && other ? show_microseconds(m.round_trip_us()) : "-"});
+           m.up() && other ? show_microseconds(m.round_trip_us()) : "-",
+           m.build().empty() ? "-" : m.build()});
   }
   return "members of " + s.cluster() + ", as " + s.node() + " sees them\n\n"
          + t.str() + data_centres_text(data_centres_of(s, is_healthy))

@@ -84,7 +84,7 @@ void add_global_options(CLI::App& app, options& out, raw_options& raw) {
                       "'covey status' lists them");
   app.add_flag("--json", out.json, "Write JSON, for programs");
   app.set_help_flag("-h,--help", "Print this and exit");
-  app.set_version_flag("--version", std::string{"covey "} + version,
+  app.set_version_flag("--version", core::version_line("covey"),
                        "Print the version and exit");
   app.footer(footer);
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/client/command/cluster_options.hpp"
+#include "covey/core/base/build.hpp"
 #include "covey/core/ring/slot.hpp"
 #include "covey/core/scaling/scaling_advice.hpp"
 
@@ -13,7 +14,7 @@
 
 namespace covey::client {
 
-inline constexpr const char* version = "0.1.0";
+inline constexpr const char* version = core::build_version;
 
 struct scaling_options {
   /// plan, status, pause or resume.

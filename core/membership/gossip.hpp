@@ -103,6 +103,8 @@ struct member_row {
   uint16_t port = 0;
   /// At most `max_watchers`.
   std::vector<accusation> accuses;
+  /// Its `build_id`. Empty if a node older than 0.3.0 wrote or relayed the row.
+  std::string build{};
 };
 
 /// Which version of a row the sender has.

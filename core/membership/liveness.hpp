@@ -6,6 +6,7 @@
 #include "covey/core/ring/epoch.hpp"
 
 #include <cstdint>
+#include <string>
 #include <vector>
 
 namespace covey::core {
@@ -36,6 +37,8 @@ struct member_liveness {
   std::vector<member_index> accusers;
   /// As it says itself. Views are renewed for what `is_news` only.
   move_state moving;
+  /// Version and commit; empty if unknown.
+  std::string build{};
 };
 
 /// By member index. A member beyond the end counts as up.

@@ -81,7 +81,8 @@ void membership::update_own(uint64_t now_ms, const own_state& own) {
   auto accuses = accusations(now_ms);
   auto news = accuses != row.accuses || own.catching_up != row.catching_up
               || own.disk_full != row.disk_full || own.host != row.host
-              || own.port != row.port || is_news(row.moving, own.moving);
+              || own.port != row.port || own.build != row.build
+              || is_news(row.moving, own.moving);
   if (!news && heartbeat == row.heartbeat)
     return;
   for (const auto& x : accuses)
@@ -97,6 +98,7 @@ void membership::update_own(uint64_t now_ms, const own_state& own) {
   row.carriers_ms = own.carriers_ms;
   row.told = own.told;
   row.redis_port = own.redis_port;
+  row.build = own.build;
   row.written = own.written;
   row.token_format = own.token_format;
   row.epoch_format = own.epoch_format;
@@ -234,6 +236,9 @@ member_liveness membership::judge(member_index m,
     out.token_format = row.token_format;
     out.epoch_format = row.epoch_format;
     out.disk_full = row.disk_full;
+    // Older nodes drop the field when they relay a row.
+    out.build
+      = row.build.empty() && before.run == out.run ? before.build : row.build;
   }
   if (m == table_.self())
     return out;
@@ -294,7 +299,7 @@ bool membership::refresh(uint64_t now_ms, uint64_t wall_us) {
               || now.catching_up != old.catching_up
               || now.token_format != old.token_format
               || now.epoch_format != old.epoch_format
-              || now.disk_full != old.disk_full
+              || now.disk_full != old.disk_full || now.build != old.build
               || is_news(old.moving, now.moving)
               || now.accusers != old.accusers;
     old = std::move(now);

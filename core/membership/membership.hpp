@@ -40,6 +40,7 @@ struct own_state {
   uint16_t redis_port = 0;
   std::string host;
   uint16_t port = 0;
+  std::string build{};
 };
 
 /// What has happened so far, for people.

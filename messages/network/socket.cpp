@@ -93,20 +93,28 @@ std::string why_unknown(const std::string& host) {
   return failure != 0 ? lower_first(::gai_strerror(failure)) : std::string{};
 }
 
-bool can_listen(const std::string& host, uint16_t port) {
+int listen_error(const std::string& host, uint16_t port) {
   auto failure = 0;
   auto found = look_up(host, port, failure);
-  auto bound = false;
-  for (auto* i = found.get(); i != nullptr && !bound; i = i->ai_next) {
+  auto result = EADDRNOTAVAIL;
+  for (auto* i = found.get(); i != nullptr && result != 0; i = i->ai_next) {
     auto fd = ::socket(i->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (fd < 0)
+      continue;
     // Connections that have ended are no hindrance.
     int on = 1;
     ::setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
-    bound = ::bind(fd, i->ai_addr, i->ai_addrlen) == 0;
-    if (fd >= 0)
-      ::close(fd);
+    if (::bind(fd, i->ai_addr, i->ai_addrlen) == 0)
+      result = 0;
+    else if (errno != EADDRNOTAVAIL)
+      result = errno;
+    ::close(fd);
   }
-  return bound;
+  return result;
+}
+
+bool can_listen(const std::string& host, uint16_t port) {
+  return listen_error(host, port) == 0;
 }
 
 uint64_t raise_descriptor_limit() {

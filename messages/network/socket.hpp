@@ -23,6 +23,9 @@ bool refuses_tcp(const std::string& host, uint16_t port,
 /// takes.
 std::string why_unknown(const std::string& host);
 
+/// The errno with which listening there fails now; 0 if it works.
+int listen_error(const std::string& host, uint16_t port);
+
 /// True if this process could listen there now: the address is of this machine,
 /// and nobody else listens at the port.
 bool can_listen(const std::string& host, uint16_t port);

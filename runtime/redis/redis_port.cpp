@@ -20,7 +20,7 @@ std::shared_ptr<redis_gateway_config> open_redis_port(const node_config& config,
   auto socket = caf::io::network::new_tcp_acceptor_impl(
     at.port, config.node.address.c_str(), true);
   if (!socket) {
-    error = port_in_use(config.node.address, at.port, "redis.port");
+    error = why_not_listening(config.node, at);
     return nullptr;
   }
   out->socket = *socket;

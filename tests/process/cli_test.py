@@ -89,8 +89,8 @@ class HelpTest(ProcessTest):
 
     def test_both_programs_tell_one_version(self):
         covey, coveyd = self.text(COVEY, "--version"), self.text(COVEYD, "--version")
-        self.assertRegex(covey, r"^covey \d+\.\d+\.\d+\n$")
-        self.assertEqual(covey.split()[1], coveyd.split()[1])
+        self.assertRegex(covey, r"^covey \d+\.\d+\.\d+ \(commit [\w-]+\)\n$")
+        self.assertEqual(covey.split()[1:], coveyd.split()[1:])
 
 
 class UsageTest(ProcessTest):

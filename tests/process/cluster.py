@@ -128,6 +128,16 @@ class Cluster:
         for node in self:
             node.start()
         self.wait_until_whole()
+        for node in self:
+            wait_until(lambda node=node: self.knows_versions(node), START_SECONDS, "gossip arrives")
+
+    def knows_versions(self, node):
+        """Until then it refuses changes that older nodes could not read. Those report none."""
+        asked = self.covey("members", "--json", via=node.name)
+        return asked.code == 0 and all(
+            x.get("version") or x["heartbeat"] > 1 or not x["connected"]
+            for x in json.loads(asked.out)["members"]
+        )
 
     def wait_until_whole(self):
         """Waits until every node that runs sees every node that runs."""

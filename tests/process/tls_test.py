@@ -91,7 +91,7 @@ class FilesTest(ProcessTest):
         self.refused(refused, 1, "192.0.2.1", "TLS", "security.insecure")
         # With TLS it is let through, to fail at what is not our address.
         knobs = alone | CERTIFICATES.knobs("n1.crt", "n1.key")
-        self.refused(cluster["n1"].start_refused(**knobs), 1, "cannot listen")
+        self.refused(cluster["n1"].start_refused(**knobs), 70, "cannot listen")
 
 
 def stranger_context(certificate=None, key=None):

@@ -226,7 +226,8 @@ CAF_TEST(help names every knob with its default and range) {
 
 CAF_TEST(the version is that of the build) {
   auto text = parse_node_config({"--version"}).text;
-  CAF_CHECK_EQUAL(text, "coveyd " + std::string{version} + "\n");
+  CAF_CHECK_EQUAL(text, "coveyd " + std::string{version} + " (commit "
+                          + covey::core::build_commit() + ")\n");
   std::ifstream in{source_folder() / "CMakeLists.txt"};
   std::stringstream build;
   build << in.rdbuf();

@@ -1,0 +1,53 @@
+#include "covey/runtime/ignored_settings.hpp"
+
+#include "covey/runtime/config_section.hpp"
+
+#include <spdlog/fmt/fmt.h>
+
+namespace covey::runtime {
+
+namespace {
+
+std::string setting_text(const knob& setting, const core::keyspace& keyspace) {
+  config_draft draft;
+  draft.keyspaces[keyspace.name] = keyspace;
+  return to_string(setting.load(draft, keyspace.name));
+}
+
+} // namespace
+
+std::vector<std::string>
+ignored_settings(const std::vector<core::keyspace>& configured,
+                 const core::epoch& current) {
+  std::vector<knob> settings;
+  add_keyspace_knobs(settings);
+  std::vector<std::string> result;
+  for (const auto& wanted : configured) {
+    const auto* actual = current.find_keyspace(wanted.name);
+    if (actual == nullptr) {
+      result.push_back(
+        fmt::format("[keyspaces.{0}] is ignored, because keyspaces are now "
+                    "stored in the cluster: run 'covey keyspace add {0}'",
+                    wanted.name));
+      continue;
+    }
+    for (const auto& setting : settings) {
+      // The file cannot always follow these commands: it may list too few
+      // members for the new replication, and always has a keyspace.
+      if (actual->removed
+          || (setting.key == "replication" && actual->own_group != 0))
+        continue;
+      auto in_file = setting_text(setting, wanted);
+      auto in_effect = setting_text(setting, *actual);
+      if (in_file != in_effect)
+        result.push_back(fmt::format(
+          "keyspaces.{0}.{1} = {2} is ignored, because keyspaces are now "
+          "stored in the cluster, which has {3}: use 'covey keyspace alter "
+          "{0}', or make the configuration match",
+          wanted.name, setting.key, in_file, in_effect));
+    }
+  }
+  return result;
+}
+
+} // namespace covey::runtime
