@@ -12,6 +12,13 @@ foreach(file IN LISTS files)
     ENVIRONMENT "COVEY_BIN=$<TARGET_FILE_DIR:coveyd>")
 endforeach()
 set_tests_properties(process.package PROPERTIES TIMEOUT 900)
+# Compiles on all cores unless it is cached. Skipped if the history lacks the commit.
+add_test(NAME process.release_from_git_history
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/releases.py)
+set_tests_properties(process.release_from_git_history PROPERTIES
+  LABELS process TIMEOUT 1800 RUN_SERIAL ON SKIP_RETURN_CODE 77)
+set_tests_properties(process.upgrade PROPERTIES
+  DEPENDS process.release_from_git_history TIMEOUT 900)
 # It compares what is served in one phase with another one.
 set_tests_properties(process.overload PROPERTIES RUN_SERIAL ON)
 

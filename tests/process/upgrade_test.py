@@ -1,8 +1,8 @@
-"""What those who run the first release are promised: its store opens whole, and its nodes
-are replaced one by one while clients of both versions go on.
+"""The promises to users of a release: its store reads the same, and its nodes can be replaced
+one by one while clients of both versions keep running.
 
-tests/released/ has the programs of each release, and a store that they wrote: three nodes,
-one of them killed, with hints waiting and deleted keys."""
+tests/released/ has a store written by each release: three nodes, one of them killed, with
+pending hints and deleted keys. releases.py provides the programs."""
 
 import itertools
 import json
@@ -11,16 +11,18 @@ import pathlib
 import shutil
 import signal
 import subprocess
-import tarfile
 import tempfile
 import threading
 import unittest
 
-from programs import BIN, START_SECONDS, STOP_SECONDS, run_program, wait_until
+import releases
+from cluster import PROMPT_STOP_SECONDS
+from programs import BIN, START_SECONDS, run_program, wait_until
 
-RELEASE = pathlib.Path(__file__).resolve().parents[1] / "released" / "6568954"
+STORES = releases.ROOT / "tests/released"
 # The store's epoch has these addresses.
 NODES = ["127.0.0.1:27101", "127.0.0.1:27102", "127.0.0.1:27103"]
+REDIS_PORT = "27111"
 NEW = pathlib.Path(BIN)
 Record = tuple[str, str]
 
@@ -55,19 +57,25 @@ class Load(threading.Thread):
 
 
 class UpgradeTest(unittest.TestCase):
+    def __init__(self, method: str, release: str = "") -> None:
+        super().__init__(method)
+        self.release = release
+        self.store = STORES / release
+
+    def shortDescription(self) -> str:
+        return f"release {self.release}"
+
     def setUp(self) -> None:
         self.home = pathlib.Path(tempfile.mkdtemp(prefix="covey-upgrade-"))
         self.addCleanup(shutil.rmtree, self.home)
         self.running: dict[int, subprocess.Popen[bytes]] = {}
         self.addCleanup(self.kill_all)
         self.old = self.home / "old"
-        self.old.mkdir()
-        for name in "coveyd", "covey":
-            with lzma.open(RELEASE / f"{name}.xz") as packed:
-                (self.old / name).write_bytes(packed.read())
-            (self.old / name).chmod(0o755)
-        with tarfile.open(RELEASE / "data.tar.xz") as packed_data:
-            packed_data.extractall(self.home)
+        subprocess.run(["tar", "-xf", self.store / "data.tar.xz", "-C", self.home], check=True)
+
+    def tearDown(self) -> None:
+        for number in list(self.running):
+            self.stop(number)
 
     def kill_all(self) -> None:
         for node in self.running.values():
@@ -83,9 +91,9 @@ class UpgradeTest(unittest.TestCase):
             )  # fmt: skip
 
     def stop(self, number: int) -> None:
-        node = self.running.pop(number)
+        node = self.running[number]
         node.send_signal(signal.SIGTERM)
-        self.assertEqual(node.wait(STOP_SECONDS), 0, self.logs())
+        self.assertEqual(node.wait(PROMPT_STOP_SECONDS), 0, self.logs())
 
     def logs(self) -> str:
         return "\n".join(log.read_text()[-1500:] for log in sorted(self.home.glob("*.log")))
@@ -102,21 +110,34 @@ class UpgradeTest(unittest.TestCase):
 
         wait_until(is_whole, START_SECONDS, "every replica answers at each node")
 
+    def covey(self, keyspace: str, *arguments: str) -> bytes:
+        command = [NEW / "covey", "--node", ",".join(NODES), "--keyspace", keyspace]
+        outcome = run_program([*command, *arguments])
+        self.assertEqual(outcome.code, 0, outcome.err)
+        return outcome.out
+
+    def expected(self, keyspace: str) -> set[Record]:
+        return records(lzma.decompress((self.store / f"expected.{keyspace}.jsonl.xz").read_bytes()))
+
     def test_a_store_of_the_release_reads_the_same(self) -> None:
         for number in 1, 2, 3:
             self.start(number, NEW)
         self.wait_until_whole()
         for keyspace in "default", "lww", "photos":
             with self.subTest(keyspace):
-                command = ["--node", ",".join(NODES), "--keyspace", keyspace, "export"]
-                found = run_program([NEW / "covey", *command])
-                self.assertEqual(found.code, 0, found.err)
-                with lzma.open(RELEASE / f"expected.{keyspace}.jsonl.xz") as expected:
-                    self.assertEqual(records(found.out), records(expected.read()))
-        for number in 1, 2, 3:
-            self.stop(number)
+                self.assertEqual(records(self.covey(keyspace, "export")), self.expected(keyspace))
+        if (self.home / "backups").exists():
+            self.covey("lww", "restore", str(self.home / "backups"), "--as", "restored")
+            self.assertEqual(records(self.covey("restored", "export")), self.expected("lww"))
+        if (commands := self.store / "redis.commands").exists():
+            replies = run_program(["redis-cli", "-p", REDIS_PORT], commands.read_bytes())
+            self.assertEqual(replies.out, (self.store / "redis.expected").read_bytes())
 
-    def test_nodes_are_replaced_one_by_one_and_one_back_again_under_load(self) -> None:
+    def test_nodes_are_upgraded_and_rolled_back_under_load(self) -> None:
+        try:
+            releases.install(self.release, self.old)
+        except releases.NotInHistory as missing:
+            self.skipTest(str(missing))
         shutil.rmtree(self.home / "data")
         (self.home / "data").mkdir()
         for number in 1, 2, 3:
@@ -125,6 +146,7 @@ class UpgradeTest(unittest.TestCase):
         clients = [Load(self.old, "old"), Load(NEW, "new")]
         for client in clients:
             client.start()
+            self.addCleanup(client.over.set)
         for number, programs in (1, NEW), (2, NEW), (2, self.old), (2, NEW), (3, NEW):
             # As the page for operators says.
             asked = ["may-stop", f"n{number}", "--wait-s", str(START_SECONDS)]
@@ -135,12 +157,21 @@ class UpgradeTest(unittest.TestCase):
             self.stop(number)
             self.start(number, programs)
             self.wait_until_whole()
+        wait_until(lambda: all(x.done > 20 for x in clients), START_SECONDS, "clients progress")
         for client in clients:
             client.over.set()
             client.join()
             self.assertEqual(client.failures, [], self.logs())
-            self.assertGreater(client.done, 20)
+
+
+def load_tests(*_: object) -> unittest.TestSuite:
+    store = UpgradeTest.test_a_store_of_the_release_reads_the_same.__name__
+    rolling = UpgradeTest.test_nodes_are_upgraded_and_rolled_back_under_load.__name__
+    return unittest.TestSuite(
+        [UpgradeTest(store, release) for release in releases.RELEASES]
+        + [UpgradeTest(rolling, release) for release in releases.selected()]
+    )
 
 
 if __name__ == "__main__":
-    unittest.main()
+    unittest.main(verbosity=2)
