@@ -1,4 +1,4 @@
-# The commands of the README; each works from a fresh checkout of Debian 12.
+# The commands of the README; each works from a fresh checkout of Debian 12 or 13.
 
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
@@ -9,7 +9,7 @@ sources = $(shell find $(folders) -name '*.[ch]pp')
 
 .PHONY: help
 help: ## Prints this
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "make %-13s %s\n", $$1, $$2}' Makefile
+	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "make %-13s %s\n", $$1, $$2}' Makefile
 
 .PHONY: demo
 demo: build ## Shows a three-node cluster losing a node, and what it does about it
@@ -19,6 +19,19 @@ demo: build ## Shows a three-node cluster losing a node, and what it does about 
 test: everything ## Builds everything and runs all tests
 	@# CAF 0.17 may hang while it shuts down detached actors: one more try then.
 	@ctest --preset release --repeat after-timeout:3
+
+.PHONY: test-debian13
+test-debian13: ## Runs make demo and make test on the last commit in a Debian 13 chroot; as root
+	@scripts/in-debian.sh trixie 'make demo JOBS=$(JOBS) && make test JOBS=$(JOBS)'
+
+.PHONY: test-upgrades
+test-upgrades: setup-all build ## Upgrades a cluster from every release, not only the newest
+	@COVEY_RELEASES=all tests/process/releases.py
+	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B tests/process/upgrade_test.py
+
+.PHONY: histories
+histories: setup-all build ## Checks Redis commands for linearizability under faults: SECONDS=60 for each fault
+	@COVEY_BIN=build/release tests/histories/histories.py --seconds $(or $(SECONDS),60) --out build/histories
 
 .PHONY: build
 build: configure ## Builds build/release/coveyd and build/release/covey
@@ -54,7 +67,7 @@ package: setup ## Builds Debian packages of the last commit in build/packages
 	@scripts/build-packages.sh $(JOBS)
 
 .PHONY: package-test
-package-test: ## Installs, upgrades and removes them in a clean Debian 12; as root
+package-test: ## Installs, upgrades and removes them in a clean Debian; as root
 	@tests/package/install_test.sh
 
 .PHONY: certs
@@ -97,7 +110,7 @@ lint: setup-all ## Fails if a source is not formatted, or a script has faults
 	@clang-format --dry-run -Werror $(sources)
 	@shellcheck .ci/run $$(git ls-files '*.sh')
 	@flake8 $$(git ls-files '*.py')
-	@for folder in tests/process tests/chaos tests/storage/faults tests/tidy bench; do \
+	@for folder in tests/process tests/chaos tests/histories tests/storage/faults tests/tidy bench; do \
 	  MYPYPATH=tests/process:tests/chaos mypy $$folder/*.py || exit 1; done
 
 .PHONY: tidy

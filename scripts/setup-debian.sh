@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs the Debian 12 packages that are missing: what the programs are built
+# Installs the Debian 12 or 13 packages that are missing: what the programs are built
 # with; with the argument `all` what tests, benchmarks and checks need too; with
 # `ci` also what some tests of the HTTP and the Redis port do without if it is missing.
 set -euo pipefail
@@ -12,7 +12,7 @@ packages=(
 )
 if [[ ${1:-} == @(all|ci) ]]; then
   packages+=(libbenchmark-dev clang clang-format clang-tidy shellcheck flake8 mypy faketime vde2
-             redis-tools python3-redis libhiredis-dev)
+             redis-tools python3-redis libhiredis-dev libclang-rt-dev iproute2 procps xz-utils mount)
 fi
 if [ "${1:-}" = ci ]; then
   packages+=(prometheus chromium)
@@ -20,9 +20,19 @@ if [ "${1:-}" = ci ]; then
   command -v npm >/dev/null || packages+=(nodejs npm)
 fi
 
-if ! command -v dpkg-query >/dev/null; then
-  echo "setup: not a Debian system; please install what these packages hold: ${packages[*]}"
-  exit 0
+[ "${COVEY_SETUP:-}" != skip ] || exit 0
+
+os_field() { sed -n "s/^$1=//p" "${COVEY_OS_RELEASE:-/etc/os-release}" 2>/dev/null | tr -d '"'; }
+if [[ ${COVEY_SETUP:-} != apt && "$(os_field ID) $(os_field VERSION_ID)" != debian\ 1[23] ]]; then
+  cat >&2 <<TEXT
+setup: $(os_field PRETTY_NAME || uname -s) is not supported. covey builds on Debian 12 and 13. You can:
+  - build in a Debian 13 container, virtual machine or chroot (docs/installing.md);
+  - on a Debian derivative, try its packages: export COVEY_SETUP=apt
+  - on another Linux, install CAF 0.17.6, WiredTiger 3.2.1 and the equivalents of the
+    packages below yourself, then: export COVEY_SETUP=skip
+${packages[*]}
+TEXT
+  exit 1
 fi
 
 missing=()

@@ -88,7 +88,7 @@ BENCHMARK(read_record)->Arg(small_value)->Arg(large_value);
 void context_there_and_back(benchmark::State& state) {
   auto key = key_of(4711);
   token_binding binding{99, 1, key};
-  token t{make_record(9, 3, "v").seen, 9};
+  token t{make_record(9, 3, "v").seen, 9, {}};
   for (auto _ : state) {
     auto bytes = encode_token(t, binding);
     benchmark::DoNotOptimize(decode_token(bytes, binding));

@@ -208,10 +208,10 @@ CAF_TEST(a welcome of another protocol or of a damaged run is not used) {
 }
 
 CAF_TEST(a refusal that tells of a later run shows that the disk is lost) {
-  std::vector<uint64_t> kept;
+  std::vector<uint64_t> runs;
   node->on_run_met = [&](const core::uuid& member, uint64_t run) {
     if (member == node->me().id)
-      kept.push_back(run);
+      runs.push_back(run);
   };
   dialled();
   auto in = welcome();
@@ -223,7 +223,7 @@ CAF_TEST(a refusal that tells of a later run shows that the disk is lost) {
     live_ms(2100);
     in.set_session(portal.hellos.back().session());
   }
-  CAF_CHECK(kept == std::vector<uint64_t>{25});
+  CAF_CHECK(runs == std::vector<uint64_t>{25});
 }
 
 CAF_TEST(who cannot be dialled is knocked at) {

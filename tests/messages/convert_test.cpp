@@ -252,7 +252,7 @@ CAF_TEST(a scan is answered with its entries and where to go on) {
   client_answer a;
   a.id = 3;
   a.verb = client_verb::scan;
-  a.entries = {{"k1", {"x"}}, {"k2", {"y", "z"}}};
+  a.entries = {{"k1", {"x"}, {}, {}}, {"k2", {"y", "z"}, {}, {}}};
   a.next_slot = 16384;
   a.next_after_key = "k2";
   wire::ScanReply out;

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Installs, upgrades, removes and purges the packages of `make package` in a
-# clean Debian 12 with systemd, in a container without a network. Needs root.
+# clean Debian of this version with systemd, in a container without a network. Needs root.
 #
 # usage: tests/package/install_test.sh
 set -euo pipefail
@@ -22,7 +22,8 @@ root=$home/root
 # What the packages depend on; the container itself cannot fetch it.
 needed=$(for package in "${packages[@]}"; do dpkg-deb --field "$package" Depends; done |
   sed 's/ ([^)]*)//g; s/ *| *[^,]*//g; s/, */\n/g' | sort -u | paste -sd ,)
-mmdebstrap --quiet --variant=minbase --include="systemd-sysv,dbus,logrotate,$needed" bookworm "$root"
+mmdebstrap --quiet --variant=minbase --include="systemd-sysv,dbus,logrotate,$needed" \
+  "$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)" "$root"
 
 # The same packages in the version of the release before: something to upgrade.
 mkdir "$root/new" "$root/old"

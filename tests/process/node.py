@@ -1,5 +1,6 @@
 """One coveyd process, and a port for it."""
 
+import atexit
 import os
 import signal
 import socket
@@ -15,7 +16,6 @@ class PortPool:
     """Ports that no other test takes while this process lives."""
 
     def __init__(self):
-        self.claims = []
         self.candidates = iter(PORTS)
 
     def take(self):
@@ -29,7 +29,7 @@ class PortPool:
             except OSError:
                 claim.close()
                 continue
-            self.claims.append(claim)
+            atexit.register(claim.close)
             return port
         raise AssertionError("no port is free")
 

@@ -140,6 +140,11 @@ class Author:
         return one(all_of)()
 
 
+def changed_since_7_0(words: list[str], reply: Any) -> bool:
+    """covey follows Redis 7.0. Later versions validate these arguments before the key."""
+    return words[0] in ("BITCOUNT", "BITPOS") and str(reply).startswith("-ERR")
+
+
 @unittest.skipIf(SERVER is None, "redis-tools is not installed")
 class RedisCompareTest(RedisCase):
     def start_server(self) -> int:
@@ -162,6 +167,9 @@ class RedisCompareTest(RedisCase):
 
     def test_commands_are_answered_as_by_redis(self) -> None:
         server = self.start_server()
+        probe = Connection(server)
+        self.addCleanup(probe.close)
+        newer = b"redis_version:7.0." not in probe.run(["INFO", "server"])
         _, ports = self.start_redis(1)
         for protocol in ("2", "3"):
             author = Author(int(protocol))
@@ -176,7 +184,7 @@ class RedisCompareTest(RedisCase):
                 expected, found = (connection.run(words) for connection in both)
                 if words[0] in UNORDERED and isinstance(expected, list):
                     expected, found = sorted(map(str, expected)), sorted(map(str, found))
-                if found != expected:
+                if found != expected and not (newer and changed_since_7_0(words, expected)):
                     different.append((words, found, expected))
             self.assertEqual(different[:10], [])
 
