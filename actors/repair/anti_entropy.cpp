@@ -2,6 +2,7 @@
 
 #include "covey/actors/repair/anti_entropy.hpp"
 
+#include "covey/core/repair/same_replicas.hpp"
 #include "covey/messages/burst.hpp"
 
 #include <algorithm>
@@ -49,12 +50,18 @@ void anti_entropy_state::start(const anti_entropy_config& cfg,
   adopt(node->newest_view());
 }
 
-/// What is under way was meant for the homes of before. Slots may have left and
-/// come back, so that nothing of before counts as compared.
+/// Exchanges, comparisons and purge proofs are valid for one set of replicas.
+/// The slot mover's requests are valid for one epoch.
 void anti_entropy_state::adopt(view_ptr next) {
-  if (running_)
+  auto keeps_progress = view != nullptr && core::same_replicas(*view, *next);
+  if (running_ && (!keeps_progress || is_wished(*running_)))
     end(false, errc::stale_epoch);
-  sessions_.clear();
+  if (!keeps_progress) {
+    sessions_.clear();
+    marks_.clear();
+    compared.clear();
+    proofs_.clear();
+  }
   view = std::move(next);
   links_.resize(std::max(links_.size(), view->members()));
   for (auto m : view->renewed()) {
@@ -71,10 +78,7 @@ void anti_entropy_state::adopt(view_ptr next) {
       shared_.erase(ks.group);
   }
   settled_.clear();
-  marks_.clear();
   wishes_.clear();
-  compared.clear();
-  proofs_.clear();
   for (core::member_index m = 0; m < view->members(); ++m)
     publish(m);
 }

@@ -28,6 +28,18 @@ struct fixture : test::exchange_fixture {
       run_ms(200);
     }
   }
+  /// Time passes as in `run_told`, with a new epoch every second.
+  void run_epochs(int seconds,
+                  const std::function<void(core::epoch&)>& change) {
+    for (int i = 0; i < seconds; ++i) {
+      next_view(change);
+      for (auto& n : nodes) {
+        n.context->replace_view(view);
+        tell(n.aut, view_atom::value, view);
+      }
+      run_told(1'000);
+    }
+  }
   /// Only the first two have slots of their own together.
   bool is_theirs(const slot_watermark& x) const {
     const auto& ks = keyspace("pair");
@@ -138,6 +150,32 @@ CAF_TEST(
     CAF_CHECK_EQUAL(n.shard->watermarks[0].slot, slot);
     CAF_CHECK_EQUAL(n.shard->watermarks[0].watermark_ms, 1'000u);
   }
+}
+
+CAF_TEST(epochs that move no slot do not restart proofs) {
+  start();
+  run_epochs(30, [](core::epoch& x) {
+    ++x.keyspaces.front().emptied_us;
+  });
+  CAF_REQUIRE(!nodes[0].shard->watermarks.empty());
+  for (const auto& x : nodes[0].shard->watermarks)
+    CAF_REQUIRE(is_theirs(x));
+}
+
+CAF_TEST(skipped epochs restart proofs) {
+  start();
+  run_epochs(30, [](core::epoch& x) {
+    ++x.id.number;
+  });
+  CAF_CHECK(nodes[0].shard->watermarks.empty());
+}
+
+CAF_TEST(epochs that move slots restart proofs) {
+  start();
+  run_epochs(30, [](core::epoch& x) {
+    x.members[2].weight = x.members[2].weight == 1 ? 2 : 1;
+  });
+  CAF_CHECK(nodes[0].shard->watermarks.empty());
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
