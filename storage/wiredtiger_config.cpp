@@ -52,6 +52,8 @@ std::string connection_config(const wiredtiger_options& options) {
   auto result
     = "create,session_max=256,cache_size=" + std::to_string(options.cache_mb)
       + "MB,eviction=(threads_min=1,threads_max=2)"
+        // Mapped pages are read without verifying their checksums.
+        ",mmap=false"
         // A page is reconciled once for many writes to it: docs/adr/0012.
         ",eviction_dirty_target=60,eviction_dirty_trigger=80"
         // fsync then has no metadata of the log file to write.

@@ -139,6 +139,7 @@ public:
     for (table_id shard = 0; shard < options_.shards; ++shard)
       bytes += read_table_bytes(upkeep_session_, table_uri(shard));
     result.emplace_back("table_bytes", bytes);
+    result.emplace_back("reusable_bytes", reusable_bytes_locked());
     result.emplace_back("disk_free_bytes",
                         free_bytes(options_.directory).value_or(0));
     return result;
@@ -176,9 +177,13 @@ private:
   /// always find a place there that is large enough: half of it counts.
   uint64_t reusable_bytes() {
     std::lock_guard<std::mutex> lock{upkeep_mutex_};
+    return reusable_bytes_locked() / 2;
+  }
+
+  uint64_t reusable_bytes_locked() {
     uint64_t result = 0;
     for (table_id shard = 0; shard < options_.shards; ++shard)
-      result += read_reusable_bytes(upkeep_session_, table_uri(shard)) / 2;
+      result += read_reusable_bytes(upkeep_session_, table_uri(shard));
     return result;
   }
 

@@ -24,7 +24,8 @@ struct wiredtiger_options {
   uint32_t leaf_page_kb = 8;
   uint64_t checkpoint_log_mb = 128;
   uint32_t checkpoint_interval_s = 30;
-  uint64_t log_file_mb = 64;
+  /// Small, because zero-filling the next file delays log syncs.
+  uint64_t log_file_mb = 8;
   /// Writes are refused when less than this is free on the file system.
   uint64_t min_free_mb = 512;
   /// False makes `flush` write the log without fsync, except once a second:

@@ -62,6 +62,7 @@ wiredtiger_session::~wiredtiger_session() {
 
 status wiredtiger_session::begin() {
   COVEY_CHECK(!active_);
+  throttle_.admit();
   auto result
     = connection_.translate(handle_->begin_transaction(handle_, nullptr));
   active_ = result == status::ok;
@@ -95,6 +96,9 @@ void wiredtiger_session::rollback() {
 status wiredtiger_session::get(table_id table, std::string_view key,
                                std::string_view& value) {
   COVEY_CHECK(!key.empty());
+  if (!active_)
+    throttle_.admit();
+  throttle_.count_page();
   auto* cursor = cursor_of(table);
   if (cursor == nullptr)
     return outcome_ = status::failed;
@@ -108,6 +112,7 @@ status wiredtiger_session::get(table_id table, std::string_view key,
   if (code == 0) {
     buffer_.assign(view(found));
     value = buffer_;
+    throttle_.count(value.size());
   }
   auto result = read_result(code);
   if (result != status::ok && result != status::not_found)
@@ -126,6 +131,7 @@ status wiredtiger_session::put(table_id table, std::string_view key,
   auto* cursor = begin_write(table, key);
   if (cursor == nullptr)
     return outcome_;
+  throttle_.count(value.size());
   auto bytes = item(value);
   cursor->set_value(cursor, &bytes);
   return end_write(cursor, cursor->insert(cursor));
@@ -155,6 +161,7 @@ WT_CURSOR* wiredtiger_session::begin_write(table_id table,
     outcome_ = status::failed;
     return nullptr;
   }
+  throttle_.count_page();
   auto bytes = item(key);
   cursor->set_key(cursor, &bytes);
   return cursor;
@@ -171,6 +178,8 @@ status wiredtiger_session::scan(
   const std::function<bool(std::string_view key, std::string_view value)>&
     visit) {
   COVEY_CHECK(!active_);
+  throttle_.admit();
+  throttle_.count_page();
   auto* cursor = table == system_table ? cursor_of(table) : scan_of(table);
   if (cursor == nullptr)
     return status::failed;
@@ -186,6 +195,7 @@ status wiredtiger_session::scan(
       code = cursor->get_value(cursor, &value);
     if (code != 0)
       break;
+    throttle_.count(key.size + value.size);
     if (!visit(view(key), view(value)))
       return status::ok;
   }

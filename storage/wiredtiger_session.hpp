@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/storage/wiredtiger_connection.hpp"
+#include "covey/storage/wiredtiger_throttle.hpp"
 
 #include <string>
 #include <vector>
@@ -54,6 +55,7 @@ private:
 
   wiredtiger_connection& connection_;
   WT_SESSION* handle_;
+  wiredtiger_throttle throttle_{handle_};
   /// One per shard, then the system table's; nullptr until opened.
   std::vector<WT_CURSOR*> cursors_;
   /// Of each shard's table.

@@ -37,67 +37,71 @@ constexpr named_statistic exported[] = {
   {"pinned_range", WT_STAT_CONN_TXN_PINNED_RANGE},
 };
 
-std::optional<uint64_t> read_value(WT_CURSOR* cursor, int key) {
-  const char* description = nullptr;
-  const char* text = nullptr;
-  int64_t value = 0;
-  cursor->set_key(cursor, key);
-  if (cursor->search(cursor) != 0
-      || cursor->get_value(cursor, &description, &text, &value) != 0)
-    return std::nullopt;
-  return static_cast<uint64_t>(value);
-}
+/// A snapshot of the statistics of the connection, or of one table.
+class statistics_cursor {
+public:
+  explicit statistics_cursor(WT_SESSION* session, const std::string& uri = {},
+                             const char* config = "statistics=(fast)") {
+    if (session->open_cursor(session, ("statistics:" + uri).c_str(), nullptr,
+                             config, &cursor_)
+        != 0)
+      cursor_ = nullptr;
+  }
+  ~statistics_cursor() {
+    if (cursor_ != nullptr)
+      cursor_->close(cursor_);
+  }
+  statistics_cursor(const statistics_cursor&) = delete;
+  statistics_cursor& operator=(const statistics_cursor&) = delete;
+
+  std::optional<uint64_t> read(int key) {
+    if (cursor_ == nullptr)
+      return std::nullopt;
+    const char* description = nullptr;
+    const char* text = nullptr;
+    int64_t value = 0;
+    cursor_->set_key(cursor_, key);
+    if (cursor_->search(cursor_) != 0
+        || cursor_->get_value(cursor_, &description, &text, &value) != 0)
+      return std::nullopt;
+    return static_cast<uint64_t>(value);
+  }
+
+private:
+  WT_CURSOR* cursor_ = nullptr;
+};
 
 } // namespace
 
 statistics read_wiredtiger_statistics(WT_SESSION* session) {
   statistics result;
-  WT_CURSOR* cursor = nullptr;
-  if (session->open_cursor(session, "statistics:", nullptr, "statistics=(fast)",
-                           &cursor)
-      != 0)
-    return result;
+  statistics_cursor cursor{session};
   for (const auto& x : exported)
-    if (auto value = read_value(cursor, x.key))
+    if (auto value = cursor.read(x.key))
       result.emplace_back(x.name, *value);
-  cursor->close(cursor);
   return result;
 }
 
 uint64_t read_dirty_bytes(WT_SESSION* session) {
-  WT_CURSOR* cursor = nullptr;
-  if (session->open_cursor(session, "statistics:", nullptr, "statistics=(fast)",
-                           &cursor)
-      != 0)
-    return 0;
-  auto result = read_value(cursor, WT_STAT_CONN_CACHE_BYTES_DIRTY).value_or(0);
-  cursor->close(cursor);
-  return result;
+  statistics_cursor cursor{session};
+  return cursor.read(WT_STAT_CONN_CACHE_BYTES_DIRTY).value_or(0);
+}
+
+cache_usage read_cache_usage(WT_SESSION* session) {
+  statistics_cursor cursor{session};
+  return {cursor.read(WT_STAT_CONN_CACHE_BYTES_INUSE).value_or(0),
+          cursor.read(WT_STAT_CONN_CACHE_BYTES_MAX).value_or(0)};
 }
 
 uint64_t read_reusable_bytes(WT_SESSION* session,
                              const std::string& table_uri) {
-  auto uri = "statistics:" + table_uri;
-  WT_CURSOR* cursor = nullptr;
-  if (session->open_cursor(session, uri.c_str(), nullptr, "statistics=(fast)",
-                           &cursor)
-      != 0)
-    return 0;
-  auto result = read_value(cursor, WT_STAT_DSRC_BLOCK_REUSE_BYTES).value_or(0);
-  cursor->close(cursor);
-  return result;
+  statistics_cursor cursor{session, table_uri};
+  return cursor.read(WT_STAT_DSRC_BLOCK_REUSE_BYTES).value_or(0);
 }
 
 uint64_t read_table_bytes(WT_SESSION* session, const std::string& table_uri) {
-  auto uri = "statistics:" + table_uri;
-  WT_CURSOR* cursor = nullptr;
-  if (session->open_cursor(session, uri.c_str(), nullptr, "statistics=(size)",
-                           &cursor)
-      != 0)
-    return 0;
-  auto result = read_value(cursor, WT_STAT_DSRC_BLOCK_SIZE).value_or(0);
-  cursor->close(cursor);
-  return result;
+  statistics_cursor cursor{session, table_uri, "statistics=(size)"};
+  return cursor.read(WT_STAT_DSRC_BLOCK_SIZE).value_or(0);
 }
 
 } // namespace covey::storage

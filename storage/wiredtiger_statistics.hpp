@@ -17,6 +17,14 @@ statistics read_wiredtiger_statistics(WT_SESSION* session);
 /// Of pages in memory that the next checkpoint has to write.
 uint64_t read_dirty_bytes(WT_SESSION* session);
 
+struct cache_usage {
+  uint64_t bytes = 0;
+  uint64_t max_bytes = 0;
+};
+
+/// Zeros if it cannot be read.
+cache_usage read_cache_usage(WT_SESSION* session);
+
 /// Room in the table's file that nothing takes; zero if that cannot be read.
 uint64_t read_reusable_bytes(WT_SESSION* session, const std::string& table_uri);
 

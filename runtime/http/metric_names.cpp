@@ -243,6 +243,8 @@ constexpr metric_name names[] = {
    "Transactions that the oldest open one keeps in memory."},
   {"engine.table_bytes", "engine_table_bytes", level, plain_number,
    "Data of this node on disk."},
+  {"engine.reusable_bytes", "engine_reusable_bytes", level, plain_number,
+   "Free space inside the table files."},
   {"engine.disk_free_bytes", "engine_disk_free_bytes", level, plain_number,
    "Room that is left on the disk."},
 };
