@@ -1,10 +1,14 @@
 #include "covey/runtime/process_time.hpp"
 
 #include <algorithm>
+#include <atomic>
+#include <ctime>
 #include <fstream>
+#include <pthread.h>
 #include <sched.h>
 #include <string>
 #include <sys/resource.h>
+#include <unistd.h>
 
 namespace covey::runtime {
 
@@ -15,31 +19,73 @@ uint64_t microseconds(const timeval& x) {
          + static_cast<uint64_t>(x.tv_usec);
 }
 
-/// The least that the groups of this process allow, in processors.
-double quota(double most) {
-  std::string group;
-  std::ifstream groups{"/proc/self/cgroup"};
-  while (std::getline(groups, group))
-    if (group.compare(0, 3, "0::") == 0)
-      break;
-  if (group.compare(0, 3, "0::") != 0)
-    return most;
-  group.erase(0, 3);
-  while (true) {
-    // "max 100000", or "150000 100000".
-    std::ifstream in{"/sys/fs/cgroup" + group + "/cpu.max"};
-    double used = 0;
-    double period = 0;
-    if (in >> used >> period && used > 0 && period > 0)
-      most = std::min(most, used / period);
-    auto slash = group.rfind('/');
-    if (group.empty() || slash == std::string::npos)
-      return most;
-    group.erase(slash);
+/// Process-wide, like the other measurements: coveyd has one event loop.
+struct {
+  std::atomic<pid_t> thread{0};
+  std::atomic<clockid_t> clock{0};
+  std::atomic<uint64_t> polled_ns{0};
+} measured_loop;
+
+void measure_loop(process_time& out) {
+  pid_t thread = measured_loop.thread;
+  timespec used{};
+  if (thread == 0 || ::clock_gettime(measured_loop.clock, &used) != 0)
+    return;
+  out.loop_used_us = microseconds({used.tv_sec, used.tv_nsec / 1000});
+  out.loop_polled_us = measured_loop.polled_ns / 1000;
+  // Not every kernel has this file.
+  std::ifstream in{"/proc/self/task/" + std::to_string(thread) + "/schedstat"};
+  uint64_t ran_ns = 0;
+  uint64_t queued_ns = 0;
+  if (in >> ran_ns >> queued_ns)
+    out.loop_queued_us = queued_ns / 1000;
+}
+
+/// No quota is written as "max" in v2 and as -1 in v1.
+double quota_in(const std::string& folder, double most) {
+  double quota = 0;
+  double period = 0;
+  if (!(std::ifstream{folder + "/cpu.max"} >> quota >> period)) {
+    std::ifstream{folder + "/cpu.cfs_quota_us"} >> quota;
+    std::ifstream{folder + "/cpu.cfs_period_us"} >> period;
   }
+  return quota > 0 && period > 0 ? std::min(most, quota / period) : most;
 }
 
 } // namespace
+
+void note_event_loop_thread() {
+  clockid_t clock{};
+  if (::pthread_getcpuclockid(::pthread_self(), &clock) != 0)
+    return;
+  measured_loop.clock = clock;
+  measured_loop.thread = ::gettid();
+}
+
+void note_idle_poll(std::chrono::nanoseconds time) {
+  measured_loop.polled_ns += static_cast<uint64_t>(time.count());
+}
+
+double cpu_quota(double most, const std::string& root) {
+  // Lines are "0::/group" in v2 and "4:cpu,cpuacct:/group" in v1.
+  std::ifstream in{root + "/proc/self/cgroup"};
+  std::string id;
+  std::string controllers;
+  std::string group;
+  while (std::getline(in, id, ':') && std::getline(in, controllers, ':')
+         && std::getline(in, group)) {
+    auto is_v1 = !controllers.empty();
+    if (is_v1 && ("," + controllers + ",").find(",cpu,") == std::string::npos)
+      continue;
+    auto mount = root + (is_v1 ? "/sys/fs/cgroup/cpu" : "/sys/fs/cgroup");
+    // Ancestors limit it too. A container has its own group at the mount point.
+    group += '/';
+    for (auto end = group.find('/'); end != std::string::npos;
+         end = group.find('/', end + 1))
+      most = quota_in(mount + group.substr(0, end), most);
+  }
+  return most;
+}
 
 process_time measure_process() {
   process_time result;
@@ -50,7 +96,8 @@ process_time measure_process() {
   CPU_ZERO(&cores);
   if (::sched_getaffinity(0, sizeof(cores), &cores) == 0)
     result.cores = std::max(CPU_COUNT(&cores), 1);
-  result.cores = quota(result.cores);
+  result.cores = cpu_quota(result.cores);
+  measure_loop(result);
   return result;
 }
 

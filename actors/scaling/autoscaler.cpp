@@ -3,6 +3,7 @@
 #include "covey/core/scaling/scaling_basis.hpp"
 
 #include <algorithm>
+#include <cmath>
 
 namespace covey {
 
@@ -17,6 +18,22 @@ constexpr uint64_t away_ms = 5'000;
 
 uint32_t narrow(uint64_t x) {
   return static_cast<uint32_t>(std::min<uint64_t>(x, UINT32_MAX));
+}
+
+/// Utilisation of the tighter limit: all processors, or the event loop's
+/// thread.
+double busy_share(const process_time& from, const process_time& to,
+                  uint64_t ms) {
+  auto share = [&](uint64_t process_time::*us) {
+    return static_cast<double>(to.*us - std::min(to.*us, from.*us))
+           / static_cast<double>(ms * 1000);
+  };
+  auto polled = share(&process_time::loop_polled_us);
+  auto processors = (share(&process_time::used_us) - polled) / to.cores;
+  auto ran = share(&process_time::loop_used_us);
+  // Time without a processor is not spare capacity.
+  auto available = std::max(1 - share(&process_time::loop_queued_us), ran);
+  return std::max({0.0, processors, ran > 0 ? (ran - polled) / available : 0});
 }
 
 core::node_load load_of(core::member_index m, const core::told_load& told) {
@@ -100,11 +117,18 @@ void autoscaler_state::ask_disk() {
   self->request(flusher, std::chrono::seconds(5), stats_atom::value)
     .then(
       [this](const statistic_list& engine) {
+        uint64_t reusable = 0;
         for (const auto& [figure, value] : engine.values)
           if (figure == "table_bytes")
             disk_used_ = value;
           else if (figure == "disk_free_bytes")
             disk_free_ = value;
+          else if (figure == "reusable_bytes")
+            reusable = value;
+        // Files keep their size when slots move away.
+        reusable = std::min(reusable, disk_used_);
+        disk_used_ -= reusable;
+        disk_free_ += reusable;
       },
       [](const caf::error&) {
         // It is asked again.
@@ -119,9 +143,8 @@ void autoscaler_state::measure() {
   if (measured_ms_ != 0 && ms > 0) {
     core::told_load told;
     told.known = true;
-    told.busy_permille = narrow(
-      static_cast<uint64_t>(static_cast<double>(process.used_us - used_us_)
-                            / static_cast<double>(ms) / process.cores));
+    told.busy_permille = static_cast<uint32_t>(
+      std::lround(1000 * busy_share(process_, process, ms)));
     told.requests_per_s = narrow((requests - requests_) * 1000 / ms);
     told.p99_us = narrow(node->counters.p99_us);
     told.disk_used = disk_used_;
@@ -130,7 +153,7 @@ void autoscaler_state::measure() {
     node->peers[node->self].told.set(told);
   }
   measured_ms_ = now;
-  used_us_ = process.used_us;
+  process_ = process;
   requests_ = requests;
 }
 

@@ -67,7 +67,7 @@ private:
   uint64_t disk_free_ = 0;
   /// When it was measured last; 0: never.
   uint64_t measured_ms_ = 0;
-  uint64_t used_us_ = 0;
+  process_time process_;
   uint64_t requests_ = 0;
   /// The last step is not done yet.
   bool busy_ = false;

@@ -1,13 +1,38 @@
 #!/bin/sh
 # For `autoscale.program`: a StatefulSet covey-RACK for each rack, whose pods are nodes with
 # `cluster.join` (docs/configuration.md), and whose claim for the data directory is called
-# `data`. It takes the pod with the highest number first, and so does covey, if names of nodes
-# are those of their pods.
+# `data`. Nodes must be named after their pods. A StatefulSet can only add or remove its last
+# pod, so this script refuses to act while the members' numbers have a gap.
 set -eu
 
 set_name=covey-$COVEY_RACK
 
+fail() {
+  echo "$*" >&2
+  exit 1
+}
+
+is_member() {
+  case ,$COVEY_MEMBERS, in
+  *,"$1",*) return 0 ;;
+  *) return 1 ;;
+  esac
+}
+
+# Pods 0 to $1 - 1 must be members, and pod $1 must not. Older releases do not list the members.
+check_members() {
+  [ -n "${COVEY_MEMBERS:-}" ] || return 0
+  i=0
+  while [ "$i" -lt "$1" ]; do
+    is_member "$set_name-$i" ||
+      fail "$set_name-$i is not a member: if it was removed, delete its claim and pod so that it rejoins"
+    i=$((i + 1))
+  done
+  ! is_member "$set_name-$1" || fail "$set_name-$1 is still a member: see 'covey members'"
+}
+
 add() {
+  check_members $((COVEY_RACK_NODES - 1))
   now=$(kubectl get statefulset "$set_name" -o 'jsonpath={.spec.replicas}')
   # Never fewer: it may have been asked for long ago.
   if [ "$now" -lt "$COVEY_RACK_NODES" ]; then
@@ -18,10 +43,11 @@ add() {
 retired() {
   # "covey-r1-4" goes when four are left. So does one that has never joined.
   node=${COVEY_NODE:-$set_name-$COVEY_RACK_NODES}
-  if [ "$node" != "$set_name-$COVEY_RACK_NODES" ]; then
-    echo "$node is not the last pod of $set_name: delete it yourself" >&2
-    exit 1
-  fi
+  [ -n "${COVEY_NODE:-}${COVEY_MEMBERS:-}" ] ||
+    fail "cannot tell whether $node is a member: upgrade coveyd, or remove the pod yourself"
+  [ "$node" = "$set_name-$COVEY_RACK_NODES" ] ||
+    fail "$node is not the last pod of $set_name, or a pod before it is not a member: remove it yourself"
+  check_members "$COVEY_RACK_NODES"
   now=$(kubectl get statefulset "$set_name" -o 'jsonpath={.spec.replicas}')
   if [ "$now" -eq $((COVEY_RACK_NODES + 1)) ]; then
     kubectl scale statefulset "$set_name" --current-replicas="$now" --replicas="$COVEY_RACK_NODES"

@@ -151,6 +151,14 @@ scaling_step scaler::decide(const scaling_look& x) {
             + std::to_string(not_before_s_ - x.now_s) + " s";
   if (advice.what == scaling::stay || x.now_s < not_before_s_)
     return {};
+  // A node cannot free its own machine.
+  if (advice.what == scaling::retire && advice.who == x.self) {
+    const auto& standby = *standby_scaler(x.now, x.load);
+    pending_.text
+      = standby.name + " takes over, so that this node can be retired";
+    patience_.changed(scaling::retire, x.now_s);
+    return {name_scaler{standby.id, x.now.scales.who}, std::nullopt};
+  }
   order_scaling order;
   order.by = x.now.scales.who;
   order.what.what = advice.what;

@@ -43,6 +43,16 @@ double disk_of(const node_load& x) {
   return all == 0 ? 0 : static_cast<double>(x.disk_used) / all;
 }
 
+/// "covey-r1-" for "covey-r1-4"; empty unless it is named like a pod of a
+/// StatefulSet.
+std::string_view series_of(std::string_view name) {
+  auto dash = name.find_last_not_of("0123456789");
+  return dash != std::string_view::npos && name[dash] == '-'
+             && dash + 1 < name.size()
+           ? name.substr(0, dash + 1)
+           : std::string_view{};
+}
+
 class adviser {
 public:
   adviser(const epoch& x, const std::vector<node_load>& load,
@@ -270,7 +280,9 @@ private:
       return stay("it has the nodes that it needs");
     const auto* who = least_needed();
     if (who == nullptr)
-      return stay("nobody can go: keyspaces need as many replicas and racks");
+      return stay(
+        "nobody can go: keyspaces need as many replicas and racks, or the next "
+        "to go is the only member with autoscale.program");
     scaling_advice result;
     result.what = scaling::retire;
     result.who = who->who;
@@ -297,8 +309,22 @@ private:
            && disk * weight() / left <= to_spare * goals_.disk;
   }
 
+  /// A StatefulSet can only remove its last pod.
+  bool would_leave_gap(const member& m) const {
+    auto series = series_of(m.name);
+    return !series.empty()
+           && std::any_of(load_.begin(), load_.end(), [&](const node_load& x) {
+                const auto& other = member_of(x);
+                return series_of(other.name) == series && other.rack == m.rack
+                       && other.data_centre == m.data_centre
+                       && (other.name.size() == m.name.size()
+                             ? other.name > m.name
+                             : other.name.size() > m.name.size());
+              });
+  }
+
   /// Of the largest rack the heaviest that can be spared, and of those the last
-  /// one; null if every one is needed. Never who scales the cluster.
+  /// one; null if every one is needed. The acting autoscaler comes last.
   const node_load* least_needed() const {
     std::map<std::pair<std::string, std::string>, int> racks;
     std::map<std::string, uint32_t> racks_in;
@@ -311,16 +337,17 @@ private:
     for (const auto& ks : epoch_.keyspaces)
       replicas = std::max(replicas, ks.replication.replicas());
     const node_load* result = nullptr;
-    std::tuple<int, uint32_t, size_t, std::string> best;
+    std::tuple<int, bool, uint32_t, size_t, std::string> best;
     for (const auto& x : load_) {
       const auto& m = member_of(x);
       auto in_rack = racks[{m.data_centre, m.rack}];
+      auto scales = m.id == epoch_.scales.who;
       // "n10" comes after "n9".
-      std::tuple<int, uint32_t, size_t, std::string> rank{
-        in_rack, m.weight, m.name.size(), m.name};
+      decltype(best) rank{in_rack, !scales, m.weight, m.name.size(), m.name};
       // Somebody has to free the machine of who goes.
-      if (m.id == epoch_.scales.who || (result != nullptr && rank < best)
-          || !is_spared(m.weight)
+      if ((scales && standby_scaler(epoch_, load_) == nullptr)
+          || (result != nullptr && rank < best) || !is_spared(m.weight)
+          || would_leave_gap(m)
           || (in_rack == 1 && racks_in[m.data_centre] <= replicas)
           || !make_next(epoch_, leave_member{m.id}).next)
         continue;
@@ -343,6 +370,14 @@ private:
 
 std::string percent(double share) {
   return std::to_string(std::lround(share * 100)) + " %";
+}
+
+const member* standby_scaler(const epoch& x,
+                             const std::vector<node_load>& load) {
+  for (const auto& n : load)
+    if (n.up && n.may_scale && x.members[n.who].id != x.scales.who)
+      return &x.members[n.who];
+  return nullptr;
 }
 
 scaling_advice advise(const epoch& x, const std::vector<node_load>& load,

@@ -61,7 +61,7 @@ struct scaling_advice {
   std::string rack;
   uint32_t nodes = 1;
   uint32_t weight = 1;
-  /// The member to retire.
+  /// The member to retire; the acting autoscaler only if it has a standby.
   member_index who = 0;
   /// For people: what it was seen from.
   std::string why;
@@ -69,6 +69,10 @@ struct scaling_advice {
 
 /// "60 %".
 std::string percent(double share);
+
+/// A member that could take over from the acting autoscaler; null if none can.
+const member* standby_scaler(const epoch& x,
+                             const std::vector<node_load>& load);
 
 /// Pure. `load` has the members of `x` that hold slots, each once. Goes by what
 /// most nodes say, so that one that is slow, or lies, moves nothing. A retired

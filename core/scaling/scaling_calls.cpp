@@ -16,6 +16,14 @@ std::string addresses(const epoch& x) {
   return result;
 }
 
+std::string member_names(const epoch& x) {
+  std::string result;
+  for (const auto& m : x.members)
+    if (m.state != member_state::removed)
+      result += (result.empty() ? "" : ",") + m.name;
+  return result;
+}
+
 std::string hex(uint64_t x) {
   std::string result;
   for (int shift = 60; shift >= 0; shift -= 4)
@@ -43,6 +51,7 @@ scaling_call call_for(const epoch& x, const std::string& what,
     {"COVEY_DATA_CENTRE", data_centre},
     {"COVEY_RACK", rack},
     {"COVEY_RACK_NODES", std::to_string(nodes_in(x, data_centre, rack) + more)},
+    {"COVEY_MEMBERS", member_names(x)},
     {"COVEY_NODES", addresses(x)}};
 }
 

@@ -186,6 +186,34 @@ CAF_TEST(a change that is refused is told) {
   CAF_CHECK_EQUAL(node->scaling()->why, "1 of 3 can be reached");
 }
 
+CAF_TEST(a saturated event loop is busy however many cores are idle) {
+  time.cores = 16;
+  start(false);
+  auto busy_after
+    = [this](uint64_t ran_ms, uint64_t polled_ms, uint64_t queued_ms) {
+        time.used_us += ran_ms * 1000;
+        time.loop_used_us += ran_ms * 1000;
+        time.loop_polled_us += polled_ms * 1000;
+        time.loop_queued_us += queued_ms * 1000;
+        tick();
+        return node->peers[0].told.get().busy_permille;
+      };
+  CAF_CHECK_EQUAL(busy_after(1000, 0, 0), 1000u);
+  CAF_CHECK_EQUAL(busy_after(400, 0, 600), 1000u);
+  CAF_CHECK_EQUAL(busy_after(1000, 800, 0), 200u);
+  CAF_CHECK_EQUAL(busy_after(5, 0, 500), 10u);
+  CAF_CHECK_EQUAL(busy_after(0, 0, 1000), 0u);
+}
+
+CAF_TEST(free space inside table files counts as free) {
+  flusher.figures
+    = {{{"table_bytes", 80}, {"reusable_bytes", 50}, {"disk_free_bytes", 20}}};
+  start(false);
+  auto told = node->peers[0].told.get();
+  CAF_CHECK_EQUAL(told.disk_used, 30u);
+  CAF_CHECK_EQUAL(told.disk_free, 70u);
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()
 
 } // namespace autoscaler_test

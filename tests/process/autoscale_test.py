@@ -16,7 +16,7 @@ PATIENCE = 90
 # The load is that of a machine whose processors others use, too.
 KNOBS = {
     "autoscale.program": PROGRAM,
-    "autoscale.busy-percent": 3,
+    "autoscale.busy-percent": 8,
     "autoscale.most-nodes": 4,
     "autoscale.every-s": 1,
     "autoscale.add-after-s": 2,

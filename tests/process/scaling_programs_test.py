@@ -15,8 +15,10 @@ ADD = {
     "COVEY_RACK_NODES": "2",
     "COVEY_CLUSTER": "shop",
     "COVEY_NODES": "10.0.0.1:7101",
+    "COVEY_MEMBERS": "covey-r1-0,covey-r2-0",
 }
 RETIRED = {
+    "COVEY_MEMBERS": "covey-r1-0,covey-r2-0",
     "COVEY_SCALING": "retired",
     "COVEY_CLUSTER": "shop",
     "COVEY_NODES": "10.0.0.1:7101",
@@ -116,6 +118,16 @@ class ScalingProgramsTest(unittest.TestCase):
         # It would free another pod.
         other = RETIRED | {"COVEY_NODE": "covey-r1-0"}
         self.assertEqual(self.call("kubernetes.sh", other), (1, []))
+
+    def test_the_pod_and_volume_of_a_member_are_never_deleted(self) -> None:
+        self.stand_in("kubectl", "3")
+        never_joined = RETIRED | {"COVEY_NODE": "", "COVEY_RACK_NODES": "2"}
+        # A gap, a last pod that is leaving, names that are not the pods', an older coveyd.
+        for members in "covey-r1-0,covey-r1-2", "covey-r1-0,covey-r1-1,covey-r1-2", "a,b", "":
+            told = never_joined | {"COVEY_MEMBERS": members}
+            self.assertEqual(self.call("kubernetes.sh", told), (1, []), members)
+        gap = ADD | {"COVEY_RACK_NODES": "3", "COVEY_MEMBERS": "covey-r1-0,covey-r1-2"}
+        self.assertEqual(self.call("kubernetes.sh", gap), (1, []))
 
     def test_a_failure_of_the_command_is_one_of_the_program(self) -> None:
         for command, program in ("aws", "cloud.sh"), ("kubectl", "kubernetes.sh"):
