@@ -30,8 +30,11 @@ core::record storage_shard_state::restored(const replica_op& op,
     core::restamp(incoming, base, ks.policy, stamp);
     return std::move(incoming);
   }
+  // The clock that reads use: a value hidden from them must not block a
+  // restore.
+  auto now_ms = node->expired_us() / core::us_per_ms;
   auto is_dead = [&](const core::sibling& s) {
-    return op.revives ? core::is_dead(s, surely_expired_ms(), ks.emptied_us)
+    return op.revives ? core::is_dead(s, now_ms, ks.emptied_us)
                       : s.stamp <= ks.emptied_us;
   };
   if (!std::all_of(base.siblings.begin(), base.siblings.end(), is_dead)) {

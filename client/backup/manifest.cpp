@@ -1,6 +1,8 @@
 #include "covey/client/backup/manifest.hpp"
 
 #include "covey/client/command/json_lines.hpp"
+#include "covey/core/base/hash.hpp"
+#include "covey/core/ring/epoch.hpp"
 
 #include <algorithm>
 #include <cerrno>
@@ -37,7 +39,7 @@ ordered_json to_json(const backup_keyspace& x) {
           {"files", std::move(files)}};
 }
 
-backup_keyspace keyspace_of(const ordered_json& x) {
+backup_keyspace keyspace_of(const nlohmann::json& x) {
   backup_keyspace result;
   auto& s = result.settings;
   s.set_name(x.at("name").get<std::string>());
@@ -48,6 +50,12 @@ backup_keyspace keyspace_of(const ordered_json& x) {
   s.set_default_ttl_s(x.at("default_ttl_s").get<uint64_t>());
   s.set_hash_tags(x.at("hash_tags").get<bool>());
   s.set_write_quorum(x.at("write_quorum").get<std::string>());
+  if (!core::parse_replication(s.replication())
+      || !core::parse_consistency(s.default_read())
+      || !core::parse_consistency(s.default_write())
+      || s.default_ttl_s() > core::max_default_ttl_s)
+    throw std::invalid_argument{"keyspace " + s.name()
+                                + " has invalid settings"};
   result.keys = x.at("keys").get<uint64_t>();
   for (const auto& file : x.at("files")) {
     result.parts.push_back({file.at("name").get<std::string>(),
@@ -62,16 +70,39 @@ backup_keyspace keyspace_of(const ordered_json& x) {
   return result;
 }
 
-/// 2026-12-31T23-59-59Z.
-bool is_id(const std::string& x) {
+/// Covers the content, not its layout: `json` sorts the fields by name.
+std::string checksum_of(nlohmann::json manifest) {
+  manifest.erase("checksum");
+  return std::to_string(core::hash64(manifest.dump()));
+}
+
+void check_integrity(const nlohmann::json& manifest) {
+  if (manifest.contains("checksum")) {
+    if (manifest.at("checksum").get<std::string>() != checksum_of(manifest))
+      throw std::invalid_argument{
+        "its checksum does not match (to use it anyway, check its contents and "
+        "remove the field \"checksum\")"};
+    return;
+  }
+  // Older releases wrote no checksum, but only these fields.
+  auto rest = manifest;
+  for (const auto* name :
+       {"format", "id", "base", "cluster", "only", "keyspaces"})
+    rest.erase(name);
+  if (!rest.empty())
+    throw std::invalid_argument{"unknown field "
+                                + json_text(rest.begin().key())};
+}
+
+} // namespace
+
+bool is_backup_id(const std::string& x) {
   const std::string form = "0000-00-00T00-00-00Z";
   return x.size() == form.size()
          && std::equal(x.begin(), x.end(), form.begin(), [](char c, char like) {
               return like == '0' ? c >= '0' && c <= '9' : c == like;
             });
 }
-
-} // namespace
 
 const backup_keyspace*
 backup_manifest::find(const std::string& keyspace) const {
@@ -92,6 +123,8 @@ std::string to_json(const backup_manifest& x) {
   if (!x.only.empty())
     result["only"] = x.only;
   result["keyspaces"] = std::move(keyspaces);
+  auto checksum = checksum_of(nlohmann::json::parse(json_text(result)));
+  result["checksum"] = checksum;
   return json_text(result, 2) + '\n';
 }
 
@@ -104,11 +137,12 @@ std::optional<backup_manifest> read_manifest(const std::string& folder,
     return std::nullopt;
   }
   try {
-    auto x = ordered_json::parse(in);
+    auto x = nlohmann::json::parse(in);
     if (x.at("format").get<uint32_t>() > manifest_format) {
       why = "'" + path.string() + "' is of a newer covey";
       return std::nullopt;
     }
+    check_integrity(x);
     backup_manifest result;
     result.id = x.at("id").get<std::string>();
     result.base = x.value("base", "");
@@ -117,6 +151,11 @@ std::optional<backup_manifest> read_manifest(const std::string& folder,
     for (const auto& ks : x.at("keyspaces"))
       result.keyspaces.push_back(keyspace_of(ks));
     return result;
+  } catch (const nlohmann::json::parse_error& damage) {
+    // Its message quotes the input, which may not be valid UTF-8.
+    why = "'" + path.string() + "' is damaged: not UTF-8 JSON at byte "
+          + std::to_string(damage.byte);
+    return std::nullopt;
   } catch (const std::exception& damage) {
     why = "'" + path.string() + "' is damaged: " + damage.what();
     return std::nullopt;
@@ -128,7 +167,7 @@ std::vector<std::string> backups_in(const std::string& directory,
   std::vector<std::string> result;
   std::error_code error;
   for (const auto& entry : fs::directory_iterator{directory, error})
-    if (auto name = entry.path().filename().string(); is_id(name))
+    if (auto name = entry.path().filename().string(); is_backup_id(name))
       result.push_back(name);
   std::sort(result.begin(), result.end());
   if (error)

@@ -41,7 +41,10 @@ struct backup_manifest {
   const backup_keyspace* find(const std::string& keyspace) const;
 };
 
-/// With an end of line.
+/// Whether `x` has the form 2026-12-31T23-59-59Z.
+bool is_backup_id(const std::string& x);
+
+/// With a checksum and an end of line.
 std::string to_json(const backup_manifest& x);
 
 /// Of the backup in this folder; nothing if it cannot be read, with the reason

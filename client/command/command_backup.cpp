@@ -78,6 +78,7 @@ private:
   /// Each is false, and `problem_` tells, if it could not be done.
   bool ask_keyspaces();
   bool open_directory();
+  bool check_owner();
   bool find_base();
   bool copy_all();
   bool publish();
@@ -144,8 +145,30 @@ bool backup_run::open_directory() {
   // What others were killed in the middle of.
   std::error_code ignored;
   for (const auto& entry : fs::directory_iterator{path, ignored})
-    if (entry.path().extension() == unfinished)
+    if (entry.path().extension() == unfinished
+        && is_backup_id(entry.path().stem().string())
+        && fs::is_directory(entry.symlink_status(ignored)))
       fs::remove_all(entry.path(), ignored);
+  return true;
+}
+
+/// Restores and retention go by the newest backup, so all backups in a
+/// directory must cover the same data.
+bool backup_run::check_owner() {
+  std::string ignored;
+  auto ids = backups_in(opts_.directory, ignored);
+  std::optional<backup_manifest> newest;
+  for (auto id = ids.rbegin(); id != ids.rend() && !newest; ++id)
+    newest = read_manifest(opts_.directory + "/" + *id, ignored);
+  if (newest && newest->cluster != manifest_.cluster)
+    return fail("'" + opts_.directory + "' has backups of cluster "
+                + newest->cluster + ", not of " + manifest_.cluster
+                + "; give each its own directory");
+  if (newest && newest->only != manifest_.only)
+    return fail(
+      "'" + opts_.directory + "' has backups of "
+      + (newest->only.empty() ? "all keyspaces" : "keyspace " + newest->only)
+      + "; use another directory");
   return true;
 }
 
@@ -161,16 +184,7 @@ bool backup_run::find_base() {
       return fail("the newest backup is of " + earlier.back()
                   + ", which is later than now; check the clock");
   }
-  if (earlier.empty())
-    return true;
-  auto newest = read_manifest(opts_.directory + "/" + earlier.back(), why);
-  // Who restores the newest one, or deletes what is older, goes by that.
-  if (newest && newest->only != manifest_.only)
-    return fail(
-      "'" + opts_.directory + "' has backups of "
-      + (newest->only.empty() ? "all keyspaces" : "keyspace " + newest->only)
-      + "; use another directory");
-  if (opts_.full)
+  if (earlier.empty() || opts_.full)
     return true;
   before_ = backup_chain(opts_.directory, {}, why);
   if (before_.empty())
@@ -180,10 +194,6 @@ bool backup_run::find_base() {
     before_.clear();
     return true;
   }
-  if (before_.back().cluster != manifest_.cluster)
-    return fail("'" + opts_.directory + "' has backups of cluster "
-                + before_.back().cluster + ", not of " + manifest_.cluster
-                + "; give each its own directory");
   manifest_.base = before_.back().id;
   return true;
 }
@@ -310,8 +320,8 @@ void backup_run::summarize() const {
 
 int backup_run::run() {
   catch_interrupt();
-  if (ask_keyspaces() && open_directory() && find_base() && copy_all()
-      && publish()) {
+  if (ask_keyspaces() && open_directory() && check_owner() && find_base()
+      && copy_all() && publish()) {
     summarize();
     return exits::done;
   }

@@ -69,6 +69,7 @@ private:
   uint64_t line_number_ = 0;
   uint64_t records_ = 0;
   uint64_t skipped_ = 0;
+  uint64_t expired_ = 0;
   uint64_t rejected_ = 0;
   std::vector<uint64_t> rejected_lines_;
   std::string rejected_why_;
@@ -145,6 +146,8 @@ void import_run::take(std::string_view record) {
     return;
   }
   ++records_;
+  if (has_expired(fields->expires_at_ms))
+    ++expired_;
   importer_.put(std::move(*fields), line_number_);
 }
 
@@ -257,6 +260,7 @@ void import_run::print_json(const import_counts& counts) const {
   object["rejected_lines"] = rejected_;
   object["first_rejected_lines"] = rejected_lines_;
   object["skipped"] = skipped_;
+  object["expired"] = expired_;
   object["unknown_fields"] = unknown_;
   object["interrupted"] = was_interrupted();
   object["seconds"] = seconds();
@@ -283,6 +287,9 @@ void import_run::summarize() {
       line += ' ' + std::to_string(number);
     line += ": " + rejected_why_ + ')';
   }
+  if (expired_ > 0)
+    line += ", " + std::to_string(expired_)
+            + " already expired (expires_at_ms is in the past)";
   if (skipped_ > 0)
     line += ", " + std::to_string(skipped_) + " skipped";
   separator = ", fields left out: ";

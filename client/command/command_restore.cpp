@@ -6,7 +6,6 @@
 #include "covey/client/command/importer.hpp"
 #include "covey/client/command/interrupt.hpp"
 #include "covey/client/command/report.hpp"
-#include "covey/core/versions/record.hpp"
 #include "covey/scanner.hpp"
 
 #include <algorithm>
@@ -27,24 +26,6 @@ std::string text(uint64_t n) {
   return std::to_string(n);
 }
 
-/// Nothing that anybody could read is left of it.
-bool has_expired(const std::string& record, uint64_t now_ms) {
-  auto r = core::decode_record(record);
-  return r
-         && std::all_of(
-           r->siblings.begin(), r->siblings.end(), [&](const core::sibling& s) {
-             return s.tombstone
-                    || (s.expires_at_ms != 0 && s.expires_at_ms <= now_ms);
-           });
-}
-
-uint64_t now_ms() {
-  return static_cast<uint64_t>(
-    std::chrono::duration_cast<std::chrono::milliseconds>(
-      std::chrono::system_clock::now().time_since_epoch())
-      .count());
-}
-
 class restore_run {
 public:
   restore_run(const options& opts, client& kv) : opts_(opts), kv_(kv) {}
@@ -60,6 +41,8 @@ private:
   /// An exit code, if it is not to go on.
   int make_ready(const backup_keyspace& ks, const wire::StatusReply& status);
   int make(const backup_keyspace& ks);
+  void warn_of_settings(const backup_keyspace& ks,
+                        const wire::KeyspaceStatus& here) const;
   int check_empty(const std::string& name);
   restore_note note_of(const backup_keyspace& ks) const {
     return {opts_.directory, cluster_, name_of(ks)};
@@ -158,6 +141,43 @@ int restore_run::make_ready(const backup_keyspace& ks,
   return opts_.go_on ? exits::done : check_empty(name);
 }
 
+/// An existing keyspace keeps its settings: its operator may have chosen them.
+void restore_run::warn_of_settings(const backup_keyspace& ks,
+                                   const wire::KeyspaceStatus& here) const {
+  const auto& saved = ks.settings;
+  std::string differences;
+  std::string flags;
+  auto compare = [&](const std::string& name, const std::string& now,
+                     const std::string& then) {
+    if (now == then)
+      return;
+    differences += (flags.empty() ? "" : ", ") + name + " " + now
+                   + " (backup: " + then + ")";
+    flags += " --" + name + " " + then;
+  };
+  compare("ttl-s", text(here.default_ttl_s()), text(saved.default_ttl_s()));
+  compare("read", here.default_read(), saved.default_read());
+  compare("write", here.default_write(), saved.default_write());
+  compare("write-quorum", here.write_quorum(), saved.write_quorum());
+  const auto* name = here.name().c_str();
+  if (!flags.empty())
+    std::fprintf(stderr,
+                 "covey: restore: keyspace %s keeps its settings: %s. To apply "
+                 "the backup's, run 'covey keyspace alter %s%s'.\n",
+                 name, differences.c_str(), name, flags.c_str());
+  if (opts_.replication.empty() && here.replication() != saved.replication())
+    std::fprintf(stderr,
+                 "covey: restore: keyspace %s keeps replication %s (backup: "
+                 "%s). 'covey keyspace alter' changes it.\n",
+                 name, here.replication().c_str(), saved.replication().c_str());
+  if (here.hash_tags() != saved.hash_tags())
+    std::fprintf(stderr,
+                 "covey: restore: keyspace %s has hash-tags %s, unlike the "
+                 "backup. This cannot be altered; --as NAME restores into a "
+                 "new keyspace with the backup's settings.\n",
+                 name, here.hash_tags() ? "on" : "off");
+}
+
 void restore_run::show_progress(const backup_keyspace& ks, importer& to) {
   if (::isatty(STDERR_FILENO) != 1 || clock::now() < next_second_)
     return;
@@ -208,7 +228,7 @@ int restore_run::fill(const backup_keyspace& ks) {
     chain_reader rows{opts_.directory, chain_, ks.settings.name(), part,
                       opts_.skips_damage};
     for (backup_row row; !was_interrupted() && rows.next(row);) {
-      if (has_expired(row.record, now_ms())) {
+      if (has_expired(row.record)) {
         ++expired_;
         continue;
       }
@@ -246,7 +266,7 @@ int restore_run::tell(const backup_keyspace& ks,
                      {"restored", counts.acknowledged},
                      {"expired", expired_},
                      {"deleted", counts.deleted},
-                     {"failed", counts.failures()},
+                     {"failed", counts.failures() + counts.hidden},
                      {"damaged_files", damage_.size()},
                      {"damaged_blocks", damaged_blocks_}})
           + '\n');
@@ -257,6 +277,8 @@ int restore_run::tell(const backup_keyspace& ks,
       line += ", " + text(expired_) + " have expired since";
     if (counts.deleted > 0)
       line += ", " + text(counts.deleted) + " were deleted here and stay so";
+    if (counts.hidden > 0)
+      line += ", " + text(counts.hidden) + " still read as deleted";
     if (counts.failures() > 0)
       line += ", " + text(counts.failures()) + " failed";
     print(line + '\n');
@@ -306,8 +328,12 @@ int restore_run::run() {
   for (const auto* ks : wanted)
     if (auto code = make_ready(*ks, status); code != exits::done)
       return code;
-  for (const auto* ks : wanted)
+  for (const auto* ks : wanted) {
+    for (const auto& here : status.keyspaces())
+      if (here.name() == name_of(*ks))
+        warn_of_settings(*ks, here);
     note_begin(*ks);
+  }
   catch_interrupt();
   auto result = exits::done;
   for (const auto* ks : wanted)

@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <map>
 
 namespace covey::client {
 
@@ -20,26 +21,49 @@ struct findings {
   std::string problem;
 };
 
-/// Reads the files of the newest backup in `chain`.
-findings look_at_files(const std::string& directory,
-                       const backup_manifest& backup) {
-  findings result;
-  for (const auto& ks : backup.keyspaces) {
-    result.keys += ks.keys;
-    for (uint32_t part = 0; part < parts_of_keyspace; ++part) {
-      // Alone: what has gone is not told.
-      chain_reader rows{directory, {backup}, ks.settings.name(), part};
+/// Checks row files, each once however many backups depend on it.
+class file_checker {
+public:
+  explicit file_checker(std::string directory)
+    : directory_(std::move(directory)) {}
+
+  /// Checks every file that a restore of the last backup in `chain` reads.
+  findings check(const std::vector<backup_manifest>& chain) {
+    findings result;
+    for (const auto& ks : chain.back().keyspaces) {
+      result.keys += ks.keys;
+      for (const auto& part : ks.parts)
+        result.bytes += part.bytes;
+      for (const auto& backup : chain)
+        if (const auto& why = problem_of(backup, ks.settings.name());
+            !why.empty())
+          result.problem = &backup == &chain.back()
+                             ? why
+                             : "depends on " + backup.id + ": " + why;
+    }
+    return result;
+  }
+
+private:
+  const std::string& problem_of(const backup_manifest& backup,
+                                const std::string& keyspace) {
+    auto [entry, is_new] = problems_.try_emplace({backup.id, keyspace});
+    auto& problem = entry->second;
+    for (uint32_t part = 0; is_new && part < parts_of_keyspace; ++part) {
+      chain_reader rows{directory_, {backup}, keyspace, part};
       for (backup_row row; rows.next(row);)
         if (!core::decode_record(row.record))
-          result.problem
-            = "a record of keyspace " + ks.settings.name() + " is damaged";
+          problem = "a record of keyspace " + keyspace + " is damaged";
       if (auto why = rows.why(); !why.empty())
-        result.problem = why;
-      result.bytes += ks.parts[part].bytes;
+        problem = why;
     }
+    return problem;
   }
-  return result;
-}
+
+  std::string directory_;
+  /// By backup and keyspace; empty if the files are valid.
+  std::map<std::pair<std::string, std::string>, std::string> problems_;
+};
 
 /// Counts what a restore of the newest backup in `chain` would bring back.
 std::string look_at_keys(const std::string& directory,
@@ -77,13 +101,14 @@ int run_verify(const options& opts) {
   auto result = exits::done;
   auto array = nlohmann::ordered_json::array();
   table shown{{"BACKUP", "BASED ON", "KEYS", "SIZE", "STATE"}, {2, 3}};
+  file_checker files{opts.directory};
   for (const auto& id : ids) {
     if (!opts.at.empty() && id != opts.at)
       continue;
     findings found;
     auto chain = backup_chain(opts.directory, id, found.problem);
     if (!chain.empty())
-      found = look_at_files(opts.directory, chain.back());
+      found = files.check(chain);
     // Those in between are read once for it.
     if (found.problem.empty() && (id == ids.back() || id == opts.at))
       found.problem = look_at_keys(opts.directory, chain);

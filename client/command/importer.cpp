@@ -4,6 +4,7 @@
 #include "covey/client/connection/retry_pause.hpp"
 #include "covey/core/base/bytes.hpp"
 #include "covey/core/base/hash.hpp"
+#include "covey/core/versions/record.hpp"
 
 #include <algorithm>
 
@@ -32,6 +33,22 @@ uint64_t mark_of(const record_fields& x) {
   out.u64(x.expires_at_ms);
   out.u8(x.sibling ? 1 : 0);
   return core::hash64(x.value, core::hash64(rest));
+}
+
+bool has_expired(uint64_t expires_at_ms) {
+  auto now = std::chrono::duration_cast<std::chrono::milliseconds>(
+    std::chrono::system_clock::now().time_since_epoch());
+  return expires_at_ms != 0
+         && expires_at_ms <= static_cast<uint64_t>(now.count());
+}
+
+bool has_expired(const std::string& record) {
+  auto r = core::decode_record(record);
+  return r
+         && std::all_of(r->siblings.begin(), r->siblings.end(),
+                        [](const core::sibling& s) {
+                          return s.tombstone || has_expired(s.expires_at_ms);
+                        });
 }
 
 importer::importer(client& kv, request_options options, import_mode mode,
@@ -120,6 +137,9 @@ void importer::look_again(record_ptr r) {
   auto key = r->what.key;
   kv_.get(std::move(key), how, [this, r = std::move(r)](result&& answer) {
     r->deleted = answer.values.empty();
+    // Without a context there is no deletion, only a replica that lags.
+    if (r->deleted && revives())
+      r->deleted = !answer.context.empty() && !has_expired(r->what.value);
     answered(r, std::move(answer));
   });
 }
@@ -148,14 +168,14 @@ void importer::send(record_ptr r) {
   auto key = r->what.key;
   auto value = r->what.value;
   auto done = [this, r = std::move(r)](result&& answer) {
-    if (answer.ok() && r->deleted)
+    if (answer.ok() && (r->deleted || revives()))
       look_again(r);
     else
       answered(r, std::move(answer));
   };
   if (restores())
-    kv_.restore(std::move(key), std::move(value),
-                mode_ != import_mode::complete, how, std::move(done));
+    kv_.restore(std::move(key), std::move(value), revives(), how,
+                std::move(done));
   else
     kv_.put(std::move(key), std::move(value), how, std::move(done));
 }
@@ -219,7 +239,7 @@ void importer::answered(record_ptr r, result&& answer) {
       if (!answer.ok())
         refused(*r, answer);
       else if (r->deleted)
-        ++counts_.deleted;
+        ++(revives() ? counts_.hidden : counts_.deleted);
       else if (++counts_.acknowledged;
                log_.is_open() && failed_.count(r->what.key) == 0)
         acked_.emplace_back(r->what.key, mark_of(r->what));

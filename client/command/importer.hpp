@@ -25,7 +25,10 @@ struct import_counts {
   std::map<errc, uint64_t> failed;
   /// `complete` only: keys that had been deleted, and stay so.
   uint64_t deleted = 0;
-  /// Of those, how many may have been written.
+  /// Restored keys that read back as deleted: the replica that executed the
+  /// write had missed the deletion.
+  uint64_t hidden = 0;
+  /// Of the failed writes, how many may have been written.
   uint64_t maybe_written = 0;
 
   uint64_t failures() const;
@@ -34,6 +37,11 @@ struct import_counts {
 /// What the log of acknowledgements tells records of one key apart by: the same
 /// in every version.
 uint64_t mark_of(const record_fields& x);
+
+/// By this machine's clock; zero means no expiry.
+bool has_expired(uint64_t expires_at_ms);
+/// Whether an encoded record has no readable value left.
+bool has_expired(const std::string& record);
 
 /// What to do about values that a key has already.
 enum class import_mode : uint8_t {
@@ -112,6 +120,9 @@ private:
   void send(record_ptr r);
   bool restores() const {
     return mode_ == import_mode::restore || fills_gaps();
+  }
+  bool revives() const {
+    return mode_ == import_mode::restore || mode_ == import_mode::revive;
   }
   bool fills_gaps() const {
     return mode_ == import_mode::complete || mode_ == import_mode::revive;

@@ -24,6 +24,39 @@ class ImportTest(ProcessTest):
         path.write_text("".join(f"{line}\n" for line in lines))
         return path
 
+    def test_fields_may_be_written_as_data_frames_do(self):
+        year_2100 = 4102444800000
+        forms = {"null": 0, '""': 0}
+        forms |= {x: year_2100 for x in ("4102444800000.0", "4.1024448e12", '"4102444800000"')}
+        lines = [
+            f'{{"key":"form {i}","value":"v","value64":null,"sibling":null,"expires_at_ms":{x}}}'
+            for i, x in enumerate(forms)
+        ]
+        self.done(self.covey("import", self.file("forms", *lines)))
+        exported = json_lines(self.done(self.covey("export", "--prefix", "form ")))
+        expiry = {x["key"]: x.get("expires_at_ms", 0) for x in exported}
+        for i, expected in enumerate(forms.values()):
+            self.assertAlmostEqual(expiry[f"form {i}"], expected, delta=60_000)
+
+    def test_expired_records_are_reported_and_mistaken_expiries_rejected(self):
+        def overwrite(expiry):
+            line = json.dumps({"key": "session", "value": "new", "expires_at_ms": expiry})
+            return self.covey("import", "-", "--overwrite", "--json", stdin=line.encode())
+
+        self.done(self.covey("put", "session", "old"))
+        self.refused(overwrite(4102444800), 5, "seconds", "1000")
+        for wrong in -1, 2**64 - 1, "2100-01-01", True, [1]:
+            self.refused(overwrite(wrong), 5, "milliseconds since 1970")
+        self.assertEqual(self.done(self.covey("get", "session")), b"old")
+        past = overwrite(1_500_000_000_000)
+        self.assertEqual(json.loads(self.done(past))["expired"], 1)
+        self.assertIn("1 already expired", past.err)
+
+    def test_common_json_mistakes_are_named(self):
+        record = b'{"key":"k","value":"v"'
+        for rest, cause in (b"}\r{}", "CR"), (b',"expires_at_ms":NaN}', "NaN"), (b",}", "comma"):
+            self.refused(self.covey("import", "-", stdin=record + rest), 5, cause)
+
     def test_an_import_counts_and_names_bad_lines_and_takes_the_others(self):
         lines = [
             '{"key": "good 1", "value": "1"}',
