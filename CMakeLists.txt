@@ -115,7 +115,7 @@ endfunction()
 # Checked on every build. Only this one source is recompiled for a new commit.
 set(commit_source ${PROJECT_BINARY_DIR}/generated/commit.cpp)
 add_custom_target(covey_commit
-  COMMAND ${CMAKE_COMMAND} -DOUTPUT=${commit_source} -P ${PROJECT_SOURCE_DIR}/scripts/commit.cmake
+  COMMAND ${CMAKE_COMMAND} -DOUTPUT=${commit_source} -P ${PROJECT_SOURCE_DIR}/core/commit.cmake
   BYPRODUCTS ${commit_source} COMMENT "Checking the commit" VERBATIM)
 set_source_files_properties(${commit_source} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
