@@ -22,10 +22,7 @@ cd "$folder"
 exec 2>openssl.log
 
 request() { openssl req -new -key "$1.key" -subj "/CN=$1"; }
-past() { openssl x509 -req -CA ca.crt -CAkey ca.key -set_serial 1 -days -1 -out "$1"; }
 
-request n1 | past expired.crt
-request client | past client-expired.crt
 for name in n1 client; do
   openssl req -x509 -new -key "$name.key" -days 30 -subj "/CN=$name" -out "$name-self.crt"
 done
@@ -38,15 +35,21 @@ default_ca = test
 database = index.txt
 new_certs_dir = .
 rand_serial = yes
+unique_subject = no
 default_md = sha256
 policy = policy
 [policy]
 commonName = supplied
 CONF
 : >index.txt
-request n1 >n1.csr
-openssl ca -batch -notext -config ca.conf -cert ca.crt -keyfile ca.key -in n1.csr \
-  -startdate 20900101000000Z -enddate 20910101000000Z -out early.crt >/dev/null
+valid_in() { # valid_in YEAR NAME FILE
+  request "$2" >"$2.csr"
+  openssl ca -batch -notext -config ca.conf -cert ca.crt -keyfile ca.key -in "$2.csr" \
+    -startdate "${1}0101000000Z" -enddate "$(($1 + 1))0101000000Z" -out "$3" >/dev/null
+}
+valid_in 2020 n1 expired.crt
+valid_in 2020 client client-expired.crt
+valid_in 2090 n1 early.crt
 
 openssl genrsa -out weak.key 1024
 request weak | openssl x509 -req -CA ca.crt -CAkey ca.key -set_serial 2 -days 30 -out weak.crt
