@@ -10,8 +10,13 @@
 #include "covey/messages/errors.hpp"
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
+
+namespace covey::core {
+struct key_transaction;
+}
 
 namespace covey {
 
@@ -51,16 +56,12 @@ struct client_op {
   bool restores = false;
   bool revives = false;
   bool replaces = false;
-  /// As replica_op.
-  bool only_seen = false;
-  uint64_t emptied_us = 0;
-  /// Of an update that is being made: what it answers.
-  std::string reply;
-  /// Of the update that a get or a put is part of: nobody else may update the
-  /// key meanwhile.
-  uint64_t lease = 0;
-  /// `value` is a command (core/commands) that makes the value from that of
-  /// before: run at the first home that takes writes, one at a time for a key.
+  /// The client knows nothing of siblings: a read returns the latest one, or
+  /// nothing if that is deleted or has expired.
+  bool latest_only = false;
+  /// With `updates`: runs instead of `value`.
+  std::shared_ptr<const core::key_transaction> transaction;
+  /// `value` is a read-modify-write command (core/commands).
   bool updates = false;
   /// The data centre that LOCAL levels mean; empty: that of this node.
   std::string local;
@@ -98,15 +99,8 @@ struct client_answer {
   std::vector<std::string> values;
   /// Of each value, 0: never; none if no value expires.
   std::vector<uint64_t> expires_at_ms;
-  /// Which of the values was written last.
-  uint32_t youngest = 0;
-  /// Its `request` has been executed before.
-  bool executed = false;
-  /// get: a request with that stamp or an older one may have been executed and
-  /// forgotten since; 0: none.
-  uint64_t forgotten_us = 0;
-  /// And what it wrote was lost to a write that did not know of it.
-  bool overtaken = false;
+  /// get with `latest_only`: core::key_version.
+  uint64_t version = 0;
   // scan only.
   std::vector<scan_entry> entries;
   uint32_t next_slot = 0;

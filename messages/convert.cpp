@@ -30,14 +30,19 @@ answer_kind kind_of(uint32_t x) {
   return known ? static_cast<answer_kind>(x) : answer_kind::failed;
 }
 
+/// Older releases serve a round as the reads and writes that they know.
+replica_verb wire_verb(replica_verb verb) {
+  if (verb == replica_verb::prepare || verb == replica_verb::release)
+    return replica_verb::read;
+  return verb == replica_verb::accept ? replica_verb::write : verb;
+}
+
 } // namespace
 
 wire::PutRequest to_wire(const client_op& op, const core::keyspace& ks) {
   wire::PutRequest out;
   if (op.restores)
     out.set_restored_keyspace(ks.name);
-  else if (op.updates)
-    out.set_updated_keyspace(ks.name);
   else
     out.set_keyspace(ks.name);
   out.set_revives(op.revives);
@@ -196,7 +201,7 @@ std::optional<core::epoch> epoch_from_wire(const wire::ClientWelcome& in) {
 void to_wire(const replica_op& op, wire::ReplicaRequest& out) {
   out.Clear();
   out.set_id(op.id);
-  out.set_verb(static_cast<uint32_t>(op.verb));
+  out.set_verb(static_cast<uint32_t>(wire_verb(op.verb)));
   out.set_epoch_generation(op.epoch.generation);
   out.set_epoch_number(op.epoch.number);
   out.set_deadline_us(op.deadline_us);
@@ -213,12 +218,13 @@ void to_wire(const replica_op& op, wire::ReplicaRequest& out) {
   out.set_hint_for_low(op.hint_for.low);
   out.set_background(op.background);
   out.set_watermark_ms(op.watermark_ms);
-  out.set_leased_to(op.leased_to);
-  out.set_lease(op.lease);
-  if (!op.reply.empty()) {
-    out.set_reply(op.reply);
-    out.set_request_high(op.request.high);
-    out.set_request_low(op.request.low);
+  out.set_executor(op.verb == replica_verb::prepare ? op.executor : 0);
+  out.set_round(op.round);
+  out.set_ballot(op.ballot);
+  out.set_uses_reserve(op.uses_reserve);
+  for (const auto& request : op.requests) {
+    out.add_requests(request.high);
+    out.add_requests(request.low);
   }
   for (const auto& [member, id] : op.hand_on) {
     auto* to = out.add_hand_on();
@@ -251,10 +257,17 @@ bool from_wire(wire::ReplicaRequest& in, replica_op& out) {
   out.hint_for = {in.hint_for_high(), in.hint_for_low()};
   out.background = in.background();
   out.watermark_ms = in.watermark_ms();
-  out.leased_to = in.leased_to();
-  out.lease = in.lease();
-  out.reply = std::move(*in.mutable_reply());
-  out.request = {in.request_high(), in.request_low()};
+  out.executor = in.executor();
+  out.round = in.round();
+  out.ballot = in.ballot();
+  out.uses_reserve = in.uses_reserve();
+  for (int i = 0; i + 1 < in.requests_size(); i += 2)
+    out.requests.push_back({in.requests(i), in.requests(i + 1)});
+  if (out.round != 0 && verb == replica_verb::write)
+    out.verb = replica_verb::accept;
+  if (out.round != 0 && verb == replica_verb::read)
+    out.verb
+      = out.executor != 0 ? replica_verb::prepare : replica_verb::release;
   if (in.hand_on().size() > static_cast<int>(core::max_replicas))
     return false;
   for (const auto& to : in.hand_on())
@@ -275,6 +288,11 @@ void to_wire(replica_answer& a, wire::ReplicaAnswer& out) {
   }
   out.set_asked(a.asked);
   out.set_slowed(a.slowed);
+  out.set_contested(a.contested);
+  out.set_stamp(a.stamp);
+  for (const auto& x : a.known_requests)
+    for (auto number : {x.request.high, x.request.low, x.stamp})
+      out.add_known_requests(number);
 }
 
 replica_answer from_wire(wire::ReplicaAnswer& in) {
@@ -287,6 +305,12 @@ replica_answer from_wire(wire::ReplicaAnswer& in) {
   a.digest = in.digest();
   a.asked = in.asked();
   a.slowed = in.slowed();
+  a.contested = in.contested();
+  a.stamp = in.stamp();
+  const auto& known = in.known_requests();
+  for (int i = 0; i + 2 < known.size(); i += 3)
+    a.known_requests.push_back(
+      {{known[i], known[i + 1]}, {}, known[i + 2], false});
   // Hashes of different functions say nothing about each other.
   if (a.kind == answer_kind::digest
       && in.digest_number() != core::version_hash_number)

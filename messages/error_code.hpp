@@ -65,12 +65,13 @@ enum class errc : uint8_t {
   /// A record that was under way for so long that its key may have been purged
   /// since. Nothing was done, and nothing is to be: drop it.
   outdated = 28,
-  /// The key has another value than the one that the write was made from. Only
-  /// within a node, which reads again.
+  /// No longer used.
   changed = 29,
-  /// Another node updates the key, or may still do so. Nothing was done. Only
-  /// between nodes, which ask again.
+  /// A node of release 056316c is updating the key. Only between nodes, which
+  /// retry.
   leased = 30,
+  /// The replica has seen a higher ballot. Only between nodes, which retry.
+  ballot_too_low = 31,
 };
 
 std::string to_string(errc x);

@@ -63,6 +63,8 @@ std::string to_string(errc x) {
       return "changed";
     case errc::leased:
       return "leased";
+    case errc::ballot_too_low:
+      return "ballot_too_low";
   }
   return "error_" + std::to_string(static_cast<int>(x));
 }

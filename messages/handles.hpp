@@ -96,7 +96,7 @@ struct client_ops {
 /// Requests in flight.
 using coordinator_actor = caf::typed_actor<
   caf::reacts_to<client_ops>, caf::reacts_to<replica_answers>,
-  // What it has asked itself for updates.
+  // Answers to the gets that it sends itself for scans.
   caf::reacts_to<client_answers>,
   // Writes that another node has sent for homes near this one, which `hand_on`
   // names. Their answers go to whoever sends this.

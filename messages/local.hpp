@@ -41,6 +41,13 @@ enum class replica_verb : uint8_t {
   /// Note that `hint_for` misses something of the slot, and that no hint says
   /// what. Local only.
   mark = 7,
+  // Read-modify-write. These travel as `read` and `write` with extra fields.
+  /// Promise the ballot and return the record.
+  prepare = 8,
+  /// Merge the record unless a higher ballot was promised.
+  accept = 9,
+  /// End the round's promise, which is no longer needed.
+  release = 10,
 };
 
 /// One operation of a coordinator on a replica, here or behind a peer link.
@@ -60,16 +67,19 @@ struct replica_op {
   /// hash of its version that has this number; 0: by the record only.
   uint32_t digest_number = 0;
   uint32_t digest_above = 0;
-  /// read: answer only if nobody but this one updates the key
-  /// (core::key_leases); 0: whoever does.
-  uint64_t leased_to = 0;
-  /// put, write: what was made under this lease, which ends so. read: its
-  /// number; if it is leased to nobody, it ends, and nothing was made.
-  uint64_t lease = 0;
+  // prepare, accept, release: as in core::turn. Executors of release 056316c
+  // send no ballot.
+  uint64_t ballot = 0;
+  uint64_t executor = 0;
+  uint64_t round = 0;
+  /// prepare: request ids to look up. accept: request ids to remember.
+  std::vector<core::request_id> requests;
+  /// accept: adds no data, so a nearly full disk takes it.
+  bool uses_reserve = false;
   std::string key;
   /// What the verb works on:
   /// - put: the value,
-  /// - write: the record,
+  /// - write and accept: the record,
   /// - hint: the record, or nothing,
   /// - forward: a serialized wire::PutRequest,
   /// - scan: the prefix of the keys,
@@ -92,11 +102,6 @@ struct replica_op {
   bool revives = false;
   /// It replaces all that the record has, whatever its writer has seen.
   bool replaces = false;
-  /// It is refused as `changed` if the record has something else than that.
-  bool only_seen = false;
-  /// With `only_seen`: when the keyspace had been emptied last for whoever read
-  /// that. It is refused likewise if that has changed.
-  uint64_t emptied_us = 0;
   /// This node is a fallback, and coordinates since no home can be reached.
   bool parked = false;
   /// Homes that will not be given it now: hints for them are part of the write.
@@ -110,8 +115,6 @@ struct replica_op {
   // scan only: `key` is the last key of the page before.
   uint16_t last_slot = 0;
   uint32_t max_bytes = 0;
-  /// write: what the update `request` that has made the record answers.
-  std::string reply;
   /// write: other homes that the receiver is to hand it on to, and the ids
   /// under which they answer.
   std::vector<std::pair<core::uuid, uint64_t>> hand_on;
@@ -149,7 +152,13 @@ struct replica_answer {
   core::answer_charge charge;
   // committed only: the version that the put was given.
   core::dot dot;
+  /// With ballot_too_low: the ballot to exceed.
   uint64_t stamp = 0;
+  /// read, put, write: core::is_contested. prepare: an earlier round is open.
+  bool contested = false;
+  /// prepare: the requests that were proposed before, with their ballots as
+  /// stamps.
+  std::vector<core::executed_request> known_requests;
   /// The same request was before: nothing was written now.
   bool executed = false;
   /// digest: core::version_hash of the record.
@@ -166,6 +175,13 @@ inline replica_answer refusal(uint64_t id, errc code, std::string text = {}) {
   result.id = id;
   result.code = code;
   result.text = std::move(text);
+  return result;
+}
+
+/// Tells an executor to retry with a ballot above `floor`.
+inline replica_answer ballot_refusal(uint64_t id, uint64_t floor) {
+  auto result = refusal(id, errc::ballot_too_low);
+  result.stamp = floor;
   return result;
 }
 

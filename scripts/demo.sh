@@ -11,6 +11,7 @@ packages=$COVEY_DATA/packages.jsonl
 n1=127.0.0.1:7101 n2=127.0.0.1:7102 n3=127.0.0.1:7103
 all_nodes=$n1,$n2,$n3
 survivors=$n1,$n3
+redis_ports=(7201 7202 7203)
 update_seconds=300
 import_seconds=600
 
@@ -101,6 +102,10 @@ step "Reads records back through every node and compares them with the source"
 for node in "$n1" "$n2" "$n3"; do
   compare "$node" 50
 done
+
+step "Pauses n3 for two seconds under increments, then checks every count"
+scripts/count_through_pause.py "$packages" "$(cat "$COVEY_DATA/run/n3.pid")" "${redis_ports[@]}" \
+  || fail "a count is wrong"
 
 step "Kills n2 with SIGKILL"
 kill_node n2

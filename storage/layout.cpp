@@ -165,6 +165,10 @@ std::string watermark_prefix(uint32_t shard) {
   return prefix_of("purged/", shard);
 }
 
+std::string promise_prefix(uint32_t shard) {
+  return prefix_of("promise/", shard);
+}
+
 std::string forgotten_prefix(uint32_t shard) {
   return prefix_of("forgotten/", shard);
 }

@@ -86,6 +86,9 @@ bool parse_tree_row(std::string_view row, uint32_t shard, uint32_t& group,
 std::string forgotten_prefix(uint32_t shard);
 std::string forgotten_row(uint32_t shard, uint32_t place);
 
+/// Prefix of the rows of a shard's open promises. The record key follows.
+std::string promise_prefix(uint32_t shard);
+
 /// What begins the rows of watermarks under which a shard has purged.
 std::string watermark_prefix(uint32_t shard);
 std::string watermark_row(uint32_t shard, uint32_t group, uint16_t slot);

@@ -62,7 +62,7 @@ target_link_libraries(covey_test_actor_main PUBLIC covey_messages PRIVATE covey_
 
 covey_suites(core covey_core covey_test_plain_main)
 covey_suites(storage covey_storage covey_test_plain_main)
-# They open hundreds of stores, and none loses power: syncs and log files of 64 MB are
+# They open hundreds of stores, and none loses power: syncs and log files are
 # what they wait for.
 if(IS_DIRECTORY /dev/shm)
   set_tests_properties(storage.engine storage.data_directory PROPERTIES
@@ -84,6 +84,7 @@ endif()
 covey_suites(simulation covey_simulation covey_test_plain_main)
 
 add_test(NAME simulation.seeds COMMAND covey_simulate --seeds 250)
+add_test(NAME simulation.rounds COMMAND covey_simulate --rounds --seeds 60)
 add_test(NAME simulation.replay COMMAND covey_simulate --seed 7)
 # Tests that cannot fail are none: these defects must be found. The bounds are
 # several times what is needed (docs/design/simulation.md).
@@ -93,7 +94,9 @@ foreach(planted ack-before-flush:250 send-before-commit:400 lease-counters:300 r
     read-ahead:150 write-one-set:150 copy-from-any:100 forget-votes:50
     copy-from-one:20 keep-identity:20 trust-old-copy:40 forget-origin:20 believe-clock:100
     reuse-at-once:20 local-elsewhere:100 trust-carrier:200
-    two-copies-cross:20 lose-hand-on:100 lease-to-all:2000)
+    two-copies-cross:20 lose-hand-on:100
+    accept-stale:300 rerun-adopted:300 rerun-retried:300
+    refuse-unknown:300 trust-unsettled:300 ignore-contested-read:300 ignore-contested-write:300)
   string(REPLACE ":" ";" planted ${planted})
   list(GET planted 0 bug)
   list(GET planted 1 seeds)
@@ -101,7 +104,8 @@ foreach(planted ack-before-flush:250 send-before-commit:400 lease-counters:300 r
     COMMAND covey_simulate --seeds ${seeds} --bug ${bug} --until-found --expect 1)
   set_tests_properties(simulation.finds_${bug} PROPERTIES LABELS simulation TIMEOUT 600)
 endforeach()
-set_tests_properties(simulation.seeds simulation.replay PROPERTIES LABELS simulation TIMEOUT 600)
+set_tests_properties(simulation.seeds simulation.rounds simulation.replay
+  PROPERTIES LABELS simulation TIMEOUT 600)
 # The longest begin first.
 set_tests_properties(simulation.seeds PROPERTIES COST 90)
 

@@ -12,7 +12,6 @@
 #include "covey/actors/node/shared_load.hpp"
 #include "covey/core/base/check.hpp"
 #include "covey/core/flow/answer_budget.hpp"
-#include "covey/core/requests/known_replies.hpp"
 #include "covey/core/ring/cluster_view.hpp"
 #include "covey/core/ring/epoch_history.hpp"
 
@@ -180,8 +179,6 @@ struct node_context {
     on_written_met;
   /// Newest format of contexts that all members read, as far as is known.
   mutable std::atomic<uint32_t> token_format{0};
-  /// Of updates made here or at other homes. For the thread of the network.
-  mutable core::known_replies replies;
   /// It has changed; may be empty.
   std::function<void(uint32_t format)> on_token_format;
   /// An epoch has been adopted in which this node is removed; may be empty.

@@ -81,8 +81,22 @@ enum class planted_bug : uint8_t {
   /// Who has a put is trusted to have handed it on: nobody sees to the others
   /// if it died before.
   lose_hand_on,
-  /// Homes give the lease of a key to everybody who asks.
-  lease_to_all,
+  /// Replicas accept the proposal of an executor that another has overtaken.
+  accept_stale,
+  /// Replicas forget their promises when they restart.
+  forget_promises,
+  /// An executor runs commands again whose proposal another one has adopted.
+  rerun_adopted,
+  /// A command that a client retries on another node runs there again.
+  rerun_retried,
+  /// An unknown outcome is reported as "not applied".
+  refuse_unknown,
+  /// A command that changes nothing trusts a value that only a minority has.
+  trust_unsettled,
+  /// Reads return a value that a round in progress may replace unseen.
+  ignore_contested_read,
+  /// Plain writes are acknowledged although such a round may undo them.
+  ignore_contested_write,
 };
 
 } // namespace covey

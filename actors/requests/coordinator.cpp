@@ -62,7 +62,6 @@ void coordinator_state::begin(live_request r, client_op& op) {
   if (r->level.level == core::consistency_level::keyspace_default)
     r->level = op.verb == client_verb::put ? r->keyspace->default_write
                                            : r->keyspace->default_read;
-  r->lease = r->list.homes > 1 ? op.lease : 0;
   const auto* need = requirement_for(*r);
   if (need == nullptr) {
     refused(errc::unknown_level, core::to_string(r->level)
@@ -71,17 +70,18 @@ void coordinator_state::begin(live_request r, client_op& op) {
                                    + " homes of keyspace " + r->keyspace->name);
     return;
   }
-  if (waits_for_update(r, op))
-    return;
-  r->asks_after = op.request;
+  r->latest_only = op.latest_only;
   r->records = op.records;
+  if (op.updates) {
+    start_update(*r, op);
+    forget(std::move(r));
+    return;
+  }
   if (op.verb == client_verb::get)
     start_get(std::move(r), *need);
-  else if (op.updates)
-    start_update(std::move(r), op);
   else if (op.verb == client_verb::scan)
     start_scan(std::move(r), op, *need);
-  else if (own_place(*r) && (op.forwarded || !node->disk_full))
+  else if (own_place(*r) && (op.forwarded || op.tombstone || !node->disk_full))
     start_put(std::move(r), op, *need, false);
   else if (op.forwarded && op.parked && own_fallback(*r))
     start_put(std::move(r), op, *need, true);
@@ -100,11 +100,16 @@ void coordinator_state::forget(live_request r) {
 void coordinator_state::on_answers(replica_answers& answers) {
   now_us_ = node->wall_us();
   for (auto& a : answers.answers) {
+    if (update_runner::owns(a.id)) {
+      updates_->on_answer(answers.from, a);
+      continue;
+    }
     auto t = ticket::unpack(a.id);
     live_request r{table_.find(t)};
     // Late: the request was answered and forgotten.
     if (!r || r->is<joined_get>())
       continue;
+    r->contested = r->contested || a.contested;
     if (t.plan != r->plan) {
       earlier_answer(std::move(r), t, answers.from, a);
       continue;
@@ -147,7 +152,7 @@ void coordinator_state::tick() {
   now_us_ = node->wall_us();
   update_usual();
   watch_slowdown();
-  resume_updates();
+  updates_->tick();
   if (!earlier_.empty())
     forget_views();
   if (table_.size() == 0)
@@ -177,8 +182,6 @@ void coordinator_state::ask_another(live_request r) {
       scan_action(std::move(r), scan.progress.slow());
     },
     [&](const forwarded_put&) {
-      if (is_being_updated(*r))
-        return;
       if (auto next = next_coordinator(*r))
         hand_to(std::move(r), *next);
     },
@@ -189,6 +192,7 @@ void coordinator_state::ask_another(live_request r) {
 
 void coordinator_state::lose(core::member_index m) {
   links.at(m) = replica_actor{};
+  updates_->on_disconnect(m);
   replica_answers lost;
   lost.from = m;
   table_.each([&](const ticket&, const request& r) {
@@ -224,6 +228,9 @@ void coordinator_state::lose(core::member_index m) {
 }
 
 void coordinator_state::flush() {
+  if (advance_updates())
+    self->delayed_send(self, std::chrono::microseconds{update_runner::pause_us},
+                       go_atom::value);
   unsent_.sent();
   if (!unusual_.empty() && !hurrying_) {
     hurrying_ = true;
@@ -276,6 +283,8 @@ coordinator(loop_pointer<coordinator_actor, coordinator_state> self,
   st.repairs_ = repairs_in_flight{config.max_background_repairs};
   st.slowdown_ = core::slowdown{config.least_copied_per_s};
   st.now_us_ = node->wall_us();
+  const auto& id = node->me().id;
+  st.updates_.emplace(node, config, (id.high ^ id.low) | 1);
   st.grow();
   auto done = [&st, self] {
     flush_when_idle(self, st.armed, [&st] {

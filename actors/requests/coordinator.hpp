@@ -8,8 +8,8 @@
 #include "covey/actors/requests/pending_request.hpp"
 #include "covey/actors/requests/repairs_in_flight.hpp"
 #include "covey/actors/requests/unsent_gets.hpp"
+#include "covey/actors/requests/update_runner.hpp"
 #include "covey/actors/requests/waiting_room.hpp"
-#include "covey/actors/requests/waiting_update.hpp"
 #include "covey/core/changes/slowdown.hpp"
 #include "covey/core/flow/share_limit.hpp"
 #include "covey/core/flow/token_bucket.hpp"
@@ -21,7 +21,6 @@
 #include <caf/typed_event_based_actor.hpp>
 
 #include <array>
-#include <deque>
 #include <functional>
 #include <map>
 #include <optional>
@@ -55,8 +54,8 @@ struct coordinator_state {
   // coordinator_epoch.cpp
   void adopt(view_ptr next);
 
-  // coordinator_update.cpp
-  /// Of its own gets and puts.
+  // coordinator_scan.cpp
+  /// Of its own gets.
   void on_own_answers(client_answers& answers);
 
   // coordinator_latency.cpp
@@ -194,7 +193,6 @@ private:
   /// Sends these homes the record of a put: one copy to each other data centre.
   void write_to(request& r, core::home_set homes, const std::string& bytes);
   void write_to_one(const request& r, uint8_t home, const std::string& bytes);
-  static void tell_reply(const request& r, replica_op& write);
   /// The home in `near` that hands on to the others, if one does.
   std::optional<uint8_t> carrier_to(const request& r,
                                     core::home_set near) const;
@@ -209,36 +207,18 @@ private:
   void conclude(live_request r);
 
   // coordinator_update.cpp
-  /// Runs `op` here if this is the first home that takes writes, or if another
-  /// node has said so; else hands it there.
-  void start_update(live_request r, client_op& op);
-  /// The first place of homes that takes writes, this node included.
-  std::optional<uint8_t> first_writable(const core::preference_list& list,
-                                        core::home_set without) const;
-  /// Whether a home has room for an update that this node has none for.
-  bool another_takes(const client_op& op) const;
-  /// A home that is well has the update: another one would run it beside others
-  /// of the key.
-  bool is_being_updated(const request& r) const;
-  /// Whether the put waits, since its key is being updated here: a key that is
-  /// written all the while could never be.
-  bool waits_for_update(live_request& r, client_op& op);
-  void read_for_update(const std::string& key);
-  void update_with(const std::string& key, client_answer& a);
-  /// Whether its put has failed so that it is to be made anew; if so, it is.
-  bool try_again(const std::string& key, client_answer& a);
-  void end_update(const std::string& key, client_answer a);
-  /// Those that have waited for another node to end its own.
-  void resume_updates();
-  /// The first one; the next one begins.
-  void drop_update(const std::string& key);
-
-  // coordinator_leases.cpp
-  /// Unlike those of other nodes, and of this one before its start.
-  uint64_t new_lease(const std::string& key) const;
-  /// Tells the homes that nothing is made under it: another node may update the
-  /// key.
-  void return_lease(waiting_update& x);
+  void start_update(const request& r, client_op& op);
+  /// Queues a command whose result answers the client of `r`.
+  void submit_update(const request& r, core::update_command command);
+  /// Whether a contested get or put at this level is settled by a round.
+  bool orders_with_updates(const request& r,
+                           const core::requirement& need) const;
+  /// True if the put is contested, and a round will answer its client.
+  bool reorder_put(request& r);
+  update_route route_update(uint32_t keyspace, const std::string& key,
+                            const core::update_command& command);
+  /// Collects the runner's output. True if the runner has more to do.
+  bool advance_updates();
 
   // coordinator_forward.cpp
   void start_forward(live_request r, client_op& op);
@@ -288,10 +268,12 @@ private:
   /// What a read whose level cannot be met is answered.
   static errc code_of_failed_read(const request& r, errc otherwise);
   /// `expires_at_ms` as in client_answer.
-  void visible_values(const core::placed_keyspace& keyspace,
-                      const core::record& rec, std::vector<std::string>& out,
-                      std::vector<uint64_t>& expires_at_ms,
-                      uint32_t* youngest = nullptr) const;
+  void visible_values(const request& r, const core::record& rec,
+                      std::vector<std::string>& out,
+                      std::vector<uint64_t>& expires_at_ms) const;
+  void fill_get_answer(const request& r, const core::record& rec,
+                       client_answer& a) const;
+  std::string context_of(const request& r, const core::record& rec) const;
 
   // coordinator_join.cpp
   static uint64_t hash_of(const request& r);
@@ -318,8 +300,7 @@ private:
   /// Gets those rows that the pages cannot tell; false if there are none.
   bool read_again(const request& r, pending_scan& scan);
   void got_again(const ticket& scanned, size_t row, client_answer& a);
-  scan_entry entry_of(const core::placed_keyspace& keyspace,
-                      const core::record& rec, bool whole) const;
+  scan_entry entry_of(const request& r, const core::record& rec) const;
   void answer_scan(request& r);
 
   // coordinator_latency.cpp
@@ -336,13 +317,7 @@ private:
   /// Tells those that copy slots when requests become slower.
   void watch_slowdown();
 
-  /// By keyspace and key: updates, of which the first is being made, and puts
-  /// that have come since.
-  std::unordered_map<std::string, std::deque<waiting_update>> updates_;
-  /// Keys of `updates_` whose first one waits, and until when.
-  std::vector<std::pair<uint64_t, std::string>> resting_updates_;
-  /// Keys of `updates_`, by the ids of own gets and puts.
-  std::unordered_map<uint64_t, std::string> own_requests_;
+  std::optional<update_runner> updates_;
   /// Its gets for scans: whose, and which row.
   std::unordered_map<uint64_t, std::pair<ticket, size_t>> scan_gets_;
   uint64_t last_own_request_ = 0;

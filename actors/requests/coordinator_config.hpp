@@ -36,8 +36,6 @@ struct coordinator_config {
   uint32_t digest_above_bytes = 1024;
   /// Repairs under way that no client waits for.
   size_t max_background_repairs = 256;
-  /// Updates of one key that may wait for each other.
-  size_t max_updates_of_key = 1'024;
   size_t max_value_bytes = 1 << 20;
   /// Runs the commands of updates; more than core has where the node speaks
   /// other protocols.

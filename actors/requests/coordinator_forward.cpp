@@ -12,9 +12,8 @@ void coordinator_state::start_forward(live_request r, client_op& op) {
   auto& put = r->kind.emplace<forwarded_put>();
   put.op = std::move(op);
   auto self_place = own_place(*r);
-  // A home whose disk is full: another one may coordinate. An update may come
-  // back here, once those before it are gone.
-  if (self_place && !put.op.updates)
+  // A home whose disk is full: another one may coordinate.
+  if (self_place)
     put.sent |= core::only(*self_place);
   if (auto next = next_coordinator(*r)) {
     hand_to(std::move(r), *next);
@@ -33,12 +32,6 @@ void coordinator_state::start_forward(live_request r, client_op& op) {
 
 std::optional<uint8_t> coordinator_state::next_coordinator(request& r) const {
   auto& put = r.as<forwarded_put>();
-  if (put.op.updates) {
-    auto first = first_writable(r.list, put.sent);
-    if (first)
-      put.sent |= core::only(*first);
-    return first;
-  }
   // One elsewhere would have to wait for those here all the same.
   auto local = r.level.level == core::consistency_level::local_quorum
                || r.level.level == core::consistency_level::local_one;
@@ -72,9 +65,6 @@ std::optional<uint8_t> coordinator_state::next_fallback(request& r) const {
 
 uint64_t coordinator_state::begins_by(request& r) const {
   auto& put = r.as<forwarded_put>();
-  // It may wait there for others of its key.
-  if (put.op.updates)
-    return put.op.begin_by_us;
   auto sent = put.sent;
   auto is_last = !next_coordinator(r);
   put.sent = sent;
@@ -90,12 +80,6 @@ void coordinator_state::hand_to(live_request r, uint8_t place) {
   if (r->list[place] == node->self) {
     r->maybe_written = r->maybe_written || put.awaited != 0;
     auto op = std::move(put.op);
-    if (op.updates) {
-      op.forwarded = true;
-      op.repeated = r->maybe_written;
-      start_update(std::move(r), op);
-      return;
-    }
     const auto& need = *requirement_for(*r);
     start_put(std::move(r), op, need, true);
     return;
@@ -134,9 +118,8 @@ void coordinator_state::forward_answer(live_request r, const ticket& asked,
                            && a.code != errc::deadline_expired;
   }
   // A home that says that the level was missed has asked all the others.
-  auto is_full = put.op.updates && result.code == errc::overloaded;
   auto passed_on
-    = (is_retryable(result.code) && !is_full)
+    = is_retryable(result.code)
       || result.code == errc::clock_skew
       // It began too late, and others have it by now.
       || (result.code == errc::deadline_expired && now_us_ < r->deadline_us);

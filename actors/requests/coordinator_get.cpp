@@ -1,8 +1,8 @@
 // The coordinator's gets.
 
 #include "covey/actors/requests/coordinator.hpp"
+#include "covey/core/repair/purge.hpp"
 #include "covey/core/versions/context_token.hpp"
-#include "covey/core/versions/request_memory.hpp"
 
 #include <algorithm>
 
@@ -65,9 +65,6 @@ void coordinator_state::get_action(live_request r,
     if (core::contains(what.read | what.digest, i)) {
       auto op = op_for(*r, i, replica_verb::read, asking);
       op.flushed = progress.need().overlaps_itself();
-      op.lease = r->lease;
-      if (r->lease != 0)
-        op.leased_to = (node->me().id.high ^ node->me().id.low) | 1;
       if (core::contains(what.digest, i)) {
         op.digest_number = core::version_hash_number;
         op.digest_above = config.digest_above_bytes;
@@ -121,10 +118,8 @@ void coordinator_state::refuse_answer(live_request r, const replica_answer& a) {
 
 errc coordinator_state::code_of_failed_read(const request& r, errc otherwise) {
   auto end = r.failures.begin() + r.home_count();
-  for (auto code : {errc::leased, errc::overloaded})
-    if (std::find(r.failures.begin(), end, code) != end)
-      return code;
-  return otherwise;
+  auto overloaded = std::find(r.failures.begin(), end, errc::overloaded) != end;
+  return overloaded ? errc::overloaded : otherwise;
 }
 
 void coordinator_state::get_answer(live_request r, const ticket& asked,
@@ -172,21 +167,15 @@ void coordinator_state::expire_get(live_request r) {
   forget(std::move(r));
 }
 
-void coordinator_state::visible_values(const core::placed_keyspace& keyspace,
-                                       const core::record& rec,
-                                       std::vector<std::string>& out,
-                                       std::vector<uint64_t>& expires_at_ms,
-                                       uint32_t* youngest) const {
-  uint64_t newest = 0;
+void coordinator_state::visible_values(
+  const request& r, const core::record& rec, std::vector<std::string>& out,
+  std::vector<uint64_t>& expires_at_ms) const {
+  const auto* latest = r.latest_only ? core::latest_sibling(rec) : nullptr;
   auto now_ms = node->expired_us() / 1000;
   auto expires = false;
   for (const auto& s : rec.siblings)
-    if (!s.tombstone && s.stamp > keyspace.emptied_us
-        && (s.expires_at_ms == 0 || s.expires_at_ms > now_ms)) {
-      if (youngest != nullptr && s.stamp >= newest) {
-        newest = s.stamp;
-        *youngest = static_cast<uint32_t>(out.size());
-      }
+    if ((latest == nullptr || &s == latest)
+        && !core::is_dead(s, now_ms, r.keyspace->emptied_us)) {
       out.emplace_back(s.value);
       expires_at_ms.push_back(s.expires_at_ms);
       expires = expires || s.expires_at_ms != 0;
@@ -195,34 +184,51 @@ void coordinator_state::visible_values(const core::placed_keyspace& keyspace,
     expires_at_ms.clear();
 }
 
-void coordinator_state::answer_get(request& r) {
-  const auto& progress = r.as<pending_get>().progress;
-  const auto& merged = progress.merged();
-  client_answer a;
-  a.answered = core::count(progress.answers());
-  a.needed = progress.need().needed();
+std::string coordinator_state::context_of(const request& r,
+                                          const core::record& rec) const {
+  return core::encode_token({rec.seen, rec.highest_stamp(),
+                             recent(r, core::requests_of(rec), rec.seen)},
+                            {node->token_key, r.keyspace->id, r.key});
+}
+
+void coordinator_state::fill_get_answer(const request& r,
+                                        const core::record& rec,
+                                        client_answer& a) const {
   if (config.planted == planted_bug::older_sibling)
-    visible_values(*r.keyspace, oldest_of(merged), a.values, a.expires_at_ms);
+    visible_values(r, oldest_of(rec), a.values, a.expires_at_ms);
   else
-    visible_values(*r.keyspace, merged, a.values, a.expires_at_ms, &a.youngest);
+    visible_values(r, rec, a.values, a.expires_at_ms);
   if (r.records)
-    a.entries.push_back(entry_of(*r.keyspace, merged, true));
-  if (auto before = core::find_executed(merged, r.asks_after)) {
-    a.executed = true;
-    a.overtaken = r.keyspace->policy == core::conflict_policy::lww
-                  && core::is_overtaken(merged, *before);
-  } else if (merged.executed.size()
-             >= core::remembered_requests(r.keyspace->policy)) {
-    a.forgotten_us = merged.executed.back().stamp;
-  }
+    a.entries.push_back(entry_of(r, rec));
   uint64_t bytes = 0;
   for (const auto& value : a.values)
     bytes += value.size();
   a.charge = {node->answers, bytes};
-  a.context
-    = core::encode_token({merged.seen, merged.highest_stamp(),
-                          recent(r, core::requests_of(merged), merged.seen)},
-                         {node->token_key, r.keyspace->id, r.key});
+  if (r.latest_only)
+    a.version = core::key_version(rec, !a.values.empty());
+  else
+    a.context = context_of(r, rec);
+}
+
+void coordinator_state::answer_get(request& r) {
+  auto& get = r.as<pending_get>();
+  const auto& progress = get.progress;
+  if (r.contested && orders_with_updates(r, progress.need())
+      && config.planted != planted_bug::ignore_contested_read) {
+    core::update_command read;
+    read.kind = core::update_kind::read;
+    for (const auto& t : std::exchange(get.joined, {}))
+      if (live_request joined{table_.find(t)}) {
+        submit_update(*joined, read);
+        forget(std::move(joined));
+      }
+    submit_update(r, std::move(read));
+    return;
+  }
+  client_answer a;
+  a.answered = core::count(progress.answers());
+  a.needed = progress.need().needed();
+  fill_get_answer(r, progress.merged(), a);
   answer_readers(r, std::move(a));
 }
 

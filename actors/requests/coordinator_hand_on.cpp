@@ -16,20 +16,10 @@ coordinator_state::carrier_to(const request& r, core::home_set near) const {
   return std::nullopt;
 }
 
-void coordinator_state::tell_reply(const request& r, replica_op& write) {
-  if (!r.is<pending_put>())
-    return;
-  const auto& put = r.as<pending_put>();
-  write.request = put.request;
-  write.reply = put.reply;
-  write.lease = r.lease;
-}
-
 void coordinator_state::write_to_one(const request& r, uint8_t home,
                                      const std::string& bytes) {
   auto write = op_for(r, home, replica_verb::write, asking);
   write.bytes = bytes;
-  tell_reply(r, write);
   ask(r, home, std::move(write));
 }
 
@@ -59,7 +49,6 @@ void coordinator_state::write_to(request& r, core::home_set homes,
     homes &= ~near;
     auto write = op_for(r, *carrier, replica_verb::write, asking);
     write.bytes = bytes;
-    tell_reply(r, write);
     for (uint8_t j = 0; j < r.home_count(); ++j)
       if (core::contains(near, j) && j != *carrier) {
         put.handed_on |= core::only(j);

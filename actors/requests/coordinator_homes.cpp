@@ -2,7 +2,6 @@
 // be asked.
 
 #include "covey/actors/requests/coordinator.hpp"
-#include "covey/core/requests/update_level.hpp"
 #include "covey/core/versions/context_token.hpp"
 
 #include <algorithm>
@@ -61,17 +60,9 @@ const core::requirement* coordinator_state::requirement_for(const request& r) {
                                 [&](const std::string& x) {
                                   return x == local_to(r);
                                 });
-    auto of = [&](const core::consistency& level) {
-      return r.list.moves() ? core::requirement_of_move(
-               level, data_centres, before, after, local, r.list.former)
-                            : core::requirement_of(level, data_centres, local);
-    };
-    auto result = of(r.level);
-    if (!result || r.lease == 0 || !core::is_local(r.level))
-      return result;
-    // An update is for all data centres, and to be seen in this one.
-    auto all = of({core::consistency_level::quorum, 0});
-    return all ? std::optional{core::everywhere(*all, *result)} : all;
+    return r.list.moves() ? core::requirement_of_move(
+             r.level, data_centres, before, after, local, r.list.former)
+                          : core::requirement_of(r.level, data_centres, local);
   };
   if (!one_data_centre_) {
     computed_ = compute();

@@ -11,7 +11,7 @@ uint64_t coordinator_state::hash_of(const request& r) {
 }
 
 bool coordinator_state::join(request& r) {
-  if (r.asks_after || r.lease != 0 || r.records)
+  if (r.records)
     return false;
   auto hash = hash_of(r);
   // A read that was sent may have been answered before a put that the client
@@ -22,6 +22,7 @@ bool coordinator_state::join(request& r) {
   if (leader == nullptr || !leader->is<pending_get>()
       || !leader->as<pending_get>().progress.reading() || leader->awaits_epoch
       || leader->keyspace != r.keyspace || leader->key != r.key
+      || leader->latest_only != r.latest_only
       || leader->level.level != r.level.level
       || leader->level.count != r.level.count) {
     unsent_.add(hash, r.own);

@@ -31,9 +31,6 @@ core::home_order coordinator_state::order_of(const request& r) const {
       continue;
     result.push_back(i);
     auto stays = (r.list.before & r.list.after) >> i & 1;
-    // An update has to see, and to mend, what it is to be made of here.
-    if (m == node->self && r.lease != 0)
-      continue;
     if (m == node->self) {
       rank[i] = (uint64_t{node->catching_up.load()} << 34)
                 + (uint64_t{stays == 0} << 33);

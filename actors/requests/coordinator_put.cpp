@@ -73,8 +73,11 @@ void coordinator_state::start_put(live_request r, client_op& op,
   auto& put = r->kind.emplace<pending_put>(need, is_strict(op, *r->keyspace),
                                            r->home_count());
   put.parked = parked;
-  put.request = op.request;
-  put.reply = std::move(op.reply);
+  // Any other put becomes a sibling of a concurrent update.
+  auto overwrites
+    = op.replaces || r->keyspace->policy == core::conflict_policy::lww;
+  if (overwrites && !op.repeated && !op.restores && !parked)
+    put.reorder_by_us = op.begin_by_us != 0 ? op.begin_by_us : op.deadline_us;
   if (!plan_stand_ins(*r)) {
     if (homes_may_come(*r)) {
       r->kind.emplace<early_put>().op = std::move(op);
@@ -95,7 +98,6 @@ void coordinator_state::start_put(live_request r, client_op& op,
   put.seen = token->seen;
   put.seen_requests = token->requests;
   auto execute = op_for(*r, self_place, replica_verb::put, asking);
-  execute.lease = r->lease;
   execute.bytes = std::move(op.value);
   op.value.clear();
   execute.tombstone = op.tombstone;
@@ -110,8 +112,6 @@ void coordinator_state::start_put(live_request r, client_op& op,
   execute.restores = op.restores;
   execute.revives = op.revives;
   execute.replaces = op.replaces;
-  execute.only_seen = op.only_seen;
-  execute.emptied_us = op.emptied_us;
   execute.parked = parked;
   for (uint8_t i = 0; i < r->home_count(); ++i)
     if (core::contains(put.absent, i))
@@ -189,11 +189,8 @@ bool coordinator_state::commit(request& r, replica_answer& a) {
   auto& put = r.as<pending_put>();
   // From here on others may see it: the commit has succeeded.
   claim(put, a);
-  put.executed = a.executed;
-  // What it answered then is known elsewhere, if at all.
   if (a.executed)
-    put.reply.clear();
-  node->replies.keep(put.request, put.reply);
+    put.reorder_by_us = 0;
   auto& phase = put.phase.emplace<pending_put::replicating>();
   // What is parked goes on: its hints are for homes of any epoch.
   auto goes_on = put.parked || !is_outdated(r);
@@ -220,10 +217,7 @@ void coordinator_state::refused_here(live_request r, replica_answer& a) {
     start_forward(std::move(r), op);
     return;
   }
-  if (a.code == errc::stale_epoch && op.only_seen) {
-    // What it was made of may have other homes now, which were not asked.
-    a.code = errc::changed;
-  } else if (a.code == errc::stale_epoch) {
+  if (a.code == errc::stale_epoch) {
     // The replica was told of the new epoch before this actor is.
     op.value = std::move(a.bytes);
     r->kind.emplace<early_put>().op = std::move(op);
@@ -272,13 +266,14 @@ void coordinator_state::conclude(live_request r) {
   auto& put = r->as<pending_put>();
   auto& progress = put.progress;
   auto v = progress.judge();
-  if (v != verdict::wait) {
+  if (v == verdict::succeed && reorder_put(*r)) {
+    linger(*r);
+  } else if (v != verdict::wait) {
     client_answer a;
     a.answered = core::count(progress.counted());
     a.needed = progress.need().needed();
     if (v == verdict::succeed) {
       a.homes = progress.met_by_homes();
-      a.executed = put.executed;
       a.context = core::encode_token(
         {put.seen, put.stamp,
          recent(*r, std::move(put.seen_requests), put.seen)},

@@ -33,6 +33,7 @@ void coordinator_state::repair(request& r, uint8_t place, bool awaited) {
 void coordinator_state::repair_answer(live_request r, const ticket& asked,
                                       const replica_answer& a) {
   auto tell = [&](live_request x) {
+    x->contested = x->contested || a.contested;
     auto& reads = x->as<pending_get>().progress;
     auto what = a.kind == answer_kind::durable
                   ? reads.repaired(asked.place, a.bytes)

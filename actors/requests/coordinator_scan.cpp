@@ -95,12 +95,20 @@ bool coordinator_state::read_again(const request& r, pending_scan& scan) {
       = now_us_ + (std::max(r.deadline_us, now_us_) - now_us_) / 2;
     get.local = r.local;
     get.records = true;
+    get.latest_only = r.latest_only;
     get.epoch = view->id();
     scan_gets_.emplace(get.id, std::pair{r.ticket_for(0, asking), row});
     ++scan.awaited;
     start_one(caf::actor_cast<client_asker_actor>(self), get);
   }
   return scan.awaited > 0;
+}
+
+void coordinator_state::on_own_answers(client_answers& answers) {
+  now_us_ = node->wall_us();
+  for (auto& a : answers.answers)
+    if (auto get = scan_gets_.extract(a.id))
+      got_again(get.mapped().first, get.mapped().second, a);
 }
 
 void coordinator_state::got_again(const ticket& scanned, size_t row,
@@ -118,14 +126,13 @@ void coordinator_state::got_again(const ticket& scanned, size_t row,
   forget(std::move(r));
 }
 
-scan_entry coordinator_state::entry_of(const core::placed_keyspace& keyspace,
-                                       const core::record& rec,
-                                       bool whole) const {
+scan_entry coordinator_state::entry_of(const request& r,
+                                       const core::record& rec) const {
   scan_entry result;
-  visible_values(keyspace, rec, result.values, result.expires_at_ms);
-  if (whole && !result.values.empty()) {
+  visible_values(r, rec, result.values, result.expires_at_ms);
+  if (r.records && !result.values.empty()) {
     auto valid = rec;
-    core::annul(valid, keyspace.emptied_us);
+    core::annul(valid, r.keyspace->emptied_us);
     core::encode(valid, result.record);
   }
   return result;
@@ -141,9 +148,8 @@ void coordinator_state::answer_scan(request& r) {
   for (size_t i = 0; i < progress.rows().size(); ++i) {
     const auto& [key, rec] = progress.rows()[i];
     auto again = scan.read_again.find(i);
-    auto entry = again != scan.read_again.end()
-                   ? std::move(again->second)
-                   : entry_of(*r.keyspace, rec, r.records);
+    auto entry = again != scan.read_again.end() ? std::move(again->second)
+                                                : entry_of(r, rec);
     if (entry.values.empty())
       continue;
     entry.key.assign(key);

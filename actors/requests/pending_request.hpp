@@ -55,15 +55,13 @@ struct pending_put {
   core::home_set absent = 0;
   /// Homes in other data centres that a neighbour of theirs hands it on to.
   core::home_set handed_on = 0;
-  /// Of an update: what it answers, for its other homes.
-  core::request_id request;
-  std::string reply;
+  /// Until when a round may repeat the write if it is contested. After that,
+  /// another node may have a copy of the request. 0: never.
+  uint64_t reorder_by_us = 0;
   /// What its answer lets the client claim.
   core::context seen;
   std::vector<core::executed_request> seen_requests;
   uint64_t stamp = 0;
-  /// An earlier copy of it was, and this one has changed nothing.
-  bool executed = false;
 };
 
 /// A put that the shard here has refused, since it knows a later epoch, or that
@@ -150,10 +148,10 @@ struct pending_request {
 
   ticket own;
   client_verb verb = client_verb::get;
-  /// Of a get before an update: whether this has been executed before.
-  core::request_id asks_after;
-  /// client_op::lease.
-  uint64_t lease = 0;
+  /// A replica has reported the value as contested (core::is_contested).
+  bool contested = false;
+  /// client_op::latest_only.
+  bool latest_only = false;
   /// client_op::records.
   bool records = false;
   /// Who asked, and the number that it gave the request.

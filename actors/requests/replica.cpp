@@ -20,7 +20,10 @@ errc replica_state::check(const replica_op& op, uint64_t now_us) const {
   // A repair asks for what is there, and goes by what both have.
   auto reads = (op.verb == replica_verb::read && !op.background)
                || op.verb == replica_verb::scan;
-  if (reads && node->disk_lost)
+  // Such a disk may also have lost its promises.
+  auto votes
+    = op.verb == replica_verb::prepare || op.verb == replica_verb::accept;
+  if ((reads || votes) && node->disk_lost)
     return errc::disk_lost;
   if (op.key.size() > config.max_key_bytes)
     return errc::key_too_large;
@@ -59,10 +62,8 @@ void replica_state::take(replica_ops& ops) {
   auto keep
     = std::remove_if(ops.ops.begin(), ops.ops.end(), [&](replica_op& op) {
         auto code = check(op, now_us);
-        if (code == errc::none) {
-          node->replies.keep(op.request, std::move(op.reply));
+        if (code == errc::none)
           return false;
-        }
         if (code == errc::behind) {
           ++node->counters.waited_for_epoch;
           ++node->epochs_missed;

@@ -17,6 +17,11 @@ using storage::status;
 
 namespace {
 
+/// How long a silent executor keeps others waiting for a key.
+constexpr uint64_t turn_timeout_us = 500'000;
+/// Executors of release 056316c have no ballots, and rely on this much time.
+constexpr uint64_t legacy_turn_timeout_us = 2'000'000;
+
 bool is_read(answer_kind kind) {
   return kind == answer_kind::record || kind == answer_kind::digest;
 }
@@ -43,11 +48,11 @@ void storage_shard_state::start(storage_shard_config cfg, node_context_ptr ctx,
     sequence_ = core::byte_reader{bytes}.u64();
   flushed_ = sequence_;
   forgotten_ = core::forgotten_requests{node->wall_us()};
-  // When the cluster begins nobody has had a lease.
-  auto begins = sequence_ == 0 && node->incarnations[config.shard] == 0
-                && view->id().number == 1;
-  leases_ = core::key_leases{
-    begins ? 0 : node->wall_us() + core::key_leases::duration_us};
+  COVEY_CHECK(promises_.load(*session, config.shard));
+  if (config.planted == planted_bug::forget_promises)
+    promises_.sweep(*session, [](const std::string&, uint64_t) {
+      return true;
+    });
   std::vector<std::string> forgotten;
   COVEY_CHECK(visit_prefix(*session, storage::forgotten_prefix(config.shard),
                            [&](std::string_view, std::string_view value) {
@@ -93,11 +98,11 @@ std::string storage_shard_state::key_of(const core::placed_keyspace& ks,
 }
 
 void storage_shard_state::run_batch() {
-  if (queue.empty() && reads_.empty())
+  if (queue.empty() && reads_.empty() && resumed_.empty())
     return;
   ++node->counters.batches;
   answer_groups now;
-  std::vector<asked> writes;
+  auto writes = std::exchange(resumed_, {});
   size_t bytes = 0;
   auto write = [&] {
     if (!writes.empty())
@@ -111,11 +116,13 @@ void storage_shard_state::run_batch() {
         now.add(ops.from, refusal(op.id, errc::shutting_down));
       } else if (op.verb == replica_verb::read
                  || op.verb == replica_verb::scan) {
-        if (settle_lease(ops.from, op, now))
-          reads_.push_back({ops.from, std::move(op)});
+        reads_.push_back({ops.from, std::move(op)});
       } else {
         bytes += op.bytes.size();
-        writes.push_back({ops.from, std::move(op)});
+        if (op.round != 0)
+          take_turn({ops.from, std::move(op)}, writes, now);
+        else
+          writes.push_back({ops.from, std::move(op)});
         // The cache of the engine has to hold a transaction.
         if (bytes >= config.max_batch_bytes)
           write();
@@ -202,29 +209,29 @@ void storage_shard_state::answer_flushed(uint64_t key_hash, const asked& x,
       {i->second, x.op.deadline_us, x.from, std::move(answer)});
 }
 
-/// In the order in which they come, and before what is written in the same
-/// turn: a lease that is asked for late must not outlive what was made under
-/// it.
-bool storage_shard_state::settle_lease(const replica_asker_actor& from,
-                                       const replica_op& op,
-                                       answer_groups& now) {
-  if (op.leased_to == 0 && op.lease == 0)
-    return true;
-  auto now_us = node->wall_us();
-  auto key_hash = core::hash64(key_of(*keyspace_of(op), op));
-  if (op.leased_to == 0) {
-    leases_.end(key_hash, op.lease);
-    replica_answer ended;
-    ended.id = op.id;
-    ended.kind = answer_kind::record;
-    now.add(from, std::move(ended));
-    return false;
+void storage_shard_state::take_turn(asked x, std::vector<asked>& writes,
+                                    answer_groups& now) {
+  auto key = key_of(*keyspace_of(x.op), x.op);
+  core::turn who{x.op.executor, x.op.round, x.op.ballot, turn_timeout_us};
+  if (x.op.verb != replica_verb::prepare) {
+    writes.push_back(std::move(x));
+    turns_.leave(key, who.round, node->wall_us(), writes);
+  } else {
+    turns_.renew(key, who.round, node->wall_us());
+    const auto* holder = turns_.holder(key);
+    auto held = holder != nullptr ? holder->ballot : 0;
+    if (who.ballot == 0) {
+      who.ballot = std::max(node->date_us(), held + 1);
+      who.timeout_us = legacy_turn_timeout_us;
+    }
+    if (who.ballot <= held) {
+      now.add(x.from, ballot_refusal(x.op.id, held));
+      return;
+    }
+    turns_.enter(key, who, std::move(x), node->wall_us(), writes);
   }
-  if (op.deadline_us < now_us || config.planted == planted_bug::lease_to_all
-      || leases_.take(key_hash, op.leased_to, op.lease, now_us))
-    return true;
-  now.add(from, refusal(op.id, errc::leased));
-  return false;
+  for (const auto& late : turns_.take_cancelled())
+    now.add(late.from, ballot_refusal(late.op.id, 0));
 }
 
 void storage_shard_state::read(const asked& x, answer_groups& now) {
@@ -257,6 +264,9 @@ void storage_shard_state::read(const asked& x, answer_groups& now) {
     answer.charge = {node->answers, bytes.size()};
     read_bytes_ += bytes.size();
   }
+  if (auto open = promises_.find(key); open.ballot != 0 && found == status::ok)
+    if (auto record = core::decode_record(bytes))
+      answer.contested = core::is_contested(*record, *record, open);
   if (op.flushed && config.planted != planted_bug::read_unflushed)
     answer_flushed(core::hash64(key), x, std::move(answer), now);
   else

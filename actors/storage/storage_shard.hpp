@@ -6,16 +6,16 @@
 #include "covey/actors/node/grouped.hpp"
 #include "covey/actors/node/node_context.hpp"
 #include "covey/actors/node/planted_bug.hpp"
+#include "covey/actors/storage/promise_table.hpp"
 #include "covey/actors/storage/shard_identity.hpp"
 #include "covey/actors/storage/shard_trees.hpp"
 #include "covey/actors/storage/slot_watermarks.hpp"
 #include "covey/actors/storage/storage_shard_hints.hpp"
 #include "covey/actors/storage/table_reader.hpp"
 #include "covey/core/base/bloom_filter.hpp"
-#include "covey/core/requests/key_leases.hpp"
+#include "covey/core/updates/turn_queue.hpp"
 #include "covey/core/versions/forgotten_requests.hpp"
 #include "covey/core/versions/hybrid_clock.hpp"
-#include "covey/core/versions/missed_writes.hpp"
 #include "covey/core/versions/record.hpp"
 #include "covey/messages/handles.hpp"
 #include "covey/messages/loop_actor.hpp"
@@ -220,9 +220,9 @@ private:
   void ask_flush();
   /// As many of those that wait as a turn allows.
   void read_some(answer_groups& now);
-  /// Takes or ends the lease that `op` is about. False: it is answered.
-  bool settle_lease(const replica_asker_actor& from, const replica_op& op,
-                    answer_groups& now);
+  /// Adds `x` to `writes`, followed by a prepare that has waited for it. A
+  /// prepare may have to wait instead.
+  void take_turn(asked x, std::vector<asked>& writes, answer_groups& now);
   void read(const asked& x, answer_groups& now);
   /// False, and `x` refused, if the node has no memory for `bytes` of answer.
   bool has_room(const asked& x, size_t bytes, answer_groups& now) const;
@@ -240,6 +240,7 @@ private:
   void refuse_all(std::vector<asked>& batch, storage::status why,
                   answer_groups& now);
   replica_answer damaged_record(uint64_t id) const;
+  storage::status prepare(const asked& x, replica_answer& answer);
   storage::status merge(const asked& x, write_outcome& out);
   /// `old` is the version_hash of the record that `r` replaces, if there is
   /// one.
@@ -294,6 +295,8 @@ private:
 
   // storage_shard_upkeep.cpp
   void look_at_disk();
+  /// Cleans up after executors that have gone silent.
+  void expire_rounds();
   /// Has the next rows read that the filter or the trees need.
   void read_on();
   void take_rows(const rows_page& page);
@@ -336,9 +339,10 @@ private:
   std::deque<written> written_;
   hint_table hints_;
   core::forgotten_requests forgotten_{0};
-  /// Where the last write wins.
-  core::missed_writes missed_;
-  core::key_leases leases_;
+  promise_table promises_;
+  core::turn_queue<asked> turns_;
+  /// Prepares whose turn has come because another executor timed out.
+  std::vector<asked> resumed_;
   shard_trees trees_;
   slot_watermarks watermarks_;
   std::optional<sweep_position> sweep_;

@@ -2,7 +2,6 @@
 // record.
 
 #include "covey/actors/storage/storage_shard.hpp"
-#include "covey/core/base/hash.hpp"
 #include "covey/core/repair/purge.hpp"
 #include "covey/core/versions/request_memory.hpp"
 
@@ -34,20 +33,15 @@ bool is_same(const core::sibling& s, const replica_op& op) {
 /// What a put of `op` replaces in `r`: of what its writer has not seen only
 /// what no clock reads any more at `now_ms`, and the same value.
 core::context replaced_by(const core::keyspace& ks, const replica_op& op,
-                          const core::record& r, uint64_t now_ms) {
+                          const core::record& r, uint64_t now_ms,
+                          bool replaces_all) {
   auto result = op.seen;
   for (const auto& s : r.siblings)
-    if ((op.replaces || core::is_dead(s, now_ms, ks.emptied_us)
+    if ((replaces_all || core::is_dead(s, now_ms, ks.emptied_us)
          || is_same(s, op))
         && !result.covers(s.id))
       result.add(s.id);
   return result;
-}
-
-bool all_covered(const core::record& r, const core::context& seen) {
-  return std::all_of(r.siblings.begin(), r.siblings.end(), [&](const auto& s) {
-    return seen.covers(s.id);
-  });
 }
 
 std::string in_mb(size_t bytes) {
@@ -109,10 +103,7 @@ bool storage_shard_state::remembers(const replica_op& op, const core::record& r,
   auto asked_us = now.date_us - age;
   if (core::remembers_since(r, asked_us, keyspace_of(op)->policy))
     return true;
-  // An update counts once, whoever makes it.
-  auto knows_all
-    = !op.only_seen || missed_.none_since(core::hash64(op.key), asked_us);
-  return knows_all && forgotten_.since_us() < now.wall_us - age;
+  return forgotten_.since_us() < now.wall_us - age;
 }
 
 /// What has expired by then has for all clocks.
@@ -204,13 +195,6 @@ status storage_shard_state::put(const asked& x, write_outcome& out) {
   auto keeps_all = ks.policy == core::conflict_policy::siblings;
   if (keeps_all)
     forgotten_.remind(r, op.seen);
-  if (known && op.only_seen && !keeps_all && core::is_overtaken(r, *known)) {
-    out.durable = refusal(op.id, errc::quorum_not_met,
-                          "it was made where other homes did not hear of it, "
-                          "and another took its place: read the key before you "
-                          "ask again");
-    return status::ok;
-  }
   if (known) {
     out.durable.kind = answer_kind::durable;
     out.committed.kind = answer_kind::committed;
@@ -221,13 +205,11 @@ status storage_shard_state::put(const asked& x, write_outcome& out) {
     out.committed.charge = {node->answers, out.committed.bytes.size()};
     return op.parked ? status::ok : keep_absent(op);
   }
-  if (!remembers_all && (keeps_all || op.only_seen)) {
-    // As a new value it would bring back what others have replaced, and an
-    // update would be made twice.
-    out.durable
-      = refusal(op.id, keeps_all ? errc::unavailable : errc::quorum_not_met,
-                "an earlier copy of this put may have been executed, "
-                "and the key has changed too often since to tell");
+  if (!remembers_all && keeps_all) {
+    // As a new value it would bring back what others have replaced.
+    out.durable = refusal(op.id, errc::unavailable,
+                          "an earlier copy of this put may have been executed, "
+                          "and the key has changed too often since to tell");
     return status::ok;
   }
   // A wrong clock may have left a stamp that tells nothing of the order.
@@ -243,13 +225,14 @@ status storage_shard_state::put(const asked& x, write_outcome& out) {
   core::write w;
   auto expired_ms
     = node->clocks.known() ? node->expired_us() / core::us_per_ms : 0;
-  w.seen = replaced_by(ks, op, r, surely_expired_ms());
-  w.seen_stamp = op.floor_stamp;
-  if (op.only_seen
-      && (op.emptied_us != ks.emptied_us || !all_covered(r, w.seen))) {
-    out.durable = refusal(op.id, errc::changed);
-    return status::ok;
-  }
+  // Within what clocks may differ by it does, as no other home has executed it.
+  auto asked_us = now.date_us - age_us(op, now.wall_us);
+  auto is_next = r.highest_stamp() <= asked_us + stamp_tolerance_us;
+  auto may_follow = !is_late || is_ahead || is_next;
+  // Other replicas may drop a late copy as a duplicate. If it had replaced the
+  // newer values, the key would be left with none.
+  w.seen
+    = replaced_by(ks, op, r, surely_expired_ms(), op.replaces && may_follow);
   auto kept = std::count_if(
     r.siblings.begin(), r.siblings.end(), [&](const core::sibling& s) {
       return !w.seen.covers(s.id)
@@ -265,12 +248,8 @@ status storage_shard_state::put(const asked& x, write_outcome& out) {
     out.forgot = true;
     return status::failed;
   }
-  // Within what clocks may differ by it does, as no other home has executed it.
-  auto asked_us = now.date_us - age_us(op, now.wall_us);
-  auto is_next = r.highest_stamp() <= asked_us + stamp_tolerance_us;
-  // An update is made of what is there, and nobody else has made it.
-  w.fresh.stamp
-    = stamp_for(op, r, now, !is_late || is_ahead || is_next || op.only_seen);
+  w.fresh.stamp = stamp_for(op, r, now, may_follow);
+  out.committed.contested = w.fresh.stamp < promises_.find(key).ballot;
   w.fresh.expires_at_ms = op.expires_at_ms;
   if (config.planted != planted_bug::forget_requests)
     w.fresh.request = op.request;

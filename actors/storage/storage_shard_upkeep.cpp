@@ -29,11 +29,26 @@ void storage_shard_state::tick() {
     look_at_disk();
   if (drained)
     return;
+  expire_rounds();
   read_on();
   tell_oldest_hint();
   if (config.purge_rows_per_tick > 0)
     sweep();
   renew_filter();
+}
+
+void storage_shard_state::expire_rounds() {
+  turns_.expire(node->wall_us(), resumed_);
+  if (!resumed_.empty())
+    run_batch();
+  promises_.sweep(*session, [this](const std::string& key, uint64_t ballot) {
+    storage::record_position at;
+    storage::parse_record_key(key, at);
+    const auto* ks = view->find_keyspace(at.keyspace);
+    // Every replica has every proposal below the watermark.
+    return ks == nullptr || !ks->at(at.slot).is_home(node->self)
+           || ballot / 1000 < watermarks_.of({at.group, at.slot});
+  });
 }
 
 void storage_shard_state::look_at_disk() {

@@ -19,6 +19,27 @@ errc code_of(status x) {
   return x == status::disk_full ? errc::disk_full : errc::storage_failed;
 }
 
+/// Whether a nearly full disk takes `op`. Deleting is how users free space.
+bool may_use_reserve(const replica_op& op) {
+  switch (op.verb) {
+    case replica_verb::put:
+      return op.tombstone && !op.restores;
+    case replica_verb::write: {
+      auto r = core::decode_record(op.bytes);
+      return r
+             && std::all_of(r->siblings.begin(), r->siblings.end(),
+                            [](const core::sibling& s) {
+                              return s.tombstone;
+                            });
+    }
+    case replica_verb::prepare:
+    case replica_verb::release:
+      return true;
+    default:
+      return op.uses_reserve;
+  }
+}
+
 } // namespace
 
 /// That one record cannot be read is no reason to fail the others of its batch.
@@ -45,6 +66,16 @@ status storage_shard_state::write_one(const asked& x, uint64_t now_us,
       return keep_hint(x, out.durable);
     case replica_verb::mark:
       return mark_slot(x, out.durable);
+    case replica_verb::prepare:
+      return prepare(x, out.durable);
+    case replica_verb::release: {
+      out.durable.id = x.op.id;
+      out.durable.kind = answer_kind::record;
+      auto result = promises_.release(
+        *session, key_of(*keyspace_of(x.op), x.op), x.op.round);
+      sequence_ += result == status::ok ? 1 : 0;
+      return result == status::not_found ? status::ok : result;
+    }
     default:
       return merge(x, out);
   }
@@ -76,10 +107,19 @@ void storage_shard_state::write_all(std::vector<asked>& batch,
                                   "are not flushed as may be"));
     return;
   }
+  if (disk_full_) {
+    std::vector<asked> refused;
+    for (auto& x : std::exchange(batch, {}))
+      (may_use_reserve(x.op) ? batch : refused).push_back(std::move(x));
+    if (!refused.empty())
+      refuse_all(refused, status::disk_full, now);
+  }
   auto now_us = node->wall_us();
   std::vector<write_outcome> outcomes(batch.size());
-  auto result = disk_full_ ? status::disk_full : session->begin();
+  auto result = session->begin();
   auto begun = result == status::ok;
+  if (begun && disk_full_)
+    session->make_room();
   auto before = sequence_;
   auto forgot = false;
   for (size_t i = 0; i < batch.size() && result == status::ok; ++i) {
@@ -127,22 +167,23 @@ void storage_shard_state::write_all(std::vector<asked>& batch,
     hints_.rolled_back();
     trees_.rolled_back();
     forgotten_.rolled_back();
+    promises_.rolled_back();
     // No dot of this batch has left, and none of its incarnation will.
     if (forgot)
       renew("writes of its own that it does not know have been seen");
     refuse_all(batch, result, now);
     return;
   }
-  last_refusal_ = status::ok;
+  if (!disk_full_)
+    last_refusal_ = status::ok;
+  promises_.committed();
   hints_.committed();
   trees_.committed();
   forgotten_.committed(now_us);
   tell_committed();
   for (size_t i = 0; i < batch.size(); ++i) {
     auto& out = outcomes[i];
-    if (out.durable.kind == answer_kind::durable)
-      leases_.end(out.key_hash, batch[i].op.lease);
-    if (sequence_ > before && out.durable.kind == answer_kind::durable
+    if (sequence_ > before && out.durable.kind != answer_kind::failed
         && config.planted != planted_bug::ack_before_flush) {
       unflushed_[out.key_hash] = sequence_;
       written_.push_back({sequence_, out.key_hash, batch[i].op.bytes.size()});
@@ -202,6 +243,8 @@ status storage_shard_state::store(const std::string& key,
     expect_end(key, r);
     result = trees_.changed(*session, key, old, r);
   }
+  if (result == status::ok)
+    result = promises_.fulfil(*session, key, core::accepted_ballot(r));
   return result;
 }
 
@@ -214,6 +257,48 @@ void storage_shard_state::note_counters(const core::record& incoming) {
   // Only incarnations in use matter: forgetting old ones is harmless.
   while (seen_of_others.size() > max_seen_of_others)
     seen_of_others.erase(seen_of_others.begin());
+}
+
+status storage_shard_state::prepare(const asked& x, replica_answer& answer) {
+  const auto& op = x.op;
+  const auto& ks = *keyspace_of(op);
+  auto key = key_of(ks, op);
+  std::string bytes;
+  std::optional<core::record> stored;
+  if (auto found = base_of(x, key, bytes, stored); found != status::ok)
+    return found;
+  if (!stored) {
+    answer = damaged_record(op.id);
+    return status::ok;
+  }
+  auto open = promises_.find(key);
+  // Purged records had timestamps too.
+  auto floor = std::max(core::promise_floor(*stored, open),
+                        watermarks_.of({ks.group, op.slot}) * core::us_per_ms);
+  if (op.epoch < ks.changed_in(op.slot)) {
+    // The slot has moved while the prepare waited for its turn.
+    answer = refusal(op.id, errc::stale_epoch);
+  } else if (op.ballot != 0 && op.ballot <= floor) {
+    answer = ballot_refusal(op.id, floor);
+  } else if (!promises_.has_room(key)
+             || !node->answers->admits_first(bytes.size())) {
+    answer = refusal(op.id, errc::overloaded);
+  } else {
+    auto next = core::next_promise(op.ballot, *stored, open);
+    answer.id = op.id;
+    answer.kind = answer_kind::record;
+    answer.contested = open.ballot > stored->highest_stamp();
+    for (const auto& request : op.requests)
+      if (auto known = forgotten_.find(request))
+        answer.known_requests.push_back(*known);
+    answer.charge = {node->answers, bytes.size()};
+    answer.bytes = std::move(bytes);
+    if (op.ballot != 0) {
+      ++sequence_;
+      return promises_.add(*session, key, next, op.round);
+    }
+  }
+  return status::ok;
 }
 
 status storage_shard_state::merge(const asked& x, write_outcome& out) {
@@ -248,6 +333,20 @@ status storage_shard_state::merge(const asked& x, write_outcome& out) {
       return status::ok;
     }
   }
+  const core::record absent;
+  const auto& current = stored ? *stored : absent;
+  auto open = promises_.find(key);
+  if (op.ballot != 0 && !core::may_accept(op.ballot, current, open)
+      && config.planted != planted_bug::accept_stale) {
+    out.durable = ballot_refusal(op.id, core::promise_floor(current, open));
+    return status::ok;
+  }
+  out.durable.contested = core::is_contested(*incoming, current, open);
+  for (const auto& request : op.requests) {
+    forgotten_.remember(
+      {request, {core::update_incarnation, op.ballot}, op.ballot, false});
+    ++sequence_;
+  }
   switch (core::admit(stored ? &*stored : nullptr, *incoming,
                       watermarks_.of({ks.group, op.slot}),
                       {op.background, op.watermark_ms})) {
@@ -261,9 +360,6 @@ status storage_shard_state::merge(const asked& x, write_outcome& out) {
       break;
   }
   auto keeps_all = ks.policy == core::conflict_policy::siblings;
-  if (!keeps_all
-      && core::may_lack_writes(stored ? &*stored : nullptr, *incoming))
-    missed_.add(core::hash64(op.key), incoming->executed.back().stamp);
   if (!stored)
     return store(key, std::nullopt, *incoming);
   auto old = version_of(bytes, *stored);

@@ -224,10 +224,10 @@ public:
   result update(const std::string& key, const change& f,
                 const request_options& options);
 
-  // These read the key at a quorum, decide and write, one at a time for each
-  // key, at its first home that takes writes: atomic as long as the homes are
-  // healthy (docs/design/requests.md has what holds otherwise). Nodes of 0.1.0
-  // refuse them. What does not come about is no error: `applied` says so.
+  // Atomic read-modify-write on a quorum (docs/design/updates.md). A condition
+  // that does not hold is not an error: `applied` is false. After an error with
+  // `maybe_written`, read the key before you retry. Nodes of release 6568954
+  // refuse these calls.
 
   /// Stores the value unless the key has one.
   result put_if_absent(std::string key, std::string value,

@@ -32,6 +32,7 @@ int exit_code(errc code) {
     case errc::outdated:
     case errc::changed:
     case errc::leased:
+    case errc::ballot_too_low:
     case errc::bad_context:
     case errc::too_many_siblings:
     case errc::bad_message:
@@ -79,6 +80,7 @@ std::string advice(errc code) {
     case errc::outdated:
     case errc::changed:
     case errc::leased:
+    case errc::ballot_too_low:
       return "Only nodes are told this: it is a fault of covey, report it";
     case errc::bad_context:
       return "Get the key again, and use the context of that answer";

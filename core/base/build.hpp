@@ -9,7 +9,7 @@ namespace covey::core {
 inline constexpr const char* build_version = "0.3.0";
 
 /// Seven hex digits, followed by "-dirty" if tracked files were modified; or
-/// "unknown". Defined by scripts/commit.cmake.
+/// "unknown". Defined by core/commit.cmake.
 const char* build_commit();
 
 /// Both in one word that satisfies `is_name`: "0.3.0-1a2b3c4".

@@ -71,9 +71,9 @@ reply expire(const command_call& x, int64_t scale, int64_t base_ms) {
       || __builtin_add_overflow(*at_ms, base_ms, &*at_ms))
     return reply::error("ERR invalid expire time in '" + name + "' command");
   if (!only.hold(x.state.expires_at_ms, *at_ms))
-    return reply::integer(x.context.executed ? 1 : 0);
+    return reply::integer(0);
   if (!x.state.value)
-    return reply::integer(x.context.executed ? 1 : 0);
+    return reply::integer(0);
   if (*at_ms <= static_cast<int64_t>(x.context.now_ms))
     x.state.remove();
   else
@@ -103,7 +103,7 @@ reply expireat_ms(const command_call& x) {
 
 reply persist(const command_call& x) {
   if (!x.state.value || x.state.expires_at_ms == 0)
-    return reply::integer(x.context.executed ? 1 : 0);
+    return reply::integer(0);
   x.state.expires_at_ms = 0;
   x.state.keep(*x.state.value);
   return reply::integer(1);

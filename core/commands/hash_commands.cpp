@@ -110,7 +110,7 @@ reply hmset(const command_call& x, const collection_items& items) {
 reply hsetnx(const command_call& x, const collection_items& items) {
   const auto& xs = x.arguments;
   if (find_item(items, xs[2]) != nullptr)
-    return reply::integer(x.context.executed ? 1 : 0);
+    return reply::integer(0);
   store(x, of_hash, changed(items, {{xs[2], xs[3]}}));
   return reply::integer(1);
 }
@@ -135,8 +135,6 @@ reply hincrby(const command_call& x, const collection_items& items) {
   if (!now)
     return reply::error("ERR hash value is not an integer");
   int64_t next = 0;
-  if (x.context.executed)
-    return reply::integer(*now);
   if (__builtin_add_overflow(*now, *by, &next))
     return reply::error("ERR increment or decrement would overflow");
   return set_number(x, items, std::to_string(next), reply::integer(next));
@@ -150,8 +148,6 @@ reply hincrbyfloat(const command_call& x, const collection_items& items) {
     return reply::error("ERR value is not a valid float");
   if (!now)
     return reply::error("ERR hash value is not a float");
-  if (x.context.executed)
-    return held(found);
   auto next = sum_of(*now, *by);
   return next ? set_number(x, items, *next, reply::bulk(*next))
               : reply::error("ERR increment would produce NaN or Infinity");

@@ -41,9 +41,6 @@ reply add(const command_call& x, int64_t by) {
   auto now = x.state.value ? to_integer(*x.state.value) : 0;
   if (!now)
     return reply::error(not_an_integer);
-  // Others may have counted on since.
-  if (x.context.executed)
-    return reply::integer(*now);
   int64_t next = 0;
   if (__builtin_add_overflow(*now, by, &next))
     return reply::error("ERR increment or decrement would overflow");
@@ -81,8 +78,6 @@ reply incrbyfloat(const command_call& x) {
   auto by = to_real(x.arguments[2]);
   if (!now || !by)
     return reply::error("ERR value is not a valid float");
-  if (x.context.executed)
-    return reply::bulk(x.state.value.value_or("0"));
   auto next = sum_of(*now, *by);
   if (!next)
     return reply::error("ERR increment would produce NaN or Infinity");

@@ -10,8 +10,6 @@ namespace {
 
 reply replace_if_same(const command_call& x) {
   const auto& xs = x.arguments;
-  if (x.context.executed)
-    return reply::integer(1);
   if (fingerprint(x.state) != xs[2])
     return reply::integer(0);
   if (xs.size() < 6) {

@@ -7,7 +7,8 @@ namespace covey::core {
 namespace {
 
 /// Of scripts: what is deeper is none of theirs.
-constexpr int max_depth = 16;
+/// A transaction adds one level.
+constexpr int max_depth = 17;
 
 void append(const reply& x, byte_writer& out) {
   out.u8(static_cast<uint8_t>(x.what));
@@ -38,7 +39,23 @@ bool read(byte_reader& in, reply& out, int depth) {
   return in.ok();
 }
 
+size_t approximate_size(const reply& x) {
+  auto result = x.text.size() + 16;
+  for (const auto& item : x.items)
+    result += approximate_size(item);
+  return result;
+}
+
 } // namespace
+
+reply within_limit(reply x, size_t& used, size_t limit) {
+  auto size = approximate_size(x);
+  if (used + size > limit)
+    return reply::error("ERR executed, but the answers of the transaction "
+                        "would be too large");
+  used += size;
+  return x;
+}
 
 std::string encode(const reply& x) {
   std::string result;

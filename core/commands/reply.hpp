@@ -71,6 +71,10 @@ struct reply {
   }
 };
 
+/// One reply of a transaction whose earlier replies take `used` bytes. Returns
+/// `x` and adds its size, or returns an error if that would exceed `limit`.
+reply within_limit(reply x, size_t& used, size_t limit);
+
 /// Between nodes: the kind, then the number, the text, or the items.
 std::string encode(const reply& x);
 std::optional<reply> decode_reply(std::string_view bytes);

@@ -87,9 +87,6 @@ reply set(const command_call& x) {
   auto before = value_of(state);
   auto fits = (!how.absent || !state.value) && (!how.present || state.value)
               && (!how.equal || state.value == how.equal);
-  // What it has set itself is no reason against it.
-  if (x.context.executed)
-    return reply::ok();
   if (!fits)
     return how.gets ? before : reply{};
   state.keeps_expiry = how.keeps_expiry;
@@ -118,8 +115,6 @@ reply psetex(const command_call& x) {
 }
 
 reply setnx(const command_call& x) {
-  if (x.context.executed)
-    return reply::integer(1);
   if (x.state.value)
     return reply::integer(0);
   x.state.set(x.arguments[2], 0);
@@ -141,12 +136,12 @@ reply getdel(const command_call& x) {
 reply del(const command_call& x) {
   auto was_there = x.state.value.has_value();
   x.state.remove();
-  return reply::integer(was_there || x.context.executed ? 1 : 0);
+  return reply::integer(was_there ? 1 : 0);
 }
 
 reply delifeq(const command_call& x) {
   if (x.state.value != x.arguments[2])
-    return reply::integer(x.context.executed ? 1 : 0);
+    return reply::integer(0);
   x.state.remove();
   return reply::integer(1);
 }
@@ -169,8 +164,6 @@ reply strlen(const command_call& x) {
 }
 
 reply append(const command_call& x) {
-  if (x.context.executed)
-    return reply::integer(length_of(x.state));
   auto next = x.state.value.value_or(std::string{}) + x.arguments[2];
   if (next.size() > x.context.max_value_bytes)
     return reply::error(too_long);
@@ -267,6 +260,7 @@ void add_string_commands(std::vector<value_command>& out) {
                          {"substr", 4, false, getrange},
                          {"setrange", 4, true, setrange},
                          {"object|encoding", 2, false, encoding, any},
+                         // Nodes of release 056316c forward this for RENAME.
                          {"del|same", 3, true, delifeq, any}});
 }
 

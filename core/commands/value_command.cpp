@@ -4,7 +4,6 @@
 #include "covey/core/commands/command_list.hpp"
 
 #include <algorithm>
-#include <set>
 #include <unordered_map>
 
 namespace covey::core {
@@ -43,29 +42,6 @@ reply wrong_arity(std::string_view name) {
                       + "' command");
 }
 
-/// Whether the command has the same answer once it was executed: the others
-/// tell of what was there before.
-static bool tells_again(const std::vector<std::string>& arguments) {
-  static const std::set<std::string_view> names{
-    "append",       "decr",    "decrby",   "del",       "delifeq",
-    "del|same",     "expire",  "expireat", "getex",     "hincrby",
-    "hincrbyfloat", "hmset",   "hsetnx",   "incr",      "incrby",
-    "incrbyfloat",  "persist", "pexpire",  "pexpireat", "psetex",
-    "replace|same", "setex",   "setnx",    "setrange",  "unlink"};
-  auto name = lower(arguments.front());
-  if (name != "set")
-    return names.count(name) > 0;
-  return std::none_of(arguments.begin() + 3, arguments.end(),
-                      [](const auto& x) {
-                        return lower(x) == "get";
-                      });
-}
-
-reply executed_without_answer() {
-  return reply::error("NOREPLICAS it was executed, and the node that knew the "
-                      "answer has gone: read the key");
-}
-
 reply execute(const std::vector<std::string>& arguments, value_state& state,
               const command_context& context) {
   const auto* command = find_value_command(arguments.front());
@@ -80,8 +56,6 @@ reply execute(const std::vector<std::string>& arguments, value_state& state,
     auto answer = command->run({arguments, none, context});
     return answer.is_error() ? answer : reply::error(wrong_kind);
   }
-  if (context.executed && command->writes && !tells_again(arguments))
-    return executed_without_answer();
   return command->run({arguments, state, context});
 }
 

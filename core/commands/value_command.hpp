@@ -46,8 +46,6 @@ struct value_state {
 struct command_context {
   uint64_t now_ms = 0;
   size_t max_value_bytes = 1 << 20;
-  /// The same request has been executed already: only its reply is missing.
-  bool executed = false;
   /// Another one for each call.
   uint64_t random = 0;
 };
@@ -81,9 +79,6 @@ bool is_blind(const std::vector<std::string>& arguments);
 /// Finds and runs it.
 reply execute(const std::vector<std::string>& arguments, value_state& state,
               const command_context& context);
-
-/// Of a command that is repeated, and whose answer nobody knows any more.
-reply executed_without_answer();
 
 /// "ERR wrong number of arguments for 'get' command".
 reply wrong_arity(std::string_view name);

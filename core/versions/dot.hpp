@@ -11,6 +11,12 @@ namespace covey::core {
 /// may have forgotten what it wrote. Zero is never used.
 using incarnation = uint64_t;
 
+/// DO NOT REORDER: stored. Every read-modify-write uses this incarnation, with
+/// its ballot as the counter, so a proposal replaces all with lower ballots.
+inline constexpr incarnation update_incarnation = 0x726d7700;
+/// For such a value that has to stay as a sibling of a later proposal.
+inline constexpr incarnation carried_incarnation = 0x726d7701;
+
 /// The `counter`-th write coordinated under incarnation `inc`. The counter
 /// rises over the whole shard and starts at 1.
 struct dot {

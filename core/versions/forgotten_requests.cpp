@@ -100,6 +100,11 @@ void forgotten_requests::dropped(const std::vector<executed_request>& requests,
         add(e);
 }
 
+void forgotten_requests::remember(const executed_request& request) {
+  fresh_.push_back(request);
+  encode(request, byte_writer{unsaved_});
+}
+
 std::optional<forgotten_requests::row> forgotten_requests::to_save() const {
   if (unsaved_.empty())
     return std::nullopt;

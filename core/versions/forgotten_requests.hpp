@@ -43,6 +43,8 @@ public:
   /// must know what it has dropped.
   void dropped(const std::vector<executed_request>& requests, const record& now,
                bool outlives);
+  /// Remembers a request that no record lists, in the open transaction.
+  void remember(const executed_request& request);
   /// What is to be stored with the transaction that is open, if anything, over
   /// the row that was in this place before.
   std::optional<row> to_save() const;

@@ -29,7 +29,8 @@ bool rank_less(const sibling& x, const sibling& y) {
 /// turns into a tombstone under its dot, and the tombstone is the later state.
 const sibling& later_state(const sibling& x, const sibling& y) {
   auto key = [](const sibling& s) {
-    return std::tie(s.tombstone, s.stamp, s.expires_at_ms, s.request, s.value);
+    return std::tie(s.tombstone, s.stamp, s.expires_at_ms, s.request, s.value,
+                    s.lineage);
   };
   return key(x) < key(y) ? y : x;
 }
@@ -146,50 +147,6 @@ void bound(record& r, conflict_policy policy,
     r.seen.add(s.id);
 }
 
-bool is_alive(const record& r, const executed_request& e) {
-  return std::any_of(r.siblings.begin(), r.siblings.end(),
-                     [&e](const sibling& s) {
-                       return s.id == e.id;
-                     });
-}
-
-/// Whether the last write of `r` was made from a value that had `e`, as far as
-/// `r` remembers.
-std::optional<bool> contains(const record& r, const executed_request& e) {
-  if (is_alive(r, e))
-    return true;
-  for (const auto& known : r.executed)
-    if (known.id == e.id)
-      return known.superseded;
-  return std::nullopt;
-}
-
-/// Where the last write of `x` or `y` won: what it was made from had the
-/// requests that its own record says it had. One that only the other remembers
-/// was lost, unless the winner's writer knew of it. That is not known of the
-/// value that lost if the winner's record may have forgotten it: `seen` may
-/// have it from somebody who knew that it was lost.
-void judge_requests(record& result, const record& x, const record& y) {
-  if (result.siblings.empty() || result.executed.empty())
-    return;
-  executed_request winner;
-  winner.id = result.siblings.front().id;
-  auto of_x = is_alive(x, winner);
-  auto of_both = of_x && is_alive(y, winner);
-  const auto& won = of_x ? x : y;
-  const auto& lost = of_x ? y : x;
-  for (auto& e : result.executed) {
-    if (e.id == winner.id)
-      continue;
-    auto here = contains(won, e);
-    auto there = contains(lost, e).value_or(false);
-    auto known = won.seen.covers(e.id)
-                 && !(is_alive(lost, e)
-                      && may_have_forgotten(won, e, conflict_policy::lww));
-    e.superseded = here.value_or(there && known) || (of_both && there);
-  }
-}
-
 /// Leaves the highest (stamp, dot) of all siblings alone.
 void keep_winner(std::vector<sibling>& siblings) {
   if (siblings.size() < 2)
@@ -242,14 +199,6 @@ std::optional<executed_request> find_executed(const record& r,
   return result;
 }
 
-bool is_overtaken(const record& r, const executed_request& request) {
-  return !request.superseded
-         && std::none_of(
-           r.siblings.begin(), r.siblings.end(), [&request](const sibling& s) {
-             return s.id == request.id || s.request == request.request;
-           });
-}
-
 std::vector<executed_request> requests_of(const record& r) {
   auto known = r;
   // Of many siblings some outlive the memory of their requests.
@@ -271,14 +220,9 @@ void apply(record& r, const write& w, conflict_policy policy,
            std::vector<executed_request>* dropped) {
   COVEY_CHECK(!r.seen.covers(w.fresh.id) && !w.seen.covers(w.fresh.id));
   COVEY_CHECK(!find_executed(r, w.fresh.request));
-  // The last write replaces the value alive, unless its writer has seen a newer
-  // one elsewhere. Another that the writer has heard of may have been lost.
-  auto lww = policy == conflict_policy::lww;
-  auto replaces
-    = w.seen_stamp <= r.highest_stamp() && r.highest_stamp() < w.fresh.stamp;
   // One dot of a request suffices: all of its dots carry the same write.
   for (auto& e : r.executed)
-    e.superseded |= lww ? replaces && is_alive(r, e) : w.seen.covers(e.id);
+    e.superseded |= w.seen.covers(e.id);
   if (policy == conflict_policy::siblings) {
     collapse(r);
     r.siblings.erase(std::remove_if(r.siblings.begin(), r.siblings.end(),
@@ -314,7 +258,6 @@ record merge(const record& x, const record& y, conflict_policy policy,
     result.siblings.insert(result.siblings.end(), y.siblings.begin(),
                            y.siblings.end());
     keep_winner(result.siblings);
-    judge_requests(result, x, y);
   }
   bound(result, policy, dropped);
   return result;
@@ -328,15 +271,6 @@ bool may_have_replaced(const record& x, const record& y,
                               && may_have_forgotten(
                                 x, {s.request, s.id, s.stamp, false}, policy);
                      });
-}
-
-bool may_lack_writes(const record* before, const record& incoming) {
-  const auto& news = incoming.executed;
-  if (news.size() < remembered_requests(conflict_policy::lww))
-    return false;
-  // What it tells of first is known, or was before others.
-  return before == nullptr || before->executed.empty()
-         || newer(news.back(), before->executed.front());
 }
 
 bool same_version(const record& x, const record& y) {
@@ -386,6 +320,7 @@ uint64_t version_hash(const record& r) {
 void strip_values(record& r) {
   for (auto& s : r.siblings) {
     s.value = {};
+    s.lineage = {};
     s.request = {};
   }
   r.executed.clear();

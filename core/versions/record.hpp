@@ -32,6 +32,8 @@ struct sibling {
   request_id request;
   bool tombstone = false;
   std::string_view value;
+  /// Only under `update_incarnation`: an encoded core::lineage, or empty.
+  std::string_view lineage{};
 };
 
 /// A request that this record has executed under one dot, so that a retry finds
@@ -41,8 +43,7 @@ struct executed_request {
   dot id;
   /// The stamp that went with `id`.
   uint64_t stamp = 0;
-  /// True once a write whose context covered the request has replaced it. Where
-  /// the last write wins: if the value alive was made from one that had it.
+  /// True once a write whose context covered the request has replaced it.
   bool superseded = false;
 };
 
@@ -78,8 +79,6 @@ struct record {
 struct write {
   /// What the writer had seen.
   context seen;
-  /// The highest stamp of it.
-  uint64_t seen_stamp = 0;
   /// Fresh dot and stamp, value, tombstone flag, expiry and request id.
   sibling fresh;
 };
@@ -88,10 +87,6 @@ struct write {
 /// The caller then answers the retry from it and applies nothing.
 std::optional<executed_request> find_executed(const record& r,
                                               const request_id& id);
-
-/// Where the last write wins: whether what `request` wrote was lost to a write
-/// that did not know of it.
-bool is_overtaken(const record& r, const executed_request& request);
 
 /// The requests that `r` knows, newest first: what whoever has read it may tell
 /// with its next write.
@@ -124,10 +119,6 @@ record merge(const record& x, const record& y, conflict_policy policy,
 /// many, which only the home of `x` can tell.
 bool may_have_replaced(const record& x, const record& y,
                        conflict_policy policy);
-
-/// Where the last write wins: whether a home that had `before`, if anything,
-/// may have missed writes that came before those that `incoming` tells of.
-bool may_lack_writes(const record* before, const record& incoming);
 
 /// True if both hold the same versions: what digests and leaves compare. The
 /// memory of executed requests does not count.

@@ -22,6 +22,9 @@ constexpr uint8_t expiry_bit = 4;
 constexpr uint8_t superseded_bit = 1;
 constexpr uint8_t of_sibling_bit = 2;
 
+// DO NOT REORDER: starts an extension that holds a lineage.
+constexpr uint8_t lineage_tag = 1;
+
 // Fewest bytes that a sibling takes: dot, stamp, flags, length of the value.
 constexpr size_t min_sibling_size = 5;
 
@@ -167,7 +170,7 @@ void encode(const record& r, std::string& out) {
   size_t size = 16 + 20 * (r.seen.vector().size() + r.seen.singles().size())
                 + 48 * (r.siblings.size() + r.executed.size());
   for (const auto& s : r.siblings)
-    size += s.value.size();
+    size += s.value.size() + s.lineage.size();
   out.reserve(out.size() + size);
   byte_writer writer{out};
   writer.u8(record_format);
@@ -181,7 +184,14 @@ void encode(const record& r, std::string& out) {
   writer.varint(r.executed.size());
   for (const auto& e : r.executed)
     encode_executed(e, r, writer);
-  writer.bytes({});
+  std::string extension;
+  for (const auto& s : r.siblings)
+    if (s.id.inc == update_incarnation && !s.lineage.empty()) {
+      byte_writer{extension}.u8(lineage_tag);
+      byte_writer{extension}.bytes(s.lineage);
+      break;
+    }
+  writer.bytes(extension);
 }
 
 std::optional<record> decode_record(std::string_view bytes) {
@@ -195,8 +205,14 @@ std::optional<record> decode_record(std::string_view bytes) {
   result.seen = std::move(*seen);
   if (!decode_siblings(in, result) || !decode_all_executed(in, result))
     return std::nullopt;
-  // What minor additions to the format will put here is not for this reader.
-  in.bytes();
+  // The rest of the extension is for later releases.
+  byte_reader extension{in.bytes()};
+  if (extension.u8() == lineage_tag)
+    for (auto& s : result.siblings)
+      if (s.id.inc == update_incarnation) {
+        s.lineage = extension.bytes();
+        break;
+      }
   if (!in.done())
     return std::nullopt;
   return result;

@@ -388,7 +388,7 @@ void add_connection_commands(redis_command_table& out) {
         {"asking", 1, false, 0, 0, 0, ok},
         {"unwatch", 1, false, 0, 0, 0, ok},
         {"watch", -2, false, 1, -1, 1, ok},
-        {"covey.consistency", 2, false, 0, 0, 0, consistency}})
+        {"covey.consistency", 2, false, 0, 0, 0, consistency, true}})
     out.emplace(x.name, x);
 }
 

@@ -16,8 +16,8 @@ using core::reply;
 reply youngest(client_answer& a) {
   auto is_string
     = !a.values.empty()
-      && core::kind_of(a.values[a.youngest]) == core::value_kind::string;
-  return is_string ? reply::bulk(std::move(a.values[a.youngest])) : reply{};
+      && core::kind_of(a.values.front()) == core::value_kind::string;
+  return is_string ? reply::bulk(std::move(a.values.front())) : reply{};
 }
 
 /// The arguments without the name of the command.
@@ -139,6 +139,7 @@ void object(redis_call& call) {
 /// COVEY.GET key: the context, and all values.
 void get_all(redis_call& call) {
   auto op = operation(call, client_verb::get, std::move(call.arguments[1]));
+  op.latest_only = false;
   call.host.ask({std::move(op)}, [done = std::move(call.done)](auto& answers) {
     auto& a = answers.front();
     if (a.code != errc::none) {
@@ -154,6 +155,7 @@ void get_all(redis_call& call) {
 
 /// The new context: it replaces what the given one has seen.
 void write_with(redis_call call, client_op op) {
+  op.latest_only = false;
   call.host.ask({std::move(op)}, [done = std::move(call.done)](auto& answers) {
     auto& a = answers.front();
     done(a.code == errc::none ? reply::bulk(std::move(a.context))

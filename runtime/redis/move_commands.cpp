@@ -12,27 +12,15 @@ namespace {
 using core::reply;
 
 /// Writes what `from` has to `to`, in the database of the client, if that fits
-/// the `condition`, and then does `after`.
-void copy_to(const redis_call& call, client_answer& from, std::string to,
-             const std::vector<std::string>& condition, reply_to after) {
-  auto op = operation(call, client_verb::put, to);
-  auto value = std::move(from.values[from.youngest]);
-  auto expires_ms
-    = from.expires_at_ms.empty() ? 0 : from.expires_at_ms[from.youngest];
-  std::vector<std::string> set{"set", std::move(to), std::move(value)};
-  if (expires_ms != 0) {
-    set.emplace_back("pxat");
-    set.push_back(std::to_string(expires_ms));
-  }
+/// the `condition`.
+void copy_to(redis_call call, const core::value_state& from,
+             const std::string& to, const std::vector<std::string>& condition) {
+  auto& set = call.arguments;
+  set = {"set", to, *from.value};
+  if (from.expires_at_ms != 0)
+    set.insert(set.end(), {"pxat", std::to_string(from.expires_at_ms)});
   set.insert(set.end(), condition.begin(), condition.end());
-  op.updates = true;
-  op.replaces = true;
-  op.value = core::encode(set);
-  call.host.ask({std::move(op)}, [after = std::move(after)](auto& answers) {
-    const auto& a = answers.front();
-    after(a.code == errc::none ? core::decode_reply(a.reply).value_or(reply{})
-                               : error_of(a));
-  });
+  update(std::move(call), to);
 }
 
 /// COPY, RENAME and MOVE: others may write to the first key meanwhile, and lose
@@ -71,7 +59,7 @@ private:
 
   void found(client_answer& a) {
     if (a.code != errc::none) {
-      call_.done(error_of(a));
+      fail(error_of(a));
     } else if (a.values.empty()) {
       // Somebody has deleted it since it was copied, or renamed it.
       call_.done(copied_ ? done_well_
@@ -81,22 +69,44 @@ private:
     } else if (from() == to() && client_.database == there_.database) {
       call_.done(only_absent_ ? reply::integer(0) : done_well_);
     } else {
-      std::vector<std::string> condition;
-      if (only_absent_ && copied_)
-        condition = {"ifeq", value_};
-      else if (only_absent_)
-        condition = {"nx"};
-      value_ = a.values[a.youngest];
-      copy_to({call_.host, there_, {}, {}}, a, to(), condition,
-              [self = shared_from_this()](const reply& x) {
-                self->copied(x);
-              });
+      version_ = a.version;
+      copy(state_of(a));
     }
+  }
+
+  void fail(const reply& error) const {
+    call_.done(copied_ ? partly_applied(error) : error);
+  }
+
+  void copy(core::value_state source) {
+    // Another client has written the same value again, for example by renaming
+    // it back. That write is ordered after this command.
+    if (copied_ && source.value == source_.value
+        && source.expires_at_ms == source_.expires_at_ms) {
+      call_.done(done_well_);
+      return;
+    }
+    std::vector<std::string> condition;
+    if (only_absent_ && copied_)
+      condition = {"ifeq", *source_.value};
+    else if (only_absent_)
+      condition = {"nx"};
+    source_ = std::move(source);
+    copy_to({call_.host,
+             there_,
+             {},
+             [self = shared_from_this()](const reply& x) {
+               self->copied(x);
+             }},
+            source_, to(), condition);
   }
 
   void copied(const reply& x) {
     if (x.what != reply::kind::status) {
-      call_.done(x.is_error() ? x : reply::integer(0));
+      if (x.is_error())
+        fail(x);
+      else
+        call_.done(reply::integer(0));
       return;
     }
     copied_ = true;
@@ -107,33 +117,23 @@ private:
   }
 
   void removed(const reply& x) {
-    // A home of an older version.
-    if (x.is_error() && x.text.rfind("ERR unknown command", 0) == 0)
-      update({call_.host,
-              client_,
-              {"del", from()},
-              [done = call_.done, done_well = done_well_](const reply& gone) {
-                done(gone.is_error() ? gone : done_well);
-              }},
-             from());
-    else if (x.is_error() || x.number == 1)
-      call_.done(x.is_error() ? x : done_well_);
+    if (x.is_error())
+      fail(x);
+    else if (x.what == reply::kind::array)
+      call_.done(done_well_);
     else if (++attempts_ < most_attempts)
       begin();
     else
-      call_.done(
-        reply::error("TRYAGAIN others write to the key all the while"));
+      fail(reply::error("other clients keep changing the source key"));
   }
 
-  /// If it still has what was copied.
+  /// Deletes the source unless it was written since it was read.
   void remove() {
-    update({call_.host,
-            client_,
-            {"del|same", from(), value_},
-            [self = shared_from_this()](const reply& x) {
-              self->removed(x);
-            }},
-           from());
+    update_atomically(call_.host, operation(call_, client_verb::put, from()),
+                      {{"del", from()}}, version_,
+                      [self = shared_from_this()](const reply& x) {
+                        self->removed(x);
+                      });
   }
 
   static constexpr int most_attempts = 32;
@@ -146,7 +146,8 @@ private:
   bool removes_;
   bool only_absent_;
   reply done_well_;
-  std::string value_;
+  core::value_state source_;
+  uint64_t version_ = 0;
   bool copied_ = false;
   int attempts_ = 0;
 };

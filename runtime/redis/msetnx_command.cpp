@@ -104,7 +104,9 @@ private:
             stays ? state(&x.second, 0) : core::value_state{},
             [self = shared_from_this(), answer, stays](const reply& ended) {
               // One that fails to stay is there all the same, and for long.
-              self->end(ended.is_error() && !stays ? ended : answer, stays);
+              self->end(ended.is_error() && !stays ? partly_applied(ended)
+                                                   : answer,
+                        stays);
             });
   }
 

@@ -1,10 +1,10 @@
 // Which commands there are, and how those of one key are run.
 
 #include "covey/core/commands/arguments.hpp"
+#include "covey/core/updates/update_command.hpp"
 #include "covey/runtime/redis/redis_host.hpp"
 
 #include <algorithm>
-#include <deque>
 #include <memory>
 
 namespace covey::runtime {
@@ -13,7 +13,17 @@ namespace {
 
 using core::reply;
 
-constexpr size_t most_at_once = 256;
+void send_update(redis_host& host, client_op op, reply_to done) {
+  op.updates = true;
+  op.replaces = true;
+  std::vector<client_op> ops;
+  ops.push_back(std::move(op));
+  host.ask(std::move(ops), [done = std::move(done)](auto& answers) {
+    const auto& a = answers.front();
+    auto answer = core::decode_reply(a.reply);
+    done(a.code == errc::none && answer ? std::move(*answer) : error_of(a));
+  });
+}
 
 /// One that says nothing of the value before.
 void replace(redis_call call) {
@@ -74,9 +84,9 @@ const redis_command_table& redis_commands() {
 core::value_state state_of(client_answer& a) {
   core::value_state result;
   if (!a.values.empty())
-    result.value = std::move(a.values[a.youngest]);
+    result.value = std::move(a.values.front());
   if (!a.expires_at_ms.empty())
-    result.expires_at_ms = a.expires_at_ms[a.youngest];
+    result.expires_at_ms = a.expires_at_ms.front();
   return result;
 }
 
@@ -128,67 +138,20 @@ void run_command(redis_call call) {
   }
 }
 
-void ask_in_parts(redis_host& host, std::vector<client_op> ops,
-                  answers_to done) {
-  struct progress {
-    std::vector<client_op> ops;
-    std::vector<client_answer> answers;
-    /// Places of those that are to be asked.
-    std::deque<size_t> left;
-    size_t at_once = most_at_once;
-    answers_to done;
-  };
-  auto x = std::make_shared<progress>();
-  x->answers.resize(ops.size());
-  for (size_t i = 0; i < ops.size(); ++i)
-    x->left.push_back(i);
-  x->ops = std::move(ops);
-  x->done = std::move(done);
-  auto step = std::make_shared<std::function<void()>>();
-  *step = [&host, x, again = std::weak_ptr<std::function<void()>>{step}] {
-    std::vector<client_op> part;
-    std::vector<size_t> places;
-    for (; !x->left.empty() && part.size() < x->at_once; x->left.pop_front()) {
-      places.push_back(x->left.front());
-      part.push_back(x->ops[places.back()]);
-    }
-    host.ask(std::move(part), [x, places = std::move(places),
-                               rest = again.lock()](auto& answers) {
-      auto failed = false;
-      auto crowded = false;
-      for (size_t i = 0; i < answers.size(); ++i) {
-        auto& a = answers[i];
-        // The node has no room for so many at a time: fewer may do.
-        if (a.code == errc::overloaded && !a.maybe_written && x->at_once > 1) {
-          crowded = true;
-          x->left.push_back(places[i]);
-          continue;
-        }
-        failed = failed || a.code != errc::none;
-        x->answers[places[i]] = std::move(a);
-      }
-      if (crowded)
-        x->at_once = std::max<size_t>(x->at_once / 16, 1);
-      if (failed || x->left.empty())
-        x->done(x->answers);
-      else
-        (*rest)();
-    });
-  };
-  (*step)();
-}
-
 void update(redis_call call, std::string key) {
   auto op = operation(call, client_verb::put, std::move(key));
-  op.updates = true;
-  // Clients know of the newest value alone.
-  op.replaces = true;
   op.value = core::encode(call.arguments);
-  call.host.ask({std::move(op)}, [done = std::move(call.done)](auto& answers) {
-    const auto& a = answers.front();
-    auto answer = core::decode_reply(a.reply);
-    done(a.code == errc::none && answer ? std::move(*answer) : error_of(a));
-  });
+  send_update(call.host, std::move(op), std::move(call.done));
+}
+
+void update_atomically(redis_host& host, client_op request,
+                       std::vector<std::vector<std::string>> steps,
+                       std::optional<uint64_t> expected_version,
+                       reply_to done) {
+  request.transaction
+    = std::make_shared<core::key_transaction>(core::key_transaction{
+      std::move(steps), expected_version, host.max_transaction_reply_bytes()});
+  send_update(host, std::move(request), std::move(done));
 }
 
 std::vector<std::string_view>
@@ -235,11 +198,21 @@ client_op operation(const redis_call& call, client_verb verb, std::string key) {
   result.keyspace = core::keyspace_id(name);
   result.key = std::move(key);
   result.level = call.client.level;
+  result.latest_only = true;
   return result;
+}
+
+core::reply partly_applied(const core::reply& error) {
+  return reply::error("UNKNOWN the command may be partly applied; read its "
+                      "keys before you retry ("
+                      + error.text + ")");
 }
 
 core::reply error_of(const client_answer& a) {
   auto text = a.text.empty() ? std::string{to_string(a.code)} : a.text;
+  // NOREPLICAS already means that the write may have happened.
+  if (a.maybe_written && a.code != errc::quorum_not_met)
+    return reply::error("UNKNOWN " + text);
   switch (a.code) {
     case errc::empty_key:
       return reply::error("ERR no value can have the empty key");

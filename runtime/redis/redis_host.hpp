@@ -73,6 +73,10 @@ public:
   virtual size_t most_answer_bytes() const {
     return 32 << 20;
   }
+  /// Leaves room for the errors that replace further replies.
+  size_t max_transaction_reply_bytes() const {
+    return most_answer_bytes() / 8 * 7;
+  }
   /// Whether clients have to say who they are, and whether this is somebody.
   virtual bool has_users() const = 0;
   virtual bool is_user(const std::string& name,
@@ -128,11 +132,6 @@ void add_cluster_commands(redis_command_table& out);
 void add_script_commands(redis_command_table& out);
 void add_combining_commands(redis_command_table& out);
 
-/// Asks for some at a time, as many as a node takes from one client besides
-/// others; stops at the first that fails.
-void ask_in_parts(redis_host& host, std::vector<client_op> ops,
-                  answers_to done);
-
 /// Runs any command, also one of one key.
 void run_command(redis_call call);
 /// What commands that run here know.
@@ -144,6 +143,12 @@ using value_function
 void read(redis_call call, std::string key, value_function* run);
 /// Has one run that makes the value of `key` from that of before.
 void update(redis_call call, std::string key);
+/// Runs `steps`, at least one, as a single command on the key of `request`.
+/// The reply is an array of their replies, an error, or nil if the key does not
+/// have the expected version.
+void update_atomically(redis_host& host, client_op request,
+                       std::vector<std::vector<std::string>> steps,
+                       std::optional<uint64_t> expected_version, reply_to done);
 
 /// The keys of a command, by its arguments.
 std::vector<std::string_view>
@@ -156,5 +161,7 @@ core::value_state state_of(client_answer& a);
 /// An operation on a key, or a scan, of the client's database.
 client_op operation(const redis_call& call, client_verb verb, std::string key);
 core::reply error_of(const client_answer& a);
+/// The reply of a command that has failed with `error` after writing something.
+core::reply partly_applied(const core::reply& error);
 
 } // namespace covey::runtime

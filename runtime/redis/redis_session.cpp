@@ -171,7 +171,7 @@ void redis_session::update_charge() {
   constexpr size_t watched_key_bytes = 1 << 10;
   charge_.resize(in_.size() + parsed_bytes_ + slot_bytes_ + queued_bytes_
                  + output_.size() + client_.name.size()
-                 + watched_.fingerprints.size() * watched_key_bytes);
+                 + watched_.versions.size() * watched_key_bytes);
 }
 
 void redis_session::sent(size_t n) {
@@ -213,7 +213,7 @@ bool redis_session::may_start(const arguments& xs) const {
   for (auto key : keys_of(xs)) {
     auto i = holds_.find(core::hash64(key));
     if (i != holds_.end() && (writes || i->second.writes > 0))
-      return false;
+      return i->second.pipelined && update_pipeline::accepts(xs);
   }
   return true;
 }
@@ -233,6 +233,7 @@ void redis_session::start(arguments xs) {
       entry.keys.push_back(core::hash64(key));
       auto& held = holds_[entry.keys.back()];
       ++held.all;
+      held.pipelined = entry.writes && update_pipeline::accepts(xs);
       held.writes += entry.writes ? 1 : 0;
     }
   }
@@ -293,6 +294,8 @@ void redis_session::run(arguments xs, reply_to done) {
     watch(host_, lasting_client(), watched_, {xs.begin() + 1, xs.end()}, done);
   } else if (gathers_ && name != "reset") {
     queue(std::move(xs), done);
+  } else if (update_pipeline::accepts(xs)) {
+    updates_->run({host_, client_, std::move(xs), std::move(done)});
   } else {
     gathers_ = aborted_ = false;
     take_queued();
@@ -349,7 +352,7 @@ void redis_session::execute_queued(const reply_to& done) {
   auto watched = std::exchange(watched_, {});
   auto transaction = std::make_shared<redis_transaction>(
     host_, lasting_client(), take_queued(), done);
-  if (watched.fingerprints.empty())
+  if (watched.versions.empty())
     transaction->run();
   else
     transaction->run_if_same(std::move(watched));

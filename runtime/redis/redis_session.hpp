@@ -6,6 +6,7 @@
 #include "covey/core/flow/byte_queue.hpp"
 #include "covey/runtime/redis/redis_host.hpp"
 #include "covey/runtime/redis/redis_transaction.hpp"
+#include "covey/runtime/redis/update_pipeline.hpp"
 
 #include <deque>
 #include <memory>
@@ -97,6 +98,8 @@ private:
   struct hold {
     uint32_t all = 0;
     uint32_t writes = 0;
+    /// They all run through `updates_`, which keeps them in order.
+    bool pipelined = false;
   };
 
   /// Starts as many commands as possible, now or in a later time slice.
@@ -150,6 +153,8 @@ private:
   bool aborted_ = false;
   std::vector<arguments> queued_;
   watched_keys watched_;
+  std::shared_ptr<update_pipeline> updates_
+    = std::make_shared<update_pipeline>();
   size_t queued_bytes_ = 0;
 };
 

@@ -1,7 +1,8 @@
 #include "covey/runtime/redis/redis_transaction.hpp"
 
 #include "covey/core/commands/arguments.hpp"
-#include "covey/core/commands/replace_command.hpp"
+#include "covey/messages/network/digest.hpp"
+#include "covey/runtime/redis/key_batch.hpp"
 
 #include <algorithm>
 #include <numeric>
@@ -14,38 +15,57 @@ namespace {
 using core::reply;
 
 constexpr size_t most_watched = 10'000;
-/// Commands on a watched key run here, on the thread of all requests: the bytes
-/// that they read and write together.
-constexpr size_t most_work = 16 << 20;
-
-/// About as many bytes as are written of it.
-size_t size_of(const reply& x) {
-  auto result = x.text.size() + 16;
-  for (const auto& item : x.items)
-    result += size_of(item);
-  return result;
-}
+constexpr size_t max_parallel_commands = 64;
+/// Each EVALSHA step holds a copy of its script.
+constexpr size_t max_expanded_bytes = 64 << 20;
 
 reply aborted(const std::string& why) {
   return reply::error("EXECABORT Transaction discarded: after WATCH " + why);
 }
 
-/// Reads them all; errors are answered.
-void read_keys(redis_host& host, const std::shared_ptr<redis_client>& client,
-               const std::vector<std::string>& keys, const reply_to& done,
-               const std::function<void(std::vector<client_answer>&)>& then) {
-  std::vector<client_op> ops;
-  ops.reserve(keys.size());
-  for (const auto& key : keys)
-    ops.push_back(operation({host, *client, {}, {}}, client_verb::get, key));
-  ask_in_parts(host, std::move(ops), [done, then](auto& answers) {
-    for (const auto& a : answers)
-      if (a.code != errc::none) {
-        done(error_of(a));
-        return;
-      }
-    then(answers);
-  });
+using key_versions = std::map<std::string, uint64_t>;
+
+/// An error is sent to `call.done` instead.
+void read_versions(const redis_call& call, const std::vector<std::string>& keys,
+                   const std::function<void(key_versions&)>& then) {
+  auto found = std::make_shared<key_versions>();
+  auto batch = read_batch(call, keys);
+  batch.consume = [found, keys](size_t i, const client_answer& a) {
+    found->emplace(keys[i], a.version);
+    return keys[i].size();
+  };
+  batch.on_success = [found, then] {
+    then(*found);
+  };
+  run_batch(call.host, std::move(batch));
+}
+
+/// Commands that can run as a step under another name if they have one key.
+const char* step_name(const std::string& command) {
+  static const std::map<std::string, const char*> names{
+    {"mget", "get"},          {"mset", "set"},     {"msetnx", "setnx"},
+    {"eval", "eval"},         {"evalsha", "eval"}, {"eval_ro", "eval_ro"},
+    {"evalsha_ro", "eval_ro"}};
+  auto i = names.find(command);
+  return i != names.end() ? i->second : nullptr;
+}
+
+/// Nothing if the command names a script that is not loaded.
+std::optional<std::vector<std::string>>
+to_step(redis_host& host, std::vector<std::string>& command) {
+  auto name = core::lower(command.front());
+  if (name == "eval" || name == "eval_ro") {
+    host.scripts().remember(network::sha1(command[1]), command[1]);
+  } else if (name == "evalsha" || name == "evalsha_ro") {
+    const auto* source = host.scripts().find(core::lower(command[1]));
+    if (source == nullptr)
+      return std::nullopt;
+    command[1] = *source;
+  }
+  auto step = std::exchange(command, {name});
+  if (const auto* other = step_name(name))
+    step.front() = other;
+  return step;
 }
 
 } // namespace
@@ -53,23 +73,22 @@ void read_keys(redis_host& host, const std::shared_ptr<redis_client>& client,
 void watch(redis_host& host, const std::shared_ptr<redis_client>& client,
            watched_keys& watched, const std::vector<std::string>& keys,
            const reply_to& done) {
-  if (watched.fingerprints.size() + keys.size() > most_watched) {
+  if (watched.versions.size() + keys.size() > most_watched) {
     done(reply::error("ERR too many keys are watched"));
     return;
   }
-  if (!watched.fingerprints.empty() && watched.database != client->database) {
+  if (!watched.versions.empty() && watched.database != client->database) {
     done(reply::error("ERR keys of another database are watched: UNWATCH them "
                       "first"));
     return;
   }
-  read_keys(host, client, keys, done, [=, &watched](auto& answers) {
-    watched.database = client->database;
-    // What is watched already counts since then.
-    for (size_t i = 0; i < keys.size(); ++i)
-      watched.fingerprints.emplace(keys[i],
-                                   core::fingerprint(state_of(answers[i])));
-    done(reply::ok());
-  });
+  read_versions({host, *client, {}, done}, keys,
+                [client, done, &watched](key_versions& found) {
+                  watched.database = client->database;
+                  // What is watched already counts since then.
+                  watched.versions.merge(found);
+                  done(reply::ok());
+                });
 }
 
 redis_transaction::redis_transaction(
@@ -82,13 +101,38 @@ redis_transaction::redis_transaction(
 }
 
 void redis_transaction::run() {
-  go_on();
+  if (auto key = only_key())
+    run_on_key(*key, std::nullopt);
+  else
+    go_on();
+}
+
+std::optional<std::string> redis_transaction::only_key() const {
+  std::string_view key;
+  size_t count = 0;
+  for (size_t i = 0; i < commands_.size(); ++i) {
+    auto keys = keys_of(commands_[i]);
+    if (keys.empty()) {
+      // SELECT, FLUSHDB and the like must keep their place.
+      auto other = redis_commands().find(core::lower(commands_[i].front()));
+      if (other == redis_commands().end() || other->second.alone
+          || other->first == "script")
+        return std::nullopt;
+      continue;
+    }
+    if (count++ == 0)
+      key = keys.front();
+    if (!is_of(i, key))
+      return std::nullopt;
+  }
+  return count > 1 && !key.empty() ? std::optional<std::string>{key}
+                                   : std::nullopt;
 }
 
 size_t redis_transaction::end_of_group(size_t first) const {
   std::unordered_map<std::string_view, bool> named;
   auto end = first;
-  for (; end + 1 < left_.size() && end < first + at_once_; ++end) {
+  for (; end + 1 < left_.size() && end < first + max_parallel_commands; ++end) {
     const auto& xs = commands_[left_[end]];
     auto writes = changes(xs);
     auto keys = keys_of(xs);
@@ -107,16 +151,13 @@ size_t redis_transaction::end_of_group(size_t first) const {
 /// Those that are answered at once are run by the loop, so that the stack does
 /// not grow with them.
 void redis_transaction::go_on() {
-  for (;;) {
-    if (!refused_.empty()) {
-      // One after the other: they wait for no other command of their group.
-      at_once_ = 1;
-      left_.insert(left_.begin() + static_cast<ptrdiff_t>(begun_),
-                   refused_.begin(), refused_.end());
-      refused_.clear();
+  while (begun_ < left_.size()) {
+    if (!host_.slicer().has_time()) {
+      host_.slicer().run([self = shared_from_this()] {
+        self->go_on();
+      });
+      return;
     }
-    if (begun_ == left_.size())
-      break;
     auto first = begun_;
     begun_ = end_of_group(first);
     // One more, until all have begun.
@@ -125,34 +166,22 @@ void redis_transaction::go_on() {
       run_command(
         {host_, *client_, commands_[left_[i]],
          [self = shared_from_this(), command = left_[i]](const reply& x) {
-           self->answered(command, x);
+           self->keep(command, x);
            if (--self->running_ == 0)
              self->go_on();
          }});
     if (--running_ > 0)
       return;
   }
+  charge_.resize(0);
   done_(reply::array(std::move(answers_)));
 }
 
-void redis_transaction::answered(size_t command, const reply& x) {
-  if (at_once_ > 1 && x.is_error() && x.text.rfind("TRYAGAIN", 0) == 0)
-    refused_.push_back(command);
-  else
-    keep(command, x);
-}
-
-void redis_transaction::keep(size_t command, const reply& x) {
+void redis_transaction::keep(size_t command, reply x) {
   commands_[command].clear();
-  // The rest is for what stands in for others.
-  auto most = host_.most_answer_bytes() / 8 * 7;
-  auto size = size_of(x);
-  auto fits = bytes_ + size <= most;
-  bytes_ += fits ? size : 0;
-  answers_[command]
-    = fits ? x
-           : reply::error("ERR executed, but the answers of the transaction "
-                          "would be too large");
+  answers_[command] = core::within_limit(std::move(x), bytes_,
+                                         host_.max_transaction_reply_bytes());
+  charge_.resize(bytes_);
 }
 
 void redis_transaction::run_if_same(watched_keys watched) {
@@ -160,21 +189,41 @@ void redis_transaction::run_if_same(watched_keys watched) {
     done_(aborted("the database may not change"));
     return;
   }
-  std::vector<std::string> keys;
-  for (const auto& x : watched.fingerprints)
-    keys.push_back(x.first);
-  read_keys(
-    host_, client_, keys, done_,
-    [self = shared_from_this(), watched = std::move(watched)](auto& answers) {
-      self->check(watched, answers);
+  auto changed = find_changed(watched);
+  if (changed.is_error()) {
+    done_(std::move(changed));
+    return;
+  }
+  auto key = changed.what == reply::kind::bulk ? changed.text : only_key();
+  // The round that runs the commands of this key also checks its version.
+  std::optional<uint64_t> watched_version;
+  if (key && watched.versions.count(*key) > 0)
+    watched_version = watched.versions.extract(*key).mapped();
+  std::vector<std::string> others;
+  for (const auto& x : watched.versions)
+    others.push_back(x.first);
+  read_versions(
+    {host_, *client_, {}, done_}, others,
+    [self = shared_from_this(), key, watched_version,
+     expected = std::move(watched.versions)](const key_versions& found) {
+      if (found != expected)
+        self->done_(reply::null_array());
+      else if (key)
+        self->run_on_key(*key, watched_version);
+      else
+        self->go_on();
     });
 }
 
 bool redis_transaction::is_of(size_t command, std::string_view key) const {
   const auto& xs = commands_[command];
   auto keys = keys_of(xs);
-  return keys.size() == 1 && keys.front() == key
-         && core::find_value_command(xs.front()) != nullptr;
+  auto name = core::lower(xs.front());
+  if (keys.size() != 1 || keys.front() != key
+      || (name.rfind("eval", 0) == 0 && xs[2] != "1"))
+    return false;
+  return core::find_value_command(name) != nullptr
+         || step_name(name) != nullptr;
 }
 
 reply redis_transaction::find_changed(const watched_keys& watched) const {
@@ -186,7 +235,7 @@ reply redis_transaction::find_changed(const watched_keys& watched) const {
     if (!changes(xs))
       continue;
     for (auto key : keys_of(xs)) {
-      if (watched.fingerprints.count(std::string{key}) == 0)
+      if (watched.versions.count(std::string{key}) == 0)
         continue;
       if (result.what == reply::kind::bulk && result.text != key)
         return aborted("one of the watched keys may be changed, not several");
@@ -206,65 +255,41 @@ reply redis_transaction::find_changed(const watched_keys& watched) const {
   return result;
 }
 
-void redis_transaction::check(const watched_keys& watched,
-                              std::vector<client_answer>& found) {
-  auto changed = find_changed(watched);
-  if (changed.is_error()) {
-    done_(std::move(changed));
-    return;
-  }
-  core::value_state state;
-  size_t i = 0;
-  for (const auto& [key, seen] : watched.fingerprints) {
-    auto now = state_of(found[i++]);
-    if (core::fingerprint(now) != seen) {
-      done_(reply::null_array());
+void redis_transaction::run_on_key(const std::string& key,
+                                   std::optional<uint64_t> watched_version) {
+  // The first step keeps the list from being empty.
+  std::vector<std::vector<std::string>> steps{{"exists", key}};
+  std::vector<size_t> included;
+  size_t bytes = 0;
+  for (auto i : std::exchange(left_, {})) {
+    auto step = is_of(i, key) ? to_step(host_, commands_[i]) : std::nullopt;
+    (step ? included : left_).push_back(i);
+    if (!step)
+      continue;
+    bytes += (*step)[1].size();
+    if (bytes > max_expanded_bytes) {
+      done_(reply::error("EXECABORT Transaction discarded: its scripts are too "
+                         "large together; split it"));
       return;
     }
-    if (key == changed.text)
-      state = std::move(now);
+    steps.push_back(std::move(*step));
   }
-  if (changed.what == reply::kind::bulk)
-    change_watched(changed.text, std::move(state));
-  else
-    go_on();
-}
-
-void redis_transaction::change_watched(const std::string& key,
-                                       core::value_state state) {
-  auto bytes = state.value ? state.value->size() : 0;
-  std::vector<size_t> mine;
-  std::vector<size_t> others;
-  for (auto i : left_) {
-    (is_of(i, key) ? mine : others).push_back(i);
-    for (const auto& x : commands_[i])
-      bytes += is_of(i, key) ? x.size() : 0;
-  }
-  if (bytes * mine.size() > most_work) {
-    done_(aborted("there are too many commands for the size of the key"));
-    return;
-  }
-  auto before = state;
-  for (auto i : mine) {
-    auto context = context_of(host_);
-    context.max_value_bytes = host_.max_value_bytes();
-    keep(i, core::execute(commands_[i], state, context));
-  }
-  left_ = std::move(others);
-  if (!state.changed) {
-    go_on();
-    return;
-  }
-  update({host_, *client_, core::replace_same(key, before, state),
-          [self = shared_from_this()](const reply& x) {
-            if (x.is_error())
-              self->done_(x);
-            else if (x.number == 0)
-              self->done_(reply::null_array());
-            else
-              self->go_on();
-          }},
-         key);
+  update_atomically(
+    host_, operation({host_, *client_, {}, {}}, client_verb::put, key),
+    std::move(steps), watched_version,
+    [self = shared_from_this(), included = std::move(included)](reply x) {
+      if (x.what != reply::kind::array) {
+        self->done_(x.is_error() ? x : reply::null_array());
+        return;
+      }
+      for (size_t i = 0; i < included.size(); ++i) {
+        auto& item = x.items[i + 1];
+        if (self->commands_[included[i]].front() == "mget")
+          item = reply::array({item.is_error() ? reply{} : item});
+        self->keep(included[i], std::move(item));
+      }
+      self->go_on();
+    });
 }
 
 } // namespace covey::runtime

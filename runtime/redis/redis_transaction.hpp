@@ -16,8 +16,8 @@ namespace covey::runtime {
 /// What a client has seen of the keys that it watches.
 struct watched_keys {
   size_t database = 0;
-  /// By key.
-  std::map<std::string, std::string> fingerprints;
+  /// The core::key_version of each key.
+  std::map<std::string, uint64_t> versions;
 };
 
 /// Adds keys to `watched`, which lives as long as the client.
@@ -25,8 +25,9 @@ void watch(redis_host& host, const std::shared_ptr<redis_client>& client,
            watched_keys& watched, const std::vector<std::string>& keys,
            const reply_to& done);
 
-/// Commands on different keys run side by side, but for the last of all: it may
-/// tell others that the rest is done.
+/// A transaction on a single key is one atomic command. Otherwise, commands on
+/// different keys run side by side, but for the last of all: it may tell others
+/// that the rest is done.
 class redis_transaction
   : public std::enable_shared_from_this<redis_transaction> {
 public:
@@ -44,10 +45,12 @@ private:
   void go_on();
   /// After the one at `first` of `left_`.
   size_t end_of_group(size_t first) const;
-  void answered(size_t command, const core::reply& x);
-  void keep(size_t command, const core::reply& x);
-  void check(const watched_keys& watched, std::vector<client_answer>& found);
-  void change_watched(const std::string& key, core::value_state state);
+  void keep(size_t command, core::reply x);
+  /// Runs the commands on `key` atomically, and then the others.
+  void run_on_key(const std::string& key,
+                  std::optional<uint64_t> watched_version);
+  /// The key, if several commands name it and none involves another.
+  std::optional<std::string> only_key() const;
   /// Why it cannot run after WATCH; else the watched key that it changes, if
   /// any.
   core::reply find_changed(const watched_keys& watched) const;
@@ -62,15 +65,13 @@ private:
   /// Those that are to be run, and how many have begun.
   std::vector<size_t> left_;
   size_t begun_ = 0;
-  /// Under way: one, once the node had no room for more.
-  size_t at_once_ = 64;
-  /// It had none for these.
-  std::vector<size_t> refused_;
   /// Not answered yet.
   size_t running_ = 0;
   /// Of the answers; those that do not fit are replaced, for their commands
   /// were executed.
   size_t bytes_ = 0;
+  /// Counts those bytes against the node's memory for clients.
+  core::answer_charge charge_ = host_.memory().charge();
 };
 
 } // namespace covey::runtime

@@ -117,7 +117,7 @@ bool push_answer(lua_State* lua) {
   return !x.answer.is_error();
 }
 
-int redis_call(lua_State* lua) {
+int lua_redis_call(lua_State* lua) {
   if (push_answer(lua))
     return 1;
   return lua_error(lua);
@@ -174,7 +174,7 @@ int nothing(lua_State*) {
 
 void open_libraries(lua_State* lua) {
   open_bounded_library(lua);
-  const luaL_Reg functions[] = {{"call", redis_call},
+  const luaL_Reg functions[] = {{"call", lua_redis_call},
                                 {"pcall", redis_pcall},
                                 {"error_reply", error_reply},
                                 {"status_reply", status_reply},
@@ -300,10 +300,10 @@ reply run_script(const std::vector<std::string>& arguments,
 reply execute_with_scripts(const std::vector<std::string>& arguments,
                            core::value_state& state,
                            const core::command_context& context) {
-  if (core::lower(arguments.front()) != "eval")
+  auto name = core::lower(arguments.front());
+  if (name != "eval" && name != "eval_ro")
     return core::execute(arguments, state, context);
-  return context.executed ? core::executed_without_answer()
-                          : run_script(arguments, state, context);
+  return run_script(arguments, state, context);
 }
 
 } // namespace covey::runtime

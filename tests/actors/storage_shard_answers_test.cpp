@@ -54,41 +54,6 @@ CAF_TEST(records beyond what the node may hold are refused) {
   CAF_CHECK(asker.answers[0].kind == answer_kind::record);
 }
 
-CAF_TEST(a key is leased until it has what the update has made) {
-  auto leased = [this](uint64_t holder, uint64_t number) {
-    auto op = operation(replica_verb::read, "k");
-    op.leased_to = holder;
-    op.lease = number;
-    return op;
-  };
-  auto gets = [&](uint64_t holder, uint64_t number) {
-    ask({leased(holder, number)});
-    return !refused(errc::leased);
-  };
-  CAF_CHECK(gets(7, 1));
-  put("k");
-  CAF_CHECK(!gets(8, 2));
-  auto made = operation(replica_verb::put, "k", "made");
-  made.lease = 1;
-  ask({made});
-  CAF_CHECK(gets(8, 2));
-  CAF_CHECK(!gets(7, 3));
-  // What is refused has made nothing.
-  auto written = operation(replica_verb::write, "k");
-  written.lease = 2;
-  ask({written});
-  CAF_CHECK(!gets(7, 3));
-  written.bytes = foreign({7, 1});
-  // Its read comes late, and in the same turn.
-  ask({leased(8, 2), written});
-  CAF_CHECK(gets(7, 3));
-  // One that has made nothing says so.
-  auto over = leased(0, 3);
-  ask({over});
-  CAF_CHECK(asker.answers[0].kind == answer_kind::record);
-  CAF_CHECK(gets(8, 4));
-}
-
 CAF_TEST(many large reads are answered over several turns) {
   put("k", std::string(100, 'v'));
   crash();

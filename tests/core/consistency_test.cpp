@@ -3,7 +3,7 @@
 #define CAF_SUITE core.consistency
 
 #include "covey/core/requests/consistency.hpp"
-#include "covey/core/requests/update_level.hpp"
+#include "covey/core/updates/update_level.hpp"
 
 #include <caf/test/unit_test.hpp>
 

@@ -43,14 +43,12 @@ struct key_fixture {
     command_context context;
     context.now_ms = now_ms;
     context.max_value_bytes = 100;
-    context.executed = executed;
     auto answer = execute(xs, state, context);
     // It comes through between nodes.
     CAF_CHECK_EQUAL(shown(decode_reply(encode(answer)).value()), shown(answer));
     return shown(answer);
   }
   value_state state;
-  bool executed = false;
 };
 
 } // namespace
@@ -123,26 +121,6 @@ CAF_TEST(expiry) {
                   "ERR invalid expire time in 'set' command");
   CAF_CHECK_EQUAL(run("expire -1"), "1");
   CAF_CHECK_EQUAL(run("ttl"), "-2");
-}
-
-CAF_TEST(a request that was executed is not executed again) {
-  CAF_CHECK_EQUAL(run("bitfield incrby u8 0 66"), "");
-  executed = true;
-  CAF_CHECK_EQUAL(run("get"), "\"B\"");
-  CAF_CHECK_EQUAL(run("delifeq B"), "1");
-  // Nobody can tell what was there before.
-  for (const auto* lost : {"bitfield incrby u8 0 66", "getdel", "spop",
-                           "hset a b", "set 5 get", "getset 5"})
-    CAF_CHECK_EQUAL(run(lost).substr(0, 10), "NOREPLICAS");
-  executed = false;
-  state = {};
-  run("set 5");
-  executed = true;
-  CAF_CHECK_EQUAL(run("incr"), "5");
-  CAF_CHECK_EQUAL(run("setnx 7"), "1");
-  CAF_CHECK_EQUAL(run("set 7 nx"), "OK");
-  CAF_CHECK_EQUAL(run("append x"), "1");
-  CAF_CHECK_EQUAL(*state.value, "5");
 }
 
 CAF_TEST(one large field is not given without end) {

@@ -21,7 +21,7 @@ class BuildScriptsTest(unittest.TestCase):
         return subprocess.check_output(["git", *identity, *arguments], cwd=self.home, text=True)
 
     def commit_of(self, tree: pathlib.Path) -> str:
-        script = tree / "scripts/commit.cmake"
+        script = tree / "core/commit.cmake"
         subprocess.run(["cmake", f"-DOUTPUT={self.output}", "-P", script], check=True)
         return self.output.read_text().split('"')[-2]
 
@@ -29,7 +29,7 @@ class BuildScriptsTest(unittest.TestCase):
     def test_checkouts_and_archives_know_their_commit(self) -> None:
         for tree in self.home, self.home / "vendored":
             (tree / "scripts").mkdir(parents=True)
-            for name in ".gitattributes", "scripts/commit.cmake":
+            for name in ".gitattributes", "core/commit.cmake":
                 shutil.copy(ROOT / name, tree / name)
         self.git("init", "-q", "-b", "main")
         self.git("add", ".")

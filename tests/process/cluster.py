@@ -240,7 +240,7 @@ class Cluster:
 
 
 def use_small_log_files() -> None:
-    """The engine preallocates its 64 MB log files, so each start would write 200 MB."""
+    """The engine preallocates its log files, so smaller ones shorten each start."""
     os.environ.setdefault("WIREDTIGER_CONFIG", "log=(file_max=4MB)")
 
 

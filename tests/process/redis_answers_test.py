@@ -84,27 +84,17 @@ class RedisAnswersTest(RedisCase):
                     clients[0].rename("hits", "old")
                     taken += int(clients[0].getdel("old"))
                 except redis.ResponseError as error:
-                    self.assertRegex(str(error), "no such key|all the while")
+                    self.assertRegex(str(error), "no such key|keep changing")
             self.assertEqual(taken, 300)
 
     def test_what_is_taken_is_told_while_a_node_is_killed(self) -> None:
-        """Also if the home that took it has gone before it could answer; who cannot be told
-        what it was is told that."""
         cluster, ports = self.start_redis()
         jobs = {f"job{i}".encode() for i in range(8)}
         begun = threading.Semaphore(0)
 
         def take(number: int) -> list[Any]:
             client = redis.Redis(port=ports[f"n{2 + number % 2}"], socket_timeout=30)
-            unknown = b"unknown"
-
-            def run(*command: Any) -> Any:
-                try:
-                    return client.execute_command(*command)
-                except redis.ResponseError as error:
-                    self.assertIn("NOREPLICAS it was executed", str(error))
-                    return unknown
-
+            run = client.execute_command
             wrong = []
             for i in range(40):
                 begun.release()
@@ -113,8 +103,7 @@ class RedisAnswersTest(RedisCase):
                 taken = [run("SPOP", key) for _ in jobs]
                 run("SET", key, "one")
                 last = run("GETDEL", key)
-                known = [job for job in taken if job != unknown]
-                if len(jobs & set(known)) != len(known) or last not in (b"one", unknown):
+                if set(taken) != jobs or last != b"one":
                     wrong.append((taken, last))
             return wrong
 

@@ -47,7 +47,14 @@ const std::map<std::string, planted_bug> bugs{
   {"trust-carrier", planted_bug::trust_carrier},
   {"two-copies-cross", planted_bug::two_copies_cross},
   {"lose-hand-on", planted_bug::lose_hand_on},
-  {"lease-to-all", planted_bug::lease_to_all},
+  {"accept-stale", planted_bug::accept_stale},
+  {"forget-promises", planted_bug::forget_promises},
+  {"rerun-adopted", planted_bug::rerun_adopted},
+  {"rerun-retried", planted_bug::rerun_retried},
+  {"refuse-unknown", planted_bug::refuse_unknown},
+  {"trust-unsettled", planted_bug::trust_unsettled},
+  {"ignore-contested-read", planted_bug::ignore_contested_read},
+  {"ignore-contested-write", planted_bug::ignore_contested_write},
   {"repair-backwards", planted_bug::repair_backwards},
 };
 
@@ -145,6 +152,9 @@ int main(int argc, char** argv) {
   app.add_flag("--updates", scenario.updates,
                "Clients ask for what their put replaces in every seed, not in "
                "some");
+  app.add_flag(
+    "--rounds", scenario.rounds,
+    "Run only read-modify-write commands, and check linearizability");
   std::string names;
   for (const auto& bug : bugs)
     names += (names.empty() ? "" : ", ") + bug.first;

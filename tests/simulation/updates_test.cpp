@@ -18,6 +18,8 @@ using std::chrono::milliseconds;
 
 namespace {
 
+constexpr const char* counter = "counter";
+
 struct test_config : system_config {
   test_config() {
     set("scheduler.policy", caf::atom("testing"));
@@ -106,13 +108,17 @@ struct fixture {
   /// The first home has it on its disk, and then nobody can reach that home.
   void update_alone(uint64_t id, std::vector<std::string> command) {
     auto before = record_at(first);
+    // The prepares get through, and the accepts do not.
+    for (auto n : {second, third})
+      net.slow_link(n, first, milliseconds{100});
     update(first, id, std::move(command));
-    while (record_at(first) == before)
-      net.step();
-    for (auto n : {second, third}) {
+    net.run_for(milliseconds{50});
+    for (auto n : {second, third})
       net.cut(first, n);
+    net.run_for(milliseconds{200});
+    CAF_REQUIRE(record_at(first) != before);
+    for (auto n : {second, third})
       net.cut(n, first);
-    }
     net.run_for(milliseconds{1'000});
   }
 
@@ -153,8 +159,6 @@ CAF_TEST(a node that cannot reach the first home updates the key all the same) {
   net.cut(apart, first);
   net.cut(first, apart);
   net.run_for(milliseconds{10'000});
-  cluster->crash(third);
-  net.run_for(milliseconds{1'000});
   uint64_t id = 0;
   for (int i = 0; i < 50; ++i) {
     update(first, ++id, {"incr", counter});
@@ -206,7 +210,7 @@ CAF_TEST(a home that has missed increments does not make them again) {
   cluster->crash(first);
   net.run_for(milliseconds{3'000});
   update(third, 1, {"incr", counter}, true, asked_us);
-  CAF_CHECK(await(1).code != errc::none);
+  CAF_CHECK_EQUAL(await(1).says.number, 1);
   update(third, 5, {"incr", counter});
   CAF_CHECK_EQUAL(await(5).says.number, 5);
 }
@@ -229,6 +233,50 @@ CAF_TEST(an increment that comes late counts if it was not made before) {
   await(3);
   update(first, 8, {"incr", counter});
   CAF_CHECK_EQUAL(await(8).says.number, answers[7].says.number + 1);
+}
+
+CAF_TEST(
+  a request id that is reused after many other updates does not run again) {
+  start(3);
+  for (uint64_t id = 1; id <= 40; ++id) {
+    update(first, id, {"incr", counter});
+    await(id);
+  }
+  update(second, 39, {"incr", counter});
+  CAF_CHECK_EQUAL(await(39).says.number, 39);
+  update(second, 1, {"incr", counter});
+  CAF_CHECK(await(1).code == errc::timed_out);
+  update(third, 41, {"incr", counter});
+  CAF_CHECK_EQUAL(await(41).says.number, 41);
+}
+
+CAF_TEST(a command that may have killed its node does not run on the next) {
+  start(3);
+  update(first, 1, {"incr", counter});
+  cluster->crash(first);
+  await(1);
+  update(second, 1, {"incr", counter}, true);
+  CAF_CHECK(await(1).code != errc::none);
+  update(third, 2, {"incr", counter});
+  CAF_CHECK_EQUAL(await(2).says.number, 1);
+}
+
+CAF_TEST(a distant executor gets its turn on a busy key) {
+  start(3);
+  for (auto n : {first, second}) {
+    net.set_distance(n, third, milliseconds{75});
+    net.set_distance(third, n, milliseconds{75});
+  }
+  uint64_t id = 1;
+  for (; id == 1 || answers.count(10) == 0; ++id) {
+    update(id == 10      ? third
+           : id % 2 == 0 ? first
+                         : second,
+           id, {"incr", counter});
+    net.run_for(milliseconds{5});
+  }
+  while (--id > 0)
+    CAF_CHECK(await(id).code == errc::none);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

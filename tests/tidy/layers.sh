@@ -23,6 +23,7 @@ allow core/repair     'core/(base|versions|ring|repair)/'           "$no_caf"
 allow core/changes    'core/(base|flow|ring|membership|changes)/'   "$no_caf"
 allow core/scaling    'core/(base|ring|changes|scaling)/'          "$no_caf"
 allow core/commands   'core/(base|commands)/'                       "$no_caf"
+allow core/updates    'core/(base|versions|ring|requests|repair|commands|updates)/' "$no_caf"
 
 allow messages '(messages|core)/'         'wiredtiger|spdlog'
 allow storage  '(storage|core)/'          'caf/|google/|spdlog'

@@ -62,17 +62,6 @@ struct get_event {
   bool scanned = false;
 };
 
-/// Of one counter, by all clients.
-struct increment_count {
-  uint64_t acknowledged = 0;
-  /// May have been made, once each.
-  uint64_t unknown = 0;
-
-  bool explains(uint64_t value) const {
-    return acknowledged <= value && value <= acknowledged + unknown;
-  }
-};
-
 struct history_rules {
   /// For each pair of accesses, whether what met the one meets the other.
   std::vector<std::vector<bool>> overlaps;
@@ -99,9 +88,6 @@ public:
   }
   void add(get_event get) {
     gets_.push_back(std::move(get));
-  }
-  increment_count& increments() {
-    return increments_;
   }
   const std::vector<put_event>& puts() const {
     return puts_;
@@ -166,7 +152,6 @@ private:
   std::vector<uint64_t> handed_over_us_;
   std::vector<put_event> puts_;
   std::vector<get_event> gets_;
-  increment_count increments_;
   std::map<std::string, size_t> by_value_;
   /// For each put, those that replace it directly.
   std::map<size_t, std::vector<size_t>> replaced_by_;

@@ -1,5 +1,7 @@
 #include "covey/tests/simulation/checks/witness.hpp"
 
+#include "covey/core/base/hash.hpp"
+
 #include <algorithm>
 
 namespace covey::simulation {
@@ -102,12 +104,17 @@ void witness::stored(uint64_t now_us, core::incarnation own,
     if (!after.seen.covers(s.id) && !(after.empty() && is_dead(s, now_us)))
       complain("loses " + std::string{s.value} + " without a trace");
   for (const auto& s : after.siblings) {
-    auto known = values_.emplace(s.id, s.value).first;
+    // Ballots are unique only within a key.
+    auto id = s.id;
+    if (id.inc == core::update_incarnation
+        || id.inc == core::carried_incarnation)
+      id.inc = core::hash64(key, id.inc);
+    auto known = values_.emplace(id, s.value).first;
     stamps_[known->second].emplace(s.stamp, now_us);
     if (!s.tombstone && known->second != s.value)
       complain("gives the dot of " + known->second + " to "
                + std::string{s.value});
-    auto request = requests_.emplace(s.id, s.request).first->second;
+    auto request = requests_.emplace(id, s.request).first->second;
     if (s.tombstone && request != s.request)
       complain("gives the dot of " + known->second + " to a delete");
     if (s.id.inc != own || before.seen.covers(s.id))

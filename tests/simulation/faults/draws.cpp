@@ -123,8 +123,7 @@ workload draw_workload(sim_net& net, const scenario_options& options) {
   result.other_levels_percent = net.chance(50) ? 0 : 40;
   result.ttl_percent = net.chance(50) ? 0 : 10;
   // Needs no random number that others draw.
-  if (options.updates || options.planted == planted_bug::lease_to_all
-      || options.seed % updating_seeds == 6)
+  if (options.updates || options.seed % updating_seeds == 6)
     result.update_percent = 30;
   if (options.planted == planted_bug::local_elsewhere)
     result.other_levels_percent = 100;

@@ -7,11 +7,11 @@ namespace {
 using std::chrono::milliseconds;
 
 /// Disks may have much to do still.
-constexpr int max_attempts = 5;
+constexpr int max_write_attempts = 5;
 
 bool takes_write(sim_net& net, sim_client& writer, const history& log,
                  const key_name& key) {
-  for (int attempt = 0; attempt < max_attempts; ++attempt) {
+  for (int attempt = 0; attempt < max_write_attempts; ++attempt) {
     writer.write(key);
     net.run_until(
       [&] {

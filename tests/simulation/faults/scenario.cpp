@@ -12,7 +12,9 @@
 #include "covey/tests/simulation/faults/moved_slots.hpp"
 #include "covey/tests/simulation/faults/refused_writes.hpp"
 #include "covey/tests/simulation/faults/replacements.hpp"
+#include "covey/tests/simulation/faults/update_scenario.hpp"
 #include "covey/tests/simulation/world/sim_client.hpp"
+#include "covey/tests/simulation/world/update_workload.hpp"
 
 #include <caf/actor_system.hpp>
 
@@ -63,6 +65,8 @@ public:
   }
 
   scenario_result go() {
+    if (options_.rounds || breaks_updates(options_.planted))
+      return run_update_scenario(sys_, net_, options_);
     auto shape = draw_cluster(net_, options_);
     auto load = draw_workload(net_, options_);
     // Fewer copies than a majority may be lost with a disk, and be left out by
@@ -79,18 +83,21 @@ public:
     load.answered = [&storm] {
       storm.answered();
     };
-    live_through(cluster, storm, log, load);
+    std::optional<update_workload> updates;
+    if (load.update_percent > 0)
+      updates.emplace(sys_, net_, cluster, update_mix{});
+    live_through(cluster, storm, log, load, updates);
     if (shape.purges) {
       // What the storm has left is purged, and what it held back comes.
       net_.run_for(milliseconds(30'000));
       clients_begun_ += options_.clients;
-      live_through(cluster, storm, log, load);
+      live_through(cluster, storm, log, load, updates);
     }
     hand_over(cluster, storm, log, "hints of the storm are not handed over");
     if (out_.violations.empty() && shape.exchanges)
       become_equal(cluster, storm);
-    if (out_.violations.empty() && load.update_percent > 0)
-      read_counter(cluster, log);
+    if (out_.violations.empty() && updates)
+      out_.violations = updates->check();
     if (out_.violations.empty())
       read_everything(cluster, log, sim_client::keys());
     if (out_.violations.empty() && shape.wrong_clocks)
@@ -129,7 +136,8 @@ public:
 
 private:
   void live_through(sim_cluster& cluster, faults& storm, history& log,
-                    const workload& load) {
+                    const workload& load,
+                    std::optional<update_workload>& updates) {
     if (!net_.run_until(
           [&] {
             return cluster.connected();
@@ -142,6 +150,8 @@ private:
                                                      clients_begun_ + i, load));
     for (auto& client : clients)
       client->start();
+    if (updates)
+      updates->start();
     auto end = net_.now() + options_.duration;
     while (net_.now() < end) {
       net_.run_until(
@@ -159,6 +169,8 @@ private:
     }
     for (auto& client : clients)
       client->stop();
+    if (updates)
+      updates->stop();
     auto quiet = [&] {
       for (auto& client : clients)
         if (!client->idle())
@@ -337,18 +349,6 @@ private:
     for (const auto& key : cluster.divergence())
       out_.violations.push_back("replicas of " + key
                                 + " differ after all were read");
-  }
-
-  void read_counter(sim_cluster& cluster, history& log) {
-    sim_client reader{sys_, net_, cluster, log, 93, {}};
-    auto found = reader.read_counter(living(cluster, 0));
-    auto count = log.increments();
-    if (!found || !count.explains(*found))
-      out_.violations.push_back(
-        "the counter has " + (found ? std::to_string(*found) : "no answer")
-        + " after " + std::to_string(count.acknowledged)
-        + " acknowledged increments and " + std::to_string(count.unknown)
-        + " of unknown outcome");
   }
 
   bool served(sim_client& reader, const key_name& key, host n) {

@@ -25,6 +25,8 @@ struct scenario_options {
   bool replacements = false;
   /// Clients have values replaced that they are told, in every seed.
   bool updates = false;
+  /// Runs the read-modify-write scenario instead of the general one.
+  bool rounds = false;
   planted_bug planted = planted_bug::none;
   bool trace = false;
   uint32_t clients = 4;

@@ -26,9 +26,6 @@ sim_client::sim_client(caf::actor_system& sys, sim_net& net,
         get({keyspace, key}, node, {read_level_, 0},
             {core::consistency_level::all, 0});
       },
-      [this](caf::get_atom, host node) {
-        look_at_counter(node);
-      },
       [this](caf::put_atom, const std::string& keyspace,
              const std::string& key) {
         put({keyspace, key});
@@ -116,18 +113,6 @@ void sim_client::next() {
   if (!any_node()) {
     // Nobody to ask: no reason to try again at once.
     self_->delayed_send(self_, std::chrono::milliseconds(20), go_atom::value);
-    return;
-  }
-  if (load_.update_percent > 0 && net_.chance(20)) {
-    wire::PutRequest request;
-    request.set_updated_keyspace(lww_keyspace);
-    request.set_key(counter);
-    request.set_value(core::encode({"incr", counter}));
-    request.set_request_high(number_ + 1);
-    request.set_request_low(++writes_);
-    // Some wait for longer than a lease lasts.
-    auto patience = net_.chance(30) ? 4 * client_patience : client_patience;
-    increment(std::move(request), {1, net_.now_us(), patience});
     return;
   }
   auto all = keys();

@@ -23,9 +23,6 @@ inline constexpr std::chrono::milliseconds client_patience{1'500};
 
 /// How often a request of unknown outcome is sent at most.
 inline constexpr uint32_t max_attempts = 3;
-/// A key of the keyspace where the last write wins, with the number of its
-/// increments.
-inline constexpr const char* counter = "counter";
 
 struct workload {
   /// Pause between two requests, at most.
@@ -88,8 +85,6 @@ public:
   void write(const key_name& key);
   /// Deletes what it has last seen of a key.
   void remove(const key_name& key);
-  /// What `node` finds of the counter at ALL; nothing if it does not answer.
-  std::optional<uint64_t> read_counter(host node);
   bool last_read_ok() const {
     return last_read_ok_;
   }
@@ -98,12 +93,6 @@ private:
   struct known {
     std::string context;
     std::set<size_t> values;
-  };
-  struct attempt_at_it {
-    uint32_t number = 1;
-    /// Of the first one.
-    uint64_t since_us = 0;
-    std::chrono::milliseconds patience{client_patience};
   };
   struct scan_state {
     host node = 0;
@@ -123,8 +112,6 @@ private:
   void note_found(const put_event& put, const std::string& reply);
   void put_done(size_t event, const wire::PutRequest& request,
                 const wire::PutReply& reply, uint32_t attempt);
-  void increment(wire::PutRequest request, attempt_at_it by);
-  void look_at_counter(host node);
   void get(const key_name& key, host node, core::consistency level,
            core::consistency counts_as);
   void got(const key_name& key, host node, get_event event,
@@ -163,7 +150,6 @@ private:
   bool stopping_ = false;
   bool idle_ = true;
   bool last_read_ok_ = false;
-  std::optional<uint64_t> counted_;
   core::consistency_level read_level_ = core::consistency_level::all;
   caf::actor actor_;
   caf::event_based_actor* self_ = nullptr;

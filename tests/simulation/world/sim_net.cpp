@@ -153,6 +153,10 @@ void sim_net::send(host from, host to, uint64_t life,
       due += lag->second;
     if (auto far = distances_.find({from, to}); far != distances_.end())
       due += far->second;
+    if (weather_.ordered) {
+      auto& last = last_due_[{from, to}];
+      due = last = std::max(due, last);
+    }
     wire_.emplace(due, p);
   }
 }

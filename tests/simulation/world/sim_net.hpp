@@ -34,6 +34,8 @@ struct weather {
   /// Share of messages that take up to `long_delay` instead of a millisecond.
   uint32_t delayed = 10;
   std::chrono::milliseconds long_delay{30};
+  /// Messages between two hosts keep their order, as on one connection.
+  bool ordered = false;
 };
 
 /// Connects the actors of several hosts inside one actor system that runs under
@@ -196,6 +198,7 @@ private:
   observer observer_;
   std::set<std::pair<host, host>> cuts_;
   std::map<std::pair<host, host>, std::chrono::milliseconds> lags_;
+  std::map<std::pair<host, host>, time_point> last_due_;
   std::map<std::pair<host, host>, std::chrono::milliseconds> distances_;
   std::set<host> down_;
   std::map<host, time_point> frozen_;

@@ -24,7 +24,7 @@ covey_crash_test(first_start 30)
 covey_crash_test(periodic_kill 5)
 covey_crash_test(periodic_power_loss 5)
 # It dies at each of the writes and syncs of a start, however long they take. Of the zeros that
-# the engine fills its log files with, 64 MB each, there are fewer then.
+# the engine fills its log files with, there are fewer then.
 if(IS_DIRECTORY /dev/shm)
   set_property(TEST storage.crash.first_start APPEND PROPERTY
     ENVIRONMENT "TMPDIR=/dev/shm" "WIREDTIGER_CONFIG=log=(file_max=1MB)")

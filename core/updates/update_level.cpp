@@ -1,13 +1,12 @@
-#include "covey/core/requests/update_level.hpp"
+#include "covey/core/updates/update_level.hpp"
 
 #include <utility>
 
 namespace covey::core {
 
-using level = consistency_level;
-
 bool is_local(const consistency& x) {
-  return x.level == level::local_one || x.level == level::local_quorum;
+  return x.level == consistency_level::local_one
+         || x.level == consistency_level::local_quorum;
 }
 
 consistency level_of_update(const consistency& asked, uint32_t homes,
@@ -15,13 +14,14 @@ consistency level_of_update(const consistency& asked, uint32_t homes,
   if (several_centres && is_local(asked))
     return asked;
   uint32_t copies = 0;
-  if (asked.level == level::three)
+  if (asked.level == consistency_level::three)
     copies = 3;
-  else if (asked.level == level::number)
+  else if (asked.level == consistency_level::number)
     copies = asked.count;
-  auto is_strong = asked.level == level::all
-                   || asked.level == level::each_quorum || copies > homes / 2;
-  return is_strong ? asked : consistency{level::quorum, 0};
+  auto is_strong = asked.level == consistency_level::all
+                   || asked.level == consistency_level::each_quorum
+                   || copies > homes / 2;
+  return is_strong ? asked : consistency{consistency_level::quorum, 0};
 }
 
 requirement everywhere(requirement all, const requirement& local) {
