@@ -28,7 +28,7 @@ class BuildScriptsTest(unittest.TestCase):
     @unittest.skipUnless((ROOT / ".git").exists(), "an archive has its commit filled in")
     def test_checkouts_and_archives_know_their_commit(self) -> None:
         for tree in self.home, self.home / "vendored":
-            (tree / "scripts").mkdir(parents=True)
+            (tree / "core").mkdir(parents=True)
             for name in ".gitattributes", "core/commit.cmake":
                 shutil.copy(ROOT / name, tree / name)
         self.git("init", "-q", "-b", "main")

@@ -27,7 +27,10 @@ def fake_clock(file):
 class ClocksTest(ProcessTest):
     def set_clock(self, offset):
         """That of n1. Returns once the nodes have noticed."""
-        self.clock.write_text(offset)
+        # libfaketime ends a process that reads the file while it is empty.
+        draft = self.clock.with_suffix(".new")
+        draft.write_text(offset)
+        draft.replace(self.clock)
         for name in "n1", "n2", "n3":
             wait_until(
                 lambda name=name: self.clock_of_n1(name)["clock_off"] == (offset != "+0"),
