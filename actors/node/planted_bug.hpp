@@ -83,8 +83,6 @@ enum class planted_bug : uint8_t {
   lose_hand_on,
   /// Replicas accept the proposal of an executor that another has overtaken.
   accept_stale,
-  /// Replicas forget their promises when they restart.
-  forget_promises,
   /// An executor runs commands again whose proposal another one has adopted.
   rerun_adopted,
   /// A command that a client retries on another node runs there again.

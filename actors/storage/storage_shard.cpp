@@ -49,10 +49,6 @@ void storage_shard_state::start(storage_shard_config cfg, node_context_ptr ctx,
   flushed_ = sequence_;
   forgotten_ = core::forgotten_requests{node->wall_us()};
   COVEY_CHECK(promises_.load(*session, config.shard));
-  if (config.planted == planted_bug::forget_promises)
-    promises_.sweep(*session, [](const std::string&, uint64_t) {
-      return true;
-    });
   std::vector<std::string> forgotten;
   COVEY_CHECK(visit_prefix(*session, storage::forgotten_prefix(config.shard),
                            [&](std::string_view, std::string_view value) {

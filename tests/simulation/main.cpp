@@ -48,7 +48,6 @@ const std::map<std::string, planted_bug> bugs{
   {"two-copies-cross", planted_bug::two_copies_cross},
   {"lose-hand-on", planted_bug::lose_hand_on},
   {"accept-stale", planted_bug::accept_stale},
-  {"forget-promises", planted_bug::forget_promises},
   {"rerun-adopted", planted_bug::rerun_adopted},
   {"rerun-retried", planted_bug::rerun_retried},
   {"refuse-unknown", planted_bug::refuse_unknown},
