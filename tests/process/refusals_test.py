@@ -257,12 +257,14 @@ class FullDiskTest(ProcessTest):
     def test_a_full_disk_stops_writes_and_not_reads_until_there_is_room(self):
         cluster = self.cluster_with_small_disk(1)
         self.done(cluster.covey("put", "key", "value"))
+        self.done(cluster.covey("put", "spare", "deleted on a full disk"))
         filler = self.fill(cluster["n1"])
         refused = wait_until(
             lambda: self.failed_put(cluster), REACTION_SECONDS, "writes are refused"
         )
         self.refused(refused, 3, "disk_full", "nothing was written")
-        self.refused(cluster.covey("delete", "key"), 3, "disk_full")
+        self.done(cluster.covey("delete", "spare"))
+        self.refused(cluster.covey("get", "spare"), 1, "not found")
         self.assertEqual(self.done(cluster.covey("get", "key")), b"value")
         self.assertIn(b'"value"', self.done(cluster.covey("export")))
         self.assertIn("warning", cluster["n1"].log_text())

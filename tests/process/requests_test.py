@@ -19,7 +19,8 @@ def lines(value: str) -> bytes:
 class RequestsTest(ProcessTest):
     def values(self, cluster, via):
         exported = self.done(cluster.covey("--keyspace", "lww", "export", via=via))
-        return {json.loads(line)["value"] for line in exported.splitlines()}
+        found = {row["key"]: row["value"] for row in map(json.loads, exported.splitlines())}
+        return {found.get(key) for key in KEYS}
 
     def test_a_copy_that_a_frozen_home_executes_late_undoes_nothing(self):
         cluster = self.start_cluster(3, KEYSPACES)
