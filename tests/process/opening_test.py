@@ -42,7 +42,8 @@ class OpeningTest(ProcessTest):
         cluster = self.stopped_cluster()
         n1 = cluster["n1"]
         self.refused(self.limited(n1, "--nofile=12"), 1, "ulimit -n")
-        self.refused(self.limited(n1, "--as=100000000"), 70, "leave too little")
+        # With a little more, WiredTiger crashes on Debian 13 when it cannot start its threads.
+        self.refused(self.limited(n1, "--as=80000000"), 70, "leave too little")
         self.check_untouched(cluster)
 
     def test_a_stopped_node_tells_whether_its_store_is_sound(self):
