@@ -14,12 +14,12 @@ using storage::status;
 
 namespace {
 
-constexpr uint8_t format = 1;
+constexpr uint8_t trees_format = 1;
 
 std::string made_with() {
   std::string result;
   core::byte_writer out{result};
-  out.u8(format);
+  out.u8(trees_format);
   out.u32(tree_number);
   return result;
 }

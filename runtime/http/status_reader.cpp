@@ -11,7 +11,7 @@ namespace covey::runtime {
 namespace {
 
 /// The gateway itself waits 2 s for the engine's figures.
-constexpr auto patience = std::chrono::seconds{3};
+constexpr auto status_timeout = std::chrono::seconds{3};
 /// So many readers cost the gateway no more than one.
 constexpr auto fresh = std::chrono::milliseconds{100};
 
@@ -44,7 +44,7 @@ void status_reader::read(taker take) {
     return;
   // A short-lived actor, since the answer comes to one.
   sys_->spawn([this, gateway](caf::event_based_actor* self) {
-    self->request(gateway, patience, wire::StatusRequest{})
+    self->request(gateway, status_timeout, wire::StatusRequest{})
       .then(
         [this](wire::StatusReply& status) {
           answer(status.code() == 0 ? std::make_shared<const wire::StatusReply>(
