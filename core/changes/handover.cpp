@@ -36,4 +36,27 @@ std::vector<member_index> handover_sources(const preference_list& replicas,
   return result;
 }
 
+std::vector<member_index> local_survivors(const preference_list& replicas,
+                                          const std::vector<member>& members,
+                                          member_index to,
+                                          const std::set<member_index>& gone) {
+  home_set local = 0;
+  home_set dead = 0;
+  for (uint32_t i = 0; i < replicas.homes; ++i) {
+    if (members[replicas[i]].data_centre == members[to].data_centre)
+      local |= only(i);
+    if (gone.count(replicas[i]) != 0)
+      dead |= only(i);
+  }
+  // Lost replicas are in no list, so their data centre is unknown.
+  auto loses_dead = count(replicas.before) < replicas.former
+                    || (local & dead & ~replicas.after) != 0;
+  auto others_gain = (replicas.after & ~replicas.before & ~local) != 0;
+  std::vector<member_index> result;
+  for (uint32_t i = 0; loses_dead && others_gain && i < replicas.homes; ++i)
+    if (contains(local & replicas.before & ~dead, i) && replicas[i] != to)
+      result.push_back(replicas[i]);
+  return result;
+}
+
 } // namespace covey::core

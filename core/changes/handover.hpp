@@ -20,4 +20,14 @@ std::vector<member_index> handover_sources(const preference_list& replicas,
                                            member_index to,
                                            const std::set<member_index>& gone);
 
+/// The other live replicas in the data centre of `to`, if that data centre may
+/// lose the place of a dead replica to another one. A dead replica hands over
+/// nothing, and the smaller local quorum could miss a write that it
+/// acknowledged, so the survivors sync from each other. Not needed where the
+/// replication is given per data centre.
+std::vector<member_index> local_survivors(const preference_list& replicas,
+                                          const std::vector<member>& members,
+                                          member_index to,
+                                          const std::set<member_index>& gone);
+
 } // namespace covey::core

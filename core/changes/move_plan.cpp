@@ -52,6 +52,10 @@ void plan_handovers(const placed_keyspace& ks, const epoch& x,
       if (!contains(list.after, j) || gone.count(list[j]) != 0)
         continue;
       auto from = handover_sources(list, x.members, list[j], gone);
+      if (ks.replication.per_data_centre.empty())
+        for (auto m : local_survivors(list, x.members, list[j], gone))
+          if (std::find(from.begin(), from.end(), m) == from.end())
+            from.push_back(m);
       if (from.empty())
         continue;
       out.handovers[list[j]][{ks.group, slot}] = std::move(from);
@@ -161,6 +165,11 @@ moves_under_way moves_of(const cluster_view& view) {
     return result;
   result.gone = given_up_since(view.epoch(), 0);
   auto lost = lost_members(view.epoch());
+  // A change that can yield to the removal of a lost member must do so. If it
+  // ended first, that member would count as a replica again without its data.
+  if (!result.gone.empty() && can_make_way(view))
+    for (auto m : result.gone)
+      lost[m] = false;
   auto behind = left_behind(view);
   auto when = [&gone = result.gone](member_index m) {
     return gone.count(m) != 0 ? answers::never : answers::later;

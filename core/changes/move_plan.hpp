@@ -72,7 +72,8 @@ struct moves_under_way {
   std::map<uint32_t, std::vector<slot_move>> by_group;
   /// Who has to say that it is done before the change may end: those that gain
   /// slots, and one that leaves by itself, which still has hints to hand over.
-  /// Nobody waits for who is lost or left behind.
+  /// Lost and left-behind members are not awaited, unless the change can yield
+  /// to their removal.
   std::set<member_index> awaited;
   /// Given up by this change, or by one that waits.
   std::set<member_index> gone;

@@ -315,7 +315,12 @@ CAF_TEST(changes come to an end without the dead and lose nothing) {
 }
 
 CAF_TEST(a data centre that loses a replica keeps its local writes) {
-  for (uint64_t seed : {23, 1101, 4004, 5087})
+  for (uint64_t seed : {23, 1101, 4004, 5087, 5464})
+    run{seed, false}.play();
+}
+
+CAF_TEST(a decommission yields to the removal of lost members) {
+  for (uint64_t seed : {3701, 5878})
     run{seed, false}.play();
 }
 
