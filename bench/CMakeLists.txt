@@ -32,7 +32,7 @@ file(GLOB sources CONFIGURE_DEPENDS engine/*.cpp)
 add_executable(covey_engine_settings ${sources} distributions.cpp histogram.cpp key_space.cpp)
 target_link_libraries(covey_engine_settings PRIVATE covey_storage CLI11::CLI11 covey_options)
 
-# Micro-benchmarks of core and storage (docs/adr/0009-google-benchmark.md).
+# Micro-benchmarks of core and storage (docs/internals/adr/0009-google-benchmark.md).
 find_package(benchmark QUIET)
 if(benchmark_FOUND)
   file(GLOB sources CONFIGURE_DEPENDS micro/*.cpp)
@@ -40,7 +40,7 @@ if(benchmark_FOUND)
   target_link_libraries(covey_micro PRIVATE covey_load covey_storage benchmark::benchmark covey_options)
 endif()
 
-# Gossip of many members on virtual time (docs/design/membership.md).
+# Gossip of many members on virtual time (docs/internals/design/membership.md).
 file(GLOB sources CONFIGURE_DEPENDS gossip/*.cpp)
 add_executable(covey_gossip_sim ${sources})
 target_link_libraries(covey_gossip_sim PRIVATE covey_messages CLI11::CLI11

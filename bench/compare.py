@@ -266,7 +266,7 @@ def print_cell(cell: Cell, measured: dict[str, list[Figures]]) -> None:
 
 
 def print_ratios(title: str, results: Results, field: str, digits: int) -> None:
-    """A table for docs/performance.md."""
+    """A table for docs/reference/performance.md."""
     names = list(next(iter(results.values())))
     heads = [title, "covey", *(f"covey / {x}" for x in names[1:])]
     print(f"\n| {' | '.join(heads)} |")

@@ -1,5 +1,5 @@
 // How evenly the ring spreads slots, how much moves, how long a table takes:
-// the figures of docs/design/ring.md.
+// the figures of docs/internals/design/ring.md.
 
 #include "covey/core/ring/ring.hpp"
 

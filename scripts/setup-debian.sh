@@ -26,7 +26,7 @@ os_field() { sed -n "s/^$1=//p" "${COVEY_OS_RELEASE:-/etc/os-release}" 2>/dev/nu
 if [[ ${COVEY_SETUP:-} != apt && "$(os_field ID) $(os_field VERSION_ID)" != debian\ 1[23] ]]; then
   cat >&2 <<TEXT
 setup: $(os_field PRETTY_NAME || uname -s) is not supported. covey builds on Debian 12 and 13. You can:
-  - build in a Debian 13 container, virtual machine or chroot (docs/installing.md);
+  - build in a Debian 13 container, virtual machine or chroot (docs/how-to/installing.md);
   - on a Debian derivative, try its packages: export COVEY_SETUP=apt
   - on another Linux, install CAF 0.17.6, WiredTiger 3.2.1 and the equivalents of the
     packages below yourself, then: export COVEY_SETUP=skip

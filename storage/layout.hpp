@@ -1,4 +1,5 @@
-// Keys of the store: where records and the rest lie (docs/format/keys.md).
+// Keys of the store: where records and the rest lie
+// (docs/internals/format/keys.md).
 
 #pragma once
 

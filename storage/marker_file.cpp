@@ -13,7 +13,7 @@ namespace covey::storage {
 
 namespace {
 
-// DO NOT CHANGE: docs/format/markers.md.
+// DO NOT CHANGE: docs/internals/format/markers.md.
 constexpr std::string_view marker_magic = "coveymk1";
 constexpr size_t copy_size = 4096;
 constexpr size_t copies = 2;

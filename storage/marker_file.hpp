@@ -26,7 +26,7 @@ struct markers {
   std::vector<uint64_t> flushed;
 };
 
-/// One of the two copies in the file (docs/format/markers.md).
+/// One of the two copies in the file (docs/internals/format/markers.md).
 struct marker_copy {
   /// Rises with every write: the sound copy with the higher one holds.
   uint64_t generation = 0;

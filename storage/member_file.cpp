@@ -11,7 +11,7 @@ namespace covey::storage {
 
 namespace {
 
-// DO NOT CHANGE: docs/format/member.md.
+// DO NOT CHANGE: docs/internals/format/member.md.
 constexpr std::string_view member_magic = "coveymb1";
 
 std::string path_in(const std::string& directory) {

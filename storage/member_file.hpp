@@ -29,7 +29,7 @@ struct member_mark {
 
 inline constexpr const char* member_file = "MEMBER";
 
-/// Bytes of the file (docs/format/member.md).
+/// Bytes of the file (docs/internals/format/member.md).
 std::string encode_member(const member_mark& x);
 /// Nothing if the bytes are not exactly one mark.
 std::optional<member_mark> decode_member(std::string_view bytes);

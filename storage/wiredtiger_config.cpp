@@ -54,7 +54,8 @@ std::string connection_config(const wiredtiger_options& options) {
       + "MB,eviction=(threads_min=1,threads_max=2)"
         // Mapped pages are read without verifying their checksums.
         ",mmap=false"
-        // A page is reconciled once for many writes to it: docs/adr/0012.
+        // A page is reconciled once for many writes to it:
+        // docs/internals/adr/0012.
         ",eviction_dirty_target=60,eviction_dirty_trigger=80"
         // fsync then has no metadata of the log file to write.
         ",log=(enabled=true,archive=true,prealloc=true,zero_fill=true"

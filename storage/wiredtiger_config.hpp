@@ -1,5 +1,5 @@
 // Configuration strings and table names for WiredTiger
-// (docs/adr/0002-wiredtiger-settings.md).
+// (docs/internals/adr/0002-wiredtiger-settings.md).
 
 #pragma once
 

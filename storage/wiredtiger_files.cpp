@@ -52,7 +52,7 @@ bool check_layout(const wiredtiger_options& options, const std::string& path,
     if (title != layout_title || !(in >> name >> created) || name != knob) {
       error = path
               + " is damaged: write into it what the store was created "
-                "with, as docs/format/keys.md shows";
+                "with, as docs/internals/format/keys.md shows";
       return false;
     }
     if (created != value) {

@@ -11,7 +11,7 @@ namespace covey::storage {
 /// WiredTiger makes sessions sleep when its cache is 95 % full. With data far
 /// larger than the cache no page is eligible for eviction at that point, and
 /// writes nearly stop. So a session ignores the cache size, and this class
-/// limits the overshoot instead (docs/design/storage.md).
+/// limits the overshoot instead (docs/internals/design/storage.md).
 class wiredtiger_throttle {
 public:
   explicit wiredtiger_throttle(WT_SESSION* session) : session_(session) {}

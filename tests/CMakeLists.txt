@@ -87,7 +87,7 @@ add_test(NAME simulation.seeds COMMAND covey_simulate --seeds 250)
 add_test(NAME simulation.rounds COMMAND covey_simulate --rounds --seeds 60)
 add_test(NAME simulation.replay COMMAND covey_simulate --seed 7)
 # Tests that cannot fail are none: these defects must be found. The bounds are
-# several times what is needed (docs/design/simulation.md).
+# several times what is needed (docs/internals/design/simulation.md).
 foreach(planted ack-before-flush:250 send-before-commit:400 lease-counters:300 reuse-incarnation:50
     forget-requests:50 ignore-deadline:800 error-is-absence:200 read-unflushed:6000 join-sent-read:1000 older-sibling:200 drop-hint:100
     repair-backwards:100 purge-by-time:20 purge-despite-hints:100

@@ -248,7 +248,7 @@ bool epoch_keeper_state::has_forgotten(const core::epoch& next) const {
       || next.members.size() <= node->members_before_reuse)
     return false;
   // None of them would have been given away before this node had said that it
-  // knows of a later epoch (docs/design/epochs.md).
+  // knows of a later epoch (docs/internals/design/epochs.md).
   const auto& known = newest->members;
   auto [mine, theirs] = std::mismatch(
     known.begin(), known.end(), next.members.begin(), next.members.end(),

@@ -39,7 +39,7 @@ std::string why_no_kin(const node_context& node, const std::string& history,
       return "its epochs and ours have parted: one was decided twice, after an "
              "old copy of a data directory was put back; keep the nodes that "
              "most others can reach, and have the rest join anew "
-             "(docs/operating.md, \"Disasters\")";
+             "(docs/how-to/operating.md, \"Disasters\")";
     default:
       return {};
   }

@@ -159,7 +159,7 @@ private:
   /// The deadline is over.
   void expire(live_request r);
 
-  // coordinator_epoch.cpp (docs/design/epochs.md)
+  // coordinator_epoch.cpp (docs/internals/design/epochs.md)
   void forget_views();
   /// The homes of a slot that it reads or writes have changed since its plan.
   bool is_outdated(const request& r) const;

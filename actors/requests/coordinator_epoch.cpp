@@ -1,4 +1,5 @@
-// The coordinator's requests when an epoch comes: docs/design/epochs.md.
+// The coordinator's requests when an epoch comes:
+// docs/internals/design/epochs.md.
 
 #include "covey/actors/requests/coordinator.hpp"
 

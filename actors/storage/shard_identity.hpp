@@ -14,7 +14,7 @@ namespace covey {
 /// Gives dots, and makes sure that none is given twice, also after an unclean
 /// stop: then dots may have left that the disk does not remember, and a second
 /// write under one of them would be taken for the first
-/// (docs/design/versions.md). Uses the shard's session between its
+/// (docs/internals/design/versions.md). Uses the shard's session between its
 /// transactions. The store refusing it leaves no safe way on, so that each
 /// function says whether it worked.
 class shard_identity {

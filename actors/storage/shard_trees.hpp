@@ -91,7 +91,8 @@ public:
   leaves_page leaves(const leaves_query& query) const;
 
 private:
-  // DO NOT REORDER: the first byte of a slot's row (docs/format/trees.md).
+  // DO NOT REORDER: the first byte of a slot's row
+  // (docs/internals/format/trees.md).
   static constexpr char dirty_row = 0;
   static constexpr char saved_row = 1;
 

@@ -1,6 +1,6 @@
 // covey_gossip_sim: how fast members learn of a death and of a heartbeat, what
 // it costs, and how often they err, on virtual time
-// (docs/design/membership.md).
+// (docs/internals/design/membership.md).
 
 #include "covey/bench/gossip/world.hpp"
 

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Draws what covey_gossip_sim --json has measured as SVG.
 
-usage: build/release/covey_gossip_sim --json | bench/gossip/plot.py > docs/design/membership.svg
+usage: build/release/covey_gossip_sim --json |
+        bench/gossip/plot.py > docs/internals/design/membership.svg
 """
 
 import json

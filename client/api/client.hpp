@@ -152,7 +152,8 @@ struct scan_entry {
   std::vector<std::string> values;
   /// As in a get's result.
   std::vector<uint64_t> expires_at_ms;
-  /// Its values with all that nodes know of them (docs/format/record.md).
+  /// Its values with all that nodes know of them
+  /// (docs/internals/format/record.md).
   std::string record;
 };
 
@@ -224,10 +225,10 @@ public:
   result update(const std::string& key, const change& f,
                 const request_options& options);
 
-  // Atomic read-modify-write on a quorum (docs/design/updates.md). A condition
-  // that does not hold is not an error: `applied` is false. After an error with
-  // `maybe_written`, read the key before you retry. Nodes of release 6568954
-  // refuse these calls.
+  // Atomic read-modify-write on a quorum (docs/internals/design/updates.md). A
+  // condition that does not hold is not an error: `applied` is false. After an
+  // error with `maybe_written`, read the key before you retry. Nodes of release
+  // 6568954 refuse these calls.
 
   /// Stores the value unless the key has one.
   result put_if_absent(std::string key, std::string value,

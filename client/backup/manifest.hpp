@@ -1,4 +1,4 @@
-// What a backup consists of (docs/format/backup.md).
+// What a backup consists of (docs/internals/format/backup.md).
 
 #pragma once
 

@@ -6,7 +6,8 @@
 
 namespace covey::client {
 
-/// One for each keyspace that is being restored (docs/format/backup.md).
+/// One for each keyspace that is being restored
+/// (docs/internals/format/backup.md).
 class restore_note {
 public:
   restore_note(const std::string& directory, const std::string& cluster,

@@ -1,5 +1,5 @@
 // The files of a backup that hold keys and their records
-// (docs/format/backup.md).
+// (docs/internals/format/backup.md).
 
 #pragma once
 

@@ -47,7 +47,8 @@ void add_autoscale(CLI::App& app, options& out) {
   auto& cmd = add_command(
     app, "autoscale", "Say whether there are enough nodes, and who sees to it",
     "Nodes are added and retired by themselves once a member has "
-    "autoscale.program in\nits configuration: docs/operating.md, \"Enough "
+    "autoscale.program in\nits configuration: docs/how-to/operating.md, "
+    "\"Enough "
     "nodes?\".\n"
     "Examples:\n  covey autoscale plan --busy 50\n"
     "  covey autoscale pause");

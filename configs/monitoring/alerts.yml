@@ -72,7 +72,7 @@ groups:
           summary: "{{ $labels.instance }}: one request of a hundred takes longer than 250 ms"
           action: >-
             Compare the CPU and disk of the nodes. If one is slow, stop it: the others take over. If all are, see "Too
-            much load" in docs/operating.md.
+            much load" in docs/how-to/operating.md.
 
       - alert: CoveyDiskFillsUp
         expr: >-
@@ -119,4 +119,4 @@ groups:
           summary: "{{ $labels.instance }} needs {{ $value }} slots that nobody can give"
           action: >-
             Start the members that are down. If their disks are gone for good, see "All who held some slots have lost their
-            disks" in docs/operating.md.
+            disks" in docs/how-to/operating.md.

@@ -1,7 +1,7 @@
 #!/bin/sh
 # For `autoscale.program`: machines of a cloud, by its command line `aws`. For each rack, which
 # is an availability zone, there is a launch template covey-RACK that starts a node with
-# `cluster.join` (docs/configuration.md) and gives its machine the tag covey=CLUSTER.
+# `cluster.join` (docs/how-to/tuning.md) and gives its machine the tag covey=CLUSTER.
 set -eu
 
 add() {

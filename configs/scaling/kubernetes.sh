@@ -1,6 +1,6 @@
 #!/bin/sh
 # For `autoscale.program`: a StatefulSet covey-RACK for each rack, whose pods are nodes with
-# `cluster.join` (docs/configuration.md), and whose claim for the data directory is called
+# `cluster.join` (docs/how-to/tuning.md), and whose claim for the data directory is called
 # `data`. Nodes must be named after their pods. A StatefulSet can only add or remove its last
 # pod, so this script refuses to act while the members' numbers have a gap.
 set -eu

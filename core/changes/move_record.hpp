@@ -12,7 +12,8 @@
 namespace covey::core {
 
 /// Slots that are here and were compared with those whom they came from, for
-/// the change that is under way since that epoch (docs/format/moves.md).
+/// the change that is under way since that epoch
+/// (docs/internals/format/moves.md).
 struct move_record {
   epoch_id since;
   /// Sorted.

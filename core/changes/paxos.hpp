@@ -91,7 +91,7 @@ struct acceptor_state {
   std::string value;
 };
 
-/// Bytes, format 1 (docs/format/epoch.md).
+/// Bytes, format 1 (docs/internals/format/epoch.md).
 std::string encode(const acceptor_state& x);
 std::optional<acceptor_state> decode_acceptor_state(std::string_view bytes);
 

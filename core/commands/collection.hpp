@@ -12,7 +12,7 @@
 
 namespace covey::core {
 
-/// DO NOT REORDER: stored (docs/format/collections.md).
+/// DO NOT REORDER: stored (docs/internals/format/collections.md).
 enum class value_kind : uint8_t {
   /// Any bytes.
   string = 0,

@@ -10,9 +10,10 @@
 namespace covey::core {
 
 /// The watermark of a slot is a time W for which two things are proven
-/// (docs/design/purge.md): every write of the slot with a stamp below W is on
-/// the disks of all its owners, and whatever else may still arrive there was
-/// read from an owner that had them all. All times are milliseconds since 1970.
+/// (docs/internals/design/purge.md): every write of the slot with a stamp below
+/// W is on the disks of all its owners, and whatever else may still arrive
+/// there was read from an owner that had them all. All times are milliseconds
+/// since 1970.
 
 /// Stamps are microseconds.
 inline constexpr uint64_t us_per_ms = 1000;
@@ -82,7 +83,7 @@ struct purge_evidence {
 
 /// One owner's way to the watermark of one slot, a step at a time: it is told
 /// again and again what is known. The proof that this suffices is that of
-/// docs/design/purge.md.
+/// docs/internals/design/purge.md.
 class watermark_proof {
 public:
   /// Proven so far; zero if nothing is. `margin_ms` is longer than any request

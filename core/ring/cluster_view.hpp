@@ -53,7 +53,7 @@ struct placed_keyspace : keyspace {
 
 /// An epoch with its rings: what the actors of a node act by until the next one
 /// comes. Immutable, shared. Takes as long to build as its rings do
-/// (docs/design/ring.md).
+/// (docs/internals/design/ring.md).
 class cluster_view {
 public:
   /// `first` is sound. Whatever was planned before it is stale.

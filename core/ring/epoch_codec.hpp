@@ -14,7 +14,8 @@ namespace covey::core {
 /// An epoch of more bytes is refused, here and when it is decoded.
 inline constexpr size_t max_epoch_bytes = 1 << 20;
 
-/// Bytes, format 1 (docs/format/epoch.md): one way to write each epoch.
+/// Bytes, format 1 (docs/internals/format/epoch.md): one way to write each
+/// epoch.
 std::string encode(const epoch& x);
 
 /// Nothing if the bytes are malformed, or of an epoch that `validate` refuses.

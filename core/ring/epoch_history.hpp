@@ -60,7 +60,7 @@ kinship compare(const epoch_history& x, const epoch_history& y);
 epoch_history follow(const epoch_history& ours, const epoch_history& theirs,
                      const epoch& next);
 
-/// Bytes: docs/format/epoch.md.
+/// Bytes: docs/internals/format/epoch.md.
 std::string encode(const epoch_history& x);
 /// Nothing if the bytes are malformed.
 std::optional<epoch_history> decode_epoch_history(std::string_view bytes);

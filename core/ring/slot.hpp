@@ -8,7 +8,7 @@
 namespace covey::core {
 
 /// Nodes and clients have 16384. The simulation may be built with fewer, to be
-/// faster (docs/design/simulation.md).
+/// faster (docs/internals/design/simulation.md).
 #ifdef COVEY_SLOTS
 inline constexpr uint32_t slot_count = COVEY_SLOTS;
 #else

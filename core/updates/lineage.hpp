@@ -10,8 +10,9 @@
 
 namespace covey::core {
 
-/// What a version was derived from (docs/format/record.md). The lineage is
-/// part of the replicated value, so it is as reliable as the value itself.
+/// What a version was derived from (docs/internals/format/record.md). The
+/// lineage is part of the replicated value, so it is as reliable as the value
+/// itself.
 struct lineage {
   struct proposal {
     uint64_t executor = 0;

@@ -21,7 +21,8 @@ enum class update_defect : uint8_t {
 };
 
 /// Runs the queued commands of one key in rounds of prepare and accept.
-/// Source: Rystsov, "CASPaxos", 2018; docs/design/updates.md has the rest.
+/// Source: Rystsov, "CASPaxos", 2018; docs/internals/design/updates.md has the
+/// rest.
 ///
 /// The caller must:
 /// 1. call `start` in state `ready` and `execute` in state `executing`;

@@ -77,7 +77,8 @@ inline bool operator!=(const context& x, const context& y) {
   return !(x == y);
 }
 
-/// Bytes of a context (docs/format/context.md), for the formats that hold one.
+/// Bytes of a context (docs/internals/format/context.md), for the formats that
+/// hold one.
 void encode(const context& c, byte_writer& out);
 /// Nothing for malformed bytes.
 std::optional<context> decode_context(byte_reader& in);

@@ -34,8 +34,8 @@ struct token_binding {
   std::string_view key;
 };
 
-/// Bytes of a token (docs/format/context.md): an empty token encodes to an
-/// empty string.
+/// Bytes of a token (docs/internals/format/context.md): an empty token encodes
+/// to an empty string.
 std::string encode_token(const token& t, const token_binding& binding);
 
 /// Nothing if the token is damaged, of a newer format, or was given for another

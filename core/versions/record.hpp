@@ -109,8 +109,8 @@ void apply(record& r, const write& w, conflict_policy policy,
 /// Joins two records of one key: keeps what both have and what either has that
 /// the other has not seen; collapses siblings of one request; under lww keeps
 /// the highest (stamp, dot) alone. Idempotent, commutative, associative (up to
-/// the bounds above; docs/design/versions.md). Views in the result point where
-/// the arguments' views point. `dropped` as in `apply`.
+/// the bounds above; docs/internals/design/versions.md). Views in the result
+/// point where the arguments' views point. `dropped` as in `apply`.
 record merge(const record& x, const record& y, conflict_policy policy,
              std::vector<executed_request>* dropped = nullptr);
 
@@ -136,7 +136,8 @@ uint64_t version_hash(const record& r);
 /// result is to be compared, never stored.
 void strip_values(record& r);
 
-/// Bytes of a record, format 1 (docs/format/record.md). Appends to `out`.
+/// Bytes of a record, format 1 (docs/internals/format/record.md). Appends to
+/// `out`.
 void encode(const record& r, std::string& out);
 
 /// Decodes bytes of `encode`; nothing for malformed bytes or a newer format.

@@ -1,4 +1,4 @@
-// Bytes of records, format 1: docs/format/record.md.
+// Bytes of records, format 1: docs/internals/format/record.md.
 
 #include "covey/core/base/bytes.hpp"
 #include "covey/core/base/check.hpp"

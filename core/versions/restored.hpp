@@ -9,8 +9,8 @@
 namespace covey::core {
 
 /// Stamps what `stored` has not seen of `restored` with `stamp` at least: all
-/// replicas count on having every older write (docs/design/purge.md). Under lww
-/// a later value that is stored stays the later one.
+/// replicas count on having every older write (docs/internals/design/purge.md).
+/// Under lww a later value that is stored stays the later one.
 void restamp(record& restored, const record& stored, conflict_policy policy,
              uint64_t stamp);
 

@@ -4,7 +4,7 @@
 Prints what is injected and when, the requests of each second, what failed, how long
 recovery took, and the verdict. Exit code 1 if something must not be: an acknowledged
 write lost, a read that goes backwards, a false sibling, a node that ends by itself or
-does not recover. Then the nodes' logs are kept. See docs/chaos.md.
+does not recover. Then the nodes' logs are kept. See docs/internals/chaos.md.
 """
 
 import argparse

@@ -4,7 +4,7 @@
 Prints what is injected and when, the requests of each second and data centre, and how long
 recovery took. Exit code 1 if something must not be: a request that fails in another data centre,
 nodes that do not become equal, or an answer that the history of a key cannot explain. 77 if this
-machine cannot have networks of its own. See docs/chaos.md.
+machine cannot have networks of its own. See docs/internals/chaos.md.
 """
 
 import argparse

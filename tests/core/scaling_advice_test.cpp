@@ -176,7 +176,7 @@ CAF_TEST(a day with two peaks is followed) {
   auto static3 = live(3 * day, 3, two_peaks, false);
   auto static5 = live(3 * day, 5, two_peaks, false);
   auto static9 = live(3 * day, 9, two_peaks, false);
-  // The table of docs/design/scaling.md.
+  // The table of docs/internals/design/scaling.md.
   for (const auto& y : {static3, static5, static9, x})
     CAF_MESSAGE(y.hours / 3 << " node hours a day, " << y.overloaded / 3
                             << " minutes too busy, " << y.above / 3

@@ -27,7 +27,8 @@ void check(std::string_view bytes) {
     abort();
 }
 
-/// A token of this body that passes the checksum (docs/format/context.md).
+/// A token of this body that passes the checksum
+/// (docs/internals/format/context.md).
 std::string sealed(std::string_view body) {
   std::string keyspace;
   byte_writer{keyspace}.u32(here.keyspace);

@@ -1,4 +1,4 @@
-# Linearizability of Redis commands on real nodes under faults (docs/developing.md).
+# Linearizability of Redis commands on real nodes under faults (docs/internals/developing.md).
 add_test(NAME histories.checker
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/checker_test.py)
 set_tests_properties(histories.checker PROPERTIES LABELS "unit;histories" TIMEOUT 60)

@@ -61,7 +61,7 @@ class FirstStartTest(ProcessTest):
 
 
 def incarnations(context):
-    """How many have written the key, as docs/format/context.md says."""
+    """How many have written the key, as docs/internals/format/context.md says."""
     token = iter(base64.b64decode(context)[9:])
     # After format and checksum come the stamp and the number of incarnations.
     numbers = []

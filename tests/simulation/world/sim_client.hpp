@@ -118,7 +118,7 @@ private:
            const wire::GetReply& reply);
   /// Notes what was read through `node`, unless it proves nothing: a home that
   /// was cut off while the key got other ones goes on answering levels like ONE
-  /// (docs/design/moves.md).
+  /// (docs/internals/design/moves.md).
   void log_read(const key_name& key, host node, get_event event);
   void scan(scan_state s);
   void scanned(scan_state s, const wire::ScanReply& reply);
