@@ -1,28 +1,33 @@
 #!/usr/bin/env python3
-"""Fails when README.md or a page under docs/ names what is not there.
+"""Checks that everything the documentation refers to exists.
 
-Checked are relative links with their anchors, paths of the repository in
-backticks, and that README.md's table has every page.
+- Relative links and their anchors lead to files and headings.
+- Repository paths, settings, statistics and tests in backticks exist.
+- Every page is reachable from README.md through index pages (README.md files).
+- Pages that sources and configurations mention exist.
 """
 
 import os
 import re
 import sys
 from collections.abc import Iterator
+from functools import cache
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-FOLDERS = (
-    "core|actors|client|messages|storage|runtime|tests|configs|bench|scripts"
-    "|examples|docs"
-)
+SOURCE_FOLDERS = (
+    "core actors client messages storage runtime tests configs bench scripts examples"
+).split()
 FENCE = re.compile(r"\s*(```|~~~)")
-LINK = re.compile(r"\[[^\]]*\]\(([^)\s]+)[^)]*\)")
+LINK = re.compile(r"\]\(([^)\s]+)[^)]*\)")
 CODE = re.compile(r"`([^`]+)`")
-OF_ELSEWHERE = re.compile(r"[a-z]+:")
-# As in `core/ring/slot`, `actors/requests/coordinator*`,
-# `actors/requests/replica.cpp:take`.
-PATH = re.compile(rf"((?:{FOLDERS})/[\w./*-]*?)[.,;]?(?::([A-Za-z_]\w*))?")
+URL = re.compile(r"[a-z]+:")
+# A path, optionally with wildcards or followed by ":function".
+PATH = re.compile(rf"((?:{'|'.join(SOURCE_FOLDERS)}|docs)/[\w./*-]*?)[.,;]?(?::([A-Za-z_]\w*))?")
+# A setting, statistic or test, also in the form "--section.key=value".
+DOTTED_NAME = re.compile(r"(?:--)?([a-z]+(?:\.[\w-]+)+)(?:=.*)?")
+FILE_NAME = re.compile(r".*\.([ch]pp|py|sh|md|proto|conf|crt|log|json|svg|wt)")
+PAGE_MENTION = re.compile(r"\bdocs/[\w./-]+\.md(?:#[\w-]+)?")
 
 
 def prose(page: Path) -> Iterator[tuple[int, str]]:
@@ -59,7 +64,7 @@ def target_of(page: Path, link: str) -> Path:
 
 def why_broken(page: Path, link: str) -> str:
     """What is wrong with a link; empty if nothing is."""
-    if OF_ELSEWHERE.match(link):
+    if URL.match(link):
         return ""
     target = target_of(page, link)
     if not target.exists():
@@ -88,28 +93,96 @@ def why_missing(word: str) -> str:
     return ""
 
 
+def setting_names() -> Iterator[str]:
+    """Read from the annotated configuration, which another test keeps complete."""
+    section = ""
+    for line in (ROOT / "configs/annotated.conf").read_text().splitlines():
+        if line.startswith("["):
+            section = line.strip("[]").replace(".default", ".NAME")
+            yield section
+        elif key := re.match(r"([\w-]+) =", line):
+            yield f"{section}.{key[1]}"
+
+
+def statistic_names() -> list[str]:
+    """Read from the reference that is generated from the code."""
+    return re.findall(r"`([a-z]+\.[\w.]+)`", (ROOT / "docs/reference/metrics.md").read_text())
+
+
+def test_names() -> Iterator[str]:
+    """The names that ctest uses, derived without a build."""
+    tests = ROOT / "tests"
+    for file in tests.glob("*/**/*_test.*"):
+        yield f"{file.relative_to(tests).parts[0]}.{file.stem.removesuffix('_test')}"
+    for file in tests.rglob("CMakeLists.txt"):
+        text = file.read_text()
+        yield from re.findall(r"\b(?:NAME |covey_\w+\()(\w+\.[\w.]+)\s", text)
+        yield from (f"chaos.{x}" for x in re.findall(r"covey_chaos_run\((\w+)", text))
+
+
+@cache
+def known_names() -> set[str]:
+    """One set, because prefixes such as "storage" and "hints" are shared."""
+    return {*setting_names(), *statistic_names(), *test_names()}
+
+
+def why_unknown(word: str) -> str:
+    """Reports a word that starts like a setting, statistic or test but is none of them."""
+    match = DOTTED_NAME.fullmatch(word)
+    if match is None or FILE_NAME.fullmatch(word):
+        return ""
+    name = re.sub(r"^keyspaces\.[\w-]+", "keyspaces.NAME", match[1]).removesuffix(".NODE")
+    prefix = name[: name.index(".") + 1]
+    if name in known_names() or not any(x.startswith(prefix) for x in known_names()):
+        return ""
+    return f"{name} is not a setting, statistic or test"
+
+
+def page_problems(page: Path) -> Iterator[str]:
+    for number, line in prose(page):
+        reasons = [why_broken(page, link) for link in LINK.findall(line)]
+        for word in " ".join(CODE.findall(line)).split():
+            reasons += [why_missing(word), why_unknown(word)]
+        yield from (f"{page.relative_to(ROOT)}:{number}: {x}" for x in reasons if x)
+
+
+def indexed_pages() -> set[Path]:
+    """The files linked from README.md, or from an index page that is reached in this way."""
+    pending = [ROOT / "README.md"]
+    reached = set(pending)
+    while pending:
+        index = pending.pop()
+        linked = {target_of(index, x) for _, line in prose(index) for x in LINK.findall(line)}
+        pending += [x for x in linked - reached if x.name == "README.md" and x.exists()]
+        reached |= linked
+    return reached
+
+
+def source_problems() -> Iterator[str]:
+    files = [ROOT / "Makefile", ROOT / "CMakeLists.txt"]
+    files += [x for folder in [*SOURCE_FOLDERS, ".ci"] for x in (ROOT / folder).rglob("*")]
+    for file in sorted(files):
+        # Files of earlier releases and of other projects refer to their own documentation.
+        foreign = {"released", "node_modules", "__pycache__"} & set(file.relative_to(ROOT).parts)
+        if foreign or not file.is_file():
+            continue
+        for number, line in enumerate(file.read_text(errors="replace").splitlines(), start=1):
+            for mention in PAGE_MENTION.findall(line):
+                if reason := why_broken(ROOT / "README.md", mention):
+                    yield f"{file.relative_to(ROOT)}:{number}: {reason}"
+
+
 def main() -> int:
-    """Prints a line for each problem; 1 if there is one."""
-    readme = ROOT / "README.md"
-    pages = sorted((ROOT / "docs").rglob("*.md"))
-    problems: list[str] = []
-    listed: set[Path] = set()
-    for page in [readme, *pages]:
-        for number, line in prose(page):
-            links = LINK.findall(line)
-            if page == readme and line.startswith("|"):
-                listed.update(target_of(page, link) for link in links)
-            words = " ".join(CODE.findall(line)).split()
-            whys = [why_broken(page, link) for link in links]
-            whys += [why_missing(word) for word in words]
-            place = f"{page.relative_to(ROOT)}:{number}"
-            problems += [f"{place}: {why}" for why in whys if why]
+    """Prints one line per problem, and returns 1 if there are any."""
+    pages = [ROOT / x for x in ("README.md", "CHANGELOG.md", "bench/README.md")]
+    pages += sorted((ROOT / "docs").rglob("*.md"))
+    problems = [problem for page in pages for problem in page_problems(page)]
     problems += [
-        f"{page.relative_to(ROOT)}:1: is not in the table of README.md"
-        for page in pages
-        if page not in listed
+        f"{page.relative_to(ROOT)}:1: no index links to this page; add it to a README.md"
+        for page in sorted(set(pages) - indexed_pages())
     ]
-    print("\n".join(problems) or f"{len(pages) + 1} pages are sound")
+    problems += source_problems()
+    print("\n".join(problems) or f"checked {len(pages)} pages")
     return 1 if problems else 0
 
 
