@@ -26,8 +26,9 @@ void interrupt(int signal) {
   auto code = exit_code(result);
   std::fwrite(text.data(), 1, text.size(), stdout);
   if (std::fflush(stdout) != 0 || std::ferror(stdout) != 0) {
-    std::fprintf(stderr, "covey-bench: cannot write to stdout. Check where it "
-                         "goes.\n");
+    std::fprintf(
+      stderr,
+      "covey-bench: cannot write to stdout. Check the output file or pipe.\n");
     code = 3;
   }
   // The threads of the clients live as long as the process: nothing is
@@ -48,9 +49,7 @@ int main(int argc, char** argv) {
       return *code;
     run(std::get<options>(parsed));
   } catch (const std::exception& failure) {
-    std::fprintf(stderr,
-                 "covey-bench: %s. This is a fault of the program: please "
-                 "report it.\n",
+    std::fprintf(stderr, "covey-bench: %s. This is a bug: please report it.\n",
                  failure.what());
     return 70;
   }

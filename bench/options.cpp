@@ -11,11 +11,12 @@ namespace covey::bench {
 namespace {
 
 constexpr const char* description
-  = "covey-bench loads a cluster of coveyd through the client library, and "
-    "reports\nthroughput, latencies, errors and CPU time.";
+  = "covey-bench generates load on a covey cluster through the client library, "
+    "and\n"
+    "reports throughput, latency, errors and CPU time.";
 
 constexpr const char* footer = R"(
-Workloads (A to F are those of YCSB), and the keys they choose:
+Workloads (A to F follow YCSB) and their key distributions:
   A  50 % reads, 50 % updates            zipfian
   B  95 % reads, 5 % updates             zipfian
   C  reads                               zipfian
@@ -24,25 +25,25 @@ Workloads (A to F are those of YCSB), and the keys they choose:
   F  50 % reads, 50 % read-modify-writes zipfian
   W  updates                             uniform
 
-Updates are blind, so the keyspace should be of policy lww: in one of policy
-siblings they pile up. A read-modify-write gives the context of its read.
+Updates are blind writes, so use an lww keyspace: in a siblings keyspace they
+accumulate as siblings. A read-modify-write passes the context from its read.
 
-Closed loop: --clients requests are always under way. Open loop, with --rate:
-requests start on time whatever became of those before, and latency counts from
-when they were to start.
+By default the load is a closed loop that keeps --clients requests in flight.
+With --rate it is an open loop: requests start on schedule even if earlier ones
+are pending, and latency is measured from the scheduled start.
 
 Exit codes:
-  0  done
-  2  usage
+  0  success
+  2  usage error
   3  unavailable, timed out, overloaded, or ended early: see the report
   5  rejected: too large, unknown keyspace, bad value
-With several kinds of errors, that of the most frequent.
+If several kinds of error occur, the most frequent determines the exit code.
 
 Examples:
   covey-bench --load --workload A --clients 64
   covey-bench --workload W --rate 2000 --duration-s 30 --pids 101,102,103
-  covey-bench --load --duration-s 0            # only puts all keys
-bench/README.md says how to read the report.)";
+  covey-bench --load --duration-s 0            # load the keys and exit
+bench/README.md explains how to read the report.)";
 
 // What CLI11 fills, before it is checked.
 struct raw_options {
@@ -64,59 +65,60 @@ CLI::Option& add_number(CLI::App& app, const char* name, T& out, T least,
 
 void add_cluster_options(CLI::App& app, options& out, raw_options& raw) {
   client::add_cluster_options(
-    app, out, raw.cluster,
-    "Nodes to begin with; connection i begins with node i",
-    "Its keys are overwritten");
+    app, out, raw.cluster, "Seed nodes; connection i starts at node i",
+    "Keyspace to use; the benchmark overwrites keys in it");
   add_number(app, "--retries", out.retries, 0u, 100u,
-             "How often the library repeats a request, where that is safe",
+             "Maximum retries per request, when retrying is safe",
              "0..100 (default 2)");
 }
 
 void add_load_options(CLI::App& app, options& out, raw_options& raw) {
-  app.add_option("--workload", raw.workload, "See below")
+  app
+    .add_option("--workload", raw.workload,
+                "Operation mix; see the workloads below")
     ->option_text("A..F, W (default A)");
   app
     .add_option("--distribution", raw.keys,
-                "Which keys, instead of what the workload chooses")
+                "Override the workload's key distribution")
     ->option_text("uniform, zipfian, latest");
   add_number(app, "--keys", out.keys, uint64_t{1}, uint64_t{1'000'000'000},
-             "How many keys there are, of 16 bytes each",
+             "Number of keys (16 bytes each)",
              "1..1000000000 (default 100000)");
   add_number(app, "--value-size", out.values.size, size_t{0}, size_t{64} << 20,
-             "Bytes of each value", "BYTES (default 100)");
+             "Value size in bytes", "BYTES (default 100)");
   app.add_flag("--compressible", out.values.compressible,
-               "Values of repeated letters instead of random bytes");
+               "Fill values with repeated letters instead of random bytes");
   app.add_flag("--load", out.fill, "Put every key once before the run");
   add_number(app, "--clients", out.clients, size_t{1}, size_t{16'000},
-             "Closed loop: requests under way", "1..16000 (default 64)");
+             "Closed loop: number of requests in flight",
+             "1..16000 (default 64)");
   add_number(app, "--connections", out.connections, size_t{1}, size_t{64},
-             "Client objects that share the load, each with its connection",
+             "Number of client instances, each with its own connections",
              "1..64 (default 1)");
   add_number(app, "--rate", out.rate, 0.001, 10e6,
-             "Open loop: requests a second", "0.001..10000000");
+             "Open loop: requests per second", "0.001..10000000");
   add_number(app, "--max-in-flight", out.max_in_flight, size_t{1},
              size_t{16'000},
-             "Open loop: requests under way; those beyond it are sent later",
+             "Open loop: maximum requests in flight; further requests wait",
              "1..16000 (default 4096)");
   add_number(app, "--duration-s", raw.duration_s, 0u, 1'000'000u,
-             "How long to measure; 0: no run, just --load",
+             "Measurement duration; use 0 with --load to load keys only",
              "SECONDS (default 10)");
   add_number(app, "--warm-up-s", raw.warm_up_s, 0u, 1'000'000u,
-             "How long to run before, without measuring",
-             "SECONDS (default 1)");
+             "Duration of the unmeasured warm-up", "SECONDS (default 1)");
   add_number(app, "--seed", out.seed, uint64_t{0}, UINT64_MAX,
-             "Choose other operations, keys and values", "N (default 1)");
+             "Random seed for operations, keys and values", "N (default 1)");
 }
 
 void add_report_options(CLI::App& app, options& out, raw_options& raw) {
   app
     .add_option("--pids", raw.servers,
-                "Processes whose CPU time to report: those of the nodes")
+                "Process IDs of the nodes, for reporting their CPU time")
     ->option_text("PID,...");
-  app.add_flag("--series", out.series, "Report every second, too");
+  app.add_flag("--series", out.series, "Also report results for each second");
   app.add_flag("--json", out.json,
-               "Write one JSON object, with the series, for programs");
-  app.set_help_flag("-h,--help", "Print this and exit");
+               "Print one JSON object, including the per-second results");
+  app.set_help_flag("-h,--help", "Print this help and exit");
   app.set_version_flag("--version", core::version_line("covey-bench"),
                        "Print the version and exit");
   app.footer(footer);
@@ -135,24 +137,26 @@ void split(const std::string& text, F take) {
 pid_t parse_pid(const std::string& text) {
   pid_t result = 0;
   if (!CLI::detail::lexical_cast(text, result) || result <= 0)
-    throw CLI::ValidationError("--pids",
-                               "'" + text + "' is no process id, e.g. 4711");
+    throw CLI::ValidationError(
+      "--pids",
+      "'" + text + "' is not a process ID; expected a number such as 4711");
   return result;
 }
 
 workload parse_load(const raw_options& raw) {
   auto result = parse_workload(raw.workload);
   if (!result)
-    throw CLI::ValidationError("--workload", "'" + raw.workload
-                                               + "' is none of A, B, C, D, E, "
-                                                 "F and W");
+    throw CLI::ValidationError(
+      "--workload",
+      "'" + raw.workload + "' is not a workload; use A, B, C, D, E, F or W");
   if (raw.keys.empty())
     return *result;
   auto keys = parse_key_choice(raw.keys);
   if (!keys)
-    throw CLI::ValidationError("--distribution", "'" + raw.keys
-                                                   + "' is none of uniform, "
-                                                     "zipfian and latest");
+    throw CLI::ValidationError(
+      "--distribution",
+      "'" + raw.keys
+        + "' is not a distribution; use uniform, zipfian or latest");
   result->keys = *keys;
   return *result;
 }
@@ -167,15 +171,16 @@ void check_together(const options& out, const CLI::App& app) {
       throw CLI::ValidationError(name, why);
   };
   // It passes every comparison with the bounds.
-  refuse(std::isnan(out.rate), "--rate", "'nan' is no rate");
+  refuse(std::isnan(out.rate), "--rate", "'nan' is not a valid rate");
   refuse(given("--rate") && given("--clients"), "--clients",
-         "is for the closed loop, --rate for the open one: give one of them");
+         "cannot be combined with --rate; choose a closed loop (--clients) or "
+         "an open loop (--rate)");
   refuse(given("--max-in-flight") && !given("--rate"), "--max-in-flight",
-         "is for the open loop: give --rate as well");
+         "applies only to the open loop and requires --rate");
   refuse(out.duration.count() == 0 && !out.fill, "--duration-s",
-         "0 without --load leaves nothing to do");
+         "a duration of 0 requires --load");
   refuse(out.connections > (out.rate > 0 ? out.max_in_flight : out.clients),
-         "--connections", "more of them than requests may be under way");
+         "--connections", "must not exceed the number of requests in flight");
 }
 
 // Translates what CLI11 filled; throws CLI::ValidationError.
@@ -211,7 +216,7 @@ std::variant<options, int> parse_options(int argc, const char* const* argv) {
     return 0;
   } catch (const CLI::ParseError& wrong) {
     std::cerr << "covey-bench: usage: " << wrong.what()
-              << ". Run 'covey-bench --help' for how to use it.\n";
+              << ". Run 'covey-bench --help' for usage.\n";
     return 2;
   }
   return result;

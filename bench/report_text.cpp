@@ -68,7 +68,7 @@ void add_cpu(std::string& out, const phase_result& x) {
     auto separator = "";
     for (const auto& server : x.cpu.servers) {
       if (server.gone)
-        add(out, "%s%d: ended", separator, int{server.pid});
+        add(out, "%s%d: exited", separator, int{server.pid});
       else
         add(out, "%s%d: %.2f s", separator, int{server.pid}, server.seconds);
       separator = ", ";
@@ -77,9 +77,9 @@ void add_cpu(std::string& out, const phase_result& x) {
   }
   add(out, "  covey-bench    %.4f CPU s per 1,000 operations\n",
       x.cpu.own.seconds * 1000 / operations);
-  add(out, "  switches       %.1f an operation, over all these processes\n",
+  add(out, "  switches       %.1f per operation, across these processes\n",
       static_cast<double>(x.cpu.switches()) / operations);
-  add(out, "  noise          others used %.2f cores, the host took %.2f\n",
+  add(out, "  noise          other processes used %.2f cores, CPU steal %.2f\n",
       x.cpu.other_seconds() / x.seconds, x.cpu.machine.steal / x.seconds);
 }
 
@@ -104,15 +104,15 @@ void add_phase(std::string& out, const phase_result& x, bool series) {
 }
 
 void add_head(std::string& out, const options& o) {
-  auto level = o.consistency.empty() ? std::string{"keyspace's consistency"}
+  auto level = o.consistency.empty() ? std::string{"default consistency"}
                                      : o.consistency;
-  add(out, "workload %s, %s keys, %llu keys, %zu bytes a value, %s, ",
+  add(out, "workload %s, %s keys, %llu keys, %zu bytes per value, %s, ",
       o.load.name.c_str(), to_string(o.load.keys), number{o.keys},
       o.values.size, level.c_str());
   if (o.rate > 0)
     add(out, "open loop at %g/s", o.rate);
   else
-    add(out, "closed loop of %zu", o.clients);
+    add(out, "closed loop with %zu clients", o.clients);
   add(out, ", %zu connection%s\n", o.connections,
       o.connections == 1 ? "" : "s");
 }
@@ -122,7 +122,7 @@ void add_head(std::string& out, const options& o) {
 std::string to_text(const report& x) {
   std::string out;
   if (x.fill) {
-    add(out, "load: %llu keys, %zu bytes a value\n", number{x.asked.keys},
+    add(out, "load: %llu keys, %zu bytes per value\n", number{x.asked.keys},
         x.asked.values.size);
     add_phase(out, *x.fill, false);
   }

@@ -109,13 +109,13 @@ void print_weights() {
 } // namespace
 
 int main() {
-  std::puts("| nodes | mean slots | max/mean | min/mean | moves at a join "
-            "(ideal) | moves at a leave (ideal) | build, ms |\n"
+  std::puts("| nodes | mean slots | max/mean | min/mean | moves per join "
+            "(ideal) | moves per leave (ideal) | build, ms |\n"
             "| --- | --- | --- | --- | --- | --- | --- |");
   for (size_t n : {3, 10, 100, 1000})
     print_balance(n);
-  std::puts("\n| weights | slots of it | mean of the others | ratio | ratio of "
-            "an even ring |\n"
+  std::puts("\n| weights | slots of the weighted node | mean of the others | "
+            "ratio | ratio of an even ring |\n"
             "| --- | --- | --- | --- | --- |");
   print_weights();
 }

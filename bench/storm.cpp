@@ -240,7 +240,7 @@ private:
 
 int main(int argc, char** argv) {
   options o;
-  CLI::App app{"Offers a cluster more than it can do and counts the answers."};
+  CLI::App app{"Overload a cluster and count the responses."};
   app.option_defaults()->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
   app.add_option("--nodes", o.nodes, "HOST:PORT,...")
     ->delimiter(',')
@@ -248,20 +248,22 @@ int main(int argc, char** argv) {
     ->required();
   app.add_option("--clients", o.clients, "connections");
   app.add_option("--window", o.window, "requests in flight per client");
-  app.add_option("--rate", o.rate, "requests a second in all; 0: windows");
+  app.add_option(
+    "--rate", o.rate,
+    "total requests per second; 0 runs a closed loop limited by --window");
   app.add_option("--loud", o.loud,
-                 "clients that send 19 of 20 requests, with --rate; 0: all "
-                 "send the same");
-  app.add_option("--seconds", o.seconds, "how long");
-  app.add_option("--reads", o.reads, "gets among the requests, percent");
-  app.add_option("--keys", o.keys, "keys asked for");
-  app.add_option("--value-bytes", o.value_bytes, "size of a value");
-  app.add_option("--timeout-ms", o.timeout_ms, "deadline of a request");
-  app.add_option("--keyspace", o.keyspace, "of the keys");
-  app.add_flag("--hold-back", o.hold_back,
-               "as clients do unless told otherwise: refuse at the client what "
-               "an overloaded node would refuse");
-  app.add_flag("--fill", o.fill, "writes every key once, and nothing else");
+                 "with --rate, the number of clients that send 95% of "
+                 "requests; 0 spreads the load evenly");
+  app.add_option("--seconds", o.seconds, "duration of the run");
+  app.add_option("--reads", o.reads, "percentage of requests that are gets");
+  app.add_option("--keys", o.keys, "number of keys");
+  app.add_option("--value-bytes", o.value_bytes, "value size in bytes");
+  app.add_option("--timeout-ms", o.timeout_ms, "request timeout");
+  app.add_option("--keyspace", o.keyspace, "keyspace to use");
+  app.add_flag(
+    "--hold-back", o.hold_back,
+    "enable client-side load shedding, as the client library does by default");
+  app.add_flag("--fill", o.fill, "write every key once and exit");
   CLI11_PARSE(app, argc, argv);
   o.loud = std::min(o.loud, o.clients);
   storm s{o};

@@ -157,10 +157,11 @@ void client::restore(std::string key, std::string record, bool revives,
 
 client::client(settings config) {
   if (config.nodes.empty())
-    throw std::invalid_argument{"a client needs a node to begin with"};
+    throw std::invalid_argument{
+      "at least one seed node is required: set settings::nodes"};
   if (config.failover == failover_policy::never && config.data_centre.empty())
-    throw std::invalid_argument{"a client that never leaves its data centre "
-                                "has to be told which it is"};
+    throw std::invalid_argument{"failover policy 'never' requires a local data "
+                                "centre: set settings::data_centre"};
   impl_ = std::make_unique<impl>(std::move(config));
 }
 

@@ -29,7 +29,8 @@ scan_page to_page(outcome& o, const scan_cursor& from,
       || (page.next.slot == from.slot && page.next.after_key > from.after_key);
   if (!onward) {
     page.code = errc::bad_message;
-    page.text = "the node sent a page that does not lead onward";
+    page.text
+      = "the node returned a page that does not advance the scan cursor";
     page.next = from;
     return page;
   }

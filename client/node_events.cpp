@@ -111,7 +111,7 @@ void node_events::met(const wire::NodeState& state, list& out) {
       continue;
     auto& event = add(kind::child_restarted, out);
     event.child = child;
-    event.reason = "it crashed while the node was not watched";
+    event.reason = "the actor crashed while the node was not being watched";
   }
 }
 
@@ -147,14 +147,13 @@ void node_events::silent_for(std::chrono::milliseconds time, list& out) {
   if (node_.phase != node_phase::up)
     return;
   node_.phase = node_phase::silent;
-  node_.reason
-    = "it has not answered for " + std::to_string(time.count()) + " ms";
+  node_.reason = "no response for " + std::to_string(time.count()) + " ms";
   add(kind::silent, out).reason = node_.reason;
 }
 
 void node_events::lost(const std::string& reason, list& out) {
   auto was = node_.phase;
-  auto after = was == node_phase::silent ? ", and it was silent before" : "";
+  auto after = was == node_phase::silent ? " (previously unresponsive)" : "";
   node_.phase = node_phase::down;
   node_.reason = one_line(reason) + after;
   if (was != node_phase::down)

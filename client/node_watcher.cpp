@@ -12,10 +12,10 @@ namespace {
 /// Why the supervisor of a node is gone, in words.
 std::string loss_text(const caf::error& reason, const std::string& rendered) {
   if (reason == caf::exit_reason::remote_link_unreachable)
-    return "the connection broke: its process ended, or cannot be reached";
+    return "connection lost: the process exited or is unreachable";
   if (reason == caf::exit_reason::user_shutdown)
-    return "it was stopped";
-  return "its supervisor ended (" + rendered + ")";
+    return "the node was stopped";
+  return "the node's supervisor exited (" + rendered + ")";
 }
 
 } // namespace
@@ -170,7 +170,7 @@ void node_watcher_state::greeted(link& x, const wire::NodeState& state) {
   const auto& expected = x.node.node().name;
   auto node = one_line(state.node());
   if (!expected.empty() && expected != node) {
-    failed(x, "another node answers there: " + node);
+    failed(x, "a different node is at this address: " + node);
     return;
   }
   if (!only_way(x, node)) {
@@ -216,7 +216,7 @@ void node_watcher_state::learn(const wire::NodeState& state) {
     auto& x = *links_[i - 1];
     if (x.given || is_member(x))
       continue;
-    x.node.lost("it is no member any more", events_);
+    x.node.lost("the node is no longer a member", events_);
     drop(x);
   }
   for (const auto& m : state.members()) {
@@ -262,7 +262,7 @@ void node_watcher_state::on_tick() {
     if (x.now == link::phase::resting && t >= x.rest_until)
       dial(x);
     else if (x.now == link::phase::greeting && open >= config_.hello_timeout)
-      failed(x, "it accepts connections but does not answer");
+      failed(x, "the node accepts connections but does not respond");
     else if (x.now == link::phase::watching && open >= config_.silence)
       x.node.silent_for(config_.silence, events_);
     else if (x.now == link::phase::watching && x.nonce == 0

@@ -79,7 +79,7 @@ void dial(pointer self) {
 void on_state(pointer self, const covey::wire::NodeState& state) {
   auto& st = self->state;
   if (state.code() != 0) {
-    std::cout << "the node refuses to be watched: " << state.text()
+    std::cout << "the node rejected the watch request: " << state.text()
               << std::endl;
     self->quit();
     return;
@@ -92,7 +92,7 @@ void on_state(pointer self, const covey::wire::NodeState& state) {
                 << " times" << std::endl;
   // The same run: only the connection was lost.
   if (st.run != 0 && st.run != state.run()) {
-    std::cout << "  it was started anew: run " << st.run << " is over"
+    std::cout << "  the node restarted: run " << st.run << " has ended"
               << std::endl;
     ++st.restarts;
   }
@@ -104,10 +104,10 @@ void on_state(pointer self, const covey::wire::NodeState& state) {
 void on_child(const covey::wire::ChildEvent& event) {
   std::cout << event.name() << " crashed (" << event.reason() << "): ";
   if (event.restarted())
-    std::cout << "started anew, and " << event.followers() << " after it"
-              << std::endl;
+    std::cout << "restarted along with " << event.followers()
+              << " dependent actor(s)" << std::endl;
   else
-    std::cout << "the node ends" << std::endl;
+    std::cout << "the node is exiting" << std::endl;
 }
 
 supervising_actor::behavior_type

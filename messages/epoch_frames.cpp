@@ -99,7 +99,7 @@ std::optional<core::epoch_change> cancel_of(const wire::KeyspaceRequest& in,
   const auto* ks = now.find_keyspace(std::string_view{in.name()});
   if (ks != nullptr)
     return core::cancel_change{core::id_of_group(core::group_of(*ks))};
-  error = "no keyspace has that name; 'covey keyspace list' shows them";
+  error = "unknown keyspace; run 'covey keyspace list' to list the keyspaces";
   return std::nullopt;
 }
 
@@ -108,36 +108,36 @@ std::optional<core::epoch_change> change_of(const wire::KeyspaceRequest& in,
   core::alter_keyspace asked;
   asked.name = in.name();
   if (!core::is_name(asked.name)) {
-    error = "that is not a name; use 1 to 64 of A-Z a-z 0-9 . _ -";
+    error = "invalid name; use 1 to 64 characters from A-Z a-z 0-9 . _ -";
     return std::nullopt;
   }
   if (!in.replication().empty()) {
     asked.replication = core::parse_replication(in.replication());
     if (!asked.replication)
-      error = "the replication is neither a number from 1 to 16 nor one for "
-              "each data centre, as in dc1:3,dc2:2";
+      error = "invalid replication; use a number from 1 to 16, or a count per "
+              "data centre such as dc1:3,dc2:2";
   }
   if (in.policy() == "siblings")
     asked.policy = core::conflict_policy::siblings;
   else if (in.policy() == "lww")
     asked.policy = core::conflict_policy::lww;
   else if (!in.policy().empty())
-    error = "the conflict policy is neither siblings nor lww";
+    error = "the conflict policy must be siblings or lww";
   asked.default_read = level_of(in.read_level(), in.read_count());
   asked.default_write = level_of(in.write_level(), in.write_count());
   if (in.quorum() > static_cast<uint32_t>(core::quorum_kind::strict))
-    error = "the write quorum is neither sloppy nor strict";
+    error = "the write quorum must be sloppy or strict";
   else if (in.quorum() != 0)
     asked.strict_puts
       = in.quorum() == static_cast<uint32_t>(core::quorum_kind::strict);
   if (in.has_ttl())
     asked.default_ttl_s = in.default_ttl_s();
   if (in.hash_tags() > 2)
-    error = "the hash-tag rule is neither on nor off";
+    error = "the hash-tag setting must be on or off";
   else if (in.hash_tags() != 0)
     asked.hash_tags = in.hash_tags() == 2;
   if (error.empty() && !in.alter() && !asked.replication)
-    error = "a new keyspace needs a replication";
+    error = "a new keyspace needs a replication setting; use --replication";
   if (!error.empty())
     return std::nullopt;
   // The gateway says when.

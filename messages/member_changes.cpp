@@ -26,15 +26,15 @@ std::string problem_of(const wire::MemberRequest::Node& in) {
     return x.empty() || core::is_name(x);
   };
   if (!id_of(in))
-    return "the new member has no id; give it one";
+    return "the new member has no id; assign a unique id";
   if (!core::is_name(in.name()) || !optional_name(in.rack())
       || !optional_name(in.data_centre()))
-    return "the new member's name, rack or data centre is no name; use 1 to 64 "
-           "of A-Z a-z 0-9 . _ -";
+    return "the new member's name, rack or data centre is invalid; use 1 to 64 "
+           "characters from A-Z a-z 0-9 . _ -";
   if (!core::is_host(in.host()) || in.port() < 1 || in.port() > 65535)
-    return "the new member has no address that others could connect to";
+    return "the new member needs a valid address (host and port)";
   if (!is_weight(in.weight()))
-    return "the new member's weight is outside 1 to 64; change it";
+    return "the new member's weight is out of range; use 1 to 64";
   return {};
 }
 
@@ -105,8 +105,8 @@ members_named(const wire::MemberRequest& in, const core::epoch& now,
   for (const auto& name : names) {
     auto m = member_called(now, name);
     if (!m) {
-      error
-        = "no member is called " + shown(name) + "; 'covey members' lists them";
+      error = "there is no member named " + shown(name)
+              + "; run 'covey members' to list the members";
       return std::nullopt;
     }
     result.push_back(now.members[*m].id);
@@ -132,7 +132,7 @@ std::optional<core::epoch_change> change_of(const wire::MemberRequest& in,
   if (!named)
     return std::nullopt;
   if (named->empty()) {
-    error = "no member is named; 'covey members' lists them";
+    error = "no member was specified; run 'covey members' to list the members";
     return std::nullopt;
   }
   const auto& id = named->back();
@@ -146,7 +146,7 @@ std::optional<core::epoch_change> change_of(const wire::MemberRequest& in,
     case verb::WEIGHT:
       if (is_weight(in.weight()))
         return core::set_weight{id, in.weight()};
-      error = "the weight is outside 1 to 64";
+      error = "the weight is out of range; use 1 to 64";
       return std::nullopt;
     case verb::CANCEL:
       // So asks a process whose earlier life died before it had its slots.
@@ -158,8 +158,8 @@ std::optional<core::epoch_change> change_of(const wire::MemberRequest& in,
     case verb::FORCE:
       return core::force_generation{others_than(*named, now)};
     default:
-      error = "the node knows no such change of members; is it of an older "
-              "version?";
+      error = "the node does not support this membership change; check whether "
+              "it runs an older version";
       return std::nullopt;
   }
 }

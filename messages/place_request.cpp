@@ -71,8 +71,8 @@ place_request(const place_seeker& seeker, const wire::StatusReply& status,
               place_answer& why_not) {
   if (status.cluster() != seeker.cluster) {
     why_not.refused = why_not.final = true;
-    why_not.text = "this is cluster " + status.cluster()
-                   + "; compare cluster.name and cluster.join";
+    why_not.text = "the contacted node belongs to cluster " + status.cluster()
+                   + "; check cluster.name and cluster.join";
     return std::nullopt;
   }
   const auto& me = seeker.who;
@@ -82,8 +82,9 @@ place_request(const place_seeker& seeker, const wire::StatusReply& status,
   if (earlier != nullptr
       && earlier->health() != static_cast<uint32_t>(core::health::down)) {
     why_not.refused = true;
-    why_not.text = "member " + me.name + " at this node's address is not down: "
-                   + "if another process is that node, stop one of the two";
+    why_not.text
+      = "member " + me.name + " at this node's address is not down: "
+        + "if another process is running as that member, stop one of the two";
     return std::nullopt;
   }
   wire::MemberRequest request;
@@ -113,8 +114,7 @@ place_answer read_place(const place_seeker& seeker,
                         const wire::MemberReply& reply) {
   place_answer result;
   if (reply.code() == 0 && request.verb() == wire::MemberRequest::CANCEL) {
-    result.text
-      = "the unfinished change of " + seeker.who.name + " was given up";
+    result.text = "the pending change to " + seeker.who.name + " was cancelled";
     return result;
   }
   auto code = static_cast<errc>(reply.code());
@@ -131,7 +131,7 @@ place_answer read_place(const place_seeker& seeker,
   result.seed_hash = reply.seed_hash();
   if (!result.epoch || !result.epoch->find_member(seeker.who.id)) {
     result.epoch.reset();
-    result.text = "an epoch that does not have this node";
+    result.text = "received an epoch that does not include this node";
   }
   return result;
 }

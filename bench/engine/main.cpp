@@ -25,66 +25,70 @@ struct settings {
 };
 
 void add_sizes(CLI::App& app, trial_plan& out) {
-  app.add_option("--data-mb", out.data_mb, "Keys and records of each store")
+  app
+    .add_option("--data-mb", out.data_mb,
+                "Total size of keys and records in each store")
     ->check(CLI::Range(uint64_t{1}, uint64_t{1} << 20))
     ->capture_default_str();
   app
     .add_option("--cache-mb", out.cache_mb,
-                "Cache of the engine: a node gives it three quarters of "
-                "storage.cache-mb")
+                "Engine cache size (a node uses 75% of storage.cache-mb)")
     ->check(CLI::Range(uint64_t{16}, uint64_t{1} << 20))
     ->capture_default_str();
   app
     .add_option("--page-cache-mb", out.page_cache_mb,
-                "What the system may cache beside it; 0: as much as it likes")
+                "Limit on the OS page cache; 0 means no limit")
     ->capture_default_str();
   app
     .add_option("--min-free-mb", out.min_free_mb,
-                "Ends rather than leave less on the disk")
+                "Stop if free disk space would fall below this size")
     ->check(CLI::Range(uint64_t{64}, uint64_t{1} << 20))
     ->capture_default_str();
   app
     .add_option("--value-size", out.value_size,
-                "Bytes of each value; its record is larger")
+                "Value size in bytes, excluding record metadata")
     ->check(CLI::Range(size_t{0}, size_t{1} << 20))
     ->capture_default_str();
 }
 
 void add_options(CLI::App& app, settings& out) {
   app
-    .add_option("--tables", out.tables,
-                "btree or lsm, a dash, and storage.leaf-page-kb")
+    .add_option(
+      "--tables", out.tables,
+      "Table layouts as btree-KB or lsm-KB, where KB is storage.leaf-page-kb")
     ->delimiter(',')
     ->capture_default_str();
   app
     .add_option("--compressions", out.compressors,
-                "none, snappy, zlib: each table with each of them")
+                "Compressors to test with each layout: none, snappy, zlib")
     ->delimiter(',')
     ->capture_default_str();
   add_sizes(app, out.plan);
-  app.add_option("--rounds", out.rounds, "Runs of each store, in turn")
+  app
+    .add_option("--rounds", out.rounds, "Number of interleaved runs per store")
     ->check(CLI::Range(1u, 1000u))
     ->capture_default_str();
   app
     .add_option("--warm-up-s", out.plan.warm_up_s,
-                "Gets before each run that do not count")
+                "Duration of the unmeasured reads before each run")
     ->check(CLI::Range(0u, 3600u))
     ->capture_default_str();
   app
     .add_option("--slice-s", out.plan.slice_s,
-                "How long each of the three loads takes in a run")
+                "Duration of each of the three workloads in a run")
     ->check(CLI::Range(1u, 3600u))
     ->capture_default_str();
-  app.add_option("--group", out.plan.group, "Overwrites that share a flush")
+  app.add_option("--group", out.plan.group, "Number of overwrites per flush")
     ->check(CLI::Range(1u, 100'000u))
     ->capture_default_str();
-  app.add_option("--seed", out.plan.seed, "Of keys and values")
+  app.add_option("--seed", out.plan.seed, "Random seed for keys and values")
     ->capture_default_str();
-  app.add_option("--print-values", out.print_values,
-                 "Only prints so many values, to see how they compress");
+  app.add_option(
+    "--print-values", out.print_values,
+    "Print this many sample values and exit, to check their compressibility");
   app
     .add_option("--directory", out.directory,
-                "Where the stores are made, and removed at the end")
+                "Parent directory for the temporary stores")
     ->check(CLI::ExistingDirectory)
     ->capture_default_str();
 }
@@ -117,20 +121,20 @@ void require_space(const settings& asked, size_t stores) {
   auto needed = asked.plan.data_mb * stores * 3 / 2 + asked.plan.min_free_mb;
   if (free < needed)
     throw std::runtime_error(asked.directory + " has " + std::to_string(free)
-                             + " MB free, and this needs "
+                             + " MB free, but the benchmark needs "
                              + std::to_string(needed)
-                             + ": choose a smaller --data-mb");
+                             + " MB: choose a smaller --data-mb");
 }
 
 void print_head(const trial& any, const trial_plan& plan) {
-  std::printf(
-    "%llu rows of %zu bytes in each store, values of %zu; caches: %llu MB of "
-    "the engine, %llu MB of the system\n%-16s %25s %25s %25s %8s %8s %8s\n",
-    static_cast<unsigned long long>(any.rows()), any.row_bytes(),
-    plan.value_size, static_cast<unsigned long long>(plan.cache_mb),
-    static_cast<unsigned long long>(plan.page_cache_mb), "", "gets/s (p99 ms)",
-    "overwrites/s (p99 ms)", "half and half/s (p99 ms)", "KB read", "written",
-    "stored");
+  std::printf("%llu rows of %zu bytes in each store, %zu-byte values; engine "
+              "cache %llu MB, page cache %llu MB\n"
+              "%-16s %25s %25s %25s %8s %8s %8s\n",
+              static_cast<unsigned long long>(any.rows()), any.row_bytes(),
+              plan.value_size, static_cast<unsigned long long>(plan.cache_mb),
+              static_cast<unsigned long long>(plan.page_cache_mb), "",
+              "gets/s (p99 ms)", "overwrites/s (p99 ms)",
+              "mixed ops/s (p99 ms)", "KB read", "written", "stored");
 }
 
 void print_row(const setting& what, const trial& x) {
@@ -148,7 +152,7 @@ void print_progress(const setting& what, const trial& x, uint32_t round) {
   std::fprintf(stderr, "%s, round %u:", what.name().c_str(), round);
   for (auto load : loads)
     std::fprintf(stderr, " %.0f", x.result(load).rates.back());
-  std::fprintf(stderr, " gets/s, overwrites/s, half and half\n");
+  std::fprintf(stderr, " gets/s, overwrites/s, mixed ops/s\n");
 }
 
 void compare(const settings& asked) {
@@ -163,9 +167,9 @@ void compare(const settings& asked) {
     trials.back()->fill();
     std::chrono::duration<double> took
       = std::chrono::steady_clock::now() - start;
-    std::fprintf(stderr, "%s: filled in %.0f s, %.2f bytes stored a byte\n",
-                 x.name().c_str(), took.count(),
-                 trials.back()->stored_for_each_put());
+    std::fprintf(
+      stderr, "%s: filled in %.0f s, %.2f bytes stored per input byte\n",
+      x.name().c_str(), took.count(), trials.back()->stored_for_each_put());
   }
   for (uint32_t round = 1; round <= asked.rounds; ++round)
     for (size_t i = 0; i < all.size(); ++i) {
@@ -188,12 +192,11 @@ void print_values(const settings& asked) {
 int main(int argc, char** argv) {
   settings asked;
   CLI::App app{
-    "Compares layouts of the store on data far larger than memory: gets, "
-    "overwrites (a get and a put, as a node does) and half and half, of "
-    "uniform "
-    "keys by one thread. Rates are medians of the rounds. Time in which no "
-    "processor was free for the thread does not count. KB read: for each get. "
-    "Written and stored: bytes for each byte put.",
+    "Compare storage layouts on data much larger than memory. One thread runs "
+    "three workloads on uniformly distributed keys: gets, overwrites (a get "
+    "and a put, as on a node) and a 50/50 mix. Rates are medians across rounds "
+    "and exclude time spent waiting for a CPU. 'KB read' is per get; 'written' "
+    "and 'stored' are bytes per input byte.",
     "covey_engine_settings"};
   add_options(app, asked);
   try {
@@ -209,8 +212,7 @@ int main(int argc, char** argv) {
     return app.exit(request);
   } catch (const CLI::ParseError& wrong) {
     std::fprintf(stderr,
-                 "covey_engine_settings: usage: %s. Run it with --help for how "
-                 "to use it.\n",
+                 "covey_engine_settings: usage: %s. See --help for usage.\n",
                  wrong.what());
     return 2;
   } catch (const std::invalid_argument& wrong) {

@@ -21,8 +21,8 @@ setting parse_table(const std::string& text) {
     }
   throw std::invalid_argument(
     text
-    + " is no table: btree or lsm, a dash, and the KB of a leaf page, "
-      "4 to 64 in steps of 4");
+    + " is not a valid table layout: use btree-KB or lsm-KB, with a leaf page "
+      "size from 4 to 64 KB in steps of 4");
 }
 
 storage::compression parse_compressor(const std::string& text) {
@@ -30,7 +30,8 @@ storage::compression parse_compressor(const std::string& text) {
                  storage::compression::zlib})
     if (text == storage::to_string(x))
       return x;
-  throw std::invalid_argument(text + " is no compression: none, snappy, zlib");
+  throw std::invalid_argument(
+    text + " is not a valid compressor: use none, snappy or zlib");
 }
 
 } // namespace

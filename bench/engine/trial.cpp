@@ -77,7 +77,7 @@ public:
     for (const auto& [name, value] : engine_->read_statistics())
       if (name == wanted)
         return value;
-    throw std::runtime_error(std::string{"no statistic "} + wanted);
+    throw std::runtime_error(std::string{"missing statistic "} + wanted);
   }
   /// To tables and log.
   uint64_t written_bytes() {

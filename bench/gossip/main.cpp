@@ -151,7 +151,7 @@ nlohmann::ordered_json to_json(const result& x) {
 } // namespace
 
 int main(int argc, char** argv) {
-  CLI::App app{"Simulates the gossip of many members on virtual time."};
+  CLI::App app{"Simulate gossip in large clusters using virtual time."};
   std::vector<size_t> members{10, 100, 1000};
   std::vector<double> losses{0, 1, 5, 10};
   world_options options;
@@ -159,7 +159,7 @@ int main(int argc, char** argv) {
   auto exponential = false;
   auto json = false;
   auto check = false;
-  app.add_option("--members", members, "Sizes of clusters")
+  app.add_option("--members", members, "Cluster sizes to simulate")
     ->check(CLI::Range(2, 10'000))
     ->delimiter(',');
   app.add_option("--loss", losses, "Percent of messages lost")
@@ -167,15 +167,17 @@ int main(int argc, char** argv) {
     ->delimiter(',');
   app
     .add_option("--seconds", quiet_s,
-                "Virtual seconds in which traffic and errors are counted")
+                "Virtual seconds over which to count traffic and errors")
     ->check(CLI::Range(1, 86'400));
-  app.add_option("--seed", options.seed, "Seed of everything");
-  app.add_flag("--exponential", exponential,
-               "Phi of the exponential model instead of the normal one");
+  app.add_option("--seed", options.seed, "Random seed");
+  app.add_flag(
+    "--exponential", exponential,
+    "Compute phi from an exponential instead of a normal distribution");
   app.add_flag("--json", json, "Write JSON, for bench/gossip/plot.py");
-  app.add_flag("--check", check,
-               "Fail if a member that lives was seen down, if one that died "
-               "was not, or if news take more than 3 log2 n rounds");
+  app.add_flag(
+    "--check", check,
+    "Fail if a live member is marked down, a failure goes undetected, or an "
+    "update takes more than 3 log2 n rounds to spread");
   CLI11_PARSE(app, argc, argv);
   if (exponential)
     options.membership.watching.model = core::phi_model::exponential;

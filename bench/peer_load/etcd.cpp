@@ -104,8 +104,9 @@ public:
       write_field(2, what.value, message);
     message.insert(0, '\0' + big_endian(message.size(), 4));
     if (message.size() > window_)
-      throw std::runtime_error{"more under way than etcd takes: use smaller "
-                               "values or more connections"};
+      throw std::runtime_error{
+        "requests in flight exceed etcd's flow-control window: use smaller "
+        "values or more connections"};
     window_ -= message.size();
     write_frame(data, end_stream, next_, message, out);
     waiting_[next_] = {what.client, what.put, 0};
@@ -144,7 +145,7 @@ private:
       write_frame(static_cast<frame>(type), acknowledgement, 0,
                   type == ping ? content : std::string_view{}, out);
     if (type == go_away)
-      throw std::runtime_error{"etcd ends the connection"};
+      throw std::runtime_error{"etcd closed the connection"};
     if (type == window_update && stream == 0)
       window_ += number(content);
     if (type == data) {

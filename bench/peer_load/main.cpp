@@ -117,7 +117,7 @@ public:
       flush();
     }
     if (!filling() && now_ < end_)
-      throw std::runtime_error{"the load has ended early"};
+      throw std::runtime_error{"the workload stopped early"};
     errors_ += under_way_;
   }
 
@@ -238,7 +238,7 @@ private:
     if (count < 0)
       fail("recv");
     if (count == 0)
-      throw std::runtime_error{"the server closes the connection; first error: "
+      throw std::runtime_error{"the server closed the connection; first error: "
                                + first_error_};
     x.in.append(buffer, static_cast<size_t>(count));
     auto taken = x.protocol->read(

@@ -64,14 +64,14 @@ private:
 
   void take(std::string_view reply, const answered& done) {
     if (waiting_.empty())
-      throw std::runtime_error{"a reply that nobody asked for"};
+      throw std::runtime_error{"received an unexpected reply"};
     auto& first = waiting_.front();
     if (reply[0] == '-')
       first.error = reply.substr(1, reply.size() - 3);
     else if (reply.substr(0, 2) == "$-")
       first.error = "not found";
     else if (reply[0] == ':' && std::atoi(reply.data() + 1) < replicas_)
-      first.error = "too few replicas have it";
+      first.error = "too few replicas acknowledged the write";
     if (first.waits) {
       first.waits = false;
       return;

@@ -33,29 +33,33 @@ struct settings {
 
 void add_options(CLI::App& app, settings& out) {
   auto& what = out.what;
-  app.add_option("--keys", what.keys, "How many keys there are")
+  app.add_option("--keys", what.keys, "Number of keys")
     ->check(CLI::Range(uint64_t{1}, uint64_t{10'000'000}))
     ->capture_default_str();
-  app.add_option("--value-size", what.value_size, "Bytes of each value")
+  app.add_option("--value-size", what.value_size, "Value size in bytes")
     ->check(CLI::Range(size_t{0}, size_t{1} << 20))
     ->capture_default_str();
-  app.add_option("--in-flight", what.in_flight, "Puts under way")
+  app.add_option("--in-flight", what.in_flight, "Number of puts in flight")
     ->check(CLI::Range(size_t{1}, size_t{100'000}))
     ->capture_default_str();
-  app.add_option("--slice-ms", out.slice_ms, "How long each run takes")
+  app.add_option("--slice-ms", out.slice_ms, "Duration of each run")
     ->check(CLI::Range(10u, 3'600'000u))
     ->capture_default_str();
-  app.add_option("--repeats", out.repeats, "Runs of each, in turn")
+  app
+    .add_option("--repeats", out.repeats,
+                "Number of interleaved runs per variant")
     ->check(CLI::Range(1u, 1000u))
     ->capture_default_str();
-  app.add_option("--row-bytes", out.row_bytes,
-                 "Rows of the loop; 0: as large as the shard's records");
+  app.add_option(
+    "--row-bytes", out.row_bytes,
+    "Row size for the plain loop; 0 matches the shard's record size");
   app.add_flag("--detached", out.detached,
-               "Gives the shard a thread of its own");
+               "Run the shard on a dedicated thread");
   app.add_flag("--trees", out.trees,
-               "What the Merkle trees cost: the shard against itself without "
-               "them");
-  app.add_option("--directory", out.directory, "Where the stores are made")
+               "Compare the shard with and without Merkle trees");
+  app
+    .add_option("--directory", out.directory,
+                "Parent directory for the temporary stores")
     ->check(CLI::ExistingDirectory)
     ->capture_default_str();
 }
@@ -126,9 +130,9 @@ void print_all(const char* other, const runs& theirs, const char* shard,
         ours.median_rate() / theirs.median_rate());
   print("puts/s, best", theirs.best_rate(), ours.best_rate(),
         ours.best_rate() / theirs.best_rate());
-  print("CPU us a put, median", theirs.median_cpu_us(), ours.median_cpu_us(),
+  print("CPU us/put, median", theirs.median_cpu_us(), ours.median_cpu_us(),
         ours.median_cpu_us() / theirs.median_cpu_us());
-  print("CPU us a put, least", theirs.least_cpu_us(), ours.least_cpu_us(),
+  print("CPU us/put, min", theirs.least_cpu_us(), ours.least_cpu_us(),
         ours.least_cpu_us() / theirs.least_cpu_us());
 }
 
@@ -144,8 +148,8 @@ void compete(const settings& asked) {
   plain_contestant plain{asked.what, where.options("plain"), row_bytes};
   plain.fill();
   std::printf(
-    "%zu puts under way, %llu keys, values of %zu bytes, records of "
-    "%zu, rows of the loop of %zu\n",
+    "%zu puts in flight, %llu keys, %zu-byte values, %zu-byte records, "
+    "%zu-byte rows in the plain loop\n",
     asked.what.in_flight, static_cast<unsigned long long>(asked.what.keys),
     asked.what.value_size, shard.record_size(), static_cast<size_t>(row_bytes));
   runs loop;
@@ -183,8 +187,8 @@ void compete_without_trees(const settings& asked) {
 
 int main(int argc, char** argv) {
   settings asked;
-  CLI::App app{"Durable puts of a storage shard against a plain loop over "
-               "WiredTiger with the same transactions and flushes",
+  CLI::App app{"Compare a storage shard's durable puts with a plain WiredTiger "
+               "loop that uses the same transactions and flushes",
                "covey_shard_ratio"};
   add_options(app, asked);
   try {
@@ -197,8 +201,7 @@ int main(int argc, char** argv) {
     return app.exit(request);
   } catch (const CLI::ParseError& wrong) {
     std::fprintf(stderr,
-                 "covey_shard_ratio: usage: %s. Run it with --help for how to "
-                 "use it.\n",
+                 "covey_shard_ratio: usage: %s. See --help for usage.\n",
                  wrong.what());
     return 2;
   } catch (const std::exception& failure) {

@@ -63,10 +63,11 @@ backup_keyspace keyspace_of(const nlohmann::json& x) {
                             file.at("bytes").get<uint64_t>()});
     // Nothing outside of its folder.
     if (fs::path{result.parts.back().file}.has_parent_path())
-      throw std::invalid_argument{"a file of it lies elsewhere"};
+      throw std::invalid_argument{
+        "a data file path points outside the backup directory"};
   }
   if (result.parts.size() != parts_of_keyspace)
-    throw std::invalid_argument{"it does not name all files"};
+    throw std::invalid_argument{"the list of data files is incomplete"};
   return result;
 }
 
@@ -139,7 +140,8 @@ std::optional<backup_manifest> read_manifest(const std::string& folder,
   try {
     auto x = nlohmann::json::parse(in);
     if (x.at("format").get<uint32_t>() > manifest_format) {
-      why = "'" + path.string() + "' is of a newer covey";
+      why = "'" + path.string()
+            + "' was written by a newer version of covey; upgrade to read it";
       return std::nullopt;
     }
     check_integrity(x);
@@ -196,7 +198,7 @@ std::vector<backup_manifest> backup_chain(const std::string& directory,
     auto found = read_manifest((fs::path{directory} / next).string(), why);
     // Each is older than the one that is based on it.
     if (found && (found->id != next || found->base >= next)) {
-      why = "the folder '" + next + "' holds another backup";
+      why = "the directory '" + next + "' contains a different backup";
       found.reset();
     }
     if (!found)

@@ -120,8 +120,8 @@ part_outcome copy_part(client& kv, const request_options& how, bool hash_tags,
       for (auto& entry : page.entries) {
         if (entry.record.empty())
           return failed(errc::bad_message,
-                        "a node of an older version answers without records: "
-                        "upgrade all nodes first");
+                        "a node runs an older version that does not support "
+                        "backups: upgrade all nodes first");
         bytes += entry.key.size() + entry.record.size();
         auto slot = core::slot_of(entry.key, hash_tags);
         changes.add({slot, std::move(entry.key), std::move(entry.record)});

@@ -85,7 +85,7 @@ row_reader::row_reader(const std::string& path, bool skips_damage)
   std::string begin(magic.size(), '\0');
   bytes_ = std::fread(begin.data(), 1, begin.size(), file_.get());
   if (begin != magic)
-    fail("this is no file of a backup");
+    fail("not a covey backup file");
 }
 
 void row_reader::fail(const std::string& what) {
@@ -118,7 +118,7 @@ bool row_reader::read_block() {
     if (!skips_damage_ || !whole) {
       fail(std::ferror(file_.get()) != 0
              ? std::strerror(errno)
-             : "it is damaged before byte " + std::to_string(bytes_));
+             : "the file is damaged before byte " + std::to_string(bytes_));
       return false;
     }
   }
@@ -134,7 +134,7 @@ bool row_reader::next(backup_row& row) {
   at_ = block_.size() - in.remaining();
   if (!in.ok() || row.key.empty() || row.slot >= core::slot_count
       || (rows_ > 0 && !comes_before(last_, row))) {
-    fail("its rows are not those of a backup");
+    fail("the file contains invalid or unsorted rows");
     return false;
   }
   ++rows_;

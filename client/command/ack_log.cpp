@@ -52,7 +52,7 @@ bool for_each_line(const std::string& path, std::string& why, const Add& add) {
     auto key = base64_decode(line);
     if (!key) {
       why = "line " + std::to_string(number) + " of '" + path
-            + "' is no key in base64: it was not written by --ack-log";
+            + "' is not a base64 key: expected a file written by --ack-log";
       return false;
     }
     add(std::move(*key), next_mark(marks));

@@ -57,14 +57,16 @@ void ask(caf::event_based_actor* self, const std::shared_ptr<survey>& all,
       self->request(gateway, all->left(), wire::StatusRequest{})
         .then(told, failed);
     else
-      failed(caf::make_error(errc::unavailable, std::string{"it starts"}));
+      failed(caf::make_error(errc::unavailable,
+                             std::string{"the node is starting"}));
   };
   auto dialled = [=](const supervisor_actor& node) {
     if (node)
       self->request(node, all->left(), gateway_atom::value).then(met, failed);
     else
-      failed(caf::make_error(errc::unavailable,
-                             std::string{"no node answers there"}));
+      failed(
+        caf::make_error(errc::unavailable,
+                        std::string{"no node is responding at this address"}));
   };
   const auto& where = all->nodes[i];
   self

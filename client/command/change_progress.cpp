@@ -34,8 +34,8 @@ std::string change_text(const wire::MemberChange& x) {
     case core::change_kind::weight:
       return x.member() + " is to have weight " + std::to_string(x.weight());
     case core::change_kind::recover:
-      return "what is left without " + x.member()
-             + " and others given up by force is copied";
+      return "restoring replicas after the forced removal of " + x.member()
+             + " and any other lost members";
     default:
       break;
   }
@@ -136,24 +136,24 @@ void change_progress::measure(const copied_slots& now, uint64_t now_ms) {
 std::string change_progress::text() const {
   switch (phase_) {
     case phase::unknown:
-      return "waits for the nodes to hear of it";
+      return "waiting for the change to reach the nodes";
     case phase::waits:
-      return "waits for the change of " + other_;
+      return "queued behind the change to " + other_;
     case phase::finished:
       return "done";
     case phase::given_up:
-      return "given up";
+      return "cancelled";
     case phase::moves:
       break;
   }
   // All done and nothing done since we look: that was the change before.
   if (last_.slots == 0
       || (last_.done >= last_.slots && last_.done == first_.done))
-    return "begins to move slots";
+    return "starting to rebalance";
   auto result = copied_text(last_);
   auto took_ms = last_ms_ - first_ms_;
   if (last_.done >= last_.slots)
-    return result + ", comes to its end";
+    return result + ", finishing";
   if (took_ms < least_ms || last_.done <= first_.done)
     return result;
   result += ", "

@@ -38,8 +38,9 @@ const char* how_to_cancel = "";
 
 extern "C" void leave_it_alone(int) {
   constexpr std::string_view first
-    = "\ncovey: the change goes on. 'covey members' shows how far it is, '";
-  constexpr std::string_view last = "' gives it up.\n";
+    = "\ncovey: the change continues in the background. Run 'covey members' to "
+      "see its progress, or '";
+  constexpr std::string_view last = "' to cancel it.\n";
   // Nothing is left to do if this fails.
   if (::write(STDERR_FILENO, first.data(), first.size()) < 0
       || ::write(STDERR_FILENO, how_to_cancel, std::strlen(how_to_cancel)) < 0
@@ -85,7 +86,7 @@ move_total total_of(const move_list& moves) {
 
 std::string moves_text(const move_list& moves) {
   if (moves.empty())
-    return "no slots move\n";
+    return "no slots need to move\n";
   table t{{"FROM", "TO", "SLOTS", "ABOUT"}, {2, 3}};
   for (int i = 0; i < moves.size() && i < max_rows; ++i) {
     const auto& move = moves[i];
@@ -128,9 +129,10 @@ int wait_for_change(const options& opts, client& kv, change_progress what,
     auto code = static_cast<errc>(s.code());
     if (code != errc::none && ++failures == max_change_failures) {
       line.clear();
-      return report(opts.command,
-                    {code, "the change goes on, but nobody tells how far it is",
-                     false, false});
+      return report(
+        opts.command,
+        {code, "the change continues, but no node is reporting its progress",
+         false, false});
     }
     if (code == errc::none) {
       failures = 0;

@@ -28,7 +28,7 @@ void check_tls(const network::tls_files& files) {
     return;
   if (files.certificate.empty() || files.key.empty() || files.ca_file.empty())
     throw CLI::ValidationError(
-      "TLS", "takes all of --tls-cert, --tls-key and --tls-ca");
+      "TLS", "--tls-cert, --tls-key and --tls-ca must be used together");
   auto problem = network::check(files, network::tls_role::client);
   if (!problem.empty())
     throw CLI::ValidationError("TLS", problem);
@@ -45,24 +45,30 @@ void add_cluster_options(CLI::App& app, cluster_options& out,
     ->option_text("HOST:PORT,... (or COVEY_NODES; default 127.0.0.1:7101)");
   app
     .add_option("--tls-cert", out.tls.certificate,
-                "Certificate to show to nodes with TLS, in PEM")
+                "Client certificate for TLS, in PEM format")
     ->envname("COVEY_TLS_CERT")
     ->option_text("FILE (or COVEY_TLS_CERT)");
-  app.add_option("--tls-key", out.tls.key, "Its private key")
+  app
+    .add_option("--tls-key", out.tls.key,
+                "Private key for the client certificate")
     ->envname("COVEY_TLS_KEY")
     ->option_text("FILE (or COVEY_TLS_KEY)");
-  app.add_option("--tls-ca", out.tls.ca_file, "CA that the nodes belong to")
+  app
+    .add_option("--tls-ca", out.tls.ca_file,
+                "CA certificate used to verify the nodes")
     ->envname("COVEY_TLS_CA")
     ->option_text("FILE (or COVEY_TLS_CA)");
   app.add_option("--keyspace", out.request.keyspace, about_keyspace)
     ->option_text("NAME (default: default)");
   app
-    .add_option("--consistency", out.consistency,
-                "How many homes must answer; 'covey --help' lists the levels")
+    .add_option(
+      "--consistency", out.consistency,
+      "Number of replicas that must respond; 'covey --help' lists the levels")
     ->option_text("LEVEL (default: the keyspace's)");
   app
-    .add_option("--data-centre", out.data_centre,
-                "Ask nodes there first; LOCAL levels mean it")
+    .add_option(
+      "--data-centre", out.data_centre,
+      "Preferred data centre, also used by the LOCAL consistency levels")
     ->envname("COVEY_DATA_CENTRE")
     ->option_text("NAME (or COVEY_DATA_CENTRE)");
   const std::map<std::string, failover_policy> policies{
@@ -70,14 +76,15 @@ void add_cluster_options(CLI::App& app, cluster_options& out,
     {"when-gone", failover_policy::when_gone},
     {"nearest", failover_policy::nearest}};
   app
-    .add_option("--failover", out.failover,
-                "When to ask nodes of other data centres: while all there are "
-                "gone,\nor always those with the shortest round trip")
+    .add_option(
+      "--failover", out.failover,
+      "When to use other data centres: never, when all local nodes are\n"
+      "unreachable (when-gone), or by lowest round-trip time (nearest)")
     ->transform(CLI::CheckedTransformer(policies))
     ->option_text("never, when-gone, nearest (default when-gone)");
   app
     .add_option("--timeout-ms", raw.timeout_ms,
-                "How long each request may take, in milliseconds")
+                "Timeout for each request, in milliseconds")
     ->check(CLI::Range(1u, 600'000u))
     ->option_text("1..600000 (default 5000)");
 }
@@ -89,15 +96,16 @@ void check_cluster_options(cluster_options& out,
   if (!out.consistency.empty()) {
     auto level = core::parse_consistency(out.consistency);
     if (!level)
-      throw CLI::ValidationError("--consistency",
-                                 "'" + out.consistency
-                                   + "' is no level; see 'covey --help'");
+      throw CLI::ValidationError(
+        "--consistency",
+        "'" + out.consistency
+          + "' is not a consistency level; see 'covey --help'");
     out.request.level = *level;
   }
   if (out.failover == failover_policy::never && out.data_centre.empty())
-    throw CLI::ValidationError("--failover",
-                               "'never' needs --data-centre, which it is not "
-                               "to leave");
+    throw CLI::ValidationError(
+      "--failover",
+      "'never' requires --data-centre to identify the local data centre");
   out.request.timeout = std::chrono::milliseconds{raw.timeout_ms};
 }
 

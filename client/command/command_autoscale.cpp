@@ -97,7 +97,7 @@ std::string advice_text(const core::epoch& x, const core::scaling_advice& a) {
   if (a.what == core::scaling::retire)
     return "retire " + x.members[a.who].name;
   return a.what == core::scaling::stay
-           ? "change nothing"
+           ? "no change"
            : "add a node" + place(a.data_centre, a.rack);
 }
 
@@ -201,14 +201,12 @@ std::string basis_text(const core::scaling_basis& x) {
   auto most = x.hours.most_nodes == 0
                 ? x.goals.most_nodes
                 : std::min(x.goals.most_nodes, x.hours.most_nodes);
-  auto p99 = x.goals.p99_us == 0
-               ? std::string{}
-               : ", a p99 of " + show_microseconds(x.goals.p99_us);
-  return "goals: processors busy for " + percent(x.goals.busy)
-         + " of the time, disks " + percent(x.goals.disk) + " full" + p99 + "; "
-         + std::to_string(least) + " to "
-         + std::to_string(std::max(least, most)) + " nodes"
-         + (x.hours.quiet ? "; the calendar wants quiet" : "") + '\n';
+  auto p99 = x.goals.p99_us == 0 ? std::string{}
+                                 : ", p99 " + show_microseconds(x.goals.p99_us);
+  return "targets: CPU " + percent(x.goals.busy) + ", disks "
+         + percent(x.goals.disk) + " full" + p99 + "; " + std::to_string(least)
+         + " to " + std::to_string(std::max(least, most)) + " nodes"
+         + (x.hours.quiet ? "; scheduled quiet period" : "") + '\n';
 }
 
 int plan(const options& opts, const wire::StatusReply& s) {
@@ -252,8 +250,8 @@ std::chrono::system_clock::time_point time_of(uint64_t date_us) {
 std::string order_text(const wire::ScalingStatus& x) {
   auto what = static_cast<core::scaling>(x.order());
   if (what == core::scaling::add)
-    return "a node is being added" + place(x.data_centre(), x.rack()) + ", for "
-           + std::to_string(x.members()) + " in all\n";
+    return "a node is being added" + place(x.data_centre(), x.rack())
+           + ", for a total of " + std::to_string(x.members()) + " nodes\n";
   return what == core::scaling::retire ? x.retired() + " is being retired\n"
                                        : std::string{};
 }
@@ -279,15 +277,16 @@ scaler_state ask_scaler(const options& opts, const wire::StatusReply& s,
 }
 
 std::string scaler_text(const wire::ScalingStatus& x, scaler_state state) {
-  auto paused = x.paused() ? ", and is paused" : "";
+  auto paused = x.paused() ? " (autoscaling is paused)" : "";
   if (state == scaler_state::acts)
-    return x.member() + " adds and retires nodes" + paused + '\n';
-  return "nobody adds or retires nodes now: " + x.member()
-         + (state == scaler_state::is_away ? ", who did, does not answer"
-                                           : ", who did, has no "
-                                             "autoscale.program any more")
-         + "; another member that has one goes on within a minute" + paused
-         + '\n';
+    return x.member() + " runs the autoscaler" + paused + '\n';
+  return "no autoscaler is active: the previous leader " + x.member()
+         + (state == scaler_state::is_away
+              ? " is not responding"
+              : " no longer has autoscale.program set")
+         + "; another member with autoscale.program, if any, takes over within "
+           "a minute"
+         + paused + '\n';
 }
 
 int status(const options& opts, const wire::StatusReply& s) {
@@ -320,9 +319,10 @@ int status(const options& opts, const wire::StatusReply& s) {
     return exits::done;
   }
   if (x.member().empty()) {
-    print("nobody adds or retires nodes: "
+    print("no autoscaler is active: "
           + (x.why().empty() || x.why() == core::no_scaling_program
-               ? std::string{"no member has autoscale.program, or not for long"}
+               ? std::string{"autoscale.program is not set on any member, or "
+                             "was set only moments ago"}
                : for_terminal(x.why()))
           + '\n');
     return exits::done;
@@ -342,10 +342,11 @@ int status(const options& opts, const wire::StatusReply& s) {
 std::string what_goes_on(const wire::ScalingStatus& x) {
   auto what = static_cast<core::scaling>(x.order());
   if (what == core::scaling::retire)
-    return x.retired() + " goes on being retired: 'covey cancel " + x.retired()
-           + "' has it stay as long as it has slots";
+    return x.retired() + " is still being retired: run 'covey cancel "
+           + x.retired()
+           + "' before it has transferred all its slots to keep it";
   return what == core::scaling::add
-           ? "the machine that was asked for is freed, unless its node joins"
+           ? "the requested machine will be released unless its node joins"
            : std::string{};
 }
 
@@ -371,8 +372,8 @@ int change_duty(const options& opts, client& kv) {
   if (code != errc::none && !(code == errc::change_refused && is_so))
     return report(opts.command, {code, r.text(), false, false});
   auto plan = code == errc::none ? r.plan()
-              : now.paused()     ? "nodes are not added or retired already"
-                                 : "nodes are added and retired already";
+              : now.paused()     ? "autoscaling is already paused"
+                                 : "autoscaling is already running";
   auto goes_on = action == "pause" ? what_goes_on(now) : std::string{};
   if (opts.json)
     print(json_text({{"change", plan}, {"goes_on", goes_on}}) + '\n');

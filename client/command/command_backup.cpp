@@ -136,12 +136,12 @@ bool backup_run::ask_keyspaces() {
 bool backup_run::open_directory() {
   const auto& path = opts_.directory;
   if (::mkdir(path.c_str(), S_IRWXU) != 0 && errno != EEXIST)
-    return fail(failure_of("make", path));
+    return fail(failure_of("create", path));
   lock_ = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (lock_ < 0)
     return fail(failure_of("open", path));
   if (::flock(lock_, LOCK_EX | LOCK_NB) != 0)
-    return fail("another 'covey backup' writes to '" + path + "'");
+    return fail("another 'covey backup' is writing to '" + path + "'");
   // What others were killed in the middle of.
   std::error_code ignored;
   for (const auto& entry : fs::directory_iterator{path, ignored})
@@ -161,12 +161,12 @@ bool backup_run::check_owner() {
   for (auto id = ids.rbegin(); id != ids.rend() && !newest; ++id)
     newest = read_manifest(opts_.directory + "/" + *id, ignored);
   if (newest && newest->cluster != manifest_.cluster)
-    return fail("'" + opts_.directory + "' has backups of cluster "
-                + newest->cluster + ", not of " + manifest_.cluster
-                + "; give each its own directory");
+    return fail("'" + opts_.directory + "' contains backups of cluster "
+                + newest->cluster + ", not " + manifest_.cluster
+                + "; use a separate directory for each cluster");
   if (newest && newest->only != manifest_.only)
     return fail(
-      "'" + opts_.directory + "' has backups of "
+      "'" + opts_.directory + "' contains backups of "
       + (newest->only.empty() ? "all keyspaces" : "keyspace " + newest->only)
       + "; use another directory");
   return true;
@@ -181,14 +181,14 @@ bool backup_run::find_base() {
     std::this_thread::sleep_for(std::chrono::seconds{1});
     manifest_.id = id_of_now();
     if (manifest_.id <= earlier.back())
-      return fail("the newest backup is of " + earlier.back()
-                  + ", which is later than now; check the clock");
+      return fail("the latest backup is dated " + earlier.back()
+                  + ", which is in the future; check the clock");
   }
   if (earlier.empty() || opts_.full)
     return true;
   before_ = backup_chain(opts_.directory, {}, why);
   if (before_.empty())
-    return fail(why + "; --full makes a whole backup");
+    return fail(why + "; use --full to take a full backup");
   // Each takes longer to read, and one that is damaged spoils those after it.
   if (before_.size() >= max_chain) {
     before_.clear();
@@ -211,7 +211,7 @@ void backup_run::copy(const task& x) {
                 folder() + unfinished + "/" + part.file, progress_);
   if (!done.why.empty() || done.code != errc::none) {
     auto is_base = done.code == errc::none && !manifest_.base.empty();
-    fail(done.why + (is_base ? "; --full makes a whole backup" : ""),
+    fail(done.why + (is_base ? "; use --full to take a full backup" : ""),
          done.code);
     return;
   }
@@ -238,7 +238,7 @@ void backup_run::show_progress() {
 
 bool backup_run::copy_all() {
   if (::mkdir((folder() + unfinished).c_str(), S_IRWXU) != 0)
-    return fail(failure_of("make", folder() + unfinished));
+    return fail(failure_of("create", folder() + unfinished));
   for (auto& ks : manifest_.keyspaces) {
     ks.parts.resize(parts_of_keyspace);
     for (uint32_t i = 0; i < parts_of_keyspace; ++i) {

@@ -74,7 +74,7 @@ void export_run::show_progress() {
 int export_run::output_failed() const {
   std::fprintf(stderr,
                "covey: export: cannot write to stdout: %s. The export is "
-               "incomplete: check where it goes, then start again.\n",
+               "incomplete: check the output file or pipe, then retry.\n",
                std::strerror(output_error()));
   return exits::unavailable;
 }

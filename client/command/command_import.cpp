@@ -183,7 +183,7 @@ void import_run::read_all() {
       broken_ = "cannot read '" + opts_.file + "': " + std::strerror(errno);
     } else if (got == line_reader::event::end) {
       if (splitter_ && !splitter_->at_end())
-        broken_ = "the file ends in the middle of its JSON";
+        broken_ = "the file ends in the middle of a JSON value";
       return;
     }
   }
@@ -280,7 +280,8 @@ void import_run::summarize() {
     separator = ", ";
   }
   if (!counts.failed.empty())
-    line += "; " + std::to_string(counts.maybe_written) + " may be written)";
+    line += "; " + std::to_string(counts.maybe_written)
+            + " may have been written)";
   if (rejected_ > 0) {
     line += ", " + std::to_string(rejected_) + " bad lines (first";
     for (auto number : rejected_lines_)
@@ -292,14 +293,14 @@ void import_run::summarize() {
             + " already expired (expires_at_ms is in the past)";
   if (skipped_ > 0)
     line += ", " + std::to_string(skipped_) + " skipped";
-  separator = ", fields left out: ";
+  separator = ", ignored fields: ";
   for (const auto& [name, count] : unknown_) {
-    line += separator + json_text(name) + " of " + std::to_string(count)
+    line += separator + json_text(name) + " in " + std::to_string(count)
             + (count == 1 ? " record" : " records");
     separator = ", ";
   }
   if (files_.rejects != nullptr && rejected_ + counts.failures() > 0)
-    line += ", what was not taken is in '" + opts_.rejects + "'";
+    line += ", rejected records saved to '" + opts_.rejects + "'";
   if (was_interrupted())
     line += ", interrupted";
   if (!broken_.empty())
@@ -310,10 +311,10 @@ void import_run::summarize() {
   line += rate;
   if (code(counts) == exits::unavailable)
     line += opts_.ack_log.empty()
-              ? ". Import again; with --ack-log and --skip-acked an import can "
-                "go on where it stopped."
+              ? ". Retry the import; use --ack-log and --skip-acked to make it "
+                "resumable."
               : ". Import again with --skip-acked " + opts_.ack_log
-                  + " for what is missing.";
+                  + " to write the remaining records.";
   std::fprintf(stderr, "%s\n", line.c_str());
   if (opts_.json)
     print_json(counts);

@@ -35,7 +35,7 @@ int run_keys(const options& opts, client& kv) {
   for (scan_page page; !is_full() && pages.next(page);) {
     if (!page.ok())
       return report(opts.command, {page.code,
-                                   page.text + " (incomplete: after "
+                                   page.text + " (incomplete: stopped after "
                                      + std::to_string(count) + " keys)",
                                    false, false});
     std::string lines;

@@ -62,8 +62,7 @@ int run_keyspace(const options& opts, client& kv) {
     opts, kv,
     {name, opts.change.replication(), {r.epoch_generation(), r.epoch_number()}},
     {"covey keyspace cancel " + name,
-     "the change was given up meanwhile; the replication of " + name
-       + " stays as it was"});
+     "the change was cancelled; the replication of " + name + " is unchanged"});
 }
 
 } // namespace covey::client

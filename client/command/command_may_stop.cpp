@@ -23,12 +23,16 @@ constexpr auto look_pause = std::chrono::milliseconds{500};
 /// What speaks against it, and who says so, if it is a member's view.
 using objections = std::map<std::string, std::string>;
 
+void add_reporter(std::string& reporters, const std::string& name) {
+  reporters += (reporters.empty() ? "" : ", ") + name;
+}
+
 std::vector<std::string> lines_of(const objections& all) {
   std::vector<std::string> out;
   for (const auto& [what, who] : all) {
     out.push_back(what);
     if (!who.empty())
-      out.back().append(" (says").append(who).append(")");
+      out.back().append(" (reported by ").append(who).append(")");
   }
   return out;
 }
@@ -40,16 +44,16 @@ void judge(const wire::StatusReply& s, const std::string& name,
     if (m.name() == name || m.name() == s.node())
       continue;
     auto object = [&](const char* what) {
-      out[m.name() + " " + what] += " " + s.node();
+      add_reporter(out[m.name() + " " + what], s.node());
     };
     if (!m.up() || m.health() != 0)
       object("is not up");
     else if (m.catching_up())
-      object("is being given what it missed");
+      object("is catching up on missed writes");
     else if (m.disk_full())
-      object("refuses writes: its disk is full");
+      object("is rejecting writes because its disk is full");
     else if (m.stalled())
-      object("has a disk that does not keep up");
+      object("has a stalled disk");
   }
 }
 
@@ -76,7 +80,7 @@ objections look(const options& opts, client& kv, clients& all) {
   auto first = kv.status(opts.request);
   if (auto code = static_cast<errc>(first.code()); code != errc::none)
     return {
-      {"no node tells the members: " + to_string(code) + ", " + first.text(),
+      {"cannot get the member list: " + to_string(code) + ", " + first.text(),
        ""}};
   const auto& members = first.members();
   if (std::none_of(members.begin(), members.end(), [&](const auto& m) {
@@ -88,15 +92,14 @@ objections look(const options& opts, client& kv, clients& all) {
       continue;
     auto s = client_of(opts, m.address(), all).status(opts.request);
     if (static_cast<errc>(s.code()) != errc::none)
-      out[m.name() + " is not up"] += " this command";
+      add_reporter(out[m.name() + " is not up"], "a direct status check");
     else
       judge(s, opts.key, out);
   }
   for (const auto& k : first.keyspaces())
     if (k.replication() == "1" || k.replication() == "2")
       out["keyspace " + k.name()
-          + " has fewer than 3 replicas: a quorum needs "
-            "them all"];
+          + " has fewer than 3 replicas, so a quorum needs all of them"];
   return out;
 }
 
@@ -117,7 +120,9 @@ int run_may_stop(const options& opts, client& kv) {
                      {"reasons", lines_of(against)}})
           + '\n');
   else if (against.empty())
-    print(opts.key + " may be stopped: all others are up and see each other\n");
+    print(
+      opts.key
+      + " may be stopped: all other members are up and can reach each other\n");
   for (const auto& line : lines_of(against))
     std::fprintf(stderr, "covey: may-stop: %s.\n", line.c_str());
   return against.empty() ? exits::done : exits::unavailable;

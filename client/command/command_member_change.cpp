@@ -26,7 +26,8 @@ std::string losses_text(const wire::MemberReply& r, bool dry) {
   for (const auto& name : r.survivors())
     result += (result.empty() ? "" : ", ") + name;
   if (!result.empty())
-    result = (dry ? "would go on: " : "go on: ") + result + '\n';
+    result = (dry ? "members that would remain: " : "remaining members: ")
+             + result + '\n';
   if (r.losses_size() == 0)
     return result;
   table t{{"KEYSPACE", "REPLICAS LEFT", "SLOTS", ""}, {2}};
@@ -37,15 +38,15 @@ std::string losses_text(const wire::MemberReply& r, bool dry) {
     t.add({x.keyspace(),
            std::to_string(x.left()) + " of " + std::to_string(x.replicas()),
            std::to_string(x.slots()),
-           x.left() == 0 ? "all is lost"
+           x.left() == 0 ? "all data is lost"
            : few         ? "the latest writes may be lost"
                          : "writes at level ONE may be lost"});
     empty = empty || x.left() == 0;
   }
   result += t.str();
   if (empty)
-    result += "slots without a replica begin anew, and are empty; 'covey ring "
-              "KEY' tells the slot of a key, --json which they are\n";
+    result += "slots with no remaining replica restart empty; use --json to "
+              "list them and 'covey ring KEY' to find a key's slot\n";
   return result;
 }
 
@@ -117,9 +118,8 @@ int run_member_change(const options& opts, client& kv) {
      r.member_id(),
      in.weight(),
      {r.epoch_generation(), r.epoch_number()}},
-    {"covey cancel", "the change of " + in.member()
-                       + " was cancelled meanwhile; the member stays as "
-                         "it was"});
+    {"covey cancel", "the change to " + in.member()
+                       + " was cancelled; the member is unchanged"});
 }
 
 } // namespace covey::client

@@ -104,10 +104,11 @@ std::string changes_text(const wire::StatusReply& s) {
   std::string result;
   for (auto& c : s.changes()) {
     auto under_way = result.empty();
-    result += change_text(c) + ": "
-              + (under_way ? copied_text(copied_in(s))
-                           : "waits for the change of " + s.changes(0).member())
-              + '\n';
+    result
+      += change_text(c) + ": "
+         + (under_way ? copied_text(copied_in(s))
+                      : "queued behind the change to " + s.changes(0).member())
+         + '\n';
   }
   return result.empty() ? result : '\n' + result;
 }
@@ -126,7 +127,7 @@ std::string members_text(const wire::StatusReply& s) {
            m.up() && other ? show_microseconds(m.round_trip_us()) : "-",
            m.build().empty() ? "-" : m.build()});
   }
-  return "members of " + s.cluster() + ", as " + s.node() + " sees them\n\n"
+  return "members of " + s.cluster() + ", as seen by " + s.node() + "\n\n"
          + t.str() + data_centres_text(data_centres_of(s, is_healthy))
          + changes_text(s);
 }

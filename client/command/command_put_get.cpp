@@ -66,7 +66,7 @@ int delete_failed(const options& opts, const std::string& key, size_t before,
   auto text = "key '" + for_terminal(key.substr(0, shown))
               + (key.size() > shown ? "...'" : "'");
   if (before > 0)
-    text += ", after " + std::to_string(before) + " that were deleted";
+    text += ", after deleting " + std::to_string(before) + " of the keys";
   if (!r.text.empty())
     text += ": " + r.text;
   return report(opts.command, {r.code, text, true, r.maybe_written});
@@ -76,10 +76,9 @@ bool read_value(const options& opts, std::string& out) {
   out = opts.value_from_stdin ? std::string{} : opts.value;
   if (!opts.value_from_stdin || read_stdin(out))
     return true;
-  std::fprintf(stderr,
-               "covey: %s: cannot read stdin: %s. Check what it is connected "
-               "to.\n",
-               opts.command.c_str(), std::strerror(errno));
+  std::fprintf(
+    stderr, "covey: %s: cannot read stdin: %s. Check the input file or pipe.\n",
+    opts.command.c_str(), std::strerror(errno));
   return false;
 }
 
@@ -109,7 +108,7 @@ int run_put(const options& opts, client& kv) {
   if (!r.ok() || r.applied)
     return finish_write(opts, opts.key, r);
   std::fprintf(stderr, "covey: put: nothing was written: the key has %s.\n",
-               opts.if_absent ? "a value" : "another value, or none");
+               opts.if_absent ? "a value" : "a different value or no value");
   return exits::not_found;
 }
 

@@ -99,8 +99,9 @@ int restore_run::make(const backup_keyspace& ks) {
   if (auto code = static_cast<errc>(reply.code()); code != errc::none)
     return report("restore",
                   {code,
-                   "keyspace " + request.name() + " cannot be added: "
-                     + reply.text() + " (--replication gives it another)",
+                   "keyspace " + request.name()
+                     + " cannot be added: " + reply.text()
+                     + " (use --replication to override its replication)",
                    false, false});
   return exits::done;
 }
@@ -114,11 +115,11 @@ int restore_run::check_empty(const std::string& name) {
     if (!page.ok())
       return report("restore", {page.code, page.text, false, false});
     if (!page.entries.empty())
-      return stop("keyspace " + name
-                    + " has keys already. --as NAME gives the data to a new "
-                      "one; --continue goes on with a restore that was "
-                      "interrupted",
-                  exits::rejected);
+      return stop(
+        "keyspace " + name
+          + " is not empty. Use --as NAME to restore into a new keyspace, or "
+            "--continue to resume an interrupted restore",
+        exits::rejected);
   }
   return exits::done;
 }
@@ -134,10 +135,11 @@ int restore_run::make_ready(const backup_keyspace& ks,
     return make(ks);
   // Several values of a key would stay where the last write wins.
   if (found->policy() != ks.settings.policy())
-    return stop("keyspace " + name + " has policy " + found->policy()
-                  + " here, and " + ks.settings.policy()
-                  + " in the backup: --as NAME gives the data to a new one",
-                exits::rejected);
+    return stop(
+      "keyspace " + name + " has policy " + found->policy()
+        + " in the cluster but " + ks.settings.policy()
+        + " in the backup: use --as NAME to restore into a new keyspace",
+      exits::rejected);
   return opts_.go_on ? exits::done : check_empty(name);
 }
 
@@ -163,12 +165,12 @@ void restore_run::warn_of_settings(const backup_keyspace& ks,
   if (!flags.empty())
     std::fprintf(stderr,
                  "covey: restore: keyspace %s keeps its settings: %s. To apply "
-                 "the backup's, run 'covey keyspace alter %s%s'.\n",
+                 "the backup's settings, run 'covey keyspace alter %s%s'.\n",
                  name, differences.c_str(), name, flags.c_str());
   if (opts_.replication.empty() && here.replication() != saved.replication())
     std::fprintf(stderr,
                  "covey: restore: keyspace %s keeps replication %s (backup: "
-                 "%s). 'covey keyspace alter' changes it.\n",
+                 "%s). Use 'covey keyspace alter' to change it.\n",
                  name, here.replication().c_str(), saved.replication().c_str());
   if (here.hash_tags() != saved.hash_tags())
     std::fprintf(stderr,
@@ -196,8 +198,9 @@ int restore_run::check_begun(const backup_keyspace& ks) {
   if (!opts_.go_on || !opts_.at.empty() || begun.empty() || begun == newest)
     return exits::done;
   return stop("keyspace " + name_of(ks) + " was being restored from backup "
-                + begun + ", and " + newest + " is newer: --at " + begun
-                + " goes on with that, --at " + newest + " takes the newer one",
+                + begun + ", but " + newest + " is newer: use --at " + begun
+                + " to resume the original restore, or --at " + newest
+                + " to switch to the newer backup",
               exits::usage);
 }
 
@@ -205,8 +208,8 @@ void restore_run::note_begin(const backup_keyspace& ks) {
   std::string why;
   if (!opts_.go_on && !note_of(ks).write(chain_.back().id, why))
     std::fprintf(stderr,
-                 "covey: restore: %s. If this is interrupted, --continue "
-                 "leaves out keys that were deleted.\n",
+                 "covey: restore: %s. If the restore is interrupted, "
+                 "--continue will skip keys that were deleted.\n",
                  why.c_str());
 }
 
@@ -274,9 +277,10 @@ int restore_run::tell(const backup_keyspace& ks,
     std::string line = name_of(ks) + ": " + text(counts.acknowledged) + " of "
                        + text(ks.keys) + " keys";
     if (expired_ > 0)
-      line += ", " + text(expired_) + " have expired since";
+      line += ", " + text(expired_) + " expired since the backup";
     if (counts.deleted > 0)
-      line += ", " + text(counts.deleted) + " were deleted here and stay so";
+      line += ", " + text(counts.deleted)
+              + " skipped because they were deleted in the cluster";
     if (counts.hidden > 0)
       line += ", " + text(counts.hidden) + " still read as deleted";
     if (counts.failures() > 0)
@@ -284,18 +288,20 @@ int restore_run::tell(const backup_keyspace& ks,
     print(line + '\n');
   }
   if (!damage_.empty() && !opts_.skips_damage)
-    return stop(damage_.front() + ". --skip-damaged restores what is sound",
+    return stop(damage_.front()
+                  + ". Use --skip-damaged to restore the undamaged data",
                 exits::unavailable);
   for (const auto& x : damage_)
     stop(x, exits::unavailable);
   if (was_interrupted())
-    return stop("interrupted. --continue goes on with it", exits::unavailable);
+    return stop("interrupted. Use --continue to resume", exits::unavailable);
   if (!damage_.empty())
-    return stop("what the backup lacks is missing, or as an older one has it",
+    return stop("keys in the damaged parts are missing or have their values "
+                "from an older backup",
                 exits::unavailable);
   if (counts.failures() > 0
       || counts.acknowledged + counts.deleted + expired_ != ks.keys)
-    return stop("not all keys are back. Restore again with --continue",
+    return stop("some keys were not restored. Retry with --continue",
                 exits::unavailable);
   return exits::done;
 }
@@ -315,7 +321,7 @@ int restore_run::run() {
                   + opts_.request.keyspace,
                 exits::usage);
   if (!opts_.as.empty() && wanted.size() != 1)
-    return stop("--as is for one keyspace: name it with --keyspace",
+    return stop("--as requires a single keyspace: select one with --keyspace",
                 exits::usage);
   auto status = kv_.status(opts_.request);
   if (auto code = static_cast<errc>(status.code()); code != errc::none)

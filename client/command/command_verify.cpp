@@ -94,7 +94,8 @@ int run_verify(const options& opts) {
       && std::find(ids.begin(), ids.end(), opts.at) == ids.end())
     why = "there is no backup " + opts.at + " in '" + opts.directory + "'";
   if (!why.empty()) {
-    std::fprintf(stderr, "covey: verify: %s. 'covey backup' makes one.\n",
+    std::fprintf(stderr,
+                 "covey: verify: %s. Run 'covey backup' to create one.\n",
                  why.c_str());
     return exits::not_found;
   }

@@ -90,8 +90,8 @@ void stop_on_signals(inbox& news) {
 
 int output_failed() {
   std::fprintf(stderr,
-               "covey: watch: cannot write to stdout: %s. The watch has ended: "
-               "check where it goes, then start again.\n",
+               "covey: watch: cannot write to stdout: %s. Check the output "
+               "file or pipe, then restart the watch.\n",
                std::strerror(output_error()));
   return exits::unavailable;
 }
@@ -99,8 +99,8 @@ int output_failed() {
 void warn_of_left_out(size_t n) {
   if (n > 0)
     std::fprintf(stderr,
-                 "covey: watch: %zu more members are not watched: %zu is the "
-                 "most. Watch the others with --only-given.\n",
+                 "covey: watch: %zu more members are not watched: the limit is "
+                 "%zu. Watch the others with --only-given.\n",
                  n, max_watched_nodes);
 }
 
@@ -148,9 +148,8 @@ int watch_on(const options& opts, watcher& nodes, inbox& news) {
     if (auto n = nodes.left_out(); n != left_out)
       warn_of_left_out(left_out = n);
     if (news.overflow()) {
-      std::fprintf(stderr,
-                   "covey: watch: stdout is read too slowly, and events "
-                   "were lost. Start again.\n");
+      std::fprintf(stderr, "covey: watch: events were lost because stdout was "
+                           "read too slowly. Restart the watch.\n");
       return exits::unavailable;
     }
   }

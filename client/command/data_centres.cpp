@@ -95,18 +95,18 @@ std::string data_centre_lags::str() const {
               + (x.lacks.hints > 0 ? " is behind " : " may be behind ")
               + called(x.behind);
     if (x.lacks.hints > 0)
-      result += ": " + std::to_string(x.lacks.hints) + " hints wait for it, "
+      result += ": " + std::to_string(x.lacks.hints) + " hints pending, "
                 + show_bytes(x.lacks.bytes);
     if (x.lacks.waiting_s > 0)
-      result += ", the oldest for " + show_seconds(x.lacks.waiting_s);
+      result += ", oldest at most " + show_seconds(x.lacks.waiting_s);
     if (!silent.empty())
-      result += "; no answer from " + names_text(silent);
+      result += "; no response from " + names_text(silent);
     result += '\n';
   }
   if (marked_slots_ > 0)
     result += std::to_string(marked_slots_)
-              + " slots are marked for repair: members lack more there than "
-                "hints tell\n";
+              + " slots are marked for repair: replicas are missing writes "
+                "that hints do not cover\n";
   return result.empty() ? "all data centres are up to date with each other\n"
                         : result;
 }

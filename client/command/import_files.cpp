@@ -65,11 +65,9 @@ bool import_files::open(const options& opts, std::string& why) {
   ::fstat(input, &read);
   for (const auto* written : {&opts.ack_log, &opts.rejects})
     if (!written->empty() && is_file(*written, read)) {
-      why = "'" + *written
-            + "' is the file to import: nothing was written to "
-              "it. Give "
+      why = "'" + *written + "' is the input file and was left unchanged. Give "
             + (written == &opts.rejects ? "--rejects" : "--ack-log")
-            + " another one";
+            + " a different file";
       return false;
     }
   if (!opts.skip_acked.empty() && !begins_log(opts)
@@ -86,7 +84,7 @@ bool import_files::open(const options& opts, std::string& why) {
   for (const auto& other : {opts.ack_log, opts.skip_acked})
     if (!other.empty() && is_file(opts.rejects, other)) {
       why = "'" + opts.rejects
-            + "' has what was acknowledged. Give --rejects another file";
+            + "' is the acknowledgement log. Give --rejects a different file";
       return false;
     }
   rejects.reset(std::fopen(opts.rejects.c_str(), "we"));

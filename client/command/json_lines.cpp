@@ -49,7 +49,7 @@ bool take_bytes(const nlohmann::json& object, const std::string& name,
   auto text = find_field(object, name);
   auto coded = find_field(object, name + "64");
   if ((text == object.end()) == (coded == object.end())) {
-    why = "needs one of \"" + name + "\" and \"" + name + "64\"";
+    why = "expected exactly one of \"" + name + "\" and \"" + name + "64\"";
     return false;
   }
   const auto& field = text != object.end() ? *text : *coded;
@@ -75,10 +75,11 @@ bool take_bytes(const nlohmann::json& object, const std::string& name,
 
 std::string why_not_json(std::string_view line) {
   if (!is_utf8(line))
-    return "not UTF-8: convert the file, as with iconv -f LATIN1 -t UTF-8";
+    return "not UTF-8: convert the file, for example with iconv -f LATIN1 -t "
+           "UTF-8";
   static constexpr std::pair<std::string_view, const char*> causes[] = {
-    {"}\r{",
-     "lines end with CR alone: convert the file, as with tr '\\r' '\\n'"},
+    {"}\r{", "lines end with CR alone: convert the file, for example with tr "
+             "'\\r' '\\n'"},
     {"NaN", "not JSON: write null instead of NaN"},
     {"Infinity", "not JSON: write null instead of Infinity"},
     {",}", "not JSON: remove the comma before '}'"},
@@ -90,7 +91,7 @@ std::string why_not_json(std::string_view line) {
   auto begin = line.find_first_not_of(" \t");
   auto is_table = begin != std::string_view::npos && line[begin] != '{'
                   && line.find_first_of(",;\t") != std::string_view::npos;
-  return is_table ? "not JSON, but perhaps CSV: a line has to be "
+  return is_table ? "not JSON, possibly CSV: each line must have the form "
                     "{\"key\":\"...\",\"value\":\"...\"}"
                   : "not JSON";
 }

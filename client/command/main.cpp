@@ -87,9 +87,8 @@ int main(int argc, char** argv) {
       return *code;
     return run(std::get<options>(parsed));
   } catch (const std::exception& failure) {
-    std::fprintf(
-      stderr, "covey: %s. This is a fault of the command: please report it.\n",
-      failure.what());
+    std::fprintf(stderr, "covey: %s. This is a bug: please report it.\n",
+                 failure.what());
     return 70;
   }
 }

@@ -25,11 +25,12 @@ std::string make_decimal(std::string& text, bool is_signed) {
   auto end = std::min(text.find_first_not_of("0123456789", begin), text.size());
   auto is_hex = end < text.size() && (text[end] == 'x' || text[end] == 'X');
   if (end == begin || is_hex || (minus && !is_signed))
-    return "'" + text + "' is no number" + (is_signed ? "" : " from 0 on");
+    return "'" + text + "' is not a number"
+           + (is_signed ? "" : " greater than or equal to 0");
   auto first = std::min(text.find_first_not_of('0', begin), end - 1);
   auto digits = (minus ? "-" : "") + text.substr(first, end - first);
   if (is_signed ? !fits<int64_t>(digits) : !fits<uint64_t>(digits))
-    return "'" + text + "' is beyond 64 bits";
+    return "'" + text + "' does not fit in 64 bits";
   text = digits + text.substr(end);
   return {};
 }

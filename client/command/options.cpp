@@ -12,20 +12,21 @@ namespace covey::client {
 namespace {
 
 constexpr const char* description
-  = "covey talks to a cluster of coveyd: put and get keys, import and export,\n"
-    "look at the members and at the ring, and watch the nodes.";
+  = "covey manages a covey cluster from the command line: read and write keys, "
+    "import\n"
+    "and export data, take backups, change membership and monitor nodes.";
 
 constexpr const char* footer = R"(
 Consistency levels: ONE, TWO, THREE, QUORUM, ALL, LOCAL_ONE, LOCAL_QUORUM,
-EACH_QUORUM, or a number of replicas from 1 to 16. None: what the keyspace says.
+EACH_QUORUM, or a number of replicas from 1 to 16. The keyspace sets the default.
 
-A key or a value that starts with '-' goes after '--'.
+Put '--' before a key or value that starts with '-'.
 
 Exit codes:
-  0  done
+  0  success
   1  not found
-  2  usage
-  3  unavailable, timed out, overloaded, or not all that was asked for
+  2  usage error
+  3  unavailable, timed out, overloaded, or only partly completed
   4  the key has siblings
   5  rejected: too large, unknown keyspace, bad value
 
@@ -37,18 +38,18 @@ Examples:
   covey put cart merged --context TOKEN
   covey import records.jsonl --ack-log acked.log
   covey export > records.jsonl
-  covey backup /backups/covey         # the second time: what has changed
+  covey backup /backups/covey         # incremental after the first run
   covey restore /backups/covey
   covey keys --prefix user: --limit 100
   covey status
   covey members
   covey ring greeting
   covey keyspace add photos --replication 3
-  covey decommission n4 --dry-run     # how much would move
-  covey moves --rate 20               # copy slots at 20 MB/s
-  covey may-stop n2 --wait-s 300      # before the next node is upgraded
+  covey decommission n4 --dry-run     # estimate the data to move
+  covey moves --rate 20               # rebalance at 20 MB/s
+  covey may-stop n2 --wait-s 300      # wait until n2 is safe to stop
   covey watch                         # until interrupted
-'covey help COMMAND' tells the options of a command.)";
+Run 'covey help COMMAND' for the options of a command.)";
 
 // What CLI11 fills, before it is checked.
 struct raw_options {
@@ -65,25 +66,25 @@ struct raw_options {
 constexpr uint64_t max_ttl_s = 100ull * 366 * 24 * 3600;
 
 void add_ttl(CLI::App& cmd, raw_options& raw) {
-  take_time(*cmd.add_option(
-              "--ttl-s", raw.ttl_s,
-              "Expire the value after so long, in seconds or as 90s, 15m, "
-              "12h,\n7d; 0, the default: as the keyspace says"),
-            max_ttl_s);
+  take_time(
+    *cmd.add_option("--ttl-s", raw.ttl_s,
+                    "Time to live, in seconds or as 90s, 15m, 12h or 7d;\n"
+                    "0 (the default) uses the keyspace's TTL"),
+    max_ttl_s);
 }
 
 void add_prefix(CLI::App& cmd, options& out) {
-  cmd.add_option("--prefix", out.prefix, "Only keys that begin with this")
+  cmd.add_option("--prefix", out.prefix, "Include only keys with this prefix")
     ->option_text("TEXT");
 }
 
 void add_global_options(CLI::App& app, options& out, raw_options& raw) {
   add_cluster_options(app, out, raw.cluster,
-                      "Nodes to begin with, tried in this order; import, "
-                      "export\nand watch find the others",
-                      "'covey status' lists them");
-  app.add_flag("--json", out.json, "Write JSON, for programs");
-  app.set_help_flag("-h,--help", "Print this and exit");
+                      "Seed nodes, tried in order; import, export and watch\n"
+                      "discover the other nodes",
+                      "Keyspace to use; 'covey status' lists the keyspaces");
+  app.add_flag("--json", out.json, "Print machine-readable JSON");
+  app.set_help_flag("-h,--help", "Print this help and exit");
   app.set_version_flag("--version", core::version_line("covey"),
                        "Print the version and exit");
   app.footer(footer);
@@ -93,46 +94,53 @@ void add_key(CLI::App& cmd, options& out, raw_options& raw, bool required) {
   cmd.add_option("KEY", out.key, "The key")
     ->required(required)
     ->option_text(" ");
-  cmd.add_flag("--key64", raw.key64,
-               "KEY is base64, for keys that are not text");
+  cmd.add_flag("--key64", raw.key64, "Decode KEY from base64, for binary keys");
 }
 
 void add_quorum(CLI::App& cmd, raw_options& raw) {
-  auto* strict = cmd.add_flag("--strict", raw.strict,
-                              "Count homes only, whatever the keyspace says");
+  auto* strict
+    = cmd.add_flag("--strict", raw.strict,
+                   "Use a strict quorum: count only the key's replicas,\n"
+                   "regardless of the keyspace setting");
   cmd
     .add_flag("--sloppy", raw.sloppy,
-              "Count fallbacks too, which keep the write for a home that\n"
-              "cannot take it")
+              "Use a sloppy quorum: also count fallback nodes, which store\n"
+              "the write for an unavailable replica")
     ->excludes(strict);
 }
 
 void add_context(CLI::App& cmd, raw_options& raw) {
   cmd
-    .add_option("--context", raw.context,
-                "What 'get --json' printed: the write replaces what that get "
-                "saw,\nand becomes a sibling of everything else")
+    .add_option(
+      "--context", raw.context,
+      "Context from 'get --json'. The write replaces the values that\n"
+      "the get returned; concurrent values remain as siblings")
     ->option_text("TOKEN");
 }
 
 void add_repair(CLI::App& app, raw_options& raw) {
   auto& repair = add_command(
-    app, "repair", "Make the replicas of a node and its peers equal, now",
-    "Nodes compare their replicas by themselves, again and again; this does it "
-    "at\nonce, between the node asked and every other that has slots of its "
-    "own. Ends with\nthis command. With --json the last line counts slots once "
-    "for each peer.\nExit codes: 0 all was compared, 3 something could not "
-    "be.\nExamples:\n  covey --node n3:7101 repair\n"
+    app, "repair", "Synchronise a node's replicas with its peers now",
+    "Nodes run anti-entropy repair periodically. This command starts it "
+    "immediately\n"
+    "between the selected node and every peer that shares slots with it.\n"
+    "Interrupting the command stops the repair. With --json, the last line "
+    "counts\n"
+    "each slot once per peer.\n"
+    "Exit codes: 0 all slots were compared, 3 the repair is incomplete.\n"
+    "Examples:\n"
+    "  covey --node n3:7101 repair\n"
     "  covey repair --slot 0-1023 --json");
   repair
-    .add_option("--slot", raw.slots, "Only these slots; A alone is one slot")
+    .add_option("--slot", raw.slots, "Repair only this slot or range of slots")
     ->option_text("A-B");
 }
 
 void add_commands(CLI::App& app, options& out, raw_options& raw) {
   auto& put = add_command(app, "put", "Write a key",
-                          "Examples:\n  covey put greeting hello\n"
-                          "  covey put greeting - < file   # bytes of stdin\n"
+                          "Examples:\n"
+                          "  covey put greeting hello\n"
+                          "  covey put greeting - < file   # read from stdin\n"
                           "  covey put greeting hi --context TOKEN --ttl-s 60");
   add_key(put, out, raw, true);
   put.add_option("VALUE", out.value, "The value; '-' reads it from stdin")
@@ -141,135 +149,164 @@ void add_commands(CLI::App& app, options& out, raw_options& raw) {
   add_context(put, raw);
   add_quorum(put, raw);
   add_ttl(put, raw);
-  auto* absent = put.add_flag("--if-absent", out.if_absent,
-                              "Only if the key has no value; else exit code 1");
+  auto* absent
+    = put.add_flag("--if-absent", out.if_absent,
+                   "Write only if the key has no value; otherwise exit with 1");
   put
     .add_option("--if-equal", out.if_equal,
-                "Only if the key has this value; else exit code 1")
+                "Write only if the key has this value; otherwise exit with 1")
     ->excludes(absent)
     ->option_text("VALUE");
   auto& increment = add_command(
-    app, "increment", "Add to the number that a key has, and print it",
-    "Each increment counts once, also while nodes fail. Two callers may then "
-    "be told\nthe same number: when a node fails while it is asked.\n"
-    "Examples:\n  covey increment visits\n  covey increment stock -- -3");
+    app, "increment", "Increment a key's integer value and print the result",
+    "Each increment is applied once, even when nodes fail. If a node fails "
+    "during a\n"
+    "request, two callers may receive the same result.\n"
+    "Examples:\n"
+    "  covey increment visits\n"
+    "  covey increment stock -- -3");
   add_key(increment, out, raw, true);
-  increment.add_option("BY", out.by, "How much; 1 unless given")
+  increment.add_option("BY", out.by, "Amount to add (default 1)")
     ->option_text(" ");
-  auto& set = add_command(
-    app, "set", "Write a key, in the place of all values that it has",
-    "Reads the key first. A value that somebody else writes at the same moment "
-    "stays\nbeside this one, until the next 'set' or merge.\n"
-    "Examples:\n  covey set greeting hello\n"
-    "  covey set session - --ttl-s 12h < file");
+  auto& set
+    = add_command(app, "set", "Write a key, replacing all its current values",
+                  "Reads the key first to get its context. A value written "
+                  "concurrently by another\n"
+                  "client remains as a sibling until the next 'set' or merge.\n"
+                  "Examples:\n"
+                  "  covey set greeting hello\n"
+                  "  covey set session - --ttl-s 12h < file");
   add_key(set, out, raw, true);
   set.add_option("VALUE", out.value, "The value; '-' reads it from stdin")
     ->required()
     ->option_text(" ");
   add_quorum(set, raw);
   add_ttl(set, raw);
-  auto& get = add_command(app, "get", "Write the value of a key to stdout",
+  auto& get = add_command(app, "get", "Print the value of a key",
                           "Examples:\n  covey get greeting\n"
                           "  covey get cart --json   # with its context");
   add_key(get, out, raw, true);
-  auto& remove = add_command(
-    app, "delete", "Delete what a key has now",
-    "Without --context the key is read first: values "
-    "written meanwhile stay.\nExamples:\n  covey delete greeting\n"
-    "  covey delete greeting --context TOKEN");
+  auto& remove = add_command(app, "delete",
+                             "Delete the current values of one or more keys",
+                             "Without --context, the key is read first. Values "
+                             "written after that read are\n"
+                             "not deleted.\n"
+                             "Examples:\n"
+                             "  covey delete greeting\n"
+                             "  covey delete greeting --context TOKEN");
   add_key(remove, out, raw, true);
-  remove.add_option("MORE", out.more_keys, "More keys")->option_text("...");
+  remove.add_option("MORE", out.more_keys, "Additional keys to delete")
+    ->option_text("...");
   add_context(remove, raw);
   add_quorum(remove, raw);
   auto& import = add_command(
-    app, "import", "Put every line of a file of JSON lines",
-    "A line is {\"key\":\"...\",\"value\":\"...\"}; key64 and value64 hold "
-    "bytes\n"
-    "that are not text, in base64, and expires_at_ms milliseconds since 1970.\n"
-    "Lines of one key take effect in their order. JSON arrays, gzip and UTF-16 "
-    "are\nread, too.\n"
-    "Examples:\n  covey import records.jsonl\n"
+    app, "import", "Import records from a JSON Lines file",
+    "Each line has the form {\"key\":\"...\",\"value\":\"...\"}. Use key64 "
+    "and\n"
+    "value64 for base64-encoded binary data, and expires_at_ms for an expiry "
+    "time in\n"
+    "milliseconds since 1970. Lines with the same key are applied in order. "
+    "JSON\n"
+    "arrays, gzip and UTF-16 are also accepted.\n"
+    "Examples:\n"
+    "  covey import records.jsonl\n"
     "  covey import records.jsonl --ack-log acked.log --skip-acked acked.log");
-  import.add_option("FILE", out.file, "The file; '-' is stdin")
+  import.add_option("FILE", out.file, "Input file; '-' reads stdin")
     ->required()
     ->option_text(" ");
   import
     .add_option("--in-flight", out.in_flight,
-                "Writes that may be on their way at once")
+                "Maximum number of concurrent writes")
     ->check(CLI::Range(1u, 10'000u))
     ->option_text("1..10000 (default 512)");
   import
     .add_option("--ack-log", out.ack_log,
-                "Append a line for each acknowledged write to this file: its "
-                "key in\nbase64. FILE.marks gets a hash of each record")
+                "Append the base64 key of each acknowledged write to FILE,\n"
+                "and a hash of each record to FILE.marks")
     ->option_text("FILE");
   import
     .add_option("--skip-acked", out.skip_acked,
-                "Skip what this file, which --ack-log wrote, says is written,\n"
-                "and what the interrupted import wrote without hearing of it.\n"
-                "It may be that of --ack-log, also before there is one")
+                "Resume an import: skip records listed in this --ack-log file\n"
+                "and records written without an acknowledgement. May be the\n"
+                "same file as --ack-log, even if it does not exist yet")
     ->option_text("FILE");
   import
     .add_option("--rejects", out.rejects,
-                "Write the records that were not taken to this file, which can "
-                "be\nmended and imported")
+                "Save rejected records to this file, so that you can fix\n"
+                "and import them later")
     ->option_text("FILE");
   add_quorum(import, raw);
-  import.add_flag(
-    "--overwrite", out.overwrite,
-    "Replace the values that keys have (reads them first); without\n"
-    "it a record becomes their sibling");
-  auto& dump = add_command(
-    app, "export", "Write every key of the keyspace to stdout as JSON lines",
-    "Example:\n  covey --keyspace users export > users.jsonl");
+  import.add_flag("--overwrite", out.overwrite,
+                  "Read each key first and replace its values; by default,\n"
+                  "imported records become siblings of existing values");
+  auto& dump
+    = add_command(app, "export", "Export the keyspace to stdout as JSON Lines",
+                  "Example:\n  covey --keyspace users export > users.jsonl");
   add_prefix(dump, out);
-  auto& keys
-    = add_command(app, "keys", "Write the keys of the keyspace to stdout",
-                  "One a line, in no order that people know.\n"
-                  "Example:\n  covey keys --prefix user: --limit 100");
+  auto& keys = add_command(app, "keys", "List the keys in the keyspace",
+                           "Prints one key per line, unsorted.\n"
+                           "Example:\n"
+                           "  covey keys --prefix user: --limit 100");
   add_prefix(keys, out);
-  keys.add_option("--limit", out.limit, "No more than so many")
+  keys.add_option("--limit", out.limit, "Maximum number of keys to list")
     ->option_text("N");
-  auto& count = add_command(app, "count", "Count the keys of the keyspace",
-                            "Reads all of them.\nExample:\n"
+  auto& count = add_command(app, "count", "Count the keys in the keyspace",
+                            "Scans the entire keyspace.\n"
+                            "Example:\n"
                             "  covey --keyspace users count");
   add_prefix(count, out);
   add_command(app, "status", "Show members, keyspaces and statistics",
-              "Where members are in several data centres, all of them are "
-              "asked, for 2 s at\nmost, how far one is behind another: hints "
-              "that wait, each for one key that one\nmember misses.\n"
-              "Example:\n  covey --node n2:7101 status");
-  add_command(
-    app, "members", "Show who is up, and how far changes of members are",
-    "FOR tells since when, ACCORDING TO who does not hear the member: "
-    "one is\nenough for 'suspect', two of those who watch it for "
-    "'down'. HEARTBEAT is the\nage of its newest one that the node "
-    "knows.\nExamples:\n  covey members\n"
-    "  covey --node n2:7101 members --json   # as n2 sees them");
+              "In a cluster with several data centres, also queries every "
+              "member (for up to 2\n"
+              "s) to report replication lag. Lag is shown as pending hints; "
+              "each hint is one\n"
+              "key that one member is missing.\n"
+              "Example:\n"
+              "  covey --node n2:7101 status");
+  add_command(app, "members",
+              "Show member health and the progress of membership changes",
+              "FOR is the time spent in the current state. ACCORDING TO lists "
+              "the nodes that\n"
+              "cannot reach the member: one report makes it 'suspect', and "
+              "reports from two of\n"
+              "its monitoring nodes make it 'down'. HEARTBEAT is the age of "
+              "the member's\n"
+              "latest heartbeat known to the queried node.\n"
+              "Examples:\n"
+              "  covey members\n"
+              "  covey --node n2:7101 members --json   # as n2 sees them");
   auto& ring
-    = add_command(app, "ring", "Show who owns how much, or where a key lies",
+    = add_command(app, "ring", "Show slot ownership, or the replicas of a key",
                   "Examples:\n  covey ring\n  covey ring greeting");
   add_key(ring, out, raw, false);
   add_member_changes(app, out);
   add_keyspace_command(app, out, raw.keyspace);
   auto& may_stop = add_command(
-    app, "may-stop", "Say whether a node can be stopped now, as for an upgrade",
-    "Asks every other member: all have to be up, see each other, and have been "
-    "given\nwhat they missed. Exit codes: 0 it can, 3 not yet, and stderr says "
-    "why.\nExample:\n  covey may-stop n2 --wait-s 300 && ssh n2 systemctl "
-    "restart covey");
-  may_stop.add_option("NAME", out.key, "The member")
+    app, "may-stop",
+    "Check whether a node is safe to stop, for example to upgrade it",
+    "Queries all other members. They must be up, able to reach each other, "
+    "and\n"
+    "caught up on missed writes.\n"
+    "Exit codes: 0 safe to stop, 3 not safe yet (reasons are printed to "
+    "stderr).\n"
+    "Example:\n"
+    "  covey may-stop n2 --wait-s 300 && ssh n2 systemctl restart covey");
+  may_stop.add_option("NAME", out.key, "Member name")
     ->required()
     ->option_text(" ");
   may_stop
-    .add_option("--wait-s", out.for_s, "Wait until it can, at most so long")
+    .add_option("--wait-s", out.for_s,
+                "Maximum time to wait for the node to become safe to stop")
     ->option_text("SECONDS");
   add_repair(app, raw);
   add_moves(app, out);
   add_backups(app, out);
-  add_command(app, "clients", "Show who asks a node for how much",
-              "Those with the most requests first, since they connected.\n"
-              "Example:\n  covey --node n2:7101 clients");
+  add_command(app, "clients", "List a node's clients and their request counts",
+              "Clients are sorted by the number of requests since they "
+              "connected, highest\n"
+              "first. Redis clients are not included.\n"
+              "Example:\n"
+              "  covey --node n2:7101 clients");
   add_watch(app, out);
   add_autoscale(app, out);
 }
@@ -286,9 +323,8 @@ void check_slots(options& out, const std::string& text) {
   auto first = number(text.substr(0, dash));
   auto last = dash == std::string::npos ? first : number(text.substr(dash + 1));
   if (first > last || last >= core::slot_count)
-    throw CLI::ValidationError("--slot",
-                               "give a slot from 0 to 16383, or two with a "
-                               "dash: 0-1023");
+    throw CLI::ValidationError(
+      "--slot", "expected a slot from 0 to 16383, or a range such as 0-1023");
   out.first_slot = static_cast<uint16_t>(first);
   out.last_slot = static_cast<uint16_t>(last);
 }
@@ -307,9 +343,8 @@ void check(options& out, const raw_options& raw) {
       throw CLI::ValidationError(
         "--context",
         raw.context->empty()
-          ? "is empty: the get before it has failed, or found nothing"
-          : "not base64; give what 'get --json' "
-            "printed");
+          ? "is empty: check whether the preceding get failed or found no key"
+          : "not base64; use the context printed by 'get --json'");
     out.request.context = std::move(*context);
   }
   if (raw.key64) {
@@ -323,8 +358,8 @@ void check(options& out, const raw_options& raw) {
   out.value_from_stdin
     = (out.command == "put" || out.command == "set") && out.value == "-";
   if (!out.more_keys.empty() && (raw.key64 || raw.context))
-    throw CLI::ValidationError(
-      "KEY", "--key64 and --context are for one key at a time");
+    throw CLI::ValidationError("KEY",
+                               "--key64 and --context require a single key");
 }
 
 } // namespace
@@ -334,9 +369,10 @@ CLI::App& add_command(CLI::App& app, const char* name, const char* help,
   auto& cmd = *app.add_subcommand(name, help);
   cmd.fallthrough();
   cmd.footer(std::string{"\n"} + examples
-             + "\nWith every command: --node HOST:PORT,... --keyspace NAME "
-               "--consistency LEVEL\n--timeout-ms N --json; 'covey --help' "
-               "explains them, the levels and the exit codes.");
+             + "\nGlobal options include --node, --keyspace, --consistency, "
+               "--timeout-ms and --json.\n"
+               "Run 'covey --help' for all global options, consistency levels "
+               "and exit codes.");
   return cmd;
 }
 
@@ -363,7 +399,7 @@ std::variant<options, int> parse_options(int argc, const char* const* argv) {
     return 0;
   } catch (const CLI::ParseError& wrong) {
     std::cerr << "covey: usage: " << wrong.what()
-              << ". Run 'covey --help' for how to use it.\n";
+              << ". Run 'covey --help' for usage.\n";
     return 2;
   }
   return result;

@@ -21,22 +21,21 @@ void add_goals(CLI::App& cmd, core::scaling_goals& goals) {
           ->check(CLI::Range(1u, 95u))
           ->option_text(usual);
       };
-  share("--busy", &goals.busy, "Part of the time that processors may be busy",
-        "PERCENT");
-  share("--disk", &goals.disk, "Part of a disk that may be full", "PERCENT");
+  share("--busy", &goals.busy, "Target maximum CPU utilisation", "PERCENT");
+  share("--disk", &goals.disk, "Target maximum disk usage", "PERCENT");
   cmd
     .add_option_function<uint32_t>(
       "--p99-ms",
       [&goals](uint32_t ms) {
         goals.p99_us = uint64_t{ms} * 1000;
       },
-      "What 99 of 100 requests may take in the nodes")
+      "Target p99 request latency, measured on the nodes")
     ->check(CLI::Range(1u, 60'000u))
     ->option_text("MILLISECONDS");
-  cmd.add_option("--least", goals.least_nodes, "Never have fewer nodes")
+  cmd.add_option("--least", goals.least_nodes, "Minimum number of nodes")
     ->check(CLI::Range(1u, 1000u))
     ->option_text("NODES");
-  cmd.add_option("--most", goals.most_nodes, "Never have more nodes")
+  cmd.add_option("--most", goals.most_nodes, "Maximum number of nodes")
     ->check(CLI::Range(1u, 1000u))
     ->option_text("NODES");
 }
@@ -44,14 +43,14 @@ void add_goals(CLI::App& cmd, core::scaling_goals& goals) {
 } // namespace
 
 void add_autoscale(CLI::App& app, options& out) {
-  auto& cmd = add_command(
-    app, "autoscale", "Say whether there are enough nodes, and who sees to it",
-    "Nodes are added and retired by themselves once a member has "
-    "autoscale.program in\nits configuration: docs/how-to/operating.md, "
-    "\"Enough "
-    "nodes?\".\n"
-    "Examples:\n  covey autoscale plan --busy 50\n"
-    "  covey autoscale pause");
+  auto& cmd = add_command(app, "autoscale",
+                          "Show scaling advice and control the autoscaler",
+                          "Nodes are added and retired automatically once "
+                          "autoscale.program is set on at\n"
+                          "least one member. See docs/how-to/autoscale.md.\n"
+                          "Examples:\n"
+                          "  covey autoscale plan --busy 50\n"
+                          "  covey autoscale pause");
   cmd.require_subcommand(1);
   auto add = [&](const char* name, const char* help) -> CLI::App& {
     auto& sub = *cmd.add_subcommand(name, help);
@@ -61,14 +60,15 @@ void add_autoscale(CLI::App& app, options& out) {
     });
     return sub;
   };
-  add_goals(add("plan",
-                "What every member has to do, and what should be done by "
-                "the cluster's goals, or others; changes nothing"),
-            out.scaling.goals);
-  add("status", "Who adds and retires nodes, what it thinks, and what it did");
-  add("pause", "Have no more nodes added or retired until 'resume'");
-  add("resume", "Have it go on");
-  add("end", "Name nobody any more: before going back to an older version");
+  add_goals(
+    add("plan",
+        "Show each member's load and scaling advice without applying it"),
+    out.scaling.goals);
+  add("status",
+      "Show the autoscaler's leader, current state and recent actions");
+  add("pause", "Stop adding and retiring nodes until 'resume'");
+  add("resume", "Resume autoscaling after 'pause'");
+  add("end", "Clear the autoscaler's leader before a downgrade");
 }
 
 } // namespace covey::client

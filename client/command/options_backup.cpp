@@ -8,71 +8,83 @@ namespace covey::client {
 namespace {
 
 void add_directory(CLI::App& cmd, options& out) {
-  cmd.add_option("DIR", out.directory, "The directory of the backups")
+  cmd.add_option("DIR", out.directory, "Backup directory")
     ->required()
     ->option_text(" ");
 }
 
 void add_restore(CLI::App& app, options& out) {
   auto& cmd = add_command(
-    app, "restore", "Give a cluster what a backup has",
-    "Any cluster: of other nodes, of more or less of them, or the one that it "
-    "is of.\nKeyspaces that are missing are added. Values, siblings, expiry "
-    "and "
-    "contexts are as\nthey were.\nExamples:\n"
+    app, "restore", "Restore a backup into a cluster",
+    "Restores into the original cluster or any other, of any size. Missing "
+    "keyspaces\n"
+    "are created. Values, siblings, expiry times and contexts are preserved.\n"
+    "Examples:\n"
     "  covey --node new1:7101 restore /backups/covey\n"
     "  covey --keyspace users restore /backups/covey --as users-monday");
   add_directory(cmd, out);
   cmd
-    .add_option("--at", out.at, "This backup, as 'covey verify DIR' lists them")
+    .add_option("--at", out.at,
+                "Backup to restore; 'covey verify DIR' lists the IDs")
     ->option_text("ID (default: the newest)");
-  cmd.add_option("--as", out.as, "Another name for the keyspace")
+  cmd.add_option("--as", out.as, "Restore the keyspace under this name")
     ->option_text("NAME");
   cmd
     .add_option("--replication", out.replication,
-                "Of keyspaces that it adds, as for 'keyspace add'")
+                "Replication for newly created keyspaces, as in 'keyspace add'")
     ->check([](const std::string& x) {
-      return core::parse_replication(x) ? std::string{}
-                                        : "'" + x
-                                            + "' is neither a number from 1 to "
-                                              "16 nor as in dc1:3,dc2:2";
+      return core::parse_replication(x)
+               ? std::string{}
+               : "'" + x
+                   + "' is invalid; use a number from 1 to 16, or a count per "
+                     "data centre such as dc1:3,dc2:2";
     })
     ->option_text("N or DC:N,...");
   cmd
     .add_option("--in-flight", out.in_flight,
-                "Keys that may be on their way at once")
+                "Maximum number of keys to restore concurrently")
     ->check(CLI::Range(1u, 10'000u))
     ->option_text("1..10000 (default 512)");
   cmd.add_flag("--continue", out.go_on,
-               "Into keyspaces that have keys: only those that are missing");
+               "Allow non-empty keyspaces and restore only missing keys");
   cmd.add_flag("--skip-damaged", out.skips_damage,
-               "Leave out what is damaged in the backup");
+               "Skip damaged parts of the backup");
 }
 
 } // namespace
 
 void add_backups(CLI::App& app, options& out) {
-  auto& backup = add_command(
-    app, "backup", "Copy all keys of the cluster to files",
-    "Reads each key from a QUORUM: what was acknowledged before the beginning "
-    "is in it.\nWhere DIR has a backup, only what has changed since is "
-    "written.\nExamples:\n  covey backup /backups/covey\n"
-    "  covey backup /backups/covey --full --rate 100");
+  auto& backup = add_command(app, "backup",
+                             "Back up all keys in the cluster to a directory",
+                             "Reads each key at QUORUM to capture writes "
+                             "acknowledged before the backup\n"
+                             "started. If DIR already contains a backup, the "
+                             "new backup is incremental: it\n"
+                             "stores only the changes.\n"
+                             "Examples:\n"
+                             "  covey backup /backups/covey\n"
+                             "  covey backup /backups/covey --full --rate 100");
   add_directory(backup, out);
   backup.add_flag("--full", out.full,
-                  "All of it, so that older backups can go");
+                  "Take a full backup that does not depend on older backups");
   backup
     .add_option("--rate", out.rate_mb_per_s,
-                "Read no more than so many MB/s, for the sake of others")
+                "Maximum read rate in MB/s, to limit the impact on clients")
     ->check(CLI::Range(1u, 100'000u))
     ->option_text("MB (default 20)");
   add_restore(app, out);
-  auto& verify = add_command(
-    app, "verify", "Say which backups are there, and whether they are sound",
-    "Reads all of them, and needs no node.\nExit codes: 0 all are, 1 there is "
-    "none, 3 one is not.\nExample:\n  covey verify /backups/covey");
+  auto& verify
+    = add_command(app, "verify", "List backups and check their integrity",
+                  "Reads every backup in DIR and marks valid ones as 'sound'. "
+                  "No running node is\n"
+                  "needed.\n"
+                  "Exit codes: 0 all backups are valid, 1 no backup found, 3 a "
+                  "backup is damaged.\n"
+                  "Example:\n"
+                  "  covey verify /backups/covey");
   add_directory(verify, out);
-  verify.add_option("--at", out.at, "Only this one")->option_text("ID");
+  verify.add_option("--at", out.at, "Verify only this backup")
+    ->option_text("ID");
 }
 
 } // namespace covey::client

@@ -16,22 +16,22 @@ void add_keyspace_options(CLI::App& cmd, options& out,
   auto text = [&](const char* name, std::string* to, const char* help) {
     return cmd.add_option(name, *to, help);
   };
-  text("NAME", out.change.mutable_name(), "The keyspace")
+  text("NAME", out.change.mutable_name(), "Keyspace name")
     ->required()
     ->option_text(" ");
   text("--replication", out.change.mutable_replication(),
-       "Replicas in all, or for each data centre")
+       "Number of replicas, in total or per data centre")
     ->option_text("N or DC:N,...");
   text("--policy", out.change.mutable_policy(),
-       "What becomes of concurrent writes")
+       "Conflict policy: keep siblings, or last write wins")
     ->check(CLI::IsMember({"siblings", "lww"}))
     ->option_text("siblings|lww");
-  text("--read", &raw.read_level, "Consistency of reads that state none")
+  text("--read", &raw.read_level, "Default consistency level for reads")
     ->option_text("LEVEL");
-  text("--write", &raw.write_level, "Consistency of writes that state none")
+  text("--write", &raw.write_level, "Default consistency level for writes")
     ->option_text("LEVEL");
   text("--write-quorum", &raw.write_quorum,
-       "Whether writes that say neither count fallbacks")
+       "Default write quorum; sloppy also counts fallback nodes")
     ->check(CLI::IsMember({"sloppy", "strict"}))
     ->option_text("sloppy|strict");
   take_time(*cmd.add_option_function<uint64_t>(
@@ -40,11 +40,11 @@ void add_keyspace_options(CLI::App& cmd, options& out,
                 out.change.set_has_ttl(true);
                 out.change.set_default_ttl_s(ttl);
               },
-              "Age at which values expire by themselves, in seconds or as "
-              "90s,\n15m, 12h, 7d; 0: never"),
+              "Default time to live, in seconds or as 90s, 15m, 12h or 7d;\n"
+              "0 disables expiry"),
             core::max_default_ttl_s);
   text("--hash-tags", &raw.hash_tags,
-       "Whether keys are placed by their part in {braces}, if any")
+       "Place each key by its hash tag, the part in {braces}, if any")
     ->check(CLI::IsMember({"on", "off"}))
     ->option_text("on|off");
   cmd
@@ -53,7 +53,7 @@ void add_keyspace_options(CLI::App& cmd, options& out,
       [&out](int64_t) {
         out.change.set_dry_run(true);
       },
-      "Only say what would be changed")
+      "Show the planned change without applying it")
     ->option_text(" ");
 }
 
@@ -62,11 +62,11 @@ void add_deletion(CLI::App& keyspace, options& out, const char* name,
                   const char* help, bool removes) {
   auto& cmd = *keyspace.add_subcommand(name, help);
   cmd.fallthrough();
-  cmd.add_option("NAME", *out.change.mutable_name(), "The keyspace")
+  cmd.add_option("NAME", *out.change.mutable_name(), "Keyspace name")
     ->required()
     ->option_text(" ");
   cmd.add_flag("--yes", out.is_sure,
-               "What is deleted does not come back: 'covey backup' first");
+               "Confirm permanent deletion; consider 'covey backup' first");
   cmd.callback([&out, removes] {
     out.change.set_alter(true);
     out.change.set_empty(true);
@@ -79,8 +79,8 @@ core::consistency parse_level(const char* option, const std::string& text) {
     return {};
   auto result = core::parse_consistency(text);
   if (!result || result->level == core::consistency_level::keyspace_default)
-    throw CLI::ValidationError(option, "'" + text
-                                         + "' is no level; see 'covey --help'");
+    throw CLI::ValidationError(
+      option, "'" + text + "' is not a consistency level; see 'covey --help'");
   return *result;
 }
 
@@ -90,11 +90,14 @@ void add_keyspace_command(CLI::App& app, options& out,
                           raw_keyspace_options& raw) {
   auto& cmd = add_command(
     app, "keyspace", "Add, alter, empty, remove and list keyspaces",
-    "A majority of the members decides; the command waits for that, at most\n"
-    "--timeout-ms. Another replication begins to hold when all data is where "
-    "it\nbelongs; the cluster serves meanwhile. Policy and hash tags stay as "
-    "they are.\n"
-    "Examples:\n  covey keyspace add photos --replication 3 --dry-run\n"
+    "A majority of members must agree to a change; the command waits up to\n"
+    "--timeout-ms for that. A new replication setting takes effect once the "
+    "data has\n"
+    "been copied, and the cluster keeps serving requests meanwhile. The "
+    "conflict\n"
+    "policy and hash-tag setting cannot be changed after creation.\n"
+    "Examples:\n"
+    "  covey keyspace add photos --replication 3 --dry-run\n"
     "  covey keyspace add photos --replication 3 --policy lww\n"
     "  covey keyspace alter photos --read ONE --ttl-s 86400\n"
     "  covey keyspace alter photos --replication dc1:3,dc2:3\n"
@@ -104,7 +107,8 @@ void add_keyspace_command(CLI::App& app, options& out,
   add.fallthrough();
   add_keyspace_options(add, out, raw);
   add.get_option("--replication")->required();
-  auto& alter = *cmd.add_subcommand("alter", "Alter what is given");
+  auto& alter = *cmd.add_subcommand(
+    "alter", "Change the specified settings of a keyspace");
   alter.fallthrough();
   add_keyspace_options(alter, out, raw);
   // Nodes say why these cannot be altered.
@@ -116,17 +120,17 @@ void add_keyspace_command(CLI::App& app, options& out,
       [&out](int64_t) {
         out.change.set_together(true);
       },
-      "Change the replication of those that are stored with it, too")
+      "Also change the replication of keyspaces stored with this one")
     ->option_text(" ");
   alter.add_flag("--no-wait", out.no_wait,
-                 "End once another replication is decided");
+                 "Exit once the change is committed, before rebalancing ends");
   alter.callback([&out] {
     out.change.set_alter(true);
   });
   auto& cancel
-    = *cmd.add_subcommand("cancel", "Give up the change of a replication");
+    = *cmd.add_subcommand("cancel", "Cancel a pending replication change");
   cancel.fallthrough();
-  cancel.add_option("NAME", *out.change.mutable_name(), "The keyspace")
+  cancel.add_option("NAME", *out.change.mutable_name(), "Keyspace name")
     ->required()
     ->option_text(" ");
   cancel.callback([&out] {
@@ -134,9 +138,9 @@ void add_keyspace_command(CLI::App& app, options& out,
     out.change.set_cancel(true);
   });
   add_deletion(cmd, out, "empty",
-               "Delete all keys, within a second for readers", false);
-  add_deletion(cmd, out, "remove", "Delete it with all its keys", true);
-  auto& list = *cmd.add_subcommand("list", "Show all of them");
+               "Delete all keys; reads reflect this within a second", false);
+  add_deletion(cmd, out, "remove", "Delete a keyspace and all its keys", true);
+  auto& list = *cmd.add_subcommand("list", "List all keyspaces");
   list.fallthrough();
 }
 
@@ -145,9 +149,9 @@ void check_keyspace(options& out, const raw_keyspace_options& raw) {
   auto write = parse_level("--write", raw.write_level);
   auto& request = out.change;
   if (request.empty() && !out.is_sure)
-    throw CLI::ValidationError("--yes", "is missing: all that keyspace "
+    throw CLI::ValidationError("--yes", "is required: all data in keyspace "
                                           + request.name()
-                                          + " has would be gone for good");
+                                          + " would be permanently deleted");
   request.set_read_level(static_cast<uint32_t>(read.level));
   request.set_read_count(read.count);
   request.set_write_level(static_cast<uint32_t>(write.level));
@@ -163,8 +167,8 @@ void check_keyspace(options& out, const raw_keyspace_options& raw) {
       && !core::parse_replication(request.replication()))
     throw CLI::ValidationError(
       "--replication", "'" + request.replication()
-                         + "' is neither a number from 1 to 16 nor one for "
-                           "each data centre, as in dc1:3,dc2:2");
+                         + "' is invalid; use a number from 1 to 16, or a "
+                           "count per data centre such as dc1:3,dc2:2");
 }
 
 } // namespace covey::client

@@ -51,58 +51,57 @@ std::string advice(errc code) {
     case errc::overloaded:
       return "Try again later, or send fewer requests at once";
     case errc::unavailable:
-      return "Check that the nodes run ('covey status'), name more of them "
-             "with "
-             "--node, or ask for less with --consistency";
+      return "Check that the nodes are running ('covey status'), list more "
+             "nodes in --node, or lower --consistency";
     case errc::timed_out:
-      return "Look for slow or dead members with 'covey status', or give more "
-             "time with --timeout-ms";
+      return "Check 'covey status' for slow or dead members, or increase "
+             "--timeout-ms";
     case errc::quorum_not_met:
-      return "Look for members that are down with 'covey status', or ask for "
-             "less with --consistency";
+      return "Check 'covey status' for members that are down, or lower "
+             "--consistency";
     case errc::connection_lost:
-      return "Try again; name several nodes with --node, so that one can fail";
+      return "Try again; list several nodes in --node to allow failover";
     case errc::shutting_down:
-      return "Try again at another node, given with --node";
+      return "Use --node to retry on another node";
     case errc::empty_key:
-      return "Give a key of at least one byte";
+      return "Use a key of at least one byte";
     case errc::key_too_large:
       return "Shorten the key";
     case errc::value_too_large:
-      return "Split the value, or raise the limit in the configuration of the "
-             "nodes";
+      return "Split the value, or raise limits.value-bytes on the nodes";
     case errc::unknown_keyspace:
-      return "Choose one that 'covey status' lists with --keyspace";
+      return "Set --keyspace to a keyspace listed by 'covey status'";
     case errc::unknown_level:
-      return "Use a level that 'covey --help' lists";
+      return "Use a consistency level listed by 'covey --help'";
     case errc::deadline_expired:
-      return "Give more time with --timeout-ms";
+      return "Increase --timeout-ms";
     case errc::outdated:
     case errc::changed:
     case errc::leased:
     case errc::ballot_too_low:
-      return "Only nodes are told this: it is a fault of covey, report it";
+      return "This internal error should not reach clients: please report it "
+             "as a bug";
     case errc::bad_context:
-      return "Get the key again, and use the context of that answer";
+      return "Read the key again and use the returned context";
     case errc::too_many_siblings:
-      return "Read them with 'covey get KEY --json', merge, and put the result "
-             "with --context";
+      return "Read the siblings with 'covey get KEY --json', merge them, and "
+             "put the result with --context";
     case errc::clock_skew:
-      return "Set the clocks of the nodes right, then try again";
+      return "Synchronise the nodes' clocks, then try again";
     case errc::bad_message:
       return "Use a covey command of the same version as the nodes";
     case errc::disk_full:
       return "Free disk space on the nodes, or add nodes; reads still work";
     case errc::storage_failed:
-      return "Look at the log and at the disk of the node";
+      return "Check the node's log and disk";
     case errc::disk_lost:
-      return "Look at the log of the node: its data directory lacks data";
+      return "Check the node's log: data is missing from its data directory";
     case errc::stale_epoch:
     case errc::behind:
     case errc::not_owner:
-      return "Try again: the members are changing";
+      return "Try again: a membership change is in progress";
     case errc::change_refused:
-      return "Nothing was changed; 'covey status' shows what there is";
+      return "Nothing was changed; 'covey status' shows the current state";
     case errc::wrong_cluster:
       return "Check the addresses given with --node";
   }
@@ -115,7 +114,7 @@ std::string error_line(const std::string& command, const failure& f) {
     line += ": " + f.text;
   if (f.is_write)
     line += f.maybe_written
-              ? "; the write may have happened: read the key to know"
+              ? "; the write may have been applied: read the key to check"
               : "; nothing was written";
   line += ". " + advice(f.code) + '.';
   for (auto& c : line)
@@ -146,9 +145,10 @@ int end_output(const std::string& command, int code) {
   // Who could not do all has said why.
   if (error == 0 || code == exits::unavailable)
     return code;
-  std::fprintf(stderr,
-               "covey: %s: cannot write to stdout: %s. Check where it goes.\n",
-               command.c_str(), std::strerror(error));
+  std::fprintf(
+    stderr,
+    "covey: %s: cannot write to stdout: %s. Check the output file or pipe.\n",
+    command.c_str(), std::strerror(error));
   return exits::unavailable;
 }
 

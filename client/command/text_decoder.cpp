@@ -129,8 +129,8 @@ bool text_decoder::fail(std::string why) {
 bool text_decoder::look(std::string_view head) {
   for (const auto& x : packings)
     if (begins_with(head, x.mark))
-      return fail(std::string{"it is packed with "} + x.name + ": import what '"
-                  + x.unpack + " FILE' writes");
+      return fail(std::string{"the file is compressed with "} + x.name
+                  + ": import the output of '" + x.unpack + " FILE' instead");
   if (begins_with(head, "\x1f\x8b"sv))
     gzip_ = std::make_unique<gzip>();
   return true;
@@ -151,7 +151,7 @@ bool text_decoder::unpack(std::string_view bytes, std::string& out) {
     return convert(bytes, out);
   std::string text;
   if (!gzip_->take(bytes, text))
-    return fail("it is packed with gzip, and damaged");
+    return fail("the gzip data is damaged");
   return convert(text, out);
 }
 
@@ -179,7 +179,7 @@ bool text_decoder::convert(std::string_view bytes, std::string& out) {
     return true;
   }
   return converter_->take(bytes, out)
-         || fail("it looks like UTF-16, and is none: save it as UTF-8");
+         || fail("the file looks like UTF-16 but is invalid: save it as UTF-8");
 }
 
 bool text_decoder::finish(std::string& out) {
@@ -194,9 +194,9 @@ bool text_decoder::finish(std::string& out) {
     out.append(begins_with(text, "\xef\xbb\xbf"sv) ? text.substr(3) : text);
   }
   if (gzip_ != nullptr && !gzip_->ended())
-    return fail("it is packed with gzip, and its end is missing");
+    return fail("the gzip data is truncated");
   if (converter_ != nullptr && !converter_->ended())
-    return fail("it ends in the middle of a character");
+    return fail("the file ends in the middle of a character");
   return true;
 }
 

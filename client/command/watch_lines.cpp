@@ -41,25 +41,25 @@ std::string news(const node_event& e) {
     case kind::up:
       return "is up: " + state_text(e.node);
     case kind::restarted:
-      return "is up in a new run: " + state_text(e.node) + "; was run "
+      return "has restarted: " + state_text(e.node) + "; was run "
              + std::to_string(e.previous_run);
     case kind::silent:
       return "is silent: " + e.reason;
     case kind::answers:
-      return "answers again";
+      return "is responding again";
     case kind::down:
       return "is down: " + e.reason;
     case kind::child_restarted:
       return "restarted " + e.child.name
-             + (e.followers == 0
-                  ? std::string{}
-                  : " and " + std::to_string(e.followers) + " after it")
+             + (e.followers == 0 ? std::string{}
+                                 : " and " + std::to_string(e.followers)
+                                     + " dependent actor(s)")
              + ": " + e.reason + "; " + count(e.child.restarts, "time", "times")
              + " in this run";
     case kind::child_crashed:
-      return "ends: " + e.reason;
+      return "is exiting: " + e.reason;
     case kind::scaling:
-      return "scales the cluster: " + e.reason;
+      return "autoscaler: " + e.reason;
   }
   return {};
 }

@@ -56,9 +56,9 @@ struct pool {
 
 caf::actor_system& pool::add() {
   if (all.size() >= most_systems)
-    throw std::runtime_error{"this process has too many clients, the most is "
+    throw std::runtime_error{"too many clients in this process; the limit is "
                              + std::to_string(most_systems)
-                             + ": let threads share one"};
+                             + ": share one client between threads"};
   all.push_back(std::make_unique<configured_system>());
   return all.back()->system;
 }

@@ -61,7 +61,7 @@ connector_actor spawn_lasting_dialer(caf::actor_system& sys,
 
 std::string dial_failure(const caf::error& err) {
   if (err == caf::sec::request_timeout)
-    return "no connection in time";
+    return "connection timed out";
   // The dialer says why in a sentence.
   if (err.context().match_elements<std::string>())
     return err.context().get_as<std::string>(0);

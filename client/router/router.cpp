@@ -26,10 +26,11 @@ void router_state::submit(call& c) {
     outcome o;
     auto late = c.deadline <= now();
     o.code = late ? errc::deadline_expired : errc::value_too_large;
-    o.text = late ? std::string{"no time was left to send it"}
-                  : "the request has " + std::to_string(c.bytes)
-                      + " bytes, this client sends at most "
-                      + std::to_string(config_.max_waiting_bytes);
+    o.text = late
+               ? std::string{"the deadline expired before the request was sent"}
+               : "the request is " + std::to_string(c.bytes)
+                   + " bytes, which exceeds this client's limit of "
+                   + std::to_string(config_.max_waiting_bytes);
     finish(std::move(c), std::move(o));
     return;
   }
@@ -37,7 +38,7 @@ void router_state::submit(call& c) {
       || waiting_bytes_ + c.bytes > config_.max_waiting_bytes) {
     outcome o;
     o.code = errc::overloaded;
-    o.text = "this client has too many requests waiting";
+    o.text = "this client's request queue is full";
     finish(std::move(c), std::move(o));
     return;
   }
@@ -83,7 +84,7 @@ void router_state::on_tick() {
   for (size_t i = 0; i < sessions_.size(); ++i) {
     auto& s = *sessions_[i];
     if (s.now == phase::greeting && t - s.hello_sent >= config_.hello_timeout)
-      failed(s, "connected, but the node did not say welcome");
+      failed(s, "connected, but the handshake timed out");
     else if (s.wanted)
       want(s);
   }

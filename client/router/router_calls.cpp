@@ -68,7 +68,7 @@ void router_state::flush(node_session& s) {
   if (s.now == phase::up && !s.leaving.empty()) {
     route_all(std::exchange(s.queue, {}));
     if (s.in_flight.empty())
-      failed(s, "answers: " + std::string{s.leaving});
+      failed(s, "responded with " + std::string{s.leaving});
     return;
   }
   if (!s.usable())
@@ -256,7 +256,7 @@ void router_state::on_burst(const std::string& burst) {
   if (reader.ok())
     gather();
   else
-    lose(*s, "the node sent damaged bytes");
+    lose(*s, "the node sent a malformed response");
 }
 
 template <class Reply>
@@ -288,7 +288,7 @@ void router_state::take(node_session& s, Reply&& reply) {
   if (o.reply.index() != c.request.index() + 1) {
     o = outcome{};
     o.code = errc::bad_message;
-    o.text = "the node answered a different kind of request";
+    o.text = "the response type does not match the request";
     o.maybe_written = c.is_write();
   }
   // It has not learnt of the keyspace yet.

@@ -125,14 +125,15 @@ void router_state::expire(call&& c, const node_session* at) {
   // A call that was sent once and waits to be repeated may have happened.
   if (at != nullptr) {
     o.code = c.maybe_written ? errc::connection_lost : errc::overloaded;
-    o.text = "the request waited for its turn at " + to_string(at->where)
-             + " until its deadline";
+    o.text = "the request was queued for " + to_string(at->where)
+             + " until its deadline expired";
   } else {
     o.code = c.maybe_written ? errc::connection_lost : errc::unavailable;
     o.text = failure_text();
     if (c.maybe_written)
-      o.text
-        = "sent, but the connection broke before the answer; then " + o.text;
+      o.text = "the request was sent, but the connection was lost before the "
+               "response; then "
+               + o.text;
   }
   explain_unsent(c, at, o);
   finish(std::move(c), std::move(o));
@@ -198,7 +199,7 @@ void router_state::sweep() {
     note_end(*s, c, false);
     outcome o;
     o.code = errc::timed_out;
-    o.text = to_string(s->where) + " has not answered before the deadline";
+    o.text = to_string(s->where) + " did not respond before the deadline";
     o.maybe_written = c.is_write();
     settle(std::move(c), std::move(o), s);
   }

@@ -230,7 +230,7 @@ void router_state::learn(const wire::ClientWelcome& welcome) {
       continue;
     s.wanted = false;
     if (s.now == phase::up)
-      s.leaving = "it is no member any more";
+      s.leaving = "the node is no longer a member";
     else if (s.now == phase::resting)
       sessions_.erase(sessions_.begin() + static_cast<ptrdiff_t>(i) - 1);
   }

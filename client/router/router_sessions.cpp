@@ -74,7 +74,7 @@ void router_state::dial(node_session& s) {
 
 void router_state::greet(node_session& s, const supervisor_actor& supervisor) {
   if (!supervisor) {
-    failed(s, "nothing of covey's is published there");
+    failed(s, "no covey service at this address");
     return;
   }
   s.now = phase::greeting;
@@ -117,15 +117,15 @@ void router_state::on_welcome(const wire::ClientWelcome& welcome) {
     return;
   }
   if (welcome.protocol() != protocol_version) {
-    lose(s, "speaks version " + std::to_string(welcome.protocol())
-              + " of the client protocol, this program speaks version "
+    lose(s, "the node uses version " + std::to_string(welcome.protocol())
+              + " of the client protocol, but this client uses version "
               + std::to_string(protocol_version));
     return;
   }
   for (size_t m = 0; m < of_member_.size(); ++m)
     if (of_member_[m] == &s
         && view_->epoch().members[m].name != welcome.node()) {
-      lose(s, "another node answers there: " + welcome.node());
+      lose(s, "a different node is at this address: " + welcome.node());
       return;
     }
   // Our steady clock carries the node's clock on from here: steps of this
@@ -143,7 +143,7 @@ void router_state::on_welcome(const wire::ClientWelcome& welcome) {
     auto gateway = caf::actor_cast<gateway_actor>(self_->current_sender());
     if (by_gateway_.count(gateway.address()) > 0) {
       s.wanted = false;
-      failed(s, "it is known under another address");
+      failed(s, "the node is already known under another address");
       return;
     }
     s.now = phase::up;
@@ -212,7 +212,7 @@ void router_state::disconnect(node_session& s) {
 void router_state::on_down(const caf::down_msg& down) {
   auto i = by_gateway_.find(down.source);
   if (i != by_gateway_.end())
-    lose(*i->second, "the connection broke");
+    lose(*i->second, "connection lost");
 }
 
 void router_state::lose(node_session& s, const std::string& reason) {
@@ -258,11 +258,11 @@ std::string router_state::failure_text() const {
     result += separator + to_string(s->where) + " (";
     separator = ", ";
     if (!may_ask(*s))
-      result += "is in " + *s->data_centre;
+      result += "is in data centre " + *s->data_centre;
     else if (!s->reason.empty())
       result += s->reason;
     else
-      result += s->connecting() ? "no answer yet" : "not tried";
+      result += s->connecting() ? "no response yet" : "not tried";
     result += ')';
   }
   return result;

@@ -11,21 +11,20 @@ public:
   guard(const epoch& x, const liveness_view& seen) : epoch_(x), seen_(seen) {}
 
   std::string operator()(const remove_member& change) const {
-    return need_down(change.id,
-                     "'covey decommission' has it hand over its slots and go; "
-                     "to give it up all the same, stop it first");
+    return need_down(change.id, "use 'covey decommission' to transfer its "
+                                "slots, or stop the node before removing it");
   }
   std::string operator()(const replace_member& change) const {
-    return need_down(change.old, "stop it first, or add the new member beside "
-                                 "it and decommission this one");
+    return need_down(change.old, "stop it first, or add the new member "
+                                 "separately and decommission the old one");
   }
   std::string operator()(const leave_member& change) const {
     auto m = epoch_.find_member(change.id);
     if (!m || seen_.state_of(*m) != health::down)
       return {};
     return "member " + epoch_.members[*m].name
-           + " is down and cannot hand over its slots; start it, or, if it is "
-             "gone for good, use 'covey remove'";
+           + " is down and cannot transfer its slots; start it, or use 'covey "
+             "remove' if it is permanently lost";
   }
   std::string operator()(const force_generation& change) const {
     std::string away;
@@ -40,13 +39,13 @@ public:
       // Those who are left may be too few to call anybody down.
       if (!survives && up && m.state != member_state::removed)
         return "member " + m.name
-               + " is up and would go on answering; only those that are gone "
-                 "for good can be removed by force";
+               + " is up and would keep serving requests; only permanently "
+                 "lost members can be removed by force";
     }
     return away.empty() ? std::string{}
-                        : "members that are to go on are away: " + away
-                            + "; start them, or name them, too, if they are "
-                              "gone for good";
+                        : "some remaining members are unreachable: " + away
+                            + "; start them, or include them in the removal if "
+                              "they are permanently lost";
   }
   /// Nothing speaks against the others.
   template <class Change>
@@ -62,9 +61,9 @@ private:
     auto member = "member " + epoch_.members[*m].name;
     if (seen_.state_of(*m) == health::suspect)
       return member
-             + " may be alive yet; try again once 'covey members' shows "
-               "it as down";
-    return member + " is up and would go on answering; " + instead;
+             + " may still be running; try again once 'covey members' shows it "
+               "as down";
+    return member + " is up and would keep serving requests; " + instead;
   }
 
   const epoch& epoch_;

@@ -94,7 +94,8 @@ std::optional<accept_loss> accepted_loss(const cluster_view& view,
                                          std::string& error) {
   const auto& x = view.epoch();
   if (x.changes.empty()) {
-    error = "no change of members is under way: no slot waits for data";
+    error
+      = "no membership change is in progress, so no slot is waiting for data";
     return std::nullopt;
   }
   auto gone = given_up_since(x, 0);
@@ -104,18 +105,18 @@ std::optional<accept_loss> accepted_loss(const cluster_view& view,
     auto m = x.find_member(id).value();
     if (gone.count(m) == 0 && seen.state_of(m) == health::up) {
       error = "member " + x.members[m].name
-              + " is up, and gives what it has; nothing of it is lost";
+              + " is up and can supply its data; there is no loss to accept";
       return std::nullopt;
     }
     if (waited.count(m) == 0) {
-      error = "no slot waits for data of member " + x.members[m].name;
+      error = "no slot is waiting for data from member " + x.members[m].name;
       return std::nullopt;
     }
     result.members.push_back(id);
   }
   if (waited.empty()) {
-    error = "no slot waits for data that nobody can give; 'covey members' "
-            "shows how far the change is";
+    error = "no slot is waiting for lost data; run 'covey members' to see the "
+            "progress of the change";
     return std::nullopt;
   }
   std::string others;
@@ -128,8 +129,10 @@ std::optional<accept_loss> accepted_loss(const cluster_view& view,
       others += (others.empty() ? "" : ", ") + x.members[m].name;
   }
   if (!others.empty()) {
-    error = "slots that wait may be whole at members that are down: " + others
-            + "; start them, or, if their data is gone for good, name them";
+    error
+      = "the missing data may still exist on members that are down: " + others
+        + "; start them, or name them in the command if their data is "
+          "permanently lost";
     return std::nullopt;
   }
   return result;

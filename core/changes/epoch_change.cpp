@@ -67,8 +67,8 @@ public:
     if (auto error = need_up(*m); !error.empty())
       return error;
     if (m->weight == x.weight)
-      return "member " + m->name + " has weight " + std::to_string(x.weight)
-             + " already; nothing was altered";
+      return "member " + m->name + " already has weight "
+             + std::to_string(x.weight) + "; nothing was changed";
     next.changes.push_back({change_kind::weight, x.id, {}, x.weight, next.id});
     return {};
   }
@@ -90,8 +90,9 @@ public:
       m->host = where.host;
       m->port = where.port;
     }
-    return changed ? std::string{}
-                   : "the members are there already; nothing was altered";
+    return changed
+             ? std::string{}
+             : "the members already have these addresses; nothing was changed";
   }
 
   std::string operator()(const begin_votes_anew&) {
@@ -120,7 +121,7 @@ public:
                           });
     if (i == next.changes.end()
         || !can_make_way(cluster_view{std::make_shared<const epoch>(next)}))
-      return "the change that is under way has to end first";
+      return "wait for the current change to finish first";
     std::rotate(next.changes.begin(), i, i + 1);
     // With one member less there may be too few once others leave as well: who
     // joins comes before them.
@@ -138,13 +139,13 @@ public:
                             return c.member == x.id;
                           });
     if (i == next.changes.end())
-      return x.id.high == 0 ? "its replication is not being changed"
+      return x.id.high == 0 ? "the keyspace has no pending replication change"
              : find(x.id) == nullptr
                ? unknown(x.id)
-               : "no change of member " + find(x.id)->name + " is unfinished";
+               : "member " + find(x.id)->name + " has no pending change";
     if (i->kind == change_kind::recover)
       return "member " + find(x.id)->name
-             + " was given up by force and does not come back";
+             + " was removed by force, which cannot be undone";
     auto c = *i;
     auto under_way = i == next.changes.begin();
     if (auto error = need_whole(c, under_way); !error.empty())
@@ -171,7 +172,8 @@ public:
         return unknown(id);
       if (!votes(*m))
         return "member " + m->name
-               + " holds no data of its own; name survivors that do";
+               + " holds no data of its own; the surviving members must hold "
+                 "data";
     }
     next.changes.clear();
     ++next.id.generation;
@@ -183,7 +185,7 @@ public:
       m.state = survives ? member_state::up : member_state::removed;
     }
     if (next.lost.size() == was_lost_)
-      return "nobody would be removed; name the members that are gone for good";
+      return "no member would be removed; name the permanently lost members";
     next.changes.push_back(
       {change_kind::recover, next.lost.back(), {}, 0, next.id});
     sort_lost();
@@ -192,7 +194,8 @@ public:
 
   std::string operator()(const accept_loss& x) {
     if (next.changes.empty())
-      return "no change of members is under way: no slot waits for data";
+      return "no membership change is in progress, so no slot is waiting for "
+             "data";
     for (auto& id : x.members) {
       if (find(id) == nullptr)
         return unknown(id);
@@ -200,7 +203,7 @@ public:
     }
     sort_lost();
     return next.lost.size() == was_lost_
-             ? "the change that is under way waits for none of them"
+             ? "the current change is not waiting for any of these members"
              : std::string{};
   }
 
@@ -237,7 +240,8 @@ private:
   }
 
   static std::string unknown(const uuid& id) {
-    return "no member has id " + to_string(id) + "; 'covey members' lists them";
+    return "no member has id " + to_string(id)
+           + "; run 'covey members' to list the members";
   }
 
   member* find(const uuid& id) {
@@ -247,10 +251,10 @@ private:
 
   std::string need_under_way(const uuid& id, const epoch_id& since) const {
     if (next.changes.empty() || next.changes.front().member != id)
-      return "no change of member " + to_string(id) + " is under way";
+      return "no change to member " + to_string(id) + " is in progress";
     if (next.changes.front().since != since)
-      return "the change of member " + to_string(id)
-             + " that is under way is another one";
+      return "a different change to member " + to_string(id)
+             + " is in progress";
     return {};
   }
 
@@ -262,13 +266,13 @@ private:
         || (!under_way && !(gone && lost_members(next)[*gone])))
       return {};
     if (c.kind == change_kind::replication)
-      return "the change goes on without data that is lost, and cannot be "
-             "cancelled: reads would miss what was written; let it end";
+      return "the change cannot be cancelled after data loss was accepted, "
+             "because reads would miss recent writes; let it finish";
     const auto& name = find(c.member)->name;
-    return "the change of member " + name
-           + " goes on without data that is lost, and cannot be cancelled: "
-             "reads would miss what was written; let it end, or, if "
-           + name + " is gone for good, use 'covey remove'";
+    return "the change to member " + name
+           + " cannot be cancelled after data loss was accepted, because reads "
+             "would miss recent writes; let it finish, or, if "
+           + name + " is permanently lost, use 'covey remove'";
   }
 
   std::string need_up(const member& m) const {
@@ -281,7 +285,8 @@ private:
     if (m.state == member_state::removed)
       return "member " + m.name + " was removed";
     return "member " + m.name
-           + " is being changed already; wait for that or cancel it";
+           + " already has a pending change; wait for it to finish or cancel "
+             "it";
   }
 
   /// Also somebody who is being changed may die, once.
@@ -300,8 +305,8 @@ private:
                    const member_change& change) {
     // An id that comes back would bring old votes and old data with it.
     if (auto* known = find(who.id))
-      return "id " + to_string(who.id) + " is or was that of member "
-             + known->name + "; a new member takes a new id";
+      return "id " + to_string(who.id) + " has already been used by member "
+             + known->name + "; a new member needs a new id";
     auto vacant = place && place->in == before_ && is_vacant(next, place->gone);
     auto* at = vacant ? find(place->gone) : nullptr;
     if (at == nullptr)
@@ -348,8 +353,8 @@ changed_epoch make_next(const epoch& from, const epoch_change& change) {
   for (auto step = with.next; problems.empty() && !step.changes.empty();) {
     if (moves_too_much(step)) {
       problems.emplace_back(
-        "too many homes of one slot would change at once; "
-        "change fewer racks, weights or replicas at a time");
+        "too many replicas of one slot would change at once; change fewer "
+        "racks, weights or replicas at a time");
       break;
     }
     auto members = members_after_change(step);

@@ -52,29 +52,28 @@ std::string names_of(const epoch& x, const member_change& c) {
 std::string scaling_difference(const epoch& from, const epoch& to) {
   auto name_of = [&to](const uuid& id) {
     auto m = to.find_member(id);
-    return m ? to.members[*m].name : std::string{"one that is gone"};
+    return m ? to.members[*m].name : std::string{"(removed)"};
   };
   const auto& x = from.scales;
   const auto& y = to.scales;
   if (x.who != y.who && !y.who)
-    return "nobody scales the cluster any more";
+    return "the autoscaler no longer has a leader";
   if (x.who != y.who)
-    return "member " + name_of(y.who) + " scales the cluster";
+    return "member " + name_of(y.who) + " runs the autoscaler";
   if (x.paused != y.paused)
-    return y.paused ? "nodes are not added or retired any more"
-                    : "nodes are added and retired again";
+    return y.paused ? "autoscaling is paused" : "autoscaling is resumed";
   if (x.order.since == y.order.since)
     return y.order.what == scaling::add && y.failed && !x.failed
-             ? "adding a node is given up: its machine is freed, unless it "
-               "joins"
+             ? "adding a node was aborted: its machine will be released unless "
+               "the node joins"
              : std::string{};
   if (y.order.what == scaling::add) {
     auto where
       = y.order.data_centre.empty() ? "" : " in " + y.order.data_centre;
     if (!y.order.rack.empty())
       where += (where.empty() ? " in rack " : ", rack ") + y.order.rack;
-    return "a node is to be added" + where + ", for "
-           + std::to_string(y.order.members) + " in all";
+    return "a node will be added" + where + ", for a total of "
+           + std::to_string(y.order.members) + " nodes";
   }
   if (y.order.what == scaling::retire)
     return "member " + name_of(y.order.member) + " is to be retired";
@@ -83,9 +82,9 @@ std::string scaling_difference(const epoch& from, const epoch& to) {
                 : "retiring member " + name_of(x.order.member);
   auto gone = to.find_member(x.order.member);
   if (y.failed && gone && to.members[*gone].state == member_state::removed)
-    return what + " was given up: its machine, " + address_of(to.members[*gone])
-           + ", is left, free it yourself";
-  return what + (y.failed ? " was given up" : " is done");
+    return what + " was aborted: its machine, " + address_of(to.members[*gone])
+           + ", is left allocated; release it manually";
+  return what + (y.failed ? " was aborted" : " completed");
 }
 
 std::string difference(const epoch& from, const epoch& to) {
@@ -96,21 +95,22 @@ std::string difference(const epoch& from, const epoch& to) {
   for (auto& k : to.keyspaces) {
     const auto* old = from.find_keyspace(k.name);
     if (old == nullptr || (old->removed && !k.removed))
-      add("keyspace " + k.name + " of replication " + to_string(k.replication));
+      add("keyspace " + k.name + " with replication "
+          + to_string(k.replication));
     else if (old->emptied_us != k.emptied_us)
       add("keyspace " + k.name + (k.removed ? " is removed" : " is emptied"));
     else if (old->replication != k.replication)
       add("keyspace " + k.name + " has replication "
           + to_string(k.replication));
     else if (!same_defaults(*old, k))
-      add("other defaults of keyspace " + k.name);
+      add("new defaults for keyspace " + k.name);
   }
   for (size_t i = 0; i < to.members.size(); ++i) {
     const auto& m = to.members[i];
     auto fresh = i >= from.members.size() || from.members[i].id != m.id;
     if (fresh || from.members[i].state != m.state)
       add("member " + m.name + " is "
-          + (is_given_up(to, m) ? "given up" : to_string(m.state)));
+          + (is_given_up(to, m) ? "being removed" : to_string(m.state)));
     else if (from.members[i].weight != m.weight)
       add("member " + m.name + " has weight " + std::to_string(m.weight));
     else if (from.members[i].host != m.host || from.members[i].port != m.port)
@@ -120,7 +120,7 @@ std::string difference(const epoch& from, const epoch& to) {
   for (auto& c : to.changes)
     if (c.kind == change_kind::weight && c.since == to.id)
       if (auto i = to.find_member(c.member))
-        add("member " + to.members[*i].name + " is to have weight "
+        add("member " + to.members[*i].name + " is changing to weight "
             + std::to_string(c.weight));
   for (auto& c : to.changes)
     if (c.kind == change_kind::replication && c.since == to.id
@@ -128,22 +128,24 @@ std::string difference(const epoch& from, const epoch& to) {
                         [&](const member_change& old) {
                           return old.member == c.member;
                         }))
-      add(names_of(to, c) + " to have replication " + to_string(c.replication));
+      add(names_of(to, c) + " changing to replication "
+          + to_string(c.replication));
   for (auto& id : to.lost)
     if (auto i = to.find_member(id);
         i && to.members[*i].state != member_state::removed
         && !std::binary_search(from.lost.begin(), from.lost.end(), id))
-      add("the data of member " + to.members[*i].name + " is done without");
+      add("the data of member " + to.members[*i].name + " is accepted as lost");
   if (auto scales = scaling_difference(from, to); !scales.empty())
     add(scales);
   auto recovered = !from.changes.empty()
                    && from.changes.front().kind == change_kind::recover
                    && from.id.generation == to.id.generation;
   if (result.empty() && recovered)
-    return "what was left after a disaster has its homes again";
+    return "the surviving data is fully replicated again after a forced "
+           "removal";
   if (result.empty() && from.changes.size() == to.changes.size())
-    return "the same members and keyspaces";
-  return result.empty() ? "a change was given up" : result;
+    return "no change to members or keyspaces";
+  return result.empty() ? "a change was cancelled" : result;
 }
 
 } // namespace covey::core

@@ -24,15 +24,15 @@ std::string objection(const epoch& wanted, const epoch& newest,
   if (wanted.id.generation <= newest.id.generation
       || wanted.id.number <= newest.id.number
       || !why_not_follows(newest, wanted).empty())
-    return "it goes by epoch " + text_of(newest.id)
-           + ", which is not what this was made of; try again";
+    return "its current epoch is " + text_of(newest.id)
+           + ", but the request was based on a different epoch; try again";
   for (size_t i = 0; i < newest.members.size(); ++i) {
     const auto& m = newest.members[i];
     if (m.state != member_state::removed
         && wanted.members[i].state == member_state::removed
         && reaches(static_cast<member_index>(i)))
-      return "it reaches member " + m.name
-             + ", which would go on answering; stop that first";
+      return "it can still reach member " + m.name
+             + ", which would keep serving requests; stop that member first";
   }
   return {};
 }
@@ -55,8 +55,8 @@ generation_claim::receive(const paxos_message& in, const epoch& wanted,
   if (bars(newest.id) && held.member != in.number.member) {
     const auto* other = member_of(wanted, held.member);
     auto survives = other != nullptr && votes(*other);
-    out.value = "member " + (other != nullptr ? other->name : "that is unknown")
-                + " is beginning a generation; try again";
+    out.value = "member " + (other != nullptr ? other->name : "(unknown)")
+                + " is already starting a forced removal; try again";
     if (survives) {
       out.other.member = held.member;
       return result;
@@ -97,8 +97,8 @@ void claimant::receive(const uuid& from, const paxos_message& in) {
     // Of two claimants that survive one gives way.
     if (in.other.member && in.other.round == 0)
       return;
-    refusal_
-      = "member " + member_of(made_, from)->name + " refuses: " + in.value;
+    refusal_ = "member " + member_of(made_, from)->name
+               + " rejected the request: " + in.value;
     outbid_ = in.other.round;
   }
 }

@@ -53,17 +53,16 @@ std::string change_replication(epoch& next, const keyspace& k,
   auto group = group_of(k);
   if (is_changed(next, group))
     return label
-           + "its replication is being changed already; wait for that, or "
-             "give it up with 'covey keyspace cancel "
+           + "a replication change is already in progress; wait for it to "
+             "finish, or run 'covey keyspace cancel "
            + k.name + "'";
   std::string others;
   for (const auto& other : next.keyspaces)
     if (!other.removed && other.name != k.name && group_of(other) == group)
       others += (others.empty() ? "" : ", ") + other.name;
   if (!others.empty() && !x.together)
-    return label + "it is stored together with " + others
-           + ", whose replication would change, too; if that is meant, say so "
-             "with --together";
+    return label + "its data is stored together with " + others
+           + ", whose replication would also change; add --together to confirm";
   // What removed ones ask for must not stand in the way.
   for (auto& other : next.keyspaces)
     if (other.removed && group_of(other) == group)
@@ -83,19 +82,21 @@ std::string change(epoch& next, const add_keyspace& x) {
   auto& all = next.keyspaces;
   if (auto* k = find(all, x.what.name)) {
     if (!k->removed)
-      return "keyspace " + x.what.name + " exists already; use another name";
+      return "keyspace " + x.what.name + " already exists; use another name";
     // Its records may still lie on disks, and have to go.
     if (x.what.replication != k->replication)
       return "keyspace " + x.what.name + " was removed with replication "
              + to_string(k->replication)
-             + "; add it with the same, or use another name";
+             + "; recreate it with the same replication, or use another name";
     if (x.what.hash_tags != k->hash_tags)
-      return "keyspace " + x.what.name + " was removed with another rule for "
-             + "hash tags; add it with the same, or use another name";
+      return "keyspace " + x.what.name
+             + " was removed with a different setting for "
+             + "hash tags; recreate it with the same setting, or use another "
+               "name";
     if (is_changed(next, group_of(*k)))
       return "keyspace " + x.what.name
-             + " was removed, and where its records lie is being changed; "
-               "wait for that, or use another name";
+             + " was removed and its storage is being rebalanced; wait for "
+               "rebalancing to finish, or use another name";
     // Who had not heard of the removal may have written since.
     auto emptied_us = std::max(k->emptied_us + 1, x.what.emptied_us);
     auto own_group = k->own_group;
@@ -118,17 +119,17 @@ std::string change(epoch& next, const add_keyspace& x) {
 std::string change(epoch& next, const alter_keyspace& x) {
   auto* found = find(next.keyspaces, x.name);
   if (found == nullptr || found->removed)
-    return "no keyspace is called " + x.name + "; add it first";
+    return "there is no keyspace named " + x.name + "; add it first";
   auto& k = *found;
   auto label = "keyspace " + x.name + ": ";
   if (x.policy && *x.policy != k.policy)
     return label
-           + "its conflict policy cannot be altered, since what is stored "
-             "was merged under the old one; add another keyspace and copy";
+           + "the conflict policy cannot be changed, because existing data was "
+             "merged under it; create a new keyspace and copy the data";
   if (x.hash_tags && *x.hash_tags != k.hash_tags)
     return label
-           + "its hash-tag rule cannot be altered, since keys would lie in "
-             "other slots; add another keyspace and copy";
+           + "the hash-tag setting cannot be changed, because keys would map "
+             "to different slots; create a new keyspace and copy the data";
   auto before = k;
   k.default_read = x.default_read.value_or(k.default_read);
   k.default_write = x.default_write.value_or(k.default_write);
@@ -141,7 +142,7 @@ std::string change(epoch& next, const alter_keyspace& x) {
       && same(before.default_write, k.default_write)
       && before.strict_puts == k.strict_puts
       && before.default_ttl_s == k.default_ttl_s)
-    return label + "it is like that already; nothing was altered";
+    return label + "these settings already apply; nothing was changed";
   return {};
 }
 
@@ -149,13 +150,14 @@ std::string change(epoch& next, const empty_keyspace& x) {
   auto& all = next.keyspaces;
   auto* k = find(all, x.name);
   if (k == nullptr || k->removed)
-    return "no keyspace is called " + x.name;
+    return "there is no keyspace named " + x.name;
   auto others
     = std::count_if(all.begin(), all.end(), [&](const keyspace& other) {
         return !other.removed;
       });
   if (x.remove && others < 2)
-    return "it is the only keyspace; add another one first, or empty it";
+    return "cannot remove the only keyspace; add another first, or use 'covey "
+           "keyspace empty'";
   k->emptied_us = std::max(k->emptied_us + 1, x.emptied_us);
   k->removed = x.remove;
   return {};

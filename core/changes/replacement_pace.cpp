@@ -41,11 +41,10 @@ std::string replacement_pace::objection(const std::string& name,
   auto pause = std::min(config_.pause_ms << doublings, config_.max_pause_ms);
   if (now_ms >= times.back() + pause)
     return {};
-  return name + " has come without its data " + std::to_string(late)
-         + " times within an hour, and now waits "
-         + std::to_string(pause / 1000)
-         + " s: let it keep its data directory; a container needs a volume for "
-           "that";
+  return name + " has restarted without its data " + std::to_string(late)
+         + " times within an hour and must wait " + std::to_string(pause / 1000)
+         + " s: keep its data directory across restarts (in a container, use a "
+           "persistent volume)";
 }
 
 } // namespace covey::core

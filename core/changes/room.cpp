@@ -51,7 +51,7 @@ std::string lacks_more(const epoch& from, const epoch& next) {
                         : !can_hold(next.members, k.replication);
     if (lacks)
       return "keyspace " + k.name + ": replication " + to_string(k.replication)
-             + " is above the members that would be left; add members first";
+             + " exceeds the number of remaining members; add members first";
   }
   return {};
 }

@@ -5,30 +5,30 @@ namespace covey::core {
 namespace {
 
 constexpr const char* somebody_else
-  = "another member scales the cluster; nothing was altered";
+  = "another member runs the autoscaler; nothing was changed";
 
 /// Why nobody can be done without who scales the cluster; empty: nothing is
 /// being done. Only the epoch remembers which machine is to be freed.
 std::string unfinished(const epoch& x) {
   const auto& order = x.scales.order;
-  const std::string who = " (a member with autoscale.program does that); "
-                          "'covey autoscale status' says how far it is";
+  const std::string who = " (by a member with autoscale.program); run 'covey "
+                          "autoscale status' to see the progress";
   if (order.what == scaling::add)
     return x.scales.failed
-             ? "the machine of a node that did not join is to be freed first"
+             ? "the machine of a node that did not join must be released first"
                  + who
-             : "a node is being added: wait until it has joined, or 'covey "
-               "autoscale pause' and wait until its machine is free";
+             : "a node is being added: wait for it to join, or run 'covey "
+               "autoscale pause' and wait for its machine to be released";
   auto m = x.find_member(order.member);
   if (order.what != scaling::retire || !m
       || x.members[*m].state == member_state::up)
     return {};
   const auto& name = x.members[*m].name;
   return x.members[*m].state == member_state::removed
-           ? "the machine of " + name + " is to be freed first" + who
+           ? "the machine of " + name + " must be released first" + who
            : name
-               + " is being retired: wait until its machine is free, or "
-                 "have it stay with 'covey cancel "
+               + " is being retired: wait for its machine to be released, or "
+                 "keep the node with 'covey cancel "
                + name + "'";
 }
 
@@ -40,14 +40,14 @@ std::string change(epoch& next, const name_scaler& x) {
     return somebody_else;
   if (!x.who) {
     if (!x.before)
-      return "nobody scales the cluster; nothing was altered";
+      return "no autoscaler is active; nothing was changed";
     auto error = unfinished(next);
     if (error.empty())
       next.scales = {};
     return error;
   }
   if (!who || next.members[*who].state != member_state::up)
-    return "only a member that stays can scale the cluster";
+    return "a joining, leaving or removed member cannot run the autoscaler";
   next.scales.who = x.who;
   return {};
 }
@@ -55,11 +55,11 @@ std::string change(epoch& next, const name_scaler& x) {
 std::string change(epoch& next, const pause_scaling& x) {
   auto& now = next.scales;
   if (!now.who)
-    return "no member scales the cluster: give one or more of them "
-           "autoscale.program";
+    return "no autoscaler is active: set autoscale.program on at least one "
+           "member";
   if (now.paused == x.paused)
-    return x.paused ? "nothing is added or retired already; nothing was altered"
-                    : "it goes on already; nothing was altered";
+    return x.paused ? "autoscaling is already paused; nothing was changed"
+                    : "autoscaling is already running; nothing was changed";
   now.paused = x.paused;
   // Who leaves goes on, and its machine is freed. So is one that was asked for,
   // unless its node joins.
@@ -73,9 +73,9 @@ std::string change(epoch& next, const order_scaling& x) {
   if (now.who != x.by)
     return somebody_else;
   if (now.paused)
-    return "an operator wants nothing to be added or retired";
+    return "autoscaling was paused by an operator";
   if (now.order.what != scaling::stay || !next.changes.empty())
-    return "another change is under way";
+    return "another change is in progress";
   now.order = x.what;
   now.order.since = next.id;
   now.failed = false;
@@ -87,7 +87,7 @@ std::string change(epoch& next, const end_scaling& x) {
   if (now.who != x.by)
     return somebody_else;
   if (now.order.what == scaling::stay || now.order.since != x.since)
-    return "that order has ended already; nothing was altered";
+    return "the scaling operation has already finished; nothing was changed";
   // Once it is given up the machine that was asked for is to be freed.
   auto frees = x.failed && now.order.what == scaling::add && !now.failed;
   now.failed = x.failed;

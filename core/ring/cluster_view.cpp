@@ -146,11 +146,11 @@ const placed_keyspace* cluster_view::find_keyspace(uint32_t id) const {
 
 std::string why_not_follows(const epoch& before, const epoch& next) {
   if (!continues(before, next))
-    return "it is no later one of this cluster with the same members in their "
-           "places";
+    return "the epoch is not a later epoch of this cluster with the same "
+           "member positions";
   for (const auto& ks : before.keyspaces)
     if (next.find_keyspace(ks.name) == nullptr)
-      return "it lacks keyspace " + ks.name;
+      return "the epoch is missing keyspace " + ks.name;
   return {};
 }
 

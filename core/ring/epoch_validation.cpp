@@ -47,9 +47,9 @@ private:
 
   void check_name(const std::string& what, const std::string& name) {
     if (!is_name(name))
-      problem(what + " \"" + name
-              + "\": not a name; use 1 to 64 of A-Z a-z "
-                "0-9 . _ -");
+      problem(
+        what + " \"" + name
+        + "\": invalid name; use 1 to 64 characters from A-Z a-z 0-9 . _ -");
   }
 
   void check_members() {
@@ -57,14 +57,15 @@ private:
     if (holders_ == 0)
       problem("no members: configure at least one");
     if (xs.size() > max_members)
-      problem(std::to_string(xs.size()) + " members, removed ones included: "
-              + std::to_string(max_members) + " are the limit");
+      problem(std::to_string(xs.size())
+              + " members, including removed members: "
+              + std::to_string(max_members) + " is the limit");
     uint64_t weight = 0;
     for (auto& m : xs)
       weight += std::max(m.weight, 1u);
     if (weight > max_total_weight)
-      problem("the weights of the members sum up to " + std::to_string(weight)
-              + ", above 65535; lower them");
+      problem("the total member weight is " + std::to_string(weight)
+              + ", which exceeds 65535; lower the weights");
     auto sorted = std::is_sorted(xs.begin(), xs.end(), [](auto& x, auto& y) {
       return x.name < y.name;
     });
@@ -77,17 +78,17 @@ private:
     auto label = "member " + x.name;
     check_name("member", x.name);
     if (x.state > member_state::removed)
-      problem(label + ": its state is none; it was damaged");
+      problem(label + ": invalid state; the epoch is damaged");
     if (x.state != member_state::removed && replaced_.count(x.id) == 0)
       check_place(label, x);
     if (!x.id)
-      problem(label + ": has no id; give it one");
+      problem(label + ": missing id; assign a unique id");
     else if (auto [i, fresh] = ids_.emplace(x.id, x.name); !fresh)
-      problem(label + ": id " + to_string(x.id) + " is that of member "
-              + i->second + " too; give each its own");
+      problem(label + ": id " + to_string(x.id) + " is also used by member "
+              + i->second + "; ids must be unique");
     if (x.weight < 1 || x.weight > max_weight)
       problem(label + ": weight " + std::to_string(x.weight)
-              + " is outside 1 to 64; change it");
+              + " is out of range; use 1 to 64");
     if (!x.rack.empty())
       check_name(label + ": rack", x.rack);
     if (!x.data_centre.empty())
@@ -99,32 +100,32 @@ private:
       problem(label + ": two members have this name; rename one");
     auto address = x.host + ":" + std::to_string(x.port);
     if (auto [i, fresh] = addresses_.emplace(address, x.name); !fresh)
-      problem(label + ": address " + address + " is that of member " + i->second
-              + " too; give each its own");
+      problem(label + ": address " + address + " is also used by member "
+              + i->second + "; addresses must be unique");
   }
 
   void check_scaling() {
     const auto& order = epoch_.scales.order;
     for (const auto* name : {&order.data_centre, &order.rack})
       if (!name->empty())
-        check_name("where a node is to be added:", *name);
+        check_name("location of the new node:", *name);
   }
 
   void check_changes() {
     if (epoch_.changes.size() > max_changes)
       problem("more than " + std::to_string(max_changes)
-              + " changes of members wait; let some finish first");
+              + " membership changes are pending; wait for some to finish");
     std::map<uuid, member_state> expected;
     auto concerns = [&](const uuid& id, member_state state) {
       if (!expected.emplace(id, state).second)
-        problem("two changes concern member " + to_string(id)
+        problem("two changes affect member " + to_string(id)
                 + "; let the first finish");
     };
     for (auto& c : epoch_.changes) {
       auto joins
         = c.kind == change_kind::join || c.kind == change_kind::replace;
       if (c.kind < change_kind::join || c.kind > change_kind::replication)
-        problem("a change is of no kind; it was damaged");
+        problem("a change has an unknown type; the epoch is damaged");
       else if (c.kind == change_kind::replication)
         check_new_replication(c);
       else if (c.kind == change_kind::recover)
@@ -138,10 +139,10 @@ private:
         concerns(c.other, member_state::leaving);
       if (c.kind == change_kind::weight ? c.weight < 1 || c.weight > max_weight
                                         : c.weight != 0)
-        problem("weight " + std::to_string(c.weight)
-                + " of a change is outside 1 to 64; change it");
+        problem("new weight " + std::to_string(c.weight)
+                + " is out of range; use 1 to 64");
       if (epoch_.id < c.since)
-        problem("a change is of a later epoch than its own; it was damaged");
+        problem("a change refers to a future epoch; the epoch is damaged");
     }
     for (auto& m : epoch_.members) {
       auto i = expected.find(m.id);
@@ -150,47 +151,47 @@ private:
         = m.state == member_state::up || m.state == member_state::removed;
       if (state != m.state || (i == expected.end() && !idle))
         problem("member " + m.name
-                + ": its state is not that of its change; it was damaged");
+                + ": its state does not match the pending changes; the epoch "
+                  "is damaged");
       if (i != expected.end())
         expected.erase(i);
     }
     for (auto& [id, state] : expected)
-      problem("a change concerns member " + to_string(id)
-              + ", which does not exist; it was damaged");
+      problem("a change refers to member " + to_string(id)
+              + ", which does not exist; the epoch is damaged");
   }
 
   /// Whether there are members for it is checked with the epoch in which it
   /// begins to hold.
   void check_new_replication(const member_change& c) {
     if (!changed_groups_.insert(c.member).second)
-      problem("two changes concern the replication of the same keyspaces; let "
+      problem("two changes affect the replication of the same keyspaces; let "
               "the first finish");
     if (std::none_of(epoch_.keyspaces.begin(), epoch_.keyspaces.end(),
                      [&](const keyspace& k) {
                        return id_of_group(group_of(k)) == c.member;
                      }))
-      problem("a change concerns the replication of no keyspace; it was "
-              "damaged");
+      problem("a replication change matches no keyspace; the epoch is damaged");
     if (!parse_replication(to_string(c.replication)))
-      problem("a change is to replication " + to_string(c.replication)
-              + ", which is none; ask for 1 to 16 replicas");
+      problem("new replication " + to_string(c.replication)
+              + " is invalid; use 1 to 16 replicas");
   }
 
   void check_lost() {
     auto& xs = epoch_.lost;
     if (!xs.empty() && epoch_.changes.empty())
-      problem("members are done without, and no change is under way; it was "
-              "damaged");
+      problem("members are marked as lost, but no change is in progress; the "
+              "epoch is damaged");
     if (std::adjacent_find(xs.begin(), xs.end(),
                            [](auto& x, auto& y) {
                              return !(x < y);
                            })
         != xs.end())
-      problem("the lost members are not sorted; it was damaged");
+      problem("the lost members are not sorted; the epoch is damaged");
     for (auto& id : xs)
       if (!epoch_.find_member(id))
         problem("a lost member " + to_string(id)
-                + " does not exist; it was damaged");
+                + " does not exist; the epoch is damaged");
   }
 
   /// Those who are left after a disaster hold what they can.
@@ -213,20 +214,24 @@ private:
     check_name("keyspace", x.name);
     auto id = keyspace_id(x.name);
     if (auto [i, fresh] = keyspaces_.emplace(id, x.name); !fresh)
-      problem(label + ": its id " + std::to_string(id) + " is that of keyspace "
-              + i->second + " too; rename one");
+      problem(label + ": its id " + std::to_string(id)
+              + " is also used by keyspace " + i->second
+              + "; rename one of them");
     auto text = to_string(x.replication);
     auto group = group_of(x);
     if (x.own_group == group_id(x.replication))
-      problem(label + ": has a group of its own that is not; it was damaged");
+      problem(label
+              + ": its dedicated group id equals the shared group id; the "
+                "epoch is damaged");
     if (auto [i, fresh] = groups_.emplace(group, text);
         !fresh && i->second != text)
       problem(label + ": the group id of replication " + text
-              + " is that of replication " + i->second + " too; change one");
+              + " collides with that of replication " + i->second
+              + "; change one of them");
     check_replication(label, x.replication);
     if (x.default_ttl_s > max_default_ttl_s)
-      problem(label + ": values expire after " + std::to_string(x.default_ttl_s)
-              + " s, above a hundred years; lower it");
+      problem(label + ": the default TTL of " + std::to_string(x.default_ttl_s)
+              + " s exceeds 100 years; lower it");
     check_default(label + ": default read", x.default_read, x.replication);
     check_default(label + ": default write", x.default_write, x.replication);
   }
@@ -244,10 +249,10 @@ private:
       check_data_centre(label, name, n);
     }
     if (replicas < 1 || replicas > max_replicas)
-      problem(label + ": replication " + to_string(x) + " asks for "
-              + std::to_string(replicas) + " replicas; ask for 1 to 16");
+      problem(label + ": replication " + to_string(x) + " specifies "
+              + std::to_string(replicas) + " replicas; use 1 to 16");
     else if (x.total > holders_ && !may_lack_members())
-      problem(label + ": replication " + to_string(x) + " is above the "
+      problem(label + ": replication " + to_string(x) + " exceeds the "
               + std::to_string(holders_) + " members; lower it or add members");
   }
 
@@ -257,13 +262,14 @@ private:
     auto where = label + ": replication in data centre " + name;
     check_name(where, name);
     if (replicas == 0)
-      problem(where + " is 0; leave the data centre out");
+      problem(where + " is 0; omit the data centre instead");
     else if (may_lack_members())
       return;
     else if (i == members_in_.end())
-      problem(where + ": it has no members; add some or leave it out");
+      problem(where
+              + ": the data centre has no members; add members or omit it");
     else if (replicas > i->second)
-      problem(where + ": " + std::to_string(replicas) + " is above its "
+      problem(where + ": " + std::to_string(replicas) + " exceeds its "
               + std::to_string(i->second)
               + " members; lower it or add members");
   }
@@ -278,9 +284,11 @@ private:
     if (x.level == consistency_level::keyspace_default
         || x.level > consistency_level::number || (counts && x.count == 0))
       problem(label + " " + to_string(x)
-              + ": not a consistency level of a keyspace; use QUORUM");
+              + ": not a valid default consistency level; use a level such as "
+                "QUORUM");
     else if (needed > replication.replicas())
-      problem(label + " " + to_string(x) + " is above the replication "
+      problem(label + " " + to_string(x)
+              + " needs more replicas than replication "
               + to_string(replication) + "; lower it");
   }
 

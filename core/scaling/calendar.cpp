@@ -135,8 +135,9 @@ std::string calendar_problem(const std::vector<calendar_entry>& calendar,
         auto shown = (at / day_minutes + day) % day_names.size();
         return "on " + std::string{day_names[shown]} + " at "
                + two(at % day_minutes / 60) + ":" + two(at % 60)
-               + " there are to be " + std::to_string(least)
-               + " nodes at least, and " + std::to_string(most) + " at most";
+               + " the minimum of " + std::to_string(least)
+               + " nodes exceeds the maximum of " + std::to_string(most)
+               + " nodes";
       }
   return {};
 }

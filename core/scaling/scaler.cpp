@@ -45,7 +45,7 @@ scaling_step scaler::look(const scaling_look& x) {
   failures_ = 0;
   not_before_s_ = 0;
   more_ = 0;
-  why_ = "an operator wants nothing to be done: 'covey autoscale resume'";
+  why_ = "paused by an operator: run 'covey autoscale resume' to continue";
   return {};
 }
 
@@ -68,16 +68,16 @@ scaling_step scaler::apply(const scaling_look& x) {
     return !n.down && n.may_scale && x.now.members[n.who].id == duty.who;
   });
   if (there != x.load.end()) {
-    why_ = x.now.members[there->who].name + " scales the cluster";
+    why_ = x.now.members[there->who].name + " runs the autoscaler";
     vacant_s_ = 0;
     return {};
   }
   if (!duty.who && was_named_) {
-    why_ = "an operator has ended it: it begins anew once a member with "
-           "autoscale.program is started anew";
+    why_ = "stopped by an operator: restart a member that has "
+           "autoscale.program to enable autoscaling again";
     return {};
   }
-  why_ = "nobody scales the cluster yet";
+  why_ = "the autoscaler has no leader yet";
   if (vacant_s_ == 0)
     vacant_s_ = std::max<uint64_t>(x.now_s, 1);
   auto wait_s = (duty.who ? policy_.takeover_s : 0) + x.self % ranks;
@@ -128,7 +128,7 @@ const member* scaler::lost_while_joining(const scaling_look& x) {
 }
 
 std::string scaler::what_to_do(const member& lost) {
-  return lost.name + " is down, and was joining: start it, or 'covey cancel "
+  return lost.name + " went down while joining: start it, or run 'covey cancel "
          + lost.name + "'";
 }
 
@@ -147,15 +147,17 @@ scaling_step scaler::decide(const scaling_look& x) {
     advice = patience_.look(advice, x.now_s);
   why_ = advice.why;
   if (failures_ > 0 && x.now_s < not_before_s_)
-    why_ += "; the last order was given up, and the next one waits for "
-            + std::to_string(not_before_s_ - x.now_s) + " s";
+    why_
+      += "; the last scaling operation was aborted, so the next is delayed by "
+         + std::to_string(not_before_s_ - x.now_s) + " s";
   if (advice.what == scaling::stay || x.now_s < not_before_s_)
     return {};
   // A node cannot free its own machine.
   if (advice.what == scaling::retire && advice.who == x.self) {
     const auto& standby = *standby_scaler(x.now, x.load);
     pending_.text
-      = standby.name + " takes over, so that this node can be retired";
+      = standby.name
+        + " is taking over the autoscaler so that this node can be retired";
     patience_.changed(scaling::retire, x.now_s);
     return {name_scaler{standby.id, x.now.scales.who}, std::nullopt};
   }
@@ -170,7 +172,7 @@ scaling_step scaler::decide(const scaling_look& x) {
     order.what.weight = advice.weight;
     order.what.members = static_cast<uint32_t>(nodes_that_stay(x.now)) + 1;
     more_ = (goes_on ? std::min(more_, advice.nodes) : advice.nodes) - 1;
-    pending_.text = "a node is to be added: " + advice.why;
+    pending_.text = "a node will be added: " + advice.why;
   } else {
     order.what.member = x.now.members[advice.who].id;
     pending_.text

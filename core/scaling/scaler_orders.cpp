@@ -61,7 +61,7 @@ std::optional<scaling_step> scaler::wait_for_slots(const scaling_look& x) {
   if (x.now.changes.empty())
     return std::nullopt;
   scaling_step result;
-  why_ = lost == nullptr ? "slots move" : what_to_do(*lost);
+  why_ = lost == nullptr ? "rebalancing is in progress" : what_to_do(*lost);
   if (lost == nullptr)
     return result;
   if (at_.down_s == 0)
@@ -69,7 +69,8 @@ std::optional<scaling_step> scaler::wait_for_slots(const scaling_look& x) {
   if (x.now_s < at_.down_s + policy_.limit_s || x.now_s < not_before_s_)
     return result;
   pending_
-    = {lost->name + " is given up: it was joining, and has been down for "
+    = {lost->name
+         + " is being removed: it failed while joining and has been down for "
          + std::to_string(x.now_s - at_.down_s) + " s",
        true};
   result.change = cancel_change{lost->id};
@@ -79,30 +80,29 @@ std::optional<scaling_step> scaler::wait_for_slots(const scaling_look& x) {
 scaling_step scaler::add(const scaling_look& x) {
   const auto* who = newcomer(x.now);
   if (who != nullptr && who->state != member_state::up)
-    return end_adding(x, who->name + " was told not to join, or was lost");
+    return end_adding(x, who->name + " was lost, or its join was cancelled");
   // Who has come may be another one than was asked for: it helps as well.
   if (who != nullptr || came_unseen_
       || nodes_that_stay(x.now) >= x.now.scales.order.members)
     return end_adding(x, {});
   if (at_.called_s == 0)
     return call(x, call_to_add(x.now));
-  why_ = "it waits for the node to join";
+  why_ = "waiting for the node to join";
   return x.now_s < at_.called_s + policy_.limit_s
            ? scaling_step{}
-           : end_adding(x,
-                        "the program has ended well, but no node has joined");
+           : end_adding(x, "the scaling program succeeded, but no node joined");
 }
 
 scaling_step scaler::free_asked(const scaling_look& x) {
   const auto* who = newcomer(x.now);
   // A member's machine is never freed, even if it is not sure whose it is.
   if (came_unseen_ || (who != nullptr && who->state == member_state::up))
-    return end(x, false, {"a node has joined after all, and stays"});
+    return end(x, false, {"a node joined late and will be kept"});
   if (at_.called_s != 0)
-    return end(x, true, {"the machine that was asked for is free"});
+    return end(x, true, {"the requested machine is free again"});
   if (at_.gone_s == 0)
     at_.gone_s = std::max<uint64_t>(x.now_s, 1);
-  why_ = "the machine that was asked for is to be freed";
+  why_ = "the requested machine will be released";
   if (x.now_s < at_.gone_s + policy_.farewell_s)
     return {};
   return call(x, call_to_free(x.now, who));
@@ -111,24 +111,25 @@ scaling_step scaler::free_asked(const scaling_look& x) {
 scaling_step scaler::retire(const scaling_look& x) {
   auto at = x.now.find_member(x.now.scales.order.member);
   if (!at)
-    return end_retiring(x, "its place is another's");
+    return end_retiring(x, "another member has replaced it");
   const auto& m = x.now.members[*at];
   auto is_down = std::find(x.down.begin(), x.down.end(), *at) != x.down.end();
   if (m.state == member_state::leaving) {
     why_ = is_down ? m.name
-                       + " is down, and has slots to hand over: start "
-                         "it, or 'covey remove "
+                       + " is down and still has slots to transfer: start it, "
+                         "or run 'covey remove "
                        + m.name + "'"
-                   : m.name + " hands over its slots";
+                   : m.name + " is transferring its slots";
     return {};
   }
   if (m.state == member_state::up)
-    return end_retiring(x, m.name + " was told to stay");
+    return end_retiring(
+      x, m.name + " remains a member because its decommission was cancelled");
   if (at_.called_s != 0)
     return end_retiring(x, {});
   if (at_.gone_s == 0)
     at_.gone_s = std::max<uint64_t>(x.now_s, 1);
-  why_ = m.name + " ends";
+  why_ = m.name + " is shutting down";
   if (x.now_s < at_.gone_s + policy_.farewell_s)
     return {};
   return call(x, call_to_free(x.now, m));
@@ -147,12 +148,11 @@ scaling_step scaler::call(const scaling_look& x, scaling_call what) {
     return end_adding(x, at_.failure);
   if (often)
     return end(x, true,
-               {"the machine that was asked for as "
-                  + what.at("COVEY_SCALING_ID")
-                  + " is left, free it yourself: " + at_.failure,
+               {"the machine requested as " + what.at("COVEY_SCALING_ID")
+                  + " is left allocated; release it manually: " + at_.failure,
                 true});
-  why_ = at_.failure.empty() ? "the program runs"
-                             : "it tries again: " + at_.failure;
+  why_ = at_.failure.empty() ? "the scaling program is running"
+                             : "retrying: " + at_.failure;
   if (x.now_s < not_before_s_)
     return {};
   ++at_.attempts;
@@ -164,11 +164,12 @@ scaling_step scaler::call(const scaling_look& x, scaling_call what) {
 scaling_step scaler::end_adding(const scaling_look& x,
                                 const std::string& failure) {
   if (!failure.empty())
-    return end(x, true, {"adding a node is given up: " + failure, true});
+    return end(x, true, {"adding a node was aborted: " + failure, true});
   auto took_s = x.now_s - begun_s_;
   join_s_ = took_s;
-  return end(x, false,
-             {"adding a node is done, after " + std::to_string(took_s) + " s"});
+  return end(
+    x, false,
+    {"adding a node completed after " + std::to_string(took_s) + " s"});
 }
 
 scaling_step scaler::end_retiring(const scaling_look& x,
@@ -179,12 +180,13 @@ scaling_step scaler::end_retiring(const scaling_look& x,
   if (failure.empty())
     return end(
       x, false,
-      {what + " is done, after " + std::to_string(x.now_s - begun_s_) + " s"});
-  what += " is given up: " + failure;
+      {what + " completed after " + std::to_string(x.now_s - begun_s_) + " s"});
+  what += " was aborted: " + failure;
   if (m == nullptr)
-    what += "; its machine is left, free it yourself";
+    what += "; its machine is left allocated; release it manually";
   else if (m->state == member_state::removed)
-    what += "; its machine, " + address_of(*m) + ", is left: free it yourself";
+    what += "; its machine, " + address_of(*m)
+            + ", is left allocated; release it manually";
   return end(x, true, {what, true});
 }
 

@@ -71,14 +71,15 @@ public:
     if (auto why = why_not_now(); !why.empty())
       return stay(why);
     if (load_.size() < least_)
-      return add("there are " + std::to_string(load_.size())
-                 + " nodes, and are to be " + std::to_string(least_)
-                 + " at least");
+      return add("the cluster has " + std::to_string(load_.size())
+                 + " nodes, but at least " + std::to_string(least_)
+                 + " are required");
     if (auto why = why_no_room(); !why.empty())
       return add(why);
     auto result = by_load();
     if (outlook_.hours.quiet && result.what != scaling::stay)
-      return stay("the calendar wants quiet; else: " + result.why);
+      return stay("scaling is deferred during a scheduled quiet period: "
+                  + result.why);
     return result;
   }
 
@@ -100,11 +101,11 @@ private:
     for (const auto& x : load_)
       if (!x.tells)
         return member_of(x).name
-               + " has not told yet what it has to do: is it of an older "
-                 "version?";
-    return epoch_.changes.empty() ? std::string{}
-                                  : "slots are moving for a change that was "
-                                    "decided already";
+               + " has not reported its load yet; check whether it runs an "
+                 "older version";
+    return epoch_.changes.empty()
+             ? std::string{}
+             : "rebalancing for an earlier change is still in progress";
   }
 
   /// A disk is too full, or will be before a node could help.
@@ -115,7 +116,7 @@ private:
                                          });
     auto disk = "the disk of " + member_of(full).name;
     if (disk_of(full) > goals_.disk)
-      return disk + " is " + percent(disk_of(full)) + " full, the goal is "
+      return disk + " is " + percent(disk_of(full)) + " full; the target is "
              + percent(goals_.disk);
     auto room = (goals_.disk - disk_of(full))
                 * static_cast<double>(full.disk_used + full.disk_free);
@@ -129,24 +130,24 @@ private:
 
   scaling_advice by_load() const {
     if (busy_ > goals_.busy)
-      return add("most nodes are busy for " + percent(busy_)
-                 + " of the time or more, the goal is " + percent(goals_.busy));
+      return add("CPU usage on most nodes is " + percent(busy_)
+                 + " or more; the target is " + percent(goals_.busy));
     if (const auto* x = hot_one())
-      return stay(member_of(*x).name + " is busy for " + percent(x->busy)
-                  + " of the time, and most are for " + percent(busy_)
-                  + ": some keys are asked for much more than others, or its "
-                    "machine is slower; more nodes would not help");
+      return stay(
+        member_of(*x).name + " is at " + percent(x->busy)
+        + " CPU while most nodes are at " + percent(busy_)
+        + ": it has hot keys or a slower machine; more nodes would not help");
     auto p99_us = median(load_, [](const node_load& x) {
       return x.p99_us;
     });
     if (goals_.p99_us != 0 && p99_us > goals_.p99_us)
       return busy_ > least_busy * goals_.busy
-               ? add("the p99 of most nodes is above its goal")
-               : stay("the p99 of most nodes is above its goal, but they are "
-                      "busy for "
+               ? add("p99 latency on most nodes is above the target")
+               : stay("p99 latency on most nodes is above the target, but CPU "
+                      "usage is only "
                       + percent(busy_)
-                      + " of the time only: look at their disks and the "
-                        "network; more nodes would not help");
+                      + ": check the disks and the network; more nodes would "
+                        "not help");
     return retire();
   }
 
@@ -194,8 +195,9 @@ private:
   /// lack, or else the smallest one.
   scaling_advice add(const std::string& why) const {
     if (load_.size() >= most_)
-      return stay(why + "; but there are " + std::to_string(load_.size())
-                  + " nodes, and may be no more");
+      return stay(why + "; however, the cluster already has "
+                  + std::to_string(load_.size())
+                  + " nodes and cannot exceed its maximum size");
     std::map<std::string, std::pair<double, int>> centres;
     std::map<std::pair<std::string, std::string>, int> racks;
     for (const auto& x : load_) {
@@ -234,7 +236,7 @@ private:
       result.rack = *lost;
       result.nodes = 1;
       result.why += "; rack " + *lost + " has no node left, and "
-                    + std::to_string(wanted) + " replicas lie on "
+                    + std::to_string(wanted) + " replicas share "
                     + std::to_string(in_use) + " racks";
     }
     return result;
@@ -275,20 +277,20 @@ private:
 
   scaling_advice retire() const {
     if (load_.size() <= least_)
-      return stay("it has as few nodes as it may have, and they suffice");
+      return stay("the cluster is at its minimum size and has enough capacity");
     if (!is_spared(lightest()))
-      return stay("it has the nodes that it needs");
+      return stay("the cluster is the right size for its load");
     const auto* who = least_needed();
     if (who == nullptr)
       return stay(
-        "nobody can go: keyspaces need as many replicas and racks, or the next "
-        "to go is the only member with autoscale.program");
+        "no node can be retired: the keyspaces need the current replicas and "
+        "racks, or the candidate is the only member with autoscale.program");
     scaling_advice result;
     result.what = scaling::retire;
     result.who = who->who;
-    result.why = "the others would be busy for "
+    result.why = "the remaining nodes would be at "
                  + percent(work() / (weight() - member_of(*who).weight))
-                 + " of the time, the goal is " + percent(goals_.busy);
+                 + " CPU; the target is " + percent(goals_.busy);
     return result;
   }
 
@@ -385,7 +387,7 @@ scaling_advice advise(const epoch& x, const std::vector<node_load>& load,
                       const scaling_outlook& outlook) {
   if (load.empty()) {
     scaling_advice result;
-    result.why = "no node has told its load";
+    result.why = "no node has reported its load";
     return result;
   }
   return adviser{x, load, goals, outlook}.run();
@@ -402,7 +404,7 @@ scaling_advice patient_scaler::look(const scaling_advice& now, uint64_t now_s) {
       || (now_s >= since_s_ + wait_s && now_s >= not_before_s_))
     return now;
   scaling_advice result;
-  result.why = now.why + "; it waits whether that lasts";
+  result.why = now.why + "; waiting to see whether this persists";
   return result;
 }
 

@@ -28,10 +28,10 @@ std::string silence(bool tls, const std::string& note) {
   if (!note.empty())
     return "TLS failed: " + note;
   if (tls)
-    return "it accepts connections but does not answer as a node does; does it "
-           "use TLS, and take our certificate?";
-  return "it accepts connections but does not answer as a node does; if it "
-         "uses TLS, so must we";
+    return "connected, but the handshake failed; check that the node uses TLS "
+           "and accepts this certificate";
+  return "connected, but the handshake failed; if the node uses TLS, configure "
+         "TLS on this side too";
 }
 
 connector_actor::behavior_type
@@ -61,10 +61,10 @@ dialer(connector_actor::stateful_pointer<dialer_state> self,
                           const caf::strong_actor_ptr& peer,
                           const std::set<std::string>& interface) mutable {
             if (!peer)
-              promise.deliver(unavailable("no node is ready there"));
+              promise.deliver(unavailable("no node is ready at this address"));
             else if (!self->system().assignable<supervisor_actor>(interface))
               promise.deliver(
-                unavailable("something else than a node answers there"));
+                unavailable("the service at this address is not a covey node"));
             else
               promise.deliver(caf::actor_cast<supervisor_actor>(peer));
           },

@@ -76,17 +76,17 @@ public:
     if (detached())
       return false;
     if (!leaves_descriptors(fd)) {
-      warn_full_("connections are refused: this process has almost as many "
-                 "files and connections open as it may; raise its limit "
-                 "(ulimit -n), or find out who opens so many");
+      warn_full_("refusing connections: the process is close to its open file "
+                 "limit; raise the limit (ulimit -n), or check for clients "
+                 "that open too many connections");
       return false;
     }
     caf::io::network::nonblocking(fd, true);
     enable_keepalive(fd);
     byte_stream::events on;
     on.overfull = [say = warn_overfull_] {
-      (*say)("a connection is ended: its other end asks, but does not take the "
-             "answers");
+      (*say)("closing a connection: the peer sends requests but does not read "
+             "the responses");
     };
     auto x
       = tls_ ? secured(loop, fd, std::move(on))

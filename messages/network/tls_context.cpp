@@ -77,7 +77,7 @@ struct tls_context::impl {
       if (auto fresh = load(files))
         loaded = std::move(fresh);
       else
-        problem = files.certificate + ": OpenSSL cannot use it";
+        problem = files.certificate + ": OpenSSL cannot use this certificate";
     }
     if (!problem.empty() && problem != told && loaded && warn)
       warn(problem);

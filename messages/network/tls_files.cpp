@@ -28,7 +28,7 @@ std::string check_readable(const std::string& path) {
   if (::stat(path.c_str(), &status) != 0)
     return quoted(path) + ": " + std::strerror(errno);
   if (!S_ISREG(status.st_mode))
-    return path + ": is not a file";
+    return path + ": not a regular file";
   if (::access(path.c_str(), R_OK) != 0)
     return path + ": " + std::strerror(errno);
   return {};
@@ -41,7 +41,9 @@ std::string check_private(const std::string& path) {
     return path + ": " + std::strerror(errno);
   auto forbidden = status.st_uid == ::geteuid() ? 077u : 07u;
   if ((status.st_mode & forbidden) != 0)
-    return path + ": others can read or write this private key; chmod 600 it";
+    return path
+           + ": other users can read or write this private key; run chmod 600 "
+             "on it";
   return {};
 }
 
@@ -73,8 +75,9 @@ std::string read_key(const std::string& path, key_ptr& result) {
   if (result)
     return {};
   return path
-         + (encrypted ? ": is encrypted; give a key without a passphrase"
-                      : ": holds no private key in PEM");
+         + (encrypted
+              ? ": the private key is encrypted; use a key without a passphrase"
+              : ": no PEM private key found");
 }
 
 std::string to_text(const ASN1_TIME* x) {
@@ -91,8 +94,7 @@ std::string check_times(const std::string& path, X509& x) {
            + to_text(X509_get0_notAfter(&x));
   if (X509_cmp_current_time(X509_get0_notBefore(&x)) > 0)
     return path + ": the certificate is not valid before "
-           + to_text(X509_get0_notBefore(&x))
-           + "; is the clock of this machine right?";
+           + to_text(X509_get0_notBefore(&x)) + "; check this machine's clock";
   return {};
 }
 
@@ -107,9 +109,9 @@ std::string check_strength(const tls_files& files, int& level) {
     return {};
   const auto* why = ERR_reason_error_string(ERR_peek_error());
   std::string result
-    = files.certificate + ": OpenSSL does not take it: "
-      + (why != nullptr ? why : "it gives no reason")
-      + "; make a certificate with a stronger key or signature";
+    = files.certificate + ": OpenSSL rejected the certificate: "
+      + (why != nullptr ? why : "no reason given")
+      + "; create a certificate with a stronger key or signature";
   ERR_clear_error();
   return result;
 }
@@ -134,10 +136,11 @@ std::string check_chain(const tls_files& files, const certificates& own,
   if (good)
     return {};
   if (code == X509_V_ERR_INVALID_PURPOSE)
-    return files.certificate + ": the certificate is not one for a "
+    return files.certificate + ": the certificate is not valid for a "
            + (purpose == X509_PURPOSE_SSL_SERVER ? "server" : "client")
-           + "; use one that was made for this role";
-  return files.certificate + ": the certificate is not one of the CA in "
+           + "; use a certificate issued for this role";
+  return files.certificate
+         + ": the certificate cannot be verified against the CA in "
          + files.ca_file + ": " + X509_verify_cert_error_string(code);
 }
 
@@ -149,10 +152,10 @@ std::string check(const tls_files& files, tls_role role) {
       return problem;
   auto own = read_certificates(files.certificate);
   if (own.empty())
-    return files.certificate + ": holds no certificate in PEM";
+    return files.certificate + ": no PEM certificate found";
   auto trusted = read_certificates(files.ca_file);
   if (trusted.empty())
-    return files.ca_file + ": holds no certificate in PEM";
+    return files.ca_file + ": no PEM certificate found";
   if (auto problem = check_private(files.key); !problem.empty())
     return problem;
   key_ptr key;
@@ -160,7 +163,7 @@ std::string check(const tls_files& files, tls_role role) {
     return problem;
   if (X509_check_private_key(own.front().get(), key.get()) != 1) {
     ERR_clear_error();
-    return files.key + ": is not the key of the certificate in "
+    return files.key + ": the private key does not match the certificate in "
            + files.certificate;
   }
   if (auto problem = check_times(files.certificate, *own.front());

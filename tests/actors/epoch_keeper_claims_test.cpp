@@ -86,7 +86,8 @@ CAF_TEST(nothing begins while a survivor cannot be reached or says no) {
   propose(survive({0, 1}));
   answer(paxos_verb::declined, "it has its reasons");
   CAF_CHECK(outcome().code == errc::change_refused);
-  CAF_CHECK(contains(outcome().text, "n1 refuses: it has its reasons"));
+  CAF_CHECK(
+    contains(outcome().text, "n1 rejected the request: it has its reasons"));
   CAF_CHECK(heard(0, paxos_verb::withdrawn).has_value());
   CAF_CHECK(takes_part());
   CAF_CHECK(!on_disk());
@@ -111,7 +112,7 @@ CAF_TEST(who would go on answering must not be reached) {
   connect(2);
   propose(survive({0, 1}));
   CAF_CHECK(outcome().code == errc::change_refused);
-  CAF_CHECK(contains(outcome().text, "it reaches member n3"));
+  CAF_CHECK(contains(outcome().text, "it can still reach member n3"));
   CAF_CHECK(takes_part());
 }
 

@@ -37,7 +37,7 @@ CAF_TEST(a change is decided by a majority saved and told to all) {
   CAF_REQUIRE_EQUAL(outcomes.size(), 1u);
   CAF_CHECK(outcomes[0].code == errc::none);
   CAF_CHECK(outcomes[0].id == second);
-  CAF_CHECK_EQUAL(outcomes[0].plan, "keyspace photos of replication 3");
+  CAF_CHECK_EQUAL(outcomes[0].plan, "keyspace photos with replication 3");
   CAF_CHECK(outcomes[0].before == first);
   CAF_REQUIRE(outcomes[0].made != nullptr);
   CAF_CHECK(outcomes[0].made->id == second);

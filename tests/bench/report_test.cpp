@@ -130,7 +130,7 @@ CAF_TEST(the text names the workload and every second if asked) {
   auto r = with(two_seconds());
   auto text = to_text(r);
   CAF_CHECK(contains(text, "workload A, zipfian keys"));
-  CAF_CHECK(contains(text, "closed loop of 64"));
+  CAF_CHECK(contains(text, "closed loop with 64 clients"));
   CAF_CHECK(contains(text, "950 operations/s"));
   CAF_CHECK(contains(text, "servers        1.5000 CPU s"));
   CAF_CHECK(!contains(text, "second"));

@@ -55,7 +55,7 @@ CAF_TEST(a change waits for those before it and ends when its member is gone) {
   add_change(s, "n2", change_kind::weight);
   add_change(s, "n3", change_kind::leave);
   CAF_CHECK(change.update(s, 1) == phase::waits);
-  CAF_CHECK_EQUAL(change.text(), "waits for the change of n2");
+  CAF_CHECK_EQUAL(change.text(), "queued behind the change to n2");
   s.mutable_changes()->DeleteSubrange(0, 1);
   s.set_epoch_number(6);
   CAF_CHECK(change.update(s, 2) == phase::moves);
@@ -113,11 +113,11 @@ CAF_TEST(progress has a rate and the time that is left) {
   auto s = status();
   add_change(s, "n3", change_kind::leave);
   change.update(s, 1);
-  CAF_CHECK_EQUAL(change.text(), "begins to move slots");
+  CAF_CHECK_EQUAL(change.text(), "starting to rebalance");
   // Those are figures of the change before.
   copy(s, 0, 1000, 6'000'000);
   change.update(s, 500);
-  CAF_CHECK_EQUAL(change.text(), "begins to move slots");
+  CAF_CHECK_EQUAL(change.text(), "starting to rebalance");
   copy(s, 0, 0, 0);
   copy(s, 1, 0, 0);
   change.update(s, 1000);
@@ -130,8 +130,7 @@ CAF_TEST(progress has a rate and the time that is left) {
   copy(s, 0, 1000, 6'000'000);
   copy(s, 1, 1000, 2'000'000);
   change.update(s, 6000);
-  CAF_CHECK_EQUAL(change.text(),
-                  "2000 of 2000 slots, 8.0 MB, comes to its end");
+  CAF_CHECK_EQUAL(change.text(), "2000 of 2000 slots, 8.0 MB, finishing");
   // It begins anew, for the next change.
   copy(s, 0, 0, 0);
   copy(s, 1, 10, 0);

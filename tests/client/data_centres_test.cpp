@@ -59,9 +59,9 @@ CAF_TEST(hints are added up over the nodes that keep them) {
   keep(s, "hints.bytes.n4", 200);
   keep(s, "hints.waiting_s.n4", 70);
   x.add(s);
-  CAF_CHECK_EQUAL(x.str(), "a may be behind b; no answer from n3 n4\n"
-                           "b is behind a: 5 hints wait for it, 500 B, the "
-                           "oldest for 1 min\n");
+  CAF_CHECK_EQUAL(
+    x.str(), "a may be behind b; no response from n3 n4\n"
+             "b is behind a: 5 hints pending, 500 B, oldest at most 1 min\n");
   nlohmann::ordered_json object;
   x.add_to(object);
   CAF_CHECK_EQUAL(object["lags"][1]["hints"], 5);

@@ -82,15 +82,14 @@ CAF_TEST(text is text in every encoding and packing that people use) {
 CAF_TEST(what cannot be read is named) {
   auto cut = packed(std::string(1000, 'x'));
   cut.resize(cut.size() - 3);
-  CAF_CHECK_EQUAL(decoded(cut, 100),
-                  "refused: it is packed with gzip, and its end is missing");
+  CAF_CHECK_EQUAL(decoded(cut, 100), "refused: the gzip data is truncated");
   CAF_CHECK_EQUAL(decoded("\xfd"
                           "7zXZ..",
                           100),
-                  "refused: it is packed with xz: import what 'xz -dc FILE' "
-                  "writes");
+                  "refused: the file is compressed with xz: import the output "
+                  "of 'xz -dc FILE' instead");
   CAF_CHECK_EQUAL(decoded(utf16("{}", false) + "x", 100),
-                  "refused: it ends in the middle of a character");
+                  "refused: the file ends in the middle of a character");
 }
 
 CAF_TEST(records are found in arrays and over several lines) {

@@ -67,19 +67,19 @@ CAF_TEST(a bad line is refused with the reason) {
   CAF_CHECK_EQUAL(why_not("{} x"), "not JSON");
   CAF_CHECK_EQUAL(why_not("[]"), "not a JSON object");
   CAF_CHECK_EQUAL(why_not(R"({"value":"v"})"),
-                  R"(needs one of "key" and "key64")");
+                  R"(expected exactly one of "key" and "key64")");
   CAF_CHECK_EQUAL(why_not(R"({"key":"k","key64":"aw==","value":"v"})"),
-                  R"(needs one of "key" and "key64")");
+                  R"(expected exactly one of "key" and "key64")");
   CAF_CHECK_EQUAL(why_not(R"({"key":"k"})"),
-                  R"(needs one of "value" and "value64")");
+                  R"(expected exactly one of "value" and "value64")");
   CAF_CHECK_EQUAL(why_not(R"({"key":1,"value":"v"})"),
                   R"("key" is not a string: put it in quotation marks)");
   CAF_CHECK_EQUAL(why_not(R"({"key":"k","value64":"v"})"),
                   R"("value64" is not base64)");
   CAF_CHECK_EQUAL(why_not(R"({"key":"","value":"v"})"), "the key is empty");
-  CAF_CHECK_EQUAL(why_not("{\"key\":\"\xff\",\"value\":\"v\"}"),
-                  "not UTF-8: convert the file, as with iconv -f LATIN1 -t "
-                  "UTF-8");
+  CAF_CHECK_EQUAL(
+    why_not("{\"key\":\"\xff\",\"value\":\"v\"}"),
+    "not UTF-8: convert the file, for example with iconv -f LATIN1 -t UTF-8");
 }
 
 CAF_TEST(fields that import does not know are skipped) {

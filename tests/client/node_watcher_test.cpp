@@ -58,7 +58,7 @@ CAF_TEST(a node that ends is down at once and a new process is a restart) {
   end_node(2);
   // No time has passed.
   CAF_CHECK_EQUAL(news(), strings{"node_down n2"});
-  CAF_CHECK(last.reason.find("the connection broke") == 0);
+  CAF_CHECK(last.reason.find("connection lost") == 0);
   CAF_CHECK(last.node.phase == node_phase::down);
   // Told once, however often it is tried.
   pass(milliseconds{5000});
@@ -74,7 +74,7 @@ CAF_TEST(a node that was stopped is down for that reason) {
   start_three();
   end_node(1, caf::exit_reason::user_shutdown);
   news();
-  CAF_CHECK_EQUAL(last.reason, "it was stopped");
+  CAF_CHECK_EQUAL(last.reason, "the node was stopped");
 }
 
 CAF_TEST(a node that is not there yet is down until it comes) {
@@ -109,7 +109,7 @@ CAF_TEST(a frozen node is silent and answers once it goes on) {
   CAF_CHECK(news().empty());
   pass(milliseconds{400});
   CAF_CHECK_EQUAL(news(), strings{"node_silent n3"});
-  CAF_CHECK_EQUAL(last.reason, "it has not answered for 1500 ms");
+  CAF_CHECK_EQUAL(last.reason, "no response for 1500 ms");
   // One question waits there, not one for each interval.
   pass(milliseconds{5000});
   CAF_CHECK_EQUAL(w->nodes.at(3).open.size(), 1u);
@@ -128,7 +128,7 @@ CAF_TEST(
   news();
   end_node(3);
   CAF_CHECK_EQUAL(news(), strings{"node_down n3"});
-  CAF_CHECK(last.reason.find("it was silent before") != std::string::npos);
+  CAF_CHECK(last.reason.find("previously unresponsive") != std::string::npos);
   start_node(3);
   pass(milliseconds{600});
   CAF_CHECK_EQUAL(news(), strings{"node_up n3"});
@@ -251,7 +251,7 @@ CAF_TEST(another node at the address of a member is not taken for it) {
   pass(milliseconds{1000});
   CAF_CHECK(news().empty());
   CAF_CHECK_EQUAL(board->nodes.at(1).reason,
-                  "another node answers there: stranger");
+                  "a different node is at this address: stranger");
 }
 
 CAF_TEST(a node with two addresses is watched once) {

@@ -31,10 +31,10 @@ CAF_TEST(every error has an exit code and advice) {
 CAF_TEST(an error is one line that says whether the write happened) {
   CAF_CHECK_EQUAL(
     error_line("put", {errc::shutting_down, "n1\nstops", true, false}),
-    "covey: put: shutting_down: n1 stops; nothing was written. Try again at "
-    "another node, given with --node.");
+    "covey: put: shutting_down: n1 stops; nothing was written. Use --node to "
+    "retry on another node.");
   CAF_CHECK(error_line("put", {errc::timed_out, "", true, true})
-              .find("may have happened")
+              .find("may have been applied")
             != std::string::npos);
   CAF_CHECK(
     error_line("get", {errc::timed_out, "", false, false}).find("written")

@@ -66,7 +66,8 @@ CAF_TEST(who never leaves his data centre waits for it) {
   CAF_CHECK(w->puts.empty());
   CAF_REQUIRE(outcomes[0]);
   CAF_CHECK(outcomes[0]->code == errc::unavailable);
-  CAF_CHECK(outcomes[0]->text.find("n:1 (is in a)") != std::string::npos);
+  CAF_CHECK(outcomes[0]->text.find("n:1 (is in data centre a)")
+            != std::string::npos);
   CAF_CHECK(outcomes[0]->text.find("n:2 (connection refused)")
             != std::string::npos);
   w->refused.clear();

@@ -47,25 +47,26 @@ CAF_TEST(lines for people begin with time and node) {
   event.previous_run = 11;
   CAF_CHECK_EQUAL(text(kind::restarted),
                   start
-                    + "is up in a new run: run 12, 2 children, 2 restarts; was "
+                    + "has restarted: run 12, 2 children, 2 restarts; was "
                       "run 11");
-  CAF_CHECK_EQUAL(text(kind::answers), start + "answers again");
+  CAF_CHECK_EQUAL(text(kind::answers), start + "is responding again");
   event.reason = "why";
   CAF_CHECK_EQUAL(text(kind::down), start + "is down: why");
   CAF_CHECK_EQUAL(text(kind::silent), start + "is silent: why");
   event.child = {"gateway", 1, false};
   event.followers = 3;
-  CAF_CHECK_EQUAL(text(kind::child_restarted),
-                  start
-                    + "restarted gateway and 3 after it: why; 1 time in this "
-                      "run");
-  CAF_CHECK_EQUAL(text(kind::child_crashed), start + "ends: why");
+  CAF_CHECK_EQUAL(
+    text(kind::child_restarted),
+    start
+      + "restarted gateway and 3 dependent actor(s): why; 1 time in this "
+        "run");
+  CAF_CHECK_EQUAL(text(kind::child_crashed), start + "is exiting: why");
 }
 
 CAF_TEST(a node without a name is called by its address) {
   event.node.name.clear();
   CAF_CHECK_EQUAL(text(kind::answers),
-                  "2023-11-14T22:13:20.007Z 10.0.0.2:7101 answers again");
+                  "2023-11-14T22:13:20.007Z 10.0.0.2:7101 is responding again");
 }
 
 CAF_TEST(lines for programs have what belongs to the event) {

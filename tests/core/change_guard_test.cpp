@@ -39,7 +39,7 @@ CAF_TEST(only who is down is given up) {
         epoch_change{replace_member{n2, test::make_member("n9")}}}) {
     CAF_CHECK(contains(about(change, health::up), "member n2 is up"));
     CAF_CHECK(contains(about(change, health::up), "decommission"));
-    CAF_CHECK(contains(about(change, health::suspect), "may be alive"));
+    CAF_CHECK(contains(about(change, health::suspect), "may still be running"));
     CAF_CHECK_EQUAL(about(change, health::down), "");
     // Before anything is known of it.
     CAF_CHECK(!objection(x, change, {}).empty());
@@ -60,7 +60,7 @@ CAF_TEST(by force go those who are away and stay those who are there) {
   CAF_CHECK_EQUAL(about(change, health::suspect), "");
   CAF_CHECK_EQUAL(about(change, health::down), "");
   change.survivors.push_back(n2);
-  CAF_CHECK(contains(about(change, health::suspect), "are away: n2"));
+  CAF_CHECK(contains(about(change, health::suspect), "are unreachable: n2"));
 }
 
 CAF_TEST(other changes are nothing to object to) {

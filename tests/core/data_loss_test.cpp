@@ -194,7 +194,7 @@ CAF_TEST(only what nobody can give is done without) {
   auto x = make_epoch();
   std::string error;
   CAF_CHECK(!accepted_loss(view_of(x), with_down({2}), {}, error));
-  CAF_CHECK(contains(error, "no change of members is under way"));
+  CAF_CHECK(contains(error, "no membership change is in progress"));
   // n3 has lost its disk and comes back under another id.
   auto who = x.members[2];
   who.id = {9, 9};
@@ -220,7 +220,7 @@ CAF_TEST(only what nobody can give is done without) {
     }
   // Nothing waits any more.
   CAF_CHECK(!accepted_loss(next, with_down({2}), {}, error));
-  CAF_CHECK(contains(error, "no slot waits"));
+  CAF_CHECK(contains(error, "no slot is waiting"));
 }
 
 CAF_TEST(who is down and may have the data has to be named) {

@@ -23,20 +23,21 @@ CAF_TEST(a keyspace is added in order and once) {
   CAF_REQUIRE_EQUAL(y.keyspaces.size(), 3u);
   CAF_CHECK_EQUAL(y.keyspaces[1].name, "photos");
   CAF_CHECK(y.find_keyspace("photos") == &y.keyspaces[1]);
-  CAF_CHECK_EQUAL(difference(x, y), "keyspace photos of replication 2");
+  CAF_CHECK_EQUAL(difference(x, y), "keyspace photos with replication 2");
   CAF_CHECK(contains(why(y, add_keyspace{make_keyspace("photos", 2)}),
-                     "exists already"));
+                     "already exists"));
 }
 
 CAF_TEST(keyspaces that the members cannot hold are refused) {
   auto x = make_epoch();
   CAF_CHECK(contains(why(x, add_keyspace{make_keyspace("photos", 5)}),
-                     "above the 4 members"));
+                     "exceeds the 4 members"));
   CAF_CHECK(
-    contains(why(x, add_keyspace{make_keyspace("a b", 3)}), "not a name"));
+    contains(why(x, add_keyspace{make_keyspace("a b", 3)}), "invalid name"));
   auto k = make_keyspace("photos", 2);
   k.default_read = {consistency_level::three, 0};
-  CAF_CHECK(contains(why(x, add_keyspace{k}), "above the replication"));
+  CAF_CHECK(
+    contains(why(x, add_keyspace{k}), "more replicas than replication"));
 }
 
 CAF_TEST(defaults of a keyspace are altered and nothing else) {
@@ -52,13 +53,13 @@ CAF_TEST(defaults of a keyspace are altered and nothing else) {
   CAF_CHECK(k.default_write.level == consistency_level::quorum);
   CAF_CHECK(k.strict_puts);
   CAF_CHECK_EQUAL(k.default_ttl_s, 60u);
-  CAF_CHECK_EQUAL(difference(x, y), "other defaults of keyspace carts");
+  CAF_CHECK_EQUAL(difference(x, y), "new defaults for keyspace carts");
   CAF_CHECK(contains(why(y, what), "already"));
   what.name = "nothing";
-  CAF_CHECK(contains(why(x, what), "no keyspace is called nothing"));
+  CAF_CHECK(contains(why(x, what), "no keyspace named nothing"));
   what.name = "carts";
   what.default_ttl_s = max_default_ttl_s + 1;
-  CAF_CHECK(contains(why(x, what), "a hundred years"));
+  CAF_CHECK(contains(why(x, what), "100 years"));
 }
 
 CAF_TEST(what would rewrite data is not altered) {
@@ -70,10 +71,10 @@ CAF_TEST(what would rewrite data is not altered) {
   what.strict_puts = true;
   after(x, what);
   what.policy = conflict_policy::lww;
-  CAF_CHECK(contains(why(x, what), "policy cannot be altered"));
+  CAF_CHECK(contains(why(x, what), "policy cannot be changed"));
   what.policy.reset();
   what.hash_tags = true;
-  CAF_CHECK(contains(why(x, what), "hash-tag rule cannot be altered"));
+  CAF_CHECK(contains(why(x, what), "hash-tag setting cannot be changed"));
 }
 
 CAF_TEST(a keyspace is emptied and removed and comes back empty) {
@@ -89,15 +90,15 @@ CAF_TEST(a keyspace is emptied and removed and comes back empty) {
   alter_keyspace altered;
   altered.name = "photos";
   altered.strict_puts = true;
-  CAF_CHECK(contains(why(removed, altered), "no keyspace is called photos"));
+  CAF_CHECK(contains(why(removed, altered), "no keyspace named photos"));
   CAF_CHECK(contains(why(removed, empty_keyspace{"photos", 900, true}),
-                     "no keyspace is called photos"));
+                     "no keyspace named photos"));
   CAF_CHECK(contains(why(removed, add_keyspace{make_keyspace("photos", 3)}),
                      "removed with replication 2"));
   auto again = make_keyspace("photos", 2);
   again.policy = conflict_policy::lww;
   auto y = after(removed, add_keyspace{again});
-  CAF_CHECK_EQUAL(difference(removed, y), "keyspace photos of replication 2");
+  CAF_CHECK_EQUAL(difference(removed, y), "keyspace photos with replication 2");
   CAF_CHECK(!y.find_keyspace("photos")->removed);
   CAF_CHECK(y.find_keyspace("photos")->policy == conflict_policy::lww);
   CAF_CHECK_EQUAL(y.find_keyspace("photos")->emptied_us, 502u);
@@ -134,7 +135,7 @@ CAF_TEST(survivors start a generation of their own) {
   CAF_CHECK(contains(why(y, cancel_change{y.changes[0].member}), "by force"));
   auto z = after(y, finish(y));
   CAF_CHECK(z.changes.empty());
-  CAF_CHECK(contains(difference(y, z), "has its homes again"));
+  CAF_CHECK(contains(difference(y, z), "is fully replicated again"));
   CAF_CHECK(!continues(y, x));
   CAF_CHECK(
     contains(why(x, force_generation{{id_of(x, "n5")}}), "no data of its own"));

@@ -87,15 +87,15 @@ CAF_TEST(each problem of an epoch is one line that names it) {
     {[](epoch& x) {
        x.members[0].name = "";
      },
-     "member \"\": not a name"},
+     "member \"\": invalid name"},
     {[](epoch& x) {
        x.members[0].name = "n 1";
      },
-     "member \"n 1\": not a name"},
+     "member \"n 1\": invalid name"},
     {[](epoch& x) {
        x.members[1].name = "n1" + std::string(63, 'x');
      },
-     "not a name"},
+     "invalid name"},
     {[](epoch& x) {
        x.members[1].name = "n1";
      },
@@ -103,27 +103,27 @@ CAF_TEST(each problem of an epoch is one line that names it) {
     {[](epoch& x) {
        x.members[1].host = "n1.example";
      },
-     "member n2: address n1.example:7000 is that of member n1 too"},
+     "member n2: address n1.example:7000 is also used by member n1"},
     {[](epoch& x) {
        x.members[1].id = {};
      },
-     "member n2: has no id"},
+     "member n2: missing id"},
     {[](epoch& x) {
        x.members[1].id = x.members[0].id;
      },
-     "is that of member n1 too"},
+     "is also used by member n1"},
     {[](epoch& x) {
        x.members[1].weight = 0;
      },
-     "member n2: weight 0 is outside"},
+     "member n2: weight 0 is out of range"},
     {[](epoch& x) {
        x.members[1].weight = 65;
      },
-     "member n2: weight 65 is outside 1 to 64"},
+     "member n2: weight 65 is out of range; use 1 to 64"},
     {[](epoch& x) {
        x.members[1].rack = "a,b";
      },
-     "member n2: rack \"a,b\": not a name"},
+     "member n2: rack \"a,b\": invalid name"},
     {[](epoch& x) {
        x.members[0].name = "n9";
      },
@@ -136,15 +136,15 @@ CAF_TEST(each problem of an epoch is one line that names it) {
        x.keyspaces[1].name = "";
        x.keyspaces.erase(x.keyspaces.begin());
      },
-     "keyspace \"\": not a name"},
+     "keyspace \"\": invalid name"},
     {[](epoch& x) {
        x.keyspaces[1].name = "u:s";
      },
-     "keyspace \"u:s\": not a name"},
+     "keyspace \"u:s\": invalid name"},
     {[](epoch& x) {
        x.keyspaces[1].name = "carts";
      },
-     "is that of keyspace carts too"},
+     "is also used by keyspace carts"},
     {[](epoch& x) {
        x.keyspaces[0].name = "zebras";
      },
@@ -152,11 +152,11 @@ CAF_TEST(each problem of an epoch is one line that names it) {
     {[](epoch& x) {
        x.keyspaces[0].replication.total = 5;
      },
-     "keyspace carts: replication 5 is above the 4 members"},
+     "keyspace carts: replication 5 exceeds the 4 members"},
     {[](epoch& x) {
        x.keyspaces[0].replication.total = 17;
      },
-     "keyspace carts: replication 17 asks for 17 replicas"},
+     "keyspace carts: replication 17 specifies 17 replicas"},
     {[](epoch& x) {
        x.keyspaces[1].replication.total = 3;
      },
@@ -164,12 +164,13 @@ CAF_TEST(each problem of an epoch is one line that names it) {
     {[](epoch& x) {
        x.keyspaces[1].replication.per_data_centre["dc1"] = 3;
      },
-     "keyspace users: replication in data centre dc1: 3 is above its 2 "
+     "keyspace users: replication in data centre dc1: 3 exceeds its 2 "
      "members"},
     {[](epoch& x) {
        x.keyspaces[1].replication.per_data_centre["dc3"] = 1;
      },
-     "keyspace users: replication in data centre dc3: it has no members"},
+     "keyspace users: replication in data centre dc3: the data centre has no "
+     "members"},
     {[](epoch& x) {
        x.keyspaces[1].replication.per_data_centre["dc1"] = 0;
      },
@@ -177,19 +178,20 @@ CAF_TEST(each problem of an epoch is one line that names it) {
     {[](epoch& x) {
        x.keyspaces[0].default_read = {};
      },
-     "keyspace carts: default read DEFAULT: not a consistency level"},
+     "keyspace carts: default read DEFAULT: not a valid default consistency "
+     "level"},
     {[](epoch& x) {
        x.keyspaces[0].default_write = {consistency_level::number, 0};
      },
-     "keyspace carts: default write 0: not a consistency level"},
+     "keyspace carts: default write 0: not a valid default consistency level"},
     {[](epoch& x) {
        x.keyspaces[0].default_write = {consistency_level::number, 4};
      },
-     "keyspace carts: default write 4 is above the replication 3"},
+     "keyspace carts: default write 4 needs more replicas than replication 3"},
     {[](epoch& x) {
        x.keyspaces[0].default_read.level = static_cast<consistency_level>(10);
      },
-     "not a consistency level"},
+     "not a valid default consistency level"},
   };
   for (auto& [f, expected] : cases) {
     auto lines = problems_after(f);
@@ -209,12 +211,12 @@ CAF_TEST(an epoch without replicas or with too many members is refused) {
   lines = problems_after([](epoch& x) {
     x.keyspaces[0].replication.total = 0;
   });
-  CAF_CHECK_NOT_EQUAL(lines.find("asks for 0 replicas"), std::string::npos);
+  CAF_CHECK_NOT_EQUAL(lines.find("specifies 0 replicas"), std::string::npos);
   lines = problems_after([](epoch& x) {
     x.keyspaces[1].replication.per_data_centre
       = {{"dc1", 0xffffffff}, {"dc2", 2}};
   });
-  CAF_CHECK_NOT_EQUAL(lines.find("asks for 4294967297 replicas"),
+  CAF_CHECK_NOT_EQUAL(lines.find("specifies 4294967297 replicas"),
                       std::string::npos);
   auto with_more = [](int more, uint32_t weight) {
     return problems_after([=](epoch& x) {
@@ -226,11 +228,13 @@ CAF_TEST(an epoch without replicas or with too many members is refused) {
     });
   };
   CAF_CHECK_EQUAL(with_more(1020, 63), "");
-  CAF_CHECK_NOT_EQUAL(with_more(1021, 1).find("1025 members, removed ones "
-                                              "included: 1024 are the limit"),
-                      std::string::npos);
-  CAF_CHECK_NOT_EQUAL(with_more(1020, 64).find("sum up to 65536, above 65535"),
-                      std::string::npos);
+  CAF_CHECK_NOT_EQUAL(
+    with_more(1021, 1).find(
+      "1025 members, including removed members: 1024 is the limit"),
+    std::string::npos);
+  CAF_CHECK_NOT_EQUAL(
+    with_more(1020, 64).find("weight is 65536, which exceeds 65535"),
+    std::string::npos);
 }
 
 CAF_TEST(names whose ids collide are refused) {
@@ -245,7 +249,7 @@ CAF_TEST(names whose ids collide are refused) {
     x.keyspaces[0].name = std::min(names.first, names.second);
     x.keyspaces[1].name = std::max(names.first, names.second);
   });
-  CAF_CHECK_NOT_EQUAL(lines.find("too; rename one"), std::string::npos);
+  CAF_CHECK_NOT_EQUAL(lines.find("; rename one of them"), std::string::npos);
   auto spec = [](const std::string& x) {
     replication_spec result;
     result.per_data_centre[x] = 1;

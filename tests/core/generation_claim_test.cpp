@@ -81,7 +81,8 @@ CAF_TEST(who reaches somebody that is given up refuses) {
   CAF_CHECK(!answer.save);
   CAF_CHECK(!n2.bars({1, 9}));
   n1.receive(x.members[1].id, answer.message);
-  CAF_CHECK(contains(n1.refusal(), "n2 refuses: it reaches member n4"));
+  CAF_CHECK(contains(n1.refusal(),
+                     "n2 rejected the request: it can still reach member n4"));
   CAF_CHECK(!n1.granted());
 }
 
@@ -94,7 +95,7 @@ CAF_TEST(who knows a later epoch refuses) {
   generation_claim n2;
   auto answer = ask(n2, n1, *make_next(x, add_keyspace{k}).next);
   CAF_CHECK(!answer.save);
-  CAF_CHECK(contains(answer.message.value, "epoch 1.2"));
+  CAF_CHECK(contains(answer.message.value, "epoch is 1.2"));
 }
 
 CAF_TEST(a claim that is over binds nobody) {
@@ -116,7 +117,7 @@ CAF_TEST(one that is promised waits for a claimant that survives) {
   ask(n2, n1, x);
   auto answer = ask(n2, n3, x);
   CAF_CHECK(!answer.save);
-  CAF_CHECK(contains(answer.message.value, "n1 is beginning"));
+  CAF_CHECK(contains(answer.message.value, "n1 is already starting"));
   n3.receive(x.members[1].id, answer.message);
   CAF_CHECK_EQUAL(n3.outbid(), 0u);
   CAF_CHECK_EQUAL(n3.refusal(), "");

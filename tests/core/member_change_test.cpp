@@ -44,12 +44,12 @@ CAF_TEST(an id never comes back) {
   CAF_CHECK(state_of(y, 4) == member_state::removed);
   CAF_CHECK(!y.find_member("n5"));
   CAF_CHECK(y.find_member(who.id) == 4);
-  CAF_CHECK(contains(why(y, add_member{who}), "takes a new id"));
+  CAF_CHECK(contains(why(y, add_member{who}), "needs a new id"));
   // The name and the address may.
   who.id = {9, 9};
   y = after(y, add_member{who});
   CAF_CHECK(y.find_member("n5") == 5);
-  CAF_CHECK(contains(why(x, add_member{x.members[0]}), "takes a new id"));
+  CAF_CHECK(contains(why(x, add_member{x.members[0]}), "needs a new id"));
 }
 
 CAF_TEST(members may trade their addresses) {
@@ -65,7 +65,7 @@ CAF_TEST(members may trade their addresses) {
   CAF_CHECK_EQUAL(y.members[1].host, n1.host);
   CAF_CHECK(contains(difference(x, y), "member n1 is at n2.example:7000"));
   CAF_CHECK(contains(why(x, set_addresses{{{n1.id, n1.host, n1.port}}}),
-                     "nothing was altered"));
+                     "nothing was changed"));
   CAF_CHECK(contains(why(x, set_addresses{{{{7, 7}, "a", 1}}}), "no member"));
 }
 
@@ -91,7 +91,7 @@ CAF_TEST(a member that leaves holds slots and votes until it has gone) {
     auto y = after(x, change);
     CAF_CHECK(state_of(y, 1) == member_state::leaving);
     CAF_CHECK(votes(y.members[1]));
-    CAF_CHECK(contains(why(y, change), "being changed already"));
+    CAF_CHECK(contains(why(y, change), "already has a pending change"));
     auto back = after(y, cancel_change{id});
     CAF_CHECK(state_of(back, 1) == member_state::up);
     auto z = after(y, finish(y));
@@ -110,7 +110,7 @@ CAF_TEST(who leaves and who is given up are told apart) {
   CAF_CHECK_EQUAL(difference(x, after(x, leave_member{id})),
                   "member n2 is leaving");
   auto y = after(x, remove_member{id});
-  CAF_CHECK_EQUAL(difference(x, y), "member n2 is given up");
+  CAF_CHECK_EQUAL(difference(x, y), "member n2 is being removed");
   CAF_CHECK_EQUAL(difference(y, after(y, finish(y))), "member n2 is removed");
 }
 
@@ -122,7 +122,7 @@ CAF_TEST(who is needed for a keyspace cannot leave) {
   auto y = after(x, leave_member{id_of(x, "n4")});
   // Counted as if the first had gone.
   CAF_CHECK(
-    contains(why(y, leave_member{id_of(x, "n3")}), "above the 2 members"));
+    contains(why(y, leave_member{id_of(x, "n3")}), "exceeds the 2 members"));
 }
 
 CAF_TEST(a replacement takes name and address of the old under a new id) {
@@ -156,16 +156,17 @@ CAF_TEST(a weight holds once its change is finished) {
   CAF_CHECK_EQUAL(y.members[0].weight, 1u);
   auto target = target_of(y);
   CAF_CHECK_EQUAL(target.members[0].weight, 4u);
-  CAF_CHECK(contains(difference(x, y), "is to have weight 4"));
-  CAF_CHECK(contains(why(y, set_weight{id, 5}), "being changed already"));
-  CAF_CHECK(contains(why(y, leave_member{id}), "being changed already"));
+  CAF_CHECK(contains(difference(x, y), "is changing to weight 4"));
+  CAF_CHECK(
+    contains(why(y, set_weight{id, 5}), "already has a pending change"));
+  CAF_CHECK(contains(why(y, leave_member{id}), "already has a pending change"));
   auto finished = after(y, finish(y));
   CAF_CHECK_EQUAL(finished.members[0].weight, 4u);
   auto cancelled = after(y, cancel_change{id});
   CAF_CHECK_EQUAL(cancelled.members[0].weight, 1u);
   CAF_CHECK(contains(why(x, set_weight{id, 1}), "already"));
-  CAF_CHECK(contains(why(x, set_weight{id, 65}), "outside 1 to 64"));
-  CAF_CHECK(contains(why(x, set_weight{id, 0}), "outside 1 to 64"));
+  CAF_CHECK(contains(why(x, set_weight{id, 65}), "out of range"));
+  CAF_CHECK(contains(why(x, set_weight{id, 0}), "out of range"));
 }
 
 CAF_TEST(changes wait for each other and finish in their order) {
@@ -174,19 +175,19 @@ CAF_TEST(changes wait for each other and finish in their order) {
   auto b = make_member("n6");
   auto y = after(after(x, add_member{a}), add_member{b});
   CAF_REQUIRE_EQUAL(y.changes.size(), 2u);
-  CAF_CHECK(contains(why(y, finish_change{b.id, y.id}), "under way"));
+  CAF_CHECK(contains(why(y, finish_change{b.id, y.id}), "in progress"));
   // One that waits can be given up as well.
   CAF_CHECK(state_of(after(y, cancel_change{b.id}), 5)
             == member_state::removed);
   auto z = after(y, finish(y));
   // Slots move for it since it is the first.
   CAF_CHECK(z.changes.front().since == z.id);
-  CAF_CHECK(contains(why(z, finish_change{b.id, y.id}), "another one"));
+  CAF_CHECK(contains(why(z, finish_change{b.id, y.id}), "a different change"));
   z = after(z, finish(z));
   CAF_CHECK(z.id == (epoch_id{1, 5}));
   CAF_CHECK(z.changes.empty());
-  CAF_CHECK(contains(why(z, finish_change{b.id, z.id}), "under way"));
-  CAF_CHECK(contains(why(z, cancel_change{b.id}), "unfinished"));
+  CAF_CHECK(contains(why(z, finish_change{b.id, z.id}), "in progress"));
+  CAF_CHECK(contains(why(z, cancel_change{b.id}), "no pending change"));
   for (size_t i = y.changes.size(); i < max_changes; ++i)
     y = after(y, add_member{make_member("m" + std::to_string(i))});
   CAF_CHECK(contains(why(y, add_member{make_member("m99")}), "wait"));
@@ -221,7 +222,8 @@ CAF_TEST(who dies while it is being changed is given up in its place) {
     // What others have copied from one that leaves is not copied again.
     CAF_CHECK((z.changes[0].since == y.changes[0].since)
               == std::holds_alternative<leave_member>(change));
-    CAF_CHECK(contains(why(z, remove_member{id}), "being changed already"));
+    CAF_CHECK(
+      contains(why(z, remove_member{id}), "already has a pending change"));
     z = after(y, replace_member{id, who});
     CAF_CHECK(z.changes[0].kind == change_kind::replace);
     CAF_CHECK(z.changes[0].since == z.id);
@@ -296,9 +298,9 @@ CAF_TEST(every epoch on the way must hold all keyspaces) {
   keyspace wide;
   wide.name = "wide";
   wide.replication.total = 3;
-  CAF_CHECK(contains(why(x, add_keyspace{wide}), "above the 2 members"));
+  CAF_CHECK(contains(why(x, add_keyspace{wide}), "exceeds the 2 members"));
   auto y = after(x, finish(x));
-  CAF_CHECK(contains(why(y, add_keyspace{wide}), "above the 2 members"));
+  CAF_CHECK(contains(why(y, add_keyspace{wide}), "exceeds the 2 members"));
   CAF_CHECK_EQUAL(why(after(y, finish(y)), add_keyspace{wide}), "");
 }
 

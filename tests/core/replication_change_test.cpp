@@ -47,10 +47,11 @@ epoch two_data_centres() {
 CAF_TEST(another replication holds when its change ends) {
   auto x = after(make_epoch(), add_keyspace{make_keyspace("photos", 2)});
   auto y = after(x, to("photos", "4"));
-  CAF_CHECK_EQUAL(difference(x, y), "keyspace photos is to have replication 4");
+  CAF_CHECK_EQUAL(difference(x, y),
+                  "keyspace photos is changing to replication 4");
   CAF_CHECK_EQUAL(replication_in(y, "photos"), "2");
   CAF_CHECK_EQUAL(replication_in(target_of(y), "photos"), "4");
-  CAF_CHECK(contains(why(y, to("photos", "3")), "being changed already"));
+  CAF_CHECK(contains(why(y, to("photos", "3")), "already in progress"));
   auto z = after(y, finish(y));
   CAF_CHECK_EQUAL(difference(y, z), "keyspace photos has replication 4");
   CAF_CHECK(z.changes.empty());
@@ -74,12 +75,13 @@ CAF_TEST(another replication holds when its change ends) {
 CAF_TEST(the change of a replication is given up) {
   auto x = after(make_epoch(), add_keyspace{make_keyspace("photos", 2)});
   auto id = id_of_group(group_of(*x.find_keyspace("photos")));
-  CAF_CHECK(contains(why(x, cancel_change{id}), "not being changed"));
+  CAF_CHECK(
+    contains(why(x, cancel_change{id}), "no pending replication change"));
   auto y = after(x, to("photos", "4"));
   auto z = after(y, cancel_change{id});
   CAF_CHECK(z.changes.empty());
   CAF_CHECK_EQUAL(replication_in(z, "photos"), "2");
-  CAF_CHECK_EQUAL(difference(y, z), "a change was given up");
+  CAF_CHECK_EQUAL(difference(y, z), "a change was cancelled");
 }
 
 CAF_TEST(keyspaces that are stored together change together) {
@@ -97,7 +99,7 @@ CAF_TEST(keyspaces that are stored together change together) {
 
 CAF_TEST(a replication that the members cannot hold is refused) {
   auto x = after(make_epoch(), add_keyspace{make_keyspace("photos", 2)});
-  CAF_CHECK(contains(why(x, to("photos", "5")), "above the 4 members"));
+  CAF_CHECK(contains(why(x, to("photos", "5")), "exceeds the 4 members"));
   CAF_CHECK(contains(why(x, to("photos", "nowhere:2")), "no members"));
 }
 

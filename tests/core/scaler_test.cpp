@@ -29,8 +29,8 @@ CAF_TEST(a cluster grows with its load and shrinks after it) {
   CAF_CHECK_EQUAL(c.up(), 3u);
   CAF_CHECK_EQUAL(c.last.at("COVEY_SCALING"), "retired");
   CAF_CHECK(c.now->scales.order.what == scaling::stay);
-  CAF_CHECK(c.told("adding a node is done"));
-  CAF_CHECK(c.told("retiring n104 is done"));
+  CAF_CHECK(c.told("adding a node completed"));
+  CAF_CHECK(c.told("retiring n104 completed"));
 }
 
 CAF_TEST(nothing happens while it is paused) {
@@ -52,7 +52,7 @@ CAF_TEST(a program that fails is called again and then given up) {
   c.program = [](const scaling_call&) {
     return std::string{"ended with code 1"};
   };
-  c.run_until("adding a node is given up: ended with code 1");
+  c.run_until("adding a node was aborted: ended with code 1");
   CAF_CHECK_EQUAL(c.calls, quick().attempts);
   CAF_CHECK(c.told("ended with code 1, attempt 2"));
   CAF_CHECK(c.now->scales.failed);
@@ -68,7 +68,7 @@ CAF_TEST(a machine that never joins is given up) {
   c.program = [](const scaling_call&) {
     return std::string{};
   };
-  c.run_until("no node has joined");
+  c.run_until("no node joined");
   CAF_CHECK_EQUAL(c.calls, 1u);
 }
 
@@ -98,7 +98,7 @@ CAF_TEST(who was told to stay is not retired) {
   auto who = c.now->scales.order.member;
   CAF_CHECK(c.decide(cancel_change{who}).empty());
   c.run(3);
-  CAF_CHECK(c.told("was told to stay"));
+  CAF_CHECK(c.told("remains a member"));
   CAF_CHECK_EQUAL(c.calls, 0u);
 }
 

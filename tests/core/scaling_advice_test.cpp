@@ -135,13 +135,13 @@ CAF_TEST(nothing is advised while members are down or slots move) {
   CAF_CHECK(says(advise(cluster_of(4), load, {}), "n102 is not up"));
   auto x = cluster_of(4);
   x.changes.push_back({change_kind::weight, x.members[0].id, {}, 2, x.id});
-  CAF_CHECK(says(advise(x, loads(4, 0.9), {}), "slots are moving"));
+  CAF_CHECK(says(advise(x, loads(4, 0.9), {}), "rebalancing"));
 }
 
 CAF_TEST(one node that is hot or lies moves nothing) {
   auto load = loads(5, 0.3);
   load[1].busy = 1;
-  CAF_CHECK(says(advise(cluster_of(5), load, {}), "n101 is busy for 100 %"));
+  CAF_CHECK(says(advise(cluster_of(5), load, {}), "n101 is at 100 %"));
 }
 
 CAF_TEST(slow disks are no reason for more nodes) {
@@ -150,7 +150,7 @@ CAF_TEST(slow disks are no reason for more nodes) {
   auto load = loads(3, 0.1);
   for (auto& x : load)
     x.p99_us = 80'000;
-  CAF_CHECK(says(advise(cluster_of(3), load, goals), "look at their disks"));
+  CAF_CHECK(says(advise(cluster_of(3), load, goals), "check the disks"));
   for (auto& x : load)
     x.busy = 0.5;
   CAF_CHECK(advise(cluster_of(3), load, goals).what == scaling::add);
@@ -216,12 +216,12 @@ CAF_TEST(the calendar says how many there are to be and when nothing changes) {
   outlook.hours.least_nodes = 5;
   auto x = advise(cluster_of(3), loads(3, 0.1), {}, outlook);
   CAF_CHECK(x.what == scaling::add);
-  CAF_CHECK(says(x, "are to be 5"));
+  CAF_CHECK(says(x, "at least 5"));
   CAF_CHECK(advise(cluster_of(5), loads(5, 0.1), {}, outlook).what
             == scaling::stay);
   outlook.hours = {0, 4, false};
   CAF_CHECK(
-    says(advise(cluster_of(4), loads(4, 0.9), {}, outlook), "may be no more"));
+    says(advise(cluster_of(4), loads(4, 0.9), {}, outlook), "maximum size"));
   outlook.hours = {0, 0, true};
   CAF_CHECK(says(advise(cluster_of(4), loads(4, 0.9), {}, outlook), "quiet"));
   auto full = loads(4, 0.1);

@@ -58,8 +58,9 @@ CAF_TEST(a machine that cannot be freed is named) {
     return std::string{"ended with code 1"};
   };
   c.run(100);
-  CAF_CHECK(c.told("is left, free it yourself: ended with code 1"));
-  CAF_CHECK(c.told("was asked for as " + c.last.at("COVEY_SCALING_ID")));
+  CAF_CHECK(
+    c.told("is left allocated; release it manually: ended with code 1"));
+  CAF_CHECK(c.told("requested as " + c.last.at("COVEY_SCALING_ID")));
 }
 
 CAF_TEST(who watches hears which machine is left) {
@@ -72,11 +73,11 @@ CAF_TEST(who watches hears which machine is left) {
   after.members.back().state = member_state::removed;
   after.scales.order = {};
   CAF_CHECK_EQUAL(scaling_difference(before, after),
-                  "retiring member " + leaver.name + " is done");
+                  "retiring member " + leaver.name + " completed");
   after.scales.failed = true;
   auto text = scaling_difference(before, after);
   CAF_CHECK(text.find(address_of(leaver)) != std::string::npos);
-  CAF_CHECK(text.find("free it yourself") != std::string::npos);
+  CAF_CHECK(text.find("release it manually") != std::string::npos);
 }
 
 CAF_TEST(a node that was told not to join has its machine freed) {
@@ -93,7 +94,7 @@ CAF_TEST(a node that was told not to join has its machine freed) {
   CAF_CHECK_EQUAL(c.last.at("COVEY_SCALING_ID"), id);
   CAF_CHECK_EQUAL(c.last.at("COVEY_NODE"), who.name);
   CAF_CHECK(c.now->scales.order.what == scaling::stay);
-  CAF_CHECK(c.told(who.name + " was told not to join"));
+  CAF_CHECK(c.told(who.name + " was lost, or its join was cancelled"));
 }
 
 CAF_TEST(a node that dies while it joins is given up in time) {
@@ -109,10 +110,10 @@ CAF_TEST(a node that dies while it joins is given up in time) {
   };
   run_until_order(c, scaling::add);
   c.run(4);
-  CAF_CHECK(c.scalers[0].why().find("n103 is down, and was joining: start it")
+  CAF_CHECK(c.scalers[0].why().find("n103 went down while joining: start it")
             == 0);
   c.run(12);
-  CAF_CHECK(c.told("n103 is given up"));
+  CAF_CHECK(c.told("n103 is being removed"));
   CAF_CHECK_EQUAL(c.last.at("COVEY_NODE"), "n103");
   CAF_CHECK(c.now->changes.empty());
   // The next one joins.
@@ -175,7 +176,7 @@ CAF_TEST(nobody is done without as long as a machine is to be freed) {
   CAF_CHECK(end(c).find("covey cancel n104") != std::string::npos);
   while (!c.now->changes.empty())
     c.step();
-  CAF_CHECK(end(c).find("the machine of n104 is to be freed first") == 0);
+  CAF_CHECK(end(c).find("the machine of n104 must be released first") == 0);
   while (c.now->scales.order.what != scaling::stay)
     c.step();
   CAF_CHECK_EQUAL(c.calls, 1u);
@@ -200,7 +201,7 @@ CAF_TEST(nobody is named again once an operator has ended it) {
   c.run(200);
   CAF_CHECK(!c.now->scales.who);
   CAF_CHECK_EQUAL(c.calls, 0u);
-  CAF_CHECK(c.scalers[1].why().find("an operator has ended it") == 0);
+  CAF_CHECK(c.scalers[1].why().find("stopped by an operator") == 0);
   // A node that was started anew.
   c.scalers[1] = scaler{quick()};
   c.run(2);
@@ -215,8 +216,9 @@ CAF_TEST(a retired machine that is left is named) {
   };
   run_until_order(c, scaling::retire);
   c.run(50);
-  CAF_CHECK(c.told("retiring n104 is given up: ended with code 1; its machine, "
-                   "n104.example:1004, is left: free it yourself"));
+  CAF_CHECK(
+    c.told("retiring n104 was aborted: ended with code 1; its machine, "
+           "n104.example:1004, is left allocated; release it manually"));
 }
 
 CAF_TEST(nodes of one go follow each other without rest) {

@@ -78,13 +78,11 @@ CAF_TEST(a calendar that asks for more nodes than it allows is refused) {
     "");
   CAF_CHECK_EQUAL(
     problem({"tue 08:30-18:00 least 65"}),
-    "on tue at 08:30 there are to be 65 nodes at least, and 64 at "
-    "most");
+    "on tue at 08:30 the minimum of 65 nodes exceeds the maximum of 64 nodes");
   // Only on Saturdays, until six.
   CAF_CHECK_EQUAL(
     problem({"fri 22:00-06:00 least 6", "sat 05:00-12:00 most 4"}),
-    "on sat at 05:00 there are to be 6 nodes at least, and 4 at "
-    "most");
+    "on sat at 05:00 the minimum of 6 nodes exceeds the maximum of 4 nodes");
   CAF_CHECK(!problem({"daily 22:00-06:00 most 2"}).empty());
 }
 

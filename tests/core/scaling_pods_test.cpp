@@ -27,7 +27,7 @@ void make_pods(cluster& c) {
 CAF_TEST(the last pod hands over the autoscaler and is retired first) {
   cluster c{4};
   make_pods(c);
-  c.run_until("retiring covey-r1-3 is done");
+  c.run_until("retiring covey-r1-3 completed");
   CAF_REQUIRE_EQUAL(c.calls, 1u);
   CAF_CHECK_EQUAL(c.last.at("COVEY_MEMBERS"),
                   "covey-r1-0,covey-r1-1,covey-r1-2");

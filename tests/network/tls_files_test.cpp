@@ -47,7 +47,7 @@ CAF_TEST(good files pass for their role) {
   CAF_CHECK_EQUAL(check(certs.of("n1"), tls_role::client), "");
   CAF_CHECK_EQUAL(check(certs.of("client"), tls_role::client), "");
   refused_with(check(certs.of("client"), tls_role::node), "client.crt",
-               "not one for a server");
+               "not valid for a server");
 }
 
 CAF_TEST(each file must be there and hold what it is for) {
@@ -55,26 +55,26 @@ CAF_TEST(each file must be there and hold what it is for) {
   refused(problem("n1.crt", "none"), "none", "No such file or directory");
   refused(problem("n1.crt", "n1.key", "none"), "none",
           "No such file or directory");
-  refused(problem("foreign", "n1.key"), "foreign", "is not a file");
-  refused(problem("garbage", "n1.key"), "garbage",
-          "holds no certificate in PEM");
-  refused(problem("n1.key", "n1.key"), "n1.key", "holds no certificate in PEM");
+  refused(problem("foreign", "n1.key"), "foreign", "not a regular file");
+  refused(problem("garbage", "n1.key"), "garbage", "no PEM certificate found");
+  refused(problem("n1.key", "n1.key"), "n1.key", "no PEM certificate found");
   refused(problem("n1.crt", "n1.key", "garbage"), "garbage",
-          "holds no certificate in PEM");
+          "no PEM certificate found");
   std::filesystem::permissions(certs.path("garbage"),
                                std::filesystem::perms::owner_read);
-  refused(problem("n1.crt", "garbage"), "garbage",
-          "holds no private key in PEM");
+  refused(problem("n1.crt", "garbage"), "garbage", "no PEM private key found");
   CAF_CHECK_EQUAL(check({}, tls_role::node), "\"\": No such file or directory");
 }
 
 CAF_TEST(a key is private and belongs to its certificate) {
-  refused(problem("n1.crt", "open.key"), "open.key",
-          "others can read or write this private key; chmod 600 it");
+  refused(
+    problem("n1.crt", "open.key"), "open.key",
+    "other users can read or write this private key; run chmod 600 on it");
   refused(problem("n1.crt", "encrypted.key"), "encrypted.key",
-          "is encrypted; give a key without a passphrase");
+          "the private key is encrypted; use a key without a passphrase");
   refused(problem("n1.crt", "n2.key"), "n2.key",
-          "is not the key of the certificate in " + certs.path("n1.crt"));
+          "the private key does not match the certificate in "
+            + certs.path("n1.crt"));
 }
 
 CAF_TEST(a certificate counts within its time only) {
@@ -88,11 +88,13 @@ CAF_TEST(a certificate counts within its time only) {
 
 CAF_TEST(a certificate is signed by the CA) {
   refused_with(problem("self.crt", "n1.key"), "self.crt",
-               "is not one of the CA in " + certs.path("ca.crt") + ": self-");
+               "cannot be verified against the CA in " + certs.path("ca.crt")
+                 + ": self-");
   refused_with(problem("n1.crt", "n1.key", "foreign/ca.crt"), "n1.crt",
-               "is not one of the CA in " + certs.path("foreign/ca.crt"));
+               "cannot be verified against the CA in "
+                 + certs.path("foreign/ca.crt"));
   refused_with(problem("foreign/n1.crt", "foreign/n1.key"), "foreign/n1.crt",
-               "is not one of the CA in ");
+               "cannot be verified against the CA in ");
 }
 
 CAF_TEST(what every handshake would refuse as weak is refused first) {

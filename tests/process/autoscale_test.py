@@ -92,7 +92,7 @@ class AutoscaleTest(ProcessTest):
         watch.send_signal(signal.SIGINT)
         events = [json.loads(x) for x in watch.communicate()[0].splitlines()]
         told = " ".join(x["reason"] for x in events if x["event"] == "scaling")
-        self.assertIn("a node is to be added", told)
+        self.assertIn("a node will be added", told)
 
     def test_a_machine_whose_node_never_joins_is_freed(self) -> None:
         directory = tempfile.TemporaryDirectory(prefix="covey-scaling-")
@@ -117,19 +117,19 @@ class AutoscaleTest(ProcessTest):
             self.done(cluster.covey("autoscale", action))
         told = self.status(cluster)
         self.assertTrue(told["acts"] and told["paused"])
-        self.assertIn("no node has joined", " ".join(x["text"] for x in told["news"]))
+        self.assertIn("no node joined", " ".join(x["text"] for x in told["news"]))
         # Who scales is dead, and another one has not taken over yet.
         others = " ".join(sorted({"n1", "n2", "n3"} - {told["member"]}))
         cluster[told["member"]].kill()
         text = self.done(cluster.covey("autoscale", "status", via=others)).decode()
-        self.assertIn(f"{told['member']}, who did, does not answer", text)
+        self.assertIn(f"{told['member']} is not responding", text)
         node = cluster[told["member"]]
         node.knobs = {k: v for k, v in node.knobs.items() if k != "autoscale.program"}
         node.start()
 
         def says_why() -> bool:
             text = self.done(cluster.covey("autoscale", "status", via=others)).decode()
-            return "who did, has no autoscale.program any more" in text
+            return "no longer has autoscale.program set" in text
 
         wait_until(says_why, 20, "it says that it has no program")
         self.done(cluster.covey("autoscale", "end", via=others))
@@ -142,14 +142,14 @@ class AutoscaleTest(ProcessTest):
         def advice() -> Any:
             return json.loads(self.done(cluster.covey(*plan)))
 
-        wait_until(lambda: "as few nodes" in advice()["why"], 20, "all have told their load")
+        wait_until(lambda: "minimum size" in advice()["why"], 20, "all have told their load")
         self.assertEqual(advice()["advice"], "stay")
         self.assertEqual([x["name"] for x in advice()["members"]], ["n1", "n2", "n3"])
         cluster["n3"].kill()
         wait_until(lambda: "n3 is not up" in advice()["why"], 20, "it is missed")
         self.refused(cluster.covey("autoscale", "pause"), 5, "autoscale.program")
         text = self.done(cluster.covey("autoscale", "status")).decode()
-        self.assertIn("nobody adds or retires nodes", text)
+        self.assertIn("no autoscaler is active", text)
 
 
 if __name__ == "__main__":

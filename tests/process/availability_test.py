@@ -191,7 +191,7 @@ class AvailabilityTest(ProcessTest):
         key, other = next(at_n2), next(at_n2)
         cluster["n2"].freeze()
         given_up = cluster.covey("put", key, "v", "--timeout-ms", "500", via="n1")
-        self.refused(given_up, 3, "may have happened")
+        self.refused(given_up, 3, "may have been applied")
         cluster["n2"].thaw()
         wait_until(
             lambda: cluster.covey("put", other, "v", via="n1").code == 0,

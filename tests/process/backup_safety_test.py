@@ -64,9 +64,9 @@ class BackupSafetyTest(ProcessTest):
         self.own(staging)
         staging.start()
         self.backup()
-        self.refused(staging.covey("backup", self.backups, "--full"), 3, "not of staging")
+        self.refused(staging.covey("backup", self.backups, "--full"), 3, "not staging")
         (self.backup() / "manifest.json").write_text("damaged")
-        self.refused(staging.covey("backup", self.backups, "--full"), 3, "not of staging")
+        self.refused(staging.covey("backup", self.backups, "--full"), 3, "not staging")
         self.backup("--full")
 
     def test_a_changed_manifest_is_damaged_but_a_reformatted_or_old_one_is_not(self) -> None:

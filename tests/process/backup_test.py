@@ -89,7 +89,7 @@ class BackupTest(ProcessTest):
         self.backup()
         self.done(self.cluster.covey("set", "busy", "new"))
         refused = self.cluster.covey("restore", self.backups)
-        self.refused(refused, 5, "default has keys already", "--as", "--continue")
+        self.refused(refused, 5, "default is not empty", "--as", "--continue")
         # What is newer stays.
         self.done(self.cluster.covey("restore", self.backups, "--continue"))
         self.assertEqual(self.done(self.cluster.covey("get", "busy")), b"new")

@@ -152,8 +152,8 @@ class HealthyClusterTest(BenchTest):
         for arguments, word in [
             (["--workload", "G"], "--workload"),
             (["--rate", "5", "--clients", "5"], "--rate"),
-            (["--pids", "n1"], "process id"),
-            (["--duration-s", "0"], "nothing to do"),
+            (["--pids", "n1"], "process ID"),
+            (["--duration-s", "0"], "requires --load"),
         ]:
             with self.subTest(arguments=arguments):
                 self.refused(self.bench(self.cluster, *arguments), 2, word)

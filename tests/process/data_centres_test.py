@@ -34,7 +34,7 @@ class DataCentresTest(ProcessTest):
         cluster["n5"].kill()
         remove = ["remove", "n5", "--no-wait"]
         wait_until(
-            lambda: "leave it out" in cluster.covey(*remove).err, PATIENCE, "n5 is down"
+            lambda: "or omit it" in cluster.covey(*remove).err, PATIENCE, "n5 is down"
         )
         alter = ["keyspace", "alter", "default", "--replication", "dc1:2,dc2:2", "--no-wait"]
         self.done(cluster.covey(*alter))

@@ -101,7 +101,7 @@ class DisasterTest(ProcessTest):
         cluster = self.start_cluster(3, keyspaces)
         for keyspace in keyspaces:
             self.write(cluster, keyspace, "old")
-        self.refused(cluster.covey("accept-loss"), 5, "no change of members is under way")
+        self.refused(cluster.covey("accept-loss"), 5, "no membership change is in progress")
         cluster["n3"].kill()
         shutil.rmtree(cluster["n3"].data)
         cluster["n3"].start()
@@ -117,7 +117,7 @@ class DisasterTest(ProcessTest):
             gone[0]["slots"], sum(last - first + 1 for first, last in gone[0]["ranges"])
         )
         text = self.done(cluster.covey("accept-loss")).decode()
-        self.assertIn("all is lost", text)
+        self.assertIn("all data is lost", text)
         self.wait_until_settled(cluster, ["n1", "n2", "n3"], "n1", "n2", "n3")
         self.write(cluster, "single", "new")
         self.assertEqual(self.values(cluster, "n3"), {key: "old" for key in KEYS})

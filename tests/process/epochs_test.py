@@ -50,10 +50,10 @@ class EpochsTest(ProcessTest):
         def add_big(replication):
             return cluster.covey("keyspace", "add", "big", "--replication", replication)
 
-        self.refused(self.add(cluster, "default"), 5, "exists already")
-        self.refused(alter("no", "--ttl-s", "1"), 5, "no keyspace is called no")
-        self.refused(alter("default", "--policy", "lww"), 5, "cannot be altered")
-        self.refused(add_big("4"), 5, "above the 3 members")
+        self.refused(self.add(cluster, "default"), 5, "already exists")
+        self.refused(alter("no", "--ttl-s", "1"), 5, "no keyspace named no")
+        self.refused(alter("default", "--policy", "lww"), 5, "cannot be changed")
+        self.refused(add_big("4"), 5, "exceeds the 3 members")
         self.refused(add_big("x"), 2, "--replication")
 
     def test_what_is_emptied_does_not_come_back(self):

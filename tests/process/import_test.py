@@ -134,7 +134,7 @@ class ImportTest(ProcessTest):
         lines = ['{"key":"taken","value":"v"}', "no json", too_long]
         outcome = self.covey("import", "-", "--rejects", rejects, stdin="\n".join(lines).encode())
         self.assertEqual(outcome.code, 5, outcome.err)
-        self.assertIn("what was not taken is in", outcome.err)
+        self.assertIn("rejected records saved to", outcome.err)
         self.assertEqual(sorted(rejects.read_text().splitlines()), sorted(lines[1:]))
 
     def test_an_import_replaces_what_is_there_only_when_told_to(self):

@@ -53,8 +53,8 @@ class MembersTest(ProcessTest):
     def test_changes_that_would_do_harm_are_refused(self):
         cluster = self.start_cluster(3)
         for command, why in [
-            (["decommission", "n3"], "above the 2 members"),
-            (["decommission", "n9"], "no member is called n9"),
+            (["decommission", "n3"], "exceeds the 2 members"),
+            (["decommission", "n9"], "no member named n9"),
             (["remove", "n3"], "covey decommission"),
             (["weight", "n3", "1"], "has weight 1 already"),
             (["cancel", "n3"], "unfinished"),
@@ -82,8 +82,8 @@ class MembersTest(ProcessTest):
         self.assertEqual((states["n3"], states["n4"]), ("member", "leaving"))
         text = self.done(cluster.covey("members")).decode()
         self.assertIn("up, leaving", text)
-        self.assertIn("n3 is to have weight 2: waits for the change of n4", text)
-        self.refused(cluster.covey("weight", "n4", "2"), 5, "being changed already")
+        self.assertIn("n3 is to have weight 2: queued behind the change to n4", text)
+        self.refused(cluster.covey("weight", "n4", "2"), 5, "already has a pending change")
         # Values are written and read all the while.
         self.done(cluster.covey("put", "k", "v", via="n3"))
         self.assertEqual(self.done(cluster.covey("get", "k", via="n4")).rstrip(), b"v")
@@ -93,7 +93,7 @@ class MembersTest(ProcessTest):
         out, err = leaving.communicate(timeout=COMMAND_SECONDS)
         self.assertEqual(leaving.returncode, 3)
         self.assertIn(b"member n4 is leaving", out)
-        self.assertIn(b"was cancelled meanwhile", err)
+        self.assertIn(b"was cancelled", err)
         self.wait_for_changes(cluster, [])
         states = {x["membership"] for x in self.members(cluster)["members"]}
         self.assertEqual(states, {"member"})
@@ -121,7 +121,7 @@ class MembersTest(ProcessTest):
         leaving.terminate()
         _, err = leaving.communicate(timeout=COMMAND_SECONDS)
         self.assertEqual(leaving.returncode, 3)
-        self.assertIn(b"the change goes on", err)
+        self.assertIn(b"the change continues", err)
         self.wait_for_changes(cluster, ["n4 leaves"])
 
 

@@ -38,7 +38,7 @@ class ReplicationTest(ProcessTest):
         load = LastingLoad(cluster, "n1 n2 n3 n4 n5", KEYS, VALUE_SIZE, 200)
         self.addCleanup(load.close)
         self.refused(self.alter(cluster, "5"), 5, "--together")
-        self.refused(self.alter(cluster, "6", "--together"), 5, "above the 5 members")
+        self.refused(self.alter(cluster, "6", "--together"), 5, "exceeds the 5 members")
         plan = json.loads(self.done(self.alter(cluster, "5", "--together", "--dry-run", "--json")))
         self.assertFalse(plan["decided"])
         self.assertGreater(plan["slots"], 0)
@@ -84,7 +84,7 @@ class ReplicationTest(ProcessTest):
         wait_until(
             lambda: self.replicas(cluster, "n1") == {"default": "2"}, PATIENCE, "it is as it was"
         )
-        self.refused(cluster.covey("keyspace", "cancel", "default"), 5, "not being changed")
+        self.refused(cluster.covey("keyspace", "cancel", "default"), 5, "no pending replication")
         self.assertEqual(self.done(cluster.covey("get", "k")).rstrip(), b"v")
 
 

@@ -38,12 +38,12 @@ BAD_FILES = [
     ("none.crt", "n1.key", "ca.crt", "none.crt", "No such file"),
     ("n1.crt", "none.key", "ca.crt", "none.key", "No such file"),
     ("n1.crt", "n1.key", "none.crt", "none.crt", "No such file"),
-    ("garbage", "n1.key", "ca.crt", "garbage", "no certificate"),
+    ("garbage", "n1.key", "ca.crt", "garbage", "no PEM certificate"),
     ("expired.crt", "n1.key", "ca.crt", "expired.crt", "expired"),
     ("early.crt", "n1.key", "ca.crt", "early.crt", "not valid before"),
-    ("self.crt", "n1.key", "ca.crt", "self.crt", "not one of the CA"),
-    ("n1.crt", "n1.key", "foreign/ca.crt", "n1.crt", "not one of the CA"),
-    ("n1.crt", "n2.key", "ca.crt", "n2.key", "not the key"),
+    ("self.crt", "n1.key", "ca.crt", "self.crt", "against the CA"),
+    ("n1.crt", "n1.key", "foreign/ca.crt", "n1.crt", "against the CA"),
+    ("n1.crt", "n2.key", "ca.crt", "n2.key", "does not match"),
     ("n1.crt", "open.key", "ca.crt", "open.key", "chmod 600"),
     ("n1.crt", "encrypted.key", "ca.crt", "encrypted.key", "passphrase"),
 ]
@@ -164,7 +164,7 @@ class TlsClusterTest(ProcessTest):
 
     def test_a_client_without_tls_is_told_what_may_be_wrong(self):
         plain = run_program([COVEY, "--node", self.cluster.addresses(), *SOON, "get", "k"])
-        self.refused(plain, 3, "if it uses TLS, so must we")
+        self.refused(plain, 3, "configure TLS on this side")
 
     def test_a_client_of_another_ca_is_refused_by_either_side(self):
         def get(ca):
@@ -362,14 +362,14 @@ class MixedTest(ProcessTest):
         for name in ["n1.crt", "n1.key", "ca.crt"]:
             (home / "foreign" / name).rename(home / name)
         self.refused(
-            cluster.covey("get", "k", "--timeout-ms", "2000"), 2, "not one of the CA"
+            cluster.covey("get", "k", "--timeout-ms", "2000"), 2, "against the CA"
         )
         cluster.options = certificates.options("foreign/client.crt", "foreign/client.key")
         self.done(cluster.covey("put", "k", "v"))
         # A node goes on with what it has when the new files are wrong.
         (home / "n1.crt").write_text("garbage")
         self.done(cluster.covey("put", "k", "v"))
-        self.assertIn("no certificate in PEM", cluster["n1"].log_text())
+        self.assertIn("no PEM certificate", cluster["n1"].log_text())
 
 
 if __name__ == "__main__":

@@ -89,7 +89,7 @@ class WatchTest(ProcessTest):
         cluster["n2"].kill()
         i, down = watch.wait_for("node_down", "n2", after)
         print(f"down {1000 * delay(down, killed):.0f} ms after kill -9")
-        self.assertIn("the connection broke", down["reason"])
+        self.assertIn("connection lost", down["reason"])
         cluster["n2"].start()
         cluster.wait_until_whole()
         _, up = watch.wait_for("node_restarted", "n2", i)
@@ -121,7 +121,7 @@ class WatchTest(ProcessTest):
         # Sooner or later its connection is given up.
         i, down = watch.wait_for("node_down", "n1", i)
         print(f"down {1000 * delay(down, frozen):.0f} ms after SIGSTOP")
-        self.assertIn("silent before", down["reason"])
+        self.assertIn("previously unresponsive", down["reason"])
         cluster["n1"].thaw()
         _, up = watch.wait_for("node_up", "n1", i)
         self.assertEqual(up["run"], silent["run"])
@@ -132,7 +132,7 @@ class WatchTest(ProcessTest):
         after = watch.wait_for_all_up("n1")
         self.assertEqual(cluster["n1"].terminate(), 0)
         _, down = watch.wait_for("node_down", "n1", after)
-        self.assertEqual(down["reason"], "it was stopped")
+        self.assertEqual(down["reason"], "the node was stopped")
 
     def test_a_node_that_is_not_there_yet_is_awaited(self):
         cluster = Cluster(1)
@@ -195,7 +195,7 @@ class TlsWatchTest(ProcessTest):
         after = watch.wait_for_all_up("n1", "n2", "n3")
         cluster["n2"].kill()
         i, down = watch.wait_for("node_down", "n2", after)
-        self.assertIn("the connection broke", down["reason"])
+        self.assertIn("connection lost", down["reason"])
         cluster["n2"].start()
         watch.wait_for("node_restarted", "n2", i)
         others = [x for x in watch.events()[after:] if x["node"] != "n2"]
@@ -243,7 +243,7 @@ class SupervisingActorTest(ProcessTest):
             wait_until(lambda: has_said(b"the node is down"), SECONDS, "the node is missed")
             node.start()
             self.assertEqual(actor.wait(SECONDS), 0)
-            self.assertTrue(has_said(b"it was started anew"))
+            self.assertTrue(has_said(b"the node restarted"))
 
     def test_wrong_arguments_are_refused(self):
         self.assertEqual(run_program([EXAMPLES / "supervising_actor"]).code, 2)

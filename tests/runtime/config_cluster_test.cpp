@@ -61,8 +61,8 @@ CAF_TEST(malformed members are refused) {
 CAF_TEST(members that collide are refused) {
   CAF_CHECK_EQUAL(
     problems(members("\"n1=127.0.0.1:7101\", \"n2=127.0.0.1:7101\"")),
-    "member n2: address 127.0.0.1:7101 is that of member n1 too; give each "
-    "its own\n");
+    "member n2: address 127.0.0.1:7101 is also used by member n1; addresses "
+    "must be unique\n");
   CAF_CHECK(problems(members("\"n1=127.0.0.1:7101\", \"n1=127.0.0.1:7102\""))
               .find("two members have this name")
             != std::string::npos);
@@ -179,13 +179,13 @@ CAF_TEST(TLS takes all three files or none) {
 
 CAF_TEST(keyspaces that cannot work are refused) {
   CAF_CHECK_EQUAL(problems("[keyspaces.k]\nreplication = 2\n"),
-                  "keyspace k: replication 2 is above the 1 members; lower it "
+                  "keyspace k: replication 2 exceeds the 1 members; lower it "
                   "or add members\n");
   CAF_CHECK(problems("[keyspaces.k]\nreplication = \"dc9:1\"\n")
-              .find("data centre dc9: it has no members")
+              .find("data centre dc9: the data centre has no members")
             != std::string::npos);
   CAF_CHECK(problems("[keyspaces.k]\nwrite = \"TWO\"\n")
-              .find("default write TWO is above the replication 1")
+              .find("default write TWO needs more replicas than replication 1")
             != std::string::npos);
   for (std::string value : {"0", "17", "\"\"", "\"dc1:0\"", "\"dc1:3,dc1:1\""})
     CAF_CHECK_EQUAL(problems("[keyspaces.k]\nreplication = " + value + "\n"),
