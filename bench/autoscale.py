@@ -1,12 +1,11 @@
 #!/usr/bin/env python3
-"""Load rises and falls, and the cluster grows and shrinks with it.
+"""Measures how the autoscaler follows a rising and falling load.
 
 usage: bench/autoscale.py [--low 300] [--high 5000] [--seconds 90] [--goal 12] [--svg FILE]
 
-Three fresh nodes on loopback that add and retire others by themselves
-(configs/scaling/local.sh), with pauses of seconds instead of minutes. Clients ask
-for little, for much, and for little again, at fixed times whatever comes back. Prints what
-happened, and draws requests, latency and nodes by second.
+Starts three nodes on loopback with autoscaling (configs/scaling/local.sh) and delays
+of seconds instead of minutes. Runs an open-loop load at a low, a high and again a low
+rate. Prints the scaling events and plots requests, latency and node count per second.
 """
 
 import argparse
@@ -32,11 +31,11 @@ def arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
-    parser.add_argument("--low", type=int, default=300, help="requests a second at first")
-    parser.add_argument("--high", type=int, default=5000, help="and at the height")
-    parser.add_argument("--seconds", type=int, default=90, help="of each part")
+    parser.add_argument("--low", type=int, default=300, help="initial requests per second")
+    parser.add_argument("--high", type=int, default=5000, help="peak requests per second")
+    parser.add_argument("--seconds", type=int, default=90, help="duration of each phase")
     parser.add_argument("--goal", type=int, default=12, help="autoscale.busy-percent")
-    parser.add_argument("--svg", help="file to draw")
+    parser.add_argument("--svg", help="output file for the chart")
     return parser.parse_args()
 
 

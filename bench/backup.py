@@ -1,12 +1,11 @@
 #!/usr/bin/env python3
-"""Measures what requests feel of a backup, and whether what it has comes back.
+"""Measures a backup's effect on request latency and verifies a restore.
 
 usage: bench/backup.py [--keys 2] [--rate 4000] [--backup-rate MB]
 
-Three fresh nodes are given as many keys (in millions) of 100 bytes. Clients then get and
-put at a fixed rate, first alone, then beside a backup, three times each in turns. Then
-nobody writes, the last differences are backed up, and a restore to a new keyspace is
-compared with the old one, key by key.
+Loads --keys million 100-byte values into three new nodes. Runs gets and puts at a fixed
+rate, alternating three times between runs without and with a backup. Then stops writing,
+takes an incremental backup, restores it into a new keyspace and compares every key.
 """
 
 import argparse
@@ -79,16 +78,16 @@ def measure(cluster: Any, keys: int, asked: argparse.Namespace, folder: pathlib.
             beside.append(p99_ms(cluster, keys, asked.rate))
             assert backup.stdout is not None
             print(backup.stdout.read().decode().strip(), flush=True)
-    print(f"p99 at {asked.rate} requests/s, ms: alone {statistics.median(alone):.1f} "
-          f"({min(alone):.1f} to {max(alone):.1f}), beside a backup "
+    print(f"p99 at {asked.rate} requests/s, ms: baseline {statistics.median(alone):.1f} "
+          f"({min(alone):.1f} to {max(alone):.1f}), during a backup "
           f"{statistics.median(beside):.1f} ({min(beside):.1f} to {max(beside):.1f})")
     last = str(folder / str(TURNS - 1))
     seconds, said = timed(covey(cluster, "backup", last, "--rate", "100000"))
-    print(f"differences in {seconds:.1f} s: {said}", flush=True)
+    print(f"incremental backup in {seconds:.1f} s: {said}", flush=True)
     seconds, said = timed(covey(cluster, "restore", last, "--keyspace", "default", "--as", "copy"))
     print(f"restored in {seconds:.1f} s: {said}", flush=True)
     same = fingerprint(cluster, "default") == fingerprint(cluster, "copy")
-    print("what came back equals what was there" if same else "WHAT CAME BACK DIFFERS")
+    print("restored data matches the original" if same else "RESTORED DATA DIFFERS")
 
 
 def main() -> None:
@@ -96,8 +95,8 @@ def main() -> None:
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
     parser.add_argument("--keys", type=float, default=2, help="millions")
-    parser.add_argument("--rate", type=int, default=4000, help="requests a second")
-    parser.add_argument("--backup-rate", help="MB/s; none: as covey backup has it")
+    parser.add_argument("--rate", type=int, default=4000, help="requests per second")
+    parser.add_argument("--backup-rate", help="MB/s (default: as in covey backup)")
     asked = parser.parse_args()
     folder = pathlib.Path(tempfile.mkdtemp(prefix="covey-backup-"))
     cluster = start_cluster(3, KEYSPACES)

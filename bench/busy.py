@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
-"""Keeps every processor busy beside five nodes, and counts who is wrongly called dead.
+"""Counts false failure detections in a five-node cluster while all CPUs are saturated.
 
 usage: bench/busy.py [--minutes 10] [--burners N] [--nodes 5] [--knob NAME=VALUE]...
 
-Burners are processes that only count, of the nodes' own priority: twice as many as
-there are processors. Prints, each 20 s, the most that any node has counted so far of
-suspects, accusations, downs and pauses of its own; all but the last should stay 0.
-Exits with 1 if a node was called down.
+Burners are busy-loop processes with the same priority as the nodes, two per CPU by
+default. Every 20 s, prints the highest per-node counts of suspected members, failure
+reports, members marked down and local pauses. All but the pauses should stay at 0.
+Exits with 1 if a node was marked down.
 """
 
 import argparse

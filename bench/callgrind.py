@@ -1,13 +1,13 @@
 #!/usr/bin/env python3
-"""Counts instructions per operation where the processor does not: under Valgrind.
+"""Counts instructions per operation with Valgrind, for CPUs without hardware counters.
 
 usage: bench/callgrind.py [--puts 6000] [--seconds 20] [--clients 64]
 
-Three fresh nodes and covey-bench run under callgrind, so all user-mode instructions are
-counted, of every library, and none of the kernel's. Three runs: a few puts, many puts,
-and a few puts with gets after them. Their differences are what a put and a get take at
-QUORUM with fsync, without what starting and stopping takes. Needs valgrind. All is some
-50 times slower, so that batches are what they are under a heavy load.
+Runs three new nodes and covey-bench under callgrind, which counts user-mode instructions,
+including libraries. There are three runs: a few puts, many puts, and a few puts followed
+by gets. Subtracting them gives the cost of a put and a get at QUORUM with fsync, excluding
+startup and shutdown. Valgrind is about 50 times slower, so batch sizes resemble those
+under heavy load.
 """
 
 import argparse
@@ -32,7 +32,7 @@ def arguments() -> argparse.Namespace:
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
     parser.add_argument("--puts", type=int, default=6000)
-    parser.add_argument("--seconds", type=int, default=20, help="of gets")
+    parser.add_argument("--seconds", type=int, default=20, help="duration of the get phase")
     parser.add_argument("--clients", type=int, default=64)
     return parser.parse_args()
 

@@ -5,10 +5,10 @@ usage: bench/cluster.py [--nodes 3] [--knob NAME=VALUE]... [--json | --instructi
                         [-- 'COVEY-BENCH OPTIONS'...]
 
 Starts nodes on loopback with their default settings (fsync, replication 3) in
-a temporary directory (of TMPDIR), runs covey-bench with each of the given
-option lists in turn, prints a row for each and stops the nodes. Without lists
-it runs those of bench/README.md. Keyspace "default" is of policy lww, so that
-blind updates do not pile up; "siblings" is the other one.
+a temporary directory under TMPDIR. Runs covey-bench once per option list, prints
+a row for each and stops the nodes. The default lists are those in bench/README.md.
+The keyspace "default" uses the lww policy, so blind updates create no siblings;
+the keyspace "siblings" keeps them.
 """
 
 import argparse
@@ -54,12 +54,12 @@ def arguments() -> argparse.Namespace:
     )
     parser.add_argument("--nodes", type=int, default=3)
     parser.add_argument("--knob", action="append", default=[], metavar="NAME=VALUE")
-    parser.add_argument("--json", action="store_true", help="a JSON object per list")
+    parser.add_argument("--json", action="store_true", help="print one JSON object per run")
     parser.add_argument(
         "--instructions", action="store_true", help="runs bench/instructions.sh instead"
     )
     parser.add_argument(
-        "--profile", action="store_true", help="where the nodes' time goes, by library (linux-perf)"
+        "--profile", action="store_true", help="profile node CPU time by library (linux-perf)"
     )
     parser.add_argument("lists", nargs="*", metavar="OPTIONS")
     return parser.parse_args()

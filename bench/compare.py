@@ -5,37 +5,35 @@ usage: bench/compare.py [--peers redis,redis-wait,dynomite,etcd] [--over redis]
                         [--connections 64] [--rounds 3] [--seconds 1]
                         [--bin build/release]
 
-Starts three nodes of covey, with their default settings, and each of these that is
-installed; says which package the others come from:
+Starts three covey nodes with default settings and each of the following stores. If a
+store is not installed, prints the package that provides it.
 
-  redis       one server; its log is synced before it answers
-  redis-wait  one with two replicas, all of which sync; SET is followed by WAIT 1
-  dynomite    three nodes, each before a redis that syncs; DC_SAFE_QUORUM
+  redis       one server that syncs its log before replying
+  redis-wait  a primary and two replicas, all syncing; SET is followed by WAIT 1
+  dynomite    three nodes, each backed by a syncing redis; DC_SAFE_QUORUM
   etcd        three members; gets are linearizable
 
-All run side by side, on 127.0.0.1 and in a temporary directory. Cell after cell, round
-after round, each is loaded in turn: the noise of the machine meets them alike. A ratio
-is covey's figure divided by the other's in the same round; printed are the median of
-the rounds and, in brackets, the smallest and the largest.
+All stores run on 127.0.0.1 in a temporary directory. Measurements are interleaved so
+that machine noise affects all stores equally. A ratio is covey's result divided by the
+other store's in the same round. The report shows the median across rounds, with the
+minimum and maximum in brackets.
 
-Is it fair? The work is equal: a closed loop of as many clients, the same keys and
-values, the same number of connections. Three things are not:
+Every store gets the same closed-loop workload: the same clients, keys, values and
+number of connections. Three differences remain:
 
-- covey is loaded by its client library (covey-bench), the others by bench/peer_load,
-  which writes their protocols with less work than any library does. Clients and
-  servers share the processors, so this favours the others. `--over redis` has
-  peer_load load covey, too, through the Redis ports of its nodes: see below.
-- By default all clients share a connection to each node, as in one server program,
-  and what they ask at the same time leaves together. WAIT holds up its connection, so
-  clients of redis-wait always have one each. `--connections 64` gives it to all.
-- The promises differ: redis has one copy; redis-wait may lose a write that it has
-  acknowledged when the primary is replaced; copies of dynomite that miss a write stay
-  without it, unless read repair is switched on; etcd orders all writes, which covey
-  does not.
+- covey is driven by its client library (covey-bench). The others are driven by
+  bench/peer_load, which uses less CPU than a client library. Clients and servers share
+  the CPUs, so this favours the other stores.
+- By default, clients share one connection per node, as in an application server, and
+  concurrent requests are batched. WAIT blocks its connection, so each redis-wait client
+  always has its own. `--connections 64` does the same for every store.
+- The guarantees differ. redis keeps one copy. redis-wait may lose an acknowledged write
+  in a failover. A dynomite replica that misses a write stays stale unless read repair
+  is enabled. etcd orders all writes, which covey does not.
 
-With `--over redis` each client has a connection of its own to each store, unless
-`--connections` says otherwise, and the clients are spread over the three nodes. Then
-the first two differences are gone, and that of the promises stays.
+With `--over redis`, peer_load also drives covey, through the Redis ports of all three
+nodes. Each client has its own connection unless `--connections` is set. This removes
+the first two differences.
 """
 
 import argparse
@@ -158,7 +156,7 @@ class CoveyOverRedis(peers.Peer):
     """Three nodes that clients of Redis ask, as they would another store."""
 
     name = Covey.name
-    promise = f"{Covey.promise}; asked through its Redis ports"
+    promise = f"{Covey.promise}; accessed through its Redis ports"
 
     def __init__(self, home: pathlib.Path, ports: Iterator[int], nodes: Any) -> None:
         super().__init__(home, ports)
@@ -208,7 +206,7 @@ class LoadedPeer:
     def fill(self) -> None:
         every_key_once = -1
         if self.load(Cell(64, every_key_once), PATIENCE_SECONDS).errors:
-            raise RuntimeError(f"{self.name} does not take all keys within {PATIENCE_SECONDS} s")
+            raise RuntimeError(f"{self.name} did not load all keys within {PATIENCE_SECONDS} s")
 
     def measure(self, cell: Cell) -> Figures:
         return self.load(cell, self.asked.seconds)
@@ -219,7 +217,7 @@ def run_load(command: list[Any], seconds: float, good: tuple[int, ...]) -> Any:
         list(map(str, command)), stdout=subprocess.PIPE, timeout=seconds, check=False
     )
     if done.returncode not in good:
-        raise RuntimeError(f"{command[0]} ends with {done.returncode}")
+        raise RuntimeError(f"{command[0]} exited with {done.returncode}")
     return json.loads(done.stdout)
 
 
@@ -295,7 +293,7 @@ def chosen_peers(names: str) -> Iterator[type[peers.Peer]]:
     known = {x.name: x for x in peers.PEERS}
     for name in filter(None, names.split(",")):
         if name not in known:
-            sys.exit(f"compare: no peer {name}; there are {', '.join(known)}")
+            sys.exit(f"compare: unknown peer {name}; choose from {', '.join(known)}")
         if missing := known[name].missing():
             print(f"{name} is skipped: install {' and '.join(missing)}", flush=True)
         else:
@@ -311,7 +309,7 @@ def arguments() -> argparse.Namespace:
         "--over",
         choices=["library", "redis"],
         default="library",
-        help="how covey is asked: by its client library, or through its Redis ports",
+        help="access covey through its client library or its Redis ports",
     )
     parser.add_argument("--bin", help="folder of coveyd and covey-bench (or COVEY_BIN)")
     parser.add_argument("--keys", type=int, default=100_000)
@@ -319,11 +317,11 @@ def arguments() -> argparse.Namespace:
     parser.add_argument(
         "--connections",
         type=int,
-        help="that clients share, to each node: 1 to 64 (1, or 64 with --over redis)",
+        help="connections per node, 1 to 64 (default 1, or 64 with --over redis)",
     )
     parser.add_argument("--rounds", type=int, default=3)
-    parser.add_argument("--seconds", type=int, default=1, help="of each measurement")
-    parser.add_argument("--limit-s", type=int, default=900, help="ends everything then")
+    parser.add_argument("--seconds", type=int, default=1, help="duration of each run")
+    parser.add_argument("--limit-s", type=int, default=900, help="overall time limit")
     asked = parser.parse_args()
     if asked.connections is None:
         asked.connections = 64 if asked.over == "redis" else 1
@@ -369,7 +367,7 @@ def run(asked: argparse.Namespace, ending: contextlib.ExitStack) -> None:
         contestant.start()
         contestant.fill()
         contestants.append(contestant)
-        print(f"{contestant.name} answers a put with: {contestant.promise}", flush=True)
+        print(f"{contestant.name} acknowledges a put after: {contestant.promise}", flush=True)
     # The library with fewer clients than connections is what it was with one connection.
     cells = [x for x in CELLS if over_redis or x.clients >= asked.connections]
     results = compare(contestants, cells, asked.rounds)

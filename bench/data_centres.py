@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
-"""What a put at LOCAL_QUORUM costs with one, two and three data centres of three nodes.
+"""Measures the cost of a LOCAL_QUORUM put with one, two and three data centres of three nodes.
 
 usage: bench/data_centres.py [--rounds N] [--rate N] [--seconds N]
 
-Three replicas in each, all on this machine: what the distance costs is not in it, since
-nothing waits for it. A fixed rate of puts of 1,000 bytes goes to the nodes of one data
-centre. Prints the p50, the processor time of all nodes for each put, and the bytes that
-leave a data centre for it; of the round with the least processor time.
+Each data centre has three replicas, all on this machine. WAN latency is not simulated,
+because these puts do not wait for remote replicas. Sends 1,000-byte puts at a fixed rate
+to one data centre. Prints p50 latency, total node CPU time per put and cross-data-centre
+bytes per put, from the round with the lowest CPU time.
 """
 
 import argparse
@@ -43,7 +43,7 @@ def measure(centres: int, given: argparse.Namespace) -> dict[str, float]:
         return {
             "p50 ms": run["latency_ms"]["all"]["p50"],
             "CPU us/put": cpu / puts * 1e6,
-            "far bytes/put": far / puts,
+            "cross-DC bytes/put": far / puts,
         }
     finally:
         cluster.close()

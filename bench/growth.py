@@ -1,18 +1,17 @@
 #!/usr/bin/env python3
-"""Measures what grows with the number of keys, on one node.
+"""Measures how one node's resource use and restart time grow with the number of keys.
 
 usage: bench/growth.py [--keys 1,3,10] [--value-size 100] [--knob NAME=VALUE]...
 
-For each number (in millions) a fresh node with default settings, but not syncing to
-disk before it answers, is given as many keys and then
+For each key count (in millions), loads a new node that uses default settings except
+that it does not sync before replying. Then measures:
 
-- serves 64 clients that put, for ten seconds;
-- is killed (kill -9) and started again beside 64 clients that get and put: how long one
-  of them waited at most from when the node was ready;
-- is killed and started again with nothing to do: when its trees are ready;
-- is stopped and started cleanly.
+- puts from 64 clients for ten seconds;
+- the longest request after a kill -9 and restart, with 64 clients running gets and puts;
+- the time until the Merkle trees are ready after a kill -9 and an idle restart;
+- a clean stop and start.
 
-Ten million keys of 100 bytes take some ten minutes and 5 GB of TMPDIR.
+Ten million 100-byte values need about ten minutes and 5 GB in TMPDIR.
 """
 
 import argparse

@@ -39,7 +39,7 @@ perf=$!
 # perf holds a counter for each thread once it is ready; if it gets none in this
 # time the processor cannot count.
 for _ in $(seq 30); do
-  kill -0 "$perf" 2>/dev/null || fail "perf has ended: try 'perf stat -p $pids'"
+  kill -0 "$perf" 2>/dev/null || fail "perf exited: try 'perf stat -p $pids'"
   ! readlink /proc/"$perf"/fd/* 2>/dev/null | grep -q perf_event || break
   sleep 0.1
 done
@@ -50,7 +50,7 @@ kill -INT "$perf" 2>/dev/null || true
 wait "$perf" 2>/dev/null || true
 
 ! grep -q 'not supported\|not counted' "$out/counts" \
-  || fail "this machine does not let us count $events"
+  || fail "this machine does not support counting $events"
 python3 - "$out/report" "$out/counts" <<'PYTHON'
 import json, sys
 
@@ -58,7 +58,7 @@ report = json.load(open(sys.argv[1]))
 phases = [x for x in (report["load"], report["run"]) if x]
 operations = sum(x["latency_ms"]["all"]["count"] for x in phases)
 errors = sum(x["error_count"] for x in phases)
-print(f"{operations} operations, {errors} errors; an operation took")
+print(f"{operations} operations, {errors} errors; per operation:")
 for line in open(sys.argv[2]):
     fields = line.split(",")
     if len(fields) > 2 and operations:

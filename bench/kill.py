@@ -4,9 +4,9 @@
 usage: bench/kill.py [--rate 1000] [--seconds 20] [--connections 1] [--svg FILE]
                      [--knob NAME=VALUE]...
 
-Five fresh nodes with default settings on loopback, default consistency, half gets and
-half puts of 100 bytes through the client library, at fixed times whatever comes back.
-Prints what was answered, what failed and the latencies of each second, and draws them.
+Starts five nodes on loopback with default settings. The client library runs an open-loop
+load of 50% gets and 50% puts of 100 bytes at the default consistency level. Prints and
+plots successes, failures and latency for each second.
 """
 
 import argparse
@@ -27,10 +27,10 @@ def arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
-    parser.add_argument("--rate", type=int, default=1000, help="requests a second")
+    parser.add_argument("--rate", type=int, default=1000, help="requests per second")
     parser.add_argument("--seconds", type=int, default=20)
-    parser.add_argument("--connections", type=int, default=1, help="client objects")
-    parser.add_argument("--svg", help="file to draw")
+    parser.add_argument("--connections", type=int, default=1, help="number of client instances")
+    parser.add_argument("--svg", help="output file for the chart")
     parser.add_argument("--knob", action="append", default=[], metavar="NAME=VALUE")
     return parser.parse_args()
 
@@ -62,7 +62,7 @@ def draw(run: Any, killed_at: float, rate: int) -> str:
         for i, n in enumerate(failed)
         if n
     )
-    title = html.escape(f"{rate} requests a second, one of five nodes killed")
+    title = html.escape(f"{rate} requests per second, one of five nodes killed")
     return (
         f'<svg xmlns="http://www.w3.org/2000/svg" width="{WIDTH + 2 * LEFT}"'
         f' height="{HEIGHT + 2 * TOP}"><style>{STYLE}</style>'

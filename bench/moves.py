@@ -1,14 +1,13 @@
 #!/usr/bin/env python3
-"""Adds a node to a cluster with data while others work, and shows what they feel of it.
+"""Measures rebalancing speed and its effect on request latency when a node joins.
 
 usage: bench/moves.py [--rate 1000] [--keys 1000000] [--value-size 100] [--nodes 3]
                       [--seconds 10] [--knob NAME=VALUE]...
 
-Fresh nodes with default settings on loopback are filled. Then one more joins beside
-requests of a fixed rate, half gets and half puts of any of the keys, default consistency.
-Prints what was copied beside what the new node is a home of, how fast, and the latencies
-so many seconds before, while slots move, and so many after it. `--rate 0` measures the
-copying alone.
+Loads data into new nodes on loopback with default settings. Then adds a node under a
+fixed-rate load of 50% gets and 50% puts over all keys at the default consistency level.
+Prints the data copied relative to the new node's share, the copy rate, and latency before,
+during and after rebalancing. `--rate 0` measures rebalancing without client load.
 """
 
 import argparse
@@ -36,11 +35,11 @@ def arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
-    parser.add_argument("--rate", type=int, default=1000, help="requests a second")
+    parser.add_argument("--rate", type=int, default=1000, help="requests per second")
     parser.add_argument("--keys", type=int, default=1_000_000)
     parser.add_argument("--value-size", type=int, default=100)
-    parser.add_argument("--nodes", type=int, default=3, help="before one more joins")
-    parser.add_argument("--seconds", type=int, default=10, help="of load before and after")
+    parser.add_argument("--nodes", type=int, default=3, help="initial number of nodes")
+    parser.add_argument("--seconds", type=int, default=10, help="load duration before and after")
     parser.add_argument("--knob", action="append", default=[], metavar="NAME=VALUE")
     return parser.parse_args()
 
@@ -71,7 +70,7 @@ def print_load(name: str, running: subprocess.Popen[bytes]) -> tuple[float, floa
     print(f"{name}: {run['seconds']:.0f} s, {run['operations']} answered, {run['error_count']}"
           f" failed, p50 {latency['p50']:.2f} ms, p99 {latency['p99']:.2f} ms,"
           f" {usual:.2f} ms in the median second,"
-          f" {run['cpu']['other_cores']:.1f} cores used by others", flush=True)
+          f" {run['cpu']['other_cores']:.1f} cores used by other processes", flush=True)
     return latency["p99"], usual
 
 
@@ -84,7 +83,7 @@ def wait_until_joined(joiner: Any) -> None:
 
     def is_up() -> bool:
         if joiner.ended_by_itself():
-            raise AssertionError(f"{joiner.name} ended by itself")
+            raise AssertionError(f"{joiner.name} exited unexpectedly")
         return f"is decided: member {joiner.name} is up" in joiner.log_text()
 
     wait_until(is_up, PATIENCE_SECONDS, f"{joiner.name} has its slots")
@@ -93,7 +92,7 @@ def wait_until_joined(joiner: Any) -> None:
 def found_in_log(pattern: re.Pattern[str], node: Any) -> tuple[str, ...]:
     found = pattern.search(node.log_text())
     if not found:
-        raise AssertionError(f"{node.name} does not say what it has copied")
+        raise AssertionError(f"{node.name} did not log a rebalancing summary")
     return found.groups()
 
 
@@ -106,10 +105,10 @@ def print_copied(cluster: Any, joiner: Any, asked: argparse.Namespace) -> None:
     content = home_of * (KEY_BYTES + asked.value_size) / 1e6
     copied = int(kilobytes) * 1024 / 1e6
     compared = sum(cluster.statistic(x.name, "repair.bytes_sent") for x in cluster) / 1e6
-    print(f"{joiner.name} copied {records} records of {slots} slots; it is a home of {home_of}:"
+    print(f"{joiner.name} copied {records} records of {slots} slots; its share is {home_of}:"
           f" {int(records) / home_of:.3f} times its share")
     print(f"{copied:.1f} MB, for {content:.1f} MB of keys and values: {copied / content:.2f} times;"
-          f" {compared:.1f} MB more for comparisons")
+          f" {compared:.1f} MB more for anti-entropy repair")
     print(f"{seconds:.1f} s: {copied / seconds:.1f} MB/s, {int(records) / seconds:.0f} records/s",
           flush=True)
 
@@ -130,11 +129,11 @@ def main() -> None:
         wait_until_joined(joiner)
         if running:
             running.send_signal(signal.SIGINT)
-            during = print_load("while slots move", running)
-            after = print_load("after it", load(cluster, asked, asked.seconds))
+            during = print_load("during rebalancing", running)
+            after = print_load("afterwards", load(cluster, asked, asked.seconds))
             for name, a, b, c in zip(("all", "the median second"), before, during, after):
-                print(f"p99 of {name}: {b / a:.2f} times as long while slots moved,"
-                      f" and {c / a:.2f} times after it")
+                print(f"p99 of {name}: {b / a:.2f} times the baseline during rebalancing,"
+                      f" and {c / a:.2f} times afterwards")
         print_copied(cluster, joiner, asked)
     finally:
         if running and running.poll() is None:

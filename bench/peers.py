@@ -22,7 +22,7 @@ def wait_until(condition: Callable[[], bool], what: str) -> None:
     deadline = time.monotonic() + START_SECONDS
     while not condition():
         if time.monotonic() > deadline:
-            raise RuntimeError(f"not within {START_SECONDS} s: {what}")
+            raise RuntimeError(f"timed out after {START_SECONDS} s waiting until {what}")
         time.sleep(0.05)
 
 
@@ -83,7 +83,7 @@ class Peer:
         try:
             wait_until(lambda: self.has_ended() or condition(), f"{self.name} is ready")
             if self.has_ended():
-                raise RuntimeError(f"{self.name} ends by itself")
+                raise RuntimeError(f"{self.name} exited unexpectedly")
         except RuntimeError as failure:
             tails = [x.read_text(errors="replace")[-1000:] for x in self.home.glob("*.log")]
             raise RuntimeError("\n".join([str(failure), *tails])) from None

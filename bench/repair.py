@@ -1,15 +1,14 @@
 #!/usr/bin/env python3
-"""Measures one exchange between two nodes on this machine.
+"""Measures one anti-entropy repair between two nodes on this machine.
 
 usage: bench/repair.py [--keys 200000] [--value-bytes 100] [--stale 0,10,1000,100000]
                        [--knob NAME=VALUE]...
 
-Starts two nodes with replication 2, without hints, and writes the keys. For
-each number it stops n2, overwrites so many keys at n1, starts n2, and has
-`covey repair` make both equal at n1; then the same once more, between equal
-replicas. Bytes are all that either has sent for it, in messages and records;
-"allowed" is three times the bytes of the stale records and 2 MB. Marked slots
-are compared as soon as n2 is back: what that has sent is counted too.
+Starts two nodes with replication 2 and hints disabled, and writes the keys. For each
+--stale count, stops n2, overwrites that many keys on n1, restarts n2 and runs
+`covey repair` on n1. Then repeats the repair on the now identical replicas. Byte counts
+cover messages and records sent by both nodes, including the automatic repair of marked
+slots when n2 returns. "allowed" is three times the size of the stale records plus 2 MB.
 """
 
 import argparse
@@ -48,7 +47,7 @@ def write(cluster: Any, keys: Iterable[int], salt: str, size: int) -> None:
         )
         client.communicate(timeout=LOAD_SECONDS)
         if client.returncode != 0:
-            sys.exit(f"repair: the import ends with {client.returncode}")
+            sys.exit(f"repair: the import exited with {client.returncode}")
 
 
 def bytes_sent(cluster: Any) -> int:
@@ -58,7 +57,7 @@ def bytes_sent(cluster: Any) -> int:
 def repair(cluster: Any) -> Any:
     done = cluster.covey("--json", "repair", via="n1")
     if done.code != 0:
-        sys.exit(f"repair ends with {done.code}: {done.err}{done.out}")
+        sys.exit(f"repair exited with {done.code}: {done.err}{done.out}")
     return json.loads(done.out)
 
 
@@ -73,7 +72,7 @@ def measure(cluster: Any, asked: argparse.Namespace, stale: int) -> None:
     if stale > 0:
         cluster["n2"].terminate()
         wait_until(
-            lambda: "n2" not in (cluster.members_up("n1") or {"n2"}), 60, "n2 is away"
+            lambda: "n2" not in (cluster.members_up("n1") or {"n2"}), 60, "n2 is down"
         )
         write(cluster, range(0, stale * step, step), f"stale{stale}", asked.value_bytes)
         cluster["n2"].start()
@@ -113,7 +112,7 @@ def main() -> None:
         write(cluster, range(asked.keys), "first", asked.value_bytes)
         trees = cluster.statistic("n1", "trees.bytes")
         print(f"{asked.keys} keys of {asked.value_bytes} bytes on each of two nodes;"
-              f" the trees of one take {trees} bytes")
+              f" Merkle trees use {trees} bytes per node")
         row("", "keys", ["slots differ", "records sent", "bytes", "allowed", "ms"])
         for stale in map(int, asked.stale.split(",")):
             measure(cluster, asked, stale)

@@ -1,15 +1,14 @@
 #!/usr/bin/env python3
-"""Hands a node what it missed while others work, and shows what they feel of it.
+"""Measures hint replay speed and its effect on request latency.
 
 usage: bench/replay.py [--rate 1000] [--megabytes 100] [--value-size 1000] [--nodes 3]
                        [--knob NAME=VALUE]...
 
-Fresh nodes with default settings on loopback, two loads of equal, fixed rate, half gets
-and half puts of 100 bytes, default consistency. The first runs while nothing else
-happens. Then the last node is killed and others write so many megabytes, hints for it.
-The second load begins, the node is started, and its hints are handed over beside the
-load. Prints both loads' latencies, the seconds of the second in which hints were
-handed over, and how fast they were. `--rate 0` measures the rate alone.
+Starts nodes on loopback with default settings and measures a baseline: a fixed-rate load
+of 50% gets and 50% puts of 100 bytes at the default consistency level. Then kills the last
+node and writes --megabytes of data, which creates hints for it. Finally repeats the load
+and restarts the node. Prints baseline latency, latency during hint replay and the replay
+rate. `--rate 0` measures replay without client load.
 """
 
 import argparse
@@ -33,9 +32,9 @@ def arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
-    parser.add_argument("--rate", type=int, default=1000, help="requests a second")
-    parser.add_argument("--megabytes", type=int, default=100, help="of values missed")
-    parser.add_argument("--value-size", type=int, default=1000, help="of what is missed")
+    parser.add_argument("--rate", type=int, default=1000, help="requests per second")
+    parser.add_argument("--megabytes", type=int, default=100, help="data the node misses")
+    parser.add_argument("--value-size", type=int, default=1000, help="size of each missed value")
     parser.add_argument("--nodes", type=int, default=3)
     parser.add_argument("--knob", action="append", default=[], metavar="NAME=VALUE")
     return parser.parse_args()
@@ -90,7 +89,7 @@ def print_load(name: str, series: Any) -> float:
     worst = max(x["p99_ms"] for x in series)
     middle = sorted(x["p99_ms"] for x in series)[len(series) // 2]
     failed = sum(x["errors"] for x in series)
-    print(f"{name}: p99 of a second {middle:.2f} ms (median), {worst:.2f} ms (worst),"
+    print(f"{name}: per-second p99 {middle:.2f} ms (median), {worst:.2f} ms (worst),"
           f" {failed} failed")
     return float(middle)
 
@@ -107,7 +106,7 @@ def hand_over_beside_load(
         time.sleep(3 if run else 0)
         cluster[victim].start()
         handed = wait_until(
-            lambda: handed_over(cluster, others, hints), PATIENCE_SECONDS, "the hand-over"
+            lambda: handed_over(cluster, others, hints), PATIENCE_SECONDS, "hint replay"
         )
         out = run.communicate(timeout=seconds + PATIENCE_SECONDS)[0] if run else None
     finally:
@@ -115,13 +114,13 @@ def hand_over_beside_load(
             run.kill()
             run.wait()
     start, end = (x - began for x in handed)
-    print(f"{hints} hints of {asked.value_size} bytes were handed over in {end - start:.1f} s:"
+    print(f"{hints} hints of {asked.value_size} bytes were replayed in {end - start:.1f} s:"
           f" {hints * asked.value_size / 1e6 / (end - start):.1f} MB/s of values")
     if out is None:
         return None
     series = json.loads(out)["run"]["series"]
     during = [x for x in series if start <= x["second"] - 1 and x["second"] <= end]
-    return print_load(f"beside the hand-over, {len(during)} s", during or series)
+    return print_load(f"during hint replay, {len(during)} s", during or series)
 
 
 def main() -> None:
@@ -138,13 +137,13 @@ def main() -> None:
         cluster[victim].kill()
         wait_until(
             lambda: all(victim not in cluster.members_up(x) for x in others),
-            PATIENCE_SECONDS, f"{victim} is known to be away",
+            PATIENCE_SECONDS, f"{victim} is marked down",
         )
         hints = asked.megabytes * 1_000_000 // asked.value_size
         write_hints(cluster.addresses(*others), hints, asked.value_size)
         beside = hand_over_beside_load(cluster, asked, victim, others, hints)
         if before and beside:
-            print(f"beside it {beside / before:.2f} times what was before")
+            print(f"p99 during replay: {beside / before:.2f} times the baseline")
     finally:
         cluster.close()
 

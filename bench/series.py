@@ -5,7 +5,7 @@ usage: covey-bench --json ... | bench/series.py > run.svg
        bench/series.py FILE... > runs.svg
 
 Each FILE holds the JSON of one run, and gets a row: throughput with errors on
-the left, median and 99th percentile of the latency on the right.
+the left, p50 and p99 latency on the right.
 """
 
 import html
@@ -69,7 +69,7 @@ def row(report: Any, number: int) -> str:
     ]
     right = WIDTH + 3 * MARGIN
     return chart(MARGIN + 20, y, title, len(series), counts) + chart(
-        right, y, "latency of the successes", len(series), times
+        right, y, "latency of successful requests", len(series), times
     )
 
 
@@ -81,7 +81,7 @@ def main() -> None:
     texts = [open(name).read() for name in files] if files else [sys.stdin.read()]
     reports = [json.loads(text) for text in texts]
     if not all(report["run"] for report in reports):
-        sys.exit("series: a file holds a load without a run")
+        sys.exit("series: an input file has no measured run (--duration-s was 0)")
     width = 2 * WIDTH + 4 * MARGIN
     height = len(reports) * (HEIGHT + 2 * MARGIN)
     rows = "".join(row(report, i) for i, report in enumerate(reports))

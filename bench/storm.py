@@ -1,17 +1,15 @@
 #!/usr/bin/env python3
-"""Offers a cluster of three nodes far more than it can do, and prints what came back.
+"""Overloads a three-node cluster and reports goodput and memory use.
 
-Each phase is a line: requests answered, memory of the nodes, and goodput, as it was
-and for each second of processor that the nodes got: load and nodes share this
-machine, and the load runs at lower priority. First few clients find the peak. Then
-all clients offer multiples of it, through the client library as it is and, at ten
-times, with clients that send whatever the nodes answer; `_of_peak` compares with few
-clients, `_of_best` with the best that the same clients got at any load.
-Load of ten times what two cores serve needs more than two cores: `--node-cpu 0.4`
-leaves the nodes that much of one core (a control group, as root), so that the load
-program can offer it.
-`--clients 2000 --processes 8` is the full storm; `--freeze n2 --seconds 60` stops a
-node (or two: n2,n3) meanwhile.
+Prints one line per phase: responses, node memory, and goodput per second and per second
+of node CPU time. The load generator shares this machine and runs at a lower priority.
+A few clients first find the peak throughput. All clients then offer multiples of that
+peak through the client library; the 10x load also runs without client-side load shedding.
+`_of_peak` is relative to the peak, `_of_best` to the same clients' best result at any load.
+Two cores cannot both serve requests and generate a 10x load: `--node-cpu 0.4` limits the
+nodes to 0.4 cores (using a cgroup; requires root) to leave CPU for the load generator.
+`--clients 2000 --processes 8` runs the full benchmark. `--freeze n2 --seconds 60` pauses
+a node (or two: n2,n3) during the run.
 """
 
 import argparse
@@ -36,7 +34,7 @@ def memory_mb(node: Any, field: str = "VmRSS") -> int:
         for line in status:
             if line.startswith(field):
                 return int(line.split()[1]) // 1024
-    raise AssertionError(f"{node.name} has ended")
+    raise AssertionError(f"{node.name} exited")
 
 
 def cpu_s(cluster: Any) -> float:
@@ -137,7 +135,7 @@ class Storm:
         # CAF prints a word of its own now and then.
         lines = [x for text in lines for x in text.splitlines() if x.startswith("{")]
         if len(lines) != len(self.running):
-            raise AssertionError("a load process said nothing")
+            raise AssertionError("a load process produced no output")
         return merge(json.loads(line) for line in lines)
 
     def run(self) -> dict[str, Any]:
@@ -239,8 +237,8 @@ def main() -> None:
     parser.add_argument("--keys", type=int, default=10000)
     parser.add_argument("--value-bytes", type=int, default=100)
     parser.add_argument("--timeout-ms", type=int, default=5000)
-    parser.add_argument("--freeze", default="", help="nodes stopped meanwhile: n2,n3")
-    parser.add_argument("--node-cpu", type=float, default=0, help="cores that the nodes get")
+    parser.add_argument("--freeze", default="", help="nodes to pause, e.g. n2,n3")
+    parser.add_argument("--node-cpu", type=float, default=0, help="node CPU limit in cores")
     parser.add_argument("--knob", action="append", default=[], help="SECTION.KEY=VALUE")
     args = parser.parse_args()
     knobs = dict(x.split("=", 1) for x in args.knob)

@@ -1,13 +1,13 @@
 #!/usr/bin/env python3
-"""What TLS costs: the same load on a three-node cluster, plain and with TLS.
+"""Measures TLS overhead by running the same load on three nodes with and without TLS.
 
 usage: bench/tls_price.py [--rounds N] [--records N] [--bytes N]
 
 Each round starts a fresh cluster of either kind, imports generated records
 into an lww keyspace with 64 writes in flight, and runs `covey status` 300
-times, a connection each. Prints operations a second, and CPU time for each
-operation, nodes and client together; both of the best round, since the machine
-may be shared.
+times with a new connection each time. Prints operations per second and combined
+node and client CPU time per operation. Reports the best round, because the
+machine may be shared.
 """
 
 import argparse

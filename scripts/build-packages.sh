@@ -20,7 +20,7 @@ date=$(git log -1 --format=%cD)
 SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)
 export SOURCE_DATE_EPOCH
 
-git diff --quiet HEAD || echo "packages: changes that are not committed are left out"
+git diff --quiet HEAD || echo "packages: uncommitted changes are not included"
 rm -rf "$out"
 mkdir -p "$source"
 git archive HEAD | tar x -C "$source"
@@ -28,7 +28,7 @@ cp -r "$source/configs/debian" "$source/debian"
 cat >"$source/debian/changelog" <<TEXT
 covey ($version) unstable; urgency=medium
 
-  * Built from commit $(git log -1 --format=%h). CHANGELOG.md of the sources tells what is new.
+  * Built from commit $(git log -1 --format=%h). See CHANGELOG.md in the source tree for changes.
 
  -- $(sed -n 's/^Maintainer: //p' configs/debian/control)  $date
 TEXT

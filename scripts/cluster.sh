@@ -80,7 +80,7 @@ stop_all() {
   for node in "${nodes[@]}"; do
     if ! poll "$stop_seconds" gone "$node"; then
       pid=$(cat "$run/$node.pid")
-      say "$node (process $pid) does not stop within $stop_seconds seconds: kills it"
+      say "$node (process $pid) did not stop within $stop_seconds seconds; killing it"
       kill -KILL "$pid" 2>/dev/null || true
       poll 10 gone "$node" || fail "$node (process $pid) cannot be killed"
     fi
@@ -89,7 +89,7 @@ stop_all() {
 }
 
 start_failed() { # start_failed NODE WHY
-  echo "cluster: $1 $2; the end of $run/$1.log:" >&2
+  echo "cluster: $1 $2; last lines of $run/$1.log:" >&2
   tail -n 20 "$run/$1.log" >&2
   stop_all
   exit 1
@@ -98,11 +98,11 @@ start_failed() { # start_failed NODE WHY
 start_all() {
   local node program security=()
   for program in coveyd covey; do
-    [ -x "$bin/$program" ] || fail "$bin/$program is not there: run make build"
+    [ -x "$bin/$program" ] || fail "$bin/$program does not exist: run make build"
   done
   for node in "${nodes[@]}"; do
-    ! alive "$node" || fail "$node runs already (process $(cat "$run/$node.pid")): run make cluster-stop"
-    ! port_taken "${port[$node]}" || fail "port ${port[$node]} of $node is taken by another program: stop that first"
+    ! alive "$node" || fail "$node is already running (process $(cat "$run/$node.pid")): run make cluster-stop"
+    ! port_taken "${port[$node]}" || fail "port ${port[$node]} for $node is in use: stop the program that is using it"
   done
   mkdir -p "$run"
   for node in "${nodes[@]}"; do
@@ -118,16 +118,16 @@ start_all() {
   done
   for node in "${nodes[@]}"; do
     if ! poll "$start_seconds" settled "$node"; then
-      start_failed "$node" "does not see the others within $start_seconds seconds"
+      start_failed "$node" "did not connect to the other nodes within $start_seconds seconds"
     elif ! alive "$node"; then
-      start_failed "$node" "has ended"
+      start_failed "$node" "exited"
     fi
   done
-  say "n1, n2 and n3 answer on ports 7101 to 7103; data and logs are in $data"
+  say "n1, n2 and n3 are listening on ports 7101 to 7103; data and logs are in $data"
 }
 
 foreground() {
-  trap 'echo; say "stops"; stop_all; exit 0' INT TERM
+  trap 'echo; say "stopping"; stop_all; exit 0' INT TERM
   trap stop_all EXIT
   start_all
   say "try: $bin/covey put greeting hello; stop with Ctrl-C"
@@ -138,7 +138,7 @@ foreground() {
     for node in "${nodes[@]}"; do
       if [ -z "${told[$node]:-}" ] && gone "$node"; then
         told[$node]=yes
-        say "$node has ended; its log is $run/$node.log"
+        say "$node exited; see $run/$node.log"
       fi
     done
   done

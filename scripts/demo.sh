@@ -28,7 +28,7 @@ cleanup() {
   if [ "$code" -eq 130 ]; then
     echo "demo: interrupted" >&2
   elif [ "$code" -ne 0 ]; then
-    echo "demo: failed; the logs of the nodes are in $COVEY_DATA/run" >&2
+    echo "demo: failed; the node logs are in $COVEY_DATA/run" >&2
   fi
   exit "$code"
 }
@@ -36,14 +36,14 @@ cleanup() {
 fetch_packages() {
   local as_root=()
   if [ "$(apt-cache pkgnames | wc -l)" -lt 1000 ]; then
-    echo "asks apt-get for the package index"
+    echo "downloading the package index with apt-get"
     [ "$(id -u)" -eq 0 ] || as_root=(sudo)
     timeout "$update_seconds" "${as_root[@]}" apt-get -q update >/dev/null
   fi
   apt-cache dumpavail | scripts/packages-to-jsonl >"$packages"
   local count
   count=$(wc -l <"$packages")
-  [ "$count" -ge 1000 ] || fail "the package index has $count records only; run apt-get update"
+  [ "$count" -ge 1000 ] || fail "the package index has only $count records; run apt-get update"
   echo "$count records, $(du -h "$packages" | cut -f 1)"
 }
 
@@ -57,7 +57,7 @@ kill_node() {
   local pid
   pid=$(cat "$COVEY_DATA/run/$1.pid")
   kill -KILL "$pid"
-  echo "$1 (process $pid) is dead"
+  echo "$1 (process $pid) was killed"
 }
 
 write_and_read() { # write_and_read COUNT
@@ -75,7 +75,7 @@ expect_unavailable() { # expect_unavailable WHAT COMMAND...
   local what=$1 code=0 text
   shift
   text=$("$covey" --node "$survivors" --consistency ALL --timeout-ms 3000 "$@" 2>&1) || code=$?
-  [ "$code" -eq 3 ] || fail "$what at ALL ended with exit code $code instead of 3: $text"
+  [ "$code" -eq 3 ] || fail "$what at ALL exited with code $code instead of 3: $text"
   echo "$what at ALL: exit code 3: $text"
 }
 
@@ -88,43 +88,43 @@ done
 rm -rf "$COVEY_DATA"
 mkdir -p "$COVEY_DATA"
 
-step "Takes the Debian package index of this machine as data"
+step "Use this machine's Debian package index as sample data"
 fetch_packages
 first_key=$(head -n 1 "$packages" | python3 -c 'import json, sys; print(json.loads(sys.stdin.readline())["key"])')
 
-step "Starts three nodes, every key on three of them, a quorum being two"
+step "Start three nodes (three replicas per key, quorum of two)"
 scripts/cluster.sh start
 
-step "Imports every record; each is on the disks of a quorum when acknowledged"
+step "Import the records; each is acknowledged once a quorum has it on disk"
 timeout "$import_seconds" "$covey" --node "$all_nodes" import "$packages" || fail "the import failed"
 
-step "Reads records back through every node and compares them with the source"
+step "Read records through every node and compare them with the source"
 for node in "$n1" "$n2" "$n3"; do
   compare "$node" 50
 done
 
-step "Pauses n3 for two seconds under increments, then checks every count"
+step "Pause n3 for two seconds while incrementing counters, then check every count"
 scripts/count_through_pause.py "$packages" "$(cat "$COVEY_DATA/run/n3.pid")" "${redis_ports[@]}" \
   || fail "a count is wrong"
 
-step "Kills n2 with SIGKILL"
+step "Kill n2 with SIGKILL"
 kill_node n2
 
-step "Reads on at QUORUM through the two that are left"
+step "Read at QUORUM through the two remaining nodes"
 compare "$n1" 25 --consistency QUORUM
 compare "$n3" 25 --consistency QUORUM
 
-step "Writes on at QUORUM, and reads what it wrote"
+step "Write at QUORUM and read the values back"
 write_and_read 20
 
-step "What needs all three fails with a clear error"
+step "Check that requests at ALL fail while n2 is down"
 expect_unavailable "a read" get -- "$first_key"
 expect_unavailable "a write" put -- "$first_key" changed
 
-step "The cluster as n1 sees it"
+step "Show the cluster status from n1"
 "$covey" --node "$n1" status
 
-step "Stops the nodes"
+step "Stop the nodes"
 scripts/cluster.sh stop
 
-step "All as it should be. To keep a cluster running: make cluster"
+step "All checks passed. To keep a cluster running: make cluster"

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Writes manual pages and the completion of bash, from what the programs say with --help.
+"""Generates man pages and bash completion from the programs' --help output.
 
 usage: scripts/describe_programs.py BIN FOLDER
 
-BIN has the programs covey, covey-bench and coveyd. FOLDER gets covey.1,
-covey-bench.1, coveyd.8 and covey.bash.
+BIN is the directory containing covey, covey-bench and coveyd. Writes covey.1,
+covey-bench.1, coveyd.8 and covey.bash to FOLDER.
 """
 
 import os
@@ -28,6 +28,8 @@ PAGES = {
     "coveyd": (8, "covey(1)"),
 }
 USAGE = re.compile(r"^[Uu]sage: (.*)\n", re.MULTILINE)
+# Every command's help ends with this reminder, which a single page does not need.
+GLOBAL_OPTIONS_NOTE = re.compile(r"\nGlobal options include .*", re.DOTALL)
 TITLE = re.compile(r"([A-Z][\w ]*):|(\[.*\])")
 LISTS = ("Options", "Positionals", "Exit codes")
 # A name and, after two spaces or on the next lines, what it means.
@@ -36,7 +38,7 @@ OPTION = re.compile(r"^  (?:-\w,)?(--[\w-]+)(?: ([^\s(]+))?", re.MULTILINE)
 
 # "files" as the last word stands for the names of files.
 COMPLETION = """\
-# Completion of covey for bash, made from what it says with --help.
+# Bash completion for covey, generated from its --help output.
 _covey() {{
   local command=covey words word offered i
   local everywhere="{everywhere}"
@@ -57,7 +59,7 @@ _covey() {{
     compopt -o filenames
     mapfile -t COMPREPLY < <(compgen -f -- "$2")
   else
-    # Options are for who begins one: they would hide the commands.
+    # Offer options only after a dash, so that they do not hide the commands.
     for word in ${{words%files}}; do
       [[ $word == -* && $2 != -* ]] || offered+=" $word"
     done
@@ -90,10 +92,7 @@ class Command:
 def ask(program: Path, *words: str) -> Command:
     """The help of a program or a command, and of the commands below it."""
     done = subprocess.run([program, *words, "--help"], capture_output=True, text=True, check=True)
-    text = done.stdout
-    for source, installed in INSTALLED.items():
-        text = text.replace(source, installed)
-    about, usage, rest = USAGE.split(text, maxsplit=1)
+    about, usage, rest = USAGE.split(done.stdout, maxsplit=1)
     details, _, notes = rest.strip("\n").partition("\n\n\n")
     details, _, commands = details.partition("Subcommands:\n")
     names = re.findall(r"^  (\S+)", commands, re.MULTILINE)
@@ -103,6 +102,8 @@ def ask(program: Path, *words: str) -> Command:
 
 def escape(text: str) -> str:
     """Plain text for roff; what can be copied from the page stays what it is."""
+    for source, installed in INSTALLED.items():
+        text = text.replace(source, installed)
     for character, name in ("\\", "e"), ("-", "-"), ("'", "(aq"), ("^", "(ha"), ("~", "(ti"):
         text = text.replace(character, "\\" + name)
     return "\\&" + text if text.startswith(".") else text
@@ -150,7 +151,7 @@ def roff_command(command: Command, notes_above: str) -> Iterator[str]:
     yield from roff(re.sub(r"Options:$", "", details.strip("\n")), ".PP\n.B")
     if command.notes != notes_above:
         yield ".PP"
-        yield from roff(re.sub(r"\n'covey --help' tells .*", "", command.notes), ".PP\n.B")
+        yield from roff(GLOBAL_OPTIONS_NOTE.sub("", command.notes), ".PP\n.B")
     for below in command.commands:
         yield from roff_command(below, command.notes)
 

@@ -21,8 +21,8 @@ fail() {
 
 command -v openssl >/dev/null || fail "openssl is not installed: apt-get install openssl"
 for name in "${nodes[@]}"; do
-  [[ $name =~ ^[A-Za-z0-9._-]{1,64}$ ]] || fail "\"$name\" is not the name of a node"
-  [[ $name != ca && $name != client ]] || fail "\"$name\" is taken; name the node otherwise"
+  [[ $name =~ ^[A-Za-z0-9._-]{1,64}$ ]] || fail "\"$name\" is not a valid node name"
+  [[ $name != ca && $name != client ]] || fail "\"$name\" is reserved; choose another node name"
 done
 
 # Keys are for their owner alone.
@@ -61,12 +61,12 @@ for name in "${nodes[@]}"; do
 done
 issue client clientAuth
 
-[ ${#made[@]} -gt 0 ] || fail "$folder has them all already; remove what shall be made anew"
+[ ${#made[@]} -gt 0 ] || fail "$folder already has all certificates; to reissue one, delete its .crt and .key files"
 here=$(pwd)
-echo "make-certs: made ${made[*]} in $here, valid for $days days"
+echo "make-certs: created ${made[*]} in $here, valid for $days days"
 cat <<TEXT
 
-In the configuration of each node (here of ${nodes[0]}):
+Add this to each node's configuration (shown for ${nodes[0]}):
 
   [security]
   certificate = "$here/${nodes[0]}.crt"
@@ -77,5 +77,5 @@ For the covey command:
 
   export COVEY_TLS_CERT=$here/client.crt COVEY_TLS_KEY=$here/client.key COVEY_TLS_CA=$here/ca.crt
 
-Keep ca.key away from the nodes: whoever has it can join the cluster.
+Do not copy ca.key to the nodes: anyone who has it can join the cluster.
 TEXT

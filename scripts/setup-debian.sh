@@ -45,13 +45,13 @@ done
 as_root=()
 if [ "$(id -u)" -ne 0 ]; then
   if ! command -v sudo >/dev/null; then
-    echo "setup: missing packages, and neither root nor sudo to install them: ${missing[*]}" >&2
+    echo "setup: sudo is not available; install these packages as root: ${missing[*]}" >&2
     exit 1
   fi
   as_root=(sudo)
 fi
 
-echo "setup: installs ${missing[*]}"
+echo "setup: installing ${missing[*]}"
 apt=("${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get -q -o DPkg::Lock::Timeout=120)
 "${apt[@]}" update
 "${apt[@]}" install -y --no-install-recommends "${missing[@]}"

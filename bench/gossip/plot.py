@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Draws what covey_gossip_sim --json has measured as SVG.
+"""Plots the output of covey_gossip_sim --json as SVG.
 
 usage: build/release/covey_gossip_sim --json |
         bench/gossip/plot.py > docs/internals/design/membership.svg
@@ -67,9 +67,9 @@ def main():
 
     theory = ("log2 n", None, {n: math.log2(n) for n in sizes})
     charts = [
-        ("rounds until all know a heartbeat", [*curves("rounds_of_heartbeat"), theory]),
-        ("rounds until all know a death", [*curves("rounds_of_death"), theory]),
-        ("bytes a node sends in a second", curves("bytes_per_node_second")),
+        ("rounds to spread a heartbeat", [*curves("rounds_of_heartbeat"), theory]),
+        ("rounds to spread a failure", [*curves("rounds_of_death"), theory]),
+        ("bytes sent per node per second", curves("bytes_per_node_second")),
     ]
     width = len(charts) * (WIDTH + 2 * MARGIN)
     drawn = "".join(
