@@ -159,9 +159,9 @@ void add_commands(CLI::App& app, options& out, raw_options& raw) {
     ->option_text("VALUE");
   auto& increment = add_command(
     app, "increment", "Increment a key's integer value and print the result",
-    "Each increment is applied once, even when nodes fail. If a node fails "
-    "during a\n"
-    "request, two callers may receive the same result.\n"
+    "Increments are atomic and applied at most once, even when nodes fail. "
+    "They\n"
+    "require a majority of the key's replicas.\n"
     "Examples:\n"
     "  covey increment visits\n"
     "  covey increment stock -- -3");
