@@ -112,7 +112,7 @@ lint: setup-all ## Fails if a source is not formatted, or a script has faults
 	@flake8 $$(git ls-files '*.py')
 	@for folder in tests/process tests/chaos tests/histories tests/storage/faults tests/tidy bench; do \
 	  MYPYPATH=tests/process:tests/chaos mypy $$folder/*.py || exit 1; done
-	@mypy scripts/count_through_pause.py
+	@mypy scripts/*.py
 
 .PHONY: tidy
 tidy: setup-all configure ## Runs clang-tidy on all sources; SINCE="3 hours ago": where something came since

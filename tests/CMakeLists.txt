@@ -144,3 +144,6 @@ add_test(NAME tidy.layers COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tidy/layers.sh)
 set_tests_properties(tidy.layers PROPERTIES LABELS tidy WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 add_test(NAME tidy.docs COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/tidy/docs_check.py)
 set_tests_properties(tidy.docs PROPERTIES LABELS tidy)
+add_test(NAME tidy.reference COMMAND ${Python3_EXECUTABLE} -B ${PROJECT_SOURCE_DIR}/scripts/generate_reference.py
+  ${PROJECT_BINARY_DIR} --check)
+set_tests_properties(tidy.reference PROPERTIES LABELS tidy)

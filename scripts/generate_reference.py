@@ -1,0 +1,108 @@
+#!/usr/bin/env python3
+"""Generates the CLI, settings and metrics pages in docs/reference from the built programs."""
+
+import argparse
+import difflib
+import subprocess
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+
+from describe_programs import GLOBAL_OPTIONS_NOTE, Command, ask
+
+REFERENCE = Path(__file__).resolve().parent.parent / "docs" / "reference"
+CLI_INTRODUCTION = """\
+# Command-line reference
+
+This page is generated from the programs' `--help` output by `scripts/generate_reference.py`.
+
+- [covey](#covey) is the client and administration tool. Its options apply to all its commands.
+- [coveyd](#coveyd) runs a node. The [settings reference](settings.md) lists its settings.
+- [covey-bench](#covey-bench) generates load and measures a cluster.
+"""
+
+
+def output_of(program: Path, argument: str) -> str:
+    """Runs a program and returns its stdout."""
+    return subprocess.check_output([program, argument], encoding="utf-8", timeout=60)
+
+
+def code_block(text: str) -> str:
+    """Formats help text as a Markdown code block without trailing whitespace."""
+    lines = (line.rstrip() for line in text.strip().splitlines())
+    return "\n".join(["```text", *lines, "```\n"])
+
+
+def command_table(commands: list[Command]) -> str:
+    """Lists commands with links to their sections."""
+    rows = (f"| [`{x.name}`](#{x.name.replace(' ', '-')}) | {x.about} |\n" for x in commands)
+    return "| Command | Description |\n| --- | --- |\n" + "".join(rows)
+
+
+def command_sections(command: Command, parent_notes: str = "") -> Iterator[str]:
+    """Describes a command and its subcommands, omitting the help text they inherit."""
+    notes = "" if command.notes == parent_notes else GLOBAL_OPTIONS_NOTE.sub("", command.notes)
+    parts = (f"Usage: {command.usage}", command.details, notes)
+    yield f"#{'#' * len(command.name.split())} {command.name}\n"
+    yield command.about.removesuffix(".") + ".\n"
+    if command.commands:
+        yield command_table(command.commands)
+    yield code_block("\n\n".join(part.strip("\n") for part in parts))
+    for subcommand in command.commands:
+        yield from command_sections(subcommand, command.notes)
+
+
+def cli_page(programs: Path) -> str:
+    """Builds the command-line reference."""
+    # coveyd's help ends with all settings by [section]; those have their own page.
+    server_help = output_of(programs / "coveyd", "--help").partition("\n[")[0]
+    return "\n".join(
+        [
+            CLI_INTRODUCTION,
+            *command_sections(ask(programs / "covey")),
+            "## coveyd\n",
+            code_block(server_help),
+            *command_sections(ask(programs / "covey-bench")),
+        ]
+    )
+
+
+def pages(programs: Path) -> Iterator[tuple[Path, str]]:
+    """Yields the path and the expected text of each generated page."""
+    yield REFERENCE / "cli.md", cli_page(programs)
+    for name in "settings", "metrics":
+        yield REFERENCE / f"{name}.md", output_of(programs / "coveyd", f"--reference={name}")
+
+
+def check_page(path: Path, expected: str) -> bool:
+    """Returns whether a page is current, and prints the differences if it is not."""
+    actual = path.read_text(encoding="utf-8") if path.exists() else ""
+    old, new = actual.splitlines(keepends=True), expected.splitlines(keepends=True)
+    sys.stderr.writelines(difflib.unified_diff(old, new, str(path), "generated"))
+    return actual == expected
+
+
+def main() -> None:
+    """Writes or checks all generated pages."""
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("bin", type=Path, help="directory with covey, coveyd and covey-bench")
+    parser.add_argument("--check", action="store_true", help="write nothing; fail on a stale page")
+    options = parser.parse_args()
+    stale = []
+    try:
+        for path, text in pages(options.bin.resolve()):
+            if not options.check:
+                path.write_text(text, encoding="utf-8")
+            elif not check_page(path, text):
+                stale.append(path.name)
+    except (OSError, subprocess.SubprocessError) as error:
+        sys.exit(f"generate_reference: {error}\nCheck that {options.bin} has a current build.")
+    if stale:
+        sys.exit(
+            f"Out of date in docs/reference: {', '.join(stale)}\n"
+            f"To regenerate, run: scripts/generate_reference.py {options.bin}"
+        )
+
+
+if __name__ == "__main__":
+    main()
