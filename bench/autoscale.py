@@ -86,7 +86,7 @@ def draw(runs: list[Any], watch: Watch, svg: str) -> None:
         chart(MARGIN + 20, MARGIN, "requests", length, curves),
         chart(right, MARGIN, "p99", length, [("ms", "#c08020", [x["p99_ms"] for x in seconds])]),
         chart(MARGIN + 20, below, "nodes", length, [("", "#208040", watch.nodes)]),
-        chart(right, below, "busiest node", length, [("share", "#804080", watch.busy)]),
+        chart(right, below, "busiest node", length, [("utilisation", "#804080", watch.busy)]),
     ]
     width, height = 2 * WIDTH + 4 * MARGIN, 2 * (HEIGHT + 2 * MARGIN) - MARGIN
     pathlib.Path(svg).write_text(

@@ -96,17 +96,17 @@ class LineFault(FarFault):
 
 
 class CutLine(LineFault):
-    words = "the line between {} is cut"
+    words = "the link between {} is cut"
     loss_percent = 100.0
 
 
 class Slow(LineFault):
-    words = "the line between {} is four times as long"
+    words = "the link between {} has four times the latency"
     delay_factor = 4.0
 
 
 class Lossy(LineFault):
-    words = "the line between {} loses 3 % of the packets"
+    words = "the link between {} loses 3 % of the packets"
     loss_percent = 3.0
 
 

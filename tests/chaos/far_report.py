@@ -79,7 +79,7 @@ def chart(centre: str, number: int, seconds: list[Any], windows: list[Window]) -
     parts.append(f'<path class="axis" d="M0,0V{HEIGHT}H{WIDTH}"/>')
     parts.append(f'<text x="{WIDTH}" y="{HEIGHT + 13}" text-anchor="end">{len(seconds)} s</text>')
     for i, (name, told) in enumerate(values.items()):
-        text = f"{name}: up to {max(told):.4g}"
+        text = f"{name}: max {max(told):.4g}"
         parts.append(f'<text x="{i * 150}" y="-8" style="fill:{COLOURS[name]}">{text}</text>')
         if any(told):
             parts.append(curve(told, COLOURS[name]))
