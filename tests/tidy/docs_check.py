@@ -106,7 +106,8 @@ def setting_names() -> Iterator[str]:
 
 def statistic_names() -> list[str]:
     """Read from the reference that is generated from the code."""
-    return re.findall(r"`([a-z]+\.[\w.]+)`", (ROOT / "docs/reference/metrics.md").read_text())
+    reference = (ROOT / "docs/reference/metrics.md").read_text()
+    return re.findall(r"^\| `([a-z]+\.[\w.]+)`", reference, re.MULTILINE)
 
 
 def test_names() -> Iterator[str]:
@@ -114,6 +115,7 @@ def test_names() -> Iterator[str]:
     tests = ROOT / "tests"
     for file in tests.glob("*/**/*_test.*"):
         yield f"{file.relative_to(tests).parts[0]}.{file.stem.removesuffix('_test')}"
+    yield from (f"tidy.{x.stem}" for x in tests.glob("tidy/*.py"))
     for file in tests.rglob("CMakeLists.txt"):
         text = file.read_text()
         yield from re.findall(r"\b(?:NAME |covey_\w+\()(\w+\.[\w.]+)\s", text)
@@ -131,7 +133,7 @@ def why_unknown(word: str) -> str:
     match = DOTTED_NAME.fullmatch(word)
     if match is None or FILE_NAME.fullmatch(word):
         return ""
-    name = re.sub(r"^keyspaces\.[\w-]+", "keyspaces.NAME", match[1]).removesuffix(".NODE")
+    name = re.sub(r"^keyspaces\.[\w-]+", "keyspaces.NAME", match[1])
     prefix = name[: name.index(".") + 1]
     if name in known_names() or not any(x.startswith(prefix) for x in known_names()):
         return ""
