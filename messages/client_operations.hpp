@@ -3,11 +3,13 @@
 
 #pragma once
 
+#include "covey/core/base/shared_bytes.hpp"
 #include "covey/core/flow/answer_budget.hpp"
 #include "covey/core/ring/epoch.hpp"
 #include "covey/core/ring/slot.hpp"
 #include "covey/core/versions/request_id.hpp"
 #include "covey/messages/errors.hpp"
+#include "covey/messages/operation_body.hpp"
 
 #include <cstdint>
 #include <memory>
@@ -22,56 +24,98 @@ namespace covey {
 
 enum class client_verb : uint8_t { put = 1, get = 2, scan = 3 };
 
-/// One request of a client, validated by the gateway.
-struct client_op {
-  /// The asker's own number for it.
-  uint64_t id = 0;
-  client_verb verb = client_verb::get;
-  uint32_t keyspace = 0;
-  core::consistency level;
-  core::quorum_kind quorum = core::quorum_kind::keyspace_default;
-  uint64_t deadline_us = 0;
-  /// Of a scan: the last key of the page before.
-  std::string key;
-  /// Of a put. Of a scan: the prefix of the keys.
-  std::string value;
-  /// Encoded; the coordinator checks it.
-  std::string context;
-  core::request_id request;
-  bool tombstone = false;
-  /// Came from a peer: must be coordinated here or refused.
-  bool forwarded = false;
-  /// Forwarded to a fallback, since no home can be reached.
-  bool parked = false;
-  uint64_t expires_at_ms = 0;
-  // put only, on this node's clock.
-  /// When its first copy was sent; 0: now.
-  uint64_t asked_us = 0;
-  /// Others may have it after that: it is not to be begun any more. 0: the
-  /// deadline.
-  uint64_t begin_by_us = 0;
-  /// An earlier copy of it may have been executed.
-  bool repeated = false;
-  /// As replica_op, of `value`.
-  bool restores = false;
-  bool revives = false;
-  bool replaces = false;
-  /// The client knows nothing of siblings: a read returns the latest one, or
-  /// nothing if that is deleted or has expired.
-  bool latest_only = false;
-  /// With `updates`: runs instead of `value`.
-  std::shared_ptr<const core::key_transaction> transaction;
-  /// `value` is a read-modify-write command (core/commands).
-  bool updates = false;
-  /// The data centre that LOCAL levels mean; empty: that of this node.
-  std::string local;
-  core::epoch_id epoch;
-  /// Whole records instead of values; of a get: `entries` has it, too.
+struct client_read {
+  /// Return whole records in client_answer::entries.
   bool records = false;
-  // scan only.
+};
+
+/// Reads one key.
+struct client_get : client_read {};
+
+/// Reads a page of keys, starting in `slot` after the operation's key.
+struct client_scan : client_read {
+  core::shared_bytes prefix;
   uint16_t slot = 0;
   uint16_t last_slot = core::slot_count - 1;
   uint32_t max_bytes = 0;
+};
+
+/// How a write is delivered and retried. Times are on this node's clock.
+struct client_write {
+  core::request_id request;
+  /// When the first attempt was sent. 0: now.
+  uint64_t asked_us = 0;
+  /// The write must not start later, because it may then be retried on another
+  /// node. 0: the deadline.
+  uint64_t begin_by_us = 0;
+  core::quorum_kind quorum = core::quorum_kind::keyspace_default;
+  /// An earlier attempt may have been executed.
+  bool repeated = false;
+  /// Sent by a peer: this node must coordinate or refuse the write.
+  bool forwarded = false;
+  /// Forwarded to a fallback node, because no replica is reachable.
+  bool parked = false;
+};
+
+/// A write that creates a new version.
+struct value_write : client_write {
+  uint64_t expires_at_ms = 0;
+  /// Replaces all siblings, including those that the client has not seen.
+  bool replaces = false;
+};
+
+/// Writes or deletes a value.
+struct client_put : value_write {
+  core::shared_bytes value;
+  /// Encoded; the coordinator validates it.
+  std::string context;
+  bool tombstone = false;
+};
+
+/// Runs a read-modify-write command or a single-key transaction.
+struct client_mutate : value_write {
+  /// Encoded arguments. Unused if there is a `transaction`.
+  core::shared_bytes command;
+  std::shared_ptr<const core::key_transaction> transaction;
+};
+
+/// Merges a record from a backup.
+struct client_restore : client_write {
+  core::shared_bytes record;
+  /// Also brings back values that were deleted after the backup.
+  bool revives = false;
+};
+
+/// One request of a client, validated by the gateway.
+struct client_op : operation_body<client_get, client_scan, client_put,
+                                  client_mutate, client_restore> {
+  /// Chosen by the sender, and returned in the response.
+  uint64_t id = 0;
+  uint32_t keyspace = 0;
+  core::consistency level;
+  /// The client knows nothing of siblings: a read returns the latest one, or
+  /// nothing if that is deleted or has expired.
+  bool latest_only = false;
+  uint64_t deadline_us = 0;
+  core::epoch_id epoch;
+  std::string key;
+  /// The data centre that LOCAL levels refer to. Empty: that of this node.
+  std::string local;
+
+  /// Every kind of write counts as a put.
+  client_verb verb() const {
+    if (is<client_write>())
+      return client_verb::put;
+    return is<client_get>() ? client_verb::get : client_verb::scan;
+  }
+  /// The requested page size of a scan, otherwise 0.
+  uint32_t page_bytes() const {
+    return is<client_scan>() ? as<client_scan>().max_bytes : 0;
+  }
+  /// The value, command, record or prefix in the body; empty for a get.
+  std::string_view payload() const;
+  /// Bytes of key, payload and context.
+  size_t size() const;
 };
 
 struct scan_entry {

@@ -37,35 +37,121 @@ replica_verb wire_verb(replica_verb verb) {
   return verb == replica_verb::accept ? replica_verb::write : verb;
 }
 
+void read_round(const wire::ReplicaRequest& in, round_step& out) {
+  out.ballot = in.ballot();
+  out.round = in.round();
+  for (int i = 0; i + 1 < in.requests_size(); i += 2)
+    out.requests.push_back({in.requests(i), in.requests(i + 1)});
+}
+
+void read_transfer(wire::ReplicaRequest& in, record_transfer& out) {
+  out.record = std::move(*in.mutable_record());
+  out.watermark_ms = in.watermark_ms();
+  for (const auto& to : in.hand_on())
+    out.hand_on.push_back({{to.member_high(), to.member_low()}, to.id()});
+}
+
+/// False for a verb that peers must not send.
+bool read_body(wire::ReplicaRequest& in, replica_op& out) {
+  switch (static_cast<replica_verb>(in.verb())) {
+    case replica_verb::write:
+      if (in.round() == 0)
+        out.emplace<replica_write>();
+      else
+        out.emplace<replica_accept>().uses_reserve = in.uses_reserve();
+      read_transfer(in, out.as<record_transfer>());
+      break;
+    case replica_verb::read:
+      if (in.round() == 0)
+        out.body
+          = replica_read{in.flushed(), in.digest_number(), in.digest_above()};
+      else if (in.executor() != 0)
+        out.emplace<replica_prepare>().executor = in.executor();
+      else
+        out.emplace<replica_release>();
+      break;
+    case replica_verb::scan:
+      out.body
+        = replica_scan{std::move(*in.mutable_record()),
+                       static_cast<uint16_t>(in.last_slot()), in.max_bytes()};
+      break;
+    case replica_verb::hint:
+      out.body = replica_hint{{{in.hint_for_high(), in.hint_for_low()}},
+                              std::move(*in.mutable_record())};
+      break;
+    default:
+      return false;
+  }
+  if (auto* step = out.find<round_step>())
+    read_round(in, *step);
+  return true;
+}
+
 } // namespace
 
 wire::PutRequest to_wire(const client_op& op, const core::keyspace& ks) {
   wire::PutRequest out;
-  if (op.restores)
+  if (const auto* restore = op.find<client_restore>()) {
     out.set_restored_keyspace(ks.name);
-  else
+    out.set_revives(restore->revives);
+  } else {
+    const auto& put = op.as<client_put>();
     out.set_keyspace(ks.name);
-  out.set_revives(op.revives);
-  out.set_replaces(op.replaces);
+    out.set_replaces(put.replaces);
+    out.set_tombstone(put.tombstone);
+    out.set_context(put.context);
+    out.set_expires_at_ms(put.expires_at_ms);
+  }
+  const auto& write = op.as<client_write>();
   out.set_key(op.key);
-  out.set_value(op.value);
-  out.set_tombstone(op.tombstone);
-  out.set_context(op.context);
-  out.set_request_high(op.request.high);
-  out.set_request_low(op.request.low);
+  out.mutable_value()->assign(op.payload());
+  out.set_request_high(write.request.high);
+  out.set_request_low(write.request.low);
   out.set_deadline_us(op.deadline_us);
   out.set_level(static_cast<uint32_t>(op.level.level));
   out.set_level_count(op.level.count);
-  out.set_expires_at_ms(op.expires_at_ms);
-  out.set_quorum(static_cast<uint32_t>(op.quorum));
-  out.set_parked(op.parked);
-  out.set_asked_us(op.asked_us);
-  out.set_begin_by_us(op.begin_by_us);
-  out.set_repeated(op.repeated);
+  out.set_quorum(static_cast<uint32_t>(write.quorum));
+  out.set_parked(write.parked);
+  out.set_asked_us(write.asked_us);
+  out.set_begin_by_us(write.begin_by_us);
+  out.set_repeated(write.repeated);
   out.set_local(op.local);
   out.set_epoch_generation(op.epoch.generation);
   out.set_epoch_number(op.epoch.number);
   return out;
+}
+
+client_write& from_wire(wire::PutRequest& in, client_op& out) {
+  core::shared_bytes payload;
+  if (!in.tombstone())
+    payload = std::move(*in.mutable_value());
+  if (!in.restored_keyspace().empty()) {
+    auto& restore = out.emplace<client_restore>();
+    restore.record = std::move(payload);
+    restore.revives = in.revives();
+    in.set_keyspace(std::move(*in.mutable_restored_keyspace()));
+  } else if (!in.updated_keyspace().empty()) {
+    auto& mutate = out.emplace<client_mutate>();
+    mutate.command = std::move(payload);
+    mutate.replaces = in.replaces();
+    in.set_keyspace(std::move(*in.mutable_updated_keyspace()));
+  } else {
+    auto& put = out.emplace<client_put>();
+    put.value = std::move(payload);
+    put.context = std::move(*in.mutable_context());
+    put.tombstone = in.tombstone();
+    put.replaces = in.replaces();
+  }
+  out.key = std::move(*in.mutable_key());
+  out.deadline_us = in.deadline_us();
+  out.level
+    = {static_cast<core::consistency_level>(std::min(in.level(), 0xffu)),
+       in.level_count()};
+  auto& write = out.as<client_write>();
+  write.request = {in.request_high(), in.request_low()};
+  write.quorum = static_cast<core::quorum_kind>(std::min(in.quorum(), 0xffu));
+  write.repeated = in.repeated();
+  return write;
 }
 
 client_answer from_wire(const wire::PutReply& reply) {
@@ -201,78 +287,62 @@ std::optional<core::epoch> epoch_from_wire(const wire::ClientWelcome& in) {
 void to_wire(const replica_op& op, wire::ReplicaRequest& out) {
   out.Clear();
   out.set_id(op.id);
-  out.set_verb(static_cast<uint32_t>(wire_verb(op.verb)));
+  out.set_verb(static_cast<uint32_t>(wire_verb(op.verb())));
   out.set_epoch_generation(op.epoch.generation);
   out.set_epoch_number(op.epoch.number);
   out.set_deadline_us(op.deadline_us);
   out.set_keyspace(op.keyspace);
   out.set_slot(op.slot);
   out.set_key(op.key);
-  out.set_record(op.bytes);
-  out.set_flushed(op.flushed);
-  out.set_digest_number(op.digest_number);
-  out.set_digest_above(op.digest_above);
-  out.set_last_slot(op.last_slot);
-  out.set_max_bytes(op.max_bytes);
-  out.set_hint_for_high(op.hint_for.high);
-  out.set_hint_for_low(op.hint_for.low);
+  out.mutable_record()->assign(op.payload());
   out.set_background(op.background);
-  out.set_watermark_ms(op.watermark_ms);
-  out.set_executor(op.verb == replica_verb::prepare ? op.executor : 0);
-  out.set_round(op.round);
-  out.set_ballot(op.ballot);
-  out.set_uses_reserve(op.uses_reserve);
-  for (const auto& request : op.requests) {
-    out.add_requests(request.high);
-    out.add_requests(request.low);
+  if (const auto* read = op.find<replica_read>()) {
+    out.set_flushed(read->flushed);
+    out.set_digest_number(read->digest_number);
+    out.set_digest_above(read->digest_above);
+  } else if (const auto* scan = op.find<replica_scan>()) {
+    out.set_last_slot(scan->last_slot);
+    out.set_max_bytes(scan->max_bytes);
+  } else if (const auto* hint = op.find<replica_hint>()) {
+    out.set_hint_for_high(hint->hint_for.high);
+    out.set_hint_for_low(hint->hint_for.low);
+  } else if (const auto* prepare = op.find<replica_prepare>()) {
+    out.set_executor(prepare->executor);
+  } else if (const auto* accept = op.find<replica_accept>()) {
+    out.set_uses_reserve(accept->uses_reserve);
   }
-  for (const auto& [member, id] : op.hand_on) {
-    auto* to = out.add_hand_on();
-    to->set_member_high(member.high);
-    to->set_member_low(member.low);
-    to->set_id(id);
+  if (const auto* step = op.find<round_step>()) {
+    out.set_round(step->round);
+    out.set_ballot(step->ballot);
+    for (const auto& request : step->requests) {
+      out.add_requests(request.high);
+      out.add_requests(request.low);
+    }
+  }
+  if (const auto* transfer = op.find<record_transfer>()) {
+    out.set_watermark_ms(transfer->watermark_ms);
+    for (const auto& [member, id] : transfer->hand_on) {
+      auto* to = out.add_hand_on();
+      to->set_member_high(member.high);
+      to->set_member_low(member.low);
+      to->set_id(id);
+    }
   }
 }
 
 bool from_wire(wire::ReplicaRequest& in, replica_op& out) {
-  auto verb = static_cast<replica_verb>(in.verb());
-  auto known = verb == replica_verb::write || verb == replica_verb::read
-               || verb == replica_verb::scan || verb == replica_verb::hint;
-  if (!known || in.verb() > 0xff || in.slot() >= core::slot_count
-      || in.last_slot() >= core::slot_count)
+  if (in.verb() > 0xff || in.slot() >= core::slot_count
+      || in.last_slot() >= core::slot_count
+      || in.hand_on().size() > static_cast<int>(core::max_replicas))
     return false;
   out.id = in.id();
-  out.verb = verb;
   out.epoch = {in.epoch_generation(), in.epoch_number()};
   out.deadline_us = in.deadline_us();
   out.keyspace = in.keyspace();
   out.slot = static_cast<uint16_t>(in.slot());
-  out.key = std::move(*in.mutable_key());
-  out.bytes = std::move(*in.mutable_record());
-  out.flushed = in.flushed();
-  out.digest_number = in.digest_number();
-  out.digest_above = in.digest_above();
-  out.last_slot = static_cast<uint16_t>(in.last_slot());
-  out.max_bytes = in.max_bytes();
-  out.hint_for = {in.hint_for_high(), in.hint_for_low()};
   out.background = in.background();
-  out.watermark_ms = in.watermark_ms();
-  out.executor = in.executor();
-  out.round = in.round();
-  out.ballot = in.ballot();
-  out.uses_reserve = in.uses_reserve();
-  for (int i = 0; i + 1 < in.requests_size(); i += 2)
-    out.requests.push_back({in.requests(i), in.requests(i + 1)});
-  if (out.round != 0 && verb == replica_verb::write)
-    out.verb = replica_verb::accept;
-  if (out.round != 0 && verb == replica_verb::read)
-    out.verb
-      = out.executor != 0 ? replica_verb::prepare : replica_verb::release;
-  if (in.hand_on().size() > static_cast<int>(core::max_replicas))
-    return false;
-  for (const auto& to : in.hand_on())
-    out.hand_on.push_back({{to.member_high(), to.member_low()}, to.id()});
-  return true;
+  out.key = std::move(*in.mutable_key());
+  return read_body(in, out);
 }
 
 void to_wire(replica_answer& a, wire::ReplicaAnswer& out) {

@@ -13,6 +13,11 @@ namespace covey {
 /// A put as it is forwarded to a home; `id` is left to the link.
 wire::PutRequest to_wire(const client_op& op, const core::keyspace& ks);
 
+/// Moves key, payload and options of a write to `out`, and leaves the name of
+/// its keyspace in `in.keyspace()`. The caller sets the fields that differ
+/// between clients and peers: start times, expiry, data centre and epoch.
+client_write& from_wire(wire::PutRequest& in, client_op& out);
+
 client_answer from_wire(const wire::PutReply& reply);
 void to_wire(const client_answer& a, const core::epoch_id& epoch,
              wire::PutReply& out);

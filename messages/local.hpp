@@ -13,6 +13,7 @@
 #include "covey/core/versions/request_id.hpp"
 #include "covey/messages/client_operations.hpp"
 #include "covey/messages/errors.hpp"
+#include "covey/messages/replica_operations.hpp"
 
 #include <cstdint>
 #include <memory>
@@ -22,103 +23,6 @@
 namespace covey {
 
 enum class frame_kind : uint8_t;
-
-/// DO NOT REORDER: the numbers travel between nodes.
-enum class replica_verb : uint8_t {
-  /// Assign a version to a value and store it. Local only.
-  put = 1,
-  /// Merge a record.
-  write = 2,
-  /// Return the record.
-  read = 3,
-  /// Return a page of records.
-  scan = 4,
-  /// Hand a put to the peer's coordinator. Links only.
-  forward = 5,
-  /// Keep a record for the member `hint_for`, which could not take it. Without
-  /// a record: what this home has of the key is to be given to it.
-  hint = 6,
-  /// Note that `hint_for` misses something of the slot, and that no hint says
-  /// what. Local only.
-  mark = 7,
-  // Read-modify-write. These travel as `read` and `write` with extra fields.
-  /// Promise the ballot and return the record.
-  prepare = 8,
-  /// Merge the record unless a higher ballot was promised.
-  accept = 9,
-  /// End the round's promise, which is no longer needed.
-  release = 10,
-};
-
-/// One operation of a coordinator on a replica, here or behind a peer link.
-struct replica_op {
-  /// The asker's own number for it.
-  uint64_t id = 0;
-  replica_verb verb = replica_verb::read;
-  core::epoch_id epoch;
-  /// Wall clock of this node, microseconds since 1970.
-  uint64_t deadline_us = 0;
-  uint32_t keyspace = 0;
-  uint16_t slot = 0;
-  /// read: answer only what is on disk.
-  bool flushed = false;
-  bool tombstone = false;
-  /// read: a record larger than `digest_above` bytes may be answered by the
-  /// hash of its version that has this number; 0: by the record only.
-  uint32_t digest_number = 0;
-  uint32_t digest_above = 0;
-  // prepare, accept, release: as in core::turn. Executors of release 056316c
-  // send no ballot.
-  uint64_t ballot = 0;
-  uint64_t executor = 0;
-  uint64_t round = 0;
-  /// prepare: request ids to look up. accept: request ids to remember.
-  std::vector<core::request_id> requests;
-  /// accept: adds no data, so a nearly full disk takes it.
-  bool uses_reserve = false;
-  std::string key;
-  /// What the verb works on:
-  /// - put: the value,
-  /// - write and accept: the record,
-  /// - hint: the record, or nothing,
-  /// - forward: a serialized wire::PutRequest,
-  /// - scan: the prefix of the keys,
-  /// - read and mark: nothing.
-  std::string bytes;
-  // put only.
-  core::context seen;
-  /// Requests that `seen` covers.
-  std::vector<core::executed_request> seen_requests;
-  uint64_t floor_stamp = 0;
-  /// As client_op has them.
-  uint64_t asked_us = 0;
-  uint64_t begin_by_us = 0;
-  bool repeated = false;
-  uint64_t expires_at_ms = 0;
-  core::request_id request;
-  /// `bytes` is a record that is to be merged with what is there, or is to
-  /// bring back what was deleted since.
-  bool restores = false;
-  bool revives = false;
-  /// It replaces all that the record has, whatever its writer has seen.
-  bool replaces = false;
-  /// This node is a fallback, and coordinates since no home can be reached.
-  bool parked = false;
-  /// Homes that will not be given it now: hints for them are part of the write.
-  std::vector<core::uuid> absent;
-  // hint, mark.
-  core::uuid hint_for;
-  /// No client waits for it. Of a write it says how the record comes, with the
-  /// watermark (core::carrier).
-  bool background = false;
-  uint64_t watermark_ms = 0;
-  // scan only: `key` is the last key of the page before.
-  uint16_t last_slot = 0;
-  uint32_t max_bytes = 0;
-  /// write: other homes that the receiver is to hand it on to, and the ids
-  /// under which they answer.
-  std::vector<std::pair<core::uuid, uint64_t>> hand_on;
-};
 
 /// DO NOT REORDER: the numbers travel between nodes.
 enum class answer_kind : uint8_t {
@@ -144,9 +48,7 @@ struct replica_answer {
   errc code = errc::none;
   /// failed: one line about why, empty if the code says it all.
   std::string text;
-  /// What `kind` says. A put that failed gives its value back where the
-  /// coordinator goes on with it: with disk_full to another home, with
-  /// stale_epoch to the homes of now.
+  /// What `kind` says.
   std::string bytes;
   /// Counts `bytes` among the answers that the node has in memory.
   core::answer_charge charge;

@@ -28,8 +28,9 @@ void peer_link_state::send_all(replica_ops& ops) {
   auto now_us = node->wall_us();
   auto refuse_all = [&](const replica_op& op, errc code) {
     refuse(ops.from, op.id, code);
-    for (const auto& near : op.hand_on)
-      refuse(ops.from, near.second, code);
+    if (const auto* transfer = op.find<record_transfer>())
+      for (const auto& near : transfer->hand_on)
+        refuse(ops.from, near.second, code);
   };
   auto open = [&](uint64_t id, uint64_t deadline_us) {
     credit_.opened();
@@ -45,19 +46,20 @@ void peer_link_state::send_all(replica_ops& ops) {
       refuse_all(op, errc::deadline_expired);
       continue;
     }
-    auto size = op.key.size() + op.bytes.size();
+    auto size = op.key.size() + op.payload().size();
     if (!credit_.admits(out_.size() + size)) {
       refuse_all(op, errc::overloaded);
       continue;
     }
     auto correlation = open(op.id, op.deadline_us);
-    for (auto& near : op.hand_on)
-      near.second = open(near.second, op.deadline_us);
-    if (op.verb == replica_verb::forward) {
+    if (auto* transfer = op.find<record_transfer>())
+      for (auto& near : transfer->hand_on)
+        near.second = open(near.second, op.deadline_us);
+    if (op.verb() == replica_verb::forward) {
       forward_.Clear();
       forward_.set_id(correlation);
       // These bytes are our own serialization.
-      forward_.mutable_put()->ParseFromString(op.bytes);
+      parse(op.payload(), *forward_.mutable_put());
       forward_.mutable_put()->set_deadline_us(clock_.to_peer(op.deadline_us));
       auto& put = *forward_.mutable_put();
       put.set_asked_us(clock_.to_peer(put.asked_us()));

@@ -140,11 +140,12 @@ void peer_link_state::take_request(std::string_view message) {
     return;
   replica_op op;
   if (from_wire(request_, op)) {
-    for (const auto& near : std::exchange(op.hand_on, {})) {
-      to_neighbours_.push_back(op);
-      to_neighbours_.back().id = near.second;
-      to_neighbours_.back().hand_on = {near};
-    }
+    if (auto* transfer = op.find<record_transfer>())
+      for (const auto& near : std::exchange(transfer->hand_on, {})) {
+        to_neighbours_.push_back(op);
+        to_neighbours_.back().id = near.second;
+        to_neighbours_.back().as<record_transfer>().hand_on = {near};
+      }
     to_replicas_[core::shard_of(op.slot, node->shards)].push_back(
       std::move(op));
     return;
@@ -162,42 +163,23 @@ void peer_link_state::take_forward(std::string_view message) {
     return;
   auto& put = *forward_.mutable_put();
   client_op op;
-  if (!put.restored_keyspace().empty()) {
-    op.restores = true;
-    op.revives = put.revives();
-    put.set_keyspace(std::move(*put.mutable_restored_keyspace()));
-  } else if (!put.updated_keyspace().empty()) {
-    op.updates = true;
-    put.set_keyspace(std::move(*put.mutable_updated_keyspace()));
-  }
-  op.replaces = put.replaces();
+  auto& write = from_wire(put, op);
+  write.forwarded = true;
+  write.parked = put.parked();
+  write.asked_us = put.asked_us();
+  write.begin_by_us = put.begin_by_us();
+  if (auto* value = op.find<value_write>())
+    value->expires_at_ms = put.expires_at_ms();
   const auto* ks = view->find_keyspace(put.keyspace());
   op.id = forward_.id();
-  op.verb = client_verb::put;
-  op.forwarded = true;
   op.keyspace = core::keyspace_id(put.keyspace());
-  op.level.level
-    = static_cast<core::consistency_level>(std::min(put.level(), 0xffu));
-  op.level.count = put.level_count();
-  op.deadline_us = put.deadline_us();
-  op.key = std::move(*put.mutable_key());
-  op.value = std::move(*put.mutable_value());
-  op.context = std::move(*put.mutable_context());
-  op.request = {put.request_high(), put.request_low()};
-  op.tombstone = put.tombstone();
-  op.expires_at_ms = put.expires_at_ms();
-  op.quorum = static_cast<core::quorum_kind>(std::min(put.quorum(), 0xffu));
-  op.parked = put.parked();
-  op.asked_us = put.asked_us();
-  op.begin_by_us = put.begin_by_us();
-  op.repeated = put.repeated();
   op.local = std::move(*put.mutable_local());
   op.epoch = {put.epoch_generation(), put.epoch_number()};
   // Whoever knows more may have a keyspace that is not known here yet.
   auto early = ks == nullptr && view->id() < op.epoch;
   if ((ks == nullptr && !early) || op.key.empty()
       || op.level.level > core::consistency_level::number
-      || op.quorum > core::quorum_kind::strict) {
+      || write.quorum > core::quorum_kind::strict) {
     client_answers refusal;
     refusal.answers.emplace_back();
     refusal.answers.back().id = op.id;

@@ -126,18 +126,18 @@ void slot_mover_state::read(const core::slot_copier::page& what) {
   x.asked_ms = now_ms();
   replica_op op;
   op.id = ++last_op_;
-  op.verb = replica_verb::scan;
+  auto& scan = op.emplace<replica_scan>();
   op.background = true;
   // A source that does not know this epoch answers once it does: from then on
   // it takes no write that was planned before, and this node is given all.
   op.epoch = view->id();
   op.deadline_us = node->wall_us() + config.patience_us;
   op.keyspace = what.keyspace;
-  op.slot = op.last_slot = what.what.slot;
+  op.slot = scan.last_slot = what.what.slot;
   op.key = what.after;
-  op.max_bytes = busy_ ? config.busy_page_bytes : config.page_bytes;
+  scan.max_bytes = busy_ ? config.busy_page_bytes : config.page_bytes;
   // Its size is known once it is here; until then it is like those before.
-  x.bytes = usual_page_ == 0 ? op.max_bytes : usual_page_;
+  x.bytes = usual_page_ == 0 ? scan.max_bytes : usual_page_;
   budget_.take(x.bytes);
   x.deadline_us = node->wall_us() + 2 * config.patience_us;
   pages_.emplace(op.id, std::move(x));
@@ -202,7 +202,6 @@ void slot_mover_state::write(page x, const std::string& bytes) {
   for (const auto& [key, record] : found->rows) {
     replica_op op;
     op.id = ++last_op_;
-    op.verb = replica_verb::write;
     op.background = true;
     op.epoch = view->id();
     op.deadline_us
@@ -210,7 +209,7 @@ void slot_mover_state::write(page x, const std::string& bytes) {
     op.keyspace = x.what.keyspace;
     op.slot = slot;
     op.key.assign(key);
-    op.bytes.assign(record);
+    op.emplace<replica_write>().record = std::string{record};
     ops.ops.push_back(std::move(op));
   }
   x.operations = x.open = static_cast<uint32_t>(ops.ops.size());

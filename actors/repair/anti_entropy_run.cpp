@@ -72,9 +72,8 @@ void anti_entropy_state::begin_repair(const core::exchange_repair& x) {
   replica_op op;
   op.id = ++last_op_;
   op.deadline_us = node->wall_us() + config.patience_us;
-  op.verb = replica_verb::read;
   op.background = true;
-  op.flushed = true;
+  op.emplace<replica_read>().flushed = true;
   op.keyspace = x.keyspace;
   op.slot = x.slot;
   op.key = x.key;
@@ -131,12 +130,12 @@ void anti_entropy_state::on_answers(replica_answers& answers) {
     op.deadline_us
       = std::min(row.deadline_us, node->wall_us() + config.patience_us);
     op.background = true;
-    op.watermark_ms = row.watermark_ms;
-    op.verb = replica_verb::write;
+    auto& write = op.emplace<replica_write>();
+    write.watermark_ms = row.watermark_ms;
     op.keyspace = row.keyspace;
     op.slot = row.slot;
     op.key = row.key;
-    op.bytes = std::move(a.bytes);
+    write.record = std::move(a.bytes);
     a.charge = {};
     ask_replica(row.stale, std::move(op));
   }

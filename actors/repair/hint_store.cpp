@@ -120,7 +120,6 @@ void hint_store_state::send_page(core::member_index m, hint_page& page) {
       {std::move(found.row), found.version, 0, 0, to.needed, to.stray});
     replica_op op;
     op.id = operation_id(m, x.page, x.rows.size() - 1);
-    op.verb = replica_verb::write;
     op.epoch = view->id();
     op.deadline_us
       = std::min(x.deadline_us, node->wall_us() + config.patience_us);
@@ -128,14 +127,14 @@ void hint_store_state::send_page(core::member_index m, hint_page& page) {
     op.keyspace = found.keyspace;
     op.slot = found.slot;
     op.key = std::move(found.key);
-    op.bytes = std::move(found.record);
+    op.emplace<replica_write>().record = std::move(found.record);
     // It names a record that is gone: nothing is owed.
-    if (op.bytes.empty()) {
+    if (op.payload().empty()) {
       x.rows.back().durable = x.rows.back().needed = 1;
       continue;
     }
     x.strays = x.strays || to.stray;
-    auto size = op.key.size() + op.bytes.size();
+    auto size = op.key.size() + op.payload().size();
     // It was read, whether it can be sent or not.
     budget_.take(size * std::max<size_t>(1, to.members.size()));
     if (auto* far = far_budget(m))

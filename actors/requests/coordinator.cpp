@@ -21,13 +21,15 @@ void coordinator_state::start_one(const client_asker_actor& from,
   if (view->id() < op.epoch) {
     ++node->counters.waited_for_epoch;
     ++node->epochs_missed;
-    auto bytes = op.key.size() + op.value.size() + op.context.size();
+    auto bytes = op.size();
     if (!early_.admit(from, op, bytes, now_us_))
       refuse(from, op, errc::behind);
     return;
   }
-  if (op.asked_us == 0 || op.asked_us > now_us_)
-    op.asked_us = now_us_;
+  if (op.is<client_write>()
+      && (op.as<client_write>().asked_us == 0
+          || op.as<client_write>().asked_us > now_us_))
+    op.as<client_write>().asked_us = now_us_;
   ticket t;
   auto* r = table_.add(t);
   if (r == nullptr) {
@@ -45,13 +47,16 @@ void coordinator_state::begin(live_request r, client_op& op) {
     forget(std::move(r));
   };
   r->id = op.id;
-  r->verb = op.verb;
+  r->verb = op.verb();
   r->local = op.local;
   // It may come back from a home that has executed it.
-  r->maybe_written = op.repeated = r->maybe_written || op.repeated;
+  if (op.is<client_write>())
+    r->maybe_written = op.as<client_write>().repeated
+      = r->maybe_written || op.as<client_write>().repeated;
   r->key = op.key;
   // Those of a scan begin at its slot.
-  r->slot = op.slot;
+  if (op.is<client_scan>())
+    r->slot = op.as<client_scan>().slot;
   r->started_us = now_us_;
   r->deadline_us = op.deadline_us;
   if (!find_homes(*r, op.keyspace)) {
@@ -60,8 +65,8 @@ void coordinator_state::begin(live_request r, client_op& op) {
   }
   r->level = op.level;
   if (r->level.level == core::consistency_level::keyspace_default)
-    r->level = op.verb == client_verb::put ? r->keyspace->default_write
-                                           : r->keyspace->default_read;
+    r->level = op.verb() == client_verb::put ? r->keyspace->default_write
+                                             : r->keyspace->default_read;
   const auto* need = requirement_for(*r);
   if (need == nullptr) {
     refused(errc::unknown_level, core::to_string(r->level)
@@ -71,21 +76,25 @@ void coordinator_state::begin(live_request r, client_op& op) {
     return;
   }
   r->latest_only = op.latest_only;
-  r->records = op.records;
-  if (op.updates) {
+  r->records = op.is<client_read>() && op.as<client_read>().records;
+  if (op.is<client_mutate>()) {
     start_update(*r, op);
     forget(std::move(r));
     return;
   }
-  if (op.verb == client_verb::get)
+  if (op.verb() == client_verb::get)
     start_get(std::move(r), *need);
-  else if (op.verb == client_verb::scan)
+  else if (op.verb() == client_verb::scan)
     start_scan(std::move(r), op, *need);
-  else if (own_place(*r) && (op.forwarded || op.tombstone || !node->disk_full))
+  else if (own_place(*r)
+           && (op.as<client_write>().forwarded
+               || (op.is<client_put>() && op.as<client_put>().tombstone)
+               || !node->disk_full))
     start_put(std::move(r), op, *need, false);
-  else if (op.forwarded && op.parked && own_fallback(*r))
+  else if (op.as<client_write>().forwarded && op.as<client_write>().parked
+           && own_fallback(*r))
     start_put(std::move(r), op, *need, true);
-  else if (op.forwarded)
+  else if (op.as<client_write>().forwarded)
     refused(errc::not_owner);
   else
     start_forward(std::move(r), op);

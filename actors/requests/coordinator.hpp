@@ -133,8 +133,8 @@ private:
   std::optional<uint8_t> own_place(const request& r) const;
   /// This node's place among the fallbacks.
   std::optional<uint8_t> own_fallback(const request& r) const;
-  replica_op op_for(const request& r, uint8_t place, replica_verb verb,
-                    purpose why) const;
+  replica_op op_for(const request& r, uint8_t place,
+                    decltype(replica_op::body) body, purpose why) const;
   void ask(const request& r, uint8_t place, replica_op op);
   void ask_here(const request& r, replica_op op);
 

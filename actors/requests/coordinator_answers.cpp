@@ -59,8 +59,8 @@ void coordinator_state::refuse(const client_asker_actor& from,
                                const client_op& op, errc code) {
   client_answer a;
   a.code = code;
-  a.maybe_written = op.repeated;
-  send(from, op.id, op.verb, std::move(a));
+  a.maybe_written = op.is<client_write>() && op.as<client_write>().repeated;
+  send(from, op.id, op.verb(), std::move(a));
 }
 
 void coordinator_state::refuse(const request& r, const client_op& op, errc code,
@@ -70,7 +70,7 @@ void coordinator_state::refuse(const request& r, const client_op& op, errc code,
   a.text = std::move(text);
   // Whoever was asked before may have executed it.
   a.maybe_written = r.maybe_written;
-  send(r.from, op.id, op.verb, std::move(a));
+  send(r.from, op.id, op.verb(), std::move(a));
 }
 
 void coordinator_state::send(const client_asker_actor& to, uint64_t id,

@@ -100,10 +100,10 @@ void coordinator_state::read_anew(live_request r) {
   }
   auto& scan = r->as<pending_scan>();
   client_op op;
-  op.slot = r->slot;
-  op.last_slot = scan.last_slot;
-  op.value = std::move(scan.prefix);
-  op.max_bytes = scan.max_bytes;
+  op.emplace<client_scan>().slot = r->slot;
+  op.as<client_scan>().last_slot = scan.last_slot;
+  op.as<client_scan>().prefix = std::move(scan.prefix);
+  op.as<client_scan>().max_bytes = scan.max_bytes;
   start_scan(std::move(r), op, *need);
 }
 
@@ -117,7 +117,8 @@ void coordinator_state::put_anew(live_request r) {
     // The request id makes it one write, whoever executes it.
     r->maybe_written = r->maybe_written || put.awaited != 0;
   }
-  op.parked = op.parked && op.forwarded;
+  op.as<client_write>().parked
+    = op.as<client_write>().parked && op.as<client_write>().forwarded;
   begin(std::move(r), op);
 }
 

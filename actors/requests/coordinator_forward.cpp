@@ -69,10 +69,11 @@ uint64_t coordinator_state::begins_by(request& r) const {
   auto is_last = !next_coordinator(r);
   put.sent = sent;
   if (is_last)
-    return put.op.begin_by_us;
+    return put.op.as<client_write>().begin_by_us;
   auto next_us = r.started_us + config.patience_us * (r.impatient + 1);
-  return put.op.begin_by_us == 0 ? next_us
-                                 : std::min(next_us, put.op.begin_by_us);
+  return put.op.as<client_write>().begin_by_us == 0
+           ? next_us
+           : std::min(next_us, put.op.as<client_write>().begin_by_us);
 }
 
 void coordinator_state::hand_to(live_request r, uint8_t place) {
@@ -84,15 +85,16 @@ void coordinator_state::hand_to(live_request r, uint8_t place) {
     start_put(std::move(r), op, need, true);
     return;
   }
-  put.op.repeated = r->maybe_written || put.awaited != 0;
+  put.op.as<client_write>().repeated = r->maybe_written || put.awaited != 0;
   put.awaited |= core::only(place);
-  put.op.parked = put.op.parked || place >= r->home_count();
+  put.op.as<client_write>().parked
+    = put.op.as<client_write>().parked || place >= r->home_count();
   put.op.epoch = r->view->id();
   put.op.local = local_to(*r);
-  auto op = op_for(*r, place, replica_verb::forward, forwarding);
+  auto op = op_for(*r, place, replica_forward{}, forwarding);
   auto message = to_wire(put.op, *r->keyspace);
   message.set_begin_by_us(begins_by(*r));
-  op.bytes = message.SerializeAsString();
+  op.as<replica_forward>().request = message.SerializeAsString();
   ask(*r, place, std::move(op));
 }
 

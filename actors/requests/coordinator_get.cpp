@@ -63,11 +63,11 @@ void coordinator_state::get_action(live_request r,
   auto& progress = r->as<pending_get>().progress;
   for (uint8_t i = 0; i < r->home_count(); ++i) {
     if (core::contains(what.read | what.digest, i)) {
-      auto op = op_for(*r, i, replica_verb::read, asking);
-      op.flushed = progress.need().overlaps_itself();
+      auto op = op_for(*r, i, replica_read{}, asking);
+      op.as<replica_read>().flushed = progress.need().overlaps_itself();
       if (core::contains(what.digest, i)) {
-        op.digest_number = core::version_hash_number;
-        op.digest_above = config.digest_above_bytes;
+        op.as<replica_read>().digest_number = core::version_hash_number;
+        op.as<replica_read>().digest_above = config.digest_above_bytes;
       }
       ask(*r, i, std::move(op));
     }

@@ -18,8 +18,8 @@ coordinator_state::carrier_to(const request& r, core::home_set near) const {
 
 void coordinator_state::write_to_one(const request& r, uint8_t home,
                                      const std::string& bytes) {
-  auto write = op_for(r, home, replica_verb::write, asking);
-  write.bytes = bytes;
+  auto write = op_for(r, home, replica_write{}, asking);
+  write.as<replica_write>().record = bytes;
   ask(r, home, std::move(write));
 }
 
@@ -47,15 +47,15 @@ void coordinator_state::write_to(request& r, core::home_set homes,
       continue;
     }
     homes &= ~near;
-    auto write = op_for(r, *carrier, replica_verb::write, asking);
-    write.bytes = bytes;
+    auto write = op_for(r, *carrier, replica_write{}, asking);
+    write.as<replica_write>().record = bytes;
     for (uint8_t j = 0; j < r.home_count(); ++j)
       if (core::contains(near, j) && j != *carrier) {
         put.handed_on |= core::only(j);
         if (config.planted == planted_bug::trust_carrier)
           put.progress.durable(j);
-        write.hand_on.emplace_back(view->at(r.list[j]).id,
-                                   r.ticket_for(j, handing_on).pack());
+        write.as<record_transfer>().hand_on.emplace_back(
+          view->at(r.list[j]).id, r.ticket_for(j, handing_on).pack());
       }
     ask(r, *carrier, std::move(write));
   }
@@ -80,8 +80,8 @@ void coordinator_state::hand_on(replica_ops& ops) {
   replica_answers refused;
   refused.from = node->self;
   for (auto& op : ops.ops) {
-    auto m = view->member_of(op.hand_on.front().first);
-    op.hand_on.clear();
+    auto m = view->member_of(op.as<record_transfer>().hand_on.front().first);
+    op.as<record_transfer>().hand_on.clear();
     if (m && *m != node->self && *m < links.size() && links[*m] != nullptr)
       to[*m].push_back(std::move(op));
     else

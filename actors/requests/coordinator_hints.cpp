@@ -88,15 +88,15 @@ uint64_t coordinator_state::owed_until() const {
 void coordinator_state::send_hint(const request& r, uint8_t home,
                                   uint8_t place) {
   auto kept_here = place == put_core::here;
-  auto op = op_for(r, kept_here ? home : place, replica_verb::hint,
+  auto op = op_for(r, kept_here ? home : place, replica_hint{},
                    kept_here ? keeping : hinting);
-  op.hint_for = view->at(r.list[home]).id;
+  op.as<missed_write>().hint_for = view->at(r.list[home]).id;
   op.deadline_us = owed_until();
   if (kept_here) {
     ask_here(r, std::move(op));
     return;
   }
-  op.bytes
+  op.as<replica_hint>().record
     = std::get<pending_put::replicating>(r.as<pending_put>().phase).record;
   ask(r, place, std::move(op));
 }
@@ -173,8 +173,8 @@ void coordinator_state::expire_put(live_request r) {
   for (uint8_t i = 0; i < r->home_count() && put.committed(); ++i) {
     if (!core::contains(progress.unsettled(), i) || r->list[i] == node->self)
       continue;
-    auto op = op_for(*r, i, replica_verb::mark, keeping);
-    op.hint_for = view->at(r->list[i]).id;
+    auto op = op_for(*r, i, replica_mark{}, keeping);
+    op.as<missed_write>().hint_for = view->at(r->list[i]).id;
     op.deadline_us = owed_until();
     ask_here(*r, std::move(op));
   }

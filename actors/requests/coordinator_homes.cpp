@@ -169,10 +169,11 @@ std::optional<uint8_t> coordinator_state::own_fallback(const request& r) const {
 }
 
 replica_op coordinator_state::op_for(const request& r, uint8_t place,
-                                     replica_verb verb, purpose why) const {
+                                     decltype(replica_op::body) body,
+                                     purpose why) const {
   replica_op op;
   op.id = r.ticket_for(place, why).pack();
-  op.verb = verb;
+  op.body = std::move(body);
   op.epoch = r.view->id();
   op.deadline_us = r.deadline_us;
   op.keyspace = r.keyspace->id;

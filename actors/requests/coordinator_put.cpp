@@ -63,7 +63,8 @@ void coordinator_state::start_put(live_request r, client_op& op,
                                   const core::requirement& need, bool parked) {
   if (r->plan == 0)
     ++node->counters.puts;
-  auto token = core::decode_token(op.context,
+  const auto* value = op.find<client_put>();
+  auto token = core::decode_token(value != nullptr ? value->context : "",
                                   {node->token_key, r->keyspace->id, op.key});
   if (!token) {
     refuse(*r, op, errc::bad_context);
@@ -74,10 +75,13 @@ void coordinator_state::start_put(live_request r, client_op& op,
                                            r->home_count());
   put.parked = parked;
   // Any other put becomes a sibling of a concurrent update.
-  auto overwrites
-    = op.replaces || r->keyspace->policy == core::conflict_policy::lww;
-  if (overwrites && !op.repeated && !op.restores && !parked)
-    put.reorder_by_us = op.begin_by_us != 0 ? op.begin_by_us : op.deadline_us;
+  auto overwrites = (value != nullptr && value->replaces)
+                    || r->keyspace->policy == core::conflict_policy::lww;
+  if (overwrites && !op.as<client_write>().repeated && !op.is<client_restore>()
+      && !parked)
+    put.reorder_by_us = op.as<client_write>().begin_by_us != 0
+                          ? op.as<client_write>().begin_by_us
+                          : op.deadline_us;
   if (!plan_stand_ins(*r)) {
     if (homes_may_come(*r)) {
       r->kind.emplace<early_put>().op = std::move(op);
@@ -97,25 +101,28 @@ void coordinator_state::start_put(live_request r, client_op& op,
   auto self_place = parked ? *own_fallback(*r) : *own_place(*r);
   put.seen = token->seen;
   put.seen_requests = token->requests;
-  auto execute = op_for(*r, self_place, replica_verb::put, asking);
-  execute.bytes = std::move(op.value);
-  op.value.clear();
-  execute.tombstone = op.tombstone;
-  execute.expires_at_ms = op.expires_at_ms;
-  execute.request = op.request;
-  execute.seen = std::move(token->seen);
-  execute.seen_requests = std::move(token->requests);
-  execute.floor_stamp = token->stamp;
-  execute.asked_us = op.asked_us;
-  execute.begin_by_us = op.begin_by_us;
-  execute.repeated = r->maybe_written;
-  execute.restores = op.restores;
-  execute.revives = op.revives;
-  execute.replaces = op.replaces;
-  execute.parked = parked;
+  auto execute = op_for(*r, self_place, replica_put{}, asking);
+  if (value != nullptr) {
+    auto& body = execute.as<replica_put>();
+    body.value = value->value;
+    body.tombstone = value->tombstone;
+    body.expires_at_ms = value->expires_at_ms;
+    body.seen = std::move(token->seen);
+    body.seen_requests = std::move(token->requests);
+    body.floor_stamp = token->stamp;
+    body.asked_us = value->asked_us;
+    body.repeated = r->maybe_written;
+    body.replaces = value->replaces;
+  } else {
+    const auto& restore = op.as<client_restore>();
+    execute.body = replica_restore{{}, restore.record, restore.revives};
+  }
+  execute.as<local_write>().request = op.as<client_write>().request;
+  execute.as<local_write>().begin_by_us = op.as<client_write>().begin_by_us;
+  execute.as<local_write>().parked = parked;
   for (uint8_t i = 0; i < r->home_count(); ++i)
     if (core::contains(put.absent, i))
-      execute.absent.push_back(view->at(r->list[i]).id);
+      execute.as<local_write>().absent.push_back(view->at(r->list[i]).id);
   std::get<pending_put::executing>(put.phase).op = std::move(op);
   ask(*r, self_place, std::move(execute));
 }
@@ -211,15 +218,14 @@ void coordinator_state::refused_here(live_request r, replica_answer& a) {
     return;
   }
   auto op = std::move(std::get<pending_put::executing>(put.phase).op);
-  if (a.code == errc::disk_full && !op.forwarded && !put.parked) {
+  if (a.code == errc::disk_full && !op.as<client_write>().forwarded
+      && !put.parked) {
     // It filled up since the put was taken: another home may coordinate it.
-    op.value = std::move(a.bytes);
     start_forward(std::move(r), op);
     return;
   }
   if (a.code == errc::stale_epoch) {
     // The replica was told of the new epoch before this actor is.
-    op.value = std::move(a.bytes);
     r->kind.emplace<early_put>().op = std::move(op);
     await_epoch(std::move(r));
     return;
@@ -242,10 +248,10 @@ void coordinator_state::replicate(request& r, const std::string& bytes) {
     if (auto place = progress.stand_in_of(i); place < r.list.size) {
       if (r.list[place] == node->self)
         continue;
-      auto hint = op_for(r, place, replica_verb::hint, hinting);
-      hint.hint_for = view->at(m).id;
+      auto hint = op_for(r, place, replica_hint{}, hinting);
+      hint.as<missed_write>().hint_for = view->at(m).id;
       hint.deadline_us = owed_until();
-      hint.bytes = bytes;
+      hint.as<replica_hint>().record = bytes;
       ask(r, place, std::move(hint));
     } else if (!reachable(m)) {
       progress.failed(i);

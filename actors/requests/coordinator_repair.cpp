@@ -20,8 +20,8 @@ void coordinator_state::repair(request& r, uint8_t place, bool awaited) {
                              core::version_hash(reads.merged()), awaited);
   if (what == verdict::send) {
     ++node->counters.repairs;
-    auto op = op_for(r, place, replica_verb::write, repairing);
-    op.bytes = reads.merged_bytes();
+    auto op = op_for(r, place, replica_write{}, repairing);
+    op.as<replica_write>().record = std::string{reads.merged_bytes()};
     ask(r, place, std::move(op));
   } else if (what == verdict::drop) {
     // The homes stay different, and the next read finds it.
@@ -64,8 +64,10 @@ void coordinator_state::refill(const request& r) {
     if (r.failures[i] != errc::disk_lost || merged.empty())
       continue;
     ++node->counters.repairs;
-    auto op = op_for(r, i, replica_verb::write, repairing);
-    core::encode(merged, op.bytes);
+    auto op = op_for(r, i, replica_write{}, repairing);
+    std::string record;
+    core::encode(merged, record);
+    op.as<replica_write>().record = std::move(record);
     ask(r, i, std::move(op));
   }
 }

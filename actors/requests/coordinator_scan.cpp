@@ -22,13 +22,14 @@ void coordinator_state::start_scan(live_request r, const client_op& op,
                             r->keyspace->at(static_cast<uint16_t>(slot)));
   };
   auto last_slot = r->slot;
-  while (last_slot < op.last_slot && same_homes(last_slot + 1u))
+  while (last_slot < op.as<client_scan>().last_slot
+         && same_homes(last_slot + 1u))
     ++last_slot;
   auto& scan = r->kind.emplace<pending_scan>(std::move(need), order_of(*r),
                                              *r->keyspace);
   scan.last_slot = last_slot;
-  scan.prefix = op.value;
-  scan.max_bytes = op.max_bytes;
+  scan.prefix = op.payload();
+  scan.max_bytes = op.as<client_scan>().max_bytes;
   if (!scan.progress.need().possible(unreachable_homes(*r))
       && homes_may_come(*r)) {
     await_homes(std::move(r));
@@ -42,10 +43,10 @@ void coordinator_state::scan_action(live_request r,
   auto& scan = r->as<pending_scan>();
   for (uint8_t i = 0; i < r->home_count(); ++i)
     if (core::contains(what.read, i)) {
-      auto op = op_for(*r, i, replica_verb::scan, asking);
-      op.last_slot = scan.last_slot;
-      op.max_bytes = scan.max_bytes;
-      op.bytes = scan.prefix;
+      auto op = op_for(*r, i, replica_scan{}, asking);
+      op.as<replica_scan>().last_slot = scan.last_slot;
+      op.as<replica_scan>().max_bytes = scan.max_bytes;
+      op.as<replica_scan>().prefix = scan.prefix;
       ask(*r, i, std::move(op));
     }
   if (what.answer) {
@@ -94,7 +95,7 @@ bool coordinator_state::read_again(const request& r, pending_scan& scan) {
     get.deadline_us
       = now_us_ + (std::max(r.deadline_us, now_us_) - now_us_) / 2;
     get.local = r.local;
-    get.records = true;
+    get.as<client_read>().records = true;
     get.latest_only = r.latest_only;
     get.epoch = view->id();
     scan_gets_.emplace(get.id, std::pair{r.ticket_for(0, asking), row});

@@ -31,10 +31,10 @@ void coordinator_state::submit_update(const request& r,
 
 void coordinator_state::start_update(const request& r, client_op& op) {
   core::update_command command;
-  if (op.transaction) {
+  if (op.as<client_mutate>().transaction) {
     command.kind = core::update_kind::transaction;
-    command.body = std::move(op.transaction);
-  } else if (auto arguments = core::decode_arguments(op.value)) {
+    command.body = std::move(op.as<client_mutate>().transaction);
+  } else if (auto arguments = core::decode_arguments(op.payload())) {
     command.body = single_step(std::move(*arguments));
   } else {
     refuse(r, op, errc::bad_message);
@@ -44,11 +44,12 @@ void coordinator_state::start_update(const request& r, client_op& op) {
   // Redis clients never learn the request id.
   if (!op.latest_only && config.planted != planted_bug::rerun_retried
       && config.planted != planted_bug::rerun_adopted)
-    command.request = op.request;
-  command.retried = op.repeated && config.planted != planted_bug::rerun_retried;
-  command.latest_only = op.replaces;
-  command.default_expiry_ms = op.expires_at_ms;
-  command.random = op.request.low;
+    command.request = op.as<client_write>().request;
+  command.retried = op.as<client_write>().repeated
+                    && config.planted != planted_bug::rerun_retried;
+  command.latest_only = op.as<value_write>().replaces;
+  command.default_expiry_ms = op.as<value_write>().expires_at_ms;
+  command.random = op.as<client_write>().request.low;
   submit_update(r, std::move(command));
 }
 

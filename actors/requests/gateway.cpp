@@ -56,7 +56,7 @@ void gateway_state::admit(client_op op, const std::string& keyspace,
                           in_flight x) {
   op.epoch = view->id();
   client_answer refusal;
-  refusal.verb = op.verb;
+  refusal.verb = op.verb();
   refusal.code = check(op, keyspace, refusal.text);
   if (refusal.code == errc::none) {
     refusal.text = crowded(op, x.session != 0 ? &sessions[x.session] : nullptr);
@@ -66,7 +66,7 @@ void gateway_state::admit(client_op op, const std::string& keyspace,
   if (refusal.code != errc::none) {
     ++node->counters.refused;
     if (const auto* ks = view->find_keyspace(keyspace))
-      config.latencies->of(ks->id, ks->name).add(op.verb, refusal.code, 0);
+      config.latencies->of(ks->id, ks->name).add(op.verb(), refusal.code, 0);
     deliver(x, refusal);
     return;
   }
@@ -74,14 +74,14 @@ void gateway_state::admit(client_op op, const std::string& keyspace,
 }
 
 void gateway_state::submit(client_op op, in_flight x) {
-  if (op.verb != client_verb::scan)
+  if (op.verb() != client_verb::scan)
     hot.note(op.keyspace, op.key);
   ticket t;
   auto* row = table.add(t);
-  x.bytes = op.key.size() + op.value.size() + op.context.size();
+  x.bytes = op.size();
   bytes_in_flight += x.bytes;
-  x.verb = op.verb;
-  x.page_bytes = op.max_bytes;
+  x.verb = op.verb();
+  x.page_bytes = op.page_bytes();
   x.taken_us = node->wall_us();
   x.deadline_us = op.deadline_us;
   const auto* ks = view->find_keyspace(op.keyspace);
@@ -89,7 +89,7 @@ void gateway_state::submit(client_op op, in_flight x) {
   auto* from = x.session != 0 ? &sessions[x.session] : nullptr;
   if (from != nullptr) {
     ++from->in_flight;
-    ++from->asked[static_cast<size_t>(op.verb)];
+    ++from->asked[static_cast<size_t>(op.verb())];
   }
   if (x.verb != client_verb::put) {
     reads.opened(x.page_bytes);
@@ -97,13 +97,13 @@ void gateway_state::submit(client_op op, in_flight x) {
       from->reads.opened(x.page_bytes);
   }
   if (node->log->should_log(spdlog::level::debug))
-    node->log->debug("gateway: {} of {:?} in {} for {:?}", name_of(op.verb),
+    node->log->debug("gateway: {} of {:?} in {} for {:?}", name_of(op.verb()),
                      op.key, ks->name,
                      from != nullptr ? from->agent : "a single request");
   *row = std::move(x);
   op.id = t.pack();
-  auto slot = op.verb == client_verb::scan
-                ? op.slot
+  auto slot = op.verb() == client_verb::scan
+                ? op.as<client_scan>().slot
                 : core::slot_of(op.key, ks->hash_tags);
   to_coordinators[slot % to_coordinators.size()].push_back(std::move(op));
   node->counters.inflight = table.size();

@@ -33,29 +33,33 @@ errc gateway_state::check(client_op& op, const std::string& keyspace,
     return errc::unknown_keyspace;
   }
   op.keyspace = core::keyspace_id(keyspace);
-  if (op.verb != client_verb::scan && op.key.empty())
+  if (op.verb() != client_verb::scan && op.key.empty())
     return errc::empty_key;
   if (op.key.size() > config.max_key_bytes) {
     text = std::to_string(op.key.size()) + " bytes, the limit is "
            + std::to_string(config.max_key_bytes);
     return errc::key_too_large;
   }
-  if (op.verb == client_verb::scan && op.value.size() > config.max_key_bytes) {
-    text = "no key begins with " + std::to_string(op.value.size())
+  if (op.verb() == client_verb::scan
+      && op.payload().size() > config.max_key_bytes) {
+    text = "no key begins with " + std::to_string(op.payload().size())
            + " bytes, the limit is " + std::to_string(config.max_key_bytes);
     return errc::key_too_large;
   }
   // One value may be as large as the others of its key together.
-  auto max_bytes = config.max_value_bytes
-                   + (op.restores  ? config.max_record_bytes + max_context_bytes
-                      : op.updates ? config.max_value_bytes + max_context_bytes
-                                   : 0);
-  if (op.value.size() > max_bytes) {
-    text = std::to_string(op.value.size()) + " bytes, the limit is "
+  auto max_bytes
+    = config.max_value_bytes
+      + (op.is<client_restore>()  ? config.max_record_bytes + max_context_bytes
+         : op.is<client_mutate>() ? config.max_value_bytes + max_context_bytes
+                                  : 0);
+  if (op.payload().size() > max_bytes) {
+    text = std::to_string(op.payload().size()) + " bytes, the limit is "
            + std::to_string(max_bytes);
     return errc::value_too_large;
   }
-  if (op.context.size() > max_context_bytes) {
+  const auto* put = op.find<client_put>();
+  auto* write = op.find<client_write>();
+  if (put != nullptr && put->context.size() > max_context_bytes) {
     text = "it is longer than any context of ours";
     return errc::bad_context;
   }
@@ -65,29 +69,32 @@ errc gateway_state::check(client_op& op, const std::string& keyspace,
     text = "no such consistency level";
     return errc::unknown_level;
   }
-  if (op.quorum > core::quorum_kind::strict) {
+  if (write != nullptr && write->quorum > core::quorum_kind::strict) {
     text = "a write is sloppy or strict";
     return errc::unknown_level;
   }
   if (op.deadline_us == 0)
     op.deadline_us = now_us + config.default_timeout_us;
   if (op.deadline_us < now_us
-      || (op.begin_by_us != 0 && op.begin_by_us < now_us))
+      || (write != nullptr && write->begin_by_us != 0
+          && write->begin_by_us < now_us))
     return errc::deadline_expired;
   op.deadline_us = std::min(op.deadline_us, now_us + config.max_timeout_us);
   if (draining)
     return errc::shutting_down;
-  if (op.verb == client_verb::put) {
+  if (auto* value = op.find<value_write>()) {
     // A delete lasts until it is purged.
-    if (op.tombstone || op.restores)
-      op.expires_at_ms = 0;
-    else if (op.expires_at_ms == 0 && ks->default_ttl_s != 0)
-      op.expires_at_ms = node->date_us() / 1000 + ks->default_ttl_s * 1000;
-    if (!op.request) {
-      op.request = {random(), random()};
+    if (put != nullptr && put->tombstone)
+      value->expires_at_ms = 0;
+    else if (value->expires_at_ms == 0 && ks->default_ttl_s != 0)
+      value->expires_at_ms = node->date_us() / 1000 + ks->default_ttl_s * 1000;
+  }
+  if (write != nullptr) {
+    if (!write->request) {
+      write->request = {random(), random()};
       // Nobody can repeat it.
-      if (op.begin_by_us == 0)
-        op.begin_by_us = op.deadline_us;
+      if (write->begin_by_us == 0)
+        write->begin_by_us = op.deadline_us;
     }
   }
   return errc::none;
@@ -117,12 +124,13 @@ std::string gateway_state::crowded(const client_op& op,
     ++node->counters.client_answers_refused;
     return "this client has not taken its answers: limits.client-answer-mb";
   }
-  return op.verb == client_verb::put ? std::string{} : crowded_reads(op, from);
+  return op.verb() == client_verb::put ? std::string{}
+                                       : crowded_reads(op, from);
 }
 
 std::string gateway_state::crowded_reads(const client_op& op,
                                          const session* from) const {
-  auto page_bytes = op.max_bytes;
+  auto page_bytes = op.page_bytes();
   const auto& budget = *node->answers;
   auto expected = copies_of_a_read * reads.expected(average, page_bytes);
   if (reads.any() && expected > budget.limit()) {
@@ -157,45 +165,24 @@ std::string gateway_state::other_data_centre(std::string& named) const {
 }
 
 void gateway_state::fill(wire::PutRequest& in, client_op& out) {
-  out.verb = client_verb::put;
-  if (!in.restored_keyspace().empty()) {
-    out.restores = true;
-    out.revives = in.revives();
-    in.set_keyspace(std::move(*in.mutable_restored_keyspace()));
-  } else if (!in.updated_keyspace().empty()) {
-    out.updates = true;
-    in.set_keyspace(std::move(*in.mutable_updated_keyspace()));
-  }
-  out.replaces = in.replaces();
+  auto& write = from_wire(in, out);
   out.local = other_data_centre(*in.mutable_local());
   auto by_us = in.asked_by_us();
-  out.asked_us = own_deadline(by_us != 0 ? by_us : in.asked_us());
+  write.asked_us = own_deadline(by_us != 0 ? by_us : in.asked_us());
   // Older clients go by a clock that is behind by as long as their greeting
   // took.
   if (by_us == 0 && !in.repeated()
-      && node->wall_us() < out.asked_us + greeting_us)
-    out.asked_us = 0;
-  out.begin_by_us = own_deadline(in.begin_by_us());
-  out.repeated = in.repeated();
-  out.key = std::move(*in.mutable_key());
-  out.value = std::move(*in.mutable_value());
-  out.context = std::move(*in.mutable_context());
-  out.tombstone = in.tombstone();
-  if (out.tombstone)
-    out.value.clear();
-  out.request = {in.request_high(), in.request_low()};
-  out.deadline_us = in.deadline_us();
-  out.level.level
-    = static_cast<core::consistency_level>(std::min(in.level(), 0xffu));
-  out.level.count = in.level_count();
-  out.quorum = static_cast<core::quorum_kind>(std::min(in.quorum(), 0xffu));
-  if (in.ttl_ms() > 0)
-    out.expires_at_ms
+      && node->wall_us() < write.asked_us + greeting_us)
+    write.asked_us = 0;
+  write.begin_by_us = own_deadline(in.begin_by_us());
+  if (auto* value = out.find<value_write>();
+      value != nullptr && in.ttl_ms() > 0)
+    value->expires_at_ms
       = node->date_us() / 1000 + std::min<uint64_t>(in.ttl_ms(), max_ttl_ms);
 }
 
 void gateway_state::fill(wire::GetRequest& in, client_op& out) {
-  out.verb = client_verb::get;
+  out.emplace<client_get>();
   out.local = other_data_centre(*in.mutable_local());
   out.key = std::move(*in.mutable_key());
   out.deadline_us = in.deadline_us();
@@ -205,20 +192,20 @@ void gateway_state::fill(wire::GetRequest& in, client_op& out) {
 }
 
 void gateway_state::fill(wire::ScanRequest& in, client_op& out) {
-  out.verb = client_verb::scan;
+  auto& scan = out.emplace<client_scan>();
   out.local = other_data_centre(*in.mutable_local());
   out.key = std::move(*in.mutable_after_key());
-  out.slot = static_cast<uint16_t>(
+  scan.slot = static_cast<uint16_t>(
     std::min<uint32_t>(in.slot(), core::slot_count - 1));
-  if (in.end_slot() > out.slot && in.end_slot() < core::slot_count)
-    out.last_slot = static_cast<uint16_t>(in.end_slot() - 1);
-  out.value = std::move(*in.mutable_prefix());
-  out.max_bytes = std::clamp(in.max_bytes(), 1u, config.max_page_bytes);
+  if (in.end_slot() > scan.slot && in.end_slot() < core::slot_count)
+    scan.last_slot = static_cast<uint16_t>(in.end_slot() - 1);
+  scan.prefix = std::move(*in.mutable_prefix());
+  scan.max_bytes = std::clamp(in.max_bytes(), 1u, config.max_page_bytes);
   out.level.level
     = static_cast<core::consistency_level>(std::min(in.level(), 0xffu));
   out.level.count = in.level_count();
   out.deadline_us = in.deadline_us();
-  out.records = in.records();
+  scan.records = in.records();
 }
 
 } // namespace covey

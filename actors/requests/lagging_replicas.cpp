@@ -16,9 +16,8 @@ bool lagging_replicas::settle(const chosen_round& round, uint64_t now_us,
       continue;
     out.push_back({round.replicas[i], round.release});
     auto hint = round.release;
-    hint.verb = replica_verb::hint;
-    hint.ballot = hint.round = 0;
-    hint.hint_for = round.view->at(round.replicas[i]).id;
+    hint.emplace<replica_hint>().hint_for
+      = round.view->at(round.replicas[i]).id;
     out.push_back({keeper, std::move(hint)});
   }
   return true;

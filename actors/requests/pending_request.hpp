@@ -20,8 +20,8 @@ namespace covey {
 
 /// True if only homes are counted for the put `op`.
 inline bool is_strict(const client_op& op, const core::keyspace& keyspace) {
-  return op.quorum == core::quorum_kind::strict
-         || (op.quorum == core::quorum_kind::keyspace_default
+  return op.as<client_write>().quorum == core::quorum_kind::strict
+         || (op.as<client_write>().quorum == core::quorum_kind::keyspace_default
              && keyspace.strict_puts);
 }
 
@@ -30,7 +30,6 @@ struct pending_put {
   /// The shard here is to give it a version. Until it has, nobody else has the
   /// put, and nothing is written anywhere if the shard refuses.
   struct executing {
-    /// Without its value, which the shard has.
     client_op op;
   };
   /// It has a version, which others may have seen: it goes to all its homes.

@@ -18,17 +18,17 @@ errc replica_state::check(const replica_op& op, uint64_t now_us) const {
     return errc::stale_epoch;
   // An empty answer of a disk that has forgotten would be taken for the truth.
   // A repair asks for what is there, and goes by what both have.
-  auto reads = (op.verb == replica_verb::read && !op.background)
-               || op.verb == replica_verb::scan;
+  auto reads = (op.verb() == replica_verb::read && !op.background)
+               || op.verb() == replica_verb::scan;
   // Such a disk may also have lost its promises.
   auto votes
-    = op.verb == replica_verb::prepare || op.verb == replica_verb::accept;
+    = op.verb() == replica_verb::prepare || op.verb() == replica_verb::accept;
   if ((reads || votes) && node->disk_lost)
     return errc::disk_lost;
   if (op.key.size() > config.max_key_bytes)
     return errc::key_too_large;
-  if (op.verb == replica_verb::scan)
-    return op.last_slot >= op.slot && op.last_slot < core::slot_count
+  if (const auto* scan = op.find<replica_scan>())
+    return scan->last_slot >= op.slot && scan->last_slot < core::slot_count
              ? errc::none
              : errc::bad_message;
   if (op.key.empty())
@@ -43,9 +43,10 @@ bool replica_state::is_stale(const replica_op& op,
                              const core::placed_keyspace& ks) const {
   if (op.epoch == view->id())
     return false;
-  if (op.verb != replica_verb::scan)
+  if (op.verb() != replica_verb::scan)
     return op.epoch < ks.changed_in(op.slot);
-  auto last = std::min<uint32_t>(op.last_slot, core::slot_count - 1);
+  auto last
+    = std::min<uint32_t>(op.as<replica_scan>().last_slot, core::slot_count - 1);
   for (uint32_t slot = op.slot; slot <= last; ++slot)
     if (op.epoch < ks.changed_in(static_cast<uint16_t>(slot)))
       return true;
@@ -67,18 +68,13 @@ void replica_state::take(replica_ops& ops) {
         if (code == errc::behind) {
           ++node->counters.waited_for_epoch;
           ++node->epochs_missed;
-          auto bytes = op.key.size() + op.bytes.size();
+          auto bytes = op.key.size() + op.payload().size();
           if (early.admit(ops.from, op, bytes, now_us))
             return true;
         }
-        auto answer = refusal(op.id, code);
-        if (code == errc::stale_epoch) {
+        if (code == errc::stale_epoch)
           ++node->counters.stale_operations;
-          // Its coordinator is of this node, and will plan anew.
-          if (op.verb == replica_verb::put)
-            answer.bytes = std::move(op.bytes);
-        }
-        refused.push_back(std::move(answer));
+        refused.push_back(refusal(op.id, code));
         return true;
       });
   ops.ops.erase(keep, ops.ops.end());
@@ -101,20 +97,20 @@ void replica_state::adopt(view_ptr next) {
 
 errc replica_state::check_ownership(const replica_op& op,
                                     const core::preference_list& list) const {
-  auto keeps = op.verb == replica_verb::hint || op.verb == replica_verb::mark;
-  if (keeps) {
-    auto target = view->member_of(op.hint_for);
+  if (const auto* missed = op.find<missed_write>()) {
+    auto target = view->member_of(missed->hint_for);
     if (!target || *target == node->self || !list.is_home(*target))
       return errc::bad_message;
   }
+  auto parked = op.is<local_write>() && op.as<local_write>().parked;
   if (list.is_home(node->self))
-    return op.parked ? errc::not_owner : errc::none;
+    return parked ? errc::not_owner : errc::none;
   // A fallback has only hints, each with a record of its own.
   auto is_fallback
     = std::find(list.begin() + list.homes, list.end(), node->self)
       != list.end();
   auto allowed
-    = op.parked || (op.verb == replica_verb::hint && !op.bytes.empty());
+    = parked || (op.verb() == replica_verb::hint && !op.payload().empty());
   return is_fallback && allowed ? errc::none : errc::not_owner;
 }
 

@@ -228,14 +228,18 @@ void update_runner::tick() {
 replica_op update_runner::operation(key_ref key, replica_verb verb) const {
   const auto& state = key->second;
   replica_op op;
-  op.verb = verb;
+  if (verb == replica_verb::prepare)
+    op.emplace<replica_prepare>().executor = executor_;
+  else if (verb == replica_verb::accept)
+    op.emplace<replica_accept>();
+  else
+    op.emplace<replica_release>();
   op.epoch = state.route.view->id();
   op.keyspace = key->first.first;
   op.slot = state.route.slot;
   op.key = key->first.second;
-  op.ballot = state.protocol.ballot();
-  op.executor = executor_;
-  op.round = executor_ + state.round;
+  op.as<round_step>().ballot = state.protocol.ballot();
+  op.as<round_step>().round = executor_ + state.round;
   if (verb == replica_verb::release) {
     op.id = ticket::nobody().pack();
     op.deadline_us = node_->wall_us() + config_.linger_us;
@@ -254,10 +258,10 @@ void update_runner::send(key_ref key, core::home_set to, replica_verb verb,
     if (!core::contains(to, i))
       continue;
     auto op = operation(key, verb);
-    op.requests = what.requests;
-    if (verb == replica_verb::accept) {
-      op.bytes = *what.proposal;
-      op.uses_reserve = !what.adds_data;
+    op.as<round_step>().requests = what.requests;
+    if (auto* accept = op.find<replica_accept>()) {
+      accept->record = *what.proposal;
+      accept->uses_reserve = !what.adds_data;
     }
     operations_.push_back({replicas[i], std::move(op)});
   }

@@ -110,12 +110,12 @@ void storage_shard_state::run_batch() {
     for (auto& op : ops.ops) {
       if (drained) {
         now.add(ops.from, refusal(op.id, errc::shutting_down));
-      } else if (op.verb == replica_verb::read
-                 || op.verb == replica_verb::scan) {
+      } else if (op.verb() == replica_verb::read
+                 || op.verb() == replica_verb::scan) {
         reads_.push_back({ops.from, std::move(op)});
       } else {
-        bytes += op.bytes.size();
-        if (op.round != 0)
+        bytes += op.payload().size();
+        if (op.is<round_step>())
           take_turn({ops.from, std::move(op)}, writes, now);
         else
           writes.push_back({ops.from, std::move(op)});
@@ -160,7 +160,7 @@ void storage_shard_state::read_some(answer_groups& now) {
     reads_.pop_front();
     if (x.op.deadline_us < now_us)
       now.add(x.from, refusal(x.op.id, errc::deadline_expired));
-    else if (x.op.verb == replica_verb::scan)
+    else if (x.op.verb() == replica_verb::scan)
       scan(x, now);
     else
       read(x, now);
@@ -208,8 +208,10 @@ void storage_shard_state::answer_flushed(uint64_t key_hash, const asked& x,
 void storage_shard_state::take_turn(asked x, std::vector<asked>& writes,
                                     answer_groups& now) {
   auto key = key_of(*keyspace_of(x.op), x.op);
-  core::turn who{x.op.executor, x.op.round, x.op.ballot, turn_timeout_us};
-  if (x.op.verb != replica_verb::prepare) {
+  core::turn who{
+    x.op.is<replica_prepare>() ? x.op.as<replica_prepare>().executor : 0,
+    x.op.as<round_step>().round, x.op.as<round_step>().ballot, turn_timeout_us};
+  if (x.op.verb() != replica_verb::prepare) {
     writes.push_back(std::move(x));
     turns_.leave(key, who.round, node->wall_us(), writes);
   } else {
@@ -242,9 +244,10 @@ void storage_shard_state::read(const asked& x, answer_groups& now) {
   replica_answer answer;
   answer.id = op.id;
   answer.kind = answer_kind::record;
-  auto digest = found == status::ok
-                && op.digest_number == core::version_hash_number
-                && bytes.size() > op.digest_above;
+  auto digest
+    = found == status::ok
+      && op.as<replica_read>().digest_number == core::version_hash_number
+      && bytes.size() > op.as<replica_read>().digest_above;
   if (digest) {
     auto record = core::decode_record(bytes);
     if (!record) {
@@ -263,7 +266,8 @@ void storage_shard_state::read(const asked& x, answer_groups& now) {
   if (auto open = promises_.find(key); open.ballot != 0 && found == status::ok)
     if (auto record = core::decode_record(bytes))
       answer.contested = core::is_contested(*record, *record, open);
-  if (op.flushed && config.planted != planted_bug::read_unflushed)
+  if (op.as<replica_read>().flushed
+      && config.planted != planted_bug::read_unflushed)
     answer_flushed(core::hash64(key), x, std::move(answer), now);
   else
     now.add(x.from, std::move(answer));

@@ -17,8 +17,8 @@ status storage_shard_state::keep_hint(const asked& x, replica_answer& answer) {
   const auto& op = x.op;
   const auto& ks = *keyspace_of(op);
   answer.id = op.id;
-  if (!op.bytes.empty()) {
-    auto incoming = core::decode_record(op.bytes);
+  if (!op.payload().empty()) {
+    auto incoming = core::decode_record(op.payload());
     if (!incoming) {
       answer
         = refusal(op.id, errc::bad_message, "the record cannot be decoded");
@@ -31,9 +31,10 @@ status storage_shard_state::keep_hint(const asked& x, replica_answer& answer) {
     return status::ok;
   ++sequence_;
   hint_table::outcome kept{};
-  auto result = hints_.keep(*session, hint_key_of(ks, op, op.hint_for),
-                            op.bytes, ks.policy, sequence_, kept);
-  if (kept == hint_table::outcome::no_room && !op.bytes.empty())
+  auto result
+    = hints_.keep(*session, hint_key_of(ks, op, op.as<missed_write>().hint_for),
+                  op.payload(), ks.policy, sequence_, kept);
+  if (kept == hint_table::outcome::no_room && !op.payload().empty())
     answer = refusal(op.id, errc::overloaded,
                      node->me().name + " keeps as many hints as it may");
   return result;
@@ -43,14 +44,14 @@ status storage_shard_state::mark_slot(const asked& x, replica_answer& answer) {
   answer.id = x.op.id;
   answer.kind = answer_kind::durable;
   ++sequence_;
-  return hints_.mark(*session,
-                     hint_key_of(*keyspace_of(x.op), x.op, x.op.hint_for));
+  return hints_.mark(*session, hint_key_of(*keyspace_of(x.op), x.op,
+                                           x.op.as<missed_write>().hint_for));
 }
 
 status storage_shard_state::keep_absent(const replica_op& op) {
   if (config.planted == planted_bug::drop_hint)
     return status::ok;
-  for (const auto& target : op.absent) {
+  for (const auto& target : op.as<local_write>().absent) {
     hint_table::outcome kept{};
     ++sequence_;
     auto result

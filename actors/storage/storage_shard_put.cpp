@@ -24,10 +24,11 @@ constexpr size_t max_compared_bytes = 64 << 10;
 
 /// Whether a put of `op` writes what is there, to stay no shorter.
 bool is_same(const core::sibling& s, const replica_op& op) {
-  return !op.tombstone && op.bytes.size() <= max_compared_bytes
-         && s.value == op.bytes
-         && (op.expires_at_ms == 0
-             || (s.expires_at_ms != 0 && op.expires_at_ms >= s.expires_at_ms));
+  return !op.as<replica_put>().tombstone
+         && op.payload().size() <= max_compared_bytes && s.value == op.payload()
+         && (op.as<replica_put>().expires_at_ms == 0
+             || (s.expires_at_ms != 0
+                 && op.as<replica_put>().expires_at_ms >= s.expires_at_ms));
 }
 
 /// What a put of `op` replaces in `r`: of what its writer has not seen only
@@ -35,7 +36,7 @@ bool is_same(const core::sibling& s, const replica_op& op) {
 core::context replaced_by(const core::keyspace& ks, const replica_op& op,
                           const core::record& r, uint64_t now_ms,
                           bool replaces_all) {
-  auto result = op.seen;
+  auto result = op.as<replica_put>().seen;
   for (const auto& s : r.siblings)
     if ((replaces_all || core::is_dead(s, now_ms, ks.emptied_us)
          || is_same(s, op))
@@ -52,7 +53,9 @@ std::string in_mb(size_t bytes) {
 
 /// Since `op` was asked for first.
 uint64_t age_us(const replica_op& op, uint64_t now_us) {
-  return op.asked_us != 0 ? now_us - std::min(now_us, op.asked_us) : 0;
+  return op.as<replica_put>().asked_us != 0
+           ? now_us - std::min(now_us, op.as<replica_put>().asked_us)
+           : 0;
 }
 
 } // namespace
@@ -61,10 +64,10 @@ status storage_shard_state::base_of(const asked& x, const std::string& key,
                                     std::string& bytes,
                                     std::optional<core::record>& r) {
   const auto& op = x.op;
-  if (op.parked) {
+  if (op.as<local_write>().parked) {
     const auto& ks = *keyspace_of(op);
-    auto found = hints_.parked(*session, hint_key_of(ks, op, {}), op.absent,
-                               ks.policy, bytes);
+    auto found = hints_.parked(*session, hint_key_of(ks, op, {}),
+                               op.as<local_write>().absent, ks.policy, bytes);
     if (found != status::ok)
       return found;
   } else {
@@ -86,13 +89,14 @@ status storage_shard_state::base_of(const asked& x, const std::string& key,
 std::optional<core::executed_request>
 storage_shard_state::executed_before(const replica_op& op,
                                      const core::record& r) const {
-  if (!op.request || config.planted == planted_bug::forget_requests)
+  if (!op.as<local_write>().request
+      || config.planted == planted_bug::forget_requests)
     return std::nullopt;
-  auto result = core::find_executed(r, op.request);
+  auto result = core::find_executed(r, op.as<local_write>().request);
   if (!result
       && r.executed.size()
            >= core::remembered_requests(keyspace_of(op)->policy))
-    result = forgotten_.find(op.request);
+    result = forgotten_.find(op.as<local_write>().request);
   return result;
 }
 
@@ -118,7 +122,7 @@ uint64_t storage_shard_state::stamp_for(const replica_op& op,
                                         bool may_follow) {
   const auto& ks = *keyspace_of(op);
   // What was purged had stamps, too.
-  auto floor = std::max(op.floor_stamp,
+  auto floor = std::max(op.as<replica_put>().floor_stamp,
                         watermarks_.of({ks.group, op.slot}) * core::us_per_ms);
   // What comes after it was emptied counts, whatever this clock says.
   floor = std::max(floor, ks.emptied_us);
@@ -181,20 +185,21 @@ status storage_shard_state::put(const asked& x, write_outcome& out) {
   // may be paused anywhere.
   auto date_us = node->date_us();
   const times now{date_us, node->wall_us()};
-  if (op.begin_by_us != 0 && op.begin_by_us < now.wall_us) {
+  if (op.as<local_write>().begin_by_us != 0
+      && op.as<local_write>().begin_by_us < now.wall_us) {
     out.durable = begun_late(op.id);
     return status::ok;
   }
   // Whether another home may have executed it, and others may have replaced it
   // since.
-  auto is_late
-    = op.repeated || age_us(op, now.wall_us) >= config.put_patience_us;
+  auto is_late = op.as<replica_put>().repeated
+                 || age_us(op, now.wall_us) >= config.put_patience_us;
   auto remembers_all = !is_late || remembers(op, r, now);
-  core::learn(r, op.seen_requests);
+  core::learn(r, op.as<replica_put>().seen_requests);
   auto known = executed_before(op, r);
   auto keeps_all = ks.policy == core::conflict_policy::siblings;
   if (keeps_all)
-    forgotten_.remind(r, op.seen);
+    forgotten_.remind(r, op.as<replica_put>().seen);
   if (known) {
     out.durable.kind = answer_kind::durable;
     out.committed.kind = answer_kind::committed;
@@ -203,7 +208,7 @@ status storage_shard_state::put(const asked& x, write_outcome& out) {
     out.committed.executed = true;
     out.committed.bytes = std::move(bytes);
     out.committed.charge = {node->answers, out.committed.bytes.size()};
-    return op.parked ? status::ok : keep_absent(op);
+    return op.as<local_write>().parked ? status::ok : keep_absent(op);
   }
   if (!remembers_all && keeps_all) {
     // As a new value it would bring back what others have replaced.
@@ -214,8 +219,8 @@ status storage_shard_state::put(const asked& x, write_outcome& out) {
   }
   // A wrong clock may have left a stamp that tells nothing of the order.
   auto is_ahead = r.highest_stamp() > now.date_us + stamp_tolerance_us;
-  if (op.repeated && !keeps_all && is_ahead
-      && op.floor_stamp < r.highest_stamp()) {
+  if (op.as<replica_put>().repeated && !keeps_all && is_ahead
+      && op.as<replica_put>().floor_stamp < r.highest_stamp()) {
     out.durable = refusal(op.id, errc::unavailable,
                           "an earlier copy of this put may have been executed, "
                           "and the key has a stamp that is ahead of time: read "
@@ -231,8 +236,8 @@ status storage_shard_state::put(const asked& x, write_outcome& out) {
   auto may_follow = !is_late || is_ahead || is_next;
   // Other replicas may drop a late copy as a duplicate. If it had replaced the
   // newer values, the key would be left with none.
-  w.seen
-    = replaced_by(ks, op, r, surely_expired_ms(), op.replaces && may_follow);
+  w.seen = replaced_by(ks, op, r, surely_expired_ms(),
+                       op.as<replica_put>().replaces && may_follow);
   auto kept = std::count_if(
     r.siblings.begin(), r.siblings.end(), [&](const core::sibling& s) {
       return !w.seen.covers(s.id)
@@ -242,19 +247,21 @@ status storage_shard_state::put(const asked& x, write_outcome& out) {
     out.durable = refusal(op.id, errc::too_many_siblings);
     return status::ok;
   }
-  w.fresh.id = op.parked ? hints_.parking_dot() : identity.next();
+  w.fresh.id
+    = op.as<local_write>().parked ? hints_.parking_dot() : identity.next();
   // Whoever has seen this dot proves that we forgot having given it.
-  if (r.seen.covers(w.fresh.id) || op.seen.covers(w.fresh.id)) {
+  if (r.seen.covers(w.fresh.id)
+      || op.as<replica_put>().seen.covers(w.fresh.id)) {
     out.forgot = true;
     return status::failed;
   }
   w.fresh.stamp = stamp_for(op, r, now, may_follow);
   out.committed.contested = w.fresh.stamp < promises_.find(key).ballot;
-  w.fresh.expires_at_ms = op.expires_at_ms;
+  w.fresh.expires_at_ms = op.as<replica_put>().expires_at_ms;
   if (config.planted != planted_bug::forget_requests)
-    w.fresh.request = op.request;
-  w.fresh.tombstone = op.tombstone;
-  w.fresh.value = op.bytes;
+    w.fresh.request = op.as<local_write>().request;
+  w.fresh.tombstone = op.as<replica_put>().tombstone;
+  w.fresh.value = op.payload();
   out.committed.dot = w.fresh.id;
   out.committed.stamp = w.fresh.stamp;
   auto old = version_of(bytes, r);
@@ -280,7 +287,7 @@ status storage_shard_state::store_put(const asked& x, const std::string& key,
                                       replica_answer& durable) {
   const auto& op = x.op;
   durable.kind = answer_kind::durable;
-  if (!op.parked) {
+  if (!op.as<local_write>().parked) {
     auto result = store(key, old, r);
     return result == status::ok ? keep_absent(op) : result;
   }
@@ -289,7 +296,7 @@ status storage_shard_state::store_put(const asked& x, const std::string& key,
   ++sequence_;
   const auto& ks = *keyspace_of(op);
   std::vector<core::uuid> homeless;
-  for (const auto& target : op.absent) {
+  for (const auto& target : op.as<local_write>().absent) {
     hint_table::outcome kept{};
     auto result = hints_.keep(*session, hint_key_of(ks, op, target), scratch_,
                               ks.policy, sequence_, kept);
@@ -299,7 +306,7 @@ status storage_shard_state::store_put(const asked& x, const std::string& key,
       homeless.push_back(target);
   }
   // It is the only copy: with no room for any home there is none.
-  if (homeless.size() == op.absent.size()) {
+  if (homeless.size() == op.as<local_write>().absent.size()) {
     durable = refusal(op.id, errc::overloaded,
                       node->me().name + " keeps as many hints as it may");
     return status::ok;

@@ -34,16 +34,17 @@ core::record storage_shard_state::restored(const replica_op& op,
   // restore.
   auto now_ms = node->expired_us() / core::us_per_ms;
   auto is_dead = [&](const core::sibling& s) {
-    return op.revives ? core::is_dead(s, now_ms, ks.emptied_us)
-                      : s.stamp <= ks.emptied_us;
+    return op.as<replica_restore>().revives
+             ? core::is_dead(s, now_ms, ks.emptied_us)
+             : s.stamp <= ks.emptied_us;
   };
   if (!std::all_of(base.siblings.begin(), base.siblings.end(), is_dead)) {
     core::restamp(incoming, base, ks.policy, stamp);
     return core::merge(base, incoming, ks.policy);
   }
   return core::revive(base, incoming, ks.policy,
-                      std::max(stamp, base.highest_stamp() + 1), op.request,
-                      [this] {
+                      std::max(stamp, base.highest_stamp() + 1),
+                      op.as<local_write>().request, [this] {
                         return identity.next();
                       });
 }
@@ -51,18 +52,19 @@ core::record storage_shard_state::restored(const replica_op& op,
 status storage_shard_state::restore(const asked& x, write_outcome& out) {
   const auto& op = x.op;
   const auto& ks = *keyspace_of(op);
-  if (op.begin_by_us != 0 && op.begin_by_us < node->wall_us()) {
+  if (op.as<local_write>().begin_by_us != 0
+      && op.as<local_write>().begin_by_us < node->wall_us()) {
     out.durable = begun_late(op.id);
     return status::ok;
   }
-  auto incoming = core::decode_record(op.bytes);
+  auto incoming = core::decode_record(op.payload());
   if (!incoming || incoming->siblings.empty()) {
     out.durable
       = refusal(op.id, errc::bad_message, "the record cannot be decoded");
     return status::ok;
   }
   // Here nobody knows what the homes have.
-  if (op.parked) {
+  if (op.as<local_write>().parked) {
     out.durable
       = refusal(op.id, errc::unavailable, "none of the homes can be reached");
     return status::ok;
@@ -89,7 +91,8 @@ status storage_shard_state::restore(const asked& x, write_outcome& out) {
     return status::failed;
   }
   auto before = *base;
-  auto known = core::find_executed(before, op.request).has_value();
+  auto known
+    = core::find_executed(before, op.as<local_write>().request).has_value();
   auto after
     = known ? before : restored(op, std::move(*base), std::move(*incoming));
   if (after.siblings.empty()) {

@@ -21,7 +21,7 @@ constexpr size_t bytes_per_slot = 32 << 10;
 
 void storage_shard_state::scan(const asked& x, answer_groups& now) {
   const auto& op = x.op;
-  if (!has_room(x, op.max_bytes, now))
+  if (!has_room(x, op.as<replica_scan>().max_bytes, now))
     return;
   auto group = keyspace_of(op)->group;
   replica_answer answer;
@@ -33,7 +33,8 @@ void storage_shard_state::scan(const asked& x, answer_groups& now) {
   auto result = status::ok;
   auto full = false;
   uint32_t n = 0;
-  while (slot <= op.last_slot && n < max_slots_per_page && !full
+  while (slot <= op.as<replica_scan>().last_slot && n < max_slots_per_page
+         && !full
          && core::shard_of(static_cast<uint16_t>(slot), node->shards)
               == config.shard) {
     auto at = static_cast<uint16_t>(slot);
@@ -43,7 +44,7 @@ void storage_shard_state::scan(const asked& x, answer_groups& now) {
       continue;
     }
     ++n;
-    const auto& prefix = op.bytes;
+    const auto& prefix = op.payload();
     auto resumes = !after.empty() && after >= prefix;
     auto from
       = storage::record_key(group, at, op.keyspace, resumes ? after : prefix);
@@ -54,7 +55,8 @@ void storage_shard_state::scan(const asked& x, answer_groups& now) {
                 : storage::record_key(group, at, op.keyspace + 1, {});
     result = session->scan(
       table(), from, to, [&](std::string_view key, std::string_view value) {
-        if (rows.size() >= op.max_bytes || read_rows >= max_scanned_rows) {
+        if (rows.size() >= op.as<replica_scan>().max_bytes
+            || read_rows >= max_scanned_rows) {
           full = true;
           return false;
         }

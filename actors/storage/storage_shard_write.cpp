@@ -21,11 +21,11 @@ errc code_of(status x) {
 
 /// Whether a nearly full disk takes `op`. Deleting is how users free space.
 bool may_use_reserve(const replica_op& op) {
-  switch (op.verb) {
+  switch (op.verb()) {
     case replica_verb::put:
-      return op.tombstone && !op.restores;
+      return op.as<replica_put>().tombstone;
     case replica_verb::write: {
-      auto r = core::decode_record(op.bytes);
+      auto r = core::decode_record(op.payload());
       return r
              && std::all_of(r->siblings.begin(), r->siblings.end(),
                             [](const core::sibling& s) {
@@ -36,7 +36,7 @@ bool may_use_reserve(const replica_op& op) {
     case replica_verb::release:
       return true;
     default:
-      return op.uses_reserve;
+      return op.is<replica_accept>() && op.as<replica_accept>().uses_reserve;
   }
 }
 
@@ -59,9 +59,11 @@ status storage_shard_state::write_one(const asked& x, uint64_t now_us,
     out.durable = refusal(x.op.id, errc::deadline_expired);
     return status::ok;
   }
-  switch (x.op.verb) {
+  switch (x.op.verb()) {
     case replica_verb::put:
-      return x.op.restores ? restore(x, out) : put(x, out);
+      return put(x, out);
+    case replica_verb::restore:
+      return restore(x, out);
     case replica_verb::hint:
       return keep_hint(x, out.durable);
     case replica_verb::mark:
@@ -71,8 +73,9 @@ status storage_shard_state::write_one(const asked& x, uint64_t now_us,
     case replica_verb::release: {
       out.durable.id = x.op.id;
       out.durable.kind = answer_kind::record;
-      auto result = promises_.release(
-        *session, key_of(*keyspace_of(x.op), x.op), x.op.round);
+      auto result
+        = promises_.release(*session, key_of(*keyspace_of(x.op), x.op),
+                            x.op.as<round_step>().round);
       sequence_ += result == status::ok ? 1 : 0;
       return result == status::not_found ? status::ok : result;
     }
@@ -91,8 +94,6 @@ void storage_shard_state::refuse_all(std::vector<asked>& batch, status why,
   last_refusal_ = why;
   for (auto& x : batch) {
     auto refused = refusal(x.op.id, code_of(why));
-    if (why == status::disk_full && x.op.verb == replica_verb::put)
-      refused.bytes = std::move(x.op.bytes);
     now.add(x.from, std::move(refused));
   }
 }
@@ -186,7 +187,8 @@ void storage_shard_state::write_all(std::vector<asked>& batch,
     if (sequence_ > before && out.durable.kind != answer_kind::failed
         && config.planted != planted_bug::ack_before_flush) {
       unflushed_[out.key_hash] = sequence_;
-      written_.push_back({sequence_, out.key_hash, batch[i].op.bytes.size()});
+      written_.push_back(
+        {sequence_, out.key_hash, batch[i].op.payload().size()});
       unflushed_bytes_ += written_.back().bytes;
     }
     if (out.durable.kind == answer_kind::failed)
@@ -278,24 +280,25 @@ status storage_shard_state::prepare(const asked& x, replica_answer& answer) {
   if (op.epoch < ks.changed_in(op.slot)) {
     // The slot has moved while the prepare waited for its turn.
     answer = refusal(op.id, errc::stale_epoch);
-  } else if (op.ballot != 0 && op.ballot <= floor) {
+  } else if (op.as<round_step>().ballot != 0
+             && op.as<round_step>().ballot <= floor) {
     answer = ballot_refusal(op.id, floor);
   } else if (!promises_.has_room(key)
              || !node->answers->admits_first(bytes.size())) {
     answer = refusal(op.id, errc::overloaded);
   } else {
-    auto next = core::next_promise(op.ballot, *stored, open);
+    auto next = core::next_promise(op.as<round_step>().ballot, *stored, open);
     answer.id = op.id;
     answer.kind = answer_kind::record;
     answer.contested = open.ballot > stored->highest_stamp();
-    for (const auto& request : op.requests)
+    for (const auto& request : op.as<round_step>().requests)
       if (auto known = forgotten_.find(request))
         answer.known_requests.push_back(*known);
     answer.charge = {node->answers, bytes.size()};
     answer.bytes = std::move(bytes);
-    if (op.ballot != 0) {
+    if (op.as<round_step>().ballot != 0) {
       ++sequence_;
-      return promises_.add(*session, key, next, op.round);
+      return promises_.add(*session, key, next, op.as<round_step>().round);
     }
   }
   return status::ok;
@@ -305,7 +308,7 @@ status storage_shard_state::merge(const asked& x, write_outcome& out) {
   const auto& op = x.op;
   const auto& ks = *keyspace_of(op);
   out.durable.id = op.id;
-  auto incoming = core::decode_record(op.bytes);
+  auto incoming = core::decode_record(op.payload());
   if (!incoming) {
     out.durable
       = refusal(op.id, errc::bad_message, "the record cannot be decoded");
@@ -333,23 +336,25 @@ status storage_shard_state::merge(const asked& x, write_outcome& out) {
       return status::ok;
     }
   }
+  const round_step no_round;
+  const auto& step = op.is<round_step>() ? op.as<round_step>() : no_round;
   const core::record absent;
   const auto& current = stored ? *stored : absent;
   auto open = promises_.find(key);
-  if (op.ballot != 0 && !core::may_accept(op.ballot, current, open)
+  if (step.ballot != 0 && !core::may_accept(step.ballot, current, open)
       && config.planted != planted_bug::accept_stale) {
     out.durable = ballot_refusal(op.id, core::promise_floor(current, open));
     return status::ok;
   }
   out.durable.contested = core::is_contested(*incoming, current, open);
-  for (const auto& request : op.requests) {
+  for (const auto& request : step.requests) {
     forgotten_.remember(
-      {request, {core::update_incarnation, op.ballot}, op.ballot, false});
+      {request, {core::update_incarnation, step.ballot}, step.ballot, false});
     ++sequence_;
   }
   switch (core::admit(stored ? &*stored : nullptr, *incoming,
                       watermarks_.of({ks.group, op.slot}),
-                      {op.background, op.watermark_ms})) {
+                      {op.background, op.as<record_transfer>().watermark_ms})) {
     case core::admission::purged:
       return status::ok;
     case core::admission::outdated:

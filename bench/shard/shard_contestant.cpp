@@ -56,16 +56,16 @@ struct driver_state {
 
 replica_op make_put(uint64_t number, value_source& values, random_source& ids) {
   replica_op op;
-  op.verb = replica_verb::put;
+  auto& put = op.emplace<replica_put>();
   op.id = number;
   op.epoch = {1, 1};
   op.deadline_us = wall_us() + 60'000'000;
   op.keyspace = core::keyspace_id(contest_keyspace);
   op.key = key_of(number);
   op.slot = core::slot_of(op.key, false);
-  op.bytes = values.next();
+  put.value = std::string{values.next()};
   // As every client of the library gives one.
-  op.request = {ids(), ids()};
+  put.request = {ids(), ids()};
   return op;
 }
 

@@ -54,9 +54,9 @@ void read_all(redis_call& call, std::vector<std::string> keys,
 void replace(redis_call call, std::string key, std::string value,
              reply answer) {
   auto op = operation(call, client_verb::put, std::move(key));
-  op.replaces = true;
-  op.tombstone = value.empty();
-  op.value = std::move(value);
+  op.as<value_write>().replaces = true;
+  op.as<client_put>().tombstone = value.empty();
+  op.as<client_put>().value = std::move(value);
   call.host.ask({std::move(op)}, [answer = std::move(answer),
                                   done = std::move(call.done)](auto& answers) {
     const auto& a = answers.front();

@@ -67,9 +67,9 @@ void mset(redis_call& call) {
        places = std::move(places)](size_t i) mutable {
         auto place = places[places.size() - 1 - i];
         auto op = put;
-        op.replaces = true;
+        op.as<value_write>().replaces = true;
         op.key = std::move(xs[place]);
-        op.value = std::move(xs[place + 1]);
+        op.as<client_put>().value = std::move(xs[place + 1]);
         return op;
       };
   batch.consume = [](size_t, client_answer&) {
@@ -89,9 +89,9 @@ void sum(redis_call& call) {
   if (writes)
     batch.request = [get = std::move(batch.request)](size_t i) {
       auto op = get(i);
-      op.verb = client_verb::put;
-      op.updates = op.replaces = true;
-      op.value = core::encode({"del", op.key});
+      auto& mutate = op.emplace<client_mutate>();
+      mutate.replaces = true;
+      mutate.command = core::encode({"del", op.key});
       return op;
     };
   auto n = std::make_shared<int64_t>(0);
@@ -167,15 +167,16 @@ void write_with(redis_call call, client_op op) {
 void put_with(redis_call& call) {
   auto& xs = call.arguments;
   auto op = operation(call, client_verb::put, std::move(xs[1]));
-  op.value = std::move(xs[2]);
-  op.context = xs.size() > 3 ? std::move(xs[3]) : std::string{};
+  op.as<client_put>().value = std::move(xs[2]);
+  op.as<client_put>().context
+    = xs.size() > 3 ? std::move(xs[3]) : std::string{};
   if (xs.size() > 4) {
     auto at_ms = core::expiry("px", xs[4], call.host.date_ms());
     if (xs.size() > 5 || !at_ms) {
       call.done(reply::error(core::syntax_error));
       return;
     }
-    op.expires_at_ms = static_cast<uint64_t>(*at_ms);
+    op.as<value_write>().expires_at_ms = static_cast<uint64_t>(*at_ms);
   }
   write_with(std::move(call), std::move(op));
 }
@@ -183,8 +184,8 @@ void put_with(redis_call& call) {
 /// COVEY.DEL key context
 void delete_with(redis_call& call) {
   auto op = operation(call, client_verb::put, std::move(call.arguments[1]));
-  op.tombstone = true;
-  op.context = std::move(call.arguments[2]);
+  op.as<client_put>().tombstone = true;
+  op.as<client_put>().context = std::move(call.arguments[2]);
   write_with(std::move(call), std::move(op));
 }
 

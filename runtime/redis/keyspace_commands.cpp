@@ -81,13 +81,14 @@ void go_on(const std::shared_ptr<walk>& x) {
       return;
     }
     x->pages -= x->pages > 0 ? 1 : 0;
-    x->next.slot = static_cast<uint16_t>(a.next_slot);
+    x->next.as<client_scan>().slot = static_cast<uint16_t>(a.next_slot);
     x->next.key = a.next_after_key;
     auto ends = a.next_slot >= core::slot_count;
     // Within a slot there is no number that says where to go on.
     auto enough = x->count >= x->wanted || x->pages == 0;
     if (ends || (enough && x->next.key.empty()) || x->keys.size() > most_keys) {
-      x->next.slot = ends ? 0 : x->next.slot;
+      x->next.as<client_scan>().slot
+        = ends ? 0 : x->next.as<client_scan>().slot;
       x->done(*x, nullptr);
       return;
     }
@@ -98,8 +99,8 @@ void go_on(const std::shared_ptr<walk>& x) {
 std::shared_ptr<walk> walk_through(const redis_call& call,
                                    std::string pattern) {
   auto op = operation(call, client_verb::scan, {});
-  op.value = core::fixed_prefix(pattern);
-  op.max_bytes = page_bytes;
+  op.as<client_scan>().prefix = std::string{core::fixed_prefix(pattern)};
+  op.as<client_scan>().max_bytes = page_bytes;
   auto result
     = std::make_shared<walk>(call.host, std::move(op), std::move(pattern));
   result->is_wanted = call.client.is_there;
@@ -139,15 +140,16 @@ void scan(redis_call& call) {
     return;
   }
   auto x = walk_through(call, std::move(pattern));
-  x->next.slot = static_cast<uint16_t>(*cursor);
+  x->next.as<client_scan>().slot = static_cast<uint16_t>(*cursor);
   x->kind = std::move(kind);
   x->wanted = static_cast<size_t>(wanted);
   x->pages = scanned_pages;
   x->done = [done = std::move(call.done)](walk& w, const reply* error) {
     done(error != nullptr
            ? *error
-           : reply::array({reply::bulk(std::to_string(w.next.slot)),
-                           reply::array(std::move(w.keys))}));
+           : reply::array(
+             {reply::bulk(std::to_string(w.next.as<client_scan>().slot)),
+              reply::array(std::move(w.keys))}));
   };
   go_on(x);
 }
@@ -178,10 +180,11 @@ void dbsize(redis_call& call) {
 /// One of the first keys after a slot that is drawn.
 void randomkey(redis_call& call) {
   auto x = walk_through(call, "*");
-  x->next.slot = static_cast<uint16_t>(call.host.random() % core::slot_count);
+  x->next.as<client_scan>().slot
+    = static_cast<uint16_t>(call.host.random() % core::slot_count);
   x->wanted = 1;
   auto draw = call.host.random();
-  auto wraps = std::make_shared<bool>(x->next.slot != 0);
+  auto wraps = std::make_shared<bool>(x->next.as<client_scan>().slot != 0);
   std::weak_ptr<walk> weak = x;
   x->done = [=, done = std::move(call.done)](walk& w, const reply* error) {
     if (error != nullptr) {
@@ -189,7 +192,7 @@ void randomkey(redis_call& call) {
     } else if (!w.keys.empty()) {
       done(w.keys[draw % w.keys.size()]);
     } else if (std::exchange(*wraps, false)) {
-      w.next.slot = 0;
+      w.next.as<client_scan>().slot = 0;
       go_on(weak.lock());
     } else {
       done(reply{});

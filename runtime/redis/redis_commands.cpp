@@ -14,8 +14,7 @@ namespace {
 using core::reply;
 
 void send_update(redis_host& host, client_op op, reply_to done) {
-  op.updates = true;
-  op.replaces = true;
+  op.as<value_write>().replaces = true;
   std::vector<client_op> ops;
   ops.push_back(std::move(op));
   host.ask(std::move(ops), [done = std::move(done)](auto& answers) {
@@ -34,9 +33,9 @@ void replace(redis_call call) {
     return;
   }
   auto op = operation(call, client_verb::put, std::move(call.arguments[1]));
-  op.replaces = true;
-  op.value = std::move(*state.value);
-  op.expires_at_ms = state.expires_at_ms;
+  op.as<value_write>().replaces = true;
+  op.as<client_put>().value = std::move(*state.value);
+  op.as<value_write>().expires_at_ms = state.expires_at_ms;
   call.host.ask({std::move(op)}, [answer = std::move(answer),
                                   done = std::move(call.done)](auto& answers) {
     const auto& a = answers.front();
@@ -140,7 +139,7 @@ void run_command(redis_call call) {
 
 void update(redis_call call, std::string key) {
   auto op = operation(call, client_verb::put, std::move(key));
-  op.value = core::encode(call.arguments);
+  op.emplace<client_mutate>().command = core::encode(call.arguments);
   send_update(call.host, std::move(op), std::move(call.done));
 }
 
@@ -148,7 +147,7 @@ void update_atomically(redis_host& host, client_op request,
                        std::vector<std::vector<std::string>> steps,
                        std::optional<uint64_t> expected_version,
                        reply_to done) {
-  request.transaction
+  request.emplace<client_mutate>().transaction
     = std::make_shared<core::key_transaction>(core::key_transaction{
       std::move(steps), expected_version, host.max_transaction_reply_bytes()});
   send_update(host, std::move(request), std::move(done));
@@ -193,7 +192,10 @@ bool changes(const std::vector<std::string>& arguments) {
 
 client_op operation(const redis_call& call, client_verb verb, std::string key) {
   client_op result;
-  result.verb = verb;
+  if (verb == client_verb::put)
+    result.emplace<client_put>();
+  else if (verb == client_verb::scan)
+    result.emplace<client_scan>();
   const auto& name = call.host.databases()[call.client.database];
   result.keyspace = core::keyspace_id(name);
   result.key = std::move(key);

@@ -27,11 +27,11 @@ void request_board::add(std::vector<client_op> ops, answers_to done,
     op.id = ++last_;
     // Reads of a hot key do not wait behind its writes.
     auto lane
-      = core::hash64(op.key) + op.keyspace + static_cast<uint64_t>(op.verb);
-    if (op.verb == client_verb::get)
+      = core::hash64(op.key) + op.keyspace + static_cast<uint64_t>(op.verb());
+    if (op.verb() == client_verb::get)
       queue_.add(op.id, lane, std::nullopt);
     else
-      queue_.add(op.id, lane, op.value.size() + op.max_bytes);
+      queue_.add(op.id, lane, op.payload().size() + op.page_bytes());
     rows_.emplace(last_, row{group, i, std::move(op), {}});
   }
 }
@@ -67,7 +67,7 @@ void request_board::answer(client_answer a, uint64_t now_ms) {
     x.sent_ms.reset();
     return;
   }
-  if (x.op.verb == client_verb::get) {
+  if (x.op.verb() == client_verb::get) {
     // Nothing can be there.
     if (a.code == errc::empty_key)
       a.code = errc::none;
@@ -83,7 +83,7 @@ void request_board::complete(client_answer a) {
   auto entry = rows_.extract(a.id);
   auto& x = entry.mapped();
   queue_.remove(a.id);
-  a.verb = x.op.verb;
+  a.verb = x.op.verb();
   x.group->answers[x.place] = std::move(a);
   if (--x.group->missing == 0)
     x.group->done(x.group->answers);

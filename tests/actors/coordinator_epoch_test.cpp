@@ -183,11 +183,11 @@ CAF_TEST(a committed put goes on with the homes of the next epoch) {
   tell(aut, view_atom::value, view_ptr{after});
   // Whoever has not said that it has it is asked again.
   auto again = take(stays);
-  CAF_CHECK(again.verb == replica_verb::write);
+  CAF_CHECK(again.verb() == replica_verb::write);
   CAF_CHECK(again.epoch == after->id());
-  CAF_CHECK_EQUAL(again.bytes, "the record");
+  CAF_CHECK_EQUAL(again.payload(), "the record");
   // It is a fallback now, and n4 has no link yet.
-  CAF_CHECK(take(goes).verb == replica_verb::hint);
+  CAF_CHECK(take(goes).verb() == replica_verb::hint);
   // What is on disk is on disk, whichever plan asked for it.
   reply(0, local, answer_kind::durable);
   CAF_CHECK(client.answers.empty());
@@ -198,7 +198,7 @@ CAF_TEST(a committed put goes on with the homes of the next epoch) {
 CAF_TEST(a home of before counts for nothing in the next epoch) {
   auto op = put();
   op.level = {level::quorum, 0};
-  op.quorum = core::quorum_kind::strict;
+  op.as<client_write>().quorum = core::quorum_kind::strict;
   submit(op);
   auto local = take(0);
   commit(local);
@@ -219,7 +219,7 @@ CAF_TEST(a commit that comes after the epoch goes to the homes of now) {
   tell(aut, view_atom::value, view_ptr{after});
   CAF_CHECK_EQUAL(asked(), 0u);
   commit(local);
-  CAF_CHECK(take(goes).verb == replica_verb::hint);
+  CAF_CHECK(take(goes).verb() == replica_verb::hint);
   auto write = take(stays);
   CAF_CHECK(write.epoch == after->id());
   reply(stays, write, answer_kind::durable);
@@ -238,13 +238,13 @@ CAF_TEST(a put that its own replica calls stale is begun again) {
   CAF_CHECK_EQUAL(asked(), 0u);
   adopt();
   auto again = take(0);
-  CAF_CHECK(again.verb == replica_verb::put);
-  CAF_CHECK_EQUAL(again.bytes, "value");
-  CAF_CHECK(again.request == op.request);
+  CAF_CHECK(again.verb() == replica_verb::put);
+  CAF_CHECK_EQUAL(again.payload(), "value");
+  CAF_CHECK(again.as<local_write>().request == op.as<client_write>().request);
   CAF_CHECK(again.epoch == after->id());
   commit(again);
   // No link to n4 was up when it was planned: who was a home is a fallback now.
-  CAF_CHECK(take(goes).verb == replica_verb::hint);
+  CAF_CHECK(take(goes).verb() == replica_verb::hint);
   reply(0, again, answer_kind::durable);
   reply(stays, take(stays), answer_kind::durable);
   CAF_CHECK(answered(errc::none));
@@ -285,8 +285,8 @@ CAF_TEST(a put whose homes are others is forwarded anew) {
   tell(aut, view_atom::value, changed);
   // With two members left, this node is a home.
   auto here = take(0);
-  CAF_CHECK(here.verb == replica_verb::put);
-  CAF_CHECK_EQUAL(here.bytes, "value");
+  CAF_CHECK(here.verb() == replica_verb::put);
+  CAF_CHECK_EQUAL(here.payload(), "value");
 }
 
 CAF_TEST(a put that can go nowhere in the next epoch may have been written) {
@@ -302,10 +302,10 @@ CAF_TEST(a put that can go nowhere in the next epoch may have been written) {
   core::member_index keeps = after_of(key).is_home(1) ? 1 : 2;
   down(keeps);
   auto op = request(client_verb::put, key, "value", "pair");
-  op.quorum = core::quorum_kind::strict;
+  op.as<client_write>().quorum = core::quorum_kind::strict;
   op.deadline_us += 10'000'000;
   submit(op);
-  CAF_CHECK(take(static_cast<core::member_index>(3 - keeps)).verb
+  CAF_CHECK(take(static_cast<core::member_index>(3 - keeps)).verb()
             == replica_verb::forward);
   tell(aut, view_atom::value, view_ptr{after});
   // For n4, which does not come.
@@ -325,11 +325,11 @@ CAF_TEST(a parked put that waits for an epoch in vain may have been written) {
   tell(aut, liveness_atom::value, liveness_ptr{beliefs});
   // Both homes are asked and silent.
   tick_after_ms(100);
-  CAF_CHECK(take(1).verb == replica_verb::forward);
-  CAF_CHECK(take(2).verb == replica_verb::forward);
+  CAF_CHECK(take(1).verb() == replica_verb::forward);
+  CAF_CHECK(take(2).verb() == replica_verb::forward);
   tick_after_ms(100);
   auto local = take(0);
-  CAF_CHECK(local.parked);
+  CAF_CHECK(local.as<local_write>().parked);
   auto stale = refusal(local.id, errc::stale_epoch);
   stale.bytes = "value";
   reply(0, stale);
@@ -340,7 +340,7 @@ CAF_TEST(a parked put that waits for an epoch in vain may have been written) {
 
 CAF_TEST(what a peer sends of a later epoch waits for it) {
   auto op = put();
-  op.forwarded = true;
+  op.as<client_write>().forwarded = true;
   op.epoch = after->id();
   op.keyspace = core::keyspace_id("default");
   submit(op);

@@ -33,8 +33,8 @@ struct fixture : test::coordinator_fixture {
   }
   static wire::PutRequest content(const replica_op& op) {
     wire::PutRequest result;
-    CAF_REQUIRE(op.verb == replica_verb::forward);
-    CAF_REQUIRE(result.ParseFromString(op.bytes));
+    CAF_REQUIRE(op.verb() == replica_verb::forward);
+    CAF_REQUIRE(result.ParseFromString(op.payload()));
     return result;
   }
 
@@ -50,8 +50,8 @@ CAF_TEST_FIXTURE_SCOPE(coordinator_forward_tests, fixture)
 CAF_TEST(a put goes to the first home as the client sent it) {
   auto op = put();
   op.level = {core::consistency_level::all, 0};
-  op.tombstone = true;
-  op.expires_at_ms = 77;
+  op.as<client_put>().tombstone = true;
+  op.as<value_write>().expires_at_ms = 77;
   submit(op);
   CAF_CHECK_EQUAL(asked(), 1u);
   auto sent = take(first);
@@ -60,8 +60,8 @@ CAF_TEST(a put goes to the first home as the client sent it) {
   CAF_CHECK_EQUAL(in.keyspace(), "pair");
   CAF_CHECK_EQUAL(in.key(), key);
   CAF_CHECK_EQUAL(in.value(), "value");
-  CAF_CHECK_EQUAL(in.request_high(), op.request.high);
-  CAF_CHECK_EQUAL(in.request_low(), op.request.low);
+  CAF_CHECK_EQUAL(in.request_high(), op.as<client_write>().request.high);
+  CAF_CHECK_EQUAL(in.request_low(), op.as<client_write>().request.low);
   CAF_CHECK_EQUAL(in.level(), 5u);
   CAF_CHECK(in.tombstone());
   CAF_CHECK_EQUAL(in.expires_at_ms(), 77u);
@@ -101,8 +101,8 @@ CAF_TEST(after a failure the next home gets the same request id) {
   refuse(first, take(first), errc::connection_lost);
   CAF_CHECK(client.answers.empty());
   auto again = content(take(second));
-  CAF_CHECK_EQUAL(again.request_high(), op.request.high);
-  CAF_CHECK_EQUAL(again.request_low(), op.request.low);
+  CAF_CHECK_EQUAL(again.request_high(), op.as<client_write>().request.high);
+  CAF_CHECK_EQUAL(again.request_low(), op.as<client_write>().request.low);
   CAF_CHECK_EQUAL(again.value(), "value");
 }
 
@@ -142,8 +142,8 @@ CAF_TEST(a home may begin a put until the next one is asked) {
 
 CAF_TEST(a put that others had before may have been written) {
   auto op = request(client_verb::put, key_at_home("pair"), "value", "pair");
-  op.repeated = true;
-  op.context = "not a token";
+  op.as<client_write>().repeated = true;
+  op.as<client_put>().context = "not a token";
   submit(op);
   CAF_REQUIRE(answered(errc::bad_context));
   CAF_CHECK(client.answers[0].maybe_written);
@@ -236,24 +236,24 @@ CAF_TEST(a home whose disk is full hands a put to the next one) {
 
 CAF_TEST(a put that finds the disk full here is handed to the next home) {
   auto op = request(client_verb::put, key_at_home("pair"), "value", "pair");
-  op.tombstone = true;
-  op.expires_at_ms = 5;
+  op.as<client_put>().tombstone = true;
+  op.as<value_write>().expires_at_ms = 5;
   submit(op);
   auto local = take(0);
   replica_answer full;
   full.id = local.id;
   full.code = errc::disk_full;
-  full.bytes = local.bytes;
+  full.bytes = local.payload();
   reply(0, std::move(full));
   CAF_REQUIRE_EQUAL(asked(), 1u);
   core::member_index other = asked(1) > 0 ? 1 : 2;
   auto sent = take(other);
-  CAF_CHECK(sent.verb == replica_verb::forward);
+  CAF_CHECK(sent.verb() == replica_verb::forward);
   wire::PutRequest out;
-  CAF_REQUIRE(out.ParseFromString(sent.bytes));
+  CAF_REQUIRE(out.ParseFromString(sent.payload()));
   CAF_CHECK_EQUAL(out.key(), op.key);
   CAF_CHECK_EQUAL(out.value(), "value");
-  CAF_CHECK_EQUAL(out.request_high(), op.request.high);
+  CAF_CHECK_EQUAL(out.request_high(), op.as<client_write>().request.high);
   CAF_CHECK(out.tombstone());
   CAF_CHECK_EQUAL(out.expires_at_ms(), 5u);
   forwarded(other, sent, saying(errc::none));
@@ -269,15 +269,15 @@ CAF_TEST(a put is as old for every home as for the node that took it) {
   CAF_CHECK_EQUAL(content(take(second)).asked_us(), asked_us);
   // And for the shard.
   op = request(client_verb::put, key_at_home("pair"), "value", "pair");
-  op.forwarded = true;
-  op.asked_us = asked_us;
+  op.as<client_write>().forwarded = true;
+  op.as<client_write>().asked_us = asked_us;
   submit(op);
-  CAF_CHECK_EQUAL(take(0).asked_us, asked_us);
+  CAF_CHECK_EQUAL(take(0).as<replica_put>().asked_us, asked_us);
 }
 
 CAF_TEST(a forwarded put that finds the disk full is refused) {
   auto op = request(client_verb::put, key_at_home("pair"), "value", "pair");
-  op.forwarded = true;
+  op.as<client_write>().forwarded = true;
   submit(op);
   refuse(0, take(0), errc::disk_full);
   CAF_CHECK(answered(errc::disk_full));
@@ -306,7 +306,7 @@ CAF_TEST(with the disk full and no other home up a put says so) {
 
 CAF_TEST(a forwarded put that reaches no home is refused and sent nowhere) {
   auto op = put();
-  op.forwarded = true;
+  op.as<client_write>().forwarded = true;
   submit(op);
   CAF_CHECK(answered(errc::not_owner));
   CAF_CHECK_EQUAL(asked(), 0u);

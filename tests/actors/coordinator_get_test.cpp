@@ -46,9 +46,9 @@ CAF_TEST(differing records are merged and repaired before the answer) {
   CAF_CHECK(client.answers.empty());
   auto here = take(0);
   auto there = take(next);
-  CAF_CHECK(here.verb == replica_verb::write);
-  CAF_CHECK_EQUAL(here.bytes, record_of({{7, 1}, {8, 1}}));
-  CAF_CHECK_EQUAL(here.bytes, there.bytes);
+  CAF_CHECK(here.verb() == replica_verb::write);
+  CAF_CHECK_EQUAL(here.payload(), record_of({{7, 1}, {8, 1}}));
+  CAF_CHECK_EQUAL(here.payload(), there.payload());
   reply(next, there, answer_kind::durable);
   CAF_CHECK(client.answers.empty());
   reply(0, here, answer_kind::durable);
@@ -62,7 +62,7 @@ CAF_TEST(only the home that lacks something is repaired) {
   reply(0, take(0), answer_kind::record, x);
   reply(next, take(next), answer_kind::record);
   CAF_CHECK_EQUAL(asked(0), 0u);
-  CAF_CHECK_EQUAL(take(next).bytes, x);
+  CAF_CHECK_EQUAL(take(next).payload(), x);
 }
 
 CAF_TEST(a home that has no room for its answer is replaced by the next) {
@@ -184,11 +184,13 @@ CAF_TEST(deleted and expired values are not shown but stay in the context) {
 CAF_TEST(all homes but the first are asked for digests if records are large) {
   submit(get());
   auto here = take(0);
-  CAF_CHECK_EQUAL(here.digest_number, 0u);
+  CAF_CHECK_EQUAL(here.as<replica_read>().digest_number, 0u);
   auto there = take(next);
-  CAF_CHECK_EQUAL(there.digest_number, core::version_hash_number);
-  CAF_CHECK_EQUAL(there.digest_above, config.digest_above_bytes);
-  CAF_CHECK(there.flushed);
+  CAF_CHECK_EQUAL(there.as<replica_read>().digest_number,
+                  core::version_hash_number);
+  CAF_CHECK_EQUAL(there.as<replica_read>().digest_above,
+                  config.digest_above_bytes);
+  CAF_CHECK(there.as<replica_read>().flushed);
   reply(0, here, answer_kind::record, x);
   digest(there, x);
   CAF_REQUIRE(answered(errc::none));
@@ -200,9 +202,9 @@ CAF_TEST(a digest that differs has the record read from that home) {
   reply(0, take(0), answer_kind::record, x);
   digest(take(next), y);
   auto there = take(next);
-  CAF_CHECK(there.verb == replica_verb::read);
-  CAF_CHECK_EQUAL(there.digest_number, 0u);
-  CAF_CHECK(there.flushed);
+  CAF_CHECK(there.verb() == replica_verb::read);
+  CAF_CHECK_EQUAL(there.as<replica_read>().digest_number, 0u);
+  CAF_CHECK(there.as<replica_read>().flushed);
   CAF_CHECK_EQUAL(node->counters.digest_misses, 1u);
   reply(next, there, answer_kind::record, y);
   reply(0, take(0), answer_kind::durable);
@@ -302,7 +304,7 @@ CAF_TEST(a home is given one repair of a version at a time) {
       reply(m, op, answer_kind::record, m == 0 ? x : std::string{});
   }
   auto written = take(next);
-  CAF_CHECK(written.verb == replica_verb::write);
+  CAF_CHECK(written.verb() == replica_verb::write);
   CAF_CHECK(client.answers.empty());
   reply(next, written, answer_kind::durable);
   CAF_CHECK_EQUAL(client.answers.size(), 2u);

@@ -21,7 +21,7 @@ struct fixture : test::coordinator_fixture {
   }
   client_op put(core::quorum_kind quorum = core::quorum_kind::sloppy) {
     auto op = request(client_verb::put, key, "value", "pair");
-    op.quorum = quorum;
+    op.as<client_write>().quorum = quorum;
     return op;
   }
   core::uuid id_of(core::member_index m) const {
@@ -37,17 +37,17 @@ struct fixture : test::coordinator_fixture {
   /// The hint for the other home that the fallback was asked to keep.
   replica_op take_hint() {
     auto hint = take(fallback);
-    CAF_CHECK(hint.verb == replica_verb::hint);
-    CAF_CHECK(hint.hint_for == id_of(other));
-    CAF_CHECK_EQUAL(hint.bytes, "the record");
+    CAF_CHECK(hint.verb() == replica_verb::hint);
+    CAF_CHECK(hint.as<missed_write>().hint_for == id_of(other));
+    CAF_CHECK_EQUAL(hint.payload(), "the record");
     return hint;
   }
   /// The order to keep the record here for the other home.
   replica_op take_keeping(replica_verb verb = replica_verb::hint) {
     auto op = take(0);
-    CAF_CHECK(op.verb == verb);
-    CAF_CHECK(op.hint_for == id_of(other));
-    CAF_CHECK(op.bytes.empty());
+    CAF_CHECK(op.verb() == verb);
+    CAF_CHECK(op.as<missed_write>().hint_for == id_of(other));
+    CAF_CHECK(op.payload().empty());
     return op;
   }
 
@@ -70,7 +70,7 @@ CAF_TEST(a fallback stands in for a home that is down and counts) {
   down(other);
   submit(put());
   auto local = take(0);
-  CAF_CHECK(local.absent.empty());
+  CAF_CHECK(local.as<local_write>().absent.empty());
   // Nothing leaves before the commit.
   CAF_CHECK_EQUAL(asked(), 0u);
   commit(local);
@@ -201,8 +201,8 @@ CAF_TEST(hints of homes that are known to be away ride the commit) {
   auto op = request(client_verb::put, "k", "value");
   submit(op);
   auto local = take(0);
-  CAF_REQUIRE_EQUAL(local.absent.size(), 1u);
-  CAF_CHECK(local.absent[0] == id_of(1));
+  CAF_REQUIRE_EQUAL(local.as<local_write>().absent.size(), 1u);
+  CAF_CHECK(local.as<local_write>().absent[0] == id_of(1));
   commit(local);
   reply(0, local, answer_kind::durable);
   reply(2, take(2), answer_kind::durable);
@@ -250,11 +250,11 @@ CAF_TEST(with no home left a fallback parks the put for each home) {
   down(2);
   submit(at(put(), level::one));
   auto local = take(0);
-  CAF_CHECK(local.verb == replica_verb::put);
-  CAF_CHECK(local.parked);
-  CAF_REQUIRE_EQUAL(local.absent.size(), 2u);
-  CAF_CHECK(local.absent[0] == id_of(list[0]));
-  CAF_CHECK(local.absent[1] == id_of(list[1]));
+  CAF_CHECK(local.verb() == replica_verb::put);
+  CAF_CHECK(local.as<local_write>().parked);
+  CAF_REQUIRE_EQUAL(local.as<local_write>().absent.size(), 2u);
+  CAF_CHECK(local.as<local_write>().absent[0] == id_of(list[0]));
+  CAF_CHECK(local.as<local_write>().absent[1] == id_of(list[1]));
   commit(local);
   CAF_CHECK(client.answers.empty());
   reply(0, local, answer_kind::durable);

@@ -17,12 +17,12 @@ CAF_TEST(a quorum reads this node and the next what is on disk) {
   submit(op);
   CAF_CHECK_EQUAL(asked(last), 0u);
   auto here = take(0);
-  CAF_CHECK(here.verb == replica_verb::read);
-  CAF_CHECK(here.flushed);
+  CAF_CHECK(here.verb() == replica_verb::read);
+  CAF_CHECK(here.as<replica_read>().flushed);
   CAF_CHECK_EQUAL(here.key, "k");
   CAF_CHECK_EQUAL(here.deadline_us, op.deadline_us);
   auto there = take(next);
-  CAF_CHECK(there.flushed);
+  CAF_CHECK(there.as<replica_read>().flushed);
   reply(0, here, answer_kind::record, x);
   CAF_CHECK(client.answers.empty());
   reply(next, there, answer_kind::record, x);
@@ -64,7 +64,7 @@ CAF_TEST(ONE reads this node alone and what is not on disk too) {
   submit(get(level::one));
   CAF_CHECK_EQUAL(asked(), 1u);
   auto here = take(0);
-  CAF_CHECK(!here.flushed);
+  CAF_CHECK(!here.as<replica_read>().flushed);
   reply(0, here, answer_kind::record, x);
   CAF_CHECK(answered(errc::none));
 }
@@ -110,7 +110,7 @@ CAF_TEST(a node that has just started waits for its peers for a while) {
     sched.run();
   };
   auto put = request(client_verb::put, "k", "value");
-  put.quorum = core::quorum_kind::strict;
+  put.as<client_write>().quorum = core::quorum_kind::strict;
   for (auto op : {get(), put}) {
     op.deadline_us += 10'000'000;
     start_anew();

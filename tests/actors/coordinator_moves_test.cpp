@@ -52,7 +52,7 @@ struct fixture : test::coordinator_fixture {
   /// Committed and durable here, and sent to the others.
   void put() {
     auto op = request(client_verb::put, key, "value");
-    op.quorum = core::quorum_kind::strict;
+    op.as<client_write>().quorum = core::quorum_kind::strict;
     submit(op);
     auto here = take(0);
     commit(here);

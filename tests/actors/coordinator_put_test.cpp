@@ -26,17 +26,17 @@ CAF_TEST(the others get the record only after the commit here) {
   submit(op);
   CAF_CHECK_EQUAL(asked(1) + asked(2), 0u);
   auto local = take(0);
-  CAF_CHECK(local.verb == replica_verb::put);
+  CAF_CHECK(local.verb() == replica_verb::put);
   CAF_CHECK_EQUAL(local.key, "k");
-  CAF_CHECK_EQUAL(local.bytes, "value");
-  CAF_CHECK(local.request == op.request);
+  CAF_CHECK_EQUAL(local.payload(), "value");
+  CAF_CHECK(local.as<local_write>().request == op.as<client_write>().request);
   CAF_CHECK_EQUAL(local.deadline_us, op.deadline_us);
   CAF_CHECK(local.epoch == view->id());
   commit(local);
   for (core::member_index m : {1, 2}) {
     auto remote = take(m);
-    CAF_CHECK(remote.verb == replica_verb::write);
-    CAF_CHECK_EQUAL(remote.bytes, "the record");
+    CAF_CHECK(remote.verb() == replica_verb::write);
+    CAF_CHECK_EQUAL(remote.payload(), "the record");
     CAF_CHECK_EQUAL(remote.deadline_us, op.deadline_us);
   }
   CAF_CHECK(client.answers.empty());
@@ -73,11 +73,12 @@ CAF_TEST(the context of the answer covers the write and what its writer saw) {
   core::token seen;
   seen.seen.advance({7, 3});
   seen.stamp = 11;
-  op.context = core::encode_token(seen, {node->token_key, op.keyspace, op.key});
+  op.as<client_put>().context
+    = core::encode_token(seen, {node->token_key, op.keyspace, op.key});
   submit(op);
   auto local = take(0);
-  CAF_CHECK(local.seen.covers(core::dot{7, 3}));
-  CAF_CHECK_EQUAL(local.floor_stamp, 11u);
+  CAF_CHECK(local.as<replica_put>().seen.covers(core::dot{7, 3}));
+  CAF_CHECK_EQUAL(local.as<replica_put>().floor_stamp, 11u);
   commit(local, {5, 1});
   reply(0, local, answer_kind::durable);
   reply(1, take(1), answer_kind::durable);
@@ -95,7 +96,7 @@ CAF_TEST(contexts name requests once all members read that) {
   core::write w;
   w.fresh.id = {5, 1};
   w.fresh.stamp = now_us;
-  w.fresh.request = op.request;
+  w.fresh.request = op.as<client_write>().request;
   core::apply(r, w, core::conflict_policy::siblings);
   std::string bytes;
   core::encode(r, bytes);
@@ -277,7 +278,7 @@ CAF_TEST(a damaged or foreign context is refused and nothing is sent) {
     = core::encode_token(seen, {node->token_key, op.keyspace, "another"});
   for (const auto& context : {std::string("garbage"), sound}) {
     client.answers.clear();
-    op.context = context;
+    op.as<client_put>().context = context;
     submit(op);
     CAF_CHECK(answered(errc::bad_context));
     CAF_CHECK_EQUAL(asked(), 0u);
@@ -303,12 +304,12 @@ CAF_TEST(an unknown keyspace is refused) {
 
 CAF_TEST(a delete and an expiry reach the shard) {
   auto op = put();
-  op.tombstone = true;
-  op.expires_at_ms = 77;
+  op.as<client_put>().tombstone = true;
+  op.as<value_write>().expires_at_ms = 77;
   submit(op);
   auto local = take(0);
-  CAF_CHECK(local.tombstone);
-  CAF_CHECK_EQUAL(local.expires_at_ms, 77u);
+  CAF_CHECK(local.as<replica_put>().tombstone);
+  CAF_CHECK_EQUAL(local.as<replica_put>().expires_at_ms, 77u);
 }
 
 CAF_TEST(answers to requests that are gone find no other request) {

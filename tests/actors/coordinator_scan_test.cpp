@@ -19,8 +19,8 @@ struct fixture : test::coordinator_fixture {
   client_op scan(uint16_t first, const std::string& ks = "default",
                  level at_level = level::quorum) {
     auto op = at(request(client_verb::scan, {}, {}, ks), at_level);
-    op.slot = first;
-    op.max_bytes = 1000;
+    op.as<client_scan>().slot = first;
+    op.as<client_scan>().max_bytes = 1000;
     return op;
   }
   static std::string page(uint32_t next_slot, const std::string& after,
@@ -68,10 +68,10 @@ CAF_TEST(ONE asks this node and answers its page) {
   submit(scan(slot, "default", level::one));
   CAF_CHECK_EQUAL(asked(), 1u);
   auto op = take(0);
-  CAF_CHECK(op.verb == replica_verb::scan);
+  CAF_CHECK(op.verb() == replica_verb::scan);
   CAF_CHECK_EQUAL(op.slot, slot);
-  CAF_CHECK_EQUAL(op.last_slot, 16383u);
-  CAF_CHECK_EQUAL(op.max_bytes, 1000u);
+  CAF_CHECK_EQUAL(op.as<replica_scan>().last_slot, 16383u);
+  CAF_CHECK_EQUAL(op.as<replica_scan>().max_bytes, 1000u);
   auto next = slot + 1u;
   reply(0, op, answer_kind::page, page(next, "", {{"k", x}}));
   CAF_REQUIRE(answered(errc::none));
@@ -104,7 +104,7 @@ CAF_TEST(a value that a home may have replaced and forgotten is read again) {
   for (auto whole : {false, true}) {
     client.answers.clear();
     auto op = scan(slot);
-    op.records = whole;
+    op.as<client_read>().records = whole;
     submit(op);
     auto members = asked_members();
     CAF_REQUIRE_EQUAL(members.size(), 2u);
@@ -116,7 +116,7 @@ CAF_TEST(a value that a home may have replaced and forgotten is read again) {
     CAF_CHECK(client.answers.empty());
     for (auto m : asked_members()) {
       auto read = take(m);
-      CAF_CHECK(read.verb == replica_verb::read);
+      CAF_CHECK(read.verb() == replica_verb::read);
       reply(m, read, answer_kind::record, newest);
     }
     CAF_REQUIRE(answered(errc::none));
@@ -156,25 +156,26 @@ CAF_TEST(a scan ends where the homes change) {
   auto members = asked_members();
   CAF_REQUIRE_EQUAL(members.size(), 2u);
   auto op = take(members[0]);
-  CAF_CHECK_EQUAL(take(members[1]).last_slot, op.last_slot);
-  for (uint32_t s = 0; s <= op.last_slot; ++s)
+  CAF_CHECK_EQUAL(take(members[1]).as<replica_scan>().last_slot,
+                  op.as<replica_scan>().last_slot);
+  for (uint32_t s = 0; s <= op.as<replica_scan>().last_slot; ++s)
     for (auto m : members)
       CAF_REQUIRE(list(s).is_home(m));
-  CAF_REQUIRE(op.last_slot < 16383);
-  auto beyond = list(op.last_slot + 1u);
+  CAF_REQUIRE(op.as<replica_scan>().last_slot < 16383);
+  auto beyond = list(op.as<replica_scan>().last_slot + 1u);
   CAF_CHECK(!(beyond.is_home(members[0]) && beyond.is_home(members[1])));
 }
 
 CAF_TEST(a scan ends at the slot that the client names) {
   auto op = scan(0);
-  op.last_slot = 7;
-  op.value = "prefix";
+  op.as<client_scan>().last_slot = 7;
+  op.as<client_put>().value = "prefix";
   submit(op);
   auto members = asked_members();
   CAF_REQUIRE(!members.empty());
   auto asked = take(members[0]);
-  CAF_CHECK_EQUAL(asked.last_slot, 7u);
-  CAF_CHECK_EQUAL(asked.bytes, "prefix");
+  CAF_CHECK_EQUAL(asked.as<replica_scan>().last_slot, 7u);
+  CAF_CHECK_EQUAL(asked.payload(), "prefix");
 }
 
 CAF_TEST(a home that fails or answers no page is replaced by another) {

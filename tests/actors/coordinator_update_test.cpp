@@ -15,13 +15,14 @@ struct fixture : test::coordinator_fixture {
   client_op append() {
     auto op
       = request(client_verb::put, "k", core::encode({"append", "k", "!"}));
-    op.updates = true;
+    const auto put = op.as<client_put>();
+    op.body = client_mutate{put, put.value, nullptr};
     return op;
   }
   void promise_all() {
     for (const auto& [m, op] :
          {std::pair{0, take(0)}, {1, take(1)}, {2, take(2)}}) {
-      CAF_CHECK(op.verb == replica_verb::prepare);
+      CAF_CHECK(op.verb() == replica_verb::prepare);
       reply(m, op, answer_kind::record, record_of({{7, 1}}));
     }
   }
@@ -65,9 +66,9 @@ CAF_TEST(a replica that misses the proposal gets a hint) {
   reply(1, take(1), answer_kind::durable);
   refuse(2, take(2), errc::connection_lost);
   auto hint = take(0);
-  CAF_CHECK(hint.verb == replica_verb::hint);
-  CAF_CHECK(hint.hint_for == node->newest_view()->at(2).id);
-  CAF_CHECK(take(2).verb == replica_verb::release);
+  CAF_CHECK(hint.verb() == replica_verb::hint);
+  CAF_CHECK(hint.as<missed_write>().hint_for == node->newest_view()->at(2).id);
+  CAF_CHECK(take(2).verb() == replica_verb::release);
 }
 
 CAF_TEST(a failure after the proposal is unknown) {

@@ -79,7 +79,7 @@ inline replica_answers do_ops(model_replica& records, const replica_ops& ops,
   for (const auto& op : ops.ops) {
     replica_answer a;
     a.id = op.id;
-    if (op.verb == replica_verb::read) {
+    if (op.verb() == replica_verb::read) {
       a.kind = answer_kind::record;
       auto i = records.rows.find(op.key);
       if (i != records.rows.end())
@@ -88,7 +88,7 @@ inline replica_answers do_ops(model_replica& records, const replica_ops& ops,
       a.code = errc::outdated;
     } else {
       a.kind = answer_kind::durable;
-      records.merge(op.key, *core::decode_record(op.bytes));
+      records.merge(op.key, *core::decode_record(op.payload()));
     }
     out.answers.push_back(std::move(a));
   }

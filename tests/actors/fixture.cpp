@@ -253,13 +253,46 @@ replica_op node_fixture::operation(replica_verb verb, const std::string& key,
                                    const std::string& ks) {
   replica_op op;
   op.id = ++last_id_;
-  op.verb = verb;
   op.epoch = view->id();
   op.deadline_us = now_us + 1'000'000;
   op.keyspace = core::keyspace_id(ks);
   op.slot = core::slot_of(key, false);
   op.key = key;
-  op.bytes = bytes;
+  switch (verb) {
+    case replica_verb::put:
+      op.emplace<replica_put>().value = bytes;
+      break;
+    case replica_verb::restore:
+      op.emplace<replica_restore>().record = bytes;
+      break;
+    case replica_verb::write:
+      op.emplace<replica_write>().record = bytes;
+      break;
+    case replica_verb::accept:
+      op.emplace<replica_accept>().record = bytes;
+      break;
+    case replica_verb::hint:
+      op.emplace<replica_hint>().record = bytes;
+      break;
+    case replica_verb::scan:
+      op.emplace<replica_scan>().prefix = bytes;
+      break;
+    case replica_verb::forward:
+      op.emplace<replica_forward>().request = bytes;
+      break;
+    case replica_verb::read:
+      op.emplace<replica_read>();
+      break;
+    case replica_verb::mark:
+      op.emplace<replica_mark>();
+      break;
+    case replica_verb::prepare:
+      op.emplace<replica_prepare>();
+      break;
+    case replica_verb::release:
+      op.emplace<replica_release>();
+      break;
+  }
   return op;
 }
 
@@ -268,13 +301,16 @@ client_op node_fixture::request(client_verb verb, const std::string& key,
                                 const std::string& ks) {
   client_op op;
   op.id = ++last_id_;
-  op.verb = verb;
   op.keyspace = core::keyspace_id(ks);
   op.deadline_us = now_us + 1'000'000;
   op.key = key;
-  op.value = value;
-  if (verb == client_verb::put)
-    op.request = {1, last_id_};
+  if (verb == client_verb::put) {
+    auto& put = op.emplace<client_put>();
+    put.value = value;
+    put.request = {1, last_id_};
+  } else if (verb == client_verb::scan) {
+    op.emplace<client_scan>().prefix = value;
+  }
   op.epoch = view->id();
   return op;
 }

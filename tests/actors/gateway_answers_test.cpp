@@ -23,7 +23,7 @@ struct fixture : test::gateway_fixture {
     for (const auto& op : coordinator.ops) {
       client_answer a;
       a.id = op.id;
-      a.verb = op.verb;
+      a.verb = op.verb();
       a.values = {std::string(size, 'x')};
       a.charge = {node->answers, size};
       batch.answers.push_back(std::move(a));

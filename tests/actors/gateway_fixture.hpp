@@ -99,7 +99,7 @@ struct gateway_fixture : node_fixture {
     for (const auto& op : coordinator.ops) {
       client_answer a;
       a.id = op.id;
-      a.verb = op.verb;
+      a.verb = op.verb();
       a.code = code;
       a.values = {"x"};
       result.answers.push_back(std::move(a));

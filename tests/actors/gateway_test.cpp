@@ -20,16 +20,16 @@ CAF_TEST(a put within all limits goes to the coordinator as it was sent) {
   in.set_ttl_ms(500);
   CAF_CHECK_EQUAL(verdict(in), errc::none);
   const auto& op = coordinator.ops[0];
-  CAF_CHECK(op.verb == client_verb::put);
+  CAF_CHECK(op.verb() == client_verb::put);
   CAF_CHECK_EQUAL(op.keyspace, core::keyspace_id("default"));
   CAF_CHECK_EQUAL(op.key, "k");
-  CAF_CHECK_EQUAL(op.value, "v");
-  CAF_CHECK_EQUAL(op.context, "token");
-  CAF_CHECK((op.request == core::request_id{1, 2}));
+  CAF_CHECK_EQUAL(op.payload(), "v");
+  CAF_CHECK_EQUAL(op.as<client_put>().context, "token");
+  CAF_CHECK((op.as<client_write>().request == core::request_id{1, 2}));
   CAF_CHECK(op.level.level == core::consistency_level::number);
   CAF_CHECK_EQUAL(op.level.count, 2u);
-  CAF_CHECK_EQUAL(op.expires_at_ms, now_us / 1000 + 500);
-  CAF_CHECK(!op.forwarded);
+  CAF_CHECK_EQUAL(op.as<value_write>().expires_at_ms, now_us / 1000 + 500);
+  CAF_CHECK(!op.as<client_write>().forwarded);
   CAF_CHECK(op.epoch == view->id());
 }
 
@@ -54,9 +54,9 @@ CAF_TEST(a put says when it was asked for and until when to begin it) {
   in.set_repeated(true);
   CAF_CHECK_EQUAL(verdict(in), errc::none);
   const auto& op = coordinator.ops[0];
-  CAF_CHECK_EQUAL(op.asked_us, now_us - 3'000'000);
-  CAF_CHECK_EQUAL(op.begin_by_us, now_us + 1000);
-  CAF_CHECK(op.repeated);
+  CAF_CHECK_EQUAL(op.as<client_write>().asked_us, now_us - 3'000'000);
+  CAF_CHECK_EQUAL(op.as<client_write>().begin_by_us, now_us + 1000);
+  CAF_CHECK(op.as<client_write>().repeated);
   in.set_begin_by_us(now_us - 1);
   CAF_CHECK_EQUAL(verdict(in), errc::deadline_expired);
 }
@@ -66,26 +66,27 @@ CAF_TEST(a put that is begun late is not newer for it) {
   in.set_asked_us(now_us - 900'000);
   verdict(in);
   // Of clients that do not know how far their clock may be behind.
-  CAF_CHECK_EQUAL(coordinator.ops[0].asked_us, 0u);
+  CAF_CHECK_EQUAL(coordinator.ops[0].as<client_write>().asked_us, 0u);
   in.set_asked_by_us(now_us - 800'000);
   verdict(in);
-  CAF_CHECK_EQUAL(coordinator.ops[0].asked_us, now_us - 800'000);
+  CAF_CHECK_EQUAL(coordinator.ops[0].as<client_write>().asked_us,
+                  now_us - 800'000);
 }
 
 CAF_TEST(a put without a request id is given one of its own) {
   verdict(put());
-  auto first = coordinator.ops[0].request;
+  auto first = coordinator.ops[0].as<client_write>().request;
   verdict(put());
   CAF_CHECK(static_cast<bool>(first));
-  CAF_CHECK(coordinator.ops[0].request != first);
+  CAF_CHECK(coordinator.ops[0].as<client_write>().request != first);
 }
 
 CAF_TEST(a delete carries no value) {
   auto in = put();
   in.set_tombstone(true);
   verdict(in);
-  CAF_CHECK(coordinator.ops[0].tombstone);
-  CAF_CHECK(coordinator.ops[0].value.empty());
+  CAF_CHECK(coordinator.ops[0].as<client_put>().tombstone);
+  CAF_CHECK(coordinator.ops[0].payload().empty());
 }
 
 CAF_TEST(an unknown keyspace is refused) {
@@ -143,7 +144,7 @@ CAF_TEST(setting the clock moves no deadline of who has greeted) {
   in.set_deadline_us(now_us + 5);
   CAF_CHECK_EQUAL(verdict(in), errc::none);
   CAF_CHECK_EQUAL(coordinator.ops[0].deadline_us, now_us + 5);
-  CAF_CHECK_EQUAL(coordinator.ops[0].expires_at_ms,
+  CAF_CHECK_EQUAL(coordinator.ops[0].as<value_write>().expires_at_ms,
                   (now_us + hour_us) / 1000 + 500);
   // Others can only know the date.
   coordinator.ops.clear();
@@ -251,8 +252,8 @@ CAF_TEST(a scan is bounded and starts within the slots) {
   scan.set_after_key("k");
   send(connect(), frame(frame_kind::scan_request, scan));
   CAF_REQUIRE_EQUAL(coordinator.ops.size(), 1u);
-  CAF_CHECK_EQUAL(coordinator.ops[0].slot, 16383u);
-  CAF_CHECK_EQUAL(coordinator.ops[0].max_bytes, 1u);
+  CAF_CHECK_EQUAL(coordinator.ops[0].as<client_scan>().slot, 16383u);
+  CAF_CHECK_EQUAL(coordinator.ops[0].as<client_scan>().max_bytes, 1u);
   CAF_CHECK_EQUAL(coordinator.ops[0].key, "k");
 }
 

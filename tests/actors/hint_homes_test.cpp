@@ -29,7 +29,7 @@ struct fixture : test::shard_fixture {
   void keep_hint(core::member_index target, const std::string& ks,
                  const std::string& key, const std::string& record) {
     auto op = operation(replica_verb::hint, key, record, ks);
-    op.hint_for = view->at(target).id;
+    op.as<missed_write>().hint_for = view->at(target).id;
     ask({op});
     flush_all();
     CAF_REQUIRE_EQUAL(asker.answers.size(), 1u);
@@ -66,7 +66,7 @@ struct fixture : test::shard_fixture {
   void answer(core::member_index m) {
     replica_answers batch{m, {}};
     for (auto& op : std::exchange(links[m]->ops, {})) {
-      CAF_CHECK(op.verb == replica_verb::write);
+      CAF_CHECK(op.verb() == replica_verb::write);
       CAF_CHECK(op.epoch == view->id());
       auto refuses = refusing.count(m) > 0;
       if (!refuses)

@@ -71,9 +71,9 @@ CAF_TEST(a member that is back is written what was kept for it) {
   keep_hints(3);
   member_up();
   CAF_REQUIRE_EQUAL(link.ops.size(), 3u);
-  CAF_CHECK(link.ops[0].verb == replica_verb::write);
+  CAF_CHECK(link.ops[0].verb() == replica_verb::write);
   CAF_CHECK_EQUAL(link.ops[0].key, "k0");
-  CAF_CHECK_EQUAL(link.ops[0].bytes, "record");
+  CAF_CHECK_EQUAL(link.ops[0].payload(), "record");
   CAF_CHECK_EQUAL(shard.hints.size(), 3u);
   answer(answer_kind::durable);
   CAF_CHECK(shard.hints.empty());

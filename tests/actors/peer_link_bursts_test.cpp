@@ -79,11 +79,11 @@ CAF_TEST(a put of the peer goes to a coordinator as forwarded) {
   receive(frame_kind::forward, forward("k"));
   CAF_REQUIRE_EQUAL(coordinator.ops.size(), 1u);
   const auto& op = coordinator.ops[0];
-  CAF_CHECK(op.forwarded);
+  CAF_CHECK(op.as<client_write>().forwarded);
   CAF_CHECK_EQUAL(op.key, "k");
-  CAF_CHECK_EQUAL(op.value, "v");
+  CAF_CHECK_EQUAL(op.payload(), "v");
   CAF_CHECK_EQUAL(op.deadline_us, now_us + 1000);
-  CAF_CHECK((op.request == core::request_id{1, 0}));
+  CAF_CHECK((op.as<client_write>().request == core::request_id{1, 0}));
   CAF_CHECK(op.level.level == core::consistency_level::quorum);
   client_answers out;
   out.answers.emplace_back();
@@ -102,7 +102,7 @@ CAF_TEST(a put of the peer is as old as it is there) {
   put.mutable_put()->set_asked_us(now_us - 700);
   receive(frame_kind::forward, put);
   CAF_REQUIRE_EQUAL(coordinator.ops.size(), 1u);
-  CAF_CHECK_EQUAL(coordinator.ops[0].asked_us, now_us - 700);
+  CAF_CHECK_EQUAL(coordinator.ops[0].as<client_write>().asked_us, now_us - 700);
 }
 
 CAF_TEST(a put of the peer that makes no sense is refused) {

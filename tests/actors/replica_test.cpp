@@ -33,7 +33,7 @@ struct fixture : test::node_fixture {
   replica_op scan() {
     auto op = operation(replica_verb::scan, {});
     op.slot = 5000;
-    op.last_slot = 16383;
+    op.as<replica_scan>().last_slot = 16383;
     return op;
   }
   void ask(std::vector<replica_op> ops) {
@@ -121,10 +121,10 @@ CAF_TEST(a scan is stale if homes of one of its slots have changed) {
   };
   while (changed(op.slot))
     ++op.slot;
-  op.last_slot = op.slot;
+  op.as<replica_scan>().last_slot = op.slot;
   CAF_CHECK_EQUAL(verdict(op), errc::none);
-  while (!changed(op.last_slot))
-    ++op.last_slot;
+  while (!changed(op.as<replica_scan>().last_slot))
+    ++op.as<replica_scan>().last_slot;
   CAF_CHECK_EQUAL(verdict(op), errc::stale_epoch);
 }
 
@@ -228,11 +228,11 @@ CAF_TEST(a slot of which this node is no home is refused) {
 CAF_TEST(a scan needs slots in order and may start without a key) {
   CAF_CHECK_EQUAL(verdict(scan()), errc::none);
   auto op = scan();
-  op.last_slot = op.slot;
+  op.as<replica_scan>().last_slot = op.slot;
   CAF_CHECK_EQUAL(verdict(op), errc::none);
-  op.last_slot = static_cast<uint16_t>(op.slot - 1);
+  op.as<replica_scan>().last_slot = static_cast<uint16_t>(op.slot - 1);
   CAF_CHECK_EQUAL(verdict(op), errc::bad_message);
-  op.last_slot = 16384;
+  op.as<replica_scan>().last_slot = 16384;
   CAF_CHECK_EQUAL(verdict(op), errc::bad_message);
 }
 

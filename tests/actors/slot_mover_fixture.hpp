@@ -65,9 +65,9 @@ struct mover_fixture : node_fixture {
   }
   /// Every slot has one record, named after its keyspace and slot.
   replica_answer page_of(const replica_op& op, core::member_index from) {
-    CAF_REQUIRE(op.verb == replica_verb::scan);
+    CAF_REQUIRE(op.verb() == replica_verb::scan);
     CAF_REQUIRE(op.background);
-    CAF_REQUIRE_EQUAL(op.slot, op.last_slot);
+    CAF_REQUIRE_EQUAL(op.slot, op.as<replica_scan>().last_slot);
     CAF_REQUIRE(op.epoch == view->id());
     read_from[{op.keyspace, op.slot}].insert(from);
     std::string rows;
@@ -80,7 +80,7 @@ struct mover_fixture : node_fixture {
     return a;
   }
   replica_answer stored(const replica_op& op) {
-    CAF_REQUIRE(op.verb == replica_verb::write);
+    CAF_REQUIRE(op.verb() == replica_verb::write);
     written.emplace(op.keyspace, op.slot);
     replica_answer a;
     a.kind = answer_kind::durable;

@@ -21,7 +21,7 @@ CAF_TEST(a read that its client gave up is not done) {
 CAF_TEST(a read that expires while it waits for the flush sends no record) {
   put("k");
   auto op = operation(replica_verb::read, "k");
-  op.flushed = true;
+  op.as<replica_read>().flushed = true;
   ask({op});
   CAF_CHECK(asker.answers.empty());
   now_us = op.deadline_us + 1;
@@ -45,7 +45,7 @@ CAF_TEST(records beyond what the node may hold are refused) {
   CAF_CHECK(asker.answers[2].kind == answer_kind::record);
   CAF_CHECK_EQUAL(node->counters.answers_refused, 1u);
   auto scan = operation(replica_verb::scan, {});
-  scan.max_bytes = 140;
+  scan.as<replica_scan>().max_bytes = 140;
   ask({scan});
   CAF_CHECK(refused(errc::overloaded));
   // Who has taken the record makes room.

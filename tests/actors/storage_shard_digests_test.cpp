@@ -14,8 +14,8 @@ struct fixture : test::shard_fixture {
   /// A read that may be answered by a digest above `above` bytes.
   replica_op digest_read(const std::string& key, uint32_t above) {
     auto op = operation(replica_verb::read, key);
-    op.digest_number = core::version_hash_number;
-    op.digest_above = above;
+    op.as<replica_read>().digest_number = core::version_hash_number;
+    op.as<replica_read>().digest_above = above;
     return op;
   }
   const replica_answer& answer_to(const replica_op& op) {
@@ -65,7 +65,7 @@ CAF_TEST(who does not name our hash gets the record) {
   put("k", std::string(100, 'v'));
   for (uint32_t number : {0u, core::version_hash_number + 1}) {
     auto op = digest_read("k", 1);
-    op.digest_number = number;
+    op.as<replica_read>().digest_number = number;
     const auto& a = answer_to(op);
     CAF_CHECK(a.kind == answer_kind::record);
     CAF_CHECK(!a.bytes.empty());
@@ -81,7 +81,7 @@ CAF_TEST(what is not there has no digest) {
 CAF_TEST(a digest of what is on disk waits for the flush) {
   put("k", std::string(100, 'v'));
   auto op = digest_read("k", 1);
-  op.flushed = true;
+  op.as<replica_read>().flushed = true;
   ask({op});
   CAF_CHECK(asker.answers.empty());
   flush_all();
@@ -93,7 +93,7 @@ CAF_TEST(a digest of what is on disk waits for the flush) {
 CAF_TEST(a digest that waits beyond its deadline tells nothing) {
   put("k", std::string(100, 'v'));
   auto op = digest_read("k", 1);
-  op.flushed = true;
+  op.as<replica_read>().flushed = true;
   ask({op});
   now_us = op.deadline_us + 1;
   flush_all();

@@ -113,7 +113,7 @@ CAF_TEST(a put that waits behind a renewal gets a new dot) {
 CAF_TEST(the context of a client that has seen more of us ends nothing) {
   auto before = incarnation();
   auto op = operation(replica_verb::put, "k");
-  op.seen.advance({before, 1000});
+  op.as<replica_put>().seen.advance({before, 1000});
   ask({op});
   CAF_CHECK(!gave_dot_of(before));
 }

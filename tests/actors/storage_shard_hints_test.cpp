@@ -18,7 +18,7 @@ struct fixture : test::shard_fixture {
   }
   replica_op hint(const std::string& key, const std::string& record) {
     auto op = operation(replica_verb::hint, key, record);
-    op.hint_for = target();
+    op.as<missed_write>().hint_for = target();
     return op;
   }
   hint_page page(const std::string& after = {}, uint32_t max_bytes = 1 << 20) {
@@ -73,7 +73,7 @@ CAF_TEST(a hint is acknowledged after its flush and survives a crash) {
 
 CAF_TEST(of old hints those go that a home has and those stay that none may) {
   auto own = operation(replica_verb::put, "own", "v");
-  own.absent = {target()};
+  own.as<local_write>().absent = {target()};
   ask({own, hint("k", foreign({7, 1}))});
   flush_all();
   pass_ms(config.hint_age_ms + 1);
@@ -97,7 +97,7 @@ CAF_TEST(hints of one key are merged and are no record of this node) {
 
 CAF_TEST(a home keeps its own record with a put that others cannot take) {
   auto op = operation(replica_verb::put, "k", "v");
-  op.absent = {target()};
+  op.as<local_write>().absent = {target()};
   ask({op});
   auto found = page();
   CAF_REQUIRE_EQUAL(found.rows.size(), 1u);
@@ -108,7 +108,7 @@ CAF_TEST(a home keeps its own record with a put that others cannot take) {
 
 CAF_TEST(a home that cannot read its record goes on owing it) {
   auto op = operation(replica_verb::put, "k", "v");
-  op.absent = {target()};
+  op.as<local_write>().absent = {target()};
   ask({op});
   engine->fail_reads(1);
   CAF_CHECK(page().rows.empty());
@@ -121,7 +121,7 @@ CAF_TEST(pages of the records of a home are bounded and complete) {
   for (size_t i = 0; i < n; ++i) {
     auto op = operation(replica_verb::put, "k" + std::to_string(i),
                         std::string(1000, 'v'));
-    op.absent = {target()};
+    op.as<local_write>().absent = {target()};
     ask({op});
   }
   std::set<std::string> keys;
@@ -152,8 +152,8 @@ CAF_TEST(only a hint that has not changed is forgotten) {
 CAF_TEST(a parking incarnation ends when something was handed over) {
   auto parked = [this] {
     auto op = operation(replica_verb::put, "k", "v");
-    op.parked = true;
-    op.absent = {target(1), target(2)};
+    op.as<local_write>().parked = true;
+    op.as<local_write>().absent = {target(1), target(2)};
     ask({op});
     CAF_REQUIRE(!asker.answers.empty());
     CAF_REQUIRE(asker.answers[0].kind == answer_kind::committed);
@@ -181,7 +181,7 @@ CAF_TEST(beyond the limit a record is refused and a marker marks the slot) {
 
 CAF_TEST(a mark goes once it is older than what was found equal) {
   auto mark = operation(replica_verb::mark, "k");
-  mark.hint_for = target();
+  mark.as<missed_write>().hint_for = target();
   ask({mark});
   CAF_REQUIRE_EQUAL(node->repair_marks.load(), 1u);
   auto list = marks();

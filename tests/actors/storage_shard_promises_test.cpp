@@ -14,10 +14,12 @@ struct fixture : test::shard_fixture {
   /// Sends an operation of the executor's only round, and flushes.
   void run(replica_verb verb, uint64_t executor, uint64_t ballot) {
     auto op = operation(verb, "k");
-    op.id = op.executor = op.round = executor;
-    op.ballot = ballot;
+    op.id = op.as<round_step>().round = executor;
+    if (auto* body = op.find<replica_prepare>())
+      body->executor = executor;
+    op.as<round_step>().ballot = ballot;
     if (verb == replica_verb::accept)
-      op.bytes = foreign({core::update_incarnation, ballot + executor});
+      op.payload() = foreign({core::update_incarnation, ballot + executor});
     ask({op});
     CAF_CHECK(verb != replica_verb::prepare || ballot == 0
               || !promised(executor));

@@ -27,9 +27,9 @@ struct fixture : test::trees_fixture {
   void write(const std::string& key, bool tombstone = false,
              uint64_t expires_at_ms = 0, const std::string& ks = "default") {
     auto op = operation(replica_verb::put, key, tombstone ? "" : "v", ks);
-    op.tombstone = tombstone;
-    op.expires_at_ms = expires_at_ms;
-    op.seen = seen;
+    op.as<replica_put>().tombstone = tombstone;
+    op.as<replica_put>().expires_at_ms = expires_at_ms;
+    op.as<replica_put>().seen = seen;
     ask({op});
     CAF_REQUIRE(!asker.answers.empty());
     CAF_REQUIRE(asker.answers[0].kind == answer_kind::committed);
@@ -66,7 +66,7 @@ struct fixture : test::trees_fixture {
     core::encode(r, bytes);
     auto op = operation(replica_verb::write, key, bytes);
     op.background = true;
-    op.watermark_ms = watermark_ms;
+    op.as<record_transfer>().watermark_ms = watermark_ms;
     // Answers to what came before.
     flush_everything();
     ask({op});
@@ -298,14 +298,15 @@ CAF_TEST(the age of the oldest hint is told once it outlives a crash) {
   CAF_CHECK_EQUAL(told(), now_ms());
   auto since = now_ms();
   auto op = operation(replica_verb::hint, "k", foreign({7, 1}));
-  op.hint_for = view->at(1).id;
+  op.as<missed_write>().hint_for = view->at(1).id;
   ask({op});
   flush_everything();
   pass_ms(5'000);
   tick(2);
   CAF_CHECK_EQUAL(told(), since);
   auto reply
-    = self->request(shard, caf::infinite, hint_query{op.hint_for, {}, 1'000});
+    = self->request(shard, caf::infinite,
+                    hint_query{op.as<missed_write>().hint_for, {}, 1'000});
   sched.run();
   hint_page page;
   reply.receive(
@@ -316,8 +317,8 @@ CAF_TEST(the age of the oldest hint is told once it outlives a crash) {
       CAF_FAIL(sys.render(err));
     });
   CAF_REQUIRE_EQUAL(page.rows.size(), 1u);
-  tell(shard,
-       hint_removal{op.hint_for, {{page.rows[0].row, page.rows[0].version}}});
+  tell(shard, hint_removal{op.as<missed_write>().hint_for,
+                           {{page.rows[0].row, page.rows[0].version}}});
   tick(5);
   CAF_CHECK_EQUAL(told(), since);
   flush_everything();

@@ -17,9 +17,9 @@ struct fixture : test::shard_fixture {
   /// A put that has seen all that is there, as a read-modify-write has.
   replica_op next(const std::string& value) {
     auto op = operation(replica_verb::put, "k", value, ks);
-    op.request = {1, ++requests};
-    op.asked_us = now_us;
-    op.seen = seen;
+    op.as<local_write>().request = {1, ++requests};
+    op.as<replica_put>().asked_us = now_us;
+    op.as<replica_put>().seen = seen;
     return op;
   }
   void put_next(const std::string& value) {
@@ -35,7 +35,7 @@ struct fixture : test::shard_fixture {
   }
   replica_op again(replica_op op) {
     op.id += 1000;
-    op.repeated = true;
+    op.as<replica_put>().repeated = true;
     op.deadline_us = now_us + 1'000'000;
     return op;
   }
@@ -56,13 +56,13 @@ CAF_TEST_FIXTURE_SCOPE(storage_shard_repeated_tests, fixture)
 
 CAF_TEST(a put that its sender may have taken elsewhere is not begun) {
   auto op = next("late");
-  op.begin_by_us = now_us;
+  op.as<local_write>().begin_by_us = now_us;
   pass_ms(1);
   ask({op});
   CAF_CHECK(refused(errc::deadline_expired));
   CAF_CHECK(!asker.answers[0].text.empty());
   CAF_CHECK_EQUAL(read("k"), "none");
-  op.begin_by_us = now_us;
+  op.as<local_write>().begin_by_us = now_us;
   ask({op});
   CAF_CHECK_EQUAL(read("k"), "late");
 }
@@ -82,8 +82,9 @@ CAF_TEST(a repeated put that its record has forgotten is not executed again) {
 CAF_TEST(a copy of what a writer has replaced is known by its request) {
   auto op = next("old");
   auto later = next("later");
-  later.seen.add({77, 1});
-  later.seen_requests = {{op.request, {77, 1}, now_us, false}};
+  later.as<replica_put>().seen.add({77, 1});
+  later.as<replica_put>().seen_requests
+    = {{op.as<local_write>().request, {77, 1}, now_us, false}};
   ask({later});
   CAF_CHECK(asker.answers.front().kind == answer_kind::committed);
   ask({again(op)});
@@ -92,8 +93,9 @@ CAF_TEST(a copy of what a writer has replaced is known by its request) {
   CAF_CHECK_EQUAL(read("k"), "later");
   // A client that sends its own request again, with what it has led to.
   auto twice = again(later);
-  twice.seen_requests.push_back({later.request, {78, 1}, now_us, false});
-  twice.seen.add({78, 1});
+  twice.as<replica_put>().seen_requests.push_back(
+    {later.as<local_write>().request, {78, 1}, now_us, false});
+  twice.as<replica_put>().seen.add({78, 1});
   ask({twice});
   CAF_CHECK(asker.answers.front().kind == answer_kind::committed);
   CAF_CHECK_EQUAL(read("k"), "later");
@@ -112,7 +114,7 @@ CAF_TEST(a restart does not bring back what was replaced before it) {
   core::write w;
   w.fresh.id = {77, 1};
   w.fresh.stamp = 1;
-  w.fresh.request = op.request;
+  w.fresh.request = op.as<local_write>().request;
   w.fresh.value = "old";
   core::apply(other, w, core::conflict_policy::siblings);
   std::string bytes;
@@ -168,7 +170,7 @@ CAF_TEST(where the last write wins a late put comes when it was asked for) {
 CAF_TEST(a late put follows what was written just before it was asked for) {
   ks = "lww";
   auto first = next("first");
-  first.floor_stamp = now_us + 50'000;
+  first.as<replica_put>().floor_stamp = now_us + 50'000;
   ask({first});
   auto op = next("second");
   pass_ms(config.put_patience_us / 1000);
@@ -182,7 +184,7 @@ CAF_TEST(a value that is there already is no sibling of itself) {
   CAF_CHECK_EQUAL(value(), "v");
   // One that expires does not take the place of one that stays.
   auto op = operation(replica_verb::put, "k", "v", ks);
-  op.expires_at_ms = now_us / 1000 + 60'000;
+  op.as<replica_put>().expires_at_ms = now_us / 1000 + 60'000;
   ask({op});
   CAF_CHECK_EQUAL(value(), "");
 }
@@ -190,13 +192,13 @@ CAF_TEST(a value that is there already is no sibling of itself) {
 CAF_TEST(a stamp ahead of time does not tell whether a repeated put is old) {
   ks = "lww";
   auto ahead = next("ahead");
-  ahead.floor_stamp = now_us + 3'600'000'000;
+  ahead.as<replica_put>().floor_stamp = now_us + 3'600'000'000;
   ask({ahead});
   auto op = next("new");
   ask({again(op)});
   CAF_CHECK(refused(errc::unavailable));
   CAF_CHECK_EQUAL(value(), "ahead");
-  op.floor_stamp = ahead.floor_stamp + 1;
+  op.as<replica_put>().floor_stamp = ahead.as<replica_put>().floor_stamp + 1;
   ask({again(op)});
   CAF_CHECK_EQUAL(value(), "new");
   // One that was not repeated replaces it, however long it took.
@@ -238,7 +240,7 @@ CAF_TEST(what has expired or was deleted is no sibling of what comes after) {
   node->clocks.judge({0, 1, 2}, 0);
   for (auto i = 0; i < 4; ++i) {
     auto op = operation(replica_verb::put, "k", "short");
-    op.expires_at_ms = now_us / 1000 + 1000;
+    op.as<replica_put>().expires_at_ms = now_us / 1000 + 1000;
     ask({op});
     CAF_CHECK(asker.answers.front().kind == answer_kind::committed);
     pass_ms(600'000);

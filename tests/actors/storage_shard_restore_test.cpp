@@ -15,10 +15,9 @@ struct fixture : test::shard_fixture {
   /// Whether it is committed.
   bool restore(const std::string& record, const std::string& ks = "default",
                bool revives = true) {
-    auto op = operation(replica_verb::put, "k", record, ks);
-    op.restores = true;
-    op.revives = revives;
-    op.request = {1, op.id << 8};
+    auto op = operation(replica_verb::restore, "k", record, ks);
+    op.as<replica_restore>().revives = revives;
+    op.as<local_write>().request = {1, op.id << 8};
     ask({op});
     return !asker.answers.empty()
            && asker.answers.front().kind == answer_kind::committed;
@@ -45,7 +44,7 @@ CAF_TEST(a record comes back with its versions and a stamp of now) {
   CAF_CHECK(r.siblings.front().stamp < node->date_us());
   // A context from before is good.
   auto op = operation(replica_verb::put, "k", "next");
-  op.seen.advance({77, 3});
+  op.as<replica_put>().seen.advance({77, 3});
   ask({op});
   CAF_CHECK_EQUAL(read("k"), "next");
 }
@@ -76,8 +75,8 @@ CAF_TEST(what was deleted since comes back if that is wanted) {
   auto record = foreign({77, 3}, "kept");
   CAF_REQUIRE(restore(record));
   auto op = operation(replica_verb::put, "k", "");
-  op.tombstone = true;
-  op.seen.advance({77, 3});
+  op.as<replica_put>().tombstone = true;
+  op.as<replica_put>().seen.advance({77, 3});
   ask({op});
   CAF_CHECK_EQUAL(read("k"), "");
   CAF_REQUIRE(restore(record, "default", false));
@@ -106,8 +105,8 @@ CAF_TEST(what an emptied keyspace had comes back) {
 }
 
 CAF_TEST(a fallback does not restore) {
-  auto op = operation(replica_verb::put, "k", foreign({77, 3}));
-  op.restores = op.parked = true;
+  auto op = operation(replica_verb::restore, "k", foreign({77, 3}));
+  op.as<local_write>().parked = true;
   ask({op});
   CAF_CHECK(refused(errc::unavailable));
 }

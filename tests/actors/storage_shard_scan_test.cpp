@@ -22,8 +22,8 @@ struct fixture : test::shard_fixture {
                        uint32_t max_bytes) {
     auto op = operation(replica_verb::scan, after, prefix, ks);
     op.slot = slot;
-    op.last_slot = last;
-    op.max_bytes = max_bytes;
+    op.as<replica_scan>().last_slot = last;
+    op.as<replica_scan>().max_bytes = max_bytes;
     ask({op});
     CAF_REQUIRE_EQUAL(asker.answers.size(), 1u);
     CAF_REQUIRE(asker.answers[0].kind == answer_kind::page);
@@ -164,9 +164,9 @@ CAF_TEST(a page ends where the shard ends) {
 
 CAF_TEST(a page sees what was written before it in the same batch) {
   auto op = operation(replica_verb::scan, {});
-  op.last_slot = 16383;
+  op.as<replica_scan>().last_slot = 16383;
   op.slot = core::slot_of("k", false);
-  op.max_bytes = 1000;
+  op.as<replica_scan>().max_bytes = 1000;
   ask({op, operation(replica_verb::put, "k", "v")});
   CAF_REQUIRE_EQUAL(asker.answers.size(), 2u);
   for (const auto& a : asker.answers)

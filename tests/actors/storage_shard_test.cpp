@@ -90,7 +90,7 @@ CAF_TEST(a plain read sees what is not on disk yet) {
 CAF_TEST(a read of what is on disk waits for the flush of that key) {
   put("k", "v");
   auto op = operation(replica_verb::read, "k");
-  op.flushed = true;
+  op.as<replica_read>().flushed = true;
   ask({op});
   CAF_CHECK(asker.answers.empty());
   flush_all();
@@ -105,12 +105,12 @@ CAF_TEST(a read of what is on disk waits for the last write of the key) {
   put("k", "v1");
   put("k", "v2");
   auto op = operation(replica_verb::read, "k");
-  op.flushed = true;
+  op.as<replica_read>().flushed = true;
   ask({op});
   flush(flusher, 0);
   // One that comes after the first flush waits likewise.
   auto later = operation(replica_verb::read, "k");
-  later.flushed = true;
+  later.as<replica_read>().flushed = true;
   tell(shard, replica_ops{asker.handle, {later}});
   for (const auto& a : asker.answers)
     CAF_CHECK(a.kind != answer_kind::record);
@@ -125,9 +125,9 @@ CAF_TEST(a read of what is on disk is not held up by other keys) {
   flush_all();
   put("other");
   auto op = operation(replica_verb::read, "k");
-  op.flushed = true;
+  op.as<replica_read>().flushed = true;
   auto absent = operation(replica_verb::read, "absent");
-  absent.flushed = true;
+  absent.as<replica_read>().flushed = true;
   ask({op, absent});
   CAF_CHECK_EQUAL(asker.answers.size(), 2u);
 }
@@ -166,7 +166,7 @@ CAF_TEST(a dot of a failed commit is never given again) {
 
 CAF_TEST(a retry with the same request id gets the same dot) {
   auto op = operation(replica_verb::put, "k", "v");
-  op.request = {1, 2};
+  op.as<local_write>().request = {1, 2};
   ask({op});
   CAF_REQUIRE_EQUAL(asker.answers.size(), 1u);
   auto first = asker.answers[0];
@@ -190,7 +190,7 @@ CAF_TEST(a retry with the same request id gets the same dot) {
 
 CAF_TEST(a request that comes twice in one batch is executed once) {
   auto op = operation(replica_verb::put, "k", "v");
-  op.request = {1, 2};
+  op.as<local_write>().request = {1, 2};
   auto twin = op;
   ++twin.id;
   ask({op, twin});
@@ -248,7 +248,7 @@ CAF_TEST(as many siblings as allowed refuse one more until one is replaced) {
   put("k", "third");
   CAF_CHECK(refused(errc::too_many_siblings));
   auto op = operation(replica_verb::put, "k", "merged");
-  op.seen.add(first);
+  op.as<replica_put>().seen.add(first);
   ask({op});
   CAF_REQUIRE_EQUAL(asker.answers.size(), 1u);
   CAF_CHECK(asker.answers[0].kind == answer_kind::committed);
@@ -271,7 +271,7 @@ CAF_TEST(under lww there are no siblings to be too many) {
 
 CAF_TEST(a put that comes late does not win over what was written meanwhile) {
   auto late = operation(replica_verb::put, "k", "old", "lww");
-  late.asked_us = now_us;
+  late.as<replica_put>().asked_us = now_us;
   now_us += 300'000;
   auto meanwhile = operation(replica_verb::put, "k", "new", "lww");
   ask({meanwhile});
@@ -290,7 +290,7 @@ CAF_TEST(a stamp of the far future is exceeded and keeps no key from writes) {
   constexpr uint64_t year_us = 366ull * 86'400 * 1'000'000;
   auto stamp = [&](const std::string& key, uint64_t floor) {
     auto op = operation(replica_verb::put, key, "v", "lww");
-    op.floor_stamp = floor;
+    op.as<replica_put>().floor_stamp = floor;
     ask({op});
     CAF_REQUIRE(!asker.answers.empty());
     CAF_REQUIRE(asker.answers[0].kind == answer_kind::committed);

@@ -36,9 +36,10 @@ struct random_run : test::slots_fixture {
     auto op = merged ? operation(replica_verb::write, key,
                                  foreign({1 + random() % 5, ++counter}))
                      : operation(replica_verb::put, key, "v");
-    op.tombstone = !merged && random() % 4 == 0;
+    if (!merged)
+      op.as<replica_put>().tombstone = random() % 4 == 0;
     if (!merged && random() % 2 == 0)
-      op.request = {1, 1 + random() % 50};
+      op.as<local_write>().request = {1, 1 + random() % 50};
     return in_slot(op, slot);
   }
   void write() {
@@ -161,11 +162,11 @@ CAF_TEST(a batch that fails leaves no trace) {
 
 CAF_TEST(hints are no records of a tree) {
   auto op = in_slot(operation(replica_verb::hint, "k", foreign({7, 1})), 1);
-  op.hint_for = view->at(1).id;
+  op.as<missed_write>().hint_for = view->at(1).id;
   ask({op});
   auto parked = in_slot(operation(replica_verb::put, "k", "v"), 1);
-  parked.parked = true;
-  parked.absent = {view->at(1).id};
+  parked.as<local_write>().parked = true;
+  parked.as<local_write>().absent = {view->at(1).id};
   ask({parked});
   CAF_CHECK_EQUAL(root(1).keys, 0u);
 }

@@ -25,7 +25,7 @@ struct fixture : test::trees_fixture {
       ops.push_back(operation(replica_verb::put, "key " + std::to_string(i),
                               std::string(value_bytes, 'v')));
       ops.back().slot = slot;
-      ops.back().request = {1, i + 1};
+      ops.back().as<local_write>().request = {1, i + 1};
     }
     ask(std::move(ops));
     flush_everything();

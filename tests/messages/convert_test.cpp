@@ -18,21 +18,37 @@ namespace {
 replica_op some_op(replica_verb verb) {
   replica_op op;
   op.id = 11;
-  op.verb = verb;
   op.epoch = {2, 3};
   op.deadline_us = 1'700'000'000'000'000;
   op.keyspace = 0xfedcba98;
   op.slot = 16383;
-  op.flushed = true;
-  op.digest_number = 3;
-  op.digest_above = 1024;
-  op.hint_for = {8, 9};
   op.key = std::string("k\0y", 3);
-  op.bytes = "record";
-  op.last_slot = 16383;
-  op.max_bytes = 77;
   op.background = true;
-  op.watermark_ms = 1'700'000'000'000;
+  const std::string record = "record";
+  const round_step step{5, 6, {{1, 2}}};
+  const record_transfer transfer{record, 1'700'000'000'000, {{{8, 9}, 12}}};
+  switch (verb) {
+    case replica_verb::write:
+      op.body = replica_write{transfer};
+      break;
+    case replica_verb::scan:
+      op.body = replica_scan{record, 16383, 77};
+      break;
+    case replica_verb::hint:
+      op.body = replica_hint{{{8, 9}}, record};
+      break;
+    case replica_verb::prepare:
+      op.body = replica_prepare{step, 7};
+      break;
+    case replica_verb::accept:
+      op.body = replica_accept{step, transfer, true};
+      break;
+    case replica_verb::release:
+      op.body = replica_release{step};
+      break;
+    default:
+      op.body = replica_read{true, 3, 1024};
+  }
   return op;
 }
 
@@ -49,26 +65,36 @@ bool travel(const replica_op& op, replica_op& out) {
 
 CAF_TEST(an operation means the same at the peer) {
   for (auto verb : {replica_verb::write, replica_verb::read, replica_verb::scan,
-                    replica_verb::hint}) {
+                    replica_verb::hint, replica_verb::prepare,
+                    replica_verb::accept, replica_verb::release}) {
     auto op = some_op(verb);
     replica_op copy;
     CAF_REQUIRE(travel(op, copy));
     CAF_CHECK_EQUAL(copy.id, op.id);
-    CAF_CHECK(copy.verb == verb);
+    CAF_CHECK(copy.verb() == verb);
     CAF_CHECK(copy.epoch == op.epoch);
     CAF_CHECK_EQUAL(copy.deadline_us, op.deadline_us);
     CAF_CHECK_EQUAL(copy.keyspace, op.keyspace);
     CAF_CHECK_EQUAL(copy.slot, op.slot);
-    CAF_CHECK_EQUAL(copy.flushed, op.flushed);
-    CAF_CHECK_EQUAL(copy.digest_number, op.digest_number);
-    CAF_CHECK_EQUAL(copy.digest_above, op.digest_above);
-    CAF_CHECK(copy.hint_for == op.hint_for);
     CAF_CHECK_EQUAL(copy.key, op.key);
-    CAF_CHECK_EQUAL(copy.bytes, op.bytes);
-    CAF_CHECK_EQUAL(copy.last_slot, op.last_slot);
-    CAF_CHECK_EQUAL(copy.max_bytes, op.max_bytes);
-    CAF_CHECK_EQUAL(copy.background, op.background);
-    CAF_CHECK_EQUAL(copy.watermark_ms, op.watermark_ms);
+    CAF_CHECK(copy.payload() == op.payload());
+    CAF_CHECK(copy.background);
+    if (const auto* x = copy.find<replica_read>())
+      CAF_CHECK(x->flushed && x->digest_number == 3 && x->digest_above == 1024);
+    if (const auto* x = copy.find<replica_scan>())
+      CAF_CHECK(x->last_slot == 16383 && x->max_bytes == 77);
+    if (const auto* x = copy.find<replica_hint>())
+      CAF_CHECK(x->hint_for == op.as<replica_hint>().hint_for);
+    if (const auto* x = copy.find<replica_prepare>())
+      CAF_CHECK_EQUAL(x->executor, 7u);
+    if (const auto* x = copy.find<replica_accept>())
+      CAF_CHECK(x->uses_reserve);
+    if (const auto* x = copy.find<round_step>())
+      CAF_CHECK(x->ballot == 5 && x->round == 6
+                && x->requests == op.as<round_step>().requests);
+    if (const auto* x = copy.find<record_transfer>())
+      CAF_CHECK(x->watermark_ms == 1'700'000'000'000
+                && x->hand_on == op.as<record_transfer>().hand_on);
   }
 }
 
@@ -175,13 +201,13 @@ CAF_TEST(numbers of a newer peer are never taken for a success) {
 CAF_TEST(a forwarded put keeps all that a home needs to coordinate it) {
   client_op op;
   op.key = "key";
-  op.value = "value";
-  op.context = "context";
-  op.request = {1, 2};
-  op.tombstone = true;
+  op.emplace<client_put>().value = std::string{"value"};
+  op.as<client_put>().context = "context";
+  op.as<client_write>().request = {1, 2};
+  op.as<client_put>().tombstone = true;
   op.deadline_us = 99;
   op.level = {core::consistency_level::number, 2};
-  op.expires_at_ms = 77;
+  op.as<value_write>().expires_at_ms = 77;
   op.epoch = {4, 5};
   core::keyspace ks;
   ks.name = "lww";
