@@ -28,22 +28,23 @@ void watch_disk(node_context& node, const std::string& directory,
   auto lost_path = directory + "/" + storage::lost_file;
   for (const auto& path : {doubt_path, lost_path})
     if (storage::file_exists(path)) {
-      node.disk_lost = true;
-      node.doubted_since_us = node.wall_us();
+      node.disk.lost = true;
+      node.disk.doubted_since_us = node.wall_us();
       spdlog::error("node answers no reads until it has all that the other "
                     "homes of its slots have: {} says that its data directory "
                     "may lack data",
                     path);
     }
-  node.on_disk_doubted = [doubt_path](const std::string& why) {
+  node.hooks.on_disk_doubted = [doubt_path](const std::string& why) {
     note(doubt_path, why);
   };
-  node.on_disk_lost = [lost_path, lost = std::move(lost)](const auto& why) {
-    note(lost_path, why);
-    if (lost)
-      lost(why);
-  };
-  node.on_disk_whole = [doubt_path, lost_path] {
+  node.hooks.on_disk_lost
+    = [lost_path, lost = std::move(lost)](const auto& why) {
+        note(lost_path, why);
+        if (lost)
+          lost(why);
+      };
+  node.hooks.on_disk_whole = [doubt_path, lost_path] {
     ::unlink(doubt_path.c_str());
     ::unlink(lost_path.c_str());
     spdlog::info("node has all that the other homes have, and answers reads");

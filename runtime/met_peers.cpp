@@ -53,12 +53,13 @@ void load_met_peers(storage::engine& engine, const node_context& node) {
   for (core::member_index m = 0; m < view->members(); ++m) {
     const auto& id = view->at(m).id;
     if (auto run = read_integers(*session, storage::met_name(id), 1))
-      node.peers[m].run = run->front();
+      node.cluster.peers[m].run = run->front();
     if (auto format = read_integers(*session, epoch_format_row(id), 1))
-      node.peers[m].epoch_format = static_cast<uint32_t>(format->front());
+      node.cluster.peers[m].epoch_format
+        = static_cast<uint32_t>(format->front());
     if (auto written = read_integers(*session, written_row(id), 2)) {
-      node.peers[m].written_run = written->front();
-      node.peers[m].written = written->back();
+      node.cluster.peers[m].written_run = written->front();
+      node.cluster.peers[m].written = written->back();
     }
   }
 }
@@ -78,7 +79,7 @@ kept_rows met_epoch_format(const core::uuid& peer, uint32_t format) {
 void load_token_format(storage::engine& engine, const node_context& node) {
   auto session = engine.open_session();
   if (auto format = read_integers(*session, format_row, 1))
-    node.token_format = static_cast<uint32_t>(format->front());
+    node.cluster.token_format = static_cast<uint32_t>(format->front());
 }
 
 kept_rows kept_token_format(uint32_t format) {

@@ -161,12 +161,12 @@ void node::impl::start_actors(node_events events) {
     first_epoch->find_member(me).value(), config.storage.shards);
   context->seed_hash = seed_hash();
   context->configured_hash = config.configured_hash;
-  context->replace_history(
+  context->cluster.replace_history(
     stored_history(directory->engine(), seed_hash(), *first_epoch));
-  context->addresses.own = {me, config.node.address, config.node.port};
-  context->addresses.listed = config.listed;
+  context->cluster.addresses.own = {me, config.node.address, config.node.port};
+  context->cluster.addresses.listed = config.listed;
   for (const auto& x : config.join)
-    context->addresses.unnamed.push_back({{}, x.host, x.port});
+    context->cluster.addresses.unnamed.push_back({{}, x.host, x.port});
   context->redis_port = config.redis.port;
   context->build = core::build_id();
   context->wall_us = [begun_us = wall_us() - uptime_us()] {
@@ -174,38 +174,41 @@ void node::impl::start_actors(node_events events) {
   };
   context->machine_us = wall_us;
   context->process = measure_process;
-  context->clocks.max_drift_us
+  context->cluster.clocks.max_drift_us
     = static_cast<uint64_t>(config.limits.clock_drift.count()) * 1'000;
-  for (auto* budget : {&context->answers, &context->answers_under_way})
+  for (auto* budget :
+       {&context->worker.answers, &context->worker.answers_under_way})
     *budget
       = std::make_shared<core::answer_budget>(config.limits.answers_mb << 20);
-  context->links_under_way = std::make_shared<core::answer_budget>(
+  context->worker.links_under_way = std::make_shared<core::answer_budget>(
     (links_that_fill * config.links.inflight_mb) << 20);
   context->log = spdlog::default_logger();
   context->run = directory->run();
   context->previous_run = directory->previous_run();
   context->earlier_runs = directory->earlier_runs();
-  context->written = context->written_before = directory->flushed_commits();
+  context->disk.written = context->written_before
+    = directory->flushed_commits();
   load_met_peers(directory->engine(), *context);
   load_token_format(directory->engine(), *context);
-  context->on_token_format = [this](uint32_t format) {
+  context->hooks.on_token_format = [this](uint32_t format) {
     keep(kept_token_format(format));
   };
-  context->on_run_met = [this](const core::uuid& peer, uint64_t run) {
+  context->hooks.on_run_met = [this](const core::uuid& peer, uint64_t run) {
     keep(met_run(peer, run));
   };
-  context->on_epoch_format_met
+  context->hooks.on_epoch_format_met
     = [this](const core::uuid& peer, uint32_t format) {
         keep(met_epoch_format(peer, format));
       };
-  context->on_written_met
+  context->hooks.on_written_met
     = [this](const core::uuid& peer, uint64_t run, uint64_t written) {
         keep(met_written(peer, run, written));
       };
   watch_disk(*context, config.node.data_directory, std::move(events.disk_lost));
-  context->on_removed = [this, tell = std::move(events.removed)] {
+  context->hooks.on_removed = [this, tell = std::move(events.removed)] {
     if (is_replaced(context->newest_view()->epoch(), context->me()))
-      context->on_disk_lost("an old copy of the data directory was put back");
+      context->hooks.on_disk_lost(
+        "an old copy of the data directory was put back");
     else if (tell)
       tell();
   };
@@ -219,7 +222,7 @@ void node::impl::start_actors(node_events events) {
   options.flusher.engine = &directory->engine();
   options.flusher.flushed = [this](const std::vector<uint64_t>& sequences) {
     directory->note_flushed(sequences, steady_ms());
-    context->written = directory->flushed_commits();
+    context->disk.written = directory->flushed_commits();
   };
   options.connector = [this](core::member_index) {
     network::dialer_config dialing;

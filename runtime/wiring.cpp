@@ -268,7 +268,7 @@ make_node_context(view_ptr view, core::member_index self, uint32_t shards) {
   node->seed_hash = core::epoch_hash(seed->epoch());
   core::epoch_history history{node->seed_hash, true, {}};
   history.add(seed->epoch());
-  node->replace_history(std::move(history));
+  node->cluster.replace_history(std::move(history));
   return node;
 }
 

@@ -94,8 +94,8 @@ void epoch_keeper_state::loaded(const kept_rows& found) {
   if (acceptor_.state().accepted)
     open_since_ms_ = now_ms();
   node->log->debug("epoch-keeper starts with epoch {}", text_of(newest->id));
-  node->counters.epoch_generation = newest->id.generation;
-  node->counters.epoch_number = newest->id.number;
+  node->worker.counters.epoch_generation = newest->id.generation;
+  node->worker.counters.epoch_number = newest->id.number;
   for (const auto& sink : sinks)
     publish(sink);
   for (size_t m = 0; m < links_.size(); ++m)
@@ -107,7 +107,7 @@ void epoch_keeper_state::decided(core::epoch next,
   if (!core::continues(*newest, next) || claim_.bars(next.id)
       || (saving_ && !(saving_->id < next.id)))
     return;
-  saving_history_ = core::follow(*node->history(), led_to, next);
+  saving_history_ = core::follow(*node->cluster.history(), led_to, next);
   saving_ = std::make_shared<const core::epoch>(std::move(next));
   save_decided();
 }
@@ -140,9 +140,9 @@ void epoch_keeper_state::adopt() {
   auto before = std::move(newest);
   newest = std::move(saving_);
   saving_ = nullptr;
-  node->replace_history(std::move(saving_history_));
-  node->counters.epoch_generation = newest->id.generation;
-  node->counters.epoch_number = newest->id.number;
+  node->cluster.replace_history(std::move(saving_history_));
+  node->worker.counters.epoch_generation = newest->id.generation;
+  node->worker.counters.epoch_number = newest->id.number;
   node->log->info("epoch-keeper: epoch {} is decided: {}", text_of(newest->id),
                   core::difference(*before, *newest));
   // Who got it decided tells all; the others hear of it from word to word.
@@ -194,7 +194,7 @@ void epoch_keeper_state::send(core::member_index to, frame_kind kind,
 void epoch_keeper_state::send_word(core::member_index to, bool with_epoch) {
   send(to, frame_kind::epoch_word,
        serialize(with_epoch ? epoch_word{newest->id, core::encode(*newest),
-                                         *node->history()}
+                                         *node->cluster.history()}
                             : epoch_word{newest->id, {}, {}}));
 }
 
@@ -227,7 +227,7 @@ void epoch_keeper_state::on_word(core::member_index from,
     send_word(from, false);
   // Links let in nobody else than those of this cluster.
   else if (newest->id < in.id
-           && core::compare(*node->history(), in.history)
+           && core::compare(*node->cluster.history(), in.history)
                 != core::kinship::fork)
     if (auto next = successor(in.epoch, newest->members[from].name.c_str());
         next && next->id == in.id)

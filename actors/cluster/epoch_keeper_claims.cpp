@@ -261,8 +261,8 @@ bool epoch_keeper_state::has_forgotten(const core::epoch& next) const {
              + " only, and has known a later one: the place of " + mine->name
              + " is another member's by now";
   node->doubt_disk(std::nullopt, why);
-  if (node->on_disk_lost)
-    node->on_disk_lost(why);
+  if (node->hooks.on_disk_lost)
+    node->hooks.on_disk_lost(why);
   return true;
 }
 
@@ -278,8 +278,8 @@ bool epoch_keeper_state::is_left_out(const core::epoch& next) const {
   node->log->warn("epoch-keeper: epoch {}.{} has begun without {}, which ends: "
                   "what was written here since is not part of it",
                   next.id.generation, next.id.number, node->me().name);
-  if (node->on_removed)
-    node->on_removed();
+  if (node->hooks.on_removed)
+    node->hooks.on_removed();
   return true;
 }
 

@@ -11,7 +11,7 @@ void epoch_keeper_state::tell_own_address() {
   if (now < next_address_ms_)
     return;
   next_address_ms_ = now + config.word_ms;
-  auto moved = node->addresses.moved(node->self, *newest);
+  auto moved = node->cluster.addresses.moved(node->self, *newest);
   if (moved.empty() || !queue_.empty()
       || reachable_voters() <= voters().size() / 2)
     return;
@@ -24,7 +24,7 @@ void epoch_keeper_state::tell_own_address() {
 
 void epoch_keeper_state::give_up_vote() {
   // Of two voters both are needed: the other one remembers what was accepted.
-  if (!node->disk_lost || acceptor_.abstains() || voters().size() < 3)
+  if (!node->disk.lost || acceptor_.abstains() || voters().size() < 3)
     return;
   acceptor_.abstain();
   open_since_ms_ = 0;
@@ -34,7 +34,7 @@ void epoch_keeper_state::give_up_vote() {
 
 void epoch_keeper_state::take_vote_back() {
   auto now = now_ms();
-  if (!acceptor_.abstains() || node->disk_lost) {
+  if (!acceptor_.abstains() || node->disk.lost) {
     trusted_since_ms_ = now;
     return;
   }

@@ -30,7 +30,7 @@ core::epoch_id epoch_keeper_state::next_id() const {
 bool epoch_keeper_state::may_vote() const {
   // Whoever has forgotten a vote could give another one.
   const auto& me = newest->members[node->self];
-  return ready_ && !node->disk_lost && !acceptor_.abstains() && core::votes(me)
+  return ready_ && !node->disk.lost && !acceptor_.abstains() && core::votes(me)
          && me.id == node->me().id;
 }
 
@@ -272,7 +272,7 @@ void epoch_keeper_state::tick() {
   work_queue();
   // Somebody acts by an epoch that we have not heard of: whoever has it answers
   // our word with it.
-  if (auto missed = node->epochs_missed.load(); missed != missed_) {
+  if (auto missed = node->cluster.epochs_missed.load(); missed != missed_) {
     missed_ = missed;
     for (size_t m = 0; m < links_.size(); ++m)
       send_word(static_cast<core::member_index>(m), false);

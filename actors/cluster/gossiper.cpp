@@ -69,12 +69,12 @@ void gossiper_state::adopt(view_ptr next) {
 
 bool gossiper_state::keeps_for_removed() const {
   // A shard that has not said yet what it keeps may keep anything.
-  for (const uint64_t since : node->oldest_hint_ms)
+  for (const uint64_t since : node->disk.oldest_hint_ms)
     if (since == 0)
       return true;
   for (core::member_index m = 0; m < view->members(); ++m)
     if (view->at(m).state == core::member_state::removed
-        && node->hints[m].rows > 0)
+        && node->disk.hints[m].rows > 0)
       return true;
   return false;
 }
@@ -82,41 +82,41 @@ bool gossiper_state::keeps_for_removed() const {
 core::own_state gossiper_state::own() {
   core::own_state out;
   uint64_t oldest = 0;
-  for (const uint64_t since : node->unflushed_since_us)
+  for (const uint64_t since : node->disk.unflushed_since_us)
     if (since != 0 && (oldest == 0 || since < oldest))
       oldest = since;
   auto now_us = node->wall_us();
   if (oldest != 0 && now_us > oldest)
     out.unflushed_ms = (now_us - oldest) / 1000;
   out.load = static_cast<uint32_t>(
-    std::min<uint64_t>(node->counters.inflight, UINT32_MAX));
+    std::min<uint64_t>(node->worker.counters.inflight, UINT32_MAX));
   // Others do not ask it for what it may not tell.
-  out.catching_up = node->catching_up || node->disk_lost;
+  out.catching_up = node->disk.catching_up || node->disk.lost;
   out.moving = moving();
-  out.written = node->written;
+  out.written = node->disk.written;
   out.token_format = core::newest_token_format;
   out.epoch_format = core::newest_epoch_format;
-  out.disk_full = node->disk_full;
-  out.told = node->peers[node->self].told.get();
+  out.disk_full = node->disk.full;
+  out.told = node->cluster.peers[node->self].told.get();
   out.redis_port = node->redis_port;
   out.build = node->build;
   const auto& me = view->at(node->self);
-  const auto& here = node->addresses.own;
+  const auto& here = node->cluster.addresses.own;
   if (here.host != me.host || here.port != me.port) {
     out.host = here.host;
     out.port = here.port;
   }
   // Whatever else may bring an old record later has to count here, too.
   out.carriers_ms = UINT64_MAX;
-  for (const uint64_t since : node->oldest_hint_ms)
+  for (const uint64_t since : node->disk.oldest_hint_ms)
     out.carriers_ms = std::min(out.carriers_ms, since);
-  if (const uint64_t since = node->moves.left_over_since_ms; since != 0)
+  if (const uint64_t since = node->cluster.moves.left_over_since_ms; since != 0)
     out.carriers_ms = std::min(out.carriers_ms, since);
   return out;
 }
 
 core::move_state gossiper_state::moving() {
-  const auto& x = node->moves;
+  const auto& x = node->cluster.moves;
   core::move_state out;
   out.adopted = *std::min_element(x.adopted.begin(), x.adopted.end());
   out.copied = x.copied;
@@ -133,13 +133,13 @@ void gossiper_state::send(core::member_index to, frame_kind kind,
                           std::string message) {
   if (!links[to])
     return;
-  ++node->counters.gossip_messages;
-  node->counters.gossip_bytes += message.size();
+  ++node->worker.counters.gossip_messages;
+  node->worker.counters.gossip_bytes += message.size();
   self->send(links[to], gossip_frame{to, kind, std::move(message)});
 }
 
 void gossiper_state::tell_owed(core::member_index to) {
-  auto word = owed->word_for(to, node->hints[to].rows > 0, now_ms());
+  auto word = owed->word_for(to, node->disk.hints[to].rows > 0, now_ms());
   if (!word)
     return;
   wire::HintsOwed out;
@@ -151,7 +151,7 @@ void gossiper_state::connected(core::member_index m,
                                const gossip_link_actor& link, uint64_t run) {
   links[m] = link;
   membership->connected(m, run, now_ms());
-  owed->connected(m, node->hints[m].rows > 0);
+  owed->connected(m, node->disk.hints[m].rows > 0);
   tell_owed(m);
 }
 
@@ -162,7 +162,7 @@ void gossiper_state::disconnected(core::member_index m) {
 
 void gossiper_state::tick() {
   watch_clocks();
-  node->catching_up = owed->catching_up(now_ms());
+  node->disk.catching_up = owed->catching_up(now_ms());
   std::vector<core::member_index> reachable;
   for (size_t i = 0; i < links.size(); ++i)
     if (links[i])
@@ -233,7 +233,7 @@ void gossiper_state::publish() {
 
 void gossiper_state::remember(core::member_index m,
                               const core::member_row& row) {
-  auto& known = node->peers[m];
+  auto& known = node->cluster.peers[m];
   // Once we have greeted its new run it knows itself what we remembered.
   auto greeted = known.run == row.run && known.written_run != row.run;
   if (row.written <= known.written && !greeted)
@@ -249,15 +249,15 @@ void gossiper_state::remember(core::member_index m,
   auto due = row.run != kept.run
              || (now >= kept.at_ms + keep_ms
                  && row.written >= kept.written + links.size());
-  if (!due || !node->on_written_met)
+  if (!due || !node->hooks.on_written_met)
     return;
   kept = {now, row.run, row.written};
-  node->on_written_met(row.id, row.run, row.written);
+  node->hooks.on_written_met(row.id, row.run, row.written);
 }
 
 void gossiper_state::count() {
   const auto& from = membership->counters();
-  auto& to = node->counters;
+  auto& to = node->worker.counters;
   to.member_suspects += from.suspects - counted.suspects;
   to.member_downs += from.downs - counted.downs;
   to.accusations += from.accusations - counted.accusations;
@@ -284,10 +284,10 @@ void gossiper_state::count() {
     shown.bytes_copied = row.moving.bytes;
     shown.copy_mb_per_s = row.moving.set_mb_per_s;
     if (!row.host.empty() && m != node->self)
-      node->addresses.tell(m, {row.id, row.host, row.port});
+      node->cluster.addresses.tell(m, {row.id, row.host, row.port});
     // Before it goes by our epoch it cannot know which slots it has left over.
     auto knows = row.moving.adopted >= view->id().number;
-    auto& peer = node->peers[i];
+    auto& peer = node->cluster.peers[i];
     peer.carriers_ms = knows ? row.carriers_ms : 0;
     if (m == node->self)
       continue;
@@ -296,8 +296,8 @@ void gossiper_state::count() {
     // The first version of a row is blank.
     if (row.version > 1
         && peer.epoch_format.exchange(row.epoch_format) != row.epoch_format
-        && node->on_epoch_format_met)
-      node->on_epoch_format_met(row.id, row.epoch_format);
+        && node->hooks.on_epoch_format_met)
+      node->hooks.on_epoch_format_met(row.id, row.epoch_format);
     peer.told.set(row.told);
     peer.redis_port = row.redis_port;
   }

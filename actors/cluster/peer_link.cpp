@@ -96,7 +96,7 @@ void peer_link_state::fit(replica_answer& answer) {
   if (answer.bytes.empty()
       || credit_.admits_answer(out_.size() + answer.bytes.size()))
     return;
-  ++node->counters.peer_answers_refused;
+  ++node->worker.counters.peer_answers_refused;
   answer
     = refusal(answer.id, errc::overloaded,
               node->me().name + " has as many bytes of answers on the way to "
@@ -128,12 +128,12 @@ void peer_link_state::send_burst(std::string bytes, uint32_t frames) {
   // What it takes there once it is unpacked.
   credit_.sent(bytes.size());
   told_ = received_;
-  ++node->counters.bursts_sent;
-  node->counters.frames_sent += frames;
+  ++node->worker.counters.bursts_sent;
+  node->worker.counters.frames_sent += frames;
   if (packs_)
     pack(bytes);
   if (is_far())
-    node->counters.far_bytes += bytes.size();
+    node->worker.counters.far_bytes += bytes.size();
   self->send(remote_, burst_atom::value, session_, received_, std::move(bytes));
 }
 

@@ -114,7 +114,7 @@ void peer_link_state::take_frame(uint8_t kind, std::string_view message) {
     case frame_kind::pong:
       if (wire::Pong pong; parse(message, pong)) {
         clock_.sample(pong.echo_us(), node->wall_us(), pong.clock_us());
-        node->peers[config.peer].round_trip_us
+        node->cluster.peers[config.peer].round_trip_us
           = static_cast<uint32_t>(clock_.round_trip_us());
         tell_clock(pong);
       }
@@ -131,8 +131,8 @@ void peer_link_state::tell_clock(const wire::Pong& pong) {
   auto set = pong.machine_us() == 0
                ? 0
                : static_cast<int64_t>(pong.machine_us() - pong.clock_us());
-  node->clocks.measured(config.peer,
-                        {clock_.offset_us() + set, clock_.most_us() + set});
+  node->cluster.clocks.measured(
+    config.peer, {clock_.offset_us() + set, clock_.most_us() + set});
 }
 
 void peer_link_state::take_request(std::string_view message) {
@@ -194,11 +194,11 @@ void peer_link_state::take_forward(std::string_view message) {
 void peer_link_state::charge(replica_answer& answer) {
   if (answer.bytes.empty())
     return;
-  if (node->answers->admits(answer.bytes.size())) {
-    answer.charge = {node->answers, answer.bytes.size()};
+  if (node->worker.answers->admits(answer.bytes.size())) {
+    answer.charge = {node->worker.answers, answer.bytes.size()};
     return;
   }
-  ++node->counters.answers_refused;
+  ++node->worker.counters.answers_refused;
   answer = refusal(answer.id, errc::overloaded,
                    node->me().name
                      + " has as many bytes of answers in memory as it may");

@@ -31,10 +31,10 @@ void put_identity(Message& out, const node_context& node,
   out.set_run(node.run);
   out.set_previous_run(node.previous_run);
   out.set_clock_us(node.wall_us());
-  out.set_history(core::encode(*node.history()));
+  out.set_history(core::encode(*node.cluster.history()));
   out.set_configured_hash(node.configured_hash);
   out.set_unpacks(true);
-  for (const auto& inc : node.incarnations)
+  for (const auto& inc : node.disk.incarnations)
     out.add_incarnations(inc);
 }
 
@@ -50,7 +50,7 @@ void peer_link_state::greet(const supervisor_actor& portal) {
   self->monitor(portal);
   session_ = random_();
   wire::PeerHello out;
-  put_identity(out, *node, node->peers[config.peer]);
+  put_identity(out, *node, node->cluster.peers[config.peer]);
   out.set_cluster(view->epoch().cluster);
   out.set_epoch_generation(view->id().generation);
   out.set_epoch_number(view->id().number);
@@ -109,7 +109,7 @@ std::string peer_link_state::check_process(uint32_t protocol,
     return "it speaks protocol " + std::to_string(protocol) + ", we speak "
            + std::to_string(peer_protocol)
            + ": run the same version of coveyd on all nodes";
-  if (run < node->peers[config.peer].run)
+  if (run < node->cluster.peers[config.peer].run)
     return "it is older than the run that we have met";
   if (!core::is_plausible_run(run))
     return "its run " + std::to_string(run) + " is damaged";
@@ -118,12 +118,12 @@ std::string peer_link_state::check_process(uint32_t protocol,
 
 template <class Message>
 void peer_link_state::compare_memories(const Message& in) {
-  if (node->peers[config.peer].run.exchange(in.run()) != in.run()
-      && node->on_run_met)
-    node->on_run_met(peer().id, in.run());
+  if (node->cluster.peers[config.peer].run.exchange(in.run()) != in.run()
+      && node->hooks.on_run_met)
+    node->hooks.on_run_met(peer().id, in.run());
   // The next start takes a later one.
-  if (in.known_run() > node->run && node->on_run_met)
-    node->on_run_met(node->me().id, in.known_run());
+  if (in.known_run() > node->run && node->hooks.on_run_met)
+    node->hooks.on_run_met(node->me().id, in.known_run());
   std::string why;
   if (node->has_forgotten(in.known_run()))
     why = peer().name + " has met run " + std::to_string(in.known_run())
@@ -153,7 +153,7 @@ void peer_link_state::hello(const wire::PeerHello& in) {
     return;
   auto why = check_identity(in);
   wire::PeerWelcome out;
-  put_identity(out, *node, node->peers[config.peer]);
+  put_identity(out, *node, node->cluster.peers[config.peer]);
   out.set_session(in.session());
   if (why.empty())
     why = check_process(in.protocol(), in.run());
@@ -165,7 +165,7 @@ void peer_link_state::hello(const wire::PeerHello& in) {
     return;
   }
   if (view->id() < core::epoch_id{in.epoch_generation(), in.epoch_number()})
-    ++node->epochs_missed;
+    ++node->cluster.epochs_missed;
   if (phase_ == phase::up)
     go_down("it greets anew");
   self->send(from, std::move(out));
@@ -181,7 +181,7 @@ void peer_link_state::disown(uint64_t session) {
   if (!from)
     return;
   wire::PeerWelcome out;
-  put_identity(out, *node, node->peers[config.peer]);
+  put_identity(out, *node, node->cluster.peers[config.peer]);
   out.set_session(session);
   out.set_code(static_cast<uint32_t>(errc::connection_lost));
   out.set_text("it has ended this session");
@@ -200,10 +200,11 @@ void peer_link_state::welcome(const wire::PeerWelcome& in) {
   auto other
     = why.empty() && who != peer().id ? view->member_of(who) : std::nullopt;
   if (other)
-    node->addresses.find(*other, {who, at_.host, at_.port});
+    node->cluster.addresses.find(*other, {who, at_.host, at_.port});
   // It refuses a run that is older than one that it has met.
   if (why.empty() && in.code() != 0 && who == peer().id
-      && in.known_run() > node->run && !node->peers[config.peer].knows_more)
+      && in.known_run() > node->run
+      && !node->cluster.peers[config.peer].knows_more)
     compare_memories(in);
   auto teaches = why.empty() && in.code() != 0 && !in.epoch().empty();
   if (teaches)

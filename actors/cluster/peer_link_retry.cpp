@@ -20,7 +20,8 @@ constexpr auto knock_timeout = std::chrono::minutes(10);
 
 void peer_link_state::retry(uint64_t now) {
   // The peer may not know yet where this node is now.
-  auto moved = !node->addresses.moved(node->self, view->epoch()).empty();
+  auto moved
+    = !node->cluster.addresses.moved(node->self, view->epoch()).empty();
   auto patience = moved ? config.neglect_ms / 5 : config.neglect_ms;
   auto neglected
     = neglected_since_ms_ != 0 && now >= neglected_since_ms_ + patience;
@@ -51,7 +52,7 @@ void peer_link_state::knock() {
   if (knocking_)
     return;
   knocking_ = true;
-  auto where = node->addresses.of(config.peer, view->epoch()).front();
+  auto where = node->cluster.addresses.of(config.peer, view->epoch()).front();
   self
     ->request(with.knocker, knock_timeout, knock_atom::value, where.host,
               where.port)

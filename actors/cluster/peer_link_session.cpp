@@ -30,13 +30,13 @@ void peer_link_state::start(const peer_link_config& cfg,
   view = node->newest_view();
   backoff_ = core::backoff{config.retry_min_ms, config.retry_max_ms};
   credit_ = core::credit_window{config.max_bytes_under_way, config.max_requests,
-                                node->links_under_way};
+                                node->worker.links_under_way};
   random_.seed(config.seed);
   // Correlation ids of an earlier life of this link must not match.
   first_ = (random_() >> 1) | 1;
   to_replicas_.resize(with.replicas.size());
   last_tick_ms_ = now_ms();
-  node->peers[config.peer].up = false;
+  node->cluster.peers[config.peer].up = false;
   tell_down();
   if (dials() && !is_replaced())
     dial();
@@ -45,7 +45,7 @@ void peer_link_state::start(const peer_link_config& cfg,
 void peer_link_state::dial() {
   phase_ = phase::dialling;
   next_attempt_ms_ = now_ms() + backoff_.next(random_());
-  auto places = node->addresses.of(config.peer, view->epoch());
+  auto places = node->cluster.addresses.of(config.peer, view->epoch());
   at_ = places[attempts_++ % places.size()];
   self
     ->request(with.connector, dial_timeout, dial_atom::value, at_.host,
@@ -104,7 +104,7 @@ void peer_link_state::go_up(const peer_link_actor& remote, uint64_t session,
   out_frames_ = 0;
   last_heard_ms_ = now_ms();
   self->monitor(remote);
-  node->peers[config.peer].up = true;
+  node->cluster.peers[config.peer].up = true;
   node->log->info("peer-link to {} is up", peer().name);
   auto me = caf::actor_cast<replica_actor>(self);
   self->send(with.coordinator, peer_up_atom::value, config.peer, me);
@@ -135,7 +135,7 @@ void peer_link_state::go_down(const std::string& why) {
     node->log->log(loss_level(),
                    "peer-link to {} is down: {}; {} requests fail", peer().name,
                    why, credit_.requests());
-    node->peers[config.peer].up = false;
+    node->cluster.peers[config.peer].up = false;
     next_attempt_ms_ = 0;
     tell_down();
   }

@@ -51,8 +51,8 @@ void slot_mover_state::adopt(view_ptr next) {
   removals_.clear();
   looked_ms_ = 0;
   // Until it was looked.
-  if (node->moves.left_over_since_ms == 0)
-    node->moves.left_over_since_ms = node->date_us() / 1000;
+  if (node->cluster.moves.left_over_since_ms == 0)
+    node->cluster.moves.left_over_since_ms = node->date_us() / 1000;
 }
 
 void slot_mover_state::up(core::member_index m, const replica_actor& link) {
@@ -75,7 +75,7 @@ bool slot_mover_state::may_ask(core::member_index m) const {
 core::move_state slot_mover_state::told_by(core::member_index m) const {
   if (m != node->self)
     return liveness->moving(m);
-  const auto& x = node->moves;
+  const auto& x = node->cluster.moves;
   core::move_state own;
   own.adopted = *std::min_element(x.adopted.begin(), x.adopted.end());
   own.copied = x.copied;
@@ -137,8 +137,8 @@ void slot_mover_state::heed(core::member_index m, bool asked, uint32_t slowed) {
 }
 
 void slot_mover_state::keep_pace() {
-  auto& x = node->moves;
-  x.asked = clients_.look(node->operations());
+  auto& x = node->cluster.moves;
+  x.asked = clients_.look(node->worker.operations());
   heed(node->self, x.asked, x.slowed);
   auto set = uint64_t{x.set_mb_per_s} << 20;
   pace_.limit(set != 0 ? set : config.busy_bytes_per_s,

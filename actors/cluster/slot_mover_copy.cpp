@@ -88,7 +88,7 @@ void slot_mover_state::copy_all_but(const std::vector<group_slot>& done) {
 }
 
 void slot_mover_state::pump() {
-  if (!copier_ || copier_->finished() || node->disk_full)
+  if (!copier_ || copier_->finished() || node->disk.full)
     return;
   auto find = [this](const group_slot& what) {
     return sources_of(what);
@@ -191,7 +191,7 @@ void slot_mover_state::write(page x, const std::string& bytes) {
   budget_.take(bytes.size() - x.bytes);
   x.bytes = bytes.size();
   usual_page_ = usual_page_ == 0 ? x.bytes : (7 * usual_page_ + x.bytes) / 8;
-  node->moves.carried += x.bytes;
+  node->cluster.moves.carried += x.bytes;
   x.next = found->next_slot == slot ? std::string{found->next_after_key}
                                     : std::string{};
   if (found->rows.empty()) {
@@ -301,17 +301,18 @@ void slot_mover_state::publish() {
   if (all && change().kind == core::change_kind::leave
       && change().member == node->me().id)
     // Known once all shards have told of theirs.
-    all = std::none_of(node->oldest_hint_ms.begin(), node->oldest_hint_ms.end(),
+    all = std::none_of(node->disk.oldest_hint_ms.begin(),
+                       node->disk.oldest_hint_ms.end(),
                        [](uint64_t since) {
                          return since == 0;
                        })
-          && std::all_of(node->hints.begin(), node->hints.end(),
+          && std::all_of(node->disk.hints.begin(), node->disk.hints.end(),
                          [](const kept_hints& hints) {
                            return hints.rows == 0;
                          });
-  if (!all || node->moves.copied == change().since.number)
+  if (!all || node->cluster.moves.copied == change().since.number)
     return;
-  node->moves.copied = change().since.number;
+  node->cluster.moves.copied = change().since.number;
   if (!gained_.empty())
     node->log->info("slot-mover has all of {} slots: {} records, {} kB",
                     gained_.size(), progress.records, progress.bytes / 1024);

@@ -54,7 +54,7 @@ void slot_mover_state::take_held(const held_slots& found) {
 void slot_mover_state::tell_left_over() const {
   node->statistics.moves.left_over = leavings_.size();
   if (leavings_.empty())
-    node->moves.left_over_since_ms = 0;
+    node->cluster.moves.left_over_since_ms = 0;
 }
 
 /// To one home of each slot: from there it goes its ordinary way.

@@ -53,7 +53,7 @@ slot_mover_state::former_homes_of(const group_slot& what) const {
   };
   core::slot_sources result;
   // Nor is this node.
-  if (node->disk_lost)
+  if (node->disk.lost)
     return result;
   auto lossy = !view->epoch().lost.empty();
   result.members = core::sources_of_replication(list, view->epoch().members,

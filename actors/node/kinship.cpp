@@ -15,7 +15,7 @@ bool has_decided_nothing(const core::epoch_history& x) {
 std::string why_no_kin(const node_context& node, const std::string& history,
                        uint64_t configured_hash, caller who) {
   auto cluster = node.newest_view()->epoch().cluster;
-  auto ours = node.history();
+  auto ours = node.cluster.history();
   auto theirs = history_of(history);
   // The list may have been corrected before one of them began with it.
   if (configured_hash != 0 && configured_hash == node.configured_hash

@@ -73,7 +73,7 @@ void supervisor_state::child_down(const caf::down_msg& msg) {
   node->log->error("supervisor restarts {} and {} after it: it crashed ({})",
                    spec.name, children.size() - i - 1, reason);
   ++restarts[i];
-  ++node->counters.restarts;
+  ++node->worker.counters.restarts;
   stop_from(i);
   start_from(i);
   event.set_restarts(restarts[i]);
@@ -100,7 +100,7 @@ void supervisor_state::drain() {
       },
       [this](const caf::error&) {
         node->log->warn("supervisor stops with {} requests in flight",
-                        node->counters.inflight.load());
+                        node->worker.counters.inflight.load());
         drain_shards();
       });
 }

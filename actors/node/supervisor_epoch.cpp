@@ -48,7 +48,7 @@ void supervisor_state::adopt(const epoch_ptr& next) {
                 ? config.make_view(before, next)
                 : std::make_shared<const core::cluster_view>(*before, next);
   node->replace_view(view);
-  ++node->counters.epochs_adopted;
+  ++node->worker.counters.epochs_adopted;
   node->log->info("supervisor: epoch {}, {} members, {} keyspaces",
                   to_string(next->id), next->members.size(),
                   next->keyspaces.size());
@@ -56,8 +56,8 @@ void supervisor_state::adopt(const epoch_ptr& next) {
     node->log->warn("supervisor: {} is no member of the cluster any more since "
                     "epoch {}",
                     node->me().name, to_string(next->id));
-    if (node->on_removed)
-      node->on_removed();
+    if (node->hooks.on_removed)
+      node->hooks.on_removed();
   }
   for (size_t i = 0; i < children.size(); ++i)
     if (config.children[i].holds_view)
@@ -163,7 +163,7 @@ void supervisor_state::catch_up(const wire::PeerHello& in) {
                                 history_of(in.history())})});
   if (!node->has_forgotten(in.known_run()))
     return;
-  node->doubted_before_epoch = in.epoch_number();
+  node->disk.doubted_before_epoch = in.epoch_number();
   node->doubt_disk(std::nullopt,
                    in.node().substr(0, 64) + " has met run "
                      + std::to_string(in.known_run())
@@ -191,7 +191,7 @@ void supervisor_state::greet(wire::PeerHello& in) {
     why = why_turned_away(in, *view, code);
   auto from = view->member_of({in.member_high(), in.member_low()});
   if (ours && !from && view->id() < theirs)
-    ++node->epochs_missed;
+    ++node->cluster.epochs_missed;
   if (code == errc::behind)
     catch_up(in);
   if (why.empty()) {
@@ -221,7 +221,7 @@ void supervisor_state::greet(wire::PeerHello& in) {
   out.set_node(node->me().name);
   out.set_member_high(node->me().id.high);
   out.set_member_low(node->me().id.low);
-  out.set_history(core::encode(*node->history()));
+  out.set_history(core::encode(*node->cluster.history()));
   out.set_configured_hash(node->configured_hash);
   if (passes && theirs < view->id())
     out.set_epoch(core::encode(view->epoch()));

@@ -59,7 +59,7 @@ void supervisor_state::watch(const wire::WatchRequest& in) {
   auto view = node->newest_view();
   const auto& epoch = view->epoch();
   out.set_cluster(epoch.cluster);
-  out.set_disk_full(node->disk_full);
+  out.set_disk_full(node->disk.full);
   out.set_node(node->me().name);
   out.set_run(node->run);
   out.set_epoch_generation(epoch.id.generation);

@@ -123,7 +123,7 @@ void anti_entropy_state::send(core::member_index to, frame_kind kind,
   if (!links_[to])
     return;
   budget_.take(message.size());
-  node->counters.exchange_bytes += message.size();
+  node->worker.counters.exchange_bytes += message.size();
   self->send(links_[to], exchange_frame{to, kind, std::move(message)});
 }
 
@@ -225,8 +225,8 @@ void anti_entropy_state::begin_answered(const exchange_answer& in) {
 }
 
 void anti_entropy_state::tick() {
-  auto rate = clients_.look(node->operations()) ? config.busy_bytes_per_s
-                                                : config.bytes_per_s;
+  auto rate = clients_.look(node->worker.operations()) ? config.busy_bytes_per_s
+                                                       : config.bytes_per_s;
   auto is_far
     = running_
       && view->at(running_->peer).data_centre != node->me().data_centre;

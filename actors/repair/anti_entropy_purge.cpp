@@ -28,7 +28,7 @@ void anti_entropy_state::prove() {
     return;
   // What this node has lost it cannot vouch for, and what members say of the
   // time means nothing while a clock is wrong.
-  if (node->disk_lost || !node->clocks.agree()) {
+  if (node->disk.lost || !node->cluster.clocks.agree()) {
     proofs_.clear();
     return;
   }
@@ -41,8 +41,9 @@ void anti_entropy_state::prove() {
   for (core::member_index m = 0; m < view->members(); ++m)
     if (view->at(m).state != core::member_state::removed
         && config.planted != planted_bug::purge_despite_hints)
-      known.carriers_ms = std::min(
-        known.carriers_ms, shifted(node->peers[m].carriers_ms, -ahead_ms));
+      known.carriers_ms
+        = std::min(known.carriers_ms,
+                   shifted(node->cluster.peers[m].carriers_ms, -ahead_ms));
   auto first = next_proof_;
   auto end = std::min(first + config.proofs_per_tick, core::slot_count);
   next_proof_ = end == core::slot_count ? 0 : end;
@@ -82,7 +83,7 @@ void anti_entropy_state::prove() {
 void anti_entropy_state::raise_watermarks(
   uint32_t group,
   const std::vector<std::pair<uint16_t, uint64_t>>& watermarks) {
-  if (!node->clocks.agree())
+  if (!node->cluster.clocks.agree())
     return;
   std::vector<watermark_list> by_shard(node->shards);
   auto now_ms = node->date_us() / 1000;

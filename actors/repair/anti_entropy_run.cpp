@@ -124,7 +124,7 @@ void anti_entropy_state::on_answers(replica_answers& answers) {
     r.bytes += row.bytes;
     budget_.take(row.bytes);
     if (row.stale == core::side::peer)
-      node->counters.exchange_bytes += row.bytes;
+      node->worker.counters.exchange_bytes += row.bytes;
     replica_op op;
     op.id = a.id;
     op.deadline_us
@@ -150,10 +150,10 @@ void anti_entropy_state::close_repair(
   r.repair_bytes -= row.bytes;
   if (durable && row.stale == core::side::own) {
     ++r.fetched;
-    ++node->counters.exchange_fetched;
+    ++node->worker.counters.exchange_fetched;
   } else if (durable) {
     ++r.sent;
-    ++node->counters.exchange_sent;
+    ++node->worker.counters.exchange_sent;
   }
   r.exchange->repaired(row.repair, durable, now_ms());
 }
@@ -226,7 +226,7 @@ void anti_entropy_state::end(bool complete, errc why) {
   auto x = std::move(*running_);
   running_.reset();
   if (complete) {
-    ++node->counters.exchanges;
+    ++node->worker.counters.exchanges;
     const auto& p = x.exchange->progress();
     // Of wishes there are many.
     auto busy = !is_wished(x) && x.sent + x.fetched + p.left > 0;

@@ -18,14 +18,14 @@ constexpr uint64_t look_ms = 1'000;
 /// nothing more can be had. Who is only becoming a home has nothing that none
 /// of the others has.
 void anti_entropy_state::settle_doubt() {
-  const uint64_t since_us = node->doubted_since_us;
+  const uint64_t since_us = node->disk.doubted_since_us;
   if (since_us == 0 || now_ms() < doubt_looked_at_ms_ + look_ms)
     return;
   doubt_looked_at_ms_ = now_ms();
   // Who said so is a member, too.
   const auto& members = view->epoch().members;
   if (std::count_if(members.begin(), members.end(), core::votes) < 2
-      || view->id().number < node->doubted_before_epoch)
+      || view->id().number < node->disk.doubted_before_epoch)
     return;
   for (const auto& [group, slots] : groups_)
     for (uint32_t s = 0; s < core::slot_count; ++s) {
@@ -42,7 +42,7 @@ void anti_entropy_state::settle_doubt() {
 /// Reads are refused until it is over: what comparisons are due is not waited
 /// for, nor who is to begin them.
 bool anti_entropy_state::begin_doubted() {
-  const uint64_t since_us = node->doubted_since_us;
+  const uint64_t since_us = node->disk.doubted_since_us;
   if (since_us == 0)
     return false;
   for (const auto& group : groups_)

@@ -19,7 +19,7 @@ constexpr uint64_t max_busy_ms = 30'000;
 
 void anti_entropy_state::read_marks() {
   auto wait = std::min(max_marks_wait_ms, config.interval_ms);
-  if (node->repair_marks == 0 || now_ms() < marks_read_ms_ + wait)
+  if (node->disk.repair_marks == 0 || now_ms() < marks_read_ms_ + wait)
     return;
   marks_read_ms_ = now_ms();
   marks_.clear();

@@ -192,7 +192,7 @@ void hint_store_state::page_done(core::member_index m) {
     done.rows.emplace_back(std::move(row.name), row.version);
   }
   x.rows.clear();
-  node->counters.hints_replayed += done.rows.size();
+  node->worker.counters.hints_replayed += done.rows.size();
   x.handed_over += done.rows.size();
   if (!done.rows.empty())
     self->send(shards[x.shard], std::move(done));
@@ -234,7 +234,7 @@ void hint_store_state::end_round(core::member_index m) {
 /// Of whomever they are for.
 uint64_t hint_store_state::oldest_of_all_ms() const {
   uint64_t oldest = UINT64_MAX;
-  for (const uint64_t since : node->oldest_hint_ms)
+  for (const uint64_t since : node->disk.oldest_hint_ms)
     oldest = std::min(oldest, since);
   auto date_ms = node->date_us() / 1000;
   auto age = date_ms - std::min(date_ms, oldest);
@@ -244,15 +244,15 @@ uint64_t hint_store_state::oldest_of_all_ms() const {
 void hint_store_state::tell_age(core::member_index m, uint64_t oldest_ms) {
   auto& x = transfers_[m].waiting;
   auto now = now_ms();
-  x.look(node->hints[m].rows > 0, now, oldest_ms);
-  node->hints[m].since_ms
+  x.look(node->disk.hints[m].rows > 0, now, oldest_ms);
+  node->disk.hints[m].since_ms
     = x.since_ms() == 0 ? 0 : node->wall_us() / 1000 - (now - x.since_ms());
 }
 
 void hint_store_state::sweep(core::member_index m) {
   auto& x = transfers_[m];
   auto due = x.last_sweep_ms + config.sweep_ms <= now_ms();
-  if (!due || x.reading || x.open > 0 || node->hints[m].rows == 0)
+  if (!due || x.reading || x.open > 0 || node->disk.hints[m].rows == 0)
     return;
   x.last_sweep_ms = now_ms();
   for (uint32_t shard = 0; shard < shards.size(); ++shard)
@@ -276,7 +276,7 @@ void hint_store_state::sweep_shard(core::member_index m, uint32_t shard,
 }
 
 void hint_store_state::tick() {
-  busy_ = clients_.look(node->operations());
+  busy_ = clients_.look(node->worker.operations());
   auto rate = busy_ ? config.busy_bytes_per_s : config.bytes_per_s;
   budget_.set_rate(rate);
   auto oldest = oldest_of_all_ms();

@@ -17,7 +17,7 @@ bool hint_store_state::reachable(core::member_index m) const {
 
 bool hint_store_state::may_go_on(core::member_index m) const {
   const auto& x = transfers_[m];
-  if (x.reading || x.open > 0 || node->hints[m].rows == 0)
+  if (x.reading || x.open > 0 || node->disk.hints[m].rows == 0)
     return false;
   return reachable(m) ? now_ms() >= x.not_before_ms
                       : (x.looks > 0 || leaves()) && now_ms() >= x.look_at_ms;

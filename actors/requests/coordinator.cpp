@@ -19,8 +19,8 @@ void coordinator_state::start_one(const client_asker_actor& from,
     return;
   }
   if (view->id() < op.epoch) {
-    ++node->counters.waited_for_epoch;
-    ++node->epochs_missed;
+    ++node->worker.counters.waited_for_epoch;
+    ++node->cluster.epochs_missed;
     auto bytes = op.size();
     if (!early_.admit(from, op, bytes, now_us_))
       refuse(from, op, errc::behind);
@@ -89,7 +89,7 @@ void coordinator_state::begin(live_request r, client_op& op) {
   else if (own_place(*r)
            && (op.as<client_write>().forwarded
                || (op.is<client_put>() && op.as<client_put>().tombstone)
-               || !node->disk_full))
+               || !node->disk.full))
     start_put(std::move(r), op, *need, false);
   else if (op.as<client_write>().forwarded && op.as<client_write>().parked
            && own_fallback(*r))
@@ -130,7 +130,7 @@ void coordinator_state::on_answers(replica_answers& answers) {
     if (r->awaits_epoch && !r->is<pending_put>() && !r->is<forwarded_put>())
       continue;
     if (has_to_wait(*r, t, a)) {
-      ++node->epochs_missed;
+      ++node->cluster.epochs_missed;
       await_epoch(std::move(r));
       continue;
     }

@@ -41,7 +41,7 @@ coordinator_state::recent(const request& r,
                           std::vector<core::executed_request> requests,
                           const core::context& seen) const {
   // Where the last write wins stamps decide.
-  if (node->token_format < core::newest_token_format
+  if (node->cluster.token_format < core::newest_token_format
       || r.keyspace->policy == core::conflict_policy::lww)
     return {};
   auto since_us = node->date_us() - config.copies_live_us;
@@ -78,7 +78,7 @@ void coordinator_state::send(const client_asker_actor& to, uint64_t id,
   a.id = id;
   a.verb = verb;
   if (a.code != errc::none)
-    ++node->counters.failed;
+    ++node->worker.counters.failed;
   to_clients_.add(to, std::move(a));
 }
 

@@ -60,7 +60,7 @@ void coordinator_state::plan_anew(live_request r) {
   // So many epochs in one request's time: it ends at its deadline.
   if (r->plan == ticket::max_plan)
     return;
-  ++node->counters.replanned;
+  ++node->worker.counters.replanned;
   if (r->is<pending_put>()) {
     replicate_anew(std::move(r));
     return;

@@ -8,7 +8,7 @@
 namespace covey {
 
 void coordinator_state::start_forward(live_request r, client_op& op) {
-  ++node->counters.forwards;
+  ++node->worker.counters.forwards;
   auto& put = r->kind.emplace<forwarded_put>();
   put.op = std::move(op);
   auto self_place = own_place(*r);
@@ -57,7 +57,7 @@ std::optional<uint8_t> coordinator_state::next_fallback(request& r) const {
     if (core::contains(put.sent, i) || !takes_writes(r.list[i]))
       continue;
     put.sent |= core::only(i);
-    if (r.list[i] != node->self || !node->disk_full)
+    if (r.list[i] != node->self || !node->disk.full)
       return static_cast<uint8_t>(i);
   }
   return std::nullopt;
@@ -136,7 +136,7 @@ void coordinator_state::forward_answer(live_request r, const ticket& asked,
       return;
     // They know other homes: this node is behind, else they would have waited.
     if (result.code == errc::not_owner || result.code == errc::stale_epoch) {
-      ++node->epochs_missed;
+      ++node->cluster.epochs_missed;
       await_epoch(std::move(r));
       return;
     }

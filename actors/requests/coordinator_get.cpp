@@ -25,7 +25,7 @@ core::record oldest_of(core::record r) {
 
 void coordinator_state::start_get(live_request r,
                                   const core::requirement& need) {
-  ++node->counters.gets;
+  ++node->worker.counters.gets;
   if (!join(*r))
     start_reading(std::move(r), need);
 }
@@ -105,7 +105,7 @@ void coordinator_state::answer_readers(request& r, client_answer a) {
 }
 
 bool coordinator_state::out_of_room(const replica_answer& a) const {
-  return a.code == errc::overloaded && !node->answers->admits(1);
+  return a.code == errc::overloaded && !node->worker.answers->admits(1);
 }
 
 void coordinator_state::refuse_answer(live_request r, const replica_answer& a) {
@@ -140,7 +140,7 @@ void coordinator_state::get_answer(live_request r, const ticket& asked,
   } else if (a.kind == answer_kind::digest) {
     what = progress.digest_from(asked.place, a.digest);
     if (what.read != 0)
-      ++node->counters.digest_misses;
+      ++node->worker.counters.digest_misses;
   } else {
     if (progress.reading() && out_of_room(a)) {
       refuse_answer(std::move(r), a);
@@ -203,7 +203,7 @@ void coordinator_state::fill_get_answer(const request& r,
   uint64_t bytes = 0;
   for (const auto& value : a.values)
     bytes += value.size();
-  a.charge = {node->answers, bytes};
+  a.charge = {node->worker.answers, bytes};
   if (r.latest_only)
     a.version = core::key_version(rec, !a.values.empty());
   else

@@ -96,8 +96,9 @@ void coordinator_state::look_at_formats() {
       return;
     format = std::min(format, liveness->token_format(m));
   }
-  if (node->token_format.exchange(format) != format && node->on_token_format)
-    node->on_token_format(format);
+  if (node->cluster.token_format.exchange(format) != format
+      && node->hooks.on_token_format)
+    node->hooks.on_token_format(format);
 }
 
 bool coordinator_state::reachable(core::member_index m) const {

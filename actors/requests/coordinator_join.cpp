@@ -28,7 +28,7 @@ bool coordinator_state::join(request& r) {
     unsent_.add(hash, r.own);
     return false;
   }
-  ++node->counters.joined_gets;
+  ++node->worker.counters.joined_gets;
   r.kind = joined_get{*found};
   leader->as<pending_get>().joined.push_back(r.own);
   return true;

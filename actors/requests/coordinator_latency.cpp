@@ -15,8 +15,9 @@ constexpr uint64_t age_us = 10'000'000;
 
 uint64_t coordinator_state::latency_of(core::member_index m) const {
   auto mean = latencies_[m].mean_us();
-  return mean != 0 || m == node->self ? mean
-                                      : node->peers[m].round_trip_us.load();
+  return mean != 0 || m == node->self
+           ? mean
+           : node->cluster.peers[m].round_trip_us.load();
 }
 
 core::home_order coordinator_state::order_of(const request& r) const {
@@ -32,7 +33,7 @@ core::home_order coordinator_state::order_of(const request& r) const {
     result.push_back(i);
     auto stays = (r.list.before & r.list.after) >> i & 1;
     if (m == node->self) {
-      rank[i] = (uint64_t{node->catching_up.load()} << 34)
+      rank[i] = (uint64_t{node->disk.catching_up.load()} << 34)
                 + (uint64_t{stays == 0} << 33);
       continue;
     }
@@ -105,10 +106,10 @@ void coordinator_state::update_usual() {
 }
 
 void coordinator_state::watch_slowdown() {
-  if (slowdown_.tick(now_us_, node->moves.carried))
-    ++node->moves.slowed;
-  node->counters.p99_us = slowdown_.p99_us();
-  node->counters.usual_p99_us = slowdown_.usual_us();
+  if (slowdown_.tick(now_us_, node->cluster.moves.carried))
+    ++node->cluster.moves.slowed;
+  node->worker.counters.p99_us = slowdown_.p99_us();
+  node->worker.counters.usual_p99_us = slowdown_.usual_us();
 }
 
 void coordinator_state::hurry() {
@@ -125,7 +126,7 @@ void coordinator_state::hurry() {
       continue;
     auto what = r->as<pending_get>().progress.slow();
     if ((what.read | what.digest) != 0)
-      ++node->counters.extra_reads;
+      ++node->worker.counters.extra_reads;
     get_action(std::move(r), what);
   }
 }

@@ -62,7 +62,7 @@ void note_flushed(pending_put& put, uint8_t place, bool durable) {
 void coordinator_state::start_put(live_request r, client_op& op,
                                   const core::requirement& need, bool parked) {
   if (r->plan == 0)
-    ++node->counters.puts;
+    ++node->worker.counters.puts;
   const auto* value = op.find<client_put>();
   auto token = core::decode_token(value != nullptr ? value->context : "",
                                   {node->token_key, r->keyspace->id, op.key});
@@ -161,7 +161,7 @@ void coordinator_state::put_answer(live_request r, const ticket& asked,
       if (durable) {
         progress.kept(asked.place);
       } else {
-        ++node->counters.hints_dropped;
+        ++node->worker.counters.hints_dropped;
         progress.give_up(asked.place);
       }
       break;

@@ -19,13 +19,13 @@ void coordinator_state::repair(request& r, uint8_t place, bool awaited) {
   auto what = repairs_.begin(key_hash(r), r.ticket_for(place, repairing),
                              core::version_hash(reads.merged()), awaited);
   if (what == verdict::send) {
-    ++node->counters.repairs;
+    ++node->worker.counters.repairs;
     auto op = op_for(r, place, replica_write{}, repairing);
     op.as<replica_write>().record = std::string{reads.merged_bytes()};
     ask(r, place, std::move(op));
   } else if (what == verdict::drop) {
     // The homes stay different, and the next read finds it.
-    ++node->counters.repairs_dropped;
+    ++node->worker.counters.repairs_dropped;
     reads.repair_failed(place);
   }
 }
@@ -63,7 +63,7 @@ void coordinator_state::refill(const request& r) {
   for (uint8_t i = 0; i < r.home_count(); ++i) {
     if (r.failures[i] != errc::disk_lost || merged.empty())
       continue;
-    ++node->counters.repairs;
+    ++node->worker.counters.repairs;
     auto op = op_for(r, i, replica_write{}, repairing);
     std::string record;
     core::encode(merged, record);

@@ -165,7 +165,7 @@ void coordinator_state::answer_scan(request& r) {
       bytes += value.size();
     result.entries.push_back(std::move(entry));
   }
-  result.charge = {node->answers, bytes};
+  result.charge = {node->worker.answers, bytes};
   answer(r, std::move(result));
 }
 

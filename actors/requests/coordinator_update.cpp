@@ -40,7 +40,7 @@ void coordinator_state::start_update(const request& r, client_op& op) {
     refuse(r, op, errc::bad_message);
     return;
   }
-  ++node->counters.puts;
+  ++node->worker.counters.puts;
   // Redis clients never learn the request id.
   if (!op.latest_only && config.planted != planted_bug::rerun_retried
       && config.planted != planted_bug::rerun_adopted)

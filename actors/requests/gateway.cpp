@@ -64,7 +64,7 @@ void gateway_state::admit(client_op op, const std::string& keyspace,
       refusal.code = errc::overloaded;
   }
   if (refusal.code != errc::none) {
-    ++node->counters.refused;
+    ++node->worker.counters.refused;
     if (const auto* ks = view->find_keyspace(keyspace))
       config.latencies->of(ks->id, ks->name).add(op.verb(), refusal.code, 0);
     deliver(x, refusal);
@@ -106,7 +106,7 @@ void gateway_state::submit(client_op op, in_flight x) {
                 ? op.as<client_scan>().slot
                 : core::slot_of(op.key, ks->hash_tags);
   to_coordinators[slot % to_coordinators.size()].push_back(std::move(op));
-  node->counters.inflight = table.size();
+  node->worker.counters.inflight = table.size();
 }
 
 void gateway_state::burst(const std::string& bytes) {
@@ -203,7 +203,7 @@ void gateway_state::answers(client_answers& batch) {
         average.observed(a.charge.bytes());
       // Whoever asked has given up: the values are not worth sending.
       if (a.code == errc::none && x->deadline_us < now_us) {
-        ++node->counters.answers_late;
+        ++node->worker.counters.answers_late;
         a = late_answer(a);
       }
     }
@@ -212,7 +212,7 @@ void gateway_state::answers(client_answers& batch) {
     a.charge = {};
     table.remove(t);
   }
-  node->counters.inflight = table.size();
+  node->worker.counters.inflight = table.size();
   if (draining && table.size() == 0 && drained.pending())
     drained.deliver(true);
 }
@@ -255,8 +255,8 @@ gateway(loop_pointer<local_gateway_actor, gateway_state> self,
   st.load = core::load_limit{config.max_requests};
   st.started_us = node->wall_us();
   // The gateway before this one may have left its figures.
-  node->counters.inflight = 0;
-  node->counters.clients = 0;
+  node->worker.counters.inflight = 0;
+  node->worker.counters.clients = 0;
   self->set_down_handler([&st](const caf::down_msg& msg) {
     st.forget(msg.source);
   });

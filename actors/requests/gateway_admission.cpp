@@ -121,7 +121,7 @@ std::string gateway_state::crowded(const client_op& op,
            "limits.client-inflight-requests";
   // So that what a client is told, too, has a bound.
   if (from != nullptr && !from->window.admits(from->out.size() + 1)) {
-    ++node->counters.client_answers_refused;
+    ++node->worker.counters.client_answers_refused;
     return "this client has not taken its answers: limits.client-answer-mb";
   }
   return op.verb() == client_verb::put ? std::string{}
@@ -131,10 +131,10 @@ std::string gateway_state::crowded(const client_op& op,
 std::string gateway_state::crowded_reads(const client_op& op,
                                          const session* from) const {
   auto page_bytes = op.page_bytes();
-  const auto& budget = *node->answers;
+  const auto& budget = *node->worker.answers;
   auto expected = copies_of_a_read * reads.expected(average, page_bytes);
   if (reads.any() && expected > budget.limit()) {
-    ++node->counters.answers_refused;
+    ++node->worker.counters.answers_refused;
     return "the answers under way in the node would be more bytes than they "
            "may: limits.answers-mb";
   }
@@ -142,13 +142,13 @@ std::string gateway_state::crowded_reads(const client_op& op,
     return {};
   expected = from->out.size() + from->reads.expected(average, page_bytes);
   if (from->reads.any() && !from->window.fits(expected)) {
-    ++node->counters.client_answers_refused;
+    ++node->worker.counters.client_answers_refused;
     return "the answers under way to this client would be more bytes than they "
            "may: limits.client-answer-mb";
   }
-  const auto& all = *node->answers_under_way;
+  const auto& all = *node->worker.answers_under_way;
   if (from->window.under_way() > always_under_way && !all.admits(expected)) {
-    ++node->counters.client_answers_refused;
+    ++node->worker.counters.client_answers_refused;
     return "the answers under way to all clients are as many bytes as they "
            "may: limits.answers-mb";
   }

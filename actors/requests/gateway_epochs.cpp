@@ -63,7 +63,7 @@ const core::member* gateway_state::too_old_for(uint32_t format) const {
   for (core::member_index m = 0; m < members.size(); ++m)
     if (members[m].state != core::member_state::removed && m != node->self
         && liveness->epoch_format(m) < format
-        && node->peers[m].epoch_format < format)
+        && node->cluster.peers[m].epoch_format < format)
       return &members[m];
   return nullptr;
 }

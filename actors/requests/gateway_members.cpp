@@ -153,7 +153,7 @@ gateway_state::set_move_rate(const wire::MoveRateRequest& in) const {
                  + std::to_string(core::max_copy_mb_per_s) + " MB/s at most");
     return out;
   }
-  if (node->moves.set_mb_per_s.exchange(in.mb_per_s()) == in.mb_per_s())
+  if (node->cluster.moves.set_mb_per_s.exchange(in.mb_per_s()) == in.mb_per_s())
     return out;
   if (in.mb_per_s() == 0)
     node->log->info("gateway is told to have slots copied as the configuration "

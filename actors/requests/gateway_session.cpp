@@ -56,9 +56,9 @@ void gateway_state::hello(const wire::ClientHello& in) {
     auto& s = sessions[number];
     s.handle = client;
     s.window = core::answer_window{config.client_answer_bytes};
-    s.charge = {node->answers_under_way, 0};
+    s.charge = {node->worker.answers_under_way, 0};
     s.since_us = node->wall_us();
-    node->counters.clients = sessions.size();
+    node->worker.counters.clients = sessions.size();
     node->log->debug("gateway greets client {}", in.agent());
   }
   // Both sides count from the welcome.
@@ -94,7 +94,7 @@ void gateway_state::forget(const caf::actor_addr& client) {
     return;
   sessions.erase(i->second);
   session_numbers.erase(i);
-  node->counters.clients = sessions.size();
+  node->worker.counters.clients = sessions.size();
 }
 
 void gateway_state::taken(session& s, uint64_t total) {
@@ -105,7 +105,7 @@ void gateway_state::taken(session& s, uint64_t total) {
 void gateway_state::append(uint64_t id, session& s, client_answer& a) {
   auto size = size_of(a);
   if (size > 0 && !s.window.admits(s.out.size() + size)) {
-    ++node->counters.client_answers_refused;
+    ++node->worker.counters.client_answers_refused;
     client_answer refused;
     refused.id = a.id;
     refused.verb = a.verb;
@@ -155,7 +155,7 @@ void gateway_state::drop(uint64_t id) {
   node->log->warn("gateway ends the session of a client that does not take its "
                   "answers: {} bytes are under way to it",
                   i->second.window.under_way());
-  ++node->counters.clients_dropped;
+  ++node->worker.counters.clients_dropped;
   // It reads this if it ever goes on, and may greet anew.
   self->send(client, refused_welcome(errc::connection_lost,
                                      "this client did not take its answers"));
@@ -168,7 +168,7 @@ void gateway_state::tick() {
   auto now_us = node->wall_us();
   load.tick(now_us);
   answer_delayed();
-  node->counters.load_limit = load.limit();
+  node->worker.counters.load_limit = load.limit();
   for (const auto& [id, s] : sessions)
     if (s.window.stalled(now_us, config.client_patience_us))
       overrun.push_back(id);

@@ -77,7 +77,7 @@ void add_process(const node_context& node, wire::StatusReply& out) {
 
 void add_scaling(const node_context& node, const core::epoch& epoch,
                  wire::StatusReply& out) {
-  const auto told = node.scaling();
+  const auto told = node.cluster.scaling();
   const auto& report = *told;
   add(out, "scaling.acts", epoch.scales.who == node.me().id ? 1 : 0);
   add(out, "scaling.added", report.added);
@@ -103,8 +103,8 @@ void add_moves(const node_context& node, wire::StatusReply& out) {
   add(out, "moves.stuck", x.stuck);
   add(out, "moves.left_over", x.left_over);
   add(out, "moves.bytes_per_s", x.bytes_per_s);
-  add(out, "moves.set_mb_per_s", node.moves.set_mb_per_s);
-  add(out, "moves.requests_slowed", node.moves.slowed);
+  add(out, "moves.set_mb_per_s", node.cluster.moves.set_mb_per_s);
+  add(out, "moves.requests_slowed", node.cluster.moves.slowed);
 }
 
 void add_liveness(const node_context& node, const core::cluster_view& view,
@@ -121,8 +121,8 @@ void add_liveness(const node_context& node, const core::cluster_view& view,
   row.set_copy_mb_per_s(told.copy_mb_per_s);
   auto ahead_us = node.clock_ahead_us(m);
   row.set_clock_ahead_us(ahead_us);
-  row.set_clock_off(node.clocks.is_off(ahead_us));
-  auto load = node.peers[m].told.get();
+  row.set_clock_off(node.cluster.clocks.is_off(ahead_us));
+  auto load = node.cluster.peers[m].told.get();
   row.set_tells_load(load.known);
   row.set_busy_permille(load.busy_permille);
   row.set_requests_per_s(load.requests_per_s);
@@ -136,7 +136,7 @@ void add_liveness(const node_context& node, const core::cluster_view& view,
   if (x.since_us != 0)
     row.set_since_us(x.since_us + node.date_us() - node.wall_us());
   // Of one that was not heard of since the start: what was met before.
-  row.set_run(std::max<uint64_t>(x.run, node.peers[m].run));
+  row.set_run(std::max<uint64_t>(x.run, node.cluster.peers[m].run));
   row.set_stalled(x.stalled);
   row.set_disk_full(x.disk_full);
   row.set_build(x.build);
@@ -168,28 +168,28 @@ void add_hints(const node_context& node, const core::cluster_view& view,
     uint64_t since = x.since_ms;
     return since == 0 ? 0 : (now_ms - std::min(now_ms, since)) / 1000;
   };
-  for (const auto& x : node.hints) {
+  for (const auto& x : node.disk.hints) {
     pending += x.rows;
     bytes += x.bytes;
     oldest_s = std::max(oldest_s, waiting_s(x));
   }
   add(out, "hints.pending", pending);
   add(out, "hints.bytes", bytes);
-  add(out, "hints.stored", node.counters.hints_stored);
-  add(out, "hints.replayed", node.counters.hints_replayed);
-  add(out, "hints.dropped", node.counters.hints_dropped);
+  add(out, "hints.stored", node.worker.counters.hints_stored);
+  add(out, "hints.replayed", node.worker.counters.hints_replayed);
+  add(out, "hints.dropped", node.worker.counters.hints_dropped);
   add(out, "hints.waiting_s", oldest_s);
-  add(out, "repair.marked_slots", node.repair_marks);
-  add(out, "repair.exchanges", node.counters.exchanges);
-  add(out, "repair.records_sent", node.counters.exchange_sent);
-  add(out, "repair.records_fetched", node.counters.exchange_fetched);
-  add(out, "repair.bytes_sent", node.counters.exchange_bytes);
+  add(out, "repair.marked_slots", node.disk.repair_marks);
+  add(out, "repair.exchanges", node.worker.counters.exchanges);
+  add(out, "repair.records_sent", node.worker.counters.exchange_sent);
+  add(out, "repair.records_fetched", node.worker.counters.exchange_fetched);
+  add(out, "repair.bytes_sent", node.worker.counters.exchange_bytes);
   for (core::member_index i = 0; i < view.members(); ++i)
-    if (node.hints[i].rows > 0) {
+    if (node.disk.hints[i].rows > 0) {
       const auto& name = view.at(i).name;
-      add(out, "hints.pending." + name, node.hints[i].rows);
-      add(out, "hints.bytes." + name, node.hints[i].bytes);
-      add(out, "hints.waiting_s." + name, waiting_s(node.hints[i]));
+      add(out, "hints.pending." + name, node.disk.hints[i].rows);
+      add(out, "hints.bytes." + name, node.disk.hints[i].bytes);
+      add(out, "hints.waiting_s." + name, waiting_s(node.disk.hints[i]));
     }
 }
 
@@ -229,9 +229,9 @@ void add_purging(const node_context& node, wire::StatusReply& out) {
     if (x.slots > 0)
       oldest_ms = std::min<uint64_t>(oldest_ms, x.oldest_ms);
   }
-  add(out, "purge.records", node.counters.purged);
-  add(out, "purge.expired_values", node.counters.expired);
-  add(out, "purge.outdated_refused", node.counters.outdated);
+  add(out, "purge.records", node.worker.counters.purged);
+  add(out, "purge.expired_values", node.worker.counters.expired);
+  add(out, "purge.outdated_refused", node.worker.counters.outdated);
   add(out, "purge.slots_with_watermark", slots);
   add(out, "purge.behind_ms", behind_ms);
   auto now_ms = node.date_us() / 1000;
@@ -326,8 +326,8 @@ wire::StatusReply gateway_state::status(const statistic_list& engine) const {
     row->set_rack(m.rack);
     row->set_data_centre(m.data_centre);
     row->set_weight(m.weight);
-    row->set_up(i == node->self || node->peers[i].up);
-    row->set_round_trip_us(node->peers[i].round_trip_us);
+    row->set_up(i == node->self || node->cluster.peers[i].up);
+    row->set_round_trip_us(node->cluster.peers[i].round_trip_us);
     row->set_slots(ring.slots_of(static_cast<core::member_index>(i)));
     row->set_id(core::to_string(m.id));
     row->set_state(static_cast<uint32_t>(m.state));
@@ -352,7 +352,7 @@ wire::StatusReply gateway_state::status(const statistic_list& engine) const {
   add_clock(*node, out);
   add(out, "members.listed", epoch.members.size());
   add(out, "members.places_left", places_left());
-  add_counters(node->counters, out);
+  add_counters(node->worker.counters, out);
   add_moves(*node, out);
   add_hints(*node, *view, out);
   add_comparisons(*node, *view, out);
@@ -370,10 +370,10 @@ wire::StatusReply gateway_state::status(const statistic_list& engine) const {
   add(out, "trees.bytes", node->statistics.trees.bytes);
   add(out, "trees.records", node->statistics.trees.records);
   add_purging(*node, out);
-  add(out, "answers.bytes", node->answers->held());
-  add(out, "answers.limit_bytes", node->answers->limit());
-  add(out, "clients.bytes_under_way", node->answers_under_way->held());
-  add(out, "links.bytes_under_way", node->links_under_way->held());
+  add(out, "answers.bytes", node->worker.answers->held());
+  add(out, "answers.limit_bytes", node->worker.answers->limit());
+  add(out, "clients.bytes_under_way", node->worker.answers_under_way->held());
+  add(out, "links.bytes_under_way", node->worker.links_under_way->held());
   for (const auto& statistic : engine.values)
     add(out, "engine." + statistic.first, statistic.second);
   return out;

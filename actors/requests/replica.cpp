@@ -23,7 +23,7 @@ errc replica_state::check(const replica_op& op, uint64_t now_us) const {
   // Such a disk may also have lost its promises.
   auto votes
     = op.verb() == replica_verb::prepare || op.verb() == replica_verb::accept;
-  if ((reads || votes) && node->disk_lost)
+  if ((reads || votes) && node->disk.lost)
     return errc::disk_lost;
   if (op.key.size() > config.max_key_bytes)
     return errc::key_too_large;
@@ -55,7 +55,7 @@ bool replica_state::is_stale(const replica_op& op,
 
 void replica_state::take(replica_ops& ops) {
   auto now_us = node->wall_us();
-  node->counters.replica_operations += static_cast<uint64_t>(
+  node->worker.counters.replica_operations += static_cast<uint64_t>(
     std::count_if(ops.ops.begin(), ops.ops.end(), [](const replica_op& op) {
       return !op.background;
     }));
@@ -66,14 +66,14 @@ void replica_state::take(replica_ops& ops) {
         if (code == errc::none)
           return false;
         if (code == errc::behind) {
-          ++node->counters.waited_for_epoch;
-          ++node->epochs_missed;
+          ++node->worker.counters.waited_for_epoch;
+          ++node->cluster.epochs_missed;
           auto bytes = op.key.size() + op.payload().size();
           if (early.admit(ops.from, op, bytes, now_us))
             return true;
         }
         if (code == errc::stale_epoch)
-          ++node->counters.stale_operations;
+          ++node->worker.counters.stale_operations;
         refused.push_back(refusal(op.id, code));
         return true;
       });
@@ -86,7 +86,7 @@ void replica_state::take(replica_ops& ops) {
 
 void replica_state::adopt(view_ptr next) {
   view = std::move(next);
-  node->moves.adopted[config.shard] = view->id().number;
+  node->cluster.moves.adopted[config.shard] = view->id().number;
   for (auto& x : early.leave()) {
     replica_ops ops;
     ops.from = x.from;

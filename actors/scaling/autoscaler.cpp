@@ -138,7 +138,7 @@ void autoscaler_state::ask_disk() {
 void autoscaler_state::measure() {
   auto now = now_ms();
   auto process = node->process ? node->process() : process_time{};
-  auto requests = node->counters.puts + node->counters.gets;
+  auto requests = node->worker.counters.puts + node->worker.counters.gets;
   auto ms = now - measured_ms_;
   if (measured_ms_ != 0 && ms > 0) {
     core::told_load told;
@@ -146,11 +146,11 @@ void autoscaler_state::measure() {
     told.busy_permille = static_cast<uint32_t>(
       std::lround(1000 * busy_share(process_, process, ms)));
     told.requests_per_s = narrow((requests - requests_) * 1000 / ms);
-    told.p99_us = narrow(node->counters.p99_us);
+    told.p99_us = narrow(node->worker.counters.p99_us);
     told.disk_used = disk_used_;
     told.disk_free = disk_free_;
     told.may_scale = static_cast<bool>(config.program);
-    node->peers[node->self].told.set(told);
+    node->cluster.peers[node->self].told.set(told);
   }
   measured_ms_ = now;
   process_ = process;
@@ -162,7 +162,7 @@ std::vector<core::node_load> autoscaler_state::loads() const {
   for (core::member_index m = 0; m < view->members(); ++m) {
     if (!core::holds_slots(view->at(m)))
       continue;
-    const auto& peer = node->peers[m];
+    const auto& peer = node->cluster.peers[m];
     auto health = static_cast<core::health>(peer.health.load());
     auto x = load_of(m, peer.told.get());
     x.up = m == node->self || health == core::health::up;
@@ -174,7 +174,7 @@ std::vector<core::node_load> autoscaler_state::loads() const {
 
 bool autoscaler_state::is_down(core::member_index m) const {
   return m != node->self
-         && static_cast<core::health>(node->peers[m].health.load())
+         && static_cast<core::health>(node->cluster.peers[m].health.load())
               == core::health::down;
 }
 
@@ -184,7 +184,7 @@ std::string autoscaler_state::who_cannot_read() const {
     return {};
   for (core::member_index m = 0; m < view->members(); ++m) {
     const auto& x = view->at(m);
-    uint32_t format = node->peers[m].epoch_format;
+    uint32_t format = node->cluster.peers[m].epoch_format;
     if (x.state == core::member_state::removed || m == node->self
         || format >= core::scaling_epoch_format)
       continue;
@@ -287,7 +287,7 @@ void autoscaler_state::report() {
   auto told = report_;
   core::scaling_basis basis{config.policy.goals, scaler->outlook(look()).hours};
   told.news.push_front({0, core::to_string(basis)});
-  node->replace_scaling(std::move(told));
+  node->cluster.replace_scaling(std::move(told));
 }
 
 autoscaler_actor::behavior_type

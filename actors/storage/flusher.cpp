@@ -9,10 +9,10 @@ void flusher_state::flush() {
     return;
   auto covered = wanted;
   auto on_disk = config.engine->flush();
-  ++node->counters.flushes;
+  ++node->worker.counters.flushes;
   for (size_t shard = 0; shard < covered.size(); ++shard)
     if (covered[shard] != done[shard]) {
-      node->counters.flushed_writes += covered[shard] - done[shard];
+      node->worker.counters.flushed_writes += covered[shard] - done[shard];
       self->send(askers[shard], flushed_atom::value, covered[shard]);
     }
   done = covered;

@@ -70,9 +70,9 @@ void storage_shard_state::start(storage_shard_config cfg, node_context_ptr ctx,
                           {config.shard, config.seed ^ 0x68696e7473,
                            config.hint_bytes, config.hint_age_ms},
                           node));
-  node->incarnations[config.shard] = identity.incarnation();
+  node->disk.incarnations[config.shard] = identity.incarnation();
   if (!identity.was_clean())
-    ++node->counters.incarnations;
+    ++node->worker.counters.incarnations;
   // A filter saved before an unclean stop may lack keys: it must go as well.
   filter_ready_ = load_filter() && identity.was_clean();
   if (!filter_ready_) {
@@ -80,7 +80,7 @@ void storage_shard_state::start(storage_shard_config cfg, node_context_ptr ctx,
     filter_position_.emplace();
   }
   disk_full_ = config.engine->disk_is_full();
-  node->disk_full = disk_full_;
+  node->disk.full = disk_full_;
 }
 
 const core::placed_keyspace*
@@ -96,7 +96,7 @@ std::string storage_shard_state::key_of(const core::placed_keyspace& ks,
 void storage_shard_state::run_batch() {
   if (queue.empty() && reads_.empty() && resumed_.empty())
     return;
-  ++node->counters.batches;
+  ++node->worker.counters.batches;
   answer_groups now;
   auto writes = std::exchange(resumed_, {});
   size_t bytes = 0;
@@ -145,7 +145,7 @@ void storage_shard_state::ask_flush() {
     return;
   flush_asked_ = sequence_;
   unflushed_commits_.push_back({sequence_, node->wall_us()});
-  node->unflushed_since_us[config.shard]
+  node->disk.unflushed_since_us[config.shard]
     = unflushed_commits_.front().committed_us;
   self->send(flusher, flush_atom::value, config.shard, sequence_);
 }
@@ -169,9 +169,9 @@ void storage_shard_state::read_some(answer_groups& now) {
 
 bool storage_shard_state::has_room(const asked& x, size_t bytes,
                                    answer_groups& now) const {
-  if (node->answers->admits_first(bytes))
+  if (node->worker.answers->admits_first(bytes))
     return true;
-  ++node->counters.answers_refused;
+  ++node->worker.counters.answers_refused;
   now.add(x.from, refusal(x.op.id, errc::overloaded,
                           node->me().name
                             + " has as many bytes of answers in memory as it "
@@ -190,8 +190,8 @@ void storage_shard_state::renew(const char* why) {
                   why);
   // Going on under the old one could give a dot twice.
   COVEY_CHECK(identity.renew(*session, *config.engine));
-  node->incarnations[config.shard] = identity.incarnation();
-  ++node->counters.incarnations;
+  node->disk.incarnations[config.shard] = identity.incarnation();
+  ++node->worker.counters.incarnations;
 }
 
 void storage_shard_state::answer_flushed(uint64_t key_hash, const asked& x,
@@ -260,7 +260,7 @@ void storage_shard_state::read(const asked& x, answer_groups& now) {
     if (!has_room(x, bytes.size(), now))
       return;
     answer.bytes.assign(bytes);
-    answer.charge = {node->answers, bytes.size()};
+    answer.charge = {node->worker.answers, bytes.size()};
     read_bytes_ += bytes.size();
   }
   if (auto open = promises_.find(key); open.ballot != 0 && found == status::ok)
@@ -286,7 +286,7 @@ void storage_shard_state::flushed(uint64_t up_to) {
   while (!unflushed_commits_.empty()
          && unflushed_commits_.front().sequence <= up_to)
     unflushed_commits_.pop_front();
-  node->unflushed_since_us[config.shard]
+  node->disk.unflushed_since_us[config.shard]
     = unflushed_commits_.empty() ? 0 : unflushed_commits_.front().committed_us;
   answer_groups now;
   auto now_us = waiting_.empty() ? 0 : node->wall_us();

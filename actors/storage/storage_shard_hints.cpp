@@ -83,8 +83,8 @@ void hint_table::committed() {
   if (!changed_)
     return;
   publish();
-  node_->counters.hints_stored += stored_;
-  node_->counters.hints_dropped += dropped_;
+  node_->worker.counters.hints_stored += stored_;
+  node_->worker.counters.hints_dropped += dropped_;
   stored_ = dropped_ = 0;
   changed_ = false;
 }
@@ -105,10 +105,10 @@ void hint_table::publish() {
     if (!member)
       continue;
     auto& before = committed_[target];
-    node_->hints[*member].rows += total.rows - before.rows;
-    node_->hints[*member].bytes += total.bytes - before.bytes;
+    node_->disk.hints[*member].rows += total.rows - before.rows;
+    node_->disk.hints[*member].bytes += total.bytes - before.bytes;
   }
-  node_->repair_marks += marks_ - committed_marks_;
+  node_->disk.repair_marks += marks_ - committed_marks_;
   committed_ = totals_;
   committed_marks_ = marks_;
   committed_ages_ = ages_;
@@ -120,7 +120,7 @@ uint64_t hint_table::bytes_for(const core::uuid& target) const {
   auto result = now != totals_.end() ? now->second.bytes : 0;
   auto member = node_->member_of(target);
   if (member)
-    result += node_->hints[*member].bytes
+    result += node_->disk.hints[*member].bytes
               - (before != committed_.end() ? before->second.bytes : 0);
   return result;
 }

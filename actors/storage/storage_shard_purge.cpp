@@ -47,7 +47,7 @@ struct storage_shard_state::sweep_budget {
 
 void storage_shard_state::sweep() {
   // Values that expire too soon are lost: most clocks have to say so.
-  auto now_ms = node->clocks.known() ? node->expired_us() / 1000 : 0;
+  auto now_ms = node->cluster.clocks.known() ? node->expired_us() / 1000 : 0;
   if (config.planted == planted_bug::purge_by_time)
     watermarks_.raise_all(node->date_us() / 1000 - planted_age_ms);
   std::vector<swept_row> found;
@@ -167,8 +167,8 @@ bool storage_shard_state::purge(const std::vector<swept_row>& rows) {
   }
   watermarks_.committed();
   trees_.committed();
-  node->counters.purged += purged;
-  node->counters.expired += rows.size() - purged;
+  node->worker.counters.purged += purged;
+  node->worker.counters.expired += rows.size() - purged;
   return true;
 }
 
@@ -178,7 +178,7 @@ void storage_shard_state::tell_oldest_hint() {
   if (told_hint_.sequence > flushed_)
     return;
   if (told_hint_.oldest_ms != 0)
-    node->oldest_hint_ms[config.shard] = told_hint_.oldest_ms;
+    node->disk.oldest_hint_ms[config.shard] = told_hint_.oldest_ms;
   if (hints_.removals() != flushed_removals_) {
     if (!commit_sequence())
       return;

@@ -112,7 +112,8 @@ bool storage_shard_state::remembers(const replica_op& op, const core::record& r,
 
 /// What has expired by then has for all clocks.
 uint64_t storage_shard_state::surely_expired_ms() const {
-  auto now_ms = node->clocks.known() ? node->expired_us() / core::us_per_ms : 0;
+  auto now_ms
+    = node->cluster.clocks.known() ? node->expired_us() / core::us_per_ms : 0;
   return now_ms - std::min(now_ms, config.expiry_delay_ms);
 }
 
@@ -207,7 +208,7 @@ status storage_shard_state::put(const asked& x, write_outcome& out) {
     out.committed.stamp = known->stamp;
     out.committed.executed = true;
     out.committed.bytes = std::move(bytes);
-    out.committed.charge = {node->answers, out.committed.bytes.size()};
+    out.committed.charge = {node->worker.answers, out.committed.bytes.size()};
     return op.as<local_write>().parked ? status::ok : keep_absent(op);
   }
   if (!remembers_all && keeps_all) {
@@ -229,7 +230,7 @@ status storage_shard_state::put(const asked& x, write_outcome& out) {
   }
   core::write w;
   auto expired_ms
-    = node->clocks.known() ? node->expired_us() / core::us_per_ms : 0;
+    = node->cluster.clocks.known() ? node->expired_us() / core::us_per_ms : 0;
   // Within what clocks may differ by it does, as no other home has executed it.
   auto asked_us = now.date_us - age_us(op, now.wall_us);
   auto is_next = r.highest_stamp() <= asked_us + stamp_tolerance_us;
@@ -276,7 +277,7 @@ status storage_shard_state::put(const asked& x, write_outcome& out) {
     forgotten_.dropped(dropped, r, keeps_all);
     out.committed.kind = answer_kind::committed;
     out.committed.bytes = scratch_;
-    out.committed.charge = {node->answers, out.committed.bytes.size()};
+    out.committed.charge = {node->worker.answers, out.committed.bytes.size()};
   }
   return result;
 }

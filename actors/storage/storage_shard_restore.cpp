@@ -115,7 +115,7 @@ status storage_shard_state::restore(const asked& x, write_outcome& out) {
   }
   if (result == status::ok && out.durable.kind == answer_kind::durable) {
     out.committed.kind = answer_kind::committed;
-    out.committed.charge = {node->answers, out.committed.bytes.size()};
+    out.committed.charge = {node->worker.answers, out.committed.bytes.size()};
   }
   return result;
 }

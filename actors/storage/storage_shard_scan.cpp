@@ -81,13 +81,13 @@ void storage_shard_state::scan(const asked& x, answer_groups& now) {
   } else {
     answer.kind = answer_kind::page;
     answer.bytes = core::encode_page(slot, after, rows);
-    answer.charge = {node->answers, answer.bytes.size()};
+    answer.charge = {node->worker.answers, answer.bytes.size()};
   }
   read_bytes_ += rows.size() + n * bytes_per_slot;
   if (op.background) {
-    node->moves.carried += answer.bytes.size();
-    answer.asked = node->moves.asked;
-    answer.slowed = node->moves.slowed;
+    node->cluster.moves.carried += answer.bytes.size();
+    answer.asked = node->cluster.moves.asked;
+    answer.slowed = node->cluster.moves.slowed;
   }
   now.add(x.from, std::move(answer));
 }

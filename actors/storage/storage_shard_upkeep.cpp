@@ -59,7 +59,7 @@ void storage_shard_state::look_at_disk() {
                            "some space"
                          : "accepts writes again: the disk has space");
   disk_full_ = full;
-  node->disk_full = full;
+  node->disk.full = full;
 }
 
 void storage_shard_state::read_on() {

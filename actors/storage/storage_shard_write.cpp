@@ -87,7 +87,7 @@ status storage_shard_state::write_one(const asked& x, uint64_t now_us,
 /// Nothing of the batch has been written.
 void storage_shard_state::refuse_all(std::vector<asked>& batch, status why,
                                      answer_groups& now) {
-  node->disk_full = why == status::disk_full || disk_full_;
+  node->disk.full = why == status::disk_full || disk_full_;
   if (why != last_refusal_)
     node->log->warn("storage-shard {} refuses writes: {}", config.shard,
                     storage::to_string(why));
@@ -203,7 +203,7 @@ status storage_shard_state::load(const std::string& key,
   if (session->recall(table(), key, bytes))
     return status::ok;
   if (filter_ready_ && !filter_.maybe_contains(key)) {
-    ++node->counters.filter_skips;
+    ++node->worker.counters.filter_skips;
     return status::not_found;
   }
   auto found = session->get(table(), key, bytes);
@@ -284,7 +284,7 @@ status storage_shard_state::prepare(const asked& x, replica_answer& answer) {
              && op.as<round_step>().ballot <= floor) {
     answer = ballot_refusal(op.id, floor);
   } else if (!promises_.has_room(key)
-             || !node->answers->admits_first(bytes.size())) {
+             || !node->worker.answers->admits_first(bytes.size())) {
     answer = refusal(op.id, errc::overloaded);
   } else {
     auto next = core::next_promise(op.as<round_step>().ballot, *stored, open);
@@ -294,7 +294,7 @@ status storage_shard_state::prepare(const asked& x, replica_answer& answer) {
     for (const auto& request : op.as<round_step>().requests)
       if (auto known = forgotten_.find(request))
         answer.known_requests.push_back(*known);
-    answer.charge = {node->answers, bytes.size()};
+    answer.charge = {node->worker.answers, bytes.size()};
     answer.bytes = std::move(bytes);
     if (op.as<round_step>().ballot != 0) {
       ++sequence_;
@@ -358,7 +358,7 @@ status storage_shard_state::merge(const asked& x, write_outcome& out) {
     case core::admission::purged:
       return status::ok;
     case core::admission::outdated:
-      ++node->counters.outdated;
+      ++node->worker.counters.outdated;
       out.durable = refusal(op.id, errc::outdated);
       return status::ok;
     case core::admission::merge:

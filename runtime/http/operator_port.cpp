@@ -69,7 +69,7 @@ std::string operator_port::why_not_ready() {
     return "the node stops";
   if (!node_)
     return "the node starts";
-  if (node_->disk_lost)
+  if (node_->disk.lost)
     return "the node answers no reads until it has what the others have";
   return {};
 }
@@ -79,7 +79,7 @@ void operator_port::sample() {
   loop_->is_blocked(steady_ms());
   std::lock_guard<std::mutex> guard{mutex_};
   if (node_)
-    minutes_.add(node_->counters, node_->wall_us() / 1'000);
+    minutes_.add(node_->worker.counters, node_->wall_us() / 1'000);
 }
 
 void operator_port::answer(const std::string& path,

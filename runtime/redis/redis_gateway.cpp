@@ -45,7 +45,7 @@ caf::behavior redis_gateway_state::start(
   const std::shared_ptr<redis_gateway_config>& config) {
   config_ = config;
   view_ = config_->node->newest_view();
-  memory_.emplace(config_->node->answers->limit(),
+  memory_.emplace(config_->node->worker.answers->limit(),
                   config_->client_answer_bytes);
   random_.seed(config_->seed);
   network::middleman_config doors;
@@ -178,7 +178,7 @@ void redis_gateway_state::send_requests() {
   if (std::exchange(gateway_id_, gateway.id()) != gateway.id())
     board_.expire(UINT64_MAX);
   // A quarter of the node's limit is left to native clients.
-  uint64_t limit = config_->node->counters.load_limit;
+  uint64_t limit = config_->node->worker.counters.load_limit;
   auto ops
     = board_.take_ops({limit - limit / 4, memory_->request_window()}, now_ms());
   if (board_.has_retries() && !std::exchange(retry_armed_, true))
@@ -257,7 +257,7 @@ void redis_gateway_state::drop(handle x, const char* why) {
     "redis-gateway: disconnecting {}:{}, which holds {} bytes: {}",
     self_->remote_addr(x), self_->remote_port(x),
     connections_.at(x).session->memory_bytes(), why);
-  ++config_->node->counters.clients_dropped;
+  ++config_->node->worker.counters.clients_dropped;
   disconnect(x);
 }
 
@@ -326,18 +326,18 @@ uint16_t redis_gateway_state::redis_port(core::member_index m) const {
   if (m == node.self)
     return node.redis_port;
   // Clients would go on asking one that is gone.
-  return node.peers[m].up ? node.peers[m].redis_port.load() : 0;
+  return node.cluster.peers[m].up ? node.cluster.peers[m].redis_port.load() : 0;
 }
 
 std::map<std::string, std::string> redis_gateway_state::figures() const {
-  const auto& c = config_->node->counters;
+  const auto& c = config_->node->worker.counters;
   auto line = [](const char* what, uint64_t value) {
     return std::string{what} + ":" + std::to_string(value) + "\r\n";
   };
   return {{"Server", line("tcp_port", config_->node->redis_port)
                        + line("process_id", static_cast<uint64_t>(::getpid()))},
           {"Clients", line("connected_clients", connections_.size())},
-          {"Memory", line("used_memory", config_->node->answers->held())
+          {"Memory", line("used_memory", config_->node->worker.answers->held())
                        + line("mem_clients_normal", memory_->held())
                        + line("maxmemory", 0)},
           {"Persistence", "loading:0\r\naof_enabled:1\r\n"},

@@ -63,7 +63,7 @@ public:
     return config_->node->self;
   }
   bool is_up(core::member_index m) const override {
-    return m == self() || config_->node->peers[m].up;
+    return m == self() || config_->node->cluster.peers[m].up;
   }
   uint16_t redis_port(core::member_index m) const override;
   bool is_cluster() const override {

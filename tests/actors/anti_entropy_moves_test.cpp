@@ -309,7 +309,7 @@ CAF_TEST(a disk in doubt is compared while it gets slots) {
   join();
   nodes[1].context->doubt_disk(std::nullopt, "it was restored");
   run_ms(600'000);
-  CAF_CHECK(!nodes[1].context->disk_lost);
+  CAF_CHECK(!nodes[1].context->disk.lost);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -23,7 +23,7 @@ struct fixture : test::exchange_fixture {
     for (uint64_t passed = 0; passed < ms; passed += 200) {
       for (auto& n : nodes)
         for (core::member_index m = 0; m < 3; ++m)
-          n.context->peers[m].carriers_ms
+          n.context->cluster.peers[m].carriers_ms
             = said_ms.count(m) > 0 ? said_ms[m] : now_us / 1000 + set_ms;
       run_ms(200);
     }
@@ -51,8 +51,9 @@ struct fixture : test::exchange_fixture {
   void measure(std::array<int64_t, 3> ahead_ms) {
     for (auto& n : nodes) {
       for (core::member_index m = 0; m < 3; ++m)
-        n.context->clocks.measured(m, {ahead_ms[m] * 1000, ahead_ms[m] * 1000});
-      n.context->clocks.judge({0, 1, 2}, n.context->machine_ahead_us());
+        n.context->cluster.clocks.measured(
+          m, {ahead_ms[m] * 1000, ahead_ms[m] * 1000});
+      n.context->cluster.clocks.judge({0, 1, 2}, n.context->machine_ahead_us());
     }
   }
 
@@ -120,12 +121,12 @@ CAF_TEST(a member that was never heard holds up all watermarks) {
 
 CAF_TEST(owners that are not compared
          and those with a lost disk prove nothing) {
-  nodes[0].context->disk_lost = true;
+  nodes[0].context->disk.lost = true;
   start();
   run_told(40'000);
   CAF_CHECK(nodes[0].shard->watermarks.empty());
   CAF_CHECK(!nodes[1].shard->watermarks.empty());
-  nodes[0].context->disk_lost = false;
+  nodes[0].context->disk.lost = false;
   disconnect();
   run_told(40'000);
   CAF_CHECK(nodes[0].shard->watermarks.empty());

@@ -27,7 +27,7 @@ CAF_TEST(replicas become equal in time and both nodes know since when) {
   run_ms(2 * config.interval_ms);
   CAF_CHECK(equal());
   CAF_CHECK_EQUAL(nodes[0].records.rows.size(), 61u);
-  const auto& c = nodes[0].context->counters;
+  const auto& c = nodes[0].context->worker.counters;
   CAF_CHECK_EQUAL(c.exchange_sent + c.exchange_fetched, 62u);
   for (size_t m = 0; m < 2; ++m) {
     const auto& known = nodes[m].context->statistics.peers[1 - m];
@@ -49,7 +49,7 @@ CAF_TEST(equal replicas cost a few messages an interval) {
   run_ms(config.interval_ms);
   // Of each of two groups: the wish to begin, and the sums.
   CAF_CHECK_EQUAL(asks(0), 4u);
-  CAF_CHECK_EQUAL(nodes[0].context->counters.exchanges.load(), 2u);
+  CAF_CHECK_EQUAL(nodes[0].context->worker.counters.exchanges.load(), 2u);
   CAF_CHECK_EQUAL(nodes[0].records_over_link, 0u);
 }
 
@@ -181,7 +181,7 @@ CAF_TEST(marked slots are compared out of turn and their marks removed) {
   auto slot = core::slot_of(key, false);
   auto& shard = *nodes[1].shard;
   shard.marks.push_back({view->at(0).id, group, slot});
-  nodes[1].context->repair_marks = 1;
+  nodes[1].context->disk.repair_marks = 1;
   start();
   run_ms(15'000);
   CAF_CHECK_EQUAL(nodes[0].records.rows.size(), 1u);

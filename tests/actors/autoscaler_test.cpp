@@ -20,7 +20,7 @@ struct autoscaler_fixture : test::node_fixture {
       return time;
     };
     flusher.figures = {{{"table_bytes", 10}, {"disk_free_bytes", 90}}};
-    for (auto& peer : node->peers)
+    for (auto& peer : node->cluster.peers)
       peer.epoch_format = core::newest_epoch_format;
   }
   void start(bool with_program) {
@@ -67,7 +67,7 @@ struct autoscaler_fixture : test::node_fixture {
   }
   void others_are(uint32_t busy_permille) {
     for (core::member_index m = 1; m < 3; ++m)
-      node->peers[m].told.set({true, busy_permille, 1, 1, 10, 90});
+      node->cluster.peers[m].told.set({true, busy_permille, 1, 1, 10, 90});
   }
 
   test::played_epoch_keeper& keeper;
@@ -88,9 +88,9 @@ CAF_TEST_FIXTURE_SCOPE(autoscaler_tests, autoscaler_fixture)
 CAF_TEST(every node tells what it has to do) {
   start(false);
   time.used_us += 1'000'000;
-  node->counters.puts += 30;
+  node->worker.counters.puts += 30;
   tick();
-  auto told = node->peers[0].told.get();
+  auto told = node->cluster.peers[0].told.get();
   CAF_CHECK(told.known);
   // One of two processors.
   CAF_CHECK_EQUAL(told.busy_permille, 500u);
@@ -101,29 +101,30 @@ CAF_TEST(every node tells what it has to do) {
 }
 
 CAF_TEST(one with a program offers itself once all can read that) {
-  node->peers[2].epoch_format = core::scaling_epoch_format - 1;
+  node->cluster.peers[2].epoch_format = core::scaling_epoch_format - 1;
   start(true);
   CAF_CHECK(keeper.proposals.empty());
-  CAF_CHECK(node->scaling()->why.find("n3 is of an older version")
+  CAF_CHECK(node->cluster.scaling()->why.find("n3 is of an older version")
             != std::string::npos);
-  node->peers[2].epoch_format = core::scaling_epoch_format;
+  node->cluster.peers[2].epoch_format = core::scaling_epoch_format;
   tick();
   CAF_CHECK(proposed<core::name_scaler>(0).who == node->me().id);
 }
 
 CAF_TEST(a node that is down is said to be and stops nobody who is named) {
-  node->peers[2].epoch_format = 0;
-  node->peers[2].health = static_cast<uint8_t>(core::health::down);
+  node->cluster.peers[2].epoch_format = 0;
+  node->cluster.peers[2].health = static_cast<uint8_t>(core::health::down);
   start(true);
   CAF_CHECK(keeper.proposals.empty());
-  CAF_CHECK_EQUAL(node->scaling()->why,
+  CAF_CHECK_EQUAL(node->cluster.scaling()->why,
                   "member n3 is down: start it, or 'covey remove n3'");
   core::scaling_duty duty;
   duty.who = node->me().id;
   adopt(duty);
   others_are(100);
   tick();
-  CAF_CHECK_EQUAL(node->scaling()->why, "n3 is not up: start it, or remove it");
+  CAF_CHECK_EQUAL(node->cluster.scaling()->why,
+                  "n3 is not up: start it, or remove it");
 }
 
 CAF_TEST(every node tells what the number of nodes goes by) {
@@ -131,7 +132,7 @@ CAF_TEST(every node tells what the number of nodes goes by) {
   config.policy.calendar
     = {core::parse_calendar_entry("daily 00:00-24:00 least 5").value()};
   start(false);
-  auto report = *node->scaling();
+  auto report = *node->cluster.scaling();
   CAF_CHECK_EQUAL(report.why, core::no_scaling_program);
   CAF_REQUIRE(!report.news.empty());
   auto basis = core::parse_scaling_basis(report.news.front().text);
@@ -144,7 +145,7 @@ CAF_TEST(a program that is missing is told at once) {
   missing = "/x is not there, or cannot be executed";
   start(true);
   CAF_CHECK(calls.empty());
-  CAF_CHECK_EQUAL(node->scaling()->news.back().text,
+  CAF_CHECK_EQUAL(node->cluster.scaling()->news.back().text,
                   "autoscale.program " + missing);
 }
 
@@ -168,7 +169,7 @@ CAF_TEST(an order is decided first and then carried out) {
   tick();
   CAF_REQUIRE_EQUAL(calls.size(), 1u);
   CAF_CHECK_EQUAL(calls[0].at("COVEY_SCALING"), "add");
-  auto report = *node->scaling();
+  auto report = *node->cluster.scaling();
   CAF_REQUIRE(!report.news.empty());
   CAF_CHECK(report.news.back().text.find("ended with code 1")
             != std::string::npos);
@@ -183,7 +184,7 @@ CAF_TEST(a change that is refused is told) {
   time.used_us += 1'900'000;
   keeper.outcome = epoch_failure(errc::unavailable, "1 of 3 can be reached");
   tick();
-  CAF_CHECK_EQUAL(node->scaling()->why, "1 of 3 can be reached");
+  CAF_CHECK_EQUAL(node->cluster.scaling()->why, "1 of 3 can be reached");
 }
 
 CAF_TEST(a saturated event loop is busy however many cores are idle) {
@@ -196,7 +197,7 @@ CAF_TEST(a saturated event loop is busy however many cores are idle) {
         time.loop_polled_us += polled_ms * 1000;
         time.loop_queued_us += queued_ms * 1000;
         tick();
-        return node->peers[0].told.get().busy_permille;
+        return node->cluster.peers[0].told.get().busy_permille;
       };
   CAF_CHECK_EQUAL(busy_after(1000, 0, 0), 1000u);
   CAF_CHECK_EQUAL(busy_after(400, 0, 600), 1000u);
@@ -209,7 +210,7 @@ CAF_TEST(free space inside table files counts as free) {
   flusher.figures
     = {{{"table_bytes", 80}, {"reusable_bytes", 50}, {"disk_free_bytes", 20}}};
   start(false);
-  auto told = node->peers[0].told.get();
+  auto told = node->cluster.peers[0].told.get();
   CAF_CHECK_EQUAL(told.disk_used, 30u);
   CAF_CHECK_EQUAL(told.disk_free, 70u);
 }

@@ -57,7 +57,7 @@ CAF_TEST(a get that a home calls stale is read anew in the next epoch) {
   auto asked_first = asked(stays) > 0 ? stays : goes;
   reply(0, take(0), answer_kind::record, x);
   refuse(asked_first, take(asked_first), errc::stale_epoch);
-  CAF_CHECK_EQUAL(node->epochs_missed, 1u);
+  CAF_CHECK_EQUAL(node->cluster.epochs_missed, 1u);
   CAF_CHECK(client.answers.empty());
   CAF_CHECK_EQUAL(asked(), 0u);
   tick_after_ms(200);
@@ -72,7 +72,7 @@ CAF_TEST(a get that a home calls stale is read anew in the next epoch) {
   reply(stays, there, answer_kind::record, x);
   CAF_REQUIRE(answered(errc::none));
   CAF_CHECK_EQUAL(client.answers[0].values.size(), 1u);
-  CAF_CHECK_EQUAL(node->counters.replanned, 1u);
+  CAF_CHECK_EQUAL(node->worker.counters.replanned, 1u);
 }
 
 CAF_TEST(a get that is called stale after the epoch has come is read anew) {
@@ -126,7 +126,7 @@ CAF_TEST(gets that share reads are all refused when the next epoch is no help) {
   op.deadline_us += 10'000'000;
   queue_as(client.handle, aut, client_ops{client.handle, {op, op}});
   sched.run();
-  CAF_CHECK_EQUAL(node->counters.joined_gets, 1u);
+  CAF_CHECK_EQUAL(node->worker.counters.joined_gets, 1u);
   refuse(goes, take(goes), errc::stale_epoch);
   homes[0]->ops.clear();
   homes[stays]->ops.clear();
@@ -142,7 +142,7 @@ CAF_TEST(gets that share reads are all answered in the next epoch) {
   auto two = get(level::quorum);
   queue_as(client.handle, aut, client_ops{client.handle, {two, two}});
   sched.run();
-  CAF_CHECK_EQUAL(node->counters.joined_gets, 1u);
+  CAF_CHECK_EQUAL(node->worker.counters.joined_gets, 1u);
   auto asked_first = asked(stays) > 0 ? stays : goes;
   refuse(asked_first, take(asked_first), errc::stale_epoch);
   homes[0]->ops.clear();
@@ -160,7 +160,7 @@ CAF_TEST(a get that shared reads when an epoch came reads by that) {
   shorter.deadline_us -= 500'000;
   queue_as(client.handle, aut, client_ops{client.handle, {shorter, longer}});
   sched.run();
-  CAF_CHECK_EQUAL(node->counters.joined_gets, 1u);
+  CAF_CHECK_EQUAL(node->worker.counters.joined_gets, 1u);
   adopt();
   for (auto* home : homes)
     home->ops.clear();
@@ -248,7 +248,7 @@ CAF_TEST(a put that its own replica calls stale is begun again) {
   reply(0, again, answer_kind::durable);
   reply(stays, take(stays), answer_kind::durable);
   CAF_CHECK(answered(errc::none));
-  CAF_CHECK_EQUAL(node->counters.puts, 1u);
+  CAF_CHECK_EQUAL(node->worker.counters.puts, 1u);
 }
 
 CAF_TEST(a put that waits for an epoch in vain was not written) {
@@ -276,7 +276,7 @@ CAF_TEST(a put whose homes are others is forwarded anew) {
   not_owner(first);
   not_owner(second);
   CAF_CHECK(client.answers.empty());
-  CAF_CHECK_EQUAL(node->epochs_missed, 1u);
+  CAF_CHECK_EQUAL(node->cluster.epochs_missed, 1u);
   auto changed = next_view([&](core::epoch& e) {
     e.members[second].state = core::member_state::removed;
     e.keyspaces[0].replication.total = 2;
@@ -346,7 +346,7 @@ CAF_TEST(what a peer sends of a later epoch waits for it) {
   submit(op);
   CAF_CHECK_EQUAL(asked(), 0u);
   CAF_CHECK(client.answers.empty());
-  CAF_CHECK_EQUAL(node->epochs_missed, 1u);
+  CAF_CHECK_EQUAL(node->cluster.epochs_missed, 1u);
   adopt();
   CAF_CHECK(take(0).epoch == after->id());
 }
@@ -374,7 +374,7 @@ CAF_TEST(a keyspace that is added disturbs no request and can be used) {
   homes[goes]->ops.clear();
   submit(request(client_verb::put, key, "value", "zebras"));
   CAF_CHECK(take(0).epoch == next->id());
-  CAF_CHECK_EQUAL(node->counters.replanned, 0u);
+  CAF_CHECK_EQUAL(node->worker.counters.replanned, 0u);
 }
 
 CAF_TEST(a removed member is asked for nothing) {

@@ -224,7 +224,7 @@ CAF_TEST(without a home that is up a put is unavailable and sends nothing) {
 }
 
 CAF_TEST(a home whose disk is full hands a put to the next one) {
-  node->disk_full = true;
+  node->disk.full = true;
   auto op = request(client_verb::put, key_at_home("pair"), "value", "pair");
   submit(op);
   CAF_CHECK_EQUAL(asked(0), 0u);
@@ -295,7 +295,7 @@ CAF_TEST(a put that finds the disk full and no other home up says so) {
 }
 
 CAF_TEST(with the disk full and no other home up a put says so) {
-  node->disk_full = true;
+  node->disk.full = true;
   down(1);
   down(2);
   submit(request(client_verb::put, key_at_home("pair"), "value", "pair"));

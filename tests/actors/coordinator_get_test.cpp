@@ -54,7 +54,7 @@ CAF_TEST(differing records are merged and repaired before the answer) {
   reply(0, here, answer_kind::durable);
   CAF_REQUIRE(answered(errc::none));
   CAF_CHECK_EQUAL(client.answers[0].values, (values{"v7", "v8"}));
-  CAF_CHECK_EQUAL(node->counters.repairs, 2u);
+  CAF_CHECK_EQUAL(node->worker.counters.repairs, 2u);
 }
 
 CAF_TEST(only the home that lacks something is repaired) {
@@ -84,8 +84,8 @@ CAF_TEST(when homes have no room for their answers a get is overloaded) {
 }
 
 CAF_TEST(without room in this node a get asks nobody else) {
-  node->answers = std::make_shared<core::answer_budget>(10);
-  core::answer_charge others{node->answers, 10};
+  node->worker.answers = std::make_shared<core::answer_budget>(10);
+  core::answer_charge others{node->worker.answers, 10};
   submit(get());
   auto there = take(next);
   refuse(0, take(0), errc::overloaded);
@@ -93,7 +93,7 @@ CAF_TEST(without room in this node a get asks nobody else) {
   CAF_CHECK_EQUAL(asked(), 0u);
   reply(next, there, answer_kind::record, x);
   CAF_CHECK_EQUAL(client.answers.size(), 1u);
-  CAF_CHECK_EQUAL(node->answers->held(), 10u);
+  CAF_CHECK_EQUAL(node->worker.answers->held(), 10u);
 }
 
 CAF_TEST(records count until the get is done and values until they are sent) {
@@ -103,14 +103,14 @@ CAF_TEST(records count until the get is done and values until they are sent) {
     a.id = take(m).id;
     a.kind = answer_kind::record;
     a.bytes = x;
-    a.charge = {node->answers, x.size()};
+    a.charge = {node->worker.answers, x.size()};
     if (m != 0)
-      CAF_CHECK_EQUAL(node->answers->held(), 2 * x.size());
+      CAF_CHECK_EQUAL(node->worker.answers->held(), 2 * x.size());
     reply(m, std::move(a));
   }
   CAF_REQUIRE(answered(errc::none));
   CAF_CHECK_EQUAL(client.answers[0].charge.bytes(), 2u);
-  CAF_CHECK_EQUAL(node->answers->held(), 2u);
+  CAF_CHECK_EQUAL(node->worker.answers->held(), 2u);
 }
 
 CAF_TEST(the context of a get covers all that was merged) {
@@ -205,7 +205,7 @@ CAF_TEST(a digest that differs has the record read from that home) {
   CAF_CHECK(there.verb() == replica_verb::read);
   CAF_CHECK_EQUAL(there.as<replica_read>().digest_number, 0u);
   CAF_CHECK(there.as<replica_read>().flushed);
-  CAF_CHECK_EQUAL(node->counters.digest_misses, 1u);
+  CAF_CHECK_EQUAL(node->worker.counters.digest_misses, 1u);
   reply(next, there, answer_kind::record, y);
   reply(0, take(0), answer_kind::durable);
   reply(next, take(next), answer_kind::durable);
@@ -225,7 +225,7 @@ CAF_TEST(gets of a key that come together share their reads) {
   CAF_CHECK(ids == (std::set<uint64_t>{first.id, second.id}));
   for (const auto& a : client.answers)
     CAF_CHECK_EQUAL(a.values, values{"v7"});
-  CAF_CHECK_EQUAL(node->counters.joined_gets, 1u);
+  CAF_CHECK_EQUAL(node->worker.counters.joined_gets, 1u);
 }
 
 CAF_TEST(a get does not share reads of another level or that were sent) {
@@ -233,7 +233,7 @@ CAF_TEST(a get does not share reads of another level or that were sent) {
   CAF_CHECK_EQUAL(asked(), 5u);
   submit(get());
   CAF_CHECK_EQUAL(asked(), 7u);
-  CAF_CHECK_EQUAL(node->counters.joined_gets, 0u);
+  CAF_CHECK_EQUAL(node->worker.counters.joined_gets, 0u);
 }
 
 CAF_TEST(a get that shares reads fails with them) {
@@ -281,7 +281,7 @@ CAF_TEST(a get that comes to read for itself is as patient as a new one) {
   longer.deadline_us += 500'000;
   tell(aut,
        client_ops{client.handle, {get(core::consistency_level::one), longer}});
-  CAF_CHECK_EQUAL(node->counters.joined_gets, 1u);
+  CAF_CHECK_EQUAL(node->worker.counters.joined_gets, 1u);
   for (auto i = 0; i < 9; ++i)
     tick_after_ms(100);
   for (auto* home : homes)
@@ -308,7 +308,7 @@ CAF_TEST(a home is given one repair of a version at a time) {
   CAF_CHECK(client.answers.empty());
   reply(next, written, answer_kind::durable);
   CAF_CHECK_EQUAL(client.answers.size(), 2u);
-  CAF_CHECK_EQUAL(node->counters.repairs, 1u);
+  CAF_CHECK_EQUAL(node->worker.counters.repairs, 1u);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -54,7 +54,7 @@ CAF_TEST(a home that catches up is asked after those that miss nothing) {
 }
 
 CAF_TEST(a node that catches up itself reads from others first) {
-  node->catching_up = true;
+  node->disk.catching_up = true;
   submit(get(level::one));
   CAF_CHECK_EQUAL(asked(0), 0u);
   CAF_CHECK_EQUAL(asked(), 1u);
@@ -147,7 +147,7 @@ CAF_TEST(one more home is asked once an answer takes longer than usual) {
   for (int i = 0; i < 12; ++i)
     pass_ms(1);
   auto extra = take(last);
-  CAF_CHECK_EQUAL(node->counters.extra_reads, 1u);
+  CAF_CHECK_EQUAL(node->worker.counters.extra_reads, 1u);
   reply(last, extra, answer_kind::record, x);
   CAF_CHECK(answered(errc::none));
 }

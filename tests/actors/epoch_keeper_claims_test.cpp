@@ -199,7 +199,7 @@ CAF_TEST(a promise to one who is gone is outbid) {
 
 CAF_TEST(who is left out of a later generation ends) {
   auto ended = 0;
-  node->on_removed = [&] {
+  node->hooks.on_removed = [&] {
     ++ended;
   };
   connect(0);

@@ -37,7 +37,7 @@ CAF_TEST_FIXTURE_SCOPE(epoch_keeper_self_tests, fixture)
 
 CAF_TEST(who has lost a disk casts no vote) {
   connect(0);
-  node->disk_lost = true;
+  node->disk.lost = true;
   give(0, {paxos_verb::prepare, second, ballot_of(0, 3), {}, {}});
   CAF_CHECK(!heard(0, paxos_verb::promised));
   CAF_CHECK_EQUAL(shard.saves, 0);
@@ -48,9 +48,9 @@ CAF_TEST(who has lost a disk casts no vote) {
 
 CAF_TEST(who may have forgotten a vote does not get it back for that epoch) {
   connect(0);
-  node->disk_lost = true;
+  node->disk.lost = true;
   live_ms(50);
-  node->disk_lost = false;
+  node->disk.lost = false;
   give(0, {paxos_verb::prepare, second, ballot_of(0, 3), {}, {}});
   CAF_CHECK(!heard(0, paxos_verb::promised));
   restart();
@@ -62,10 +62,10 @@ CAF_TEST(who may have forgotten a vote does not get it back for that epoch) {
 CAF_TEST(who has all again has the members come to another epoch) {
   connect(0);
   connect(2);
-  node->disk_lost = true;
+  node->disk.lost = true;
   live_ms(2'000);
   CAF_CHECK(!heard(0, paxos_verb::prepare));
-  node->disk_lost = false;
+  node->disk.lost = false;
   live_ms(2'000);
   CAF_CHECK(heard(0, paxos_verb::prepare).has_value());
   // Nobody can vote: the others may have forgotten as much.
@@ -75,18 +75,19 @@ CAF_TEST(who has all again has the members come to another epoch) {
 }
 
 CAF_TEST(a node that has moved has the members decide where it is) {
-  node->addresses.own = {node->me().id, node->me().host, node->me().port};
+  node->cluster.addresses.own
+    = {node->me().id, node->me().host, node->me().port};
   connect(0);
   live_ms(50);
   CAF_CHECK(!heard(0, paxos_verb::prepare));
-  node->addresses.own.port = 9999;
+  node->cluster.addresses.own.port = 9999;
   live_ms(2'000);
   CAF_CHECK(heard(0, paxos_verb::prepare).has_value());
 }
 
 CAF_TEST(who was removed so long ago that its place was given away ends) {
   auto ended = 0;
-  node->on_removed = [&ended] {
+  node->hooks.on_removed = [&ended] {
     ++ended;
   };
   connect(0);
@@ -105,10 +106,10 @@ CAF_TEST(who was removed so long ago that its place was given away ends) {
 
 CAF_TEST(who knows nobody but those of long ago has lost its disk) {
   auto lost = 0;
-  node->on_removed = node->on_disk_whole = [] {
+  node->hooks.on_removed = node->hooks.on_disk_whole = [] {
     CAF_FAIL("it is a member");
   };
-  node->on_disk_lost = [&lost](const std::string&) {
+  node->hooks.on_disk_lost = [&lost](const std::string&) {
     ++lost;
   };
   connect(0);
@@ -120,7 +121,7 @@ CAF_TEST(who knows nobody but those of long ago has lost its disk) {
   list_many(other);
   give(0, word_of(other));
   CAF_CHECK_EQUAL(lost, 1);
-  CAF_CHECK(node->disk_lost.load());
+  CAF_CHECK(node->disk.lost.load());
   CAF_CHECK(!on_disk().has_value());
 }
 

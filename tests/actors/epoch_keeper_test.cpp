@@ -49,7 +49,7 @@ CAF_TEST(a change is decided by a majority saved and told to all) {
     CAF_CHECK(told->id == second);
     CAF_CHECK_EQUAL(told->epoch, core::encode(*on_disk()));
   }
-  CAF_CHECK_EQUAL(node->counters.epoch_number.load(), 2u);
+  CAF_CHECK_EQUAL(node->worker.counters.epoch_number.load(), 2u);
 }
 
 CAF_TEST(nothing is decided by a minority and the client is told so) {
@@ -334,10 +334,10 @@ CAF_TEST(an epoch is not gone by before it is on disk) {
   shard.saves_rows = false;
   n1.frames.clear();
   give(0, word_of(after(add("photos"))));
-  CAF_CHECK_EQUAL(node->counters.epoch_number.load(), 1u);
+  CAF_CHECK_EQUAL(node->worker.counters.epoch_number.load(), 1u);
   shard.saves_rows = true;
   live_ms(1500);
-  CAF_CHECK_EQUAL(node->counters.epoch_number.load(), 2u);
+  CAF_CHECK_EQUAL(node->worker.counters.epoch_number.load(), 2u);
   CAF_CHECK(on_disk().has_value());
 }
 

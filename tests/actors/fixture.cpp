@@ -72,7 +72,7 @@ void node_fixture::become(core::member_index me, uint32_t shard_count) {
   node->seed_hash = core::epoch_hash(view->epoch());
   core::epoch_history history{node->seed_hash, true, {}};
   history.add(view->epoch());
-  node->replace_history(std::move(history));
+  node->cluster.replace_history(std::move(history));
   node->wall_us = [this] {
     return now_us;
   };

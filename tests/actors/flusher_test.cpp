@@ -108,12 +108,12 @@ CAF_TEST(flushes are counted and so are writes but those of earlier runs) {
   wish(first, 0, 5);
   wish(second, 1, 8);
   sched.run();
-  CAF_CHECK_EQUAL(node->counters.flushes, 1u);
-  CAF_CHECK_EQUAL(node->counters.flushed_writes, 2u);
+  CAF_CHECK_EQUAL(node->worker.counters.flushes, 1u);
+  CAF_CHECK_EQUAL(node->worker.counters.flushed_writes, 2u);
   wish(first, 0, 9);
   sched.run();
-  CAF_CHECK_EQUAL(node->counters.flushes, 2u);
-  CAF_CHECK_EQUAL(node->counters.flushed_writes, 6u);
+  CAF_CHECK_EQUAL(node->worker.counters.flushes, 2u);
+  CAF_CHECK_EQUAL(node->worker.counters.flushed_writes, 6u);
 }
 
 CAF_TEST(the statistics are those of the engine) {

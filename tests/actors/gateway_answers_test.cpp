@@ -25,7 +25,7 @@ struct fixture : test::gateway_fixture {
       a.id = op.id;
       a.verb = op.verb();
       a.values = {std::string(size, 'x')};
-      a.charge = {node->answers, size};
+      a.charge = {node->worker.answers, size};
       batch.answers.push_back(std::move(a));
     }
     coordinator.ops.clear();
@@ -82,8 +82,8 @@ CAF_TEST(a client that takes nothing is refused what does not fit any more) {
   CAF_CHECK_EQUAL(code(second), errc::overloaded);
   CAF_CHECK_EQUAL(second.values_size(), 0);
   CAF_CHECK(!second.text().empty());
-  CAF_CHECK_EQUAL(node->counters.client_answers_refused, 1u);
-  CAF_CHECK(node->answers_under_way->held() >= 600);
+  CAF_CHECK_EQUAL(node->worker.counters.client_answers_refused, 1u);
+  CAF_CHECK(node->worker.answers_under_way->held() >= 600);
   // It is a matter of this client alone.
   CAF_CHECK_EQUAL(code(read(other, 600)), errc::none);
 }
@@ -99,14 +99,14 @@ CAF_TEST(what a client says it has taken makes room) {
     client.bursts.clear();
   }
   send(client, taken(total));
-  CAF_CHECK_EQUAL(node->answers_under_way->held(), 0u);
+  CAF_CHECK_EQUAL(node->worker.answers_under_way->held(), 0u);
 }
 
 CAF_TEST(a new hello counts from zero again) {
   auto& client = connect();
   read(client, 900);
   send_as(client.handle, aut, wire::ClientHello{});
-  CAF_CHECK_EQUAL(node->answers_under_way->held(), 0u);
+  CAF_CHECK_EQUAL(node->worker.answers_under_way->held(), 0u);
   CAF_CHECK_EQUAL(code(read(client, 900)), errc::none);
 }
 
@@ -131,7 +131,7 @@ CAF_TEST(gets whose answers will not fit are refused before any work) {
 }
 
 CAF_TEST(reads that the node could not hold are refused before any work) {
-  node->answers = std::make_shared<core::answer_budget>(1000);
+  node->worker.answers = std::make_shared<core::answer_budget>(1000);
   config.client_answer_bytes = 1 << 20;
   start();
   auto& client = connect();
@@ -145,7 +145,7 @@ CAF_TEST(reads that the node could not hold are refused before any work) {
   auto refused = take(others);
   CAF_REQUIRE_EQUAL(refused.size(), 1u);
   CAF_CHECK_EQUAL(code(refused[0]), errc::overloaded);
-  CAF_CHECK_EQUAL(node->counters.answers_refused, 1u);
+  CAF_CHECK_EQUAL(node->worker.counters.answers_refused, 1u);
   // Single requests as well; puts not.
   auto reply = self->request(aut, caf::infinite, get());
   sched.run();
@@ -172,7 +172,8 @@ CAF_TEST(scans count by the bytes that they ask for) {
 }
 
 CAF_TEST(clients that take nothing leave room to those that do) {
-  node->answers_under_way = std::make_shared<core::answer_budget>(200'000);
+  node->worker.answers_under_way
+    = std::make_shared<core::answer_budget>(200'000);
   config.client_answer_bytes = 1 << 20;
   start();
   auto& slow = connect();
@@ -191,16 +192,16 @@ CAF_TEST(a session whose answers nobody takes ends after a while) {
   read(other, 100);
   now_us += config.client_patience_us;
   tick();
-  CAF_CHECK_EQUAL(node->counters.clients, 2u);
+  CAF_CHECK_EQUAL(node->worker.counters.clients, 2u);
   ++now_us;
   tick();
-  CAF_CHECK_EQUAL(node->counters.clients, 1u);
-  CAF_CHECK_EQUAL(node->counters.clients_dropped, 1u);
+  CAF_CHECK_EQUAL(node->worker.counters.clients, 1u);
+  CAF_CHECK_EQUAL(node->worker.counters.clients_dropped, 1u);
   CAF_REQUIRE_EQUAL(client.welcomes.size(), 2u);
   CAF_CHECK_EQUAL(client.welcomes[1].code(),
                   static_cast<uint32_t>(errc::connection_lost));
   // Only the little of the other is still under way.
-  CAF_CHECK(node->answers_under_way->held() < 200);
+  CAF_CHECK(node->worker.answers_under_way->held() < 200);
   // It is not heard any more, but may greet anew.
   send(client, frame(get()));
   CAF_CHECK(coordinator.ops.empty());
@@ -212,9 +213,9 @@ CAF_TEST(a session whose answers nobody takes ends after a while) {
 CAF_TEST(a session that takes not even its refusals ends at once) {
   auto& client = connect();
   read(client, 900);
-  for (auto i = 0; i < 100 && node->counters.clients > 0; ++i)
+  for (auto i = 0; i < 100 && node->worker.counters.clients > 0; ++i)
     send(client, frame(get()));
-  CAF_CHECK_EQUAL(node->counters.clients, 0u);
+  CAF_CHECK_EQUAL(node->worker.counters.clients, 0u);
   CAF_CHECK(take(client).size() < 50);
 }
 
@@ -229,7 +230,7 @@ CAF_TEST(an answer that comes after its deadline goes without its values) {
   CAF_REQUIRE_EQUAL(replies.size(), 1u);
   CAF_CHECK_EQUAL(code(replies[0]), errc::timed_out);
   CAF_CHECK_EQUAL(replies[0].values_size(), 0);
-  CAF_CHECK_EQUAL(node->counters.answers_late, 1u);
+  CAF_CHECK_EQUAL(node->worker.counters.answers_late, 1u);
 }
 
 CAF_TEST(a put that was done after its deadline was done all the same) {
@@ -260,7 +261,7 @@ CAF_TEST(a node that answers late takes fewer requests until it is in time) {
   now_us += 900'000;
   tell(aut, finish());
   tick();
-  CAF_CHECK_EQUAL(node->counters.load_limit, core::load_limit::least);
+  CAF_CHECK_EQUAL(node->worker.counters.load_limit, core::load_limit::least);
   client.bursts.clear();
   send(client, frame(put()));
   CAF_CHECK(coordinator.ops.empty());
@@ -276,7 +277,7 @@ CAF_TEST(a node that answers late takes fewer requests until it is in time) {
     now_us += core::load_limit::window_us;
     tick();
   }
-  CAF_CHECK_EQUAL(node->counters.load_limit, config.max_requests);
+  CAF_CHECK_EQUAL(node->worker.counters.load_limit, config.max_requests);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

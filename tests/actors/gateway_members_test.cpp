@@ -367,11 +367,11 @@ CAF_TEST(the rate of copying is set for this node and told by its answer) {
   auto out = set(20);
   CAF_CHECK_EQUAL(out.code(), 0u);
   CAF_CHECK_EQUAL(out.node(), "n1");
-  CAF_CHECK_EQUAL(node->moves.set_mb_per_s.load(), 20u);
+  CAF_CHECK_EQUAL(node->cluster.moves.set_mb_per_s.load(), 20u);
   CAF_CHECK_EQUAL(set(4097).code(), uint32_t(errc::bad_message));
-  CAF_CHECK_EQUAL(node->moves.set_mb_per_s.load(), 20u);
+  CAF_CHECK_EQUAL(node->cluster.moves.set_mb_per_s.load(), 20u);
   set(0);
-  CAF_CHECK_EQUAL(node->moves.set_mb_per_s.load(), 0u);
+  CAF_CHECK_EQUAL(node->cluster.moves.set_mb_per_s.load(), 0u);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -43,20 +43,20 @@ CAF_TEST(a hello is welcomed with the limits and the clock) {
   CAF_CHECK_EQUAL(w.max_key_bytes(), 16u);
   CAF_CHECK_EQUAL(w.max_value_bytes(), 32u);
   CAF_CHECK_EQUAL(w.credit(), config.client_credit);
-  CAF_CHECK_EQUAL(node->counters.clients, 1u);
+  CAF_CHECK_EQUAL(node->worker.counters.clients, 1u);
   // A second one is no second session.
   send_as(client.handle, aut, wire::ClientHello{});
   CAF_CHECK_EQUAL(client.welcomes.size(), 2u);
-  CAF_CHECK_EQUAL(node->counters.clients, 1u);
+  CAF_CHECK_EQUAL(node->worker.counters.clients, 1u);
 }
 
 CAF_TEST(a restarted gateway starts its figures anew) {
   send(connect(), frame(put()));
-  CAF_CHECK_EQUAL(node->counters.clients, 1u);
-  CAF_CHECK_EQUAL(node->counters.inflight, 1u);
+  CAF_CHECK_EQUAL(node->worker.counters.clients, 1u);
+  CAF_CHECK_EQUAL(node->worker.counters.inflight, 1u);
   start();
-  CAF_CHECK_EQUAL(node->counters.clients, 0u);
-  CAF_CHECK_EQUAL(node->counters.inflight, 0u);
+  CAF_CHECK_EQUAL(node->worker.counters.clients, 0u);
+  CAF_CHECK_EQUAL(node->worker.counters.inflight, 0u);
 }
 
 CAF_TEST(a burst is answered by one burst) {
@@ -179,10 +179,10 @@ CAF_TEST(a client that is gone frees its session and its room) {
   auto& gone = connect();
   send(gone, frame(put(1)));
   kill(gone.handle);
-  CAF_CHECK_EQUAL(node->counters.clients, 0u);
+  CAF_CHECK_EQUAL(node->worker.counters.clients, 0u);
   tell(aut, finish());
   CAF_CHECK(gone.bursts.empty());
-  CAF_CHECK_EQUAL(node->counters.inflight, 0u);
+  CAF_CHECK_EQUAL(node->worker.counters.inflight, 0u);
   CAF_CHECK_EQUAL(verdict(put()), errc::none);
 }
 
@@ -193,7 +193,7 @@ CAF_TEST(an answer that comes twice or late is dropped) {
   tell(aut, answers);
   tell(aut, answers);
   CAF_CHECK_EQUAL(put_replies(client).size(), 1u);
-  CAF_CHECK_EQUAL(node->counters.inflight, 0u);
+  CAF_CHECK_EQUAL(node->worker.counters.inflight, 0u);
 }
 
 CAF_TEST(a drain refuses new requests and is done with the last in flight) {

@@ -180,8 +180,8 @@ CAF_TEST(beyond the requests admitted a request is overloaded at once) {
   tell(aut, finish());
   CAF_CHECK_EQUAL(verdict(put()), errc::none);
   CAF_CHECK_EQUAL(verdict(put()), errc::overloaded);
-  CAF_CHECK_EQUAL(node->counters.refused, 2u);
-  CAF_CHECK_EQUAL(node->counters.inflight, 2u);
+  CAF_CHECK_EQUAL(node->worker.counters.refused, 2u);
+  CAF_CHECK_EQUAL(node->worker.counters.inflight, 2u);
 }
 
 CAF_TEST(beyond the bytes admitted a request is overloaded at once) {
@@ -279,7 +279,7 @@ CAF_TEST(the ring tells where a key lies) {
 }
 
 CAF_TEST(the status names members keyspaces and statistics of the engine) {
-  node->peers[1].up = true;
+  node->cluster.peers[1].up = true;
   wire::StatusRequest in;
   in.set_id(4);
   auto reply = self->request(aut, caf::infinite, in);

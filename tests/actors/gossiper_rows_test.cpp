@@ -18,9 +18,10 @@ CAF_TEST_FIXTURE_SCOPE(gossiper_rows_tests, fixture)
 
 CAF_TEST(what a member has written is remembered until its next run is met) {
   std::vector<uint64_t> noted;
-  node->on_written_met = [&](const core::uuid&, uint64_t, uint64_t written) {
-    noted.push_back(written);
-  };
+  node->hooks.on_written_met
+    = [&](const core::uuid&, uint64_t, uint64_t written) {
+        noted.push_back(written);
+      };
   uint64_t version = 0;
   auto say = [&](uint64_t run, uint64_t written) {
     core::gossip_message in;
@@ -31,7 +32,7 @@ CAF_TEST(what a member has written is remembered until its next run is met) {
     in.rows[0].written = written;
     give(0, frame_kind::gossip, covey::serialize(in));
     live_ms(20'000, {});
-    return node->peers[0].written.load();
+    return node->cluster.peers[0].written.load();
   };
   connect(0);
   CAF_CHECK_EQUAL(say(1'600'000'001, 100), 100u);
@@ -41,14 +42,14 @@ CAF_TEST(what a member has written is remembered until its next run is met) {
   CAF_CHECK(noted == (std::vector<uint64_t>{100, 200}));
   // An old copy, heard of through others.
   CAF_CHECK_EQUAL(say(1'600'000'002, 50), 202u);
-  node->peers[0].run = 1'600'000'002;
+  node->cluster.peers[0].run = 1'600'000'002;
   CAF_CHECK_EQUAL(say(1'600'000'002, 51), 51u);
 }
 
 CAF_TEST(the age of the oldest unflushed commit and other news of us travel) {
   connect(0);
-  node->unflushed_since_us[0] = now_us;
-  node->counters.inflight = 12;
+  node->disk.unflushed_since_us[0] = now_us;
+  node->worker.counters.inflight = 12;
   live_ms(6000, {0});
   give(0, frame_kind::hints_owed, owed(true));
   n1.frames.clear();
@@ -75,27 +76,27 @@ CAF_TEST(a node says when it has forgotten who was removed) {
   auto settled = [this] {
     return coordinator_saw.views.back()->moving(1).settled;
   };
-  node->moves.adopted[0] = 1;
+  node->cluster.moves.adopted[0] = 1;
   live_ms(50, {});
   CAF_CHECK_EQUAL(settled(), 0u);
-  node->oldest_hint_ms[0] = 1;
+  node->disk.oldest_hint_ms[0] = 1;
   live_ms(50, {});
   CAF_CHECK_EQUAL(settled(), 1u);
-  node->hints[0].rows = 1;
+  node->disk.hints[0].rows = 1;
   auto next = next_view([](core::epoch& e) {
     e.members[0].state = core::member_state::removed;
     e.members.push_back(make_member("n4"));
   });
   node->replace_view(next);
   tell(aut, view_atom::value, next);
-  node->moves.adopted[0] = 2;
+  node->cluster.moves.adopted[0] = 2;
   live_ms(70'000, {});
   // Somebody else is owed what it keeps.
   CAF_CHECK_EQUAL(settled(), 1u);
-  node->hints[0].rows = 0;
+  node->disk.hints[0].rows = 0;
   live_ms(50, {});
   CAF_CHECK_EQUAL(settled(), 2u);
-  node->moves.adopted[0] = 3;
+  node->cluster.moves.adopted[0] = 3;
   live_ms(50'000, {});
   CAF_CHECK_EQUAL(settled(), 2u);
   live_ms(11'000, {});
@@ -112,7 +113,7 @@ CAF_TEST(a clock that most others contradict is told and not gone by) {
   node->log = std::make_shared<spdlog::logger>(
     "test", std::make_shared<spdlog::sinks::ostream_sink_mt>(told));
   for (core::member_index m : {0, 2})
-    node->clocks.measured(m, {0, 0});
+    node->cluster.clocks.measured(m, {0, 0});
   live_ms(50, {});
   CAF_CHECK(told.str().empty());
   // At once, not with the next tick.
@@ -120,16 +121,16 @@ CAF_TEST(a clock that most others contradict is told and not gone by) {
   CAF_CHECK_EQUAL(node->date_us(), now_us);
   CAF_CHECK_EQUAL(node->expired_us(), now_us);
   live_ms(100, {});
-  CAF_CHECK(!node->clocks.agree());
+  CAF_CHECK(!node->cluster.clocks.agree());
   auto line = told.str();
   CAF_CHECK(line.find("3600 s ahead of those") != std::string::npos);
   CAF_CHECK_EQUAL(std::count(line.begin(), line.end(), '\n'), 1);
   ahead_us = 5;
   live_ms(100, {});
-  CAF_CHECK(node->clocks.agree());
+  CAF_CHECK(node->cluster.clocks.agree());
   CAF_CHECK_EQUAL(node->date_us(), now_us + 5);
   CAF_CHECK(told.str().find("is right again") != std::string::npos);
-  node->clocks.measured(2, {-hour_us, -hour_us});
+  node->cluster.clocks.measured(2, {-hour_us, -hour_us});
   live_ms(100, {});
   CAF_CHECK(told.str().find("of n3 is 3600 s behind") != std::string::npos);
   CAF_CHECK_EQUAL(node->date_us(), now_us + 5);

@@ -42,8 +42,8 @@ CAF_TEST(rounds of gossip go to those connected only) {
   n3.frames.clear();
   live_ms(5000, {});
   CAF_CHECK(n3.frames.empty());
-  CAF_CHECK(node->counters.gossip_messages > 0);
-  CAF_CHECK(node->counters.gossip_bytes > 0);
+  CAF_CHECK(node->worker.counters.gossip_messages > 0);
+  CAF_CHECK(node->worker.counters.gossip_bytes > 0);
 }
 
 CAF_TEST(digests are answered with the rows that are missing) {
@@ -81,7 +81,7 @@ CAF_TEST(who does not answer is suspect at once
   give(0, frame_kind::gossip, covey::serialize(in));
   CAF_CHECK(seen(2) == core::health::down);
   CAF_CHECK_EQUAL(coordinator_saw.views.back()->members[2].since_us, now_us);
-  CAF_CHECK_EQUAL(node->counters.member_downs, 1u);
+  CAF_CHECK_EQUAL(node->worker.counters.member_downs, 1u);
   CAF_CHECK(seen(0) == core::health::up);
 }
 
@@ -108,15 +108,15 @@ CAF_TEST(views are sent when they change and not before) {
 }
 
 CAF_TEST(who returns is told while hints are kept for it and when none is left) {
-  node->hints[0].rows = 3;
+  node->disk.hints[0].rows = 3;
   connect(0);
   connect(2);
   CAF_CHECK_EQUAL(owed_words(0), "+");
   live_ms(1100, {});
   CAF_CHECK_EQUAL(owed_words(0), "++");
-  node->hints[0].rows = 0;
+  node->disk.hints[0].rows = 0;
   // Not that of a node that was there all the time.
-  node->hints[2].rows = 1;
+  node->disk.hints[2].rows = 1;
   live_ms(3000, {});
   CAF_CHECK_EQUAL(owed_words(0), "++-");
   CAF_CHECK_EQUAL(owed_words(2), "");
@@ -129,15 +129,15 @@ CAF_TEST(a node catches up while a peer keeps hints for it) {
   CAF_CHECK(!coordinator_saw.views.back()->catching_up(1));
   give(0, frame_kind::hints_owed, owed(true));
   live_ms(50, {});
-  CAF_CHECK(node->catching_up);
+  CAF_CHECK(node->disk.catching_up);
   CAF_CHECK(coordinator_saw.views.back()->catching_up(1));
   give(0, frame_kind::hints_owed, owed(false));
   live_ms(50, {});
-  CAF_CHECK(!node->catching_up);
+  CAF_CHECK(!node->disk.catching_up);
   give(0, frame_kind::hints_owed, owed(true));
   tell(aut, peer_down_atom::value, uint16_t{0});
   live_ms(50, {});
-  CAF_CHECK(!node->catching_up);
+  CAF_CHECK(!node->disk.catching_up);
 }
 
 CAF_TEST(what was counted stays when the gossiper is started anew) {
@@ -146,16 +146,16 @@ CAF_TEST(what was counted stays when the gossiper is started anew) {
   live_ms(2000, {0, 2});
   tell(aut, refused_atom::value, uint16_t{2}, true);
   live_ms(50, {0});
-  CAF_CHECK_EQUAL(node->counters.member_suspects, 1u);
+  CAF_CHECK_EQUAL(node->worker.counters.member_suspects, 1u);
   kill(aut);
   start();
   connect(0);
   connect(2);
   live_ms(2000, {0, 2});
-  CAF_CHECK_EQUAL(node->counters.member_suspects, 1u);
+  CAF_CHECK_EQUAL(node->worker.counters.member_suspects, 1u);
   tell(aut, refused_atom::value, uint16_t{2}, true);
   live_ms(50, {0});
-  CAF_CHECK_EQUAL(node->counters.member_suspects, 2u);
+  CAF_CHECK_EQUAL(node->worker.counters.member_suspects, 2u);
 }
 
 CAF_TEST(malformed messages are dropped) {

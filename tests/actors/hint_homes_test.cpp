@@ -80,7 +80,7 @@ struct fixture : test::shard_fixture {
       tell(aut, std::move(batch));
   }
   uint64_t rows(core::member_index m) const {
-    return node->hints[m].rows;
+    return node->disk.hints[m].rows;
   }
   /// Members n1 and n3 are its homes, and n2 is none.
   std::string moved_key(size_t n = 0) const {

@@ -27,7 +27,7 @@ struct fixture : test::node_fixture {
       row.record = "record";
       shard.hints.push_back(std::move(row));
     }
-    node->hints[1].rows = shard.hints.size();
+    node->disk.hints[1].rows = shard.hints.size();
   }
   void member_up() {
     tell(aut, peer_up_atom::value, uint16_t{1}, link.handle);
@@ -48,7 +48,7 @@ struct fixture : test::node_fixture {
       batch.answers.push_back(std::move(a));
     }
     tell(aut, std::move(batch));
-    node->hints[1].rows = shard.hints.size();
+    node->disk.hints[1].rows = shard.hints.size();
   }
   void see(core::health state) {
     auto beliefs = std::make_shared<core::liveness_view>();
@@ -77,7 +77,7 @@ CAF_TEST(a member that is back is written what was kept for it) {
   CAF_CHECK_EQUAL(shard.hints.size(), 3u);
   answer(answer_kind::durable);
   CAF_CHECK(shard.hints.empty());
-  CAF_CHECK_EQUAL(node->counters.hints_replayed.load(), 3u);
+  CAF_CHECK_EQUAL(node->worker.counters.hints_replayed.load(), 3u);
 }
 
 CAF_TEST(what is not acknowledged as durable stays and is tried again later) {
@@ -137,13 +137,13 @@ CAF_TEST(it tells since when hints have waited) {
   see(core::health::suspect);
   member_up();
   tick_after_ms(1000);
-  CAF_CHECK_EQUAL(node->hints[1].since_ms.load(), 0u);
+  CAF_CHECK_EQUAL(node->disk.hints[1].since_ms.load(), 0u);
   keep_hints(2);
   tick_after_ms(50);
   auto first = node->wall_us() / 1000;
-  CAF_CHECK_EQUAL(node->hints[1].since_ms.load(), first);
+  CAF_CHECK_EQUAL(node->disk.hints[1].since_ms.load(), first);
   tick_after_ms(5000);
-  CAF_CHECK_EQUAL(node->hints[1].since_ms.load(), first);
+  CAF_CHECK_EQUAL(node->disk.hints[1].since_ms.load(), first);
   // The member takes all that there was, and something new has come.
   see(core::health::up);
   tick_after_ms(50);
@@ -152,7 +152,7 @@ CAF_TEST(it tells since when hints have waited) {
   shard.hints.emplace_back();
   answer(answer_kind::durable);
   tick_after_ms(50);
-  CAF_CHECK_EQUAL(node->hints[1].since_ms.load(), begun);
+  CAF_CHECK_EQUAL(node->disk.hints[1].since_ms.load(), begun);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

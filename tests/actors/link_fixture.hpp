@@ -27,7 +27,7 @@ struct link_fixture : node_fixture {
     become(1, 1);
     node->run = 20;
     node->previous_run = 10;
-    node->incarnations[0] = 77;
+    node->disk.incarnations[0] = 77;
     connector.portal = portal.handle;
   }
 
@@ -91,7 +91,7 @@ struct link_fixture : node_fixture {
     remote.bursts.clear();
   }
   bool up() const {
-    return node->peers[config.peer].up;
+    return node->cluster.peers[config.peer].up;
   }
   void tick() {
     tell(aut, tick_atom::value);

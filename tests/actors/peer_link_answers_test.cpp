@@ -43,7 +43,7 @@ CAF_TEST(records that would fill the link go as refusals) {
   // A smaller one still fits.
   CAF_REQUIRE(parse(frames[1].message, out));
   CAF_CHECK_EQUAL(out.bytes().size(), 300u);
-  CAF_CHECK_EQUAL(node->counters.peer_answers_refused, 1u);
+  CAF_CHECK_EQUAL(node->worker.counters.peer_answers_refused, 1u);
   // Requests have the other half.
   ask({operation(replica_verb::write, "k", std::string(1500, 'r'))});
   CAF_CHECK(asker.answers.empty());
@@ -57,7 +57,7 @@ CAF_TEST(records that would fill the link go as refusals) {
 }
 
 CAF_TEST(a record from the peer that the node has no memory for is refused) {
-  node->answers = std::make_shared<core::answer_budget>(10);
+  node->worker.answers = std::make_shared<core::answer_budget>(10);
   connected();
   ask({read(), read()});
   std::vector<uint64_t> ids;
@@ -66,14 +66,14 @@ CAF_TEST(a record from the peer that the node has no memory for is refused) {
     CAF_REQUIRE(parse(frame.message, out));
     ids.push_back(out.id());
   }
-  core::answer_charge others{node->answers, 4};
+  core::answer_charge others{node->worker.answers, 4};
   answer(ids[0]);
-  CAF_CHECK_EQUAL(node->answers->held(), 10u);
+  CAF_CHECK_EQUAL(node->worker.answers->held(), 10u);
   answer(ids[1]);
   CAF_REQUIRE_EQUAL(asker.answers.size(), 2u);
   CAF_CHECK_EQUAL(asker.answers[0].bytes, "record");
   CAF_CHECK(asker.answers[1].code == errc::overloaded);
-  CAF_CHECK_EQUAL(node->counters.answers_refused, 1u);
+  CAF_CHECK_EQUAL(node->worker.counters.answers_refused, 1u);
 }
 
 CAF_TEST(many bytes taken are acknowledged at once with nothing else to say) {

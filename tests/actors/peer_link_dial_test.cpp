@@ -32,7 +32,7 @@ using names = std::vector<std::string>;
 CAF_TEST_FIXTURE_SCOPE(peer_link_dial_tests, fixture)
 
 CAF_TEST(the node whose name sorts first dials and says who it is) {
-  node->peers[2].run = 9;
+  node->cluster.peers[2].run = 9;
   dialled();
   CAF_CHECK_EQUAL(connector.dialled, names{"n3.example:7001"});
   const auto& out = portal.hellos[0];
@@ -62,7 +62,7 @@ CAF_TEST(a welcome opens the session and coordinators are told) {
   CAF_CHECK(up());
   CAF_CHECK_EQUAL(coordinator.links, (names{"-2", "+2"}));
   CAF_CHECK(coordinator.link == caf::actor_cast<replica_actor>(aut));
-  CAF_CHECK_EQUAL(node->peers[2].run, 30u);
+  CAF_CHECK_EQUAL(node->cluster.peers[2].run, 30u);
   take<wire::Ping>(frame_kind::ping);
 }
 
@@ -86,11 +86,11 @@ CAF_TEST(a refusal is tried again after the longest wait) {
 }
 
 CAF_TEST(a welcome of a run older than one met is not believed) {
-  node->peers[2].run = 31;
+  node->cluster.peers[2].run = 31;
   dialled();
   send_as(remote.handle, aut, welcome());
   CAF_CHECK(!up());
-  CAF_CHECK_EQUAL(node->peers[2].run, 31u);
+  CAF_CHECK_EQUAL(node->cluster.peers[2].run, 31u);
 }
 
 CAF_TEST(dialling goes on with longer waits until the node is there) {
@@ -209,7 +209,7 @@ CAF_TEST(a welcome of another protocol or of a damaged run is not used) {
 
 CAF_TEST(a refusal that tells of a later run shows that the disk is lost) {
   std::vector<uint64_t> runs;
-  node->on_run_met = [&](const core::uuid& member, uint64_t run) {
+  node->hooks.on_run_met = [&](const core::uuid& member, uint64_t run) {
     if (member == node->me().id)
       runs.push_back(run);
   };
@@ -219,7 +219,7 @@ CAF_TEST(a refusal that tells of a later run shows that the disk is lost) {
   in.set_known_run(25);
   for (int i = 0; i < 2; ++i) {
     send_as(remote.handle, aut, in);
-    CAF_CHECK(node->disk_lost);
+    CAF_CHECK(node->disk.lost);
     live_ms(2100);
     in.set_session(portal.hellos.back().session());
   }
@@ -269,8 +269,8 @@ CAF_TEST(a knock that takes long is waited for and not repeated) {
 CAF_TEST(a peer is looked for wherever it may be) {
   auto listed = view->at(2);
   listed.host = "listed.example";
-  node->addresses.listed = {listed};
-  node->addresses.tell(2, {listed.id, "told.example", 7001});
+  node->cluster.addresses.listed = {listed};
+  node->cluster.addresses.tell(2, {listed.id, "told.example", 7001});
   connector.portal = supervisor_actor{};
   start(2);
   live_ms(5'000);
@@ -289,7 +289,7 @@ CAF_TEST(who answers for another member tells where it is itself) {
   in.set_member_high(view->at(0).id.high);
   in.set_member_low(view->at(0).id.low);
   send_as(remote.handle, aut, in);
-  CAF_CHECK_EQUAL(node->addresses.of(0, view->epoch()).back().host,
+  CAF_CHECK_EQUAL(node->cluster.addresses.of(0, view->epoch()).back().host,
                   view->at(2).host);
 }
 

@@ -26,7 +26,7 @@ using names = std::vector<std::string>;
 CAF_TEST_FIXTURE_SCOPE(peer_link_session_tests, fixture)
 
 CAF_TEST(a hello is welcomed and opens the session) {
-  node->peers[0].run = 30;
+  node->cluster.peers[0].run = 30;
   start(0);
   greet(hello());
   CAF_CHECK_EQUAL(welcomed().code(), 0u);
@@ -69,14 +69,14 @@ CAF_TEST(unequal epochs of one cluster are no reason to refuse) {
   CAF_CHECK_EQUAL(welcomed().code(), 0u);
   CAF_CHECK(up());
   // Whoever keeps epochs should look for it.
-  CAF_CHECK_EQUAL(node->epochs_missed, 1u);
+  CAF_CHECK_EQUAL(node->cluster.epochs_missed, 1u);
   auto behind = hello(6);
   behind.set_epoch_number(0);
   behind.set_epoch_hash(1);
   behind.set_seed_hash(1);
   greet(behind);
   CAF_CHECK_EQUAL(welcomed().code(), 0u);
-  CAF_CHECK_EQUAL(node->epochs_missed, 1u);
+  CAF_CHECK_EQUAL(node->cluster.epochs_missed, 1u);
 }
 
 CAF_TEST(another generation needs the same beginning) {
@@ -92,7 +92,7 @@ CAF_TEST(another generation needs the same beginning) {
 }
 
 CAF_TEST(a run older than one met is refused) {
-  node->peers[0].run = 31;
+  node->cluster.peers[0].run = 31;
   start(0);
   greet(hello());
   CAF_CHECK_NOT_EQUAL(welcomed().code(), 0u);
@@ -225,10 +225,10 @@ CAF_TEST(an old copy of our disk is found by the run that the peer has met) {
 CAF_TEST(one peer stops our reads and only most of them give up our disk) {
   std::string doubt;
   std::string loss;
-  node->on_disk_doubted = [&](const std::string& why) {
+  node->hooks.on_disk_doubted = [&](const std::string& why) {
     doubt = why;
   };
-  node->on_disk_lost = [&](const std::string& why) {
+  node->hooks.on_disk_lost = [&](const std::string& why) {
     loss = why;
   };
   node->written_before = 100;
@@ -237,15 +237,15 @@ CAF_TEST(one peer stops our reads and only most of them give up our disk) {
   in.set_known_written(100);
   in.set_known_written_run(10);
   greet(in);
-  CAF_CHECK(!node->disk_lost);
+  CAF_CHECK(!node->disk.lost);
   // What we have written in this run is no news.
   in.set_known_written(200);
   in.set_known_written_run(node->run);
   greet(in);
-  CAF_CHECK(!node->disk_lost);
+  CAF_CHECK(!node->disk.lost);
   in.set_known_written_run(10);
   greet(in);
-  CAF_CHECK(node->disk_lost);
+  CAF_CHECK(node->disk.lost);
   CAF_CHECK_EQUAL(shard.renewals, 1);
   CAF_CHECK(doubt.find("200 writes") != std::string::npos);
   // It alone may say so as often as it likes.
@@ -256,8 +256,8 @@ CAF_TEST(one peer stops our reads and only most of them give up our disk) {
 }
 
 CAF_TEST(a peer is told what it has said of its writes) {
-  node->peers[0].written = 7;
-  node->peers[0].written_run = 29;
+  node->cluster.peers[0].written = 7;
+  node->cluster.peers[0].written_run = 29;
   start(0);
   greet(hello());
   CAF_CHECK_EQUAL(welcomed().known_written(), 7u);

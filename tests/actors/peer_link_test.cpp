@@ -253,7 +253,7 @@ CAF_TEST(a deadline is translated to the clock of the peer) {
   ask({op});
   auto out = take<wire::ReplicaRequest>(frame_kind::replica_request);
   CAF_CHECK_EQUAL(out.deadline_us(), op.deadline_us + 3'000'000);
-  CAF_CHECK_EQUAL(node->peers[0].round_trip_us, 200u);
+  CAF_CHECK_EQUAL(node->cluster.peers[0].round_trip_us, 200u);
   // It is the deadline of our own clock that counts here.
   pass_ms(1001);
   tick();
@@ -280,14 +280,14 @@ CAF_TEST(the clock of the machine of a peer is measured with each pong) {
   connected();
   // An older peer has only one clock.
   learn_offset(3'000'000);
-  CAF_CHECK_EQUAL(node->clocks.ahead_of(0, 0), 3'000'000);
+  CAF_CHECK_EQUAL(node->cluster.clocks.ahead_of(0, 0), 3'000'000);
   wire::Pong pong;
   pong.set_echo_us(now_us);
   pong.set_clock_us(now_us + 3'000'000);
   pong.set_machine_us(now_us + 5'000'000);
   receive(frame_kind::pong, pong);
-  CAF_CHECK_EQUAL(node->clocks.ahead_of(0, 0), 5'000'000);
-  CAF_CHECK_EQUAL(node->clocks.ahead_of(5'000'000, 0), 0);
+  CAF_CHECK_EQUAL(node->cluster.clocks.ahead_of(0, 0), 5'000'000);
+  CAF_CHECK_EQUAL(node->cluster.clocks.ahead_of(5'000'000, 0), 0);
   // This node tells both of its own.
   node->machine_us = [this] {
     return now_us + 7'000'000;

@@ -104,7 +104,7 @@ CAF_TEST(an earlier epoch is stale only where homes have changed) {
   });
   tell(aut, view_atom::value, moved);
   CAF_CHECK_EQUAL(verdict(op), errc::stale_epoch);
-  CAF_CHECK_EQUAL(node->counters.stale_operations, 1u);
+  CAF_CHECK_EQUAL(node->worker.counters.stale_operations, 1u);
   op.epoch = moved->id();
   CAF_CHECK_NOT_EQUAL(verdict(op), errc::stale_epoch);
 }
@@ -155,7 +155,7 @@ CAF_TEST(what is of a later epoch waits until the node knows it) {
   ask({second});
   CAF_CHECK(asker.answers.empty());
   CAF_CHECK(shard.ops.empty());
-  CAF_CHECK_EQUAL(node->epochs_missed, 4u);
+  CAF_CHECK_EQUAL(node->cluster.epochs_missed, 4u);
   now_us += 100;
   tell(aut, view_atom::value, next);
   CAF_REQUIRE_EQUAL(shard.ops.size(), 3u);

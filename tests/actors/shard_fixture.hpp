@@ -155,7 +155,7 @@ struct shard_fixture : node_fixture {
            && asker.answers[0].code == code;
   }
   core::incarnation incarnation() const {
-    return node->incarnations[0];
+    return node->disk.incarnations[0];
   }
   /// A record with one value under `id`, as a peer sends it.
   static std::string foreign(core::dot id, const std::string& value = "f") {

@@ -51,7 +51,7 @@ CAF_TEST(each slot that is gained comes from the home that it displaces) {
   CAF_CHECK_EQUAL(compared.size(), slots.size());
   CAF_CHECK_EQUAL(node->statistics.moves.slots_done.load(), slots.size());
   CAF_CHECK_EQUAL(node->statistics.moves.records.load(), slots.size());
-  CAF_CHECK_EQUAL(node->moves.copied.load(), view->id().number);
+  CAF_CHECK_EQUAL(node->cluster.moves.copied.load(), view->id().number);
 }
 
 CAF_TEST(a replica that stays syncs from one that leaves its data centre) {
@@ -77,7 +77,7 @@ CAF_TEST(a replica that stays syncs from one that leaves its data centre) {
     CAF_REQUIRE(read_from.count({ks.id, slot}) == 0);
   }
   CAF_CHECK(shared > 100);
-  CAF_CHECK_EQUAL(node->moves.copied.load(), view->id().number);
+  CAF_CHECK_EQUAL(node->cluster.moves.copied.load(), view->id().number);
 }
 
 CAF_TEST(nothing is done that was not compared or is not on disk) {
@@ -100,7 +100,7 @@ CAF_TEST(nothing is done that was not compared or is not on disk) {
   tick();
   CAF_CHECK(!repairs.comparisons.empty());
   CAF_CHECK_EQUAL(node->statistics.moves.slots_done.load(), 0u);
-  CAF_CHECK_EQUAL(node->moves.copied.load(), 0u);
+  CAF_CHECK_EQUAL(node->cluster.moves.copied.load(), 0u);
 }
 
 CAF_TEST(a page that fails is read again) {
@@ -121,7 +121,7 @@ CAF_TEST(a page that fails is read again) {
   CAF_CHECK(n > 0);
   pass_ms(config.retry_ms);
   work();
-  CAF_CHECK_EQUAL(node->moves.copied.load(), view->id().number);
+  CAF_CHECK_EQUAL(node->cluster.moves.copied.load(), view->id().number);
 }
 
 CAF_TEST(what was done is not done again after a restart) {
@@ -141,7 +141,7 @@ CAF_TEST(what was done is not done again after a restart) {
   start();
   work();
   CAF_CHECK_EQUAL(read_from.size(), slots.size() - half);
-  CAF_CHECK_EQUAL(node->moves.copied.load(), view->id().number);
+  CAF_CHECK_EQUAL(node->cluster.moves.copied.load(), view->id().number);
   auto saved = core::decode_move_record(shard.rows["moves"]);
   CAF_REQUIRE(saved);
   CAF_CHECK_EQUAL(saved->done.size(), slots.size());
@@ -176,7 +176,7 @@ CAF_TEST(what a member that is gone had comes from those that are left) {
   for (const auto& [what, peers] : compared)
     CAF_REQUIRE_EQUAL(peers.size(),
                       what.first == keyspace("pair").group ? 1u : 2u);
-  CAF_CHECK_EQUAL(node->moves.copied.load(), view->id().number);
+  CAF_CHECK_EQUAL(node->cluster.moves.copied.load(), view->id().number);
 }
 
 CAF_TEST(homes that live give their slots when another member is replaced) {
@@ -207,7 +207,7 @@ CAF_TEST(a home whose disk has lost data is not copied) {
   all_adopt();
   replica_answer lost;
   lost.code = errc::disk_lost;
-  for (int i = 0; i < 2'000 && node->moves.copied == 0; ++i) {
+  for (int i = 0; i < 2'000 && node->cluster.moves.copied == 0; ++i) {
     answer(n2, 1, [&](auto&) {
       return lost;
     });
@@ -216,7 +216,7 @@ CAF_TEST(a home whose disk has lost data is not copied) {
   for (const auto& [what, from] : read_from)
     CAF_REQUIRE(from == std::set<core::member_index>{2});
   CAF_CHECK_EQUAL(read_from.size(), gained().size());
-  CAF_CHECK_EQUAL(node->moves.copied.load(), view->id().number);
+  CAF_CHECK_EQUAL(node->cluster.moves.copied.load(), view->id().number);
 }
 
 CAF_TEST(a slot crosses once to a data centre where several get it) {
@@ -236,7 +236,7 @@ CAF_TEST(a slot crosses once to a data centre where several get it) {
   // Those who had it say that all is there.
   for (const auto& [what, peers] : compared)
     CAF_REQUIRE(peers.count(0) + peers.count(1) > 0);
-  CAF_CHECK_EQUAL(node->moves.copied.load(), view->id().number);
+  CAF_CHECK_EQUAL(node->cluster.moves.copied.load(), view->id().number);
 }
 
 CAF_TEST(nobody waits for one in their data centre whose disk is full) {
@@ -250,12 +250,12 @@ CAF_TEST(nobody waits for one in their data centre whose disk is full) {
 CAF_TEST(nothing is read that the disk has no room for) {
   start();
   weigh(0, 2);
-  node->disk_full = true;
+  node->disk.full = true;
   work(100);
   CAF_CHECK(read_from.empty());
-  node->disk_full = false;
+  node->disk.full = false;
   work();
-  CAF_CHECK_EQUAL(node->moves.copied.load(), view->id().number);
+  CAF_CHECK_EQUAL(node->cluster.moves.copied.load(), view->id().number);
 }
 
 CAF_TEST(a source is asked again once its disk is whole) {
@@ -273,7 +273,7 @@ CAF_TEST(a source is asked again once its disk is whole) {
   }
   all_adopt();
   work(4'000);
-  CAF_CHECK_EQUAL(node->moves.copied.load(), view->id().number);
+  CAF_CHECK_EQUAL(node->cluster.moves.copied.load(), view->id().number);
 }
 
 CAF_TEST(a home that is away for a moment is waited for) {
@@ -285,17 +285,17 @@ CAF_TEST(a home that is away for a moment is waited for) {
   for (const auto& [slot, displaced] : gained())
     of_n2 += displaced == 1 ? 1 : 0;
   CAF_CHECK_EQUAL(read_from.size(), gained().size() - of_n2);
-  CAF_CHECK_EQUAL(node->moves.copied.load(), 0u);
+  CAF_CHECK_EQUAL(node->cluster.moves.copied.load(), 0u);
   CAF_CHECK(node->statistics.moves.stuck.load() > 0);
   tell(aut, peer_up_atom::value, uint16_t{1}, n2.handle);
   work();
-  CAF_CHECK_EQUAL(node->moves.copied.load(), view->id().number);
+  CAF_CHECK_EQUAL(node->cluster.moves.copied.load(), view->id().number);
 }
 
 CAF_TEST(a change ends once all have copied and no quorum is left to others) {
   start();
   weigh(0, 2);
-  node->moves.adopted[0] = view->id().number;
+  node->cluster.moves.adopted[0] = view->id().number;
   work();
   CAF_CHECK(keeper.proposals.empty());
   // Of two homes a majority is both.
@@ -345,13 +345,13 @@ CAF_TEST(copying is slower while requests feel it here or at a source) {
   CAF_CHECK(grown < config.bytes_per_s / 2);
   ++slowed;
   CAF_CHECK(rate_after(10) < grown / 2 + config.busy_bytes_per_s / 2);
-  node->moves.set_mb_per_s = 3;
+  node->cluster.moves.set_mb_per_s = 3;
   CAF_CHECK_EQUAL(rate_after(1), 3u << 20);
-  node->moves.set_mb_per_s = 0;
+  node->cluster.moves.set_mb_per_s = 0;
   asked = false;
   CAF_CHECK_EQUAL(rate_after(60), config.bytes_per_s);
   // Clients ask this node, too.
-  node->counters.gets += 100;
+  node->worker.counters.gets += 100;
   CAF_CHECK_EQUAL(rate_after(1), config.busy_bytes_per_s);
 }
 

@@ -33,23 +33,24 @@ CAF_TEST(a read that expires while it waits for the flush sends no record) {
 
 CAF_TEST(records beyond what the node may hold are refused) {
   put("k", std::string(100, 'v'));
-  node->answers = std::make_shared<core::answer_budget>(300);
-  core::answer_charge others{node->answers, 20};
+  node->worker.answers = std::make_shared<core::answer_budget>(300);
+  core::answer_charge others{node->worker.answers, 20};
   ask({operation(replica_verb::read, "k"), operation(replica_verb::read, "k"),
        operation(replica_verb::read, "none")});
   CAF_REQUIRE_EQUAL(asker.answers.size(), 3u);
   CAF_CHECK(asker.answers[0].kind == answer_kind::record);
-  CAF_CHECK_EQUAL(node->answers->held(), 20 + asker.answers[0].bytes.size());
+  CAF_CHECK_EQUAL(node->worker.answers->held(),
+                  20 + asker.answers[0].bytes.size());
   CAF_CHECK(asker.answers[1].code == errc::overloaded);
   CAF_CHECK(!asker.answers[1].text.empty());
   CAF_CHECK(asker.answers[2].kind == answer_kind::record);
-  CAF_CHECK_EQUAL(node->counters.answers_refused, 1u);
+  CAF_CHECK_EQUAL(node->worker.counters.answers_refused, 1u);
   auto scan = operation(replica_verb::scan, {});
   scan.as<replica_scan>().max_bytes = 140;
   ask({scan});
   CAF_CHECK(refused(errc::overloaded));
   // Who has taken the record makes room.
-  CAF_CHECK_EQUAL(node->answers->held(), 20u);
+  CAF_CHECK_EQUAL(node->worker.answers->held(), 20u);
   ask({operation(replica_verb::read, "k")});
   CAF_CHECK(asker.answers[0].kind == answer_kind::record);
 }
@@ -60,7 +61,7 @@ CAF_TEST(many large reads are answered over several turns) {
   config.read_bytes_per_turn = 200;
   start();
   put("k", std::string(100, 'v'));
-  auto turns = node->counters.batches.load();
+  auto turns = node->worker.counters.batches.load();
   std::vector<replica_op> ops;
   for (auto i = 0; i < 10; ++i)
     ops.push_back(operation(replica_verb::read, "k"));
@@ -73,7 +74,7 @@ CAF_TEST(many large reads are answered over several turns) {
   CAF_REQUIRE_EQUAL(asker.answers.size(), 10u);
   for (size_t i = 0; i < 10; ++i)
     CAF_CHECK_EQUAL(asker.answers[i].id, ops[i].id);
-  CAF_CHECK_EQUAL(node->counters.batches - turns, 5u);
+  CAF_CHECK_EQUAL(node->worker.counters.batches - turns, 5u);
   CAF_CHECK_EQUAL(asker.froms.size(), 5u);
 }
 

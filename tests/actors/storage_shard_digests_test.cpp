@@ -47,7 +47,7 @@ CAF_TEST(a record that is larger than asked is answered by its hash) {
   CAF_CHECK(digest.kind == answer_kind::digest);
   CAF_CHECK_EQUAL(digest.digest, hash);
   CAF_CHECK(digest.bytes.empty());
-  CAF_CHECK_EQUAL(node->answers->held(), 0u);
+  CAF_CHECK_EQUAL(node->worker.answers->held(), 0u);
   const auto& record = answer_to(digest_read("k", size));
   CAF_CHECK(record.kind == answer_kind::record);
   CAF_CHECK_EQUAL(record.bytes.size(), size);

@@ -49,7 +49,7 @@ struct fixture : test::shard_fixture {
     return result;
   }
   uint64_t rows() const {
-    return node->hints[1].rows;
+    return node->disk.hints[1].rows;
   }
 };
 
@@ -65,7 +65,7 @@ CAF_TEST(a hint is acknowledged after its flush and survives a crash) {
   CAF_CHECK(asker.answers[0].kind == answer_kind::durable);
   CAF_CHECK_EQUAL(rows(), 1u);
   crash();
-  node->hints[1].rows = 0;
+  node->disk.hints[1].rows = 0;
   start();
   CAF_CHECK_EQUAL(rows(), 1u);
   CAF_REQUIRE_EQUAL(page().rows.size(), 1u);
@@ -176,14 +176,14 @@ CAF_TEST(beyond the limit a record is refused and a marker marks the slot) {
   CAF_CHECK(refused(errc::overloaded));
   ask({hint("k", {})});
   CAF_CHECK_EQUAL(rows(), 0u);
-  CAF_CHECK_EQUAL(node->repair_marks.load(), 1u);
+  CAF_CHECK_EQUAL(node->disk.repair_marks.load(), 1u);
 }
 
 CAF_TEST(a mark goes once it is older than what was found equal) {
   auto mark = operation(replica_verb::mark, "k");
   mark.as<missed_write>().hint_for = target();
   ask({mark});
-  CAF_REQUIRE_EQUAL(node->repair_marks.load(), 1u);
+  CAF_REQUIRE_EQUAL(node->disk.repair_marks.load(), 1u);
   auto list = marks();
   CAF_REQUIRE_EQUAL(list.size(), 1u);
   CAF_CHECK(list[0].target == target());
@@ -201,7 +201,7 @@ CAF_TEST(a mark goes once it is older than what was found equal) {
   CAF_CHECK_EQUAL(marks().size(), 1u);
   tell(shard, repair_mark_removal{now_us + 1'000'000, list});
   CAF_CHECK(marks().empty());
-  CAF_CHECK_EQUAL(node->repair_marks.load(), 0u);
+  CAF_CHECK_EQUAL(node->disk.repair_marks.load(), 0u);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

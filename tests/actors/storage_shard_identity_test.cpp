@@ -19,9 +19,9 @@ struct fixture : test::shard_fixture {
   }
   /// True if a read of an absent key touched no disk.
   bool filter_works() {
-    auto before = node->counters.filter_skips.load();
+    auto before = node->worker.counters.filter_skips.load();
     CAF_CHECK_EQUAL(read("an absent key"), "none");
-    return node->counters.filter_skips > before;
+    return node->worker.counters.filter_skips > before;
   }
   void tick() {
     tell(shard, tick_atom::value);

@@ -74,7 +74,7 @@ struct fixture : test::trees_fixture {
     CAF_REQUIRE_EQUAL(asker.answers.size(), 1u);
   }
   uint64_t purged() const {
-    return node->counters.purged;
+    return node->worker.counters.purged;
   }
 
   core::context seen;
@@ -125,7 +125,7 @@ CAF_TEST(an expired value loses its bytes and later its record) {
   tick(3);
   CAF_CHECK_EQUAL(read("k"), "");
   CAF_CHECK_EQUAL(read("later"), "v");
-  CAF_CHECK_EQUAL(node->counters.expired.load(), 1u);
+  CAF_CHECK_EQUAL(node->worker.counters.expired.load(), 1u);
   // Those that have not done so are equal.
   CAF_CHECK_EQUAL(root(core::slot_of("k", false)).sum, before.sum);
   pass_ms(1'000);
@@ -173,9 +173,9 @@ CAF_TEST(no value is lost early to a clock that is ahead) {
   // Not known yet, then one that differs, then a majority.
   for (core::member_index m : {0, 1, 2}) {
     if (m > 0) {
-      node->clocks.measured(m, {0, 0});
+      node->cluster.clocks.measured(m, {0, 0});
     }
-    node->clocks.judge({1, 2}, node->machine_ahead_us());
+    node->cluster.clocks.judge({1, 2}, node->machine_ahead_us());
     tick(3);
     CAF_CHECK_EQUAL(read("k"), "v");
   }
@@ -209,7 +209,7 @@ CAF_TEST(a shard that has purged refuses what is older also after a crash) {
     CAF_CHECK(asker.answers[0].kind == answer_kind::durable);
     CAF_CHECK_EQUAL(rows(), 0u);
   }
-  CAF_CHECK_EQUAL(node->counters.outdated.load(), 2u);
+  CAF_CHECK_EQUAL(node->worker.counters.outdated.load(), 2u);
   // From an owner that is as far, it is what this one has lost.
   bring("k", false, now_ms() + 1'000);
   CAF_CHECK_EQUAL(read("k"), "old");
@@ -292,7 +292,7 @@ CAF_TEST(a slot that has gone while the shard was away has no watermark) {
 
 CAF_TEST(the age of the oldest hint is told once it outlives a crash) {
   auto told = [&] {
-    return node->oldest_hint_ms[0].load();
+    return node->disk.oldest_hint_ms[0].load();
   };
   tick(2);
   CAF_CHECK_EQUAL(told(), now_ms());

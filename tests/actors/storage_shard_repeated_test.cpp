@@ -236,8 +236,8 @@ CAF_TEST(what has expired or was deleted is no sibling of what comes after) {
   config.max_siblings = 2;
   start();
   for (core::member_index m = 0; m < 3; ++m)
-    node->clocks.measured(m, {0, 0});
-  node->clocks.judge({0, 1, 2}, 0);
+    node->cluster.clocks.measured(m, {0, 0});
+  node->cluster.clocks.judge({0, 1, 2}, 0);
   for (auto i = 0; i < 4; ++i) {
     auto op = operation(replica_verb::put, "k", "short");
     op.as<replica_put>().expires_at_ms = now_us / 1000 + 1000;

@@ -66,7 +66,7 @@ CAF_TEST(a flush up to an earlier commit does not cover a later one) {
 }
 
 CAF_TEST(the node knows since when something is not on disk) {
-  const auto& since = node->unflushed_since_us[0];
+  const auto& since = node->disk.unflushed_since_us[0];
   CAF_CHECK_EQUAL(since.load(), 0u);
   auto first = now_us;
   put("a");
@@ -307,8 +307,8 @@ CAF_TEST(writes are stamped by the clocks of most machines) {
     return now_us + 3'600'000'000;
   };
   for (core::member_index m : {1, 2})
-    node->clocks.measured(m, {-100, 100});
-  node->clocks.judge({1, 2}, node->machine_ahead_us());
+    node->cluster.clocks.measured(m, {-100, 100});
+  node->cluster.clocks.judge({1, 2}, node->machine_ahead_us());
   ask({operation(replica_verb::put, "k", "v", "lww")});
   CAF_REQUIRE(!asker.answers.empty());
   CAF_CHECK_EQUAL(asker.answers[0].stamp, now_us + 100);

@@ -68,9 +68,9 @@ CAF_TEST(the table is read once for the filter and all trees) {
     ++questions;
   CAF_CHECK_EQUAL(questions, 10);
   CAF_CHECK_EQUAL(unready(), 0u);
-  auto skipped = node->counters.filter_skips.load();
+  auto skipped = node->worker.counters.filter_skips.load();
   read("no such key");
-  CAF_CHECK_EQUAL(node->counters.filter_skips.load(), skipped + 1);
+  CAF_CHECK_EQUAL(node->worker.counters.filter_skips.load(), skipped + 1);
 }
 
 CAF_TEST(a table that the disk does not give is not asked for again and again) {

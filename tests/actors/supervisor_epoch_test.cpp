@@ -102,7 +102,7 @@ CAF_TEST(who looks for an earlier life of this node is refused) {
 
 CAF_TEST(an epoch without this node is told to whoever runs it) {
   auto told = 0;
-  node->on_removed = [&told] {
+  node->hooks.on_removed = [&told] {
     ++told;
   };
   start();
@@ -124,7 +124,7 @@ CAF_TEST(a peer that is unknown here but knows a later epoch is news) {
   in.set_epoch_number(2);
   send_as(remote.handle, aut, in);
   CAF_REQUIRE_EQUAL(remote.welcomes.size(), 1u);
-  CAF_CHECK_EQUAL(node->epochs_missed, 1u);
+  CAF_CHECK_EQUAL(node->cluster.epochs_missed, 1u);
   CAF_CHECK_EQUAL(static_cast<errc>(remote.welcomes[0].code()), errc::behind);
 }
 
@@ -152,8 +152,8 @@ CAF_TEST(nothing is believed of a peer whose cluster began otherwise) {
   CAF_CHECK(remote.welcomes[0].text().find("another cluster")
             != std::string::npos);
   CAF_CHECK(remote.welcomes[0].epoch().empty());
-  CAF_CHECK_EQUAL(node->epochs_missed, 0u);
-  CAF_CHECK(!node->disk_lost);
+  CAF_CHECK_EQUAL(node->cluster.epochs_missed, 0u);
+  CAF_CHECK(!node->disk.lost);
 }
 
 CAF_TEST(a new epoch is told to those that hold a view and to later children) {
@@ -170,7 +170,7 @@ CAF_TEST(a new epoch is told to those that hold a view and to later children) {
   // Once is enough, and nothing goes back.
   tell(aut, epoch_atom::value, next->epoch_handle());
   CAF_CHECK_EQUAL(viewed.size(), 2u);
-  CAF_CHECK_EQUAL(node->counters.epochs_adopted, 1u);
+  CAF_CHECK_EQUAL(node->worker.counters.epochs_adopted, 1u);
 }
 
 CAF_TEST(an epoch that lacks a keyspace is refused) {
@@ -230,7 +230,7 @@ CAF_TEST(who is given the place of a removed member has a link of its own) {
     e.members.push_back(make_member("n4"));
   });
   tell(aut, epoch_atom::value, next->epoch_handle());
-  node->peers[1].run = 77;
+  node->cluster.peers[1].run = 77;
   node->statistics.peers[1].heartbeat = 88;
   // Even while the old one is still talked to.
   next = next_view([](core::epoch& e) {
@@ -240,7 +240,7 @@ CAF_TEST(who is given the place of a removed member has a link of its own) {
   CAF_CHECK_EQUAL(ended, (names{"link 1"}));
   CAF_CHECK_EQUAL(started, (names{"link 3", "link 1"}));
   // It would take its disk for an old copy.
-  CAF_CHECK_EQUAL(node->peers[1].run, 0u);
+  CAF_CHECK_EQUAL(node->cluster.peers[1].run, 0u);
   CAF_CHECK_EQUAL(node->statistics.peers[1].heartbeat, 0u);
   pass_ms(20'000);
   CAF_CHECK_EQUAL(ended.size(), 1u);

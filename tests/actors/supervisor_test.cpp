@@ -113,7 +113,7 @@ CAF_TEST(a crashed child and all after it are started anew) {
   // What comes later is given the new handles.
   CAF_CHECK((earlier_of["c"] == started_children{current["a"], current["b"]}));
   CAF_CHECK(gave_up.empty());
-  CAF_CHECK_EQUAL(node->counters.restarts, 1u);
+  CAF_CHECK_EQUAL(node->worker.counters.restarts, 1u);
 }
 
 CAF_TEST(a child that was started anew is watched as well) {

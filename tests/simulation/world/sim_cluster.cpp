@@ -90,7 +90,7 @@ void sim_cluster::start(host n) {
       // Others have it now: what is read in the end tells whether they do.
       if (after.empty() && !holds(n, at))
         return;
-      guard_.stored(net_.now_us(), nodes_[n].context->incarnations[table],
+      guard_.stored(net_.now_us(), nodes_[n].context->disk.incarnations[table],
                     at.key, *old, *now);
       if (after.empty())
         check_purge(n, table, key, *old);
@@ -112,8 +112,8 @@ void sim_cluster::start(host n) {
     return machine_us(n);
   };
   node.context->log = log_of(n);
-  node.context->disk_lost = node.lost;
-  node.context->doubted_since_us = node.lost ? wall_us(n) : 0;
+  node.context->disk.lost = node.lost;
+  node.context->disk.doubted_since_us = node.lost ? wall_us(n) : 0;
   node.context->previous_run = node.previous_run;
   // What the disk remembers: a new one that there was none before.
   auto& runs = node.runs;
@@ -185,8 +185,8 @@ void sim_cluster::propose(host n, const core::epoch_change& what) {
 
 void sim_cluster::crash(host n) {
   auto& node = nodes_[n];
-  restarts_ += static_cast<uint32_t>(node.context->counters.restarts);
-  replanned_ += node.context->counters.replanned;
+  restarts_ += static_cast<uint32_t>(node.context->worker.counters.restarts);
+  replanned_ += node.context->worker.counters.replanned;
   net_.crash(n);
   // A supervisor killed before its first message starts its children first.
   while (!node.actors.empty())
@@ -208,8 +208,8 @@ void sim_cluster::make_disk(host n) {
 void sim_cluster::tell_who(host n) {
   auto& node = nodes_[n];
   auto& context = *node.context;
-  context.addresses.own = {node.who.id, node.who.host, node.who.port};
-  context.written = context.written_before = written_by(n);
+  context.cluster.addresses.own = {node.who.id, node.who.host, node.who.port};
+  context.disk.written = context.written_before = written_by(n);
   // One that was wiped knows already what others would tell it.
   if (node.lost || options_.planted == planted_bug::trust_old_copy
       || options_.planted == planted_bug::keep_identity)
@@ -220,7 +220,7 @@ void sim_cluster::tell_who(host n) {
   history.whole = history.whole || node.is_stranger;
   if (options_.planted == planted_bug::forget_origin)
     history = {};
-  context.replace_history(std::move(history));
+  context.cluster.replace_history(std::move(history));
 }
 
 uint64_t sim_cluster::written_by(host n) {
@@ -237,11 +237,11 @@ uint64_t sim_cluster::written_by(host n) {
 
 void sim_cluster::watch_membership(host n) {
   auto& context = *nodes_[n].context;
-  context.on_disk_doubted = [this, n](const std::string& why) {
+  context.hooks.on_disk_doubted = [this, n](const std::string& why) {
     net_.note("node " + std::to_string(n) + " is in doubt: " + why);
     nodes_[n].lost = true;
   };
-  context.on_disk_whole = [this, n] {
+  context.hooks.on_disk_whole = [this, n] {
     nodes_[n].lost = false;
   };
   auto end = [this, n](fate next, const std::string& why) {
@@ -249,10 +249,10 @@ void sim_cluster::watch_membership(host n) {
     nodes_[n].future = next;
     stop(n);
   };
-  context.on_disk_lost = [end](const std::string& why) {
+  context.hooks.on_disk_lost = [end](const std::string& why) {
     end(fate::seeks_place, why);
   };
-  context.on_removed = [this, n, end] {
+  context.hooks.on_removed = [this, n, end] {
     const auto& node = *nodes_[n].context;
     auto replaced
       = runtime::is_replaced(node.newest_view()->epoch(), node.me());
@@ -264,14 +264,14 @@ void sim_cluster::watch_membership(host n) {
         caf::anon_send(caf::actor_cast<row_keeper_actor>(x.actor), rows);
   };
   runtime::load_token_format(*nodes_[n].engine, context);
-  context.on_token_format = [keep](uint32_t format) {
+  context.hooks.on_token_format = [keep](uint32_t format) {
     keep(runtime::kept_token_format(format));
   };
   // They matter to disks that are lost.
   if (!options_.losses)
     return;
   runtime::load_met_peers(*nodes_[n].engine, context);
-  context.on_run_met = [keep](const core::uuid& peer, uint64_t run) {
+  context.hooks.on_run_met = [keep](const core::uuid& peer, uint64_t run) {
     keep(runtime::met_run(peer, run));
   };
 }

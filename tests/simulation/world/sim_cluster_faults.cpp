@@ -19,11 +19,11 @@ void sim_cluster::set_ahead(host n) {
         return x.ahead_us != 0;
       }))
     return;
-  const auto& clocks = nodes_[n].context->clocks;
+  const auto& clocks = nodes_[n].context->cluster.clocks;
   // Nor may anybody still go by what the last one said.
   auto noticed = clocks.ahead(int64_t{hour_us}) != 0
                  && std::all_of(nodes_.begin(), nodes_.end(), [](auto& x) {
-                      return !x.context || x.context->clocks.agree();
+                      return !x.context || x.context->cluster.clocks.agree();
                     });
   if (!noticed && options_.planted != planted_bug::believe_clock)
     return;
@@ -51,7 +51,7 @@ void sim_cluster::fail_commits(host n, uint32_t count) {
     return;
   // A node whose first commit fails does not start, rightly: that ends the
   // process. So one with a shard that has not begun yet is left in peace.
-  const auto& begun = nodes_[n].context->incarnations;
+  const auto& begun = nodes_[n].context->disk.incarnations;
   if (std::find(begun.begin(), begun.end(), uint64_t{0}) == begun.end())
     nodes_[n].engine->fail_commits(count);
 }

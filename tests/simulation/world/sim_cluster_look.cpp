@@ -126,7 +126,7 @@ bool sim_cluster::agrees() const {
   for (host n = 0; n < size(); ++n)
     if (is_up(n) && fate_of(n) == fate::stays
         && (view_of(n)->id() != newest->id()
-            || nodes_[n].context->moves.left_over_since_ms != 0))
+            || nodes_[n].context->cluster.moves.left_over_since_ms != 0))
       return false;
   return newest->change() == nullptr;
 }
@@ -134,14 +134,14 @@ bool sim_cluster::agrees() const {
 bool sim_cluster::has_copied(host n) const {
   const auto* change = view_of(n)->change();
   return change != nullptr
-         && nodes_[n].context->moves.copied == change->since.number;
+         && nodes_[n].context->cluster.moves.copied == change->since.number;
 }
 
 uint64_t sim_cluster::replanned() const {
   auto result = replanned_;
   for (const auto& node : nodes_)
     if (node.context)
-      result += node.context->counters.replanned;
+      result += node.context->worker.counters.replanned;
   return result;
 }
 
@@ -154,7 +154,7 @@ bool sim_cluster::connected() const {
       return false;
     for (host peer = 0; peer < size(); ++peer)
       if (peer != n && fate_of(peer) == fate::stays
-          && !node.context->peers[peer].up)
+          && !node.context->cluster.peers[peer].up)
         return false;
   }
   return true;
@@ -169,7 +169,8 @@ host sim_cluster::at_port(uint16_t port) const {
 
 bool sim_cluster::missed(host n) const {
   for (host other = 0; other < nodes_.size(); ++other)
-    if (other != n && is_up(other) && nodes_[other].context->peers[n].up)
+    if (other != n && is_up(other)
+        && nodes_[other].context->cluster.peers[n].up)
       return false;
   return true;
 }
@@ -177,7 +178,7 @@ bool sim_cluster::missed(host n) const {
 bool sim_cluster::no_hints() const {
   for (const auto& node : nodes_)
     if (node.context)
-      for (const auto& x : node.context->hints)
+      for (const auto& x : node.context->disk.hints)
         if (x.rows > 0)
           return false;
   return true;
@@ -187,7 +188,7 @@ std::string sim_cluster::hints() const {
   std::string result;
   for (host n = 0; n < nodes_.size(); ++n)
     for (host to = 0; nodes_[n].context && to < nodes_.size(); ++to)
-      if (auto rows = nodes_[n].context->hints[to].rows.load(); rows > 0)
+      if (auto rows = nodes_[n].context->disk.hints[to].rows.load(); rows > 0)
         result += " " + std::to_string(n) + " keeps " + std::to_string(rows)
                   + " for " + std::to_string(to);
   return result;

@@ -46,7 +46,7 @@ runtime::wiring_options sim_cluster::wiring_of(host n) {
   result.flusher.engine = node.observed.get();
   result.flusher.flushed = [this, n](const std::vector<uint64_t>&) {
     if (nodes_[n].context)
-      nodes_[n].context->written = written_by(n);
+      nodes_[n].context->disk.written = written_by(n);
   };
   result.detached_flusher = false;
   result.detached_readers = false;

@@ -1,0 +1,111 @@
+// Knowledge of the cluster that all threads of a node share.
+
+#pragma once
+
+#include "covey/actors/node/address_book.hpp"
+#include "covey/actors/node/member_clocks.hpp"
+#include "covey/actors/node/scaling_report.hpp"
+#include "covey/actors/node/shared_load.hpp"
+#include "covey/core/ring/epoch_history.hpp"
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <utility>
+#include <vector>
+
+namespace covey {
+
+struct peer_state {
+  /// A session with the peer is open.
+  std::atomic<bool> up{false};
+  std::atomic<uint32_t> round_trip_us{0};
+  /// The peer's newest known boot generation.
+  std::atomic<uint64_t> run{0};
+  /// Its highest core::member_row::written, and the generation that sent it.
+  std::atomic<uint64_t> written{0};
+  std::atomic<uint64_t> written_run{0};
+  /// The peer has seen a later state of this node than the local disk holds.
+  std::atomic<bool> knows_more{false};
+  // From gossip (core::member_row). `carriers_ms` and `told` are also set for
+  // this node.
+  std::atomic<uint64_t> carriers_ms{0};
+  std::atomic<uint8_t> health{0};
+  std::atomic<uint32_t> epoch_format{0};
+  shared_load told;
+  std::atomic<uint16_t> redis_port{0};
+
+  /// Called when a new member reuses the index.
+  void forget() {
+    up = false;
+    round_trip_us = 0;
+    run = written = written_run = carriers_ms = 0;
+    health = 0;
+    epoch_format = 0;
+    redis_port = 0;
+    told.set({});
+    knows_more = false;
+  }
+};
+
+/// Progress of rebalancing, which gossip reports as core::move_state.
+struct move_signals {
+  explicit move_signals(uint32_t shards) : adopted(shards) {}
+
+  /// By shard: the number of the epoch that its replica uses.
+  std::vector<std::atomic<uint64_t>> adopted;
+  /// The number of the epoch for whose change this node has copied all slots.
+  std::atomic<uint64_t> copied{0};
+  /// Since when this node has held slots that it no longer replicates, in
+  /// milliseconds since 1970. Old records may come from them. 0: it holds none.
+  std::atomic<uint64_t> left_over_since_ms{1};
+  /// The rate set by an operator. 0: the configured rate.
+  std::atomic<uint32_t> set_mb_per_s{0};
+  /// Bytes copied from and to this node.
+  std::atomic<uint64_t> carried{0};
+  /// Reported to members that copy from this node: whether it has client load,
+  /// and how often request latency has risen.
+  std::atomic<bool> asked{false};
+  std::atomic<uint32_t> slowed{0};
+};
+
+/// Every member is safe to use from any thread.
+struct cluster_signals {
+  explicit cluster_signals(uint32_t shards)
+    : clocks(core::max_members), peers(core::max_members), moves(shards) {}
+
+  address_book addresses{core::max_members};
+  member_clocks clocks;
+  /// By member.
+  std::vector<peer_state> peers;
+  move_signals moves;
+  /// Incremented on evidence of a newer epoch, so that the keeper fetches it.
+  std::atomic<uint64_t> epochs_missed{0};
+  /// The newest context format that all members are known to read.
+  std::atomic<uint32_t> token_format{0};
+
+  /// The ancestors of the newest epoch on disk.
+  std::shared_ptr<const core::epoch_history> history() const {
+    return std::atomic_load(&history_);
+  }
+  void replace_history(core::epoch_history next) {
+    std::atomic_store(
+      &history_, std::make_shared<const core::epoch_history>(std::move(next)));
+  }
+  /// The autoscaler's latest report.
+  std::shared_ptr<const scaling_report> scaling() const {
+    return std::atomic_load(&scaling_);
+  }
+  void replace_scaling(scaling_report next) {
+    std::atomic_store(&scaling_,
+                      std::make_shared<const scaling_report>(std::move(next)));
+  }
+
+private:
+  std::shared_ptr<const scaling_report> scaling_
+    = std::make_shared<const scaling_report>();
+  std::shared_ptr<const core::epoch_history> history_
+    = std::make_shared<const core::epoch_history>();
+};
+
+} // namespace covey

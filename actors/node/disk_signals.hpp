@@ -1,0 +1,53 @@
+// The state of local storage, shared by all threads of a node.
+
+#pragma once
+
+#include "covey/core/ring/epoch.hpp"
+
+#include <atomic>
+#include <cstdint>
+#include <vector>
+
+namespace covey {
+
+/// The hints that all shards store for one member.
+struct kept_hints {
+  std::atomic<uint64_t> rows{0};
+  std::atomic<uint64_t> bytes{0};
+  /// No hint is older than this time, in milliseconds of `wall_us`. 0: there
+  /// are no hints, or the shards have not reported yet.
+  std::atomic<uint64_t> since_ms{0};
+};
+
+struct disk_signals {
+  explicit disk_signals(uint32_t shards)
+    : hints(core::max_members), incarnations(shards),
+      unflushed_since_us(shards), oldest_hint_ms(shards) {}
+
+  /// This node refuses writes; other replicas may accept them.
+  std::atomic<bool> full{false};
+  /// Durable commits of all shards.
+  std::atomic<uint64_t> written{0};
+  /// The disk lacks data that it once held, so this node refuses reads.
+  std::atomic<bool> lost{false};
+  /// When that was noticed and repair could start, in microseconds since 1970.
+  /// 0 while the disk is trusted.
+  std::atomic<uint64_t> doubted_since_us{0};
+  /// This epoch must be adopted before that repair, since it has new members.
+  std::atomic<uint64_t> doubted_before_epoch{0};
+  /// This node is receiving writes that it missed.
+  std::atomic<bool> catching_up{false};
+  /// By member.
+  std::vector<kept_hints> hints;
+  /// Slots in which a member has missed writes for which no hint exists.
+  std::atomic<uint64_t> repair_marks{0};
+  // By shard.
+  std::vector<std::atomic<uint64_t>> incarnations;
+  /// Time of the oldest commit that is not durable yet; 0 if there is none.
+  std::vector<std::atomic<uint64_t>> unflushed_since_us;
+  /// When the oldest hint was stored, or when the shard last had none, in
+  /// milliseconds since 1970. 0 until reported; survives a crash of the shard.
+  std::vector<std::atomic<uint64_t>> oldest_hint_ms;
+};
+
+} // namespace covey

@@ -1,0 +1,35 @@
+// Events that actors report to the runtime, which records them on disk.
+
+#pragma once
+
+#include "covey/core/base/uuid.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <string>
+
+namespace covey {
+
+/// Any hook may be empty.
+struct node_hooks {
+  /// One peer reports that the disk has lost data.
+  std::function<void(const std::string& why)> on_disk_doubted;
+  /// A majority reports it, so the local data is to be replaced.
+  std::function<void(const std::string& why)> on_disk_lost;
+  /// The lost data has been repaired.
+  std::function<void()> on_disk_whole;
+  /// A peer has a newer boot generation.
+  std::function<void(const core::uuid& peer, uint64_t run)> on_run_met;
+  /// A peer reports a different epoch format.
+  std::function<void(const core::uuid& peer, uint32_t format)>
+    on_epoch_format_met;
+  /// Called periodically with the number of a peer's durable commits.
+  std::function<void(const core::uuid& peer, uint64_t run, uint64_t written)>
+    on_written_met;
+  /// cluster_signals::token_format has changed.
+  std::function<void(uint32_t format)> on_token_format;
+  /// This node has adopted an epoch that removes it.
+  std::function<void()> on_removed;
+};
+
+} // namespace covey
