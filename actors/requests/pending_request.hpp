@@ -18,12 +18,28 @@
 
 namespace covey {
 
-/// True if only homes are counted for the put `op`.
-inline bool is_strict(const client_op& op, const core::keyspace& keyspace) {
-  return op.as<client_write>().quorum == core::quorum_kind::strict
-         || (op.as<client_write>().quorum == core::quorum_kind::keyspace_default
+/// True if fallback nodes do not count towards the level of `write`.
+inline bool is_strict(const client_write& write, const core::keyspace& keyspace) {
+  return write.quorum == core::quorum_kind::strict
+         || (write.quorum == core::quorum_kind::keyspace_default
              && keyspace.strict_puts);
 }
+
+/// Why a replica operation was sent; stored in its ticket.
+struct op_purpose {
+  enum type : uint8_t {
+    /// The read, write or scan itself.
+    request = 0,
+    repair = 1,
+    /// A hint on a fallback node. The place is that of the fallback.
+    remote_hint = 2,
+    /// A hint on this node. The place is that of the missing replica.
+    local_hint = 3,
+    forward = 4,
+    /// A write that another replica relays.
+    relay = 5,
+  };
+};
 
 /// A put that this node executes.
 struct pending_put {
@@ -35,7 +51,7 @@ struct pending_put {
   /// It has a version, which others may have seen: it goes to all its homes.
   struct replicating {
     /// What was committed, until the client is answered.
-    std::string record;
+    core::shared_bytes record;
   };
 
   pending_put(const core::requirement& need, bool strict, uint8_t homes)
@@ -43,6 +59,11 @@ struct pending_put {
 
   bool committed() const {
     return std::holds_alternative<replicating>(phase);
+  }
+
+  /// Empty before the commit and after the response to the client.
+  core::shared_bytes record() const {
+    return committed() ? std::get<replicating>(phase).record : core::shared_bytes{};
   }
 
   /// What its homes and their stand-ins have.
@@ -63,8 +84,8 @@ struct pending_put {
   uint64_t stamp = 0;
 };
 
-/// A put that the shard here has refused, since it knows a later epoch, or that
-/// waits for a home: begun again when that comes.
+/// A write that no path owns: it waits for an epoch or a replica, or is being
+/// passed from one path to another.
 struct early_put {
   client_op op;
 };
@@ -110,7 +131,7 @@ struct pending_scan {
   uint16_t last_slot = 0;
   /// Wanted.
   uint32_t max_bytes = 0;
-  std::string prefix;
+  core::shared_bytes prefix;
   /// Rows that were read again, each by a get of its own, and how many of these
   /// have not ended.
   std::map<size_t, scan_entry> read_again;
@@ -143,6 +164,17 @@ struct pending_request {
   /// What an answer comes with that was asked of `place` for `purpose`.
   ticket ticket_for(uint8_t place, uint8_t purpose) const {
     return {own.index, own.generation, place, purpose, plan};
+  }
+  /// An operation on this request's key, for the member at `place`.
+  template <class Body>
+  replica_op operation(uint8_t place, op_purpose::type why, Body body) const {
+    return {{std::move(body)}, ticket_for(place, why).pack(), view->id(), deadline_us, keyspace->id, slot, false, key};
+  }
+  /// Responses to the operations sent so far are ignored from now on.
+  void next_plan() {
+    ++plan;
+    awaits_epoch = false;
+    failures.fill(errc::none);
   }
 
   ticket own;
@@ -186,43 +218,5 @@ struct pending_request {
   core::answer_charge held;
   request_kind kind;
 };
-
-/// The hold on a request that whoever ends it needs. A function that takes one
-/// by value may have ended the request when it returns, and its caller has
-/// given it away: there is nothing left to touch. One that takes a
-/// `pending_request&` leaves the request alive.
-class live_request {
-public:
-  /// Null: there is none.
-  explicit live_request(pending_request* request) : request_(request) {}
-  live_request(live_request&& other) noexcept
-    : request_(std::exchange(other.request_, nullptr)) {}
-  live_request& operator=(live_request&&) = delete;
-
-  explicit operator bool() const {
-    return request_ != nullptr;
-  }
-  pending_request& operator*() const {
-    return *request_;
-  }
-  pending_request* operator->() const {
-    return request_;
-  }
-
-private:
-  pending_request* request_;
-};
-
-template <class... Fs>
-struct overloaded : Fs... {
-  using Fs::operator()...;
-};
-
-/// Calls the one of `functions` that takes what `kind` is: there has to be one
-/// for each alternative.
-template <class Kind, class... Fs>
-void match(Kind& kind, Fs... functions) {
-  std::visit(overloaded<Fs...>{std::move(functions)...}, kind);
-}
 
 } // namespace covey
