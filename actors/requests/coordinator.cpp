@@ -1,6 +1,7 @@
 #include "covey/actors/requests/coordinator.hpp"
 
 #include "covey/actors/node/outbox.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -9,8 +10,10 @@ namespace covey {
 namespace {
 
 /// Whether `a` reports a newer epoch for which `r` must wait.
-bool needs_newer_epoch(const pending_request& r, const ticket& sent, const replica_answer& a) {
-  if (a.kind != answer_kind::failed || a.code != errc::stale_epoch || sent.purpose == op_purpose::local_hint)
+bool needs_newer_epoch(const pending_request& r, const ticket& sent,
+                       const replica_answer& a) {
+  if (a.kind != answer_kind::failed || a.code != errc::stale_epoch
+      || sent.purpose == op_purpose::local_hint)
     return false;
   if (r.is<pending_put>())
     return r.as<pending_put>().committed() && !r.as<pending_put>().parked;
@@ -20,9 +23,11 @@ bool needs_newer_epoch(const pending_request& r, const ticket& sent, const repli
 }
 
 /// Adds a failure for each operation that `r` may have sent to `place`.
-void add_lost_operations(const pending_request& r, uint8_t place, std::vector<replica_answer>& out) {
+void add_lost_operations(const pending_request& r, uint8_t place,
+                         std::vector<replica_answer>& out) {
   auto add = [&](op_purpose::type why) {
-    out.push_back(refusal(r.ticket_for(place, why).pack(), errc::connection_lost));
+    out.push_back(
+      refusal(r.ticket_for(place, why).pack(), errc::connection_lost));
   };
   if (r.is<pending_put>() && r.as<pending_put>().committed())
     add(place < r.home_count() ? op_purpose::request : op_purpose::remote_hint);
@@ -45,14 +50,18 @@ client_op take_unexecuted_write(pending_request& r) {
 
 } // namespace
 
-coordinator_state::coordinator_state(coordinator_actor::pointer self, const coordinator_config& config, const node_context_ptr& node, const std::vector<replica_actor>& replicas)
+coordinator_state::coordinator_state(coordinator_actor::pointer self,
+                                     const coordinator_config& config,
+                                     const node_context_ptr& node,
+                                     const std::vector<replica_actor>& replicas)
   : self_(self), cx_(node, config, replicas) {}
 
 void coordinator_state::admit(const client_asker_actor& from, client_op& op) {
   auto* write = op.find<client_write>();
   auto reject = [&](errc code) {
     auto maybe_written = write != nullptr && write->repeated;
-    cx_.responses.add(from, op.id, op.verb(), error_response(code, {}, maybe_written));
+    cx_.responses.add(from, op.id, op.verb(),
+                      error_response(code, {}, maybe_written));
   };
   if (op.deadline_us < cx_.now_us)
     return reject(errc::deadline_expired);
@@ -63,7 +72,8 @@ void coordinator_state::admit(const client_asker_actor& from, client_op& op) {
       reject(errc::behind);
     return;
   }
-  if (write != nullptr && (write->asked_us == 0 || write->asked_us > cx_.now_us))
+  if (write != nullptr
+      && (write->asked_us == 0 || write->asked_us > cx_.now_us))
     write->asked_us = cx_.now_us;
   ticket t;
   auto* r = requests_.add(t);
@@ -98,20 +108,26 @@ next_step coordinator_state::begin(pending_request& r, client_op& op) {
     return reject(errc::unknown_keyspace);
   r.level = op.level;
   if (r.level.level == core::consistency_level::keyspace_default)
-    r.level = write != nullptr ? r.keyspace->default_write : r.keyspace->default_read;
+    r.level
+      = write != nullptr ? r.keyspace->default_write : r.keyspace->default_read;
   const auto* need = cx_.planner.requirement(r);
   if (need == nullptr)
-    return reject(errc::unknown_level, core::to_string(r.level) + " cannot be met by the " + std::to_string(r.home_count()) + " replicas of keyspace " + r.keyspace->name);
+    return reject(errc::unknown_level,
+                  core::to_string(r.level) + " cannot be met by the "
+                    + std::to_string(r.home_count()) + " replicas of keyspace "
+                    + r.keyspace->name);
   if (write == nullptr)
-    return scan != nullptr ? scans_.start(r, *scan, *need) : reads_.start(r, *need);
+    return scan != nullptr ? scans_.start(r, *scan, *need)
+                           : reads_.start(r, *need);
   if (auto* mutation = op.find<client_mutate>()) {
     updates_.start(r, *mutation);
     return next_step::finish;
   }
   auto deletes = op.is<client_put>() && op.as<client_put>().tombstone;
-  auto executes_here = r.list.is_home(cx_.node->self)
-    ? write->forwarded || deletes || !cx_.node->disk.full
-    : write->forwarded && write->parked && cx_.router.own_place(r.list);
+  auto executes_here
+    = r.list.is_home(cx_.node->self)
+        ? write->forwarded || deletes || !cx_.node->disk.full
+        : write->forwarded && write->parked && cx_.router.own_place(r.list);
   if (executes_here)
     return writes_.start(r, op, *need);
   return write->forwarded ? reject(errc::not_owner) : forwards_.start(r, op);
@@ -150,7 +166,8 @@ void coordinator_state::advance(pending_request& r, next_step step) {
   }
 }
 
-void coordinator_state::on_response(core::member_index from, replica_answer& a) {
+void coordinator_state::on_response(core::member_index from,
+                                    replica_answer& a) {
   if (update_runner::owns(a.id))
     return updates_.runner().on_answer(from, a);
   auto sent = ticket::unpack(a.id);
@@ -161,19 +178,23 @@ void coordinator_state::on_response(core::member_index from, replica_answer& a) 
   if (sent.plan == r->plan)
     return advance(*r, dispatch(*r, sent, a));
   // A durable write counts under any plan, unless `from` was only its relay.
-  if (r->is<pending_put>() && sent.purpose == op_purpose::request && a.kind == answer_kind::durable)
+  if (r->is<pending_put>() && sent.purpose == op_purpose::request
+      && a.kind == answer_kind::durable)
     advance(*r, writes_.on_earlier_ack(*r, from));
 }
 
-next_step coordinator_state::dispatch(pending_request& r, const ticket& sent, replica_answer& a) {
+next_step coordinator_state::dispatch(pending_request& r, const ticket& sent,
+                                      replica_answer& a) {
   // While a request waits for a new plan, only writes in flight continue.
-  if (sent.place >= r.list.size || (r.awaits_epoch && !r.is<pending_put>() && !r.is<forwarded_put>()))
+  if (sent.place >= r.list.size
+      || (r.awaits_epoch && !r.is<pending_put>() && !r.is<forwarded_put>()))
     return next_step::wait;
   if (needs_newer_epoch(r, sent, a)) {
     ++cx_.node->cluster.epochs_missed;
     return next_step::await_epoch;
   }
-  if (a.kind == answer_kind::failed && a.code != errc::none && sent.place < r.home_count() && sent.purpose != op_purpose::local_hint)
+  if (a.kind == answer_kind::failed && a.code != errc::none
+      && sent.place < r.home_count() && sent.purpose != op_purpose::local_hint)
     r.failures[sent.place] = a.code;
   if (r.is<pending_put>())
     return writes_.on_response(r, sent, a);
@@ -181,7 +202,8 @@ next_step coordinator_state::dispatch(pending_request& r, const ticket& sent, re
     return reads_.on_response(r, sent, a);
   if (r.is<forwarded_put>())
     return forwards_.on_response(r, sent, a);
-  return r.is<pending_scan>() ? scans_.on_response(r, sent, a) : next_step::wait;
+  return r.is<pending_scan>() ? scans_.on_response(r, sent, a)
+                              : next_step::wait;
 }
 
 void coordinator_state::tick() {
@@ -192,7 +214,9 @@ void coordinator_state::tick() {
   if (requests_.size() == 0)
     return;
   resume_waiting(std::nullopt);
-  requests_.each([this](const ticket&, pending_request& r) { advance(r, tick_request(r)); });
+  requests_.each([this](const ticket&, pending_request& r) {
+    advance(r, tick_request(r));
+  });
 }
 
 next_step coordinator_state::tick_request(pending_request& r) {
@@ -200,7 +224,8 @@ next_step coordinator_state::tick_request(pending_request& r) {
     return expire(r);
   if (r.is<pending_put>())
     return writes_.on_tick(r);
-  if (r.awaits_epoch || cx_.elapsed_us(r) < cx_.config.patience_us * (r.impatient + 1))
+  if (r.awaits_epoch
+      || cx_.elapsed_us(r) < cx_.config.patience_us * (r.impatient + 1))
     return next_step::wait;
   ++r.impatient;
   if (r.is<pending_get>())
@@ -219,7 +244,8 @@ next_step coordinator_state::expire(pending_request& r) {
   if (r.is<pending_scan>())
     return scans_.fail(r, errc::timed_out);
   if (r.verb == client_verb::put) {
-    cx_.respond(r, error_response(errc::timed_out, {}, r.maybe_written || r.is<forwarded_put>()));
+    cx_.respond(r, error_response(errc::timed_out, {},
+                                  r.maybe_written || r.is<forwarded_put>()));
     return next_step::finish;
   }
   for (const auto& t : reads_.on_deadline(r)) {
@@ -228,7 +254,9 @@ next_step coordinator_state::expire(pending_request& r) {
       continue;
     get->started_us = cx_.now_us;
     get->impatient = 0;
-    advance(*get, cx_.planner.is_outdated(*get) ? next_step::replan : reads_.read(*get, *cx_.planner.requirement(*get)));
+    advance(*get, cx_.planner.is_outdated(*get)
+                    ? next_step::replan
+                    : reads_.read(*get, *cx_.planner.requirement(*get)));
   }
   return next_step::finish;
 }
@@ -236,7 +264,8 @@ next_step coordinator_state::expire(pending_request& r) {
 next_step coordinator_state::replan(pending_request& r) {
   // A write at the local shard is planned again when the shard responds. A
   // request that has used up its plans ends at its deadline.
-  if ((r.is<pending_put>() && !r.as<pending_put>().committed()) || r.plan == ticket::max_plan)
+  if ((r.is<pending_put>() && !r.as<pending_put>().committed())
+      || r.plan == ticket::max_plan)
     return next_step::wait;
   ++cx_.node->worker.counters.replanned;
   if (r.is<pending_put>()) {
@@ -262,7 +291,8 @@ void coordinator_state::adopt(view_ptr next) {
   });
   const auto& view = *cx_.router.view();
   for (core::member_index m = 0; m < view.members(); ++m)
-    if (cx_.router.link(m) != nullptr && view.at(m).state == core::member_state::removed)
+    if (cx_.router.link(m) != nullptr
+        && view.at(m).state == core::member_state::removed)
       on_disconnect(m);
   for (auto& x : early_.leave())
     admit(x.from, x.op);
@@ -272,18 +302,23 @@ void coordinator_state::adopt(view_ptr next) {
 void coordinator_state::release_unused_views() {
   auto unused = [this](const view_ptr& view) {
     auto used = false;
-    requests_.each([&](const ticket&, const pending_request& r) { used = used || r.view == view.get(); });
+    requests_.each([&](const ticket&, const pending_request& r) {
+      used = used || r.view == view.get();
+    });
     return !used;
   };
-  old_views_.erase(std::remove_if(old_views_.begin(), old_views_.end(), unused), old_views_.end());
+  old_views_.erase(std::remove_if(old_views_.begin(), old_views_.end(), unused),
+                   old_views_.end());
 }
 
-void coordinator_state::resume_waiting(std::optional<core::member_index> connected) {
+void coordinator_state::resume_waiting(
+  std::optional<core::member_index> connected) {
   for (const auto& t : std::exchange(awaiting_replicas_, {})) {
     auto* r = requests_.find(t);
     if (r == nullptr || !r->awaits_epoch)
       continue;
-    if ((connected && r->list.is_home(*connected)) || !cx_.router.expects_replica(r->list, cx_.now_us))
+    if ((connected && r->list.is_home(*connected))
+        || !cx_.router.expects_replica(r->list, cx_.now_us))
       advance(*r, next_step::replan);
     else
       awaiting_replicas_.push_back(t);
@@ -306,7 +341,8 @@ void coordinator_state::on_disconnect(core::member_index m) {
 void coordinator_state::publish_token_format() {
   const auto& node = *cx_.node;
   auto format = cx_.router.common_token_format();
-  if (format && node.cluster.token_format.exchange(*format) != *format && node.hooks.on_token_format)
+  if (format && node.cluster.token_format.exchange(*format) != *format
+      && node.hooks.on_token_format)
     node.hooks.on_token_format(*format);
 }
 
@@ -330,15 +366,20 @@ void coordinator_state::relay(replica_ops& ops) {
 void coordinator_state::flush() {
   using std::chrono::microseconds;
   if (updates_.advance())
-    self_->delayed_send(self_, microseconds{update_runner::pause_us}, go_atom::value);
+    self_->delayed_send(self_, microseconds{update_runner::pause_us},
+                        go_atom::value);
   reads_.on_flush();
   if (auto due_us = reads_.next_hedge_us(); due_us && !hedge_scheduled_) {
     hedge_scheduled_ = true;
-    auto wait_us = std::min(*due_us - std::min(*due_us, cx_.now_us), cx_.config.patience_us);
-    self_->delayed_send(self_, microseconds(std::max(wait_us, cx_.config.hurry_us)), hurry_atom::value);
+    auto wait_us = std::min(*due_us - std::min(*due_us, cx_.now_us),
+                            cx_.config.patience_us);
+    self_->delayed_send(self_,
+                        microseconds(std::max(wait_us, cx_.config.hurry_us)),
+                        hurry_atom::value);
   }
   auto me = caf::actor_cast<replica_asker_actor>(self_);
-  cx_.router.take_batches([&](core::member_index m, const replica_actor& to, std::vector<replica_op> ops) {
+  cx_.router.take_batches([&](core::member_index m, const replica_actor& to,
+                              std::vector<replica_op> ops) {
     if (to != nullptr) {
       self_->send(to, replica_ops{me, std::move(ops)});
       return;
@@ -357,22 +398,69 @@ template <class Work>
 void coordinator_state::handle(Work work) {
   cx_.now_us = cx_.node->wall_us();
   work();
-  flush_when_idle(self_, flush_scheduled_, [this] { flush(); });
+  flush_when_idle(self_, flush_scheduled_, [this] {
+    flush();
+  });
 }
 
 coordinator_actor::behavior_type coordinator_state::make_behavior() {
   return {
-    [this](client_ops& batch) { handle([&] { for (auto& op : batch.ops) admit(batch.from, op); }); },
-    [this](replica_answers& batch) { handle([&] { for (auto& a : batch.answers) on_response(batch.from, a); }); },
-    [this](replica_ops& batch) { relay(batch); },
-    [this](client_answers& batch) { handle([&] { for (auto& a : batch.answers) scans_.on_get_response(a); }); },
-    [this](peer_up_atom, uint16_t member, const replica_actor& link) { handle([&] { cx_.router.set_link(member, link); resume_waiting(member); }); },
-    [this](peer_down_atom, uint16_t member) { handle([&] { on_disconnect(member); }); },
-    [this](liveness_atom, liveness_ptr& liveness) { cx_.router.set_liveness(std::move(liveness)); publish_token_format(); },
-    [this](view_atom, view_ptr& next) { handle([&] { adopt(std::move(next)); }); },
-    [this](go_atom) { flush_scheduled_ = false; flush(); },
-    [this](hurry_atom) { hedge_scheduled_ = false; handle([&] { reads_.hedge_due(); }); },
-    [this](tick_atom) { handle([&] { tick(); }); },
+    [this](client_ops& batch) {
+      handle([&] {
+        for (auto& op : batch.ops)
+          admit(batch.from, op);
+      });
+    },
+    [this](replica_answers& batch) {
+      handle([&] {
+        for (auto& a : batch.answers)
+          on_response(batch.from, a);
+      });
+    },
+    [this](replica_ops& batch) {
+      relay(batch);
+    },
+    [this](client_answers& batch) {
+      handle([&] {
+        for (auto& a : batch.answers)
+          scans_.on_get_response(a);
+      });
+    },
+    [this](peer_up_atom, uint16_t member, const replica_actor& link) {
+      handle([&] {
+        cx_.router.set_link(member, link);
+        resume_waiting(member);
+      });
+    },
+    [this](peer_down_atom, uint16_t member) {
+      handle([&] {
+        on_disconnect(member);
+      });
+    },
+    [this](liveness_atom, liveness_ptr& liveness) {
+      cx_.router.set_liveness(std::move(liveness));
+      publish_token_format();
+    },
+    [this](view_atom, view_ptr& next) {
+      handle([&] {
+        adopt(std::move(next));
+      });
+    },
+    [this](go_atom) {
+      flush_scheduled_ = false;
+      flush();
+    },
+    [this](hurry_atom) {
+      hedge_scheduled_ = false;
+      handle([&] {
+        reads_.hedge_due();
+      });
+    },
+    [this](tick_atom) {
+      handle([&] {
+        tick();
+      });
+    },
   };
 }
 
@@ -380,7 +468,8 @@ coordinator_actor::behavior_type
 coordinator(loop_pointer<coordinator_actor, coordinator_holder> self,
             const coordinator_config& config, const node_context_ptr& node,
             const std::vector<replica_actor>& replicas) {
-  return self->state.value.emplace(self, config, node, replicas).make_behavior();
+  return self->state.value.emplace(self, config, node, replicas)
+    .make_behavior();
 }
 
 } // namespace covey

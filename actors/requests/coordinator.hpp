@@ -9,8 +9,10 @@
 #include "covey/actors/requests/waiting_room.hpp"
 #include "covey/actors/requests/write_path.hpp"
 #include "covey/messages/loop_actor.hpp"
+
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
+
 #include <optional>
 #include <vector>
 
@@ -18,7 +20,10 @@ namespace covey {
 
 class coordinator_state {
 public:
-  coordinator_state(coordinator_actor::pointer self, const coordinator_config& config, const node_context_ptr& node, const std::vector<replica_actor>& replicas);
+  coordinator_state(coordinator_actor::pointer self,
+                    const coordinator_config& config,
+                    const node_context_ptr& node,
+                    const std::vector<replica_actor>& replicas);
 
   coordinator_actor::behavior_type make_behavior();
 

@@ -2,6 +2,7 @@
 
 #include "covey/core/updates/update_level.hpp"
 #include "covey/messages/convert.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -21,7 +22,9 @@ next_step forward_path::start(pending_request& r, client_op& op) {
   if (is_replica)
     cx_.responses.reject(r, errc::disk_full);
   else
-    cx_.responses.reject(r, errc::unavailable, "no replica of the key is reachable; check `covey members`");
+    cx_.responses.reject(
+      r, errc::unavailable,
+      "no replica of the key is reachable; check `covey members`");
   return next_step::finish;
 }
 
@@ -30,7 +33,9 @@ next_step forward_path::hedge(pending_request& r) {
   return next ? send_to(r, *next) : next_step::wait;
 }
 
-std::optional<uint8_t> forward_path::next_candidate(const pending_request& r, core::home_set& tried) const {
+std::optional<uint8_t>
+forward_path::next_candidate(const pending_request& r,
+                             core::home_set& tried) const {
   for (auto i : cx_.router.rank(r.list)) {
     // At a LOCAL level, a remote coordinator would wait for the local replicas.
     auto remote = cx_.member(r, i).data_centre != cx_.planner.local_to(r);
@@ -81,14 +86,18 @@ next_step forward_path::send_to(pending_request& r, uint8_t place) {
   put.op.local = cx_.planner.local_to(r);
   auto message = to_wire(put.op, *r.keyspace);
   message.set_begin_by_us(start_limit_us(r));
-  cx_.send(r, place, op_purpose::forward, replica_forward{message.SerializeAsString()});
+  cx_.send(r, place, op_purpose::forward,
+           replica_forward{message.SerializeAsString()});
   return next_step::wait;
 }
 
-next_step forward_path::on_response(pending_request& r, const ticket& sent, const replica_answer& a) {
+next_step forward_path::on_response(pending_request& r, const ticket& sent,
+                                    const replica_answer& a) {
   auto& put = r.as<forwarded_put>();
   // From a candidate that has already failed, only a real reply matters.
-  if (sent.purpose != op_purpose::forward || (!core::contains(put.awaited, sent.place) && a.kind != answer_kind::forwarded))
+  if (sent.purpose != op_purpose::forward
+      || (!core::contains(put.awaited, sent.place)
+          && a.kind != answer_kind::forwarded))
     return next_step::wait;
   put.awaited &= ~core::only(sent.place);
   client_answer result;
@@ -99,10 +108,14 @@ next_step forward_path::on_response(pending_request& r, const ticket& sent, cons
   } else {
     result.code = a.code == errc::none ? errc::connection_lost : a.code;
     // With these errors the link has sent nothing.
-    result.maybe_written = a.code != errc::unavailable && a.code != errc::overloaded && a.code != errc::deadline_expired;
+    result.maybe_written = a.code != errc::unavailable
+                           && a.code != errc::overloaded
+                           && a.code != errc::deadline_expired;
   }
-  auto missed_start = result.code == errc::deadline_expired && cx_.now_us < r.deadline_us;
-  auto may_retry = is_retryable(result.code) || result.code == errc::clock_skew || missed_start;
+  auto missed_start
+    = result.code == errc::deadline_expired && cx_.now_us < r.deadline_us;
+  auto may_retry = is_retryable(result.code) || result.code == errc::clock_skew
+                   || missed_start;
   // A coordinator that has missed the quorum has already tried all replicas.
   if (may_retry && result.code != errc::quorum_not_met) {
     r.maybe_written = r.maybe_written || result.maybe_written;
@@ -121,7 +134,8 @@ next_step forward_path::on_response(pending_request& r, const ticket& sent, cons
   }
   // Another candidate may have executed the write, or may still do so.
   if (result.code != errc::none)
-    result.maybe_written = result.maybe_written || r.maybe_written || put.awaited != 0;
+    result.maybe_written
+      = result.maybe_written || r.maybe_written || put.awaited != 0;
   cx_.respond(r, std::move(result));
   return next_step::finish;
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/actors/requests/path_context.hpp"
+
 #include <optional>
 
 namespace covey {
@@ -14,13 +15,15 @@ public:
 
   /// Consumes `op`.
   next_step start(pending_request& r, client_op& op);
-  next_step on_response(pending_request& r, const ticket& sent, const replica_answer& a);
+  next_step on_response(pending_request& r, const ticket& sent,
+                        const replica_answer& a);
   /// Also tries the next candidate, because the earlier ones are silent.
   next_step hedge(pending_request& r);
 
 private:
   /// Adds the candidates that it has considered to `tried`.
-  std::optional<uint8_t> next_candidate(const pending_request& r, core::home_set& tried) const;
+  std::optional<uint8_t> next_candidate(const pending_request& r,
+                                        core::home_set& tried) const;
   /// The time after which the receiver must not start the write, because the
   /// next candidate gets it then.
   uint64_t start_limit_us(const pending_request& r) const;

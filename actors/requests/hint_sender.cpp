@@ -6,16 +6,22 @@ namespace covey {
 
 using core::put_core;
 
-bool hint_sender::counts(const pending_request& r, uint8_t replica, uint8_t place) const {
-  return place != put_core::here && (!counts_by_data_centre(r.level) || cx_.member(r, replica).data_centre == cx_.member(r, place).data_centre);
+bool hint_sender::counts(const pending_request& r, uint8_t replica,
+                         uint8_t place) const {
+  return place != put_core::here
+         && (!counts_by_data_centre(r.level)
+             || cx_.member(r, replica).data_centre
+                  == cx_.member(r, place).data_centre);
 }
 
-uint8_t hint_sender::pick_fallback(const pending_request& r, uint8_t replica) const {
+uint8_t hint_sender::pick_fallback(const pending_request& r,
+                                   uint8_t replica) const {
   const auto& progress = r.as<pending_put>().progress;
   auto remote = put_core::here;
   for (auto place = r.home_count(); place < r.list.size; ++place) {
     auto m = r.list[place];
-    if (progress.used(place) || m == cx_.node->self || !cx_.router.takes_writes(m))
+    if (progress.used(place) || m == cx_.node->self
+        || !cx_.router.takes_writes(m))
       continue;
     if (cx_.member(r, place).data_centre == cx_.member(r, replica).data_centre)
       return place;
@@ -48,7 +54,8 @@ bool hint_sender::assign(pending_request& r, core::home_set avoided) const {
     if (!core::contains(avoided, i))
       continue;
     progress.failed(i);
-    auto place = std::exchange(use_self, false) ? *cx_.router.own_place(r.list) : pick_fallback(r, i);
+    auto place = std::exchange(use_self, false) ? *cx_.router.own_place(r.list)
+                                                : pick_fallback(r, i);
     progress.stand_in(i, place, counts(r, i, place));
     if (place == put_core::here)
       put.absent |= core::only(i);
@@ -62,14 +69,17 @@ void hint_sender::enqueue(core::member_index to, replica_op op) {
   cx_.router.enqueue(to, std::move(op));
 }
 
-void hint_sender::send(const pending_request& r, uint8_t replica, uint8_t place) {
+void hint_sender::send(const pending_request& r, uint8_t replica,
+                       uint8_t place) {
   replica_hint hint{{cx_.member(r, replica).id}, {}};
   if (place == put_core::here) {
-    enqueue(cx_.node->self, r.operation(replica, op_purpose::local_hint, std::move(hint)));
+    enqueue(cx_.node->self,
+            r.operation(replica, op_purpose::local_hint, std::move(hint)));
     return;
   }
   hint.record = r.as<pending_put>().record();
-  enqueue(r.list[place], r.operation(place, op_purpose::remote_hint, std::move(hint)));
+  enqueue(r.list[place],
+          r.operation(place, op_purpose::remote_hint, std::move(hint)));
 }
 
 bool hint_sender::take_slow_hint(core::member_index m) {
@@ -110,8 +120,10 @@ void hint_sender::cover_missing(pending_request& r) {
 void hint_sender::mark_unsettled(const pending_request& r) {
   const auto& put = r.as<pending_put>();
   for (uint8_t i = 0; i < r.home_count() && put.committed(); ++i)
-    if (core::contains(put.progress.unsettled(), i) && r.list[i] != cx_.node->self)
-      enqueue(cx_.node->self, r.operation(i, op_purpose::local_hint, replica_mark{{cx_.member(r, i).id}}));
+    if (core::contains(put.progress.unsettled(), i)
+        && r.list[i] != cx_.node->self)
+      enqueue(cx_.node->self, r.operation(i, op_purpose::local_hint,
+                                          replica_mark{{cx_.member(r, i).id}}));
 }
 
 } // namespace covey

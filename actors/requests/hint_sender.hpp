@@ -4,6 +4,7 @@
 
 #include "covey/actors/requests/path_context.hpp"
 #include "covey/core/flow/token_bucket.hpp"
+
 #include <vector>
 
 namespace covey {

@@ -6,6 +6,7 @@
 #include "covey/actors/requests/quorum_planner.hpp"
 #include "covey/actors/requests/replica_router.hpp"
 #include "covey/actors/requests/response_queue.hpp"
+
 #include <utility>
 #include <vector>
 
@@ -30,8 +31,10 @@ enum class next_step : uint8_t {
 };
 
 struct path_context {
-  path_context(node_context_ptr shared, coordinator_config settings, std::vector<replica_actor> shards)
-    : node(std::move(shared)), config(std::move(settings)), now_us(node->wall_us()),
+  path_context(node_context_ptr shared, coordinator_config settings,
+               std::vector<replica_actor> shards)
+    : node(std::move(shared)), config(std::move(settings)),
+      now_us(node->wall_us()),
       router(node, std::move(shards), config.arrival_us),
       planner(router, node->me().data_centre, config.planted),
       responses(node, config.least_copied_per_s) {}
@@ -46,14 +49,17 @@ struct path_context {
     return now_us > r.started_us ? now_us - r.started_us : 0;
   }
   template <class Body>
-  void send(const pending_request& r, uint8_t place, op_purpose::type why, Body body) {
+  void send(const pending_request& r, uint8_t place, op_purpose::type why,
+            Body body) {
     router.enqueue(r.list[place], r.operation(place, why, std::move(body)));
   }
   void respond(const pending_request& r, client_answer response) {
     responses.complete(r, std::move(response), now_us);
   }
   /// An error that says which of the needed replicas are missing.
-  client_answer quorum_error(const pending_request& r, errc code, const core::requirement& need, core::home_set responded) const {
+  client_answer quorum_error(const pending_request& r, errc code,
+                             const core::requirement& need,
+                             core::home_set responded) const {
     auto result = error_response(code, planner.explain(r, need, responded));
     result.answered = core::count(responded);
     result.needed = need.needed();

@@ -19,7 +19,8 @@
 namespace covey {
 
 /// True if fallback nodes do not count towards the level of `write`.
-inline bool is_strict(const client_write& write, const core::keyspace& keyspace) {
+inline bool is_strict(const client_write& write,
+                      const core::keyspace& keyspace) {
   return write.quorum == core::quorum_kind::strict
          || (write.quorum == core::quorum_kind::keyspace_default
              && keyspace.strict_puts);
@@ -63,7 +64,8 @@ struct pending_put {
 
   /// Empty before the commit and after the response to the client.
   core::shared_bytes record() const {
-    return committed() ? std::get<replicating>(phase).record : core::shared_bytes{};
+    return committed() ? std::get<replicating>(phase).record
+                       : core::shared_bytes{};
   }
 
   /// What its homes and their stand-ins have.
@@ -168,7 +170,14 @@ struct pending_request {
   /// An operation on this request's key, for the member at `place`.
   template <class Body>
   replica_op operation(uint8_t place, op_purpose::type why, Body body) const {
-    return {{std::move(body)}, ticket_for(place, why).pack(), view->id(), deadline_us, keyspace->id, slot, false, key};
+    return {{std::move(body)},
+            ticket_for(place, why).pack(),
+            view->id(),
+            deadline_us,
+            keyspace->id,
+            slot,
+            false,
+            key};
   }
   /// Responses to the operations sent so far are ignored from now on.
   void next_plan() {

@@ -23,10 +23,13 @@ std::string replica_group_text(const pending_request& r, core::home_set among) {
 } // namespace
 
 bool counts_by_data_centre(const core::consistency& level) {
-  return level.level == core::consistency_level::local_one || level.level == core::consistency_level::local_quorum || level.level == core::consistency_level::each_quorum;
+  return level.level == core::consistency_level::local_one
+         || level.level == core::consistency_level::local_quorum
+         || level.level == core::consistency_level::each_quorum;
 }
 
-quorum_planner::quorum_planner(const replica_router& router, std::string data_centre, planted_bug planted)
+quorum_planner::quorum_planner(const replica_router& router,
+                               std::string data_centre, planted_bug planted)
   : router_(router), data_centre_(std::move(data_centre)), planted_(planted) {}
 
 bool quorum_planner::locate(pending_request& r, uint32_t keyspace) const {
@@ -40,16 +43,22 @@ bool quorum_planner::locate(pending_request& r, uint32_t keyspace) const {
   return true;
 }
 
-std::optional<core::requirement> quorum_planner::compute(const pending_request& r, core::home_set before, core::home_set after) const {
+std::optional<core::requirement>
+quorum_planner::compute(const pending_request& r, core::home_set before,
+                        core::home_set after) const {
   std::vector<std::string> data_centres;
   for (size_t i = 0; i < r.home_count(); ++i)
     data_centres.push_back(router_.view()->at(r.list[i]).data_centre);
   std::string_view local = local_to(r);
   if (planted_ == planted_bug::local_elsewhere)
-    local = *std::find_if_not(data_centres.begin(), data_centres.end() - 1, [&](const std::string& x) { return x == local_to(r); });
+    local = *std::find_if_not(data_centres.begin(), data_centres.end() - 1,
+                              [&](const std::string& x) {
+                                return x == local_to(r);
+                              });
   if (!r.list.moves())
     return core::requirement_of(r.level, data_centres, local);
-  return core::requirement_of_move(r.level, data_centres, before, after, local, r.list.former);
+  return core::requirement_of_move(r.level, data_centres, before, after, local,
+                                   r.list.former);
 }
 
 const core::requirement* quorum_planner::requirement(const pending_request& r) {
@@ -64,7 +73,9 @@ const core::requirement* quorum_planner::requirement(const pending_request& r) {
     uncached_ = compute(r, before, after);
     return uncached_ ? &*uncached_ : nullptr;
   }
-  auto [i, added] = cache_.try_emplace({static_cast<uint32_t>(r.level.level), r.level.count, r.home_count(), before, after, r.list.former});
+  auto [i, added]
+    = cache_.try_emplace({static_cast<uint32_t>(r.level.level), r.level.count,
+                          r.home_count(), before, after, r.list.former});
   if (added)
     i->second = compute(r, before, after);
   return i->second ? &*i->second : nullptr;
@@ -78,24 +89,32 @@ bool quorum_planner::is_outdated(const pending_request& r) const {
   const auto* now = router_.view()->find_keyspace(r.keyspace->id);
   auto last = r.is<pending_scan>() ? r.as<pending_scan>().last_slot : r.slot;
   for (uint32_t slot = r.slot; slot <= last; ++slot)
-    if (now == nullptr || r.view->id() < now->changed_in(static_cast<uint16_t>(slot)))
+    if (now == nullptr
+        || r.view->id() < now->changed_in(static_cast<uint16_t>(slot)))
       return true;
   return false;
 }
 
-std::string quorum_planner::explain(const pending_request& r, const core::requirement& need, core::home_set replicas, const char* state) const {
+std::string quorum_planner::explain(const pending_request& r,
+                                    const core::requirement& need,
+                                    core::home_set replicas,
+                                    const char* state) const {
   auto level = core::to_string(r.level);
   const auto* unmet = need.unmet(replicas);
   if (unmet == nullptr)
-    return std::to_string(core::count(replicas)) + " of " + std::to_string(r.home_count()) + " replicas " + state
+    return std::to_string(core::count(replicas)) + " of "
+           + std::to_string(r.home_count()) + " replicas " + state
            + ", but too few for " + level + " have the newest version on disk";
   auto among = unmet->among;
-  auto result = level + " needs " + std::to_string(unmet->count) + " of " + std::to_string(core::count(among)) + " replicas" + replica_group_text(r, among);
+  auto result = level + " needs " + std::to_string(unmet->count) + " of "
+                + std::to_string(core::count(among)) + " replicas"
+                + replica_group_text(r, among);
   result += ", " + std::to_string(core::count(replicas & among)) + " " + state;
   std::string causes;
   for (uint8_t i = 0; i < r.home_count(); ++i) {
     auto m = r.list[i];
-    if (!core::contains(among & ~replicas, i) || (r.failures[i] == errc::none && router_.reachable(m)))
+    if (!core::contains(among & ~replicas, i)
+        || (r.failures[i] == errc::none && router_.reachable(m)))
       continue;
     causes += (causes.empty() ? "" : ", ") + router_.view()->at(m).name + ": ";
     if (r.failures[i] != errc::none)

@@ -5,6 +5,7 @@
 #include "covey/actors/node/planted_bug.hpp"
 #include "covey/actors/requests/pending_request.hpp"
 #include "covey/actors/requests/replica_router.hpp"
+
 #include <array>
 #include <map>
 #include <optional>
@@ -18,7 +19,8 @@ bool counts_by_data_centre(const core::consistency& level);
 class quorum_planner {
 public:
   /// `data_centre` is that of this node.
-  quorum_planner(const replica_router& router, std::string data_centre, planted_bug planted);
+  quorum_planner(const replica_router& router, std::string data_centre,
+                 planted_bug planted);
 
   /// Sets view, keyspace, slot and replicas of `r` from the newest view. False
   /// if the keyspace does not exist.
@@ -36,10 +38,14 @@ public:
   /// Whether the replicas of `r` have changed since it was located.
   bool is_outdated(const pending_request& r) const;
   /// Tells a client why `replicas`, which are in `state`, do not meet `need`.
-  std::string explain(const pending_request& r, const core::requirement& need, core::home_set replicas, const char* state = "responded") const;
+  std::string explain(const pending_request& r, const core::requirement& need,
+                      core::home_set replicas,
+                      const char* state = "responded") const;
 
 private:
-  std::optional<core::requirement> compute(const pending_request& r, core::home_set before, core::home_set after) const;
+  std::optional<core::requirement> compute(const pending_request& r,
+                                           core::home_set before,
+                                           core::home_set after) const;
 
   const replica_router& router_;
   std::string data_centre_;

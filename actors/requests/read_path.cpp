@@ -2,6 +2,7 @@
 
 #include "covey/actors/requests/read_results.hpp"
 #include "covey/core/base/hash.hpp"
+
 #include <algorithm>
 
 namespace covey {
@@ -9,7 +10,8 @@ namespace covey {
 namespace {
 
 bool is_reading(const pending_request* r) {
-  return r != nullptr && !r->awaits_epoch && r->is<pending_get>() && r->as<pending_get>().progress.reading();
+  return r != nullptr && !r->awaits_epoch && r->is<pending_get>()
+         && r->as<pending_get>().progress.reading();
 }
 
 std::vector<ticket> take_joined(pending_request& r) {
@@ -28,12 +30,16 @@ next_step read_path::start(pending_request& r, const core::requirement& need) {
 bool read_path::join(pending_request& r) {
   if (r.records)
     return false;
-  auto hash = core::hash64(r.key, r.keyspace->id + (uint64_t{r.level.count} << 40) + (uint64_t(r.level.level) << 32));
+  auto hash
+    = core::hash64(r.key, r.keyspace->id + (uint64_t{r.level.count} << 40)
+                            + (uint64_t(r.level.level) << 32));
   // A read that has been sent may precede a write that this client has seen.
-  auto found = unsent_.find(hash, cx_.config.planted == planted_bug::join_sent_read);
+  auto found
+    = unsent_.find(hash, cx_.config.planted == planted_bug::join_sent_read);
   auto* leader = found ? requests_.find(*found) : nullptr;
-  if (!is_reading(leader) || leader->keyspace != r.keyspace || leader->key != r.key
-      || leader->latest_only != r.latest_only || leader->level.level != r.level.level
+  if (!is_reading(leader) || leader->keyspace != r.keyspace
+      || leader->key != r.key || leader->latest_only != r.latest_only
+      || leader->level.level != r.level.level
       || leader->level.count != r.level.count) {
     unsent_.add(hash, r.own);
     return false;
@@ -46,13 +52,15 @@ bool read_path::join(pending_request& r) {
 
 next_step read_path::read(pending_request& r, const core::requirement& need) {
   auto joined = take_joined(r);
-  auto& get = r.kind.emplace<pending_get>(need, cx_.router.rank(r.list), r.keyspace->policy);
+  auto& get = r.kind.emplace<pending_get>(need, cx_.router.rank(r.list),
+                                          r.keyspace->policy);
   get.joined = std::move(joined);
   if (auto down = cx_.router.unreachable(r.list); !need.possible(down)) {
     if (cx_.router.expects_replica(r.list, cx_.now_us))
       return next_step::await_replicas;
     auto reachable = core::first_homes(r.home_count()) & ~down;
-    auto a = error_response(errc::unavailable, cx_.planner.explain(r, need, reachable, "reachable"));
+    auto a = error_response(
+      errc::unavailable, cx_.planner.explain(r, need, reachable, "reachable"));
     a.needed = need.needed();
     respond_all(r, std::move(a));
     return next_step::finish;
@@ -64,7 +72,8 @@ next_step read_path::read(pending_request& r, const core::requirement& need) {
   return act(r, action);
 }
 
-next_step read_path::act(pending_request& r, const core::get_core::action& action) {
+next_step read_path::act(pending_request& r,
+                         const core::get_core::action& action) {
   auto& progress = r.as<pending_get>().progress;
   for (uint8_t i = 0; i < r.home_count(); ++i) {
     if (core::contains(action.read | action.digest, i)) {
@@ -87,11 +96,13 @@ next_step read_path::act(pending_request& r, const core::get_core::action& actio
     repairs_.refill(r);
   }
   if (action.fail)
-    respond_all(r, cx_.quorum_error(r, read_error_code(r, errc::quorum_not_met), progress.need(), progress.answers()));
+    respond_all(r, cx_.quorum_error(r, read_error_code(r, errc::quorum_not_met),
+                                    progress.need(), progress.answers()));
   return progress.settled() ? next_step::finish : next_step::wait;
 }
 
-next_step read_path::on_response(pending_request& r, const ticket& sent, replica_answer& a) {
+next_step read_path::on_response(pending_request& r, const ticket& sent,
+                                 replica_answer& a) {
   if (sent.purpose == op_purpose::repair)
     return on_repaired(r, sent, a);
   auto& progress = r.as<pending_get>().progress;
@@ -114,23 +125,28 @@ next_step read_path::on_response(pending_request& r, const ticket& sent, replica
   return act(r, progress.failed(sent.place));
 }
 
-next_step read_path::on_repaired(pending_request& r, const ticket& sent, const replica_answer& a) {
+next_step read_path::on_repaired(pending_request& r, const ticket& sent,
+                                 const replica_answer& a) {
   auto notify = [&](pending_request& x) {
     x.contested = x.contested || a.contested;
     auto& progress = x.as<pending_get>().progress;
-    return act(x, a.kind == answer_kind::durable ? progress.repaired(sent.place, a.bytes) : progress.repair_failed(sent.place));
+    return act(x, a.kind == answer_kind::durable
+                    ? progress.repaired(sent.place, a.bytes)
+                    : progress.repair_failed(sent.place));
   };
   auto waiting = repairs_.finish(r, sent);
   auto result = notify(r);
   for (const auto& t : waiting) {
     auto* other = requests_.find(t);
-    if (other != nullptr && other != &r && other->plan == t.plan && notify(*other) == next_step::finish)
+    if (other != nullptr && other != &r && other->plan == t.plan
+        && notify(*other) == next_step::finish)
       requests_.remove(t);
   }
   return result;
 }
 
-void read_path::record_latency(const pending_request& r, core::home_set replicas) {
+void read_path::record_latency(const pending_request& r,
+                               core::home_set replicas) {
   // Only the first reads were sent at the start of the request.
   replicas &= r.as<pending_get>().asked_first;
   for (uint8_t i = 0; i < r.home_count(); ++i)
@@ -140,7 +156,8 @@ void read_path::record_latency(const pending_request& r, core::home_set replicas
 
 void read_path::succeed(pending_request& r) {
   const auto& progress = r.as<pending_get>().progress;
-  if (r.contested && updates_.orders(r, progress.need()) && cx_.config.planted != planted_bug::ignore_contested_read) {
+  if (r.contested && updates_.orders(r, progress.need())
+      && cx_.config.planted != planted_bug::ignore_contested_read) {
     for (const auto& t : take_joined(r))
       if (const auto* other = requests_.find(t)) {
         updates_.settle_get(*other);
@@ -178,7 +195,8 @@ std::vector<ticket> read_path::on_deadline(pending_request& r) {
   }
   const auto& progress = r.as<pending_get>().progress;
   if (!progress.answered()) {
-    cx_.respond(r, cx_.quorum_error(r, errc::timed_out, progress.need(), progress.answers()));
+    cx_.respond(r, cx_.quorum_error(r, errc::timed_out, progress.need(),
+                                    progress.answers()));
     record_latency(r, progress.awaited());
   }
   repairs_.abandon(r);
@@ -209,7 +227,8 @@ void read_path::schedule_hedge(const pending_request& r) {
   auto delay_us = cx_.config.hurry_us;
   for (uint8_t i = 0; i < r.home_count(); ++i)
     if (core::contains(r.as<pending_get>().asked_first, i))
-      delay_us = std::max(delay_us, cx_.router.latencies().read_p99_us(r.list[i]));
+      delay_us
+        = std::max(delay_us, cx_.router.latencies().read_p99_us(r.list[i]));
   // After the configured hedging delay, the tick hedges every request.
   if (delay_us < cx_.config.patience_us)
     hedges_.emplace(r.started_us + delay_us, r.own.pack());

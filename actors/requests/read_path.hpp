@@ -7,6 +7,7 @@
 #include "covey/actors/requests/unsent_gets.hpp"
 #include "covey/actors/requests/update_path.hpp"
 #include "covey/core/flow/share_limit.hpp"
+
 #include <functional>
 #include <optional>
 #include <queue>
@@ -18,13 +19,15 @@ namespace covey {
 /// Gets that complete together with another get are removed from `requests`.
 class read_path {
 public:
-  read_path(path_context& cx, request_table<pending_request>& requests, update_path& updates)
+  read_path(path_context& cx, request_table<pending_request>& requests,
+            update_path& updates)
     : cx_(cx), requests_(requests), updates_(updates), repairs_(cx, requests) {}
 
   next_step start(pending_request& r, const core::requirement& need);
   /// Sends new reads for `r` and the gets that have joined it.
   next_step read(pending_request& r, const core::requirement& need);
-  next_step on_response(pending_request& r, const ticket& sent, replica_answer& a);
+  next_step on_response(pending_request& r, const ticket& sent,
+                        replica_answer& a);
   /// Reads from one more replica.
   next_step hedge(pending_request& r);
   /// Fails `r`. Returns the gets that had joined it, which must be restarted.
@@ -32,7 +35,9 @@ public:
   next_step replan(pending_request& r);
 
   /// The queued reads have been sent, so later gets must not join them.
-  void on_flush() { unsent_.sent(); }
+  void on_flush() {
+    unsent_.sent();
+  }
   /// When the next get exceeds the p99 latency of its replicas.
   std::optional<uint64_t> next_hedge_us() const;
   /// Hedges the gets that have exceeded it.
@@ -45,7 +50,8 @@ private:
   bool join(pending_request& r);
   void schedule_hedge(const pending_request& r);
   next_step act(pending_request& r, const core::get_core::action& action);
-  next_step on_repaired(pending_request& r, const ticket& sent, const replica_answer& a);
+  next_step on_repaired(pending_request& r, const ticket& sent,
+                        const replica_answer& a);
   void record_latency(const pending_request& r, core::home_set replicas);
   void succeed(pending_request& r);
   /// Responds to `r` and to the gets that have joined it.

@@ -1,11 +1,13 @@
 #include "covey/actors/requests/read_repairer.hpp"
 
 #include "covey/core/base/hash.hpp"
+
 #include <utility>
 
 namespace covey {
 
-void read_repairer::send(const pending_request& r, uint8_t place, std::string record) {
+void read_repairer::send(const pending_request& r, uint8_t place,
+                         std::string record) {
   ++cx_.node->worker.counters.repairs;
   replica_write write;
   write.record = std::move(record);
@@ -15,7 +17,10 @@ void read_repairer::send(const pending_request& r, uint8_t place, std::string re
 void read_repairer::repair(pending_request& r, uint8_t place, bool awaited) {
   using verdict = repairs_in_flight::verdict;
   auto& progress = r.as<pending_get>().progress;
-  auto decision = in_flight_.begin(core::hash64(r.key, r.keyspace->id), r.ticket_for(place, op_purpose::repair), core::version_hash(progress.merged()), awaited);
+  auto decision
+    = in_flight_.begin(core::hash64(r.key, r.keyspace->id),
+                       r.ticket_for(place, op_purpose::repair),
+                       core::version_hash(progress.merged()), awaited);
   if (decision == verdict::send) {
     send(r, place, progress.merged_bytes());
   } else if (decision == verdict::drop) {
@@ -25,7 +30,8 @@ void read_repairer::repair(pending_request& r, uint8_t place, bool awaited) {
   }
 }
 
-std::vector<ticket> read_repairer::finish(const pending_request& r, const ticket& sent) {
+std::vector<ticket> read_repairer::finish(const pending_request& r,
+                                          const ticket& sent) {
   return in_flight_.end(core::hash64(r.key, r.keyspace->id), sent);
 }
 
@@ -34,7 +40,8 @@ void read_repairer::abandon(const pending_request& r) {
     if (!core::contains(r.as<pending_get>().progress.repairing(), i))
       continue;
     for (const auto& t : finish(r, r.ticket_for(i, op_purpose::repair)))
-      if (auto* other = requests_.find(t); other != nullptr && other->plan == t.plan)
+      if (auto* other = requests_.find(t);
+          other != nullptr && other->plan == t.plan)
         repair(*other, i, true);
   }
 }

@@ -4,6 +4,7 @@
 
 #include "covey/actors/requests/path_context.hpp"
 #include "covey/actors/requests/repairs_in_flight.hpp"
+
 #include <vector>
 
 namespace covey {
@@ -12,7 +13,8 @@ namespace covey {
 class read_repairer {
 public:
   read_repairer(path_context& cx, request_table<pending_request>& requests)
-    : cx_(cx), requests_(requests), in_flight_(cx.config.max_background_repairs) {}
+    : cx_(cx), requests_(requests),
+      in_flight_(cx.config.max_background_repairs) {}
 
   /// `awaited`: the client waits for the repair, so it must not be dropped.
   void repair(pending_request& r, uint8_t place, bool awaited);

@@ -2,6 +2,7 @@
 
 #include "covey/core/repair/purge.hpp"
 #include "covey/core/updates/lineage.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -12,7 +13,10 @@ namespace {
 /// For planted_bug::older_sibling.
 core::record only_oldest_sibling(core::record record) {
   auto& xs = record.siblings;
-  auto oldest = std::min_element(xs.begin(), xs.end(), [](const auto& x, const auto& y) { return x.stamp < y.stamp; });
+  auto oldest
+    = std::min_element(xs.begin(), xs.end(), [](const auto& x, const auto& y) {
+        return x.stamp < y.stamp;
+      });
   if (oldest != xs.end())
     xs.assign(1, core::sibling{*oldest});
   return record;
@@ -20,12 +24,14 @@ core::record only_oldest_sibling(core::record record) {
 
 /// `Out` is a client_answer or a scan_entry.
 template <class Out>
-void add_live_values(const path_context& cx, const pending_request& r, const core::record& record, Out& out) {
+void add_live_values(const path_context& cx, const pending_request& r,
+                     const core::record& record, Out& out) {
   const auto* latest = r.latest_only ? core::latest_sibling(record) : nullptr;
   auto now_ms = cx.node->expired_us() / 1000;
   auto expires = false;
   for (const auto& s : record.siblings)
-    if ((latest == nullptr || &s == latest) && !core::is_dead(s, now_ms, r.keyspace->emptied_us)) {
+    if ((latest == nullptr || &s == latest)
+        && !core::is_dead(s, now_ms, r.keyspace->emptied_us)) {
       out.values.emplace_back(s.value);
       out.expires_at_ms.push_back(s.expires_at_ms);
       expires = expires || s.expires_at_ms != 0;
@@ -36,26 +42,34 @@ void add_live_values(const path_context& cx, const pending_request& r, const cor
 
 } // namespace
 
-std::string encode_context(const path_context& cx, const pending_request& r, core::token token) {
+std::string encode_context(const path_context& cx, const pending_request& r,
+                           core::token token) {
   auto& requests = token.requests;
   // Under lww, timestamps decide and request ids are not needed.
-  if (cx.node->cluster.token_format < core::newest_token_format || r.keyspace->policy == core::conflict_policy::lww) {
+  if (cx.node->cluster.token_format < core::newest_token_format
+      || r.keyspace->policy == core::conflict_policy::lww) {
     requests.clear();
   } else {
     auto since_us = cx.node->date_us() - cx.config.copies_live_us;
-    auto unneeded = [&](const core::executed_request& x) { return x.stamp < since_us || !token.seen.covers(x.id); };
-    requests.erase(std::remove_if(requests.begin(), requests.end(), unneeded), requests.end());
+    auto unneeded = [&](const core::executed_request& x) {
+      return x.stamp < since_us || !token.seen.covers(x.id);
+    };
+    requests.erase(std::remove_if(requests.begin(), requests.end(), unneeded),
+                   requests.end());
     if (requests.size() > core::record::max_executed)
       requests.resize(core::record::max_executed);
   }
   return core::encode_token(token, {cx.node->token_key, r.keyspace->id, r.key});
 }
 
-std::string read_context(const path_context& cx, const pending_request& r, const core::record& record) {
-  return encode_context(cx, r, {record.seen, record.highest_stamp(), core::requests_of(record)});
+std::string read_context(const path_context& cx, const pending_request& r,
+                         const core::record& record) {
+  return encode_context(
+    cx, r, {record.seen, record.highest_stamp(), core::requests_of(record)});
 }
 
-scan_entry visible_entry(const path_context& cx, const pending_request& r, const core::record& record) {
+scan_entry visible_entry(const path_context& cx, const pending_request& r,
+                         const core::record& record) {
   scan_entry result;
   add_live_values(cx, r, record, result);
   if (r.records && !result.values.empty()) {
@@ -66,7 +80,8 @@ scan_entry visible_entry(const path_context& cx, const pending_request& r, const
   return result;
 }
 
-void add_read_result(const path_context& cx, const pending_request& r, const core::record& record, client_answer& response) {
+void add_read_result(const path_context& cx, const pending_request& r,
+                     const core::record& record, client_answer& response) {
   if (cx.config.planted == planted_bug::older_sibling)
     add_live_values(cx, r, only_oldest_sibling(record), response);
   else
@@ -94,7 +109,9 @@ errc read_error_code(const pending_request& r, errc fallback) {
 }
 
 client_answer replication_changed_error() {
-  return error_response(errc::unknown_level, "the replication of the keyspace has changed and no longer supports this consistency level");
+  return error_response(errc::unknown_level,
+                        "the replication of the keyspace has changed and no "
+                        "longer supports this consistency level");
 }
 
 } // namespace covey

@@ -1,26 +1,32 @@
 #include "covey/actors/requests/replica_router.hpp"
 
 #include "covey/core/versions/context_token.hpp"
+
 #include <algorithm>
 #include <array>
 
 namespace covey {
 
-replica_router::replica_router(node_context_ptr node, std::vector<replica_actor> shards, uint64_t arrival_us)
-  : node_(std::move(node)), arrival_us_(arrival_us), shards_(std::move(shards)), shard_batches_(shards_.size()) {
+replica_router::replica_router(node_context_ptr node,
+                               std::vector<replica_actor> shards,
+                               uint64_t arrival_us)
+  : node_(std::move(node)), arrival_us_(arrival_us), shards_(std::move(shards)),
+    shard_batches_(shards_.size()) {
   set_view(node_->newest_view());
 }
 
 void replica_router::set_view(view_ptr next) {
   view_ = std::move(next);
   const auto& members = view_->epoch().members;
-  peers_.resize(members.size(), peer{replica_actor{}, {}, node_->wall_us() + arrival_us_});
+  peers_.resize(members.size(),
+                peer{replica_actor{}, {}, node_->wall_us() + arrival_us_});
   latencies_.resize(members.size());
   for (auto m : view_->renewed()) {
     peers_[m].link = replica_actor{};
     latencies_.reset(m);
   }
-  one_data_centre_ = std::all_of(members.begin(), members.end(), [&](const auto& m) {
+  one_data_centre_
+    = std::all_of(members.begin(), members.end(), [&](const auto& m) {
         return m.data_centre == members.front().data_centre;
       });
 }
@@ -32,10 +38,13 @@ void replica_router::set_link(core::member_index m, replica_actor link) {
 }
 
 bool replica_router::takes_writes(core::member_index m) const {
-  return m == node_->self || (reachable(m) && liveness_->state_of(m) == core::health::up && !liveness_->stalled(m));
+  return m == node_->self
+         || (reachable(m) && liveness_->state_of(m) == core::health::up
+             && !liveness_->stalled(m));
 }
 
-core::home_set replica_router::unreachable(const core::preference_list& list) const {
+core::home_set
+replica_router::unreachable(const core::preference_list& list) const {
   core::home_set result = 0;
   for (uint32_t i = 0; i < list.homes; ++i)
     if (!reachable(list[i]))
@@ -43,15 +52,19 @@ core::home_set replica_router::unreachable(const core::preference_list& list) co
   return result;
 }
 
-bool replica_router::expects_replica(const core::preference_list& list, uint64_t now_us) const {
-  return std::any_of(list.begin(), list.begin() + list.homes, [&](core::member_index m) {
+bool replica_router::expects_replica(const core::preference_list& list,
+                                     uint64_t now_us) const {
+  return std::any_of(
+    list.begin(), list.begin() + list.homes, [&](core::member_index m) {
       // A joining node restarts, and appears to be down meanwhile.
-      auto expected = view_->at(m).state == core::member_state::joining || liveness_->state_of(m) == core::health::up;
+      auto expected = view_->at(m).state == core::member_state::joining
+                      || liveness_->state_of(m) == core::health::up;
       return !reachable(m) && expected && now_us < peers_[m].expected_until_us;
     });
 }
 
-std::optional<uint8_t> replica_router::own_place(const core::preference_list& list) const {
+std::optional<uint8_t>
+replica_router::own_place(const core::preference_list& list) const {
   for (uint8_t i = 0; i < list.size; ++i)
     if (list[i] == node_->self)
       return i;
@@ -60,7 +73,9 @@ std::optional<uint8_t> replica_router::own_place(const core::preference_list& li
 
 uint64_t replica_router::latency_of(core::member_index m) const {
   auto mean = latencies_.read_mean_us(m);
-  return mean != 0 || m == node_->self ? mean : node_->cluster.peers[m].round_trip_us.load();
+  return mean != 0 || m == node_->self
+           ? mean
+           : node_->cluster.peers[m].round_trip_us.load();
 }
 
 core::home_order replica_router::rank(const core::preference_list& list) const {
@@ -80,7 +95,9 @@ core::home_order replica_router::rank(const core::preference_list& list) const {
     }
     auto remote = view_->at(m).data_centre != node_->me().data_centre;
     auto suspected = liveness_->state_of(m) != core::health::up;
-    tier[i] += (uint64_t{suspected} << 35) + (uint64_t{liveness_->catching_up(m)} << 34) + (uint64_t{remote} << 32) + 1;
+    tier[i] += (uint64_t{suspected} << 35)
+               + (uint64_t{liveness_->catching_up(m)} << 34)
+               + (uint64_t{remote} << 32) + 1;
   }
   // Latency breaks ties. Small differences are noise, and following them would
   // send all reads to one replica.
@@ -94,7 +111,9 @@ core::home_order replica_router::rank(const core::preference_list& list) const {
       cost[i] += 64 - static_cast<uint64_t>(__builtin_clzll(own));
   }
   // Insertion sort is stable and does not allocate.
-  auto cheaper = [&](uint8_t x, uint8_t y) { return cost[x] < cost[y]; };
+  auto cheaper = [&](uint8_t x, uint8_t y) {
+    return cost[x] < cost[y];
+  };
   for (auto* at = result.begin(); at != result.end(); ++at)
     std::rotate(std::upper_bound(result.begin(), at, *at, cheaper), at, at + 1);
   return result;
@@ -103,7 +122,8 @@ core::home_order replica_router::rank(const core::preference_list& list) const {
 std::optional<uint32_t> replica_router::common_token_format() const {
   auto format = core::newest_token_format;
   for (core::member_index m = 0; m < view_->members(); ++m) {
-    if (view_->at(m).state == core::member_state::removed || liveness_->state_of(m) == core::health::down)
+    if (view_->at(m).state == core::member_state::removed
+        || liveness_->state_of(m) == core::health::down)
       continue;
     if (!liveness_->is_met(m))
       return std::nullopt;
@@ -113,7 +133,9 @@ std::optional<uint32_t> replica_router::common_token_format() const {
 }
 
 void replica_router::enqueue(core::member_index to, replica_op op) {
-  auto& batch = to == node_->self ? shard_batches_[core::shard_of(op.slot, node_->shards)] : peers_[to].batch;
+  auto& batch = to == node_->self
+                  ? shard_batches_[core::shard_of(op.slot, node_->shards)]
+                  : peers_[to].batch;
   batch.push_back(std::move(op));
 }
 

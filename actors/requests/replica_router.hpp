@@ -6,6 +6,7 @@
 #include "covey/core/flow/replica_latencies.hpp"
 #include "covey/core/ring/home_order.hpp"
 #include "covey/messages/handles.hpp"
+
 #include <optional>
 #include <utility>
 #include <vector>
@@ -17,25 +18,41 @@ class replica_router {
 public:
   /// `shards` are the replicas of this node. A new member is expected to
   /// connect within `arrival_us`.
-  replica_router(node_context_ptr node, std::vector<replica_actor> shards, uint64_t arrival_us);
+  replica_router(node_context_ptr node, std::vector<replica_actor> shards,
+                 uint64_t arrival_us);
 
   void set_view(view_ptr next);
-  void set_liveness(liveness_ptr next) { liveness_ = std::move(next); }
+  void set_liveness(liveness_ptr next) {
+    liveness_ = std::move(next);
+  }
   /// A null `link` means that the connection is lost.
   void set_link(core::member_index m, replica_actor link);
 
-  const view_ptr& view() const { return view_; }
-  const core::liveness_view& liveness() const { return *liveness_; }
-  const replica_actor& link(core::member_index m) const { return peers_[m].link; }
-  core::replica_latencies& latencies() { return latencies_; }
-  bool one_data_centre() const { return one_data_centre_; }
+  const view_ptr& view() const {
+    return view_;
+  }
+  const core::liveness_view& liveness() const {
+    return *liveness_;
+  }
+  const replica_actor& link(core::member_index m) const {
+    return peers_[m].link;
+  }
+  core::replica_latencies& latencies() {
+    return latencies_;
+  }
+  bool one_data_centre() const {
+    return one_data_centre_;
+  }
 
-  bool reachable(core::member_index m) const { return m == node_->self || link(m) != nullptr; }
+  bool reachable(core::member_index m) const {
+    return m == node_->self || link(m) != nullptr;
+  }
   /// Reachable, not suspected, and its disk is not stalled.
   bool takes_writes(core::member_index m) const;
   core::home_set unreachable(const core::preference_list& list) const;
   /// Whether a replica that has never been connected is still expected.
-  bool expects_replica(const core::preference_list& list, uint64_t now_us) const;
+  bool expects_replica(const core::preference_list& list,
+                       uint64_t now_us) const;
   /// The position of this node among the replicas and fallbacks, if any.
   std::optional<uint8_t> own_place(const core::preference_list& list) const;
   /// The reachable replicas, best first.

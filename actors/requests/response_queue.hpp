@@ -6,12 +6,14 @@
 #include "covey/actors/node/node_context.hpp"
 #include "covey/actors/requests/pending_request.hpp"
 #include "covey/core/changes/slowdown.hpp"
+
 #include <string>
 #include <utility>
 
 namespace covey {
 
-inline client_answer error_response(errc code, std::string text = {}, bool maybe_written = false) {
+inline client_answer error_response(errc code, std::string text = {},
+                                    bool maybe_written = false) {
   client_answer result;
   result.code = code;
   result.text = std::move(text);
@@ -25,7 +27,8 @@ public:
   response_queue(node_context_ptr node, uint64_t least_copied_per_s)
     : node_(std::move(node)), slowdown_(least_copied_per_s) {}
 
-  void add(const client_asker_actor& to, uint64_t id, client_verb verb, client_answer response) {
+  void add(const client_asker_actor& to, uint64_t id, client_verb verb,
+           client_answer response) {
     response.id = id;
     response.verb = verb;
     if (response.code != errc::none)
@@ -33,15 +36,18 @@ public:
     batches_.add(to, std::move(response));
   }
   /// Responds to `r` and records its latency.
-  void complete(const pending_request& r, client_answer response, uint64_t now_us) {
+  void complete(const pending_request& r, client_answer response,
+                uint64_t now_us) {
     // The duration of a scan depends on its size, not on the load.
-    if (r.verb != client_verb::scan && r.started_us != 0 && r.started_us <= now_us)
+    if (r.verb != client_verb::scan && r.started_us != 0
+        && r.started_us <= now_us)
       slowdown_.answered(now_us - r.started_us);
     add(r.from, r.id, r.verb, std::move(response));
   }
   /// Fails `r` before its current plan has sent any operation.
   void reject(const pending_request& r, errc code, std::string text = {}) {
-    add(r.from, r.id, r.verb, error_response(code, std::move(text), r.maybe_written));
+    add(r.from, r.id, r.verb,
+        error_response(code, std::move(text), r.maybe_written));
   }
   /// Publishes the latency, by which rebalancing is throttled.
   void tick(uint64_t now_us) {
@@ -52,7 +58,9 @@ public:
   }
   /// Calls `send(client, responses)` for each batch.
   template <class Send>
-  void take_batches(Send send) { batches_.take_all(std::move(send)); }
+  void take_batches(Send send) {
+    batches_.take_all(std::move(send));
+  }
 
 private:
   node_context_ptr node_;

@@ -1,30 +1,38 @@
 #include "covey/actors/requests/scan_path.hpp"
 
 #include "covey/actors/requests/read_results.hpp"
+
 #include <algorithm>
 
 namespace covey {
 
-next_step scan_path::start(pending_request& r, const client_scan& range, const core::requirement& need) {
-  auto& scan = r.kind.emplace<pending_scan>(need, cx_.router.rank(r.list), *r.keyspace);
+next_step scan_path::start(pending_request& r, const client_scan& range,
+                           const core::requirement& need) {
+  auto& scan
+    = r.kind.emplace<pending_scan>(need, cx_.router.rank(r.list), *r.keyspace);
   scan.prefix = range.prefix;
   scan.max_bytes = range.max_bytes;
   // A page ends where the replicas change.
   scan.last_slot = r.slot;
-  while (scan.last_slot < range.last_slot && core::same_homes(r.list, r.keyspace->at(scan.last_slot + 1)))
+  while (scan.last_slot < range.last_slot
+         && core::same_homes(r.list, r.keyspace->at(scan.last_slot + 1)))
     ++scan.last_slot;
-  if (!need.possible(cx_.router.unreachable(r.list)) && cx_.router.expects_replica(r.list, cx_.now_us))
+  if (!need.possible(cx_.router.unreachable(r.list))
+      && cx_.router.expects_replica(r.list, cx_.now_us))
     return next_step::await_replicas;
   return act(r, scan.progress.start());
 }
 
-next_step scan_path::act(pending_request& r, const core::scan_core::action& action) {
+next_step scan_path::act(pending_request& r,
+                         const core::scan_core::action& action) {
   auto& scan = r.as<pending_scan>();
   for (uint8_t i = 0; i < r.home_count(); ++i)
     if (core::contains(action.read, i))
-      cx_.send(r, i, op_purpose::request, replica_scan{scan.prefix, scan.last_slot, scan.max_bytes});
+      cx_.send(r, i, op_purpose::request,
+               replica_scan{scan.prefix, scan.last_slot, scan.max_bytes});
   if (!action.answer)
-    return action.fail ? fail(r, read_error_code(r, errc::unavailable)) : next_step::wait;
+    return action.fail ? fail(r, read_error_code(r, errc::unavailable))
+                       : next_step::wait;
   reread_doubtful_rows(r);
   if (scan.awaited > 0)
     return next_step::wait;
@@ -32,7 +40,8 @@ next_step scan_path::act(pending_request& r, const core::scan_core::action& acti
   return next_step::finish;
 }
 
-next_step scan_path::on_response(pending_request& r, const ticket& sent, replica_answer& a) {
+next_step scan_path::on_response(pending_request& r, const ticket& sent,
+                                 replica_answer& a) {
   auto& scan = r.as<pending_scan>();
   if (scan.awaited > 0)
     return next_step::wait;
@@ -52,13 +61,15 @@ next_step scan_path::hedge(pending_request& r) {
 
 next_step scan_path::fail(const pending_request& r, errc code) {
   const auto& progress = r.as<pending_scan>().progress;
-  cx_.respond(r, cx_.quorum_error(r, code, progress.need(), progress.answers()));
+  cx_.respond(r,
+              cx_.quorum_error(r, code, progress.need(), progress.answers()));
   return next_step::finish;
 }
 
 next_step scan_path::replan(pending_request& r) {
   const auto& scan = r.as<pending_scan>();
-  client_scan range{{r.records}, scan.prefix, r.slot, scan.last_slot, scan.max_bytes};
+  client_scan range{
+    {r.records}, scan.prefix, r.slot, scan.last_slot, scan.max_bytes};
   r.next_plan();
   r.held = {};
   if (const auto* need = cx_.planner.relocate(r))
@@ -117,7 +128,8 @@ void scan_path::succeed(pending_request& r) {
   for (size_t i = 0; i < progress.rows().size(); ++i) {
     const auto& [key, record] = progress.rows()[i];
     auto again = scan.read_again.find(i);
-    auto entry = again != scan.read_again.end() ? std::move(again->second) : visible_entry(cx_, r, record);
+    auto entry = again != scan.read_again.end() ? std::move(again->second)
+                                                : visible_entry(cx_, r, record);
     if (entry.values.empty())
       continue;
     entry.key.assign(key);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/actors/requests/path_context.hpp"
+
 #include <unordered_map>
 #include <utility>
 #include <vector>
@@ -16,16 +17,21 @@ public:
   /// Limit on the gets for one page.
   static constexpr size_t max_gets = 256;
 
-  scan_path(path_context& cx, request_table<pending_request>& requests) : cx_(cx), requests_(requests) {}
+  scan_path(path_context& cx, request_table<pending_request>& requests)
+    : cx_(cx), requests_(requests) {}
 
-  next_step start(pending_request& r, const client_scan& range, const core::requirement& need);
-  next_step on_response(pending_request& r, const ticket& sent, replica_answer& a);
+  next_step start(pending_request& r, const client_scan& range,
+                  const core::requirement& need);
+  next_step on_response(pending_request& r, const ticket& sent,
+                        replica_answer& a);
   /// Reads from one more replica.
   next_step hedge(pending_request& r);
   next_step fail(const pending_request& r, errc code);
   next_step replan(pending_request& r);
 
-  std::vector<client_op> take_gets() { return std::exchange(unsent_gets_, {}); }
+  std::vector<client_op> take_gets() {
+    return std::exchange(unsent_gets_, {});
+  }
   /// Removes the scan from the request table if this completes it.
   void on_get_response(client_answer& a);
 

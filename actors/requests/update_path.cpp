@@ -3,19 +3,24 @@
 #include "covey/actors/requests/read_results.hpp"
 #include "covey/core/updates/mutation.hpp"
 #include "covey/core/updates/update_level.hpp"
+
 #include <algorithm>
 #include <utility>
 
 namespace covey {
 
 update_path::update_path(path_context& cx)
-  : cx_(cx), runner_(cx.node, cx.config, (cx.node->me().id.high ^ cx.node->me().id.low) | 1) {}
+  : cx_(cx), runner_(cx.node, cx.config,
+                     (cx.node->me().id.high ^ cx.node->me().id.low) | 1) {}
 
-void update_path::submit(const pending_request& r, core::update_command command) {
+void update_path::submit(const pending_request& r,
+                         core::update_command command) {
   command.deadline_us = r.deadline_us;
   command.level = r.level;
   command.local = r.local;
-  runner_.submit({r.from, r.id, r.verb, r.keyspace->id, r.key, r.latest_only, r.records}, std::move(command));
+  runner_.submit(
+    {r.from, r.id, r.verb, r.keyspace->id, r.key, r.latest_only, r.records},
+    std::move(command));
 }
 
 void update_path::start(const pending_request& r, client_mutate& mutation) {
@@ -32,7 +37,8 @@ void update_path::start(const pending_request& r, client_mutate& mutation) {
   ++cx_.node->worker.counters.puts;
   auto planted = cx_.config.planted;
   // Redis clients never learn the request id.
-  if (!r.latest_only && planted != planted_bug::rerun_retried && planted != planted_bug::rerun_adopted)
+  if (!r.latest_only && planted != planted_bug::rerun_retried
+      && planted != planted_bug::rerun_adopted)
     command.request = mutation.request;
   command.retried = mutation.repeated && planted != planted_bug::rerun_retried;
   command.latest_only = mutation.replaces;
@@ -41,9 +47,11 @@ void update_path::start(const pending_request& r, client_mutate& mutation) {
   submit(r, std::move(command));
 }
 
-bool update_path::orders(const pending_request& r, const core::requirement& need) const {
+bool update_path::orders(const pending_request& r,
+                         const core::requirement& need) const {
   // A LOCAL level must not depend on other data centres.
-  return need.overlaps_itself() && (cx_.router.one_data_centre() || !core::is_local(r.level));
+  return need.overlaps_itself()
+         && (cx_.router.one_data_centre() || !core::is_local(r.level));
 }
 
 void update_path::settle_get(const pending_request& r) {
@@ -54,8 +62,9 @@ void update_path::settle_get(const pending_request& r) {
 
 bool update_path::settle_put(pending_request& r) {
   const auto& put = r.as<pending_put>();
-  if (!r.contested || cx_.now_us >= put.reorder_by_us || !orders(r, put.progress.need())
-      || !put.progress.met_by_homes() || cx_.config.planted == planted_bug::ignore_contested_write)
+  if (!r.contested || cx_.now_us >= put.reorder_by_us
+      || !orders(r, put.progress.need()) || !put.progress.met_by_homes()
+      || cx_.config.planted == planted_bug::ignore_contested_write)
     return false;
   auto bytes = put.record();
   auto stored = core::decode_record(bytes.view());
@@ -67,7 +76,8 @@ bool update_path::settle_put(pending_request& r) {
   return true;
 }
 
-update_route update_path::route(uint32_t keyspace, const std::string& key, const core::update_command& command) {
+update_route update_path::route(uint32_t keyspace, const std::string& key,
+                                const core::update_command& command) {
   update_route result;
   result.view = cx_.router.view();
   pending_request r;
@@ -85,18 +95,23 @@ update_route update_path::route(uint32_t keyspace, const std::string& key, const
   const auto* need = cx_.planner.requirement(r);
   if (need != nullptr) {
     plan.need = *need;
-    r.level = core::level_of_update(command.level, std::max(core::count(r.list.before), core::count(r.list.after)), !cx_.router.one_data_centre());
+    r.level = core::level_of_update(
+      command.level,
+      std::max(core::count(r.list.before), core::count(r.list.after)),
+      !cx_.router.one_data_centre());
     need = cx_.planner.requirement(r);
   }
   if (need == nullptr) {
     result.code = errc::unknown_level;
-    result.text = "the replicas of keyspace " + r.keyspace->name + " cannot meet " + core::to_string(r.level);
+    result.text = "the replicas of keyspace " + r.keyspace->name
+                  + " cannot meet " + core::to_string(r.level);
     return result;
   }
   // Rounds at any two levels must share a replica.
   if (r.level.level != core::consistency_level::quorum)
     plan.need = core::everywhere(std::move(plan.need), *need);
-  plan.reachable = core::first_homes(r.home_count()) & ~cx_.router.unreachable(r.list);
+  plan.reachable
+    = core::first_homes(r.home_count()) & ~cx_.router.unreachable(r.list);
   plan.policy = r.keyspace->policy;
   plan.date_us = cx_.node->date_us();
   if (!plan.need.met(plan.reachable)) {
@@ -113,7 +128,9 @@ update_route update_path::route(uint32_t keyspace, const std::string& key, const
 
 bool update_path::advance() {
   const auto& view = *cx_.router.view();
-  auto has_more = runner_.advance(view, [this](const auto&... xs) { return route(xs...); });
+  auto has_more = runner_.advance(view, [this](const auto&... xs) {
+    return route(xs...);
+  });
   for (auto& [to, op] : runner_.take_operations())
     cx_.router.enqueue(to, std::move(op));
   for (auto& [client, a, bytes] : runner_.take_finished()) {

@@ -4,6 +4,7 @@
 
 #include "covey/actors/requests/path_context.hpp"
 #include "covey/actors/requests/update_runner.hpp"
+
 #include <string>
 
 namespace covey {
@@ -21,14 +22,17 @@ public:
   /// True if the put is contested and a round has taken over its response.
   bool settle_put(pending_request& r);
 
-  update_runner& runner() { return runner_; }
+  update_runner& runner() {
+    return runner_;
+  }
   /// Runs rounds and queues their operations and responses. True if it must be
   /// called again after update_runner::pause_us.
   bool advance();
 
 private:
   void submit(const pending_request& r, core::update_command command);
-  update_route route(uint32_t keyspace, const std::string& key, const core::update_command& command);
+  update_route route(uint32_t keyspace, const std::string& key,
+                     const core::update_command& command);
 
   path_context& cx_;
   update_runner runner_;

@@ -2,6 +2,7 @@
 
 #include "covey/actors/requests/read_results.hpp"
 #include "covey/actors/requests/write_fanout.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -18,7 +19,8 @@ void extend_client_context(pending_put& put, const replica_answer& a) {
   auto record = core::decode_record(a.bytes);
   // A write without siblings has replaced everything that the record has seen,
   // so the client gets that compact context. Otherwise it gains only its dot.
-  if (record && record->siblings.size() == 1 && record->siblings.front().id == a.dot) {
+  if (record && record->siblings.size() == 1
+      && record->siblings.front().id == a.dot) {
     put.seen = record->seen;
     put.seen_requests = std::move(record->executed);
     return;
@@ -33,26 +35,32 @@ void extend_client_context(pending_put& put, const replica_answer& a) {
     if (x.id == a.dot) {
       if (seen.size() >= core::record::max_executed)
         seen.pop_back();
-      seen.insert(std::upper_bound(seen.begin(), seen.end(), x, core::newer), x);
+      seen.insert(std::upper_bound(seen.begin(), seen.end(), x, core::newer),
+                  x);
     }
 }
 
 void count_local_flush(pending_put& put, uint8_t place, bool durable) {
   auto& progress = put.progress;
   if (!durable) {
-    if (put.parked) progress.hint_failed(place);
-    else progress.failed(place);
+    if (put.parked)
+      progress.hint_failed(place);
+    else
+      progress.failed(place);
     return;
   }
-  if (put.parked) progress.hinted(place);
-  else progress.durable(place);
+  if (put.parked)
+    progress.hinted(place);
+  else
+    progress.durable(place);
   for (uint8_t i = 0; i < core::put_core::max_homes; ++i)
     if (core::contains(put.absent, i))
       progress.kept(i);
 }
 
 /// Queues `op` for the local shard.
-void send_local_write(path_context& cx, const pending_request& r, const client_op& op, core::token token) {
+void send_local_write(path_context& cx, const pending_request& r,
+                      const client_op& op, core::token token) {
   const auto& put = r.as<pending_put>();
   const auto& write = op.as<client_write>();
   local_write common{write.request, write.begin_by_us, put.parked, {}};
@@ -61,11 +69,14 @@ void send_local_write(path_context& cx, const pending_request& r, const client_o
       common.absent.push_back(cx.member(r, i).id);
   auto place = *cx.router.own_place(r.list);
   if (const auto* restore = op.find<client_restore>()) {
-    cx.send(r, place, op_purpose::request, replica_restore{std::move(common), restore->record, restore->revives});
+    cx.send(
+      r, place, op_purpose::request,
+      replica_restore{std::move(common), restore->record, restore->revives});
     return;
   }
   const auto& value = op.as<client_put>();
-  replica_put body{std::move(common), value.value, std::move(token.seen), std::move(token.requests)};
+  replica_put body{std::move(common), value.value, std::move(token.seen),
+                   std::move(token.requests)};
   body.floor_stamp = token.stamp;
   body.asked_us = value.asked_us;
   body.expires_at_ms = value.expires_at_ms;
@@ -77,20 +88,26 @@ void send_local_write(path_context& cx, const pending_request& r, const client_o
 
 } // namespace
 
-next_step write_path::start(pending_request& r, client_op& op, const core::requirement& need) {
+next_step write_path::start(pending_request& r, client_op& op,
+                            const core::requirement& need) {
   if (r.plan == 0)
     ++cx_.node->worker.counters.puts;
   const auto* value = op.find<client_put>();
-  auto token = core::decode_token(value != nullptr ? value->context : std::string_view{}, {cx_.node->token_key, r.keyspace->id, r.key});
+  auto token
+    = core::decode_token(value != nullptr ? value->context : std::string_view{},
+                         {cx_.node->token_key, r.keyspace->id, r.key});
   if (!token) {
     cx_.responses.reject(r, errc::bad_context);
     return next_step::finish;
   }
-  auto& put = r.kind.emplace<pending_put>(need, is_strict(op.as<client_write>(), *r.keyspace), r.home_count());
+  auto& put = r.kind.emplace<pending_put>(
+    need, is_strict(op.as<client_write>(), *r.keyspace), r.home_count());
   put.parked = !r.list.is_home(cx_.node->self);
   // Any other put becomes a sibling of a concurrent update.
-  if (value != nullptr && !value->repeated && !put.parked && (value->replaces || r.keyspace->policy == core::conflict_policy::lww))
-    put.reorder_by_us = value->begin_by_us != 0 ? value->begin_by_us : op.deadline_us;
+  if (value != nullptr && !value->repeated && !put.parked
+      && (value->replaces || r.keyspace->policy == core::conflict_policy::lww))
+    put.reorder_by_us
+      = value->begin_by_us != 0 ? value->begin_by_us : op.deadline_us;
   if (!hints_.assign_fallbacks(r)) {
     if (cx_.router.expects_replica(r.list, cx_.now_us)) {
       r.kind = early_put{std::move(op)};
@@ -98,7 +115,8 @@ next_step write_path::start(pending_request& r, client_op& op, const core::requi
     }
     auto reachable = put.progress.all() & ~cx_.router.unreachable(r.list);
     auto text = cx_.planner.explain(r, need, reachable, "reachable");
-    cx_.respond(r, error_response(errc::unavailable, std::move(text), r.maybe_written));
+    cx_.respond(
+      r, error_response(errc::unavailable, std::move(text), r.maybe_written));
     return next_step::finish;
   }
   put.seen = token->seen;
@@ -108,7 +126,8 @@ next_step write_path::start(pending_request& r, client_op& op, const core::requi
   return next_step::wait;
 }
 
-next_step write_path::on_response(pending_request& r, const ticket& sent, replica_answer& a) {
+next_step write_path::on_response(pending_request& r, const ticket& sent,
+                                  replica_answer& a) {
   auto& progress = r.as<pending_put>().progress;
   auto durable = a.kind == answer_kind::durable;
   switch (sent.purpose) {
@@ -116,8 +135,10 @@ next_step write_path::on_response(pending_request& r, const ticket& sent, replic
       // Sent before this node took over as the coordinator.
       return next_step::wait;
     case op_purpose::remote_hint:
-      if (durable) progress.hinted(sent.place);
-      else progress.hint_failed(sent.place);
+      if (durable)
+        progress.hinted(sent.place);
+      else
+        progress.hint_failed(sent.place);
       break;
     case op_purpose::local_hint:
       if (durable) {
@@ -135,7 +156,8 @@ next_step write_path::on_response(pending_request& r, const ticket& sent, replic
   return proceed(r);
 }
 
-void write_path::on_remote_response(pending_request& r, const ticket& sent, bool durable) {
+void write_path::on_remote_response(pending_request& r, const ticket& sent,
+                                    bool durable) {
   auto& put = r.as<pending_put>();
   auto m = r.list[sent.place];
   auto relayed = sent.purpose == op_purpose::relay;
@@ -156,7 +178,8 @@ void write_path::on_remote_response(pending_request& r, const ticket& sent, bool
   }
 }
 
-next_step write_path::on_local_response(pending_request& r, uint8_t place, replica_answer& a) {
+next_step write_path::on_local_response(pending_request& r, uint8_t place,
+                                        replica_answer& a) {
   if (a.kind == answer_kind::committed)
     return on_commit(r, a);
   auto& put = r.as<pending_put>();
@@ -191,7 +214,8 @@ next_step write_path::on_local_refusal(pending_request& r, replica_answer& a) {
   if (put.progress.answered())
     return next_step::finish;
   auto op = std::move(std::get<pending_put::executing>(put.phase).op);
-  auto may_forward = a.code == errc::disk_full && !put.parked && !op.as<client_write>().forwarded;
+  auto may_forward = a.code == errc::disk_full && !put.parked
+                     && !op.as<client_write>().forwarded;
   if (may_forward || a.code == errc::stale_epoch) {
     r.kind = early_put{std::move(op)};
     return may_forward ? next_step::forward : next_step::await_epoch;
@@ -230,7 +254,8 @@ next_step write_path::conclude(pending_request& r) {
   auto& progress = put.progress;
   if (auto outcome = progress.judge(); outcome != verdict::wait) {
     if (outcome != verdict::succeed) {
-      auto a = cx_.quorum_error(r, errc::quorum_not_met, progress.need(), progress.counted());
+      auto a = cx_.quorum_error(r, errc::quorum_not_met, progress.need(),
+                                progress.counted());
       a.maybe_written = true;
       cx_.respond(r, std::move(a));
     } else if (!updates_.settle_put(r)) {
@@ -238,7 +263,8 @@ next_step write_path::conclude(pending_request& r) {
       a.answered = core::count(progress.counted());
       a.needed = progress.need().needed();
       a.homes = progress.met_by_homes();
-      a.context = encode_context(cx_, r, {put.seen, put.stamp, std::move(put.seen_requests)});
+      a.context = encode_context(
+        cx_, r, {put.seen, put.stamp, std::move(put.seen_requests)});
       cx_.respond(r, std::move(a));
     }
     r.deadline_us = cx_.now_us + cx_.config.linger_us;
@@ -252,7 +278,8 @@ next_step write_path::conclude(pending_request& r) {
   return progress.settled() ? next_step::finish : next_step::wait;
 }
 
-next_step write_path::on_earlier_ack(pending_request& r, core::member_index from) {
+next_step write_path::on_earlier_ack(pending_request& r,
+                                     core::member_index from) {
   auto& put = r.as<pending_put>();
   if (!put.committed())
     return next_step::wait;
@@ -271,7 +298,8 @@ next_step write_path::on_tick(pending_request& r) {
   // A replica that is always this slow is overloaded, and hints would add load.
   const auto& latencies = cx_.router.latencies();
   for (uint8_t i = 0; i < r.home_count(); ++i)
-    if (core::contains(put.progress.unsettled(), i) && r.list[i] != cx_.node->self
+    if (core::contains(put.progress.unsettled(), i)
+        && r.list[i] != cx_.node->self
         && waited_us >= slow_write_factor * latencies.write_mean_us(r.list[i]))
       put.progress.slow(i);
   return proceed(r);
@@ -283,7 +311,8 @@ next_step write_path::on_deadline(pending_request& r) {
     hints_.mark_unsettled(r);
     return next_step::finish;
   }
-  auto a = cx_.quorum_error(r, errc::timed_out, progress.need(), progress.counted());
+  auto a
+    = cx_.quorum_error(r, errc::timed_out, progress.need(), progress.counted());
   a.maybe_written = true;
   cx_.respond(r, std::move(a));
   progress.close();
@@ -303,7 +332,7 @@ std::optional<next_step> write_path::replan(pending_request& r) {
   auto answered = put.progress.answered();
   r.next_plan();
   put.absent = 0;
-const auto* need = cx_.planner.relocate(r);
+  const auto* need = cx_.planner.relocate(r);
   if (need == nullptr)
     return std::nullopt;
   put.progress = core::put_core{*need, put.progress.strict(), r.home_count()};

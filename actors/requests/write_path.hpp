@@ -12,11 +12,14 @@ namespace covey {
 /// has the record or a hint.
 class write_path {
 public:
-  write_path(path_context& cx, update_path& updates) : cx_(cx), updates_(updates), hints_(cx) {}
+  write_path(path_context& cx, update_path& updates)
+    : cx_(cx), updates_(updates), hints_(cx) {}
 
   /// Consumes `op`. This node must be a replica or a fallback of the key.
-  next_step start(pending_request& r, client_op& op, const core::requirement& need);
-  next_step on_response(pending_request& r, const ticket& sent, replica_answer& a);
+  next_step start(pending_request& r, client_op& op,
+                  const core::requirement& need);
+  next_step on_response(pending_request& r, const ticket& sent,
+                        replica_answer& a);
   /// `from` has stored the record, as requested by an earlier plan.
   next_step on_earlier_ack(pending_request& r, core::member_index from);
   next_step on_tick(pending_request& r);
@@ -26,7 +29,8 @@ public:
   std::optional<next_step> replan(pending_request& r);
 
 private:
-  next_step on_local_response(pending_request& r, uint8_t place, replica_answer& a);
+  next_step on_local_response(pending_request& r, uint8_t place,
+                              replica_answer& a);
   next_step on_commit(pending_request& r, replica_answer& a);
   next_step on_local_refusal(pending_request& r, replica_answer& a);
   void on_remote_response(pending_request& r, const ticket& sent, bool durable);

@@ -74,7 +74,8 @@ std::set<member_index> given_up_since(const epoch& x, size_t first) {
 bool can_make_way(const cluster_view& view) {
   const auto& change = *view.change();
   if (change.kind == change_kind::recover || given_up(view.epoch(), change)
-      || (change.kind == change_kind::replication
+      || ((change.kind == change_kind::replication
+           || !view.epoch().lost.empty())
           && !can_go_first(view.epoch())))
     return false;
   for (const auto& ks : view.keyspaces())

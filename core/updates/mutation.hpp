@@ -4,6 +4,7 @@
 
 #include "covey/core/updates/update_command.hpp"
 #include "covey/core/versions/record.hpp"
+
 #include <optional>
 #include <string>
 #include <string_view>

@@ -324,6 +324,11 @@ CAF_TEST(a decommission yields to the removal of lost members) {
     run{seed, false}.play();
 }
 
+CAF_TEST(a join does not yield to a removal that needs the new member) {
+  for (uint64_t seed : {205, 332, 536})
+    run{seed, false}.play();
+}
+
 CAF_TEST(quorums lose nothing beside members that copy by older rules) {
   for (uint64_t i = 0; i < runs; ++i)
     run{base_seed() + i, true}.play();
