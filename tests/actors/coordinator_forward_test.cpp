@@ -34,7 +34,7 @@ struct fixture : test::coordinator_fixture {
   static wire::PutRequest content(const replica_op& op) {
     wire::PutRequest result;
     CAF_REQUIRE(op.verb() == replica_verb::forward);
-    CAF_REQUIRE(result.ParseFromString(op.payload()));
+    CAF_REQUIRE(result.ParseFromString(std::string{op.payload()}));
     return result;
   }
 
@@ -250,7 +250,7 @@ CAF_TEST(a put that finds the disk full here is handed to the next home) {
   auto sent = take(other);
   CAF_CHECK(sent.verb() == replica_verb::forward);
   wire::PutRequest out;
-  CAF_REQUIRE(out.ParseFromString(sent.payload()));
+  CAF_REQUIRE(out.ParseFromString(std::string{sent.payload()}));
   CAF_CHECK_EQUAL(out.key(), op.key);
   CAF_CHECK_EQUAL(out.value(), "value");
   CAF_CHECK_EQUAL(out.request_high(), op.as<client_write>().request.high);

@@ -169,7 +169,7 @@ CAF_TEST(a scan ends where the homes change) {
 CAF_TEST(a scan ends at the slot that the client names) {
   auto op = scan(0);
   op.as<client_scan>().last_slot = 7;
-  op.as<client_put>().value = "prefix";
+  op.as<client_scan>().prefix = std::string{"prefix"};
   submit(op);
   auto members = asked_members();
   CAF_REQUIRE(!members.empty());
