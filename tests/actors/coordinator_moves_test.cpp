@@ -130,8 +130,8 @@ CAF_TEST(who has too few homes on one side is told which side) {
   CAF_REQUIRE(answered(errc::unavailable));
   const auto& text = client.answers[0].text;
   CAF_MESSAGE(text);
-  CAF_CHECK(text.find("QUORUM needs 2 of 3 homes from before the change of "
-                      "members, 1 reachable (")
+  CAF_CHECK(text.find("QUORUM needs 2 of 3 replicas from before the membership "
+                      "change, 1 reachable (")
             == 0);
   CAF_CHECK(text.find(view->at(stays).name + ": not connected")
             != std::string::npos);

@@ -56,9 +56,9 @@ class AvailabilityTest(ProcessTest):
                 self.check(cluster, f"old-{i}", f"old {i}", via=node)
             with self.subTest(all_through=node):
                 get = cluster.covey("get", "old-0", "--consistency", "ALL", via=node)
-                self.refused(get, 3, "ALL needs 3 of 3 homes, 2 ", "n2")
+                self.refused(get, 3, "ALL needs 3 of 3 replicas, 2 ", "n2")
                 put = cluster.covey("put", "all", "v", "--consistency", "ALL", via=node)
-                self.refused(put, 3, "ALL needs 3 of 3 homes, 2 ", "n2")
+                self.refused(put, 3, "ALL needs 3 of 3 replicas, 2 ", "n2")
         cluster["n2"].start()
         cluster.wait_until_whole()
         for node in cluster.nodes:
@@ -85,9 +85,9 @@ class AvailabilityTest(ProcessTest):
         cluster["n2"].kill()
         cluster["n3"].kill()
         put = cluster.covey("put", "other", "v", via="n1")
-        self.refused(put, 3, "QUORUM needs 2 of 3 homes, 1 ")
+        self.refused(put, 3, "QUORUM needs 2 of 3 replicas, 1 ")
         get = cluster.covey("get", "key", via="n1")
-        self.refused(get, 3, "QUORUM needs 2 of 3 homes, 1 ")
+        self.refused(get, 3, "QUORUM needs 2 of 3 replicas, 1 ")
         self.check(cluster, "key", "value", "--consistency", "ONE", via="n1")
 
     def test_a_client_with_several_nodes_finds_one_that_lives(self):
