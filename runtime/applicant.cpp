@@ -54,7 +54,7 @@ applicant::applicant(const node_config& config,
   seeker_.who.data_centre = me.data_centre;
   seeker_.who.weight = me.weight;
   seeker_.cluster = config.epoch.cluster;
-  seeker_.replaces = config.replaces;
+  seeker_.replaces = config.cluster.replaces;
   // It may be elsewhere since.
   if (mark.epoch)
     if (auto before = mark.epoch->find_member(me.name))
@@ -79,12 +79,12 @@ place_answer applicant::ask(const node_address& node) const {
   place_answer result;
   auto status = ask_.status({node}).front();
   if (status.code() != 0) {
-    result.text = text_of(node) + " does not answer: " + status.text();
+    result.text = text_of(node) + " did not respond: " + status.text();
     return result;
   }
   if (auto request = place_request(seeker_, status, result))
     result = read_place(seeker_, *request, ask_.change(node, *request));
-  result.text = text_of(node) + " says: " + result.text;
+  result.text = text_of(node) + " responded: " + result.text;
   return result;
 }
 

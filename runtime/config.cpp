@@ -75,7 +75,7 @@ private:
     auto name = x.section + "." + x.key;
     if (x.section.empty()) {
       problem(x.key + " on line " + std::to_string(x.line)
-              + " stands before any [section]");
+              + " must be inside a [section]");
       return;
     }
     if (unknown_.count(x.section) > 0)
@@ -142,6 +142,7 @@ private:
 /// What the command line asks for.
 struct command_line {
   std::string file;
+  std::optional<std::string> reference;
   bool help = false;
   bool version = false;
   bool dump = false;
@@ -164,7 +165,7 @@ command_line parse_arguments(const std::vector<std::string>& arguments) {
       result.verify = true;
     } else if (x.size() < 3 || x.compare(0, 2, "--") != 0) {
       result.errors.push_back("command line: \"" + x
-                              + "\" is not understood; see coveyd --help");
+                              + "\" is not a valid option; see coveyd --help");
     } else {
       auto equals = x.find('=');
       auto name
@@ -176,6 +177,8 @@ command_line parse_arguments(const std::vector<std::string>& arguments) {
         value = arguments[++i];
       if (name == "config-file")
         result.file = value.value_or("");
+      else if (name == "reference")
+        result.reference = value.value_or("");
       else
         result.overrides.push_back({std::move(name), std::move(value)});
     }
@@ -195,6 +198,15 @@ parse_result printed(std::string text) {
   return result;
 }
 
+parse_result print_reference(const std::string& name) {
+  if (name == "settings")
+    return printed(settings_reference());
+  if (name == "annotated-config")
+    return printed(annotated_config());
+  return failed(
+    {"command line: --reference=" + name + " is unknown; see coveyd --help"});
+}
+
 } // namespace
 
 parse_result parse_node_config(const std::vector<std::string>& arguments) {
@@ -203,9 +215,11 @@ parse_result parse_node_config(const std::vector<std::string>& arguments) {
     return printed(help_text());
   if (line.version)
     return printed(core::version_line("coveyd") + "\n");
+  if (line.reference)
+    return print_reference(*line.reference);
   if (line.file.empty())
-    line.errors.emplace_back("command line: give a configuration file, as in "
-                             "coveyd --config-file=configs/single.conf");
+    line.errors.emplace_back("command line: a configuration file is required, "
+                             "as in coveyd --config-file=configs/single.conf");
   if (!line.errors.empty())
     return failed(std::move(line.errors));
   reader input;

@@ -46,7 +46,7 @@ std::string wanted(const knob& k) {
     case knob_type::choice:
       return "write " + range_text(k) + ", in double quotes";
     case knob_type::list:
-      return R"(write a list of texts: ["...", "..."])";
+      return R"(write a list of strings: ["...", "..."])";
     case knob_type::number_or_text:
       return "write a whole number, or text in double quotes";
   }
@@ -65,7 +65,7 @@ std::string check(const knob& k, const knob_value& x) {
     auto& choice = std::get<std::string>(x);
     if (std::find(k.choices.begin(), k.choices.end(), choice)
         == k.choices.end())
-      return "is none of these: " + range_text(k);
+      return "is not valid; choose " + range_text(k);
   }
   return {};
 }
@@ -89,7 +89,7 @@ std::string range_text(const knob& x) {
     case knob_type::text:
       return "text";
     case knob_type::list:
-      return "a list of texts";
+      return "a list of strings";
     case knob_type::choice:
       return join(x.choices);
     case knob_type::number_or_text:

@@ -86,12 +86,12 @@ std::string parse_member(std::string_view text, core::member& result) {
   for (auto word = next_word(rest); !word.empty(); word = next_word(rest)) {
     auto key = word.substr(0, word.find('='));
     if (std::find(seen.begin(), seen.end(), key) != seen.end())
-      return "says " + std::string{key} + " twice";
+      return "specifies " + std::string{key} + " twice";
     seen.push_back(key);
     if (!parse_property(word, result))
       return "has \"" + std::string{word}
-             + "\" after the address, which is none of rack=NAME, dc=NAME and "
-               "weight=1 to 64";
+             + "\" after the address; only rack=NAME, dc=NAME and weight=1 to "
+               "64 are allowed";
   }
   return {};
 }

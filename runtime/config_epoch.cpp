@@ -20,7 +20,7 @@ public:
 
   std::vector<std::string> run() {
     check_names();
-    auto joins = !draft_.join.empty();
+    auto joins = !config_.cluster.join.empty();
     if (joins)
       join_cluster();
     else
@@ -53,35 +53,37 @@ private:
   void check_name(const std::string& knob, const std::string& value) {
     if (!core::is_name(value))
       epoch_problem(knob + " = " + to_string(value)
-                    + " is not a name; use 1 to 64 of A-Z a-z 0-9 . _ -");
+                    + " is not a valid name; use 1 to 64 characters from A-Z "
+                      "a-z 0-9 . _ -");
   }
 
   void check_names() {
-    check_name("cluster.name", draft_.cluster);
+    check_name("cluster.name", config_.cluster.name);
     auto& node = config_.node;
     for (auto& k : schema())
       if (k.required && draft_.given.count(k.section + "." + k.key) == 0)
-        epoch_problem(k.section + "." + k.key
-                      + " is missing, and has no default: " + k.help);
+        epoch_problem(k.section + "." + k.key + " is required; set it in ["
+                      + k.section + "]");
     if (draft_.given.count("node.name") > 0)
       check_name("node.name", node.name);
     check_name("node.rack", node.rack);
     check_name("node.data-centre", node.data_centre);
     if (draft_.given.count("node.data-directory") > 0
         && node.data_directory.empty())
-      problem("node.data-directory = \"\" is empty; name a directory");
+      problem("node.data-directory = \"\" is empty; specify a directory");
   }
 
   void check_redis() {
     const auto& x = config_.redis;
     if (x.databases.empty())
-      problem("redis.databases is empty; name at least one keyspace");
+      problem("redis.databases is empty; list at least one keyspace");
     for (const auto& name : x.databases)
       check_name("redis.databases", name);
     if (x.port != 0
         && (x.port == config_.node.port || x.port == config_.http.port))
       problem("redis.port = " + std::to_string(x.port)
-              + " is that of another port of this node; choose another one");
+              + " is already used by node.port or http.port; choose a "
+                "different port");
   }
 
   void check_autoscale() {
@@ -89,48 +91,50 @@ private:
     for (const auto& text : x.calendar)
       if (!core::parse_calendar_entry(text))
         problem("autoscale.calendar: " + to_string(text)
-                + " is none of \"mon-fri 08:00-18:00 least 5\", \"sat,sun "
-                  "00:00-24:00 most 4\" and \"daily 22:00-06:00 quiet\"");
+                + " is not a valid entry; use the form \"mon-fri 08:00-18:00 "
+                  "least 5\", \"sat,sun 00:00-24:00 most 4\" or \"daily "
+                  "22:00-06:00 quiet\"");
     if (x.least_nodes > x.most_nodes)
       problem("autoscale.least-nodes = " + std::to_string(x.least_nodes)
               + " is above autoscale.most-nodes = "
-              + std::to_string(x.most_nodes));
+              + std::to_string(x.most_nodes)
+              + "; lower the first or raise the second");
   }
 
   void join_cluster() {
-    config_.epoch.cluster = draft_.cluster;
+    config_.epoch.cluster = config_.cluster.name;
     config_.epoch.members.push_back(this_node());
-    for (auto& text : draft_.join)
+    for (auto& text : config_.cluster.join)
       if (auto address = parse_address(text))
         config_.join.push_back(std::move(*address));
       else
         problem("cluster.join: " + to_string(text)
                 + " is not HOST:PORT, as in 127.0.0.1:7101");
-    if (!draft_.members.empty())
-      problem("cluster.members and cluster.join are both given; list the "
-              "members on the nodes that the cluster begins with, and give "
-              "those that come later cluster.join alone");
+    if (!config_.cluster.members.empty())
+      problem(
+        "cluster.members and cluster.join are both set; use cluster.members on "
+        "the founding nodes and only cluster.join on nodes added later");
     for (auto& keyspace : draft_.keyspaces)
       problem(std::string{keyspace_prefix} + keyspace.first
-              + " is given together with cluster.join; leave it out: a node "
-                "that joins learns the keyspaces from the others");
+              + " cannot be combined with cluster.join; remove the section, "
+                "because a joining node gets the keyspaces from the cluster");
   }
 
   void add_members() {
-    if (!config_.replaces.empty())
-      problem("cluster.replaces = " + to_string(config_.replaces)
-              + " is for nodes that join; give cluster.join too");
+    if (!config_.cluster.replaces.empty())
+      problem("cluster.replaces = " + to_string(config_.cluster.replaces)
+              + " applies only to a joining node; also set cluster.join");
     auto& epoch = config_.epoch;
     epoch.id = {1, 1};
-    epoch.cluster = draft_.cluster;
-    for (auto& text : draft_.members) {
+    epoch.cluster = config_.cluster.name;
+    for (auto& text : config_.cluster.members) {
       core::member m;
       if (auto what = parse_member(text, m); !what.empty())
         epoch_problem("cluster.members: " + to_string(text) + " " + what);
       else
         epoch.members.push_back(std::move(m));
     }
-    auto alone = draft_.members.empty();
+    auto alone = config_.cluster.members.empty();
     if (alone)
       epoch.members.push_back(this_node());
     for (auto& m : epoch.members)
@@ -202,25 +206,27 @@ private:
                     + " is not a host name or an IP address");
     else if (address == "0.0.0.0" || address == "::")
       problem("node.address = " + to_string(address)
-              + " is every address; name the one that peers and clients use");
-    else if (!is_loopback(address) && !config_.security.tls()
+              + " is a wildcard address; specify the address that peers and "
+                "clients connect to");
+    else if (!is_loopback(address) && config_.security.certificate.empty()
              && !config_.security.insecure)
-      problem("node.address = " + to_string(address)
-              + " is not a loopback address, and without TLS whoever reaches "
-                "the port owns the data; set security.certificate, key and "
-                "ca-file, or security.insecure = true if you want that");
+      problem(
+        "node.address = " + to_string(address)
+        + " is not a loopback address, and without TLS anyone who can reach "
+          "the port has full access; set security.certificate, key and "
+          "ca-file, or accept the risk with security.insecure = true");
   }
 
   void check_http() {
     auto& [port, address] = config_.http;
     if (port == config_.node.port && address == config_.node.address)
       problem("http.port = " + std::to_string(port)
-              + " is node.port, too; peers and clients need one of their own");
+              + " is already used by node.port; choose a different port");
     if (!is_loopback(address))
       problem("http.address = " + to_string(address)
-              + " is not a loopback address, and the port has no login; keep "
-                "127.0.0.1, and let others in by a reverse proxy or an SSH "
-                "tunnel");
+              + " is not a loopback address, and the HTTP port has no "
+                "authentication; keep 127.0.0.1 and use a reverse proxy or an "
+                "SSH tunnel for remote access");
   }
 
   void check_security() {
@@ -232,7 +238,7 @@ private:
           std::pair{"ca-file", &x.ca_file}})
       if (value->empty())
         problem(std::string{"security."} + name
-                + " is missing; TLS takes certificate, key and ca-file");
+                + " is missing; TLS requires certificate, key and ca-file");
   }
 
   void add_keyspaces() {
@@ -252,7 +258,7 @@ private:
   void check_order(const std::string& low, T x, const std::string& high, T y) {
     if (x > y)
       problem(low + " = " + std::to_string(x) + " is above " + high + " = "
-              + std::to_string(y) + "; it must not be");
+              + std::to_string(y) + "; lower the first or raise the second");
   }
 
   void check_combinations() {
@@ -273,10 +279,11 @@ private:
     check_order("gossip.probe-ms", gossip.probe.count(), "gossip.heartbeat-ms",
                 gossip.heartbeat.count());
     if (links.timeout < 2 * links.heartbeat)
-      problem("links.timeout-ms = " + std::to_string(links.timeout.count())
-              + " is below twice links.heartbeat-ms = "
-              + std::to_string(links.heartbeat.count())
-              + ", so that healthy peers would count as down; raise it");
+      problem(
+        "links.timeout-ms = " + std::to_string(links.timeout.count())
+        + " is below twice links.heartbeat-ms = "
+        + std::to_string(links.heartbeat.count())
+        + ", so healthy peers would be considered down; raise the timeout");
     if (auto kb = config_.storage.leaf_page_kb; kb % 4 != 0)
       problem("storage.leaf-page-kb = " + std::to_string(kb)
               + " is not a multiple of 4 (kilobytes)");

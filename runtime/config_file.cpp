@@ -102,7 +102,7 @@ public:
     if (target_ == nullptr)
       return;
     if (foreign_)
-      *target_ = foreign_value{"a list of something else than texts"};
+      *target_ = foreign_value{"a list with non-string elements"};
     else
       *target_ = std::move(texts_);
   }
@@ -221,11 +221,12 @@ std::string known_mistake(size_t position, std::string_view text) {
       curly != std::string_view::npos && line.size() > curly + 2
       && line[curly + 2] >= '\x98' && line[curly + 2] <= '\x9f')
     return line_of(begin, text)
-           + "a curly quotation mark; put texts in straight ones: \"";
+           + "found a curly quotation mark; use straight double quotes: \"";
   auto first = line.find_first_not_of(" \t");
   if (first != std::string_view::npos && line[first] == '['
       && line.find(']') == std::string_view::npos)
-    return line_of(begin, text) + "the section lacks its ']'";
+    return line_of(begin, text)
+           + "the section header is missing its closing ']'";
   auto equals = line.find('=');
   auto value = equals == std::string_view::npos ? std::string_view{}
                                                 : line.substr(equals + 1);
@@ -235,16 +236,16 @@ std::string known_mistake(size_t position, std::string_view text) {
                : value.find_first_not_of("0123456789", digits);
   if (end != std::string_view::npos && end > digits
       && std::isalpha(static_cast<unsigned char>(value[end])) != 0)
-    return line_of(begin, text) + "write the number alone, "
+    return line_of(begin, text) + "remove the unit and write "
            + std::string{value.substr(digits, end - digits)}
-           + ": the unit is the last word of the key";
+           + "; the setting's name gives the unit";
   // A list that goes on into another entry was not ended.
   auto list = text.substr(0, begin).rfind('[');
   if (list != std::string_view::npos
       && text.substr(list, position - list).find(']') == std::string_view::npos
       && text.substr(0, list).find_last_not_of(" \t") != std::string_view::npos
       && text[text.substr(0, list).find_last_not_of(" \t")] == '=')
-    return line_of(list, text) + "the list lacks its ']'";
+    return line_of(list, text) + "the list is missing its closing ']'";
   return {};
 }
 
@@ -261,15 +262,15 @@ std::string explain(const state& ps, std::string_view text) {
   auto column = before.size() - (before.rfind('\n') + 1) + 1;
   std::string what;
   if (ps.i == ps.e)
-    what = "the file ends in the middle of something";
+    what = "unexpected end of file";
   else if (c == '\n')
-    what = "the line ends too early";
+    what = "unexpected end of line";
   else if (ps.code == caf::pec::integer_overflow)
     what = "the number is too large";
   else if (c == '#')
     what = "unexpected '#'; comments start with ';'";
   else if (c == '\r')
-    what = "a carriage return; save the file with Unix line ends";
+    what = "unexpected carriage return; save the file with Unix line endings";
   else
     what = std::string{"unexpected '"} + c + "' in column "
            + std::to_string(column)
@@ -282,7 +283,7 @@ std::string explain(const state& ps, std::string_view text) {
 file_content parse_config_text(std::string_view as_saved) {
   file_content result;
   if (as_saved.size() > max_file_size) {
-    result.error = "larger than a megabyte: not a configuration file";
+    result.error = "is larger than 1 MB; check that it is a configuration file";
     return result;
   }
   if (is_utf16(as_saved)) {
@@ -291,7 +292,7 @@ file_content parse_config_text(std::string_view as_saved) {
   }
   const auto text = with_unix_lines(as_saved);
   if (text.find('\0') != std::string_view::npos) {
-    result.error = "contains a zero byte: not a configuration file";
+    result.error = "contains a NUL byte; check that it is a configuration file";
     return result;
   }
   state ps{text.data(), text.data() + text.size()};

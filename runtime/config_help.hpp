@@ -12,6 +12,12 @@ namespace covey::runtime {
 /// unit and range.
 std::string help_text();
 
+/// The content of docs/reference/settings.md.
+std::string settings_reference();
+
+/// The content of configs/annotated.conf, a valid single-node configuration.
+std::string annotated_config();
+
 /// The text of --dump-config: every value in effect, as a configuration file.
 std::string dump_text(const config_draft& draft);
 

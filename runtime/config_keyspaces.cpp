@@ -1,6 +1,6 @@
-// The knobs of [cluster] and [keyspaces.NAME], which end in the epoch.
+// The settings of [keyspaces.NAME], which are stored in the epoch.
 
-#include "covey/runtime/config_section.hpp"
+#include "covey/runtime/config_schema.hpp"
 
 #include <utility>
 
@@ -19,8 +19,8 @@ std::string plain_text(const knob_value& x) {
 problem store_replication(core::keyspace& k, const knob_value& x) {
   auto parsed = core::parse_replication(plain_text(x));
   if (!parsed)
-    return R"(is not a replication; write 3, or "dc1:3,dc2:2", )"
-           "with 1 to 16 replicas in all";
+    return R"(is not a valid replication factor; write 3, or "dc1:3,dc2:2", )"
+           "with 1 to 16 replicas in total";
   k.replication = std::move(*parsed);
   return {};
 }
@@ -58,77 +58,24 @@ knob& add(std::vector<knob>& out, std::string key, knob_type type,
 
 } // namespace
 
-void add_cluster_knobs(std::vector<knob>& out) {
-  knob name;
-  name.section = "cluster";
-  name.key = "name";
-  name.help = "Name of the cluster; nodes of others are turned away.";
-  name.store
-    = [](config_draft& draft, const std::string&, const knob_value& x) {
-        draft.cluster = std::get<std::string>(x);
-        return problem{};
-      };
-  name.load = [](const config_draft& draft, const std::string&) {
-    return knob_value{draft.cluster};
-  };
-  out.push_back(std::move(name));
-  knob members;
-  members.section = "cluster";
-  members.key = "members";
-  members.type = knob_type::list;
-  members.help = "Every node of the cluster, the same list on each: "
-                 R"("NAME=HOST:PORT rack=R dc=D weight=W", )"
-                 "all after the port optional; empty for this node alone.";
-  members.store
-    = [](config_draft& draft, const std::string&, const knob_value& x) {
-        draft.members = std::get<text_list>(x);
-        return problem{};
-      };
-  members.load = [](const config_draft& draft, const std::string&) {
-    return knob_value{draft.members};
-  };
-  out.push_back(std::move(members));
-  knob join;
-  join.section = "cluster";
-  join.key = "join";
-  join.type = knob_type::list;
-  join.help = R"(Nodes that are there, each "HOST:PORT": this one asks them )"
-              "for a place, instead of a list of members.";
-  join.store
-    = [](config_draft& draft, const std::string&, const knob_value& x) {
-        draft.join = std::get<text_list>(x);
-        return problem{};
-      };
-  join.load = [](const config_draft& draft, const std::string&) {
-    return knob_value{draft.join};
-  };
-  out.push_back(std::move(join));
-  knob replaces;
-  replaces.section = "cluster";
-  replaces.key = "replaces";
-  replaces.help = "With join: the member, gone for good, whose place it takes.";
-  replaces.store
-    = [](config_draft& draft, const std::string&, const knob_value& x) {
-        draft.config.replaces = std::get<std::string>(x);
-        return problem{};
-      };
-  replaces.load = [](const config_draft& draft, const std::string&) {
-    return knob_value{draft.config.replaces};
-  };
-  out.push_back(std::move(replaces));
-}
-
 void add_keyspace_knobs(std::vector<knob>& out) {
   using core::keyspace;
-  add(out, "replication", knob_type::number_or_text,
-      R"(Replicas of every key: 3, or "dc1:3,dc2:2".)", store_replication,
-      [](const keyspace& k) {
-        return core::to_string(k.replication);
-      })
-    .default_note
-    = "3, or the number of members if that is less";
+  auto& replication
+    = add(out, "replication", knob_type::number_or_text,
+          "Number of replicas of each key, at most 16: one number for the "
+          "cluster, or one per data centre as in `\"dc1:3,dc2:2\"`. Higher "
+          "values survive more node failures but cost disk space and work on "
+          "every write. With 1, losing a node loses its data.",
+          store_replication, [](const keyspace& k) {
+            return core::to_string(k.replication);
+          });
+  replication.example = int64_t{1};
+  replication.default_note = "3, or the number of members if that is less";
   auto& policy = add(
-    out, "policy", knob_type::choice, "What becomes of concurrent writes.",
+    out, "policy", knob_type::choice,
+    "How concurrent writes are resolved. `siblings` keeps all of them until a "
+    "client reads and merges them. `lww` (last write wins) needs no merging: "
+    "it keeps the write with the latest timestamp and discards the others.",
     [](keyspace& k, const knob_value& x) -> problem {
       k.policy = std::get<std::string>(x) == "lww"
                    ? core::conflict_policy::lww
@@ -141,7 +88,12 @@ void add_keyspace_knobs(std::vector<knob>& out) {
   policy.choices = {"siblings", "lww"};
   add(
     out, "read", knob_type::number_or_text,
-    "Consistency of reads that state none.",
+    "Default consistency level for reads: `ONE`, `TWO`, `THREE`, `QUORUM`, "
+    "`ALL`, `LOCAL_ONE`, `LOCAL_QUORUM`, `EACH_QUORUM` or a number of "
+    "replicas. Higher levels return fresher data but are slower and need more "
+    "nodes up. A read sees the latest acknowledged write if the read and write "
+    "levels add up to more than the replication factor and the write used a "
+    "strict quorum.",
     [](keyspace& k, const knob_value& x) {
       return store_level(k.default_read, x);
     },
@@ -150,7 +102,9 @@ void add_keyspace_knobs(std::vector<knob>& out) {
     });
   add(
     out, "write", knob_type::number_or_text,
-    "Consistency of writes that state none.",
+    "Default consistency level for writes, with the same choices as for reads. "
+    "Higher levels store a write on more disks before it is acknowledged but "
+    "are slower and need more nodes up.",
     [](keyspace& k, const knob_value& x) {
       return store_level(k.default_write, x);
     },
@@ -159,7 +113,10 @@ void add_keyspace_knobs(std::vector<knob>& out) {
     });
   auto& quorum = add(
     out, "write-quorum", knob_type::choice,
-    "Whether writes that state neither may count fallbacks.",
+    "Default quorum type for writes. `sloppy` also counts fallback nodes, "
+    "which hold a write for an unavailable replica: writes succeed during more "
+    "failures, but even a `QUORUM` read can be stale until the hints are "
+    "replayed. `strict` counts only replicas.",
     [](keyspace& k, const knob_value& x) -> problem {
       k.strict_puts = std::get<std::string>(x) == "strict";
       return {};
@@ -170,7 +127,8 @@ void add_keyspace_knobs(std::vector<knob>& out) {
   quorum.choices = {"sloppy", "strict"};
   auto& ttl = add(
     out, "ttl-s", knob_type::number,
-    "Age at which values expire by themselves; 0 for never.",
+    "Default time to live for writes that do not specify one; 0 disables "
+    "expiry. Higher values keep data for longer but use more disk space.",
     [](keyspace& k, const knob_value& x) -> problem {
       k.default_ttl_s = static_cast<uint64_t>(std::get<int64_t>(x));
       return {};
@@ -182,7 +140,9 @@ void add_keyspace_knobs(std::vector<knob>& out) {
   ttl.max = static_cast<int64_t>(core::max_default_ttl_s);
   add(
     out, "hash-tags", knob_type::flag,
-    "Places a key by its part in {braces} alone, if it has one.",
+    "If a key contains a `{tag}`, choose its slot from the tag alone, so that "
+    "related keys share the same replicas. A heavily used tag concentrates "
+    "load on those replicas. Do not change this once the keyspace holds data.",
     [](keyspace& k, const knob_value& x) -> problem {
       k.hash_tags = std::get<bool>(x);
       return {};

@@ -32,7 +32,9 @@ bool is_section(const std::string& name) {
 std::string unknown_section(const std::string& name) {
   auto line = "section [" + name + "] is unknown";
   if (is_keyspace_section(name))
-    return line + "; name a keyspace in a file with A-Z a-z 0-9 _ - only";
+    return line
+           + "; keyspace names in a configuration file may contain only A-Z "
+             "a-z 0-9 _ -";
   if (name == "keyspaces")
     return line + "; write [keyspaces.NAME] for each keyspace";
   text_list names;
@@ -57,7 +59,8 @@ std::string unknown_key(const std::string& section, const std::string& key) {
 }
 
 std::string unknown_flag(const std::string& name) {
-  text_list names{"config-file", "dump-config", "verify", "version", "help"};
+  text_list names{"config-file", "dump-config", "reference",
+                  "verify",      "version",     "help"};
   for (auto& k : schema())
     names.push_back(full_name(k));
   auto best = nearest(name, names);

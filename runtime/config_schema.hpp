@@ -17,9 +17,6 @@ namespace covey::runtime {
 /// A configuration that is being put together.
 struct config_draft {
   node_config config;
-  std::string cluster = "covey";
-  text_list members;
-  text_list join;
   /// Without a replication yet where the configuration gives none.
   std::map<std::string, core::keyspace> keyspaces;
   /// Full names of the knobs that the file or the command line sets.
@@ -49,10 +46,12 @@ struct knob {
   int64_t min = 0;
   int64_t max = 0;
   text_list choices;
-  /// A sentence.
+  /// What the setting does and its trade-off, with `code` in backticks.
   std::string help;
   /// Said instead of the value where there is no plain default.
   std::string default_note;
+  /// Shown in annotated.conf for a setting that has a `default_note`.
+  knob_value example;
   bool required = false;
   /// Takes a value of the right type, range and choice. Returns what is wrong
   /// with it otherwise, or an empty string. `instance` names the keyspace.
@@ -72,6 +71,12 @@ bool is_keyspace_section(std::string_view name);
 
 /// Every knob, grouped by section in the order of the documentation.
 const std::vector<knob>& schema();
+
+/// Appends the settings of [keyspaces.NAME].
+void add_keyspace_knobs(std::vector<knob>& out);
+
+/// The introduction to a section, which must be the section of some setting.
+std::string_view section_help(std::string_view section);
 
 /// The knob of `key` in `section` as a file names it, or null.
 const knob* find_knob(std::string_view section, std::string_view key);

@@ -72,7 +72,7 @@ std::string kind_of(const knob_value& x) {
   if (auto foreign = std::get_if<foreign_value>(&x))
     return foreign->kind;
   constexpr const char* kinds[]
-    = {"a whole number", "true or false", "text", "a list of texts"};
+    = {"a whole number", "a boolean", "text", "a list of strings"};
   return kinds[x.index()];
 }
 

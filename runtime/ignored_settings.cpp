@@ -1,6 +1,6 @@
 #include "covey/runtime/ignored_settings.hpp"
 
-#include "covey/runtime/config_section.hpp"
+#include "covey/runtime/config_schema.hpp"
 
 #include <spdlog/fmt/fmt.h>
 

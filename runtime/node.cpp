@@ -208,7 +208,7 @@ void node::impl::start_actors(node_events events) {
   context->hooks.on_removed = [this, tell = std::move(events.removed)] {
     if (is_replaced(context->newest_view()->epoch(), context->me()))
       context->hooks.on_disk_lost(
-        "an old copy of the data directory was put back");
+        "an old copy of the data directory was restored");
     else if (tell)
       tell();
   };
@@ -260,7 +260,7 @@ void node::impl::start_actors(node_events events) {
   tree.window_ms = static_cast<uint64_t>(
     std::chrono::milliseconds{config.supervisor.window}.count());
   tree.drain_timeout = config.limits.drain_timeout;
-  tree.saving_timeout = config.limits.saving_timeout();
+  tree.saving_timeout = saving_timeout(config.limits);
   tree.give_up = std::move(events.give_up);
   supervisor = sys->spawn(covey::supervisor, tree, node_context_ptr{context});
 }
@@ -300,7 +300,9 @@ std::unique_ptr<node> node::start(const node_config& config, node_events events,
   x->loop = std::move(loop);
   x->tls = network::make_tls_context(
     files, network::tls_role::node, [](const std::string& problem) {
-      spdlog::error("node goes on with the certificates it has: {}", problem);
+      spdlog::error("node: cannot reload the TLS files; keeping the current "
+                    "certificates: {}",
+                    problem);
     });
   if (!x->open_http(error))
     return nullptr;
@@ -343,14 +345,14 @@ bool node::drain() {
     x.http->stops();
   caf::scoped_actor self{*x.sys};
   auto patience
-    = x.config.limits.drain_timeout * 3 + x.config.limits.saving_timeout();
+    = x.config.limits.drain_timeout * 3 + saving_timeout(x.config.limits);
   self->request(x.supervisor, caf::timespan{patience}, drain_atom::value)
     .receive(
       [&](bool all_clean) {
         x.clean = all_clean;
       },
       [](const caf::error&) {
-        spdlog::warn("node: the actors did not stop in time");
+        spdlog::warn("node: timed out waiting for actors to stop");
       });
   return *x.clean;
 }

@@ -276,7 +276,7 @@ class StartTest(HttpTest):
         node = cluster["n1"]
         node.terminate()
         outcome = node.start_refused(**{"http.address": "0.0.0.0"})
-        self.refused(outcome, 1, "http.address", "no login", "SSH tunnel")
+        self.refused(outcome, 1, "http.address", "no authentication", "SSH tunnel")
 
     def test_a_port_that_is_in_use_is_named(self):
         cluster = self.started(1)

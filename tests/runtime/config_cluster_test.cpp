@@ -47,15 +47,16 @@ CAF_TEST(malformed members are refused) {
                                          "as in n1=127.0.0.1:7101");
   for (std::string word : {"rack", "rack=", "dc=a/b", "weight=0", "weight=65",
                            "weight=", "weight=1x", "colour=red"})
-    CAF_CHECK(parse_problem("n1=h:1 " + word).find("none of rack=NAME")
+    CAF_CHECK(parse_problem("n1=h:1 " + word).find("only rack=NAME")
               != std::string::npos);
-  CAF_CHECK_EQUAL(parse_problem("n1=h:1 rack=a rack=b"), "says rack twice");
+  CAF_CHECK_EQUAL(parse_problem("n1=h:1 rack=a rack=b"),
+                  "specifies rack twice");
   CAF_CHECK_EQUAL(problems(members("\"n1=127.0.0.1:7101\", \"n2\"")),
                   "cluster.members: \"n2\" does not start with "
                   "NAME=HOST:PORT, as in n1=127.0.0.1:7101\n");
   CAF_CHECK_EQUAL(problems(members("1")),
-                  "cluster.members is a list of something else than texts; "
-                  "write a list of texts: [\"...\", \"...\"]\n");
+                  "cluster.members is a list with non-string elements; write a "
+                  "list of strings: [\"...\", \"...\"]\n");
 }
 
 CAF_TEST(members that collide are refused) {
@@ -79,39 +80,40 @@ CAF_TEST(a node that joins lists neither members nor keyspaces) {
   CAF_CHECK_EQUAL(config.join[0].host, "10.0.0.1");
   CAF_CHECK_EQUAL(config.join[0].port, 7101);
   CAF_CHECK_EQUAL(config.join[1].host, "::1");
-  CAF_CHECK_EQUAL(config.replaces, "n3");
+  CAF_CHECK_EQUAL(config.cluster.replaces, "n3");
   CAF_CHECK_EQUAL(config.epoch.cluster, "c");
   CAF_CHECK(config.epoch.keyspaces.empty());
   std::string join = "[cluster]\njoin = [\"10.0.0.1:7101\"]\n";
   CAF_CHECK(problems(join + "members = [\"n1=127.0.0.1:7101\"]\n")
-              .find("cluster.members and cluster.join are both given")
+              .find("cluster.members and cluster.join are both set")
             != std::string::npos);
   CAF_CHECK(problems(join + "[keyspaces.k]\n")
-              .find("keyspaces.k is given together with cluster.join")
+              .find("keyspaces.k cannot be combined with cluster.join")
             != std::string::npos);
   for (std::string address : {"n1", ":7101", "h:0", "::1:7101", ""})
     CAF_CHECK_EQUAL(problems("[cluster]\njoin = [\"" + address + "\"]\n"),
                     "cluster.join: \"" + address
                       + "\" is not HOST:PORT, as in 127.0.0.1:7101\n");
   CAF_CHECK_EQUAL(problems("[cluster]\nreplaces = \"n3\"\n"),
-                  "cluster.replaces = \"n3\" is for nodes that join; give "
-                  "cluster.join too\n");
+                  "cluster.replaces = \"n3\" applies only to a joining node; "
+                  "also set cluster.join\n");
 }
 
 CAF_TEST(required knobs and names are checked) {
   auto result = config_file{"[node]\nport = 7101\n"}.parse();
   CAF_REQUIRE_EQUAL(result.errors.size(), 2u);
-  CAF_CHECK(result.errors[0].find("node.name is missing") != std::string::npos);
-  CAF_CHECK(result.errors[1].find("node.data-directory is missing")
+  CAF_CHECK(result.errors[0].find("node.name is required")
+            != std::string::npos);
+  CAF_CHECK(result.errors[1].find("node.data-directory is required")
             != std::string::npos);
   CAF_CHECK_EQUAL(problems("", {"--node.data-directory="}),
-                  "node.data-directory = \"\" is empty; name a directory\n");
+                  "node.data-directory = \"\" is empty; specify a directory\n");
   for (std::string knob :
        {"cluster.name", "node.name", "node.rack", "node.data-centre"})
     CAF_CHECK_EQUAL(problems("", {"--" + knob + "=a b"}),
                     knob
-                      + " = \"a b\" is not a name; use 1 to 64 of A-Z a-z 0-9 "
-                        ". _ -\n");
+                      + " = \"a b\" is not a valid name; use 1 to 64 "
+                        "characters from A-Z a-z 0-9 . _ -\n");
 }
 
 CAF_TEST(only loopback goes without TLS unless insecure says so) {
@@ -122,12 +124,12 @@ CAF_TEST(only loopback goes without TLS unless insecure says so) {
   for (std::string address :
        {"10.0.0.1", "128.0.0.1", "fe80::1", "host.example", "127.0.0.1.x"}) {
     CAF_CHECK(!is_loopback(address));
-    CAF_CHECK_EQUAL(problems("", {"--node.address=" + address}),
-                    "node.address = \"" + address
-                      + "\" is not a loopback address, and without TLS whoever "
-                        "reaches the port owns the data; set "
-                        "security.certificate, key and ca-file, or "
-                        "security.insecure = true if you want that\n");
+    CAF_CHECK_EQUAL(
+      problems("", {"--node.address=" + address}),
+      "node.address = \"" + address
+        + "\" is not a loopback address, and without TLS anyone who can reach "
+          "the port has full access; set security.certificate, key and "
+          "ca-file, or accept the risk with security.insecure = true\n");
     CAF_CHECK_EQUAL(
       problems("", {"--node.address=" + address, "--security.insecure"}), "");
   }
@@ -140,7 +142,8 @@ CAF_TEST(only loopback goes without TLS unless insecure says so) {
     CAF_CHECK_EQUAL(
       problems("", {"--node.address=" + address, "--security.insecure"}),
       "node.address = \"" + address
-        + "\" is every address; name the one that peers and clients use\n");
+        + "\" is a wildcard address; specify the address that peers and "
+          "clients connect to\n");
   for (std::string address : {"", "a b", "h/x"})
     CAF_CHECK(problems("", {"--node.address=" + address, "--security.insecure"})
                 .find("is not a host name or an IP address")
@@ -154,27 +157,26 @@ CAF_TEST(the port without a login is for loopback alone) {
     CAF_CHECK_EQUAL(
       problems("", {"--http.address=" + address, "--security.insecure"}),
       "http.address = \"" + address
-        + "\" is not a loopback address, and the port has no "
-          "login; keep 127.0.0.1, and let others in by a reverse "
-          "proxy or an SSH tunnel\n");
+        + "\" is not a loopback address, and the HTTP port has no "
+          "authentication; keep 127.0.0.1 and use a reverse proxy or an SSH "
+          "tunnel for remote access\n");
 }
 
 CAF_TEST(the port without a login is not that of peers and clients) {
-  CAF_CHECK_EQUAL(problems("", {"--http.port=7101"}),
-                  "http.port = 7101 is node.port, too; peers and clients need "
-                  "one of their own\n");
+  CAF_CHECK_EQUAL(
+    problems("", {"--http.port=7101"}),
+    "http.port = 7101 is already used by node.port; choose a different port\n");
   CAF_CHECK_EQUAL(problems("", {"--http.port=7102"}), "");
 }
 
 CAF_TEST(TLS takes all three files or none) {
   CAF_CHECK_EQUAL(problems("", {"--security.certificate=c"}),
-                  "security.key is missing; TLS takes certificate, key and "
-                  "ca-file\nsecurity.ca-file is missing; TLS takes "
+                  "security.key is missing; TLS requires certificate, key and "
+                  "ca-file\nsecurity.ca-file is missing; TLS requires "
                   "certificate, key and ca-file\n");
-  CAF_CHECK_EQUAL(
-    problems("", {"--security.key=k", "--security.ca-file=a"}),
-    "security.certificate is missing; TLS takes certificate, key and "
-    "ca-file\n");
+  CAF_CHECK_EQUAL(problems("", {"--security.key=k", "--security.ca-file=a"}),
+                  "security.certificate is missing; TLS requires certificate, "
+                  "key and ca-file\n");
 }
 
 CAF_TEST(keyspaces that cannot work are refused) {
@@ -190,8 +192,8 @@ CAF_TEST(keyspaces that cannot work are refused) {
   for (std::string value : {"0", "17", "\"\"", "\"dc1:0\"", "\"dc1:3,dc1:1\""})
     CAF_CHECK_EQUAL(problems("[keyspaces.k]\nreplication = " + value + "\n"),
                     "keyspaces.k.replication = " + value
-                      + " is not a replication; write 3, or \"dc1:3,dc2:2\", "
-                        "with 1 to 16 replicas in all\n");
+                      + " is not a valid replication factor; write 3, or "
+                        "\"dc1:3,dc2:2\", with 1 to 16 replicas in total\n");
   for (std::string value : {"0", "17", "\"most\"", "\"default\""})
     for (std::string key : {"read", "write"})
       CAF_CHECK(problems("[keyspaces.k]\n" + key + " = " + value + "\n")
@@ -201,23 +203,26 @@ CAF_TEST(keyspaces that cannot work are refused) {
 }
 
 CAF_TEST(knobs that contradict each other are refused) {
-  CAF_CHECK_EQUAL(problems("[limits]\ndefault-timeout-ms = 11\n"
-                           "max-timeout-ms = 10\n"),
-                  "limits.default-timeout-ms = 11 is above "
-                  "limits.max-timeout-ms = 10; it must not be\n");
-  CAF_CHECK_EQUAL(problems("[limits]\ninflight-requests = 10\n"),
-                  "limits.client-inflight-requests = 4096 is above "
-                  "limits.inflight-requests = 10; it must not be\n");
+  CAF_CHECK_EQUAL(
+    problems("[limits]\ndefault-timeout-ms = 11\n"
+             "max-timeout-ms = 10\n"),
+    "limits.default-timeout-ms = 11 is above limits.max-timeout-ms = 10; lower "
+    "the first or raise the second\n");
+  CAF_CHECK_EQUAL(
+    problems("[limits]\ninflight-requests = 10\n"),
+    "limits.client-inflight-requests = 4096 is above limits.inflight-requests "
+    "= 10; lower the first or raise the second\n");
   CAF_CHECK_EQUAL(problems("[limits]\nanswers-mb = 32\n"
                            "client-answer-mb = 33\n"),
                   "limits.client-answer-mb = 33 is above limits.answers-mb = "
-                  "32; it must not be\n");
+                  "32; lower the first or raise the second\n");
   CAF_CHECK_EQUAL(problems("[links]\nretry-min-ms = 2001\n"),
                   "links.retry-min-ms = 2001 is above links.retry-max-ms = "
-                  "2000; it must not be\n");
-  CAF_CHECK_EQUAL(problems("[links]\ntimeout-ms = 999\n"),
-                  "links.timeout-ms = 999 is below twice links.heartbeat-ms = "
-                  "500, so that healthy peers would count as down; raise it\n");
+                  "2000; lower the first or raise the second\n");
+  CAF_CHECK_EQUAL(
+    problems("[links]\ntimeout-ms = 999\n"),
+    "links.timeout-ms = 999 is below twice links.heartbeat-ms = 500, so "
+    "healthy peers would be considered down; raise the timeout\n");
   CAF_CHECK_EQUAL(problems("[links]\ntimeout-ms = 1000\n"), "");
   CAF_CHECK_EQUAL(problems("[storage]\nleaf-page-kb = 5\n"),
                   "storage.leaf-page-kb = 5 is not a multiple of 4 "

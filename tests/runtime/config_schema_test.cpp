@@ -41,26 +41,10 @@ bool contains(const std::string& text, const std::string& part) {
   return text.find(part) != std::string::npos;
 }
 
-/// The comments above each key of annotated.conf, on one line each.
-std::map<std::string, std::string> annotations() {
-  std::map<std::string, std::string> result;
-  std::ifstream in{annotated};
-  std::string section;
-  std::string comment;
-  for (std::string line; std::getline(in, line);) {
-    if (line.empty()) {
-      comment.clear();
-    } else if (line.front() == ';') {
-      comment += line.substr(1);
-    } else if (line.front() == '[') {
-      section = line.substr(1, line.size() - 2);
-      comment.clear();
-    } else {
-      auto key = line.substr(0, line.find(' '));
-      result[section + "." + key] = comment;
-    }
-  }
-  return result;
+std::string source_text(const std::string& path) {
+  std::stringstream text;
+  text << std::ifstream{source_folder() / path}.rdbuf();
+  return text.str();
 }
 
 } // namespace
@@ -93,8 +77,8 @@ CAF_TEST(every choice takes its choices and nothing else) {
       CAF_CHECK_EQUAL(to_string(k.load(draft, "default")), to_string(x));
     }
     CAF_CHECK_EQUAL(assign_fresh(k, std::string{"any"}),
-                    name_of(k)
-                      + " = \"any\" is none of these: " + range_text(k));
+                    name_of(k) + " = \"any\" is not valid; choose "
+                      + range_text(k));
   }
 }
 
@@ -133,8 +117,8 @@ CAF_TEST(types that no knob has are named) {
   CAF_CHECK_EQUAL(problems("[log]\nfile = <file:/x>\n"),
                   "log.file is a URI; write text in double quotes\n");
   CAF_CHECK_EQUAL(problems("[cluster]\nmembers = [\"a\", [1], {x = 1}]\n"),
-                  "cluster.members is a list of something else than texts; "
-                  "write a list of texts: [\"...\", \"...\"]\n");
+                  "cluster.members is a list with non-string elements; write a "
+                  "list of strings: [\"...\", \"...\"]\n");
 }
 
 CAF_TEST(defaults are within their own limits) {
@@ -156,19 +140,31 @@ CAF_TEST(annotated.conf lists every knob with its default and nothing else) {
   }
 }
 
-CAF_TEST(annotated.conf gives every range and both directions) {
-  auto comments = annotations();
-  CAF_CHECK_EQUAL(comments.size(), schema().size());
-  for (auto& k : schema()) {
-    auto& comment = comments[name_of(k)];
-    if (!contains(comment, "Takes " + range_text(k) + "."))
-      CAF_ERROR(name_of(k) << " does not say: Takes " << range_text(k));
-    CAF_CHECK_EQUAL(contains(comment, "Required:"), k.required);
-    auto has_directions = k.type == knob_type::number && k.key != "port";
-    if (has_directions
-        && (!contains(comment, "Higher: ") || !contains(comment, "Lower: ")))
-      CAF_ERROR(name_of(k) << " does not say what higher and lower do");
+CAF_TEST(the generated files match the declarations) {
+  const std::map<std::string, std::string> files{
+    {"--reference=settings", "docs/reference/settings.md"},
+    {"--reference=annotated-config", "configs/annotated.conf"}};
+  for (const auto& file : files) {
+    auto text = parse_node_config({file.first}).text;
+    for (auto& k : schema())
+      CAF_CHECK(contains(text, k.key) && contains(text, range_text(k)));
+    if (text != source_text(file.second))
+      CAF_ERROR("out of date; run: coveyd " << file.first << " > "
+                                            << file.second);
   }
+}
+
+CAF_TEST(an unknown reference is rejected) {
+  CAF_CHECK_EQUAL(
+    problems("", {"--reference=x"}),
+    "command line: --reference=x is unknown; see coveyd --help\n");
+}
+
+CAF_TEST(the help of every tunable number states a trade off) {
+  for (auto& k : schema())
+    if (k.type == knob_type::number && k.key != "port"
+        && !contains(k.help, "igher ") && !contains(k.help, "Lower "))
+      CAF_ERROR(name_of(k) << " does not say what higher or lower values do");
 }
 
 CAF_TEST(the shipped files are valid) {
@@ -220,7 +216,7 @@ CAF_TEST(help names every knob with its default and range) {
   for (auto& k : schema()) {
     CAF_CHECK(contains(help.text, "--" + k.section + "." + k.key + "\n"));
     CAF_CHECK(contains(help.text, "default: " + default_text(k)
-                                    + "; takes: " + range_text(k) + "\n"));
+                                    + "; values: " + range_text(k) + "\n"));
   }
 }
 
@@ -228,10 +224,8 @@ CAF_TEST(the version is that of the build) {
   auto text = parse_node_config({"--version"}).text;
   CAF_CHECK_EQUAL(text, "coveyd " + std::string{version} + " (commit "
                           + covey::core::build_commit() + ")\n");
-  std::ifstream in{source_folder() / "CMakeLists.txt"};
-  std::stringstream build;
-  build << in.rdbuf();
-  CAF_CHECK(contains(build.str(), "VERSION " + std::string{version} + " "));
+  CAF_CHECK(contains(source_text("CMakeLists.txt"),
+                     "VERSION " + std::string{version} + " "));
 }
 
 } // namespace config_schema_test

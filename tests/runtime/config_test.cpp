@@ -143,8 +143,8 @@ CAF_TEST(unknown names are refused with the nearest one) {
                   "keyspaces.policy is unknown; write [keyspaces.NAME] for "
                   "each keyspace\n");
   CAF_CHECK_EQUAL(problems("[keyspaces.a.b]\n"),
-                  "section [keyspaces.a.b] is unknown; name a keyspace in a "
-                  "file with A-Z a-z 0-9 _ - only\n");
+                  "section [keyspaces.a.b] is unknown; keyspace names in a "
+                  "configuration file may contain only A-Z a-z 0-9 _ -\n");
   CAF_CHECK_EQUAL(problems("", {"--node.prot=7102"}),
                   "command line: node.prot is unknown; did you mean "
                   "node.port?\n");
@@ -160,7 +160,7 @@ CAF_TEST(all problems are reported) {
   CAF_CHECK_EQUAL(
     problems("port = 0\n[storage]\ncache-mb = 5\ncache-mb = 64\n",
              {"--limits.siblings=x", "stray", "--node.port"}),
-    "command line: \"stray\" is not understood; see coveyd --help\n");
+    "command line: \"stray\" is not a valid option; see coveyd --help\n");
   CAF_CHECK_EQUAL(
     problems("port = 0\n[storage]\ncache-mb = 5\ncache-mb = 64\n",
              {"--limits.siblings=x", "--node.port", "--log.level=info",
@@ -176,8 +176,8 @@ CAF_TEST(all problems are reported) {
 
 CAF_TEST(the file must be there and readable) {
   CAF_CHECK_EQUAL(first_problem(parse_node_config(std::vector<std::string>{})),
-                  "command line: give a configuration file, as in coveyd "
-                  "--config-file=configs/single.conf");
+                  "command line: a configuration file is required, as in "
+                  "coveyd --config-file=configs/single.conf");
   auto open = [](const std::string& path) {
     return first_problem(parse_node_config({"--config-file=" + path}));
   };
@@ -189,39 +189,41 @@ CAF_TEST(the file must be there and readable) {
                                        + "/x: cannot be opened: No such file "
                                          "or directory");
   std::ofstream{path + "/big"} << std::string(1048577, '\n');
-  CAF_CHECK_EQUAL(open(path + "/big"),
-                  "config " + path
-                    + "/big: larger than a megabyte: not a configuration file");
+  CAF_CHECK_EQUAL(
+    open(path + "/big"),
+    "config " + path
+      + "/big: is larger than 1 MB; check that it is a configuration file");
 }
 
 CAF_TEST(a file that is not in the syntax is refused by line) {
   CAF_CHECK_EQUAL(problems("# x\n"),
                   "line 4: unexpected '#'; comments start with ';'\n");
   CAF_CHECK_EQUAL(problems("port =\nrack = \"x\"\n"),
-                  "line 4: the line ends too early\n");
+                  "line 4: unexpected end of line\n");
   CAF_CHECK_EQUAL(problems("rack = [\"x\"\n"),
-                  "line 4: the list lacks its ']'\n");
+                  "line 4: the list is missing its closing ']'\n");
   CAF_CHECK_EQUAL(problems("rack = [\"x\"\nport = 1\n"),
-                  "line 4: the list lacks its ']'\n");
+                  "line 4: the list is missing its closing ']'\n");
   CAF_CHECK_EQUAL(problems("[storage\nport = 1\n"),
-                  "line 4: the section lacks its ']'\n");
+                  "line 4: the section header is missing its closing ']'\n");
   CAF_CHECK_EQUAL(problems("port = 64MB\n"),
-                  "line 4: write the number alone, 64: the unit is the last "
-                  "word of the key\n");
-  CAF_CHECK_EQUAL(problems("rack = \xe2\x80\x9cr1\xe2\x80\x9d\n"),
-                  "line 4: a curly quotation mark; put texts in straight ones: "
-                  "\"\n");
+                  "line 4: remove the unit and write 64; the setting's name "
+                  "gives the unit\n");
+  CAF_CHECK_EQUAL(
+    problems("rack = \xe2\x80\x9cr1\xe2\x80\x9d\n"),
+    "line 4: found a curly quotation mark; use straight double quotes: \"\n");
   CAF_CHECK_EQUAL(problems("port = 99999999999999999999\n"),
                   "line 4: the number is too large\n");
   CAF_CHECK_EQUAL(problems("port = 1\r\n"), "");
   CAF_CHECK_EQUAL(problems("port = 1\r2\n"),
-                  "line 4: a carriage return; save the file with Unix line "
-                  "ends\n");
+                  "line 4: unexpected carriage return; save the file with Unix "
+                  "line endings\n");
   CAF_CHECK_EQUAL(problems("rack = r1\n"),
                   "line 4: unexpected 'r' in column 8; write key = 1, key = "
                   "true, key = \"text\" or key = [\"text\"]\n");
-  CAF_CHECK_EQUAL(problems(std::string(1, '\0')),
-                  "contains a zero byte: not a configuration file\n");
+  CAF_CHECK_EQUAL(
+    problems(std::string(1, '\0')),
+    "contains a NUL byte; check that it is a configuration file\n");
   CAF_CHECK_EQUAL(parse_config_text("\xef\xbb\xbf[node]\nport = 1\n").error,
                   "");
   CAF_CHECK_EQUAL(parse_config_text("\xff\xfe[").error,
@@ -229,7 +231,7 @@ CAF_TEST(a file that is not in the syntax is refused by line) {
   config_file early{"port = 1\n" + std::string{minimal}};
   CAF_CHECK_EQUAL(first_problem(early.parse()),
                   "config " + early.path()
-                    + ": port on line 1 stands before any [section]");
+                    + ": port on line 1 must be inside a [section]");
 }
 
 } // namespace config_test
