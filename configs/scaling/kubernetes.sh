@@ -1,8 +1,8 @@
 #!/bin/sh
-# For `autoscale.program`: a StatefulSet covey-RACK for each rack, whose pods are nodes with
-# `cluster.join` (docs/how-to/tuning.md), and whose claim for the data directory is called
-# `data`. Nodes must be named after their pods. A StatefulSet can only add or remove its last
-# pod, so this script refuses to act while the members' numbers have a gap.
+# An `autoscale.program` for Kubernetes. Each rack needs a StatefulSet named covey-RACK,
+# with a volume claim named `data` and pods that run a node with `cluster.join`. Nodes must
+# be named after their pods. A StatefulSet can only add or remove its last pod, so this
+# script refuses to act while the members' numbers have a gap. See docs/how-to/autoscale.md.
 set -eu
 
 set_name=covey-$COVEY_RACK
@@ -34,14 +34,14 @@ check_members() {
 add() {
   check_members $((COVEY_RACK_NODES - 1))
   now=$(kubectl get statefulset "$set_name" -o 'jsonpath={.spec.replicas}')
-  # Never fewer: it may have been asked for long ago.
+  # Never scale down here: this call may be a retry of an old request.
   if [ "$now" -lt "$COVEY_RACK_NODES" ]; then
     kubectl scale statefulset "$set_name" --current-replicas="$now" --replicas="$COVEY_RACK_NODES"
   fi
 }
 
 retired() {
-  # "covey-r1-4" goes when four are left. So does one that has never joined.
+  # If four nodes remain, the pod to remove is covey-r1-4, even if it never joined.
   node=${COVEY_NODE:-$set_name-$COVEY_RACK_NODES}
   [ -n "${COVEY_NODE:-}${COVEY_MEMBERS:-}" ] ||
     fail "cannot tell whether $node is a member: upgrade coveyd, or remove the pod yourself"
@@ -52,7 +52,7 @@ retired() {
   if [ "$now" -eq $((COVEY_RACK_NODES + 1)) ]; then
     kubectl scale statefulset "$set_name" --current-replicas="$now" --replicas="$COVEY_RACK_NODES"
   fi
-  # A node does not start again on the data of one that was removed.
+  # Delete the volume, because a new node cannot start on a removed member's data.
   if [ "$now" -le $((COVEY_RACK_NODES + 1)) ]; then
     kubectl delete persistentvolumeclaim "data-$node" --ignore-not-found --wait=false
   fi
@@ -62,7 +62,7 @@ case $COVEY_SCALING in
 add) add ;;
 retired) retired ;;
 *)
-  echo "COVEY_SCALING is $COVEY_SCALING, neither add nor retired" >&2
+  echo "COVEY_SCALING must be add or retired, not $COVEY_SCALING" >&2
   exit 2
   ;;
 esac

@@ -1,11 +1,11 @@
 #!/bin/sh
-# For `autoscale.program`: nodes that are processes on this machine, each with a
-# directory of its own in $COVEY_SCALING_HOME. What a cloud's program would do, in small:
-# it is called again with the same COVEY_SCALING_ID if it is not known whether it has
-# worked, and must not start a second node then.
+# A minimal `autoscale.program` that runs nodes as local processes, each in its own
+# directory under $COVEY_SCALING_HOME. Like any such program it must be idempotent: if the
+# result of a call is unknown, the call is retried with the same COVEY_SCALING_ID and must
+# not start a second node.
 set -eu
 
-home=${COVEY_SCALING_HOME:?is to say where nodes have their directories}
+home=${COVEY_SCALING_HOME:?must be set to the parent directory for new nodes}
 first_port=${COVEY_SCALING_PORT:-7110}
 
 add() {
@@ -36,8 +36,8 @@ END
   echo "s$number" >"$home/done/$COVEY_SCALING_ID"
 }
 
-# A node that has handed over all that it had ends by itself. One that has never joined does
-# not, and COVEY_NODE is empty: it is known by the id that it was started with.
+# A decommissioned node exits automatically. A node that never joined must be stopped;
+# COVEY_NODE is then empty, so find the node by the ID of the request that started it.
 retired() {
   name=$COVEY_NODE
   started=$home/done/$COVEY_SCALING_ID
@@ -57,7 +57,7 @@ case $COVEY_SCALING in
 add) add ;;
 retired) retired ;;
 *)
-  echo "COVEY_SCALING is $COVEY_SCALING, neither add nor retired" >&2
+  echo "COVEY_SCALING must be add or retired, not $COVEY_SCALING" >&2
   exit 2
   ;;
 esac
