@@ -27,8 +27,8 @@ BENCH = str(BIN / "covey-bench")
 KEY_BYTES = 16
 PATIENCE_SECONDS = 1800
 
-BEGUN = re.compile(r"^(\S+) .*slot-mover copies \d+ slots", re.M)
-COPIED = re.compile(r"^(\S+) .*slot-mover has all of (\d+) slots: (\d+) records, (\d+) kB", re.M)
+BEGUN = re.compile(r"^(\S+) .*slot-mover: copying \d+ newly assigned slots", re.M)
+COPIED = re.compile(r"^(\S+) .*finished copying (\d+) slots: (\d+) records, (\d+) kB", re.M)
 
 
 def arguments() -> argparse.Namespace:
@@ -84,7 +84,7 @@ def wait_until_joined(joiner: Any) -> None:
     def is_up() -> bool:
         if joiner.ended_by_itself():
             raise AssertionError(f"{joiner.name} exited unexpectedly")
-        return f"is decided: member {joiner.name} is up" in joiner.log_text()
+        return bool(re.search(rf"epoch \S+: member {joiner.name} is up", joiner.log_text()))
 
     wait_until(is_up, PATIENCE_SECONDS, f"{joiner.name} has its slots")
 

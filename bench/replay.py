@@ -58,7 +58,7 @@ def write_hints(nodes: str, keys: int, size: int) -> None:
     )
 
 
-HANDED = re.compile(r"^(\S+) .*has handed over (\d+) hints for .* in (\d+) ms", re.M)
+HANDED = re.compile(r"^(\S+) .*hint-store: replayed (\d+) hints for .* in (\d+) ms", re.M)
 
 
 def rounds(cluster: Any, names: Iterable[str]) -> list[tuple[float, float, int]]:

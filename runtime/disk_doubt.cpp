@@ -15,9 +15,10 @@ namespace {
 void note(const std::string& path, const std::string& why) {
   storage::failure error;
   if (!storage::replace_file(path, why + "\n", error))
-    spdlog::error("node goes on, and will not know at its next start that its "
-                  "data directory lacks data: {}",
-                  error.text);
+    spdlog::error(
+      "node: cannot record that the data directory is incomplete; continuing, "
+      "but the next start will not know that data is missing: {}",
+      error.text);
 }
 
 } // namespace
@@ -30,10 +31,10 @@ void watch_disk(node_context& node, const std::string& directory,
     if (storage::file_exists(path)) {
       node.disk.lost = true;
       node.disk.doubted_since_us = node.wall_us();
-      spdlog::error("node answers no reads until it has all that the other "
-                    "homes of its slots have: {} says that its data directory "
-                    "may lack data",
-                    path);
+      spdlog::error(
+        "node: not serving reads until repair from the other replicas "
+        "completes: {} marks the data directory as possibly incomplete",
+        path);
     }
   node.hooks.on_disk_doubted = [doubt_path](const std::string& why) {
     note(doubt_path, why);
@@ -47,7 +48,8 @@ void watch_disk(node_context& node, const std::string& directory,
   node.hooks.on_disk_whole = [doubt_path, lost_path] {
     ::unlink(doubt_path.c_str());
     ::unlink(lost_path.c_str());
-    spdlog::info("node has all that the other homes have, and answers reads");
+    spdlog::info(
+      "node: repair from the other replicas is complete; serving reads again");
   };
 }
 

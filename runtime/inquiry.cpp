@@ -33,7 +33,7 @@ struct settings : system_config {
 
 std::string text_of(const caf::error& err) {
   if (err == caf::sec::request_timeout)
-    return "no answer in time";
+    return "the request timed out";
   if (err.context().match_elements<std::string>())
     return err.context().get_as<std::string>(0);
   return to_string(err);
@@ -78,8 +78,8 @@ std::future<Reply> inquiry::impl::ask(const node_address& to,
       if (gateway)
         self->request(gateway, patience, request).then(done, failed);
       else
-        failed(
-          caf::make_error(errc::unavailable, std::string{"it is starting"}));
+        failed(caf::make_error(errc::unavailable,
+                               std::string{"the node is still starting"}));
     };
     auto ask_portal = [=](const supervisor_actor& portal) {
       self->request(portal, answer_patience, gateway_atom::value)

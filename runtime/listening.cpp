@@ -12,11 +12,12 @@ storage::failure diagnose_port(const std::string& address, uint16_t port,
                                const char* address_setting,
                                const char* port_setting) {
   constexpr auto transient = storage::failure_kind::passing;
-  auto what = "cannot listen at " + address + ":" + std::to_string(port);
+  auto what = "cannot listen on " + address + ":" + std::to_string(port);
   if (auto why = network::why_unknown(address); !why.empty())
-    return {transient, what + ": the name " + address + " cannot be looked up ("
-                         + why + "): start again once it can, or change "
-                         + address_setting};
+    return {transient,
+            what + ": the host name " + address + " cannot be resolved (" + why
+              + "): restart the node once the name resolves, or change "
+              + address_setting};
   switch (network::listen_error(address, port)) {
     case EADDRINUSE:
       return what + ": the address is in use; stop the other process or change "
@@ -26,12 +27,13 @@ storage::failure diagnose_port(const std::string& address, uint16_t port,
              + port_setting;
     case EADDRNOTAVAIL:
       return {transient, what
-                           + ": no network interface has this address; start "
-                             "again once the network is up, or change "
+                           + ": no network interface has this address; restart "
+                             "the node once the network is up, or change "
                            + address_setting};
     default:
-      return {transient, what + ": start again; if it keeps failing, check "
-                           + address_setting + " and the limit of open files"};
+      return {transient, what
+                           + ": restart the node; if the error persists, check "
+                           + address_setting + " and the open file limit"};
   }
 }
 

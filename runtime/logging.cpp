@@ -61,7 +61,7 @@ spdlog::sink_ptr make_sink(const std::string& file) {
 std::string start_logging(log_level level, const std::string& file) {
   std::error_code ignored;
   if (!file.empty() && std::filesystem::is_directory(file, ignored))
-    return "log.file = \"" + file + "\" is a directory: name a file in it";
+    return "log.file = \"" + file + "\" is a directory: specify a file";
   try {
     auto sinks = std::make_shared<spdlog::sinks::dist_sink_mt>();
     sinks->add_sink(make_sink(file));
@@ -89,9 +89,11 @@ void reopen_log() {
     if (is_new)
       ::chmod(current.file.c_str(), current.mode);
     current.sinks->set_sinks({std::move(sink)});
-    spdlog::info("node: the log file was opened anew");
+    spdlog::info("node: reopened the log file");
   } catch (const std::exception& e) {
-    spdlog::error("node: the log file cannot be opened anew: {}", e.what());
+    spdlog::error(
+      "node: cannot reopen the log file; still writing to the old file: {}",
+      e.what());
   }
 }
 

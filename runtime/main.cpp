@@ -29,7 +29,7 @@
 #include <unistd.h>
 
 static_assert(covey::core::slot_count == 16384,
-              "what nodes store goes by their slots: see COVEY_SLOTS");
+              "the stored format depends on the slot count: see COVEY_SLOTS");
 
 namespace {
 
@@ -50,17 +50,16 @@ std::atomic<bool> disk_lost{false};
 std::atomic<bool> removed{false};
 
 [[noreturn]] void give_up(const std::string& why) {
-  spdlog::critical("node stops: {}", why);
+  spdlog::critical("node: exiting after a fatal error: {}", why);
   spdlog::default_logger()->flush();
   _exit(exit_crashed);
 }
 
 /// Without memory there is no log.
 [[noreturn]] void end_without_memory() {
-  std::fputs(
-    "coveyd: there is too little memory: free some, or raise the limits "
-    "of this process, and start again\n",
-    stderr);
+  std::fputs("coveyd: out of memory: free some memory or raise the process "
+             "limits, then restart the node\n",
+             stderr);
   _exit(exit_crashed);
 }
 
@@ -72,7 +71,8 @@ std::atomic<bool> removed{false};
       std::rethrow_exception(error);
   } catch (const std::system_error& error) {
     if (error.code() == std::errc::resource_unavailable_try_again)
-      give_up("it gets no more threads");
+      give_up("cannot create a thread; raise the process limits (ulimit -u, "
+              "ulimit -v)");
   } catch (...) {
   }
   std::abort();
@@ -120,7 +120,7 @@ bool wait_for(std::chrono::milliseconds time) {
   spdlog::default_logger()->flush();
   ::close_range(3, ~0U, CLOSE_RANGE_CLOEXEC);
   ::execv("/proc/self/exe", arguments);
-  give_up("it cannot start itself anew");
+  give_up("cannot re-execute coveyd; restart the node");
 }
 
 /// The exit code says whether starting again can help.
@@ -138,10 +138,11 @@ int end_or_come_back(const covey::runtime::node_config& config, failure error,
     return fail(error);
   auto found = error.text;
   if (!covey::runtime::finds_others(config))
-    return fail({failure_kind::passing,
-                 found
-                   + ": no other node answers; start again once some do, and "
-                     "they refill this one"});
+    return fail(
+      {failure_kind::passing,
+       found
+         + ": no other node is reachable; restart this node once other nodes "
+           "are up, so that it can be rebuilt from them"});
   if (covey::runtime::come_back(config, found, error))
     start_anew(arguments);
   return fail(error);
@@ -186,9 +187,10 @@ int run(covey::runtime::node_config config, char** arguments) {
   std::signal(SIGPIPE, SIG_IGN);
   auto files = covey::network::raise_descriptor_limit();
   if (files < min_descriptors)
-    return fail("this process may have " + std::to_string(files)
-                + " files open, and needs " + std::to_string(min_descriptors)
-                + " at the very least: raise the limit (ulimit -n)");
+    return fail("the open file limit is " + std::to_string(files)
+                + ", but coveyd needs at least "
+                + std::to_string(min_descriptors)
+                + ": raise the limit (ulimit -n)");
   auto loop = std::make_shared<covey::runtime::loop_monitor>();
   covey::runtime::systemd_watchdog watchdog{loop};
   failure error;
@@ -204,7 +206,7 @@ int run(covey::runtime::node_config config, char** arguments) {
                config.node.name, config.epoch.cluster, config.node.address,
                config.node.port, node->run());
   auto begins_anew = wait_for_end(config);
-  spdlog::info("node {} stops", config.node.name);
+  spdlog::info("node {} is shutting down", config.node.name);
   // Whoever asks this process and its group asks it twice, at once.
   const timespec moment{0, 100'000'000};
   while (sigtimedwait(&signals, nullptr, &moment) > 0) {
@@ -217,7 +219,8 @@ int run(covey::runtime::node_config config, char** arguments) {
   stop_within(std::move(node),
               config.limits.drain_timeout * 3 + std::chrono::seconds{10});
   spdlog::info("node {} has stopped{}", config.node.name,
-               clean ? "" : ", not cleanly: the next start recovers");
+               clean ? ""
+                     : ", but not cleanly: the next start will run recovery");
   if (begins_anew)
     start_anew(arguments);
   return 0;

@@ -68,9 +68,9 @@ next_step take_over(const storage::member_mark& mark, node_config& config,
   if (member.name != node.name || mark.epoch->cluster != config.epoch.cluster) {
     error = "data directory " + node.data_directory + ": it belongs to member "
             + member.name + " of cluster " + mark.epoch->cluster
-            + ", and this node is " + node.name + " of cluster "
+            + ", but this node is " + node.name + " of cluster "
             + config.epoch.cluster
-            + ": check the name and the data directory in its configuration";
+            + ": check cluster.name, node.name and node.data-directory";
     return next_step::fail;
   }
   if (listed(config))
@@ -121,7 +121,7 @@ next_step apply(const node_config& config, storage::member_mark& mark,
         mark.seed_hash = answer.seed_hash;
         if (!storage::write_member(config.node.data_directory, mark, error))
           return next_step::fail;
-        spdlog::info("node {} is a member of cluster {} since epoch {}.{}",
+        spdlog::info("node {} is a member of cluster {} as of epoch {}.{}",
                      config.node.name, config.epoch.cluster,
                      mark.epoch->id.generation, mark.epoch->id.number);
         return next_step::restart;
@@ -144,8 +144,7 @@ next_step apply(const node_config& config, storage::member_mark& mark,
         return next_step::fail;
       }
       if (told.size() < max_told && told.insert(answer.text).second)
-        spdlog::warn("node {} waits for a place in cluster {}, and asks again: "
-                     "{}",
+        spdlog::warn("node {} cannot join cluster {} yet and will retry: {}",
                      config.node.name, config.epoch.cluster, answer.text);
     }
     if (!wait(std::chrono::milliseconds{pauses.next(entropy())}))
@@ -162,12 +161,12 @@ next_step begin(const node_config& config, const interruptible_wait& wait,
   std::string elsewhere;
   auto met = listed(config) && asks && was_met_before(config, elsewhere);
   if (!elsewhere.empty() && !met) {
-    error = "cluster " + config.epoch.cluster + " has a member "
-            + config.node.name + " at " + elsewhere
-            + " already: if that was this node, and its data is gone, give "
-              "cluster.join and cluster.replaces instead of cluster.members; "
-              "if this is another cluster, correct the addresses in "
-              "cluster.members";
+    error
+      = "cluster " + config.epoch.cluster + " already has a member "
+        + config.node.name + " at " + elsewhere
+        + ": if that was this node and its data is lost, set cluster.join and "
+          "cluster.replaces instead of cluster.members; if this node belongs "
+          "to another cluster, correct the addresses in cluster.members";
     return next_step::fail;
   }
   if (listed(config) && !met) {
@@ -207,9 +206,9 @@ next_step identify(node_config& config, const interruptible_wait& wait,
     return take_over(*mark, config, error);
   if (!mark && !storage::is_unused(directory)) {
     error = "data directory " + directory
-            + " was made by another version or is damaged, and does not say "
-              "which member it belongs to: give cluster.members instead of "
-              "cluster.join, or name another directory";
+            + " has no member identity, because it is damaged or was created "
+              "by another version: set cluster.members instead of "
+              "cluster.join, or use a different directory";
     return next_step::fail;
   }
   if (!storage::create_directory(directory, error))
@@ -242,11 +241,12 @@ next_step settle(node_config& config, const interruptible_wait& wait,
     return error.empty() ? next_step::serve : next_step::fail;
   auto why = lost->substr(0, lost->find('\n'));
   if (!can_come_back(config)) {
-    error = "cluster " + config.epoch.cluster + " has more members than "
-            + config.node.name + ", and they know what its data directory "
-            + config.node.data_directory + " does not (" + why
-            + "): move that aside, and name some of them in cluster.join "
-              "instead of cluster.members";
+    error = "cluster " + config.epoch.cluster + " has other members besides "
+            + config.node.name + ", and the data directory "
+            + config.node.data_directory
+            + " is missing state that they have seen (" + why
+            + "): move the directory aside, and list some of those members in "
+              "cluster.join instead of setting cluster.members";
     return next_step::fail;
   }
   return come_back(config, why, error) ? next_step::restart : next_step::fail;
@@ -281,9 +281,9 @@ bool come_back(const node_config& config, const std::string& why,
   mark.epoch = config.epoch;
   if (!storage::write_member(directory, mark, error))
     return false;
-  spdlog::error("node {} has lost data, comes back as a new member and is "
-                "refilled by the others: {}; what it had is in {}: delete that "
-                "once all is well",
+  spdlog::error("node {} has lost data and is rejoining as a new member, to be "
+                "rebuilt from the other replicas: {}; the old data was moved "
+                "to {}: delete it once the cluster is healthy",
                 config.node.name, why, kept);
   return true;
 }

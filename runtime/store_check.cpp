@@ -131,7 +131,7 @@ void print(uint32_t shard, const findings& x) {
               static_cast<unsigned long long>(x.misplaced),
               static_cast<unsigned long long>(x.trees),
               static_cast<unsigned long long>(x.wrong_trees),
-              x.unreadable ? "; the disk does not give all of it" : "");
+              x.unreadable ? "; some data could not be read from disk" : "");
   std::fflush(stdout);
 }
 
@@ -199,7 +199,7 @@ int check_store(const node_config& config) {
   }
   int status = 0;
   if (child < 0 || ::waitpid(child, &status, 0) != child) {
-    std::perror("coveyd: cannot start a process to look at the store");
+    std::perror("coveyd: cannot start a process to verify the store");
     return 1;
   }
   if (WIFEXITED(status) && WEXITSTATUS(status) != exit_damaged)

@@ -28,9 +28,10 @@ epoch_ptr stored_epoch(storage::engine& engine, const node_config& config,
   }
   const auto& me = config.epoch.members[config.self];
   if (stored->cluster != config.epoch.cluster) {
-    error = "the data directory is of cluster " + stored->cluster
-            + ", and this node is of " + config.epoch.cluster
-            + ": check the name and the data directory in its configuration";
+    error = "the data directory belongs to cluster " + stored->cluster
+            + ", but this node is configured for cluster "
+            + config.epoch.cluster
+            + ": check cluster.name and node.data-directory";
     return nullptr;
   }
   auto index = stored->find_member(me.id);
@@ -38,13 +39,13 @@ epoch_ptr stored_epoch(storage::engine& engine, const node_config& config,
     if (is_replaced(*stored, me)) {
       error = {storage::failure_kind::damage,
                "member " + me.name
-                 + " has another id by now, and the data directory is of the "
-                   "one before"};
+                 + " has been replaced under a new ID, and the data directory "
+                   "belongs to the old ID"};
       return nullptr;
     }
-    error = "member " + me.name + " is not in the epoch of the data directory "
-            + "any more: it was removed from the cluster; to join again, name "
-              "another data directory and cluster.join";
+    error = "member " + me.name
+            + " was removed from the cluster: to rejoin, use an empty data "
+              "directory and set cluster.join";
     return nullptr;
   }
   return std::make_shared<const core::epoch>(std::move(*stored));
@@ -74,7 +75,8 @@ void note_epoch(const node_config& config, uint64_t seed_hash,
   storage::failure error;
   if (!storage::write_member(config.node.data_directory, {me, seed_hash, epoch},
                              error))
-    spdlog::warn("node goes on, though {}", error.text);
+    spdlog::warn("node: continuing without updating the member file: {}",
+                 error.text);
 }
 
 bool is_replaced(const core::epoch& epoch, const core::member& me) {

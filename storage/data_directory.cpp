@@ -86,8 +86,8 @@ failure read_inside(session& from, uint32_t shards, const core::uuid& member,
 
 failure other_owner(const core::uuid& found, const core::uuid& wanted) {
   return "it belongs to member " + core::to_string(found)
-         + ", and this node is " + core::to_string(wanted)
-         + ": check the name and the data directory in its configuration";
+         + ", but this node is " + core::to_string(wanted)
+         + ": check cluster.name, node.name and node.data-directory";
 }
 
 /// Why the engine may not be used with these marks outside; empty if it may.
@@ -102,10 +102,10 @@ failure compare(const std::optional<markers>& outside,
     };
     if (std::any_of(inside.sequences.begin(), inside.sequences.end(),
                     committed))
-      return {failure_kind::damage,
-              std::string{"the file "} + marker_file::name
-                + " is missing, so nobody can tell whether the store is "
-                  "complete"};
+      return {
+        failure_kind::damage,
+        std::string{"the file "} + marker_file::name
+          + " is missing, so the store cannot be checked for lost writes"};
     return {};
   }
   auto missing = [](const std::string& why) {
@@ -121,9 +121,10 @@ failure compare(const std::optional<markers>& outside,
                      + std::to_string(outside->flushed[shard])
                      + " were flushed");
   if (inside.owner->run < outside->run)
-    return missing("the store knows runs up to "
-                   + std::to_string(inside.owner->run) + ", run "
-                   + std::to_string(outside->run) + " was the last one");
+    return missing("the store's latest boot generation is "
+                   + std::to_string(inside.owner->run)
+                   + ", but boot generation " + std::to_string(outside->run)
+                   + " was started later");
   return {};
 }
 
@@ -238,7 +239,7 @@ struct data_directory::impl {
     if (!outside->write(marks, true))
       return {failure_kind::passing,
               std::string{"the file "} + marker_file::name
-                + " cannot be written: look at the disk, and start again"};
+                + " cannot be written: check the disk, then restart the node"};
     inside->disk_is_full();
     return {};
   }

@@ -30,7 +30,7 @@ directory_lock::acquire(const std::string& directory, failure& error) {
   }
   if (::flock(file, LOCK_EX | LOCK_NB) != 0) {
     if (errno == EWOULDBLOCK)
-      error = "it is in use by " + holder(path) + ": stop that first";
+      error = "it is in use by " + holder(path) + ": stop that process first";
     else
       error = refused("cannot lock " + path, errno);
     ::close(file);

@@ -11,33 +11,33 @@ failure judge(int code) {
   switch (code) {
     case EACCES:
     case EPERM:
-      return {
-        failure_kind::mend,
-        "give it to the user that runs this node, with all that is in it"};
+      return {failure_kind::mend, "make the user that runs coveyd the owner of "
+                                  "this path and its contents"};
     case EROFS:
-      return {failure_kind::mend, "look at the disk, and mount it writable"};
+      return {failure_kind::mend, "check the disk and remount it read-write"};
     case EMFILE:
       return {failure_kind::mend,
-              "raise the limit of open files for this process (ulimit -n)"};
+              "raise the open file limit for this process (ulimit -n)"};
     case EISDIR:
     case ENOTDIR:
     case ELOOP:
     case ENAMETOOLONG:
     case EEXIST:
     case EINVAL:
-      return {failure_kind::mend, "look at what has this name"};
+      return {failure_kind::mend,
+              "check that the path is valid and has the expected file type"};
     case ENOSPC:
     case EDQUOT:
-      return {failure_kind::passing, "free some space, and start again"};
+      return {failure_kind::passing,
+              "free some disk space, then restart the node"};
     case ENFILE:
     case ENOMEM:
     case EAGAIN:
-      return {failure_kind::passing,
-              "the machine or the limits of this process leave too little: "
-              "free some or raise them, and start again"};
+      return {failure_kind::passing, "free system resources or raise the "
+                                     "process limits, then restart the node"};
     default:
       return {failure_kind::passing,
-              "start again, and look at the disk if that does not help"};
+              "restart the node, and check the disk if the error persists"};
   }
 }
 
@@ -61,22 +61,22 @@ std::string advise(const failure& x) {
 }
 
 failure unreadable_row(const std::string& row) {
-  return {failure_kind::passing,
-          "the row " + row
-            + " of the store cannot be read: start again, and look at the disk "
-              "if that does not help"};
+  return {failure_kind::passing, "the system row " + row
+                                   + " cannot be read: restart the node, and "
+                                     "check the disk if the error persists"};
 }
 
 failure unknown_row(const std::string& row) {
   // Pages have checksums: it was written so.
-  return {failure_kind::mend, "the row " + row
-                                + " of the store is not of this version: start "
-                                  "the coveyd that wrote it"};
+  return {
+    failure_kind::mend,
+    "the system row " + row
+      + " has an unsupported format: run the coveyd version that wrote it"};
 }
 
 failure unwritable_store() {
   return {failure_kind::passing,
-          "the store refuses to be written: look at the disk, and start again"};
+          "cannot write to the store: check the disk, then restart the node"};
 }
 
 failure refused(const std::string& what, int code, const std::string& reason) {

@@ -39,9 +39,9 @@ struct failure {
 
 /// What to do about damage that the node cannot mend by itself.
 inline constexpr const char* refill_advice
-  = "if the other homes have its data, move the directory aside and start "
-    "again, so that they refill this node; if not, keep it, for it may be the "
-    "only copy";
+  = "if other replicas have this node's data, move the data directory aside "
+    "and restart the node to rebuild it from them; otherwise keep the "
+    "directory, because it may be the only copy";
 
 /// The text, with the advice that damage needs.
 std::string advise(const failure& x);

@@ -53,7 +53,7 @@ bool create_directory(const std::string& path, failure& error) {
   }
   struct stat info {};
   if (::stat(path.c_str(), &info) != 0 || !S_ISDIR(info.st_mode)) {
-    error = path + " is not a directory: name another one";
+    error = path + " is not a directory: choose a different path";
     return false;
   }
   return true;

@@ -48,11 +48,11 @@ std::string changed(const std::string& name, const std::string& stored,
   line += name;
   line += " is stored with replication ";
   line += stored;
-  line += ", the configuration says ";
+  line += ", but the configuration specifies ";
   line += configured;
-  line
-    += ": its records would not be found; put the old value back, and change "
-       "it with 'covey keyspace alter' while the cluster runs";
+  line += ", which would make existing records unreachable: restore the old "
+          "value, then change it with 'covey keyspace alter' on the running "
+          "cluster";
   return line;
 }
 

@@ -105,12 +105,13 @@ std::optional<marker_file> marker_file::open(const std::string& directory,
   }
   if (!result->newest) {
     if (is_newer(*bytes))
-      error = result->path + " is of a newer version: start that coveyd";
+      error = result->path
+              + " was written by a newer version of coveyd: run that version";
     else
-      error = {failure_kind::damage,
-               result->path
-                 + " is damaged in both copies, so nobody can tell whether "
-                   "the store is complete"};
+      error
+        = {failure_kind::damage, result->path
+                                   + " is damaged in both copies, so the store "
+                                     "cannot be checked for lost writes"};
     return std::nullopt;
   }
   result->file = ::open(result->path.c_str(), O_RDWR | O_CLOEXEC);

@@ -61,9 +61,9 @@ std::optional<member_mark> read_member(const std::string& directory,
   auto result = decode_member(*bytes);
   if (!result)
     error = path
-            + " is damaged or of a newer version, which says nothing of the "
-              "rest: if the members are still those of cluster.members, move "
-              "this file away; else "
+            + " is damaged or was written by a newer version; the store itself "
+              "may be intact. If cluster.members still lists the current "
+              "members, move this file away. If the members have changed: "
             + refill_advice;
   return result;
 }

@@ -80,8 +80,8 @@ std::string set_aside(const std::string& directory, uint64_t now_s,
   }
   if (empty_into(plain, within(now_s), code))
     return within(now_s).string();
-  error
-    = refused("cannot move what is in " + directory + " away", code.value());
+  error = refused("cannot move the contents of " + directory + " aside",
+                  code.value());
   return {};
 }
 

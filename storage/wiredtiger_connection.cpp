@@ -52,7 +52,7 @@ int open_or_die(const std::string& directory, WT_EVENT_HANDLER* handler,
           && end == std::chrono::steady_clock::time_point::max())
         end = now + give_up_limit;
       if (now >= end)
-        owner.die("cannot be opened and does not give up: "
+        owner.die("cannot be opened, and WiredTiger hangs after a panic: "
                   + owner.reason(WT_PANIC));
       wake.wait_for(lock, std::chrono::seconds{1});
     }
@@ -101,11 +101,12 @@ uint64_t enough_to_start(const wiredtiger_options& options) {
 
 failure no_room_to_start(const std::string& what, uint64_t free,
                          uint64_t enough) {
-  return {failure_kind::passing,
-          what + ": its disk has no room to bring back what was written last. "
-            + std::to_string(free >> 20) + " MB were free, "
-            + std::to_string((enough >> 20) + 1)
-            + " MB are certainly enough: free some space, and start again"};
+  return {
+    failure_kind::passing,
+    what + ": not enough disk space to recover the latest writes. "
+      + std::to_string(free >> 20) + " MB were free, "
+      + std::to_string((enough >> 20) + 1)
+      + " MB are sufficient: free some disk space, then restart the node"};
 }
 
 } // namespace
@@ -187,7 +188,7 @@ status wiredtiger_connection::translate(int code) {
 
 void wiredtiger_connection::die(const std::string& what) {
   log("the store in " + options_.directory + " " + what
-        + "; this process ends now, before it acknowledges anything",
+        + "; exiting immediately so that no further writes are acknowledged",
       true);
   ::_exit(panic_exit_code);
 }
@@ -217,11 +218,13 @@ failure wiredtiger_connection::explain(const std::string& what,
   if (proves_damage(code, why))
     return {failure_kind::damage, found};
   if (why.find("unsupported WiredTiger file version") != std::string::npos)
-    return found + ": start the coveyd that wrote it";
+    return found + ": run the coveyd version that wrote it";
   if (code == EBUSY)
-    return found + ": another process has it, stop that first";
+    return found
+           + ": the store is in use by another process; stop that process "
+             "first";
   if (code == EINVAL)
-    return found + ": change that in [storage], the data is as it was";
+    return found + ": correct the [storage] settings; the data is unchanged";
   return refused(what, code, why);
 }
 

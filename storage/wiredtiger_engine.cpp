@@ -115,11 +115,12 @@ public:
     auto free = free_bytes(options_.directory);
     auto full = free && !has_room(*free);
     if (connection_->disk_full.exchange(full) != full)
-      connection_->log(full ? "the disk of " + options_.directory
-                                + " is full: writes are refused"
-                            : "the disk of " + options_.directory
-                                + " has room again: writes are accepted",
-                       full);
+      connection_->log(
+        full ? "the disk of " + options_.directory
+                 + " is full: writes are rejected until space is freed"
+             : "the disk of " + options_.directory
+                 + " has free space again: writes are accepted",
+        full);
     return full;
   }
 

@@ -41,9 +41,8 @@ bool check_layout(const wiredtiger_options& options, const std::string& path,
   std::getline(in, title);
   if (title != layout_title
       && title.compare(0, layout_name.size(), layout_name) == 0) {
-    error
-      = path + " says \"" + title
-        + "\", which is not of this version: start the coveyd that wrote it";
+    error = path + " specifies the unsupported format \"" + title
+            + "\": run the coveyd version that wrote it";
     return false;
   }
   for (const auto& [knob, value] : fixed_knobs(options)) {
@@ -51,8 +50,8 @@ bool check_layout(const wiredtiger_options& options, const std::string& path,
     std::string created;
     if (title != layout_title || !(in >> name >> created) || name != knob) {
       error = path
-              + " is damaged: write into it what the store was created "
-                "with, as docs/internals/format/keys.md shows";
+              + " is damaged: recreate it with the store's original settings, "
+                "as described in docs/internals/format/keys.md";
       return false;
     }
     if (created != value) {
@@ -103,13 +102,12 @@ bool has_room(const wiredtiger_options& options, failure& error) {
   auto needed_mb = options.min_free_mb / 8;
   auto free = free_bytes(options.directory);
   if (free && *free >> 20 < needed_mb) {
-    error
-      = {failure_kind::passing,
-         "the disk of " + options.directory
-           + " is too full to start: " + std::to_string(*free >> 20)
-           + " MB are free, " + std::to_string(needed_mb)
-           + " MB are needed (an eighth of storage.min-free-mb): free some, "
-             "and start again"};
+    error = {failure_kind::passing,
+             "the disk of " + options.directory
+               + " is too full to start: " + std::to_string(*free >> 20)
+               + " MB are free, " + std::to_string(needed_mb)
+               + " MB are needed (an eighth of storage.min-free-mb): free some "
+                 "disk space, then restart the node"};
     return false;
   }
   return true;
@@ -121,7 +119,7 @@ failure other_layout(const wiredtiger_options& options, const std::string& knob,
                      const std::string& value, const std::string& created) {
   return knob + " is " + value + ", but the store in " + options.directory
          + " was created with " + created + ": set " + knob + " to " + created
-         + ", or name another data directory";
+         + ", or use a different data directory";
 }
 
 std::optional<store_state> prepare_store(const wiredtiger_options& options,
@@ -143,8 +141,8 @@ std::optional<store_state> prepare_store(const wiredtiger_options& options,
     return std::nullopt;
   } else if (file_exists(directory + "/WiredTiger")) {
     error = directory
-            + " holds a WiredTiger database that is not covey's: "
-              "choose another directory";
+            + " contains a WiredTiger database that covey did not create: use "
+              "a different directory";
     return std::nullopt;
   } else if (!replace_file(layout_path, layout_text(options), error)) {
     return std::nullopt;

@@ -42,7 +42,8 @@ void epoch_keeper_state::load() {
   auto failed = [this](const caf::error&) {
     asking_rows_ = false;
     retry_at_ms_ = now_ms() + config.retry_ms;
-    node->log->warn("epoch-keeper cannot read its rows, and tries again");
+    node->log->warn(
+      "epoch-keeper: cannot read the stored cluster configuration; retrying");
   };
   self
     ->request(rows, row_timeout,
@@ -67,8 +68,9 @@ void epoch_keeper_state::loaded(const kept_rows& found) {
         continue;
       }
       if (!stored) {
-        node->log->error("epoch-keeper has no vote and decides nothing: what "
-                         "it voted is damaged on disk");
+        node->log->error(
+          "epoch-keeper: this node cannot vote on cluster changes because its "
+          "stored vote is damaged; replace the node");
         return;
       }
       vote = std::move(*stored);
@@ -78,14 +80,16 @@ void epoch_keeper_state::loaded(const kept_rows& found) {
     if (!stored || stored->cluster != newest->cluster
         || stored->members.size() <= node->self
         || stored->members[node->self].id != node->me().id) {
-      node->log->error("epoch-keeper has no vote and decides nothing: the "
-                       "epoch on disk is damaged, or not of {} in cluster {}",
-                       node->me().name, newest->cluster);
+      node->log->error(
+        "epoch-keeper: this node cannot vote on cluster changes because the "
+        "stored epoch is damaged or does not belong to {} in cluster {}; check "
+        "node.data-directory, or replace the node",
+        node->me().name, newest->cluster);
       return;
     }
     if (!core::continues(*newest, *stored) && stored->id != newest->id)
-      node->log->warn("epoch-keeper goes by epoch {} on disk: the members that "
-                      "the configuration lists are others",
+      node->log->warn("epoch-keeper: using stored epoch {}, whose members "
+                      "differ from cluster.members",
                       text_of(stored->id));
     newest = std::make_shared<const core::epoch>(std::move(*stored));
   }
@@ -93,7 +97,7 @@ void epoch_keeper_state::loaded(const kept_rows& found) {
   acceptor_ = core::acceptor{next_id(), vote};
   if (acceptor_.state().accepted)
     open_since_ms_ = now_ms();
-  node->log->debug("epoch-keeper starts with epoch {}", text_of(newest->id));
+  node->log->debug("epoch-keeper: starting at epoch {}", text_of(newest->id));
   node->worker.counters.epoch_generation = newest->id.generation;
   node->worker.counters.epoch_number = newest->id.number;
   for (const auto& sink : sinks)
@@ -120,7 +124,7 @@ void epoch_keeper_state::save_decided() {
     asking_save_ = false;
     retry_at_ms_ = now_ms() + config.retry_ms;
     if (!saved)
-      node->log->warn("epoch-keeper cannot save epoch {}, and tries again",
+      node->log->warn("epoch-keeper: cannot save epoch {}; retrying",
                       text_of(what->id));
     else if (what == saving_)
       adopt();
@@ -143,7 +147,7 @@ void epoch_keeper_state::adopt() {
   node->cluster.replace_history(std::move(saving_history_));
   node->worker.counters.epoch_generation = newest->id.generation;
   node->worker.counters.epoch_number = newest->id.number;
-  node->log->info("epoch-keeper: epoch {} is decided: {}", text_of(newest->id),
+  node->log->info("epoch-keeper: committed epoch {}: {}", text_of(newest->id),
                   core::difference(*before, *newest));
   // Who got it decided tells all; the others hear of it from word to word.
   auto ours = (proposer_ && proposer_->decided()) || attempt_;
@@ -213,9 +217,9 @@ void epoch_keeper_state::take(const gossip_frame& in) {
     on_word(in.peer, *word);
   }
   if (!sound)
-    node->log->warn("epoch-keeper drops a malformed message of {} bytes from "
-                    "{}",
-                    in.message.size(), newest->members[in.peer].name);
+    node->log->warn(
+      "epoch-keeper: dropped a malformed message of {} bytes from {}",
+      in.message.size(), newest->members[in.peer].name);
   pump();
 }
 
@@ -241,8 +245,8 @@ epoch_keeper_state::successor(std::string_view bytes, const char* whose) const {
     return result;
   if (result && (is_left_out(*result) || has_forgotten(*result)))
     return std::nullopt;
-  node->log->error("epoch-keeper refuses an epoch of {}: it is malformed, or "
-                   "does not follow epoch {}",
+  node->log->error("epoch-keeper: rejected an epoch from {}: it is malformed "
+                   "or is not a valid successor of epoch {}",
                    whose, text_of(newest->id));
   return std::nullopt;
 }

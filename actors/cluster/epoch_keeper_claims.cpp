@@ -16,9 +16,9 @@ constexpr uint64_t repeat_ms = 500;
 
 void epoch_keeper_state::begin_generation(epoch_proposal& what, promise done) {
   if (attempt_ || saving_) {
-    done.deliver(epoch_failure(errc::unavailable,
-                               "another epoch is being decided; "
-                               "try again"));
+    done.deliver(
+      epoch_failure(errc::unavailable,
+                    "another cluster change is being committed; try again"));
     return;
   }
   claim(std::move(what.change), std::move(done), what.deadline_us, 0);
@@ -61,9 +61,10 @@ std::string epoch_keeper_state::unreachable(const core::epoch& made) const {
   }
   if (names.empty())
     return {};
-  return "members that are to go on cannot be reached, or have lost their "
-         "data: "
-         + names + "; start them, or name them, too, if they are gone for good";
+  return "some remaining members are unreachable or have lost their data: "
+         + names
+         + "; start them, or include them in the removal if they are "
+           "permanently lost";
 }
 
 void epoch_keeper_state::send_claims() {
@@ -122,7 +123,7 @@ void epoch_keeper_state::promise_generation(core::member_index from,
     end_attempt(
       epoch_failure(errc::change_refused,
                     newest->members[from].name
-                      + " begins a generation at the same time: look at "
+                      + " is running a forced removal at the same time: check "
                         "'covey members' before you try again"));
   core::generation_claim::answer answer;
   if (may_vote() && !saving_) {
@@ -130,20 +131,21 @@ void epoch_keeper_state::promise_generation(core::member_index from,
       return m < links_.size() && links_[m] != nullptr;
     });
   } else {
-    answer.message = {core::paxos_verb::declined,
-                      in.instance,
-                      in.number,
-                      {},
-                      saving_ ? "another epoch was just decided; try again"
-                              : "it has lost its data, and has no vote; stop "
-                                "it, and name it, too"};
+    answer.message
+      = {core::paxos_verb::declined,
+         in.instance,
+         in.number,
+         {},
+         saving_ ? "another cluster change was just committed; try again"
+                 : "the node has lost its data and cannot vote; stop it and "
+                   "include it in the removal"};
   }
   if (!answer.save) {
     send(from, answer.message);
     return;
   }
-  node->log->warn("epoch-keeper: {} begins generation {}: this node takes part "
-                  "in no earlier one",
+  node->log->warn("epoch-keeper: {} is starting generation {} for a forced "
+                  "removal; this node no longer votes in earlier generations",
                   newest->members[from].name, in.instance.generation);
   told_of_claim_ = false;
   next_question_ms_ = now_ms() + config.word_ms;
@@ -162,8 +164,8 @@ void epoch_keeper_state::promise_generation(core::member_index from,
 void epoch_keeper_state::withdraw_claim(const core::ballot& number) {
   if (!claim_.withdraw(number))
     return;
-  node->log->info("epoch-keeper: no generation was begun; this node goes on in "
-                  "its own");
+  node->log->info("epoch-keeper: the forced removal was aborted; staying in "
+                  "the current generation");
   // If this is lost with a crash, it is asked for again.
   self
     ->request(rows, row_timeout,
@@ -201,10 +203,9 @@ void epoch_keeper_state::settle_attempt() {
   if (!attempt_)
     return;
   if (newest->id != attempt_->claimant.made().id) {
-    end_attempt(
-      epoch_failure(errc::change_refused,
-                    "another epoch was decided meanwhile: look at 'covey "
-                    "members', and try again"));
+    end_attempt(epoch_failure(errc::change_refused,
+                              "another cluster change was committed in the "
+                              "meantime: check 'covey members' and try again"));
     return;
   }
   epoch_outcome out;
@@ -221,8 +222,8 @@ void epoch_keeper_state::tick_claims() {
   if (attempt_ && !saving_) {
     if (attempt_->deadline_us < node->wall_us())
       end_attempt(epoch_failure(
-        errc::unavailable, "not all members that are to go on have answered in "
-                           "time; nothing was changed"));
+        errc::unavailable,
+        "some remaining members did not respond in time; nothing was changed"));
     else if (now >= attempt_->next_ms)
       send_claims();
   }
@@ -234,9 +235,9 @@ void epoch_keeper_state::tick_claims() {
   if (!who)
     return;
   if (*who != node->self && !std::exchange(told_of_claim_, true))
-    node->log->warn("epoch-keeper waits for {} to say whether generation {} "
-                    "has begun; if it is gone for good, use 'covey remove "
-                    "--force' again, without it",
+    node->log->warn("epoch-keeper: waiting for {} to confirm whether "
+                    "generation {} has started; if that node is permanently "
+                    "lost, run 'covey remove --force' again and remove it too",
                     newest->members[*who].name, held.instance.generation);
   send(*who, {core::paxos_verb::unsure, held.instance, held.promised, {}, {}});
 }
@@ -257,9 +258,10 @@ bool epoch_keeper_state::has_forgotten(const core::epoch& next) const {
     });
   if (mine == known.end() || theirs == next.members.end())
     return false;
-  auto why = "it knows epoch " + std::to_string(newest->id.number)
-             + " only, and has known a later one: the place of " + mine->name
-             + " is another member's by now";
+  auto why = "the data directory has reverted to epoch "
+             + std::to_string(newest->id.number)
+             + " from a later epoch: the member index of " + mine->name
+             + " now belongs to another member";
   node->doubt_disk(std::nullopt, why);
   if (node->hooks.on_disk_lost)
     node->hooks.on_disk_lost(why);
@@ -275,9 +277,10 @@ bool epoch_keeper_state::is_left_out(const core::epoch& next) const {
   if (next.cluster != newest->cluster || (!forced && !reused)
       || (me && next.members[*me].state != core::member_state::removed))
     return false;
-  node->log->warn("epoch-keeper: epoch {}.{} has begun without {}, which ends: "
-                  "what was written here since is not part of it",
-                  next.id.generation, next.id.number, node->me().name);
+  node->log->warn(
+    "epoch-keeper: epoch {}.{} excludes {}, so this node is shutting down; "
+    "writes that it accepted after its removal are not in the cluster",
+    next.id.generation, next.id.number, node->me().name);
   if (node->hooks.on_removed)
     node->hooks.on_removed();
   return true;

@@ -67,7 +67,8 @@ void epoch_keeper_state::on_paxos(core::member_index from,
     return;
   }
   const auto& voter = newest->members[from];
-  if (!proposer_ || (!in.value.empty() && !successor(in.value, "a promise")))
+  if (!proposer_
+      || (!in.value.empty() && !successor(in.value, "a Paxos promise")))
     return;
   proposer_->receive(voter.id, in, now_ms());
 }
@@ -129,7 +130,7 @@ void epoch_keeper_state::pump() {
         send(*to, *out);
   if (!proposer_->decided() || saving_)
     return;
-  if (auto next = successor(*proposer_->decided(), "our own round"))
+  if (auto next = successor(*proposer_->decided(), "this node's Paxos round"))
     decided(std::move(*next));
 }
 
@@ -141,8 +142,9 @@ epoch_keeper_state::promise epoch_keeper_state::propose(epoch_proposal& what) {
     return done;
   }
   if (queue_.size() >= config.max_waiting) {
-    done.deliver(epoch_failure(errc::overloaded,
-                               "as many changes of the epoch wait as may"));
+    done.deliver(
+      epoch_failure(errc::overloaded,
+                    "too many cluster changes are queued; try again later"));
     return done;
   }
   auto made = core::make_next(*newest, what.change);
@@ -189,10 +191,12 @@ void epoch_keeper_state::work_queue() {
       = x.offered && x.before && x.before->id.number + 1 != newest->id.number;
     auto made = core::make_next(*newest, x.what.change);
     if (!made.next) {
-      answer_front(unknown
-                     ? epoch_failure(errc::timed_out,
-                                     "it may have been made: now " + made.error)
-                     : epoch_failure(errc::change_refused, made.error));
+      answer_front(
+        unknown ? epoch_failure(
+          errc::timed_out,
+          "the change may have been applied already; retrying it failed: "
+            + made.error)
+                : epoch_failure(errc::change_refused, made.error));
       continue;
     }
     auto majority = voters().size() / 2 + 1;
@@ -200,7 +204,7 @@ void epoch_keeper_state::work_queue() {
       answer_front(epoch_failure(errc::unavailable,
                                  std::to_string(reachable_voters()) + " of "
                                    + std::to_string(voters().size())
-                                   + " members that vote can be reached, "
+                                   + " voting members are reachable, but "
                                    + std::to_string(majority) + " are needed"));
       continue;
     }
@@ -208,7 +212,9 @@ void epoch_keeper_state::work_queue() {
     x.bytes = core::encode(*made.next);
     x.offered = false;
     if (x.bytes.size() > core::max_epoch_bytes) {
-      answer_front(epoch_failure(errc::change_refused, "the epoch is full"));
+      answer_front(epoch_failure(
+        errc::change_refused,
+        "the cluster configuration would exceed its maximum size"));
       continue;
     }
     current_proposer().propose(x.bytes, now_ms());
@@ -235,13 +241,12 @@ void epoch_keeper_state::expire_proposals() {
       proposer_->propose({}, now_ms());
     i->done.deliver(
       i->offered
-        ? epoch_failure(
-          errc::timed_out,
-          "not enough members have voted in time; the change may be "
-          "made yet")
-        : epoch_failure(errc::unavailable,
-                        "not enough members have voted in time; nothing was "
-                        "changed"));
+        ? epoch_failure(errc::timed_out,
+                        "timed out waiting for a majority of votes; the change "
+                        "may still be applied")
+        : epoch_failure(
+          errc::unavailable,
+          "timed out waiting for a majority of votes; nothing was changed"));
     i = queue_.erase(i);
   }
 }

@@ -211,7 +211,7 @@ void gossiper_state::take(const gossip_frame& in) {
       membership->answered(in.peer, *answer, now_ms());
   }
   if (!sound)
-    node->log->warn("gossiper drops a malformed message of {} bytes from {}",
+    node->log->warn("gossiper: dropped a malformed message of {} bytes from {}",
                     in.message.size(), view->at(in.peer).name);
 }
 

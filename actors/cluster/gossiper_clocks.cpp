@@ -30,14 +30,15 @@ void gossiper_state::log_clock(core::member_index m, int64_t ahead_us) const {
   const auto* side = ahead_us > 0 ? "ahead of" : "behind";
   const auto& member = view->at(m).name;
   if (!clocks_off[m])
-    node->log->info("gossiper: the clock of {} is right again", member);
+    node->log->info("gossiper: the clock of {} is back in sync", member);
   else if (m == node->self)
-    node->log->warn("gossiper: the clock of this machine is {} s {} those of "
-                    "the other nodes: the node goes by theirs, set it right",
-                    seconds, side);
+    node->log->warn(
+      "gossiper: the clock of this machine is {} s {} the other nodes; using "
+      "their time until you correct the system clock",
+      seconds, side);
   else
-    node->log->warn("gossiper: the clock of {} is {} s {} ours", member,
-                    seconds, side);
+    node->log->warn("gossiper: the clock of {} is {} s {} this node's clock",
+                    member, seconds, side);
 }
 
 } // namespace covey

@@ -16,11 +16,12 @@ void gossiper_state::log_health(core::member_index m) const {
   const auto& now = membership->view().members[m];
   const auto& peer = view->at(m).name;
   if (now.state == core::health::up)
-    node->log->info("gossiper: {} is up, run {}", peer, now.run);
+    node->log->info("gossiper: {} is up, boot generation {}", peer, now.run);
   else
-    node->log->warn("gossiper: {} is {}, run {}: not heard by {}", peer,
-                    now.state == core::health::down ? "down" : "suspect",
-                    now.run, names_of(now.accusers));
+    node->log->warn(
+      "gossiper: {} is {}, boot generation {}: reported unreachable by {}",
+      peer, now.state == core::health::down ? "down" : "suspect", now.run,
+      names_of(now.accusers));
 }
 
 void gossiper_state::log_changes() const {
@@ -30,11 +31,11 @@ void gossiper_state::log_changes() const {
     const auto& member = view->at(static_cast<core::member_index>(i));
     if (now.stalled != published.members[i].stalled)
       node->log->warn("gossiper: the disk of {} {}", member.name,
-                      now.stalled ? "does not keep up" : "keeps up again");
+                      now.stalled ? "has stalled" : "is no longer stalled");
     if (now.disk_full != published.members[i].disk_full)
       node->log->warn("gossiper: the disk of {} {}", member.name,
-                      now.disk_full ? "is full: it refuses writes"
-                                    : "has room again");
+                      now.disk_full ? "is full: that node is rejecting writes"
+                                    : "has free space again");
     if (now.state != published.members[i].state
         && member.data_centre == node->me().data_centre)
       log_health(static_cast<core::member_index>(i));
@@ -48,10 +49,10 @@ void gossiper_state::log_far_changes() {
     if (x.data_centre.empty())
       log_health(x.members.front());
     else if (x.up)
-      node->log->info("gossiper: data centre {} can be reached again: {}",
+      node->log->info("gossiper: data centre {} is reachable again: {}",
                       x.data_centre, names_of(x.members));
     else
-      node->log->warn("gossiper: data centre {} cannot be reached: {}",
+      node->log->warn("gossiper: data centre {} is unreachable: {}",
                       x.data_centre, names_of(x.members));
   }
 }

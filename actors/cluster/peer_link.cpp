@@ -99,8 +99,8 @@ void peer_link_state::fit(replica_answer& answer) {
   ++node->worker.counters.peer_answers_refused;
   answer
     = refusal(answer.id, errc::overloaded,
-              node->me().name + " has as many bytes of answers on the way to "
-                + peer().name + " as it may");
+              node->me().name + " has too many response bytes in flight to "
+                + peer().name + "; try again later");
 }
 
 void peer_link_state::answer_all(client_answers& answers) {

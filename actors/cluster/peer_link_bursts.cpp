@@ -24,7 +24,7 @@ void peer_link_state::burst(uint64_t in_session, uint64_t taken,
     if (auto plain = unpack(bytes))
       take_burst(*plain);
     else
-      go_down("a burst is damaged");
+      go_down("received a corrupt compressed batch");
   } else {
     take_burst(bytes);
   }
@@ -38,7 +38,7 @@ void peer_link_state::take_burst(const std::string& bytes) {
   while (frames.next(kind, message))
     take_frame(static_cast<uint8_t>(kind), message);
   if (!frames.ok())
-    node->log->warn("peer-link drops the rest of a malformed burst from {}",
+    node->log->warn("peer-link: dropped the rest of a malformed batch from {}",
                     peer().name);
   flush_when_idle(self, armed, [this] {
     flush();
@@ -201,7 +201,8 @@ void peer_link_state::charge(replica_answer& answer) {
   ++node->worker.counters.answers_refused;
   answer = refusal(answer.id, errc::overloaded,
                    node->me().name
-                     + " has as many bytes of answers in memory as it may");
+                     + " has reached its memory limit for responses "
+                       "(limits.answers-mb); try again later");
 }
 
 void peer_link_state::close(uint64_t correlation, replica_answer answer) {

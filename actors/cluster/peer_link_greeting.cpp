@@ -70,13 +70,14 @@ void peer_link_state::greet(const supervisor_actor& portal) {
 
 std::string peer_link_state::check_identity(const wire::PeerHello& in) const {
   if (in.cluster() != view->epoch().cluster)
-    return "it is of cluster " + in.cluster() + ", we are of "
-           + view->epoch().cluster;
+    return "the connecting node belongs to cluster " + in.cluster()
+           + ", not to cluster " + view->epoch().cluster;
   core::uuid member{in.member_high(), in.member_low()};
   if (in.node() != peer().name || member != peer().id)
-    return "it is another member than the configuration says";
+    return "the connecting node's name or ID does not match the cluster "
+           "configuration";
   if (peer().state == core::member_state::removed)
-    return "it was removed from the cluster";
+    return "the connecting node was removed from the cluster";
   return check_epoch(in);
 }
 
@@ -91,14 +92,15 @@ std::string peer_link_state::check_epoch(const wire::PeerHello& in) const {
     auto same = in.epoch_hash() == hash || in.epoch_hash() == configured
                 || (!told.epochs.empty() && told.epochs.back().hash == hash);
     return same ? std::string{}
-                : "its members or keyspaces differ from ours: compare the "
-                  "configurations";
+                : "the two nodes have different members or keyspaces: compare "
+                  "the configurations";
   }
   // One that tells of its epochs is known by them.
   if (in.history().empty() && in.seed_hash() != node->seed_hash
       && theirs.generation != ours.generation)
-    return "it is of generation " + std::to_string(theirs.generation)
-           + " and was configured otherwise, we are of "
+    return "the two nodes have different initial configurations and are in "
+           "generations "
+           + std::to_string(theirs.generation) + " and "
            + std::to_string(ours.generation);
   return {};
 }
@@ -106,13 +108,15 @@ std::string peer_link_state::check_epoch(const wire::PeerHello& in) const {
 std::string peer_link_state::check_process(uint32_t protocol,
                                            uint64_t run) const {
   if (protocol != peer_protocol)
-    return "it speaks protocol " + std::to_string(protocol) + ", we speak "
-           + std::to_string(peer_protocol)
+    return "peer protocol version " + std::to_string(protocol)
+           + " is incompatible with version " + std::to_string(peer_protocol)
            + ": run the same version of coveyd on all nodes";
   if (run < node->cluster.peers[config.peer].run)
-    return "it is older than the run that we have met";
+    return "the boot generation in the handshake is older than one already "
+           "seen for that member";
   if (!core::is_plausible_run(run))
-    return "its run " + std::to_string(run) + " is damaged";
+    return "boot generation " + std::to_string(run)
+           + " in the handshake is invalid";
   return {};
 }
 
@@ -126,22 +130,24 @@ void peer_link_state::compare_memories(const Message& in) {
     node->hooks.on_run_met(node->me().id, in.known_run());
   std::string why;
   if (node->has_forgotten(in.known_run()))
-    why = peer().name + " has met run " + std::to_string(in.known_run())
-          + " of this node, its disk remembers run "
+    why = peer().name + " has seen boot generation "
+          + std::to_string(in.known_run())
+          + " of this node, but the data directory records boot generation "
           + std::to_string(node->previous_run);
   else if (in.known_written_run() != 0 && in.known_written_run() != node->run
            && in.known_written() > node->written_before)
-    why = peer().name + " has met this node with "
+    why = peer().name + " has seen this node with "
           + std::to_string(in.known_written())
-          + " writes on its disk, which had "
-          + std::to_string(node->written_before) + " at the start";
+          + " writes on disk, but the data directory had only "
+          + std::to_string(node->written_before) + " at start-up";
   if (why.empty())
     return;
   // Its counters would give dots that exist already.
-  node->log->error("peer-link: {}: the data directory is empty or an old copy; "
-                   "this node answers no reads until it has what the others "
-                   "have, and starts new incarnations",
-                   why);
+  node->log->error(
+    "peer-link: {}: the data directory is empty or an old copy; this node is "
+    "switching to new writer IDs (incarnations) and will not serve reads until "
+    "it is repaired from the other replicas",
+    why);
   node->doubt_disk(config.peer, why);
   for (const auto& shard : with.shards)
     self->send(shard, renew_atom::value);
@@ -158,7 +164,8 @@ void peer_link_state::hello(const wire::PeerHello& in) {
   if (why.empty())
     why = check_process(in.protocol(), in.run());
   if (!why.empty()) {
-    node->log->error("peer-link refuses {}: {}", peer().name, why);
+    node->log->error("peer-link: rejected a connection from {}: {}",
+                     peer().name, why);
     out.set_code(static_cast<uint32_t>(errc::wrong_cluster));
     out.set_text(why);
     self->send(from, std::move(out));
@@ -167,7 +174,7 @@ void peer_link_state::hello(const wire::PeerHello& in) {
   if (view->id() < core::epoch_id{in.epoch_generation(), in.epoch_number()})
     ++node->cluster.epochs_missed;
   if (phase_ == phase::up)
-    go_down("it greets anew");
+    go_down("the peer started a new session");
   self->send(from, std::move(out));
   packs_ = is_far() && in.unpacks();
   go_up(from, in.session(), in.run());
@@ -184,7 +191,7 @@ void peer_link_state::disown(uint64_t session) {
   put_identity(out, *node, node->cluster.peers[config.peer]);
   out.set_session(session);
   out.set_code(static_cast<uint32_t>(errc::connection_lost));
-  out.set_text("it has ended this session");
+  out.set_text("the peer closed the session");
   self->send(from, std::move(out));
 }
 
@@ -210,16 +217,16 @@ void peer_link_state::welcome(const wire::PeerWelcome& in) {
   if (teaches)
     learn(in);
   if (why.empty() && in.code() != 0)
-    why = "it says: " + in.text();
+    why = "the peer rejected the connection: " + in.text();
   if (why.empty() && (in.node() != peer().name || who != peer().id))
-    why = "another member answers at its address";
+    why = "a different member responded at that address";
   if (why.empty())
     why = check_process(in.protocol(), in.run());
   if (!why.empty()) {
     // One of us learns the other's epoch now.
     auto passes = is_ahead_ || teaches || other;
     node->log->log(passes ? spdlog::level::info : spdlog::level::err,
-                   "peer-link cannot use {}: {}", peer().name, why);
+                   "peer-link: handshake with {} failed: {}", peer().name, why);
     go_down(why);
     next_attempt_ms_
       = now_ms() + (is_ahead_ ? backoff_.next(random_()) : config.retry_max_ms);

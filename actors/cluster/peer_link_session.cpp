@@ -66,9 +66,9 @@ void peer_link_state::dial() {
 void peer_link_state::tell_unreachable(const caf::error& err) {
   auto why = err.context().match_elements<std::string>()
                ? err.context().get_as<std::string>(0)
-               : "no answer in time";
-  auto line = "peer-link cannot reach " + peer().name + " at " + at_.host + ":"
-              + std::to_string(at_.port) + " yet: " + why;
+               : "the connection attempt timed out";
+  auto line = "peer-link: cannot reach " + peer().name + " at " + at_.host + ":"
+              + std::to_string(at_.port) + ", will retry: " + why;
   // Attempts go on for as long as the peer is away.
   if (unreachable_.size() < max_told && unreachable_.insert(line).second)
     node->log->log(loss_level(), "{}", line);
@@ -133,8 +133,8 @@ void peer_link_state::add_ping() {
 void peer_link_state::go_down(const std::string& why) {
   if (phase_ == phase::up) {
     node->log->log(loss_level(),
-                   "peer-link to {} is down: {}; {} requests fail", peer().name,
-                   why, credit_.requests());
+                   "peer-link to {} is down: {}; {} requests in flight failed",
+                   peer().name, why, credit_.requests());
     node->cluster.peers[config.peer].up = false;
     next_attempt_ms_ = 0;
     tell_down();
@@ -161,7 +161,7 @@ void peer_link_state::go_down(const std::string& why) {
 void peer_link_state::lost(const caf::actor_addr& who) {
   if ((remote_ && who == remote_.address())
       || (portal_ && who == portal_.address()))
-    go_down("the connection is lost");
+    go_down("the connection was lost");
 }
 
 void peer_link_state::tick() {
@@ -172,7 +172,7 @@ void peer_link_state::tick() {
   last_tick_ms_ = now;
   if (phase_ == phase::up) {
     if (now > last_heard_ms_ + config.timeout_ms) {
-      go_down("no sign of life for " + std::to_string(now - last_heard_ms_)
+      go_down("no message received for " + std::to_string(now - last_heard_ms_)
               + " ms");
     } else if (now >= last_ping_ms_ + config.heartbeat_ms) {
       add_ping();
@@ -192,7 +192,7 @@ void peer_link_state::tick() {
   }
   // A dial ends by itself.
   if (phase_ == phase::greeting && now >= next_attempt_ms_ + config.timeout_ms)
-    go_down("it does not answer our hello");
+    go_down("the handshake timed out");
   if (phase_ == phase::down && now >= next_attempt_ms_)
     retry(now);
 }

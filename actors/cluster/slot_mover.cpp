@@ -118,8 +118,9 @@ void slot_mover_state::end_change() {
     .then(
       [this, done](const epoch_outcome& outcome) {
         if (outcome.code != errc::none)
-          node->log->info("slot-mover cannot end a change yet: {}",
-                          outcome.text);
+          node->log->info(
+            "slot-mover: cannot complete the cluster change yet: {}",
+            outcome.text);
         done();
       },
       [done](const caf::error&) {

@@ -81,9 +81,9 @@ void slot_mover_state::copy_all_but(const std::vector<group_slot>& done) {
   copier_.emplace(slots, std::move(keyspaces),
                   far ? config.far_window : config.window, config.retry_ms);
   if (!gained_.empty())
-    node->log->info("slot-mover copies {} slots that this node becomes a home "
-                    "of; {} are here already",
-                    slots.size(), done_.size());
+    node->log->info(
+      "slot-mover: copying {} newly assigned slots ({} already copied)",
+      slots.size(), done_.size());
   publish();
 }
 
@@ -314,7 +314,7 @@ void slot_mover_state::publish() {
     return;
   node->cluster.moves.copied = change().since.number;
   if (!gained_.empty())
-    node->log->info("slot-mover has all of {} slots: {} records, {} kB",
+    node->log->info("slot-mover: finished copying {} slots: {} records, {} kB",
                     gained_.size(), progress.records, progress.bytes / 1024);
 }
 

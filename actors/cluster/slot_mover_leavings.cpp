@@ -78,8 +78,8 @@ void slot_mover_state::give() {
     }
   }
   for (auto& [at, slots] : wishes) {
-    node->log->info("slot-mover gives {} slots to {} that this node is no home "
-                    "of any more",
+    node->log->info("slot-mover: transferring {} slots to {} because this node "
+                    "no longer replicates them",
                     slots.size(), view->at(at.second).name);
     self->send(with.repairs, caf::actor_cast<comparison_asker_actor>(self),
                comparison_wish{at.second, at.first, std::move(slots), true});

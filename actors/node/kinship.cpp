@@ -25,21 +25,22 @@ std::string why_no_kin(const node_context& node, const std::string& history,
     case core::kinship::stranger:
       // Whoever calls has the wrong address.
       return who == caller::peer
-               ? "its members or keyspaces differ from those that we began "
-                 "with, so it is of another cluster called "
+               ? "the connecting node was founded with different members or "
+                 "keyspaces, so it belongs to another cluster named "
                    + cluster
-                   + ", which takes this address for one of its own: compare "
-                     "the configurations, and correct that one"
-               : "the members or keyspaces of the node at its address differ "
-                 "from ours, so it is of another cluster called "
+                   + " that lists this address as a member: compare the "
+                     "configurations and correct that cluster's member list"
+               : "the node at that address has different members or keyspaces, "
+                 "so it belongs to another cluster named "
                    + cluster
-                   + ": compare the configurations, and correct the address "
-                     "here, or use 'covey remove' if the member is gone";
+                   + ": compare the configurations and correct the address on "
+                     "this node, or use 'covey remove' if the member no longer "
+                     "exists";
     case core::kinship::fork:
-      return "its epochs and ours have parted: one was decided twice, after an "
-             "old copy of a data directory was put back; keep the nodes that "
-             "most others can reach, and have the rest join anew "
-             "(docs/how-to/operating.md, \"Disasters\")";
+      return "split brain: the peer and this node committed different "
+             "configurations for one epoch after an old data directory was "
+             "restored; keep the nodes that the majority can reach, and rejoin "
+             "the rest as new members (docs/how-to/recover.md)";
     default:
       return {};
   }

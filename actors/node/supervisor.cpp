@@ -56,8 +56,8 @@ void supervisor_state::child_down(const caf::down_msg& msg) {
   if (spec.essential) {
     end_node(std::move(event),
              spec.name + " crashed (" + reason
-               + "): its memory may disagree with the disk, so the node stops "
-                 "and must be started again");
+               + "): its in-memory state may not match the disk, so the node "
+                 "is exiting and must be restarted");
     return;
   }
   auto now_ms = std::chrono::duration_cast<std::chrono::milliseconds>(
@@ -70,7 +70,8 @@ void supervisor_state::child_down(const caf::down_msg& msg) {
                + std::to_string(config.window_ms / 1000) + " s");
     return;
   }
-  node->log->error("supervisor restarts {} and {} after it: it crashed ({})",
+  node->log->error("supervisor: restarting {} and the {} actors started after "
+                   "it, because it crashed ({})",
                    spec.name, children.size() - i - 1, reason);
   ++restarts[i];
   ++node->worker.counters.restarts;
@@ -99,8 +100,9 @@ void supervisor_state::drain() {
         drain_shards();
       },
       [this](const caf::error&) {
-        node->log->warn("supervisor stops with {} requests in flight",
-                        node->worker.counters.inflight.load());
+        node->log->warn(
+          "supervisor: shutting down with {} requests still in flight",
+          node->worker.counters.inflight.load());
         drain_shards();
       });
 }

@@ -38,7 +38,7 @@ void supervisor_state::adopt(const epoch_ptr& next) {
     return;
   }
   if (auto why = core::why_not_follows(before->epoch(), *next); !why.empty()) {
-    node->log->error("supervisor refuses epoch {}: {}", to_string(next->id),
+    node->log->error("supervisor: rejected epoch {}: {}", to_string(next->id),
                      why);
     return;
   }
@@ -49,13 +49,13 @@ void supervisor_state::adopt(const epoch_ptr& next) {
                 : std::make_shared<const core::cluster_view>(*before, next);
   node->replace_view(view);
   ++node->worker.counters.epochs_adopted;
-  node->log->info("supervisor: epoch {}, {} members, {} keyspaces",
-                  to_string(next->id), next->members.size(),
-                  next->keyspaces.size());
+  node->log->info(
+    "supervisor: applied epoch {} with {} members and {} keyspaces",
+    to_string(next->id), next->members.size(), next->keyspaces.size());
   if (view->at(node->self).state == core::member_state::removed) {
-    node->log->warn("supervisor: {} is no member of the cluster any more since "
-                    "epoch {}",
-                    node->me().name, to_string(next->id));
+    node->log->warn(
+      "supervisor: {} was removed from the cluster as of epoch {}",
+      node->me().name, to_string(next->id));
     if (node->hooks.on_removed)
       node->hooks.on_removed();
   }
@@ -102,7 +102,7 @@ void supervisor_state::renew_links(const core::cluster_view& view,
                                 - config.children.begin());
   stop_from(at);
   for (auto i = ended.rbegin(); i != ended.rend(); ++i) {
-    node->log->info("supervisor stops {}", config.children[*i].name);
+    node->log->info("supervisor: stopping {}", config.children[*i].name);
     end_child(children[*i]);
     auto position = static_cast<ptrdiff_t>(*i);
     children.erase(children.begin() + position);
@@ -132,24 +132,25 @@ std::string supervisor_state::why_turned_away(const wire::PeerHello& in,
   auto from = view.member_of({in.member_high(), in.member_low()});
   code = errc::wrong_cluster;
   if (in.target() != me.name)
-    return "this is " + me.name;
+    return "this address belongs to " + me.name;
   if (from && view.at(*from).state == core::member_state::removed)
     return who + " was removed from the cluster";
   if (from && target && target != me.id)
-    return "the " + me.name + " of id " + core::to_string(target)
-           + " is not here any more";
+    return "member " + me.name + " with ID " + core::to_string(target)
+           + " is no longer at this address";
   if (from)
     return {};
   if (in.cluster() == view.epoch().cluster
       && view.id() < core::epoch_id{in.epoch_generation(), in.epoch_number()}) {
     code = errc::behind;
-    return "only " + epoch + " is known here, and does not have " + who;
+    return "the contacted node is still at " + epoch
+           + ", which does not include " + who;
   }
   if (view.epoch().find_member(in.node()))
     return "member " + who + " of " + epoch
-           + " has another id: its data directory was replaced, or it is of "
-             "another cluster";
-  return "no member of " + epoch + " is called " + who;
+           + " has a different ID: the connecting node's data directory was "
+             "replaced, or the node belongs to another cluster";
+  return "no member of " + epoch + " is named " + who;
 }
 
 void supervisor_state::catch_up(const wire::PeerHello& in) {
@@ -164,10 +165,11 @@ void supervisor_state::catch_up(const wire::PeerHello& in) {
   if (!node->has_forgotten(in.known_run()))
     return;
   node->disk.doubted_before_epoch = in.epoch_number();
-  node->doubt_disk(std::nullopt,
-                   in.node().substr(0, 64) + " has met run "
-                     + std::to_string(in.known_run())
-                     + " of this node, which knows nothing of it");
+  node->doubt_disk(
+    std::nullopt,
+    in.node().substr(0, 64) + " has seen boot generation "
+      + std::to_string(in.known_run())
+      + " of this node, but the data directory has no record of it");
   renew_shards();
 }
 
@@ -185,7 +187,7 @@ void supervisor_state::greet(wire::PeerHello& in) {
   auto ours = in.cluster() == view->epoch().cluster;
   auto why
     = ours ? why_no_kin(*node, in.history(), in.configured_hash(), caller::peer)
-           : "this is cluster " + view->epoch().cluster;
+           : "this address belongs to cluster " + view->epoch().cluster;
   ours = why.empty();
   if (ours)
     why = why_turned_away(in, *view, code);
@@ -200,20 +202,22 @@ void supervisor_state::greet(wire::PeerHello& in) {
       self->delegate(link, std::move(in));
     return;
   }
-  // What an epoch explains that either side does not know yet passes, and so
-  // does a search for a member whose address has changed.
-  auto passes
-    = ours && (theirs != view->id() || in.target() != node->me().name);
+  // These rejections are expected and put nothing at risk: the epochs differ,
+  // an address has changed, or the caller is a known member that was removed
+  // or is looking for the member that this node replaced.
+  auto passes = ours
+                && (theirs != view->id() || in.target() != node->me().name
+                    || from.has_value());
   // It asks again and again.
   auto again
     = std::exchange(refused_peers[in.node().substr(0, 64)], why) == why;
   if (refused_peers.size() > max_refused_peers)
     refused_peers.clear();
   if (!again)
-    node->log->log(passes ? spdlog::level::info : spdlog::level::err,
-                   "supervisor refuses a peer that calls itself {} and looks "
-                   "for {}: {}",
-                   in.node().substr(0, 64), in.target().substr(0, 64), why);
+    node->log->log(
+      passes ? spdlog::level::info : spdlog::level::err,
+      "supervisor: rejected a peer connection from {} intended for {}: {}",
+      in.node().substr(0, 64), in.target().substr(0, 64), why);
   wire::PeerWelcome out;
   out.set_session(in.session());
   out.set_code(static_cast<uint32_t>(code));

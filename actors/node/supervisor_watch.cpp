@@ -46,7 +46,8 @@ void supervisor_state::watch(const wire::WatchRequest& in) {
   if (!known && watchers.size() >= config.max_watchers) {
     out.set_code(static_cast<uint32_t>(errc::overloaded));
     out.set_text(std::to_string(watchers.size())
-                 + " programs watch this node, the most that it takes");
+                 + " clients are already watching this node, which is the "
+                   "limit; close one and try again");
     self->send(who, std::move(out));
     return;
   }
@@ -54,7 +55,8 @@ void supervisor_state::watch(const wire::WatchRequest& in) {
     // Once for each: what ends is forgotten.
     self->monitor(who);
     watchers[who.address()] = {who, in.wants_scaling()};
-    node->log->debug("supervisor is watched by {}", in.agent().substr(0, 64));
+    node->log->debug("supervisor: {} subscribed to node events",
+                     in.agent().substr(0, 64));
   }
   auto view = node->newest_view();
   const auto& epoch = view->epoch();

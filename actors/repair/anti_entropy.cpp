@@ -198,15 +198,15 @@ void anti_entropy_state::begin_answered(const exchange_answer& in) {
   const auto& peer = view->at(r.peer).name;
   if (in.code == errc::none && in.tree_number != tree_number) {
     if (other_trees_.insert(r.peer).second)
-      node->log->warn("anti-entropy cannot compare with {}: its trees are of "
-                      "number {}, ours of {}; run the same version on all "
-                      "nodes",
-                      peer, in.tree_number, tree_number);
+      node->log->warn(
+        "anti-entropy: cannot repair with {}: the peer uses Merkle tree format "
+        "{}, but this node uses {}; run the same version on all nodes",
+        peer, in.tree_number, tree_number);
     end(false, errc::wrong_cluster);
     return;
   }
   if (in.code != errc::none) {
-    node->log->debug("anti-entropy is refused by {}: {}", peer,
+    node->log->debug("anti-entropy: {} declined a repair: {}", peer,
                      to_string(in.code));
     end(false, in.code);
     return;
@@ -289,9 +289,9 @@ void anti_entropy_state::take(const exchange_frame& in) {
     }
   }
   if (!sound)
-    node->log->warn("anti-entropy drops a malformed message of {} bytes from "
-                    "{}",
-                    in.message.size(), view->at(in.peer).name);
+    node->log->warn(
+      "anti-entropy: dropped a malformed message of {} bytes from {}",
+      in.message.size(), view->at(in.peer).name);
 }
 
 anti_entropy_actor::behavior_type

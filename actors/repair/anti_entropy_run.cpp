@@ -230,12 +230,12 @@ void anti_entropy_state::end(bool complete, errc why) {
     const auto& p = x.exchange->progress();
     // Of wishes there are many.
     auto busy = !is_wished(x) && x.sent + x.fetched + p.left > 0;
-    node->log->log(busy ? spdlog::level::info : spdlog::level::debug,
-                   "anti-entropy has compared {} slots with {} in {} ms: {} "
-                   "differed, {} records sent, {} fetched, {} kB, {} slots "
-                   "left",
-                   p.slots, view->at(x.peer).name, now_ms() - x.began_ms,
-                   p.differing, x.sent, x.fetched, x.bytes / 1024, p.left);
+    node->log->log(
+      busy ? spdlog::level::info : spdlog::level::debug,
+      "anti-entropy: compared {} slots with {} in {} ms: {} differed, {} "
+      "records sent, {} fetched, {} kB, {} slots left",
+      p.slots, view->at(x.peer).name, now_ms() - x.began_ms, p.differing,
+      x.sent, x.fetched, x.bytes / 1024, p.left);
   }
   publish(x.peer);
   if (is_wished(x))

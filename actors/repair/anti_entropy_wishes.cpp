@@ -94,12 +94,15 @@ wire::RepairReply anti_entropy_state::repair(const wire::RepairRequest& in) {
   if (in.run() == 0 || in.first_slot() > in.last_slot()
       || in.last_slot() >= core::slot_count) {
     out.set_code(static_cast<uint32_t>(errc::bad_message));
-    out.set_text("slots are 0 to 16383, the first before the last");
+    out.set_text("invalid slot range: use slots from 0 to 16383, with the "
+                 "first no greater than the last");
     return out;
   }
   if (command_ && command_->run != in.run() && !command_->done) {
     out.set_code(static_cast<uint32_t>(errc::overloaded));
-    out.set_text(node->me().name + " repairs for another client already");
+    out.set_text(node->me().name
+                 + " is already running a repair for another client; try again "
+                   "when it finishes");
     return out;
   }
   if (!command_ || command_->run != in.run()) {

@@ -214,8 +214,8 @@ void hint_store_state::end_round(core::member_index m) {
   x.shard = 0;
   auto ms = now_ms() - x.started_ms;
   if (x.handed_over > 0)
-    node->log->info("hint-store has handed over {} hints for {}, {} of them to "
-                    "other homes, {} kB in {} ms",
+    node->log->info("hint-store: replayed {} hints for {} ({} of them to other "
+                    "replicas), {} kB in {} ms",
                     x.handed_over, view->at(m).name, x.handed_to_others,
                     x.bytes / 1024, ms);
   if (!x.failed && !x.waits)

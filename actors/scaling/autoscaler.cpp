@@ -69,7 +69,8 @@ void autoscaler_state::start(const autoscaler_config& cfg,
   auto wrong = core::calendar_problem(policy.calendar, policy.goals.least_nodes,
                                       policy.goals.most_nodes);
   if (!wrong.empty())
-    node->log->warn("autoscaler: by autoscale.calendar {}: the former counts",
+    node->log->warn("autoscaler: autoscale.calendar has conflicting limits: "
+                    "{}; the minimum takes priority",
                     wrong);
   if (config.program)
     look_for_program();
@@ -189,13 +190,13 @@ std::string autoscaler_state::who_cannot_read() const {
         || format >= core::scaling_epoch_format)
       continue;
     if (is_down(m))
-      return "member " + x.name + " is down: start it, or "
+      return "member " + x.name + " is down: start it, or run "
              + (x.state == core::member_state::joining ? "'covey cancel "
                                                        : "'covey remove ")
              + x.name + "'";
     return "member " + x.name
-           + (format == 0 ? " was not heard of yet"
-                          : " is of an older version: upgrade it");
+           + (format == 0 ? " has not reported its version yet"
+                          : " runs an older version: upgrade it");
   }
   return {};
 }
@@ -255,11 +256,11 @@ void autoscaler_state::propose(core::epoch_change change) {
         if (x.code == errc::none)
           made_ = x.id.number;
         done(x.code == errc::none ? std::string{}
-             : x.text.empty()     ? std::string{"it could not be decided"}
-                                  : x.text);
+             : x.text.empty() ? std::string{"the change could not be committed"}
+                              : x.text);
       },
       [done](const caf::error&) {
-        done("the epoch keeper did not answer");
+        done("the epoch keeper did not respond");
       });
 }
 
@@ -272,7 +273,7 @@ void autoscaler_state::call(core::scaling_call what) {
   };
   self->request(config.program, caf::infinite, std::move(what))
     .then(done, [done](const caf::error&) {
-      done("was not run: the actor that does has ended");
+      done("was not run because the program runner has stopped");
     });
 }
 

@@ -30,14 +30,14 @@ constexpr const char* find_it
 
 std::string ended_with(int status) {
   if (WIFSIGNALED(status))
-    return "was ended by signal " + std::to_string(WTERMSIG(status));
+    return "was terminated by signal " + std::to_string(WTERMSIG(status));
   auto code = WEXITSTATUS(status);
   // Of the shell.
-  const auto* what = code == 126   ? ": it cannot be executed"
-                     : code == 127 ? ": it was not found"
+  const auto* what = code == 126   ? ": the program is not executable"
+                     : code == 127 ? ": command not found"
                                    : "";
   return code == 0 ? std::string{}
-                   : "ended with code " + std::to_string(code) + what;
+                   : "exited with code " + std::to_string(code) + what;
 }
 
 /// This process's, with `added`: "NAME=value" each.
@@ -127,7 +127,7 @@ program_runner_state::promise program_runner_state::run(scaling_call what) {
     if (what == environment_)
       done_ = result;
     else
-      result.deliver(std::string{"still runs for what was asked before"});
+      result.deliver(std::string{"is still running for an earlier request"});
     return result;
   }
   errors_.reset(file_in_memory());
@@ -165,12 +165,13 @@ void program_runner_state::look() {
     return;
   }
   if (environment_.empty())
-    answer(status == 0 ? "" : "is not there, or cannot be executed");
+    answer(status == 0 ? "" : "was not found or is not executable");
   else if (killed_)
-    answer("took longer than " + std::to_string(config.limit.count())
-           + " s, and was killed");
+    answer("timed out after " + std::to_string(config.limit.count())
+           + " s and was killed");
   else
-    answer(ended < 0 ? std::string{"was lost: "} + std::strerror(errno)
+    answer(ended < 0 ? std::string{"has an unknown exit status: "}
+                         + std::strerror(errno)
                      : ended_with(status));
 }
 

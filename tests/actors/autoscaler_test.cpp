@@ -104,7 +104,7 @@ CAF_TEST(one with a program offers itself once all can read that) {
   node->cluster.peers[2].epoch_format = core::scaling_epoch_format - 1;
   start(true);
   CAF_CHECK(keeper.proposals.empty());
-  CAF_CHECK(node->cluster.scaling()->why.find("n3 is of an older version")
+  CAF_CHECK(node->cluster.scaling()->why.find("n3 runs an older version")
             != std::string::npos);
   node->cluster.peers[2].epoch_format = core::scaling_epoch_format;
   tick();
@@ -117,7 +117,7 @@ CAF_TEST(a node that is down is said to be and stops nobody who is named) {
   start(true);
   CAF_CHECK(keeper.proposals.empty());
   CAF_CHECK_EQUAL(node->cluster.scaling()->why,
-                  "member n3 is down: start it, or 'covey remove n3'");
+                  "member n3 is down: start it, or run 'covey remove n3'");
   core::scaling_duty duty;
   duty.who = node->me().id;
   adopt(duty);
@@ -142,7 +142,7 @@ CAF_TEST(every node tells what the number of nodes goes by) {
 }
 
 CAF_TEST(a program that is missing is told at once) {
-  missing = "/x is not there, or cannot be executed";
+  missing = "/x was not found or is not executable";
   start(true);
   CAF_CHECK(calls.empty());
   CAF_CHECK_EQUAL(node->cluster.scaling()->news.back().text,
@@ -164,14 +164,14 @@ CAF_TEST(an order is decided first and then carried out) {
   CAF_CHECK(calls.empty());
   duty.order = order;
   duty.order.since = {1, 2};
-  failure = "ended with code 1";
+  failure = "exited with code 1";
   adopt(duty);
   tick();
   CAF_REQUIRE_EQUAL(calls.size(), 1u);
   CAF_CHECK_EQUAL(calls[0].at("COVEY_SCALING"), "add");
   auto report = *node->cluster.scaling();
   CAF_REQUIRE(!report.news.empty());
-  CAF_CHECK(report.news.back().text.find("ended with code 1")
+  CAF_CHECK(report.news.back().text.find("exited with code 1")
             != std::string::npos);
 }
 

@@ -71,8 +71,8 @@ CAF_TEST(who reaches no majority says so at once) {
   propose(add("photos"));
   CAF_REQUIRE_EQUAL(outcomes.size(), 1u);
   CAF_CHECK(outcomes[0].code == errc::unavailable);
-  CAF_CHECK_EQUAL(outcomes[0].text, "1 of 3 members that vote can be reached, "
-                                    "2 are needed");
+  CAF_CHECK_EQUAL(outcomes[0].text,
+                  "1 of 3 voting members are reachable, but 2 are needed");
 }
 
 CAF_TEST(a change that was sent to be accepted may be made yet) {

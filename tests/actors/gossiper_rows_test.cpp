@@ -123,13 +123,13 @@ CAF_TEST(a clock that most others contradict is told and not gone by) {
   live_ms(100, {});
   CAF_CHECK(!node->cluster.clocks.agree());
   auto line = told.str();
-  CAF_CHECK(line.find("3600 s ahead of those") != std::string::npos);
+  CAF_CHECK(line.find("3600 s ahead of the other") != std::string::npos);
   CAF_CHECK_EQUAL(std::count(line.begin(), line.end(), '\n'), 1);
   ahead_us = 5;
   live_ms(100, {});
   CAF_CHECK(node->cluster.clocks.agree());
   CAF_CHECK_EQUAL(node->date_us(), now_us + 5);
-  CAF_CHECK(told.str().find("is right again") != std::string::npos);
+  CAF_CHECK(told.str().find("is back in sync") != std::string::npos);
   node->cluster.clocks.measured(2, {-hour_us, -hour_us});
   live_ms(100, {});
   CAF_CHECK(told.str().find("of n3 is 3600 s behind") != std::string::npos);

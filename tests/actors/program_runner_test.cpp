@@ -79,17 +79,17 @@ CAF_TEST(a program has what it is told in its environment and no file of ours) {
 CAF_TEST(a failure says how it ended) {
   start("exit 3");
   call({{"COVEY_SCALING_ID", "1"}});
-  CAF_CHECK_EQUAL(ended(), home + "/program ended with code 3");
+  CAF_CHECK_EQUAL(ended(), home + "/program exited with code 3");
   ::unlink((home + "/program").c_str());
   call({{"COVEY_SCALING_ID", "1"}});
-  CAF_CHECK(ended().find("it was not found") != std::string::npos);
+  CAF_CHECK(ended().find("command not found") != std::string::npos);
 }
 
 CAF_TEST(a failure has the end of what the program says) {
   start("yes | head -c 200000 >&2; printf 'no\\n\\tquota \\n' >&2; exit 1");
   call({{"COVEY_SCALING_ID", "1"}});
   auto told = ended();
-  CAF_CHECK(told.find("ended with code 1: y y ") != std::string::npos);
+  CAF_CHECK(told.find("exited with code 1: y y ") != std::string::npos);
   CAF_CHECK(told.find(" y no quota") == told.size() - 11);
   CAF_CHECK(told.size() < 500);
   start("echo said >&2");
@@ -105,10 +105,10 @@ CAF_TEST(an empty call looks for the program and does not run it) {
   ::chmod((home + "/program").c_str(), 0644);
   call({});
   CAF_CHECK_EQUAL(ended(),
-                  home + "/program is not there, or cannot be executed");
+                  home + "/program was not found or is not executable");
   ::unlink((home + "/program").c_str());
   call({});
-  CAF_CHECK(ended().find("is not there") != std::string::npos);
+  CAF_CHECK(ended().find("was not found") != std::string::npos);
 }
 
 CAF_TEST(one that takes too long is killed and runs once until then) {
@@ -119,10 +119,10 @@ CAF_TEST(one that takes too long is killed and runs once until then) {
   CAF_CHECK(!answer);
   call({{"COVEY_SCALING_ID", "2"}});
   CAF_REQUIRE(answer.has_value());
-  CAF_CHECK(answer->find("still runs") != std::string::npos);
+  CAF_CHECK(answer->find("still running") != std::string::npos);
   answer.reset();
   pass_ms(100'000);
-  CAF_CHECK(ended().find("took longer than 100 s") != std::string::npos);
+  CAF_CHECK(ended().find("timed out after 100 s") != std::string::npos);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -62,7 +62,8 @@ CAF_TEST(a peer that was removed or came back under another id is refused) {
   in.set_member_low(77);
   send_as(remote.handle, aut, in);
   CAF_REQUIRE_EQUAL(remote.welcomes.size(), 1u);
-  CAF_CHECK(remote.welcomes[0].text().find("another id") != std::string::npos);
+  CAF_CHECK(remote.welcomes[0].text().find("different ID")
+            != std::string::npos);
   auto next = next_view([](core::epoch& e) {
     e.members[1].state = core::member_state::removed;
     e.members.push_back(make_member("n4"));
@@ -93,7 +94,7 @@ CAF_TEST(who looks for an earlier life of this node is refused) {
   in.set_target_low(99);
   send_as(remote.handle, aut, in);
   CAF_REQUIRE_EQUAL(remote.welcomes.size(), 1u);
-  CAF_CHECK(remote.welcomes[0].text().find("not here any more")
+  CAF_CHECK(remote.welcomes[0].text().find("no longer at this address")
             != std::string::npos);
   in.set_target_low(view->at(0).id.low);
   send_as(remote.handle, aut, in);

@@ -158,7 +158,8 @@ CAF_TEST(more watchers than it takes are refused until one ends) {
   CAF_REQUIRE_EQUAL(third.states.size(), 1u);
   CAF_CHECK_EQUAL(static_cast<errc>(third.states[0].code()), errc::overloaded);
   CAF_CHECK_EQUAL(third.states[0].text(),
-                  "2 programs watch this node, the most that it takes");
+                  "2 clients are already watching this node, which is the "
+                  "limit; close one and try again");
   CAF_CHECK_EQUAL(third.states[0].children_size(), 0);
   // Those that it has may ask on.
   watch(first);

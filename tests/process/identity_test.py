@@ -48,7 +48,7 @@ class IdentityTest(ProcessTest):
         self.done(strangers.covey("put", "city", "Oslo"))
         cluster["n3"].start()
         wait_until(
-            lambda: "another cluster called process-test" in strangers["n1"].log_text(),
+            lambda: "another cluster named process-test" in strangers["n1"].log_text(),
             NOTICE_SECONDS,
             "a stranger hears why it is refused",
         )

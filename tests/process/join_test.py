@@ -111,7 +111,7 @@ class JoinTest(ProcessTest):
             cluster[name].terminate()
         n4 = cluster.add_joiner("n4")
         n4.start()
-        self.wait_for_line(n4, "waits for a place")
+        self.wait_for_line(n4, "cannot join cluster")
         self.assertEqual(n4.terminate(), 0)
         n4.start()
         for name in "n1", "n2", "n3":
@@ -179,6 +179,8 @@ class JoinTest(ProcessTest):
                 shutil.rmtree(cluster[name].data)
                 cluster[name].start()
                 self.check_comes_back(cluster, name, old)
+                for node in cluster:
+                    self.assertNotRegex(node.log_text(), r"(?m)^\S+ error .*")
 
     def test_a_lost_disk_is_noticed_though_the_others_were_started_anew(self):
         cluster = self.start_cluster(3)
@@ -223,7 +225,7 @@ class JoinTest(ProcessTest):
         """It stops by itself, cleanly, and does not start on that disk again."""
         wait_until(node.ended_by_itself, NOTICE_SECONDS, f"{node.name} ends by itself")
         self.assertEqual(node.wait(), 0)
-        self.assertIn("no member of the cluster any more", node.log_text())
+        self.assertIn("was removed from the cluster", node.log_text())
         self.assertIn(f"node {node.name} has stopped\n", node.log_text())
         outcome = node.start_refused()
         self.assertEqual(outcome.code, 1, outcome.err)

@@ -115,7 +115,7 @@ class MovesTest(ProcessTest):
         n4.start()
         self.wait_until_settled(cluster, "n1 n2 n3 n4")
         self.check_load(cluster, load)
-        self.assertRegex(n4.log_text(), r"becomes a home of; [1-9]\d* are here already")
+        self.assertRegex(n4.log_text(), r"newly assigned slots \([1-9]\d* already copied")
 
     def test_a_node_joins_though_one_that_it_copies_from_is_killed(self):
         cluster, load = self.start_loaded(3, SLOW)

@@ -43,7 +43,7 @@ class OpeningTest(ProcessTest):
         n1 = cluster["n1"]
         self.refused(self.limited(n1, "--nofile=12"), 1, "ulimit -n")
         # With a little more, WiredTiger crashes on Debian 13 when it cannot start its threads.
-        self.refused(self.limited(n1, "--as=80000000"), 70, "leave too little")
+        self.refused(self.limited(n1, "--as=80000000"), 70, "free system resources")
         self.check_untouched(cluster)
 
     def test_a_stopped_node_tells_whether_its_store_is_sound(self):
@@ -77,7 +77,7 @@ class OpeningTest(ProcessTest):
         for name in "n2", "n3":
             cluster[name].terminate()
         os.truncate(n1.data / "data.0.wt", 4096)
-        self.refused(n1.start_refused(), 70, "data.0", "no other node answers")
+        self.refused(n1.start_refused(), 70, "data.0", "no other node is reachable")
         self.assertEqual(list(cluster.home.glob("n1.lost*")), [])
         for name in "n2", "n3":
             cluster[name].start()

@@ -189,14 +189,14 @@ class ForeignPeerTest(ProcessTest):
         cluster = Cluster(3)
         self.own(cluster)
         cluster.write_config(cluster["n3"], KEYSPACES | {"extra": {"policy": "lww"}})
-        self.check_kept_out(cluster, "keyspaces differ")
+        self.check_kept_out(cluster, "different members or keyspaces")
 
     def test_a_node_with_other_members_is_kept_out(self):
         cluster = Cluster(3)
         self.own(cluster)
         text = cluster["n3"].config.read_text()
         cluster["n3"].config.write_text(text.replace("rack=n1", "rack=n2"))
-        self.check_kept_out(cluster, "members or keyspaces differ")
+        self.check_kept_out(cluster, "different members or keyspaces")
 
     def test_a_node_of_another_cluster_is_kept_out(self):
         cluster = Cluster(3)

@@ -56,7 +56,7 @@ class StartupTest(ProcessTest):
     def test_an_address_that_is_not_there_yet_asks_for_a_restart(self) -> None:
         if run_program([*NO_NETWORK, "true"]).code != 0:
             self.skipTest("needs permission to create a network namespace")
-        for address, reason in ("192.0.2.1", "no network interface"), ("n1.invalid", "looked up"):
+        for address, reason in ("192.0.2.1", "no network interface"), ("n1.invalid", "resolved"):
             for redis_port in 0, PORT_POOL.take():
                 with self.subTest(address=address, redis_port=redis_port):
                     cluster = Cluster(1)
@@ -84,7 +84,7 @@ class StartupTest(ProcessTest):
             wait_for_log(joiner.name, "is a member")
             joiner.kill()
         cluster.add_joiner("last", via="n1").start()
-        wait_for_log("last", "waits for a place")
+        wait_for_log("last", "cannot join cluster")
         self.done(cluster.covey("cancel", "j5"))
         wait_for_log("last", "is ready at")
 

@@ -49,8 +49,7 @@ CAF_TEST(a log file that cannot be written is said by its knob) {
   temporary_folder folder;
   auto path = folder.path().string();
   CAF_CHECK_EQUAL(start_logging(log_level::info, path),
-                  "log.file = \"" + path
-                    + "\" is a directory: name a file in it");
+                  "log.file = \"" + path + "\" is a directory: specify a file");
   std::ofstream file{path + "/file"};
   auto problem = start_logging(log_level::info, path + "/file/log");
   auto start = "log.file = \"" + path + "/file/log\" cannot be written: ";

@@ -239,7 +239,8 @@ CAF_TEST(an engine from before the last run is refused) {
                 fs::copy_options::overwrite_existing);
   fs::remove_all(options.engine.directory);
   fs::rename(directory / "old", options.engine.directory);
-  must_refuse("the store knows runs up to 1000, run 1001 was the last one",
+  must_refuse("the store's latest boot generation is 1000, but boot generation "
+              "1001 was started later",
               failure_kind::damage);
 }
 
@@ -281,10 +282,10 @@ CAF_TEST(files of a newer version are refused and not damaged) {
         CAF_REQUIRE(replace_file(*this / name, bytes, error));
       };
   overwrite("LAYOUT", "covey store 1", "covey store 2");
-  must_refuse("start the coveyd that wrote it");
+  must_refuse("run the coveyd version that wrote it");
   overwrite("LAYOUT", "covey store 2", "covey store 1");
   overwrite("MARKERS", "coveymk1", "coveymk2");
-  must_refuse("is of a newer version");
+  must_refuse("written by a newer version");
   overwrite("MARKERS", "coveymk2", "coveymk1");
   must_open();
 }
@@ -326,7 +327,7 @@ CAF_TEST(a foreign database is left alone) {
   must_open();
   fs::remove(*this / "MARKERS");
   fs::remove(*this / "LAYOUT");
-  must_refuse("holds a WiredTiger database that is not covey's");
+  must_refuse("contains a WiredTiger database that covey did not create");
 }
 
 CAF_TEST(a path that is a file is refused) {

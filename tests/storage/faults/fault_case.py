@@ -158,7 +158,7 @@ class FaultCase(unittest.TestCase):
         began = time.monotonic()
         self.assertEqual(store.wait(), 70, store.lines)
         self.assertLess(time.monotonic() - began, 10)
-        last = [line for line in store.lines if "this process ends" in line]
+        last = [line for line in store.lines if "exiting immediately" in line]
         self.assertEqual(len(last), 1, store.lines)
         self.assertRegex(last[0], pattern)
 

@@ -107,9 +107,9 @@ class FullDisks(FaultCase):
         leave(10)
         store = Store(self.directory, *options)
         self.assertEqual(store.wait(), 1)
-        found = re.match("error: passing: .* has no room to bring back what was "
-                         r"written last. 10 MB were free, (\d+) MB are certainly "
-                         "enough: free some space, and start again$",
+        found = re.match("error: passing: .* not enough disk space to recover the "
+                         r"latest writes. 10 MB were free, (\d+) MB are "
+                         "sufficient: free some disk space, then restart the node$",
                          store.greeting)
         self.assertTrue(found, store.greeting)
         leave(int(found.group(1)))

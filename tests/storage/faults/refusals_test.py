@@ -41,7 +41,7 @@ class Refusals(FaultCase):
         self.untouched("mend", "Permission denied", user=NOBODY)
         for name in ("LOCK", "LAYOUT", "MARKERS"):
             os.chown(os.path.join(self.directory, name), NOBODY, NOBODY)
-        self.untouched("mend", "Permission denied.*give it to the user", user=NOBODY)
+        self.untouched("mend", "Permission denied.*the owner of", user=NOBODY)
         self.open().finish()
 
     def test_a_read_only_file_system(self):
