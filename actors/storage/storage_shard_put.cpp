@@ -64,7 +64,7 @@ status storage_shard_state::base_of(const asked& x, const std::string& key,
                                     std::string& bytes,
                                     std::optional<core::record>& r) {
   const auto& op = x.op;
-  if (op.as<local_write>().parked) {
+  if (op.is<local_write>() && op.as<local_write>().parked) {
     const auto& ks = *keyspace_of(op);
     auto found = hints_.parked(*session, hint_key_of(ks, op, {}),
                                op.as<local_write>().absent, ks.policy, bytes);

@@ -272,7 +272,7 @@ CAF_TEST(a put is as old for every home as for the node that took it) {
   op.as<client_write>().forwarded = true;
   op.as<client_write>().asked_us = asked_us;
   submit(op);
-  CAF_CHECK_EQUAL(take(0).as<replica_put>().asked_us, asked_us);
+  CAF_CHECK(take(0).as<replica_put>().asked_us == asked_us);
 }
 
 CAF_TEST(a forwarded put that finds the disk full is refused) {

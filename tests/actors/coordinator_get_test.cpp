@@ -62,7 +62,7 @@ CAF_TEST(only the home that lacks something is repaired) {
   reply(0, take(0), answer_kind::record, x);
   reply(next, take(next), answer_kind::record);
   CAF_CHECK_EQUAL(asked(0), 0u);
-  CAF_CHECK_EQUAL(take(next).payload(), x);
+  CAF_CHECK(take(next).payload() == x);
 }
 
 CAF_TEST(a home that has no room for its answer is replaced by the next) {

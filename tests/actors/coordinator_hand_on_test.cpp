@@ -82,7 +82,7 @@ CAF_TEST(a silent neighbour is gone around) {
   tick_after_ms(config.put_patience_us / 2000 - 1);
   CAF_CHECK_EQUAL(asked(other), 0u);
   tick_after_ms(1);
-  CAF_CHECK_EQUAL(take(other).payload(), "the record");
+  CAF_CHECK(take(other).payload() == "the record");
 }
 
 CAF_TEST(older versions are sent a copy each) {

@@ -156,8 +156,8 @@ CAF_TEST(a scan ends where the homes change) {
   auto members = asked_members();
   CAF_REQUIRE_EQUAL(members.size(), 2u);
   auto op = take(members[0]);
-  CAF_CHECK_EQUAL(take(members[1]).as<replica_scan>().last_slot,
-                  op.as<replica_scan>().last_slot);
+  CAF_CHECK(take(members[1]).as<replica_scan>().last_slot
+            == op.as<replica_scan>().last_slot);
   for (uint32_t s = 0; s <= op.as<replica_scan>().last_slot; ++s)
     for (auto m : members)
       CAF_REQUIRE(list(s).is_home(m));

@@ -268,7 +268,7 @@ CAF_TEST(a deadline is translated backwards and for forwarded puts too) {
   put.set_key("k");
   put.set_deadline_us(op.deadline_us);
   put.set_asked_us(now_us);
-  op.payload() = put.SerializeAsString();
+  op.as<replica_forward>().request = put.SerializeAsString();
   ask({op});
   auto out = take<wire::Forward>(frame_kind::forward);
   CAF_CHECK_EQUAL(out.put().key(), "k");

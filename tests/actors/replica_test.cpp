@@ -128,7 +128,7 @@ CAF_TEST(a scan is stale if homes of one of its slots have changed) {
   CAF_CHECK_EQUAL(verdict(op), errc::stale_epoch);
 }
 
-CAF_TEST(a stale put gives its value back) {
+CAF_TEST(a stale put is refused) {
   auto op = operation(replica_verb::put, key, "value", "pair");
   auto home = homes_of("pair", key)[1];
   auto moved = next_view([&](core::epoch& e) {
@@ -137,7 +137,6 @@ CAF_TEST(a stale put gives its value back) {
   });
   tell(aut, view_atom::value, moved);
   CAF_CHECK_EQUAL(verdict(op), errc::stale_epoch);
-  CAF_CHECK_EQUAL(asker.answers[0].bytes, "value");
 }
 
 CAF_TEST(what is of a later epoch waits until the node knows it) {

@@ -19,7 +19,8 @@ struct fixture : test::shard_fixture {
       body->executor = executor;
     op.as<round_step>().ballot = ballot;
     if (verb == replica_verb::accept)
-      op.payload() = foreign({core::update_incarnation, ballot + executor});
+      op.as<replica_accept>().record
+        = foreign({core::update_incarnation, ballot + executor});
     ask({op});
     CAF_CHECK(verb != replica_verb::prepare || ballot == 0
               || !promised(executor));
