@@ -1,4 +1,4 @@
-# The commands of the README; each works from a fresh checkout of Debian 12 or 13.
+# Run `make help` for the targets. They work from a fresh checkout on Debian 12 or 13.
 
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
@@ -8,33 +8,33 @@ folders := core messages storage actors runtime client tests bench examples
 sources = $(shell find $(folders) -name '*.[ch]pp')
 
 .PHONY: help
-help: ## Prints this
-	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "make %-13s %s\n", $$1, $$2}' Makefile
+help: ## List the targets
+	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "make %-23s %s\n", $$1, $$2}' Makefile
 
 .PHONY: demo
-demo: build ## Shows a three-node cluster losing a node, and what it does about it
+demo: build ## Show a three-node cluster surviving the loss of a node
 	@scripts/demo.sh
 
 .PHONY: test
-test: everything ## Builds everything and runs all tests
-	@# CAF 0.17 may hang while it shuts down detached actors: one more try then.
+test: everything ## Build everything and run the tests
+	@# CAF 0.17 may hang while it shuts down detached actors, so timeouts are retried.
 	@ctest --preset release --repeat after-timeout:3
 
 .PHONY: test-debian13
-test-debian13: ## Runs make demo and make test on the last commit in a Debian 13 chroot; as root
+test-debian13: ## Run make demo and make test on the last commit in a Debian 13 chroot (needs root)
 	@scripts/in-debian.sh trixie 'make demo JOBS=$(JOBS) && make test JOBS=$(JOBS)'
 
 .PHONY: test-upgrades
-test-upgrades: setup-all build ## Upgrades a cluster from every release, not only the newest
+test-upgrades: setup-all build ## Test a rolling upgrade from every release
 	@COVEY_RELEASES=all tests/process/releases.py
 	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B tests/process/upgrade_test.py
 
 .PHONY: histories
-histories: setup-all build ## Checks Redis commands for linearizability under faults: SECONDS=60 for each fault
+histories: setup-all build ## Check Redis commands for linearizability under faults [SECONDS=60 per fault]
 	@COVEY_BIN=build/release tests/histories/histories.py --seconds $(or $(SECONDS),60) --out build/histories
 
 .PHONY: build
-build: configure ## Builds build/release/coveyd and build/release/covey
+build: configure ## Build the server (coveyd) and the CLI (covey) in build/release
 	@cmake --build --preset release -j $(JOBS) --target coveyd covey
 
 .PHONY: configure
@@ -46,75 +46,75 @@ everything: setup-all configure
 	@cmake --build --preset release -j $(JOBS)
 
 .PHONY: setup
-setup: ## Installs the Debian packages that coveyd and covey are built with
+setup: ## Install the Debian packages needed to build coveyd and covey
 	@scripts/setup-debian.sh
 
 .PHONY: setup-all
-setup-all: ## Installs those for tests, benchmarks and checks, too
+setup-all: ## Also install the packages needed for tests, benchmarks and linters
 	@scripts/setup-debian.sh all
 
 .PHONY: cluster
-cluster: build ## Runs three nodes until Ctrl-C; DETACH=1 leaves them running, CERTS=data/certs: TLS
+cluster: build ## Run three local nodes until Ctrl-C [DETACH=1 for background, CERTS=data/certs for TLS]
 	@COVEY_CERTS=$(CERTS) scripts/cluster.sh $(if $(DETACH),start,foreground)
-	@$(if $(DETACH),echo "stop them with make cluster-stop")
+	@$(if $(DETACH),echo "To stop the nodes, run: make cluster-stop")
 
 .PHONY: cluster-stop
-cluster-stop: ## Stops the nodes of make cluster DETACH=1
+cluster-stop: ## Stop the nodes started by make cluster DETACH=1
 	@scripts/cluster.sh stop
 
 .PHONY: package
-package: setup ## Builds Debian packages of the last commit in build/packages
+package: setup ## Build Debian packages of the last commit in build/packages
 	@scripts/build-packages.sh $(JOBS)
 
 .PHONY: package-test
-package-test: ## Installs, upgrades and removes them in a clean Debian; as root
+package-test: ## Install, upgrade and remove the packages in a clean Debian system (needs root)
 	@tests/package/install_test.sh
 
 .PHONY: certs
-certs: setup ## Makes a CA and certificates for TLS: CERTS=data/certs NODES="n1 n2 n3"
+certs: setup ## Create a CA and TLS certificates [CERTS=data/certs NODES="n1 n2 n3"]
 	@scripts/make-certs.sh $(or $(CERTS),data/certs) $(NODES)
 
 .PHONY: simulate
-simulate: setup-all ## Simulates a cluster under faults: SEEDS=1000 VIRTUAL=30, or SEED=42 alone with a trace
+simulate: setup-all ## Simulate a cluster under faults [SEEDS=1000 VIRTUAL=30, or SEED=42 to trace one run]
 	@cmake --preset simulation && cmake --build --preset simulation -j $(JOBS)
 	@build/simulation/tests/covey_simulate $(if $(VIRTUAL),--virtual-seconds $(VIRTUAL)) \
 	  $(if $(SEED),--seed $(SEED) --trace,--seeds $(SEEDS))
 
 .PHONY: chaos
-chaos: everything ## Ten minutes of faults for five real nodes under load: SEED=42 SECONDS=600
+chaos: everything ## Inject faults into five nodes under load for ten minutes [SEED=42 SECONDS=600]
 	@COVEY_BIN=build/release tests/chaos/chaos.py --seconds $(or $(SECONDS),600) $(if $(SEED),--seed $(SEED))
 
 .PHONY: chaos-short
-chaos-short: everything ## Each kind of fault once for five real nodes under load: SEED=42
+chaos-short: everything ## Inject each kind of fault once into five nodes under load [SEED=42]
 	@COVEY_BIN=build/release tests/chaos/chaos.py --short $(if $(SEED),--seed $(SEED))
 
 .PHONY: chaos-datacentres
-chaos-datacentres: everything ## Three data centres, far apart, and one after the other in trouble: SEED=42 SVG=FILE; as root
+chaos-datacentres: everything ## Inject faults into three data centres with WAN latency (needs root) [SEED=42 SVG=FILE]
 	@COVEY_BIN=build/release tests/chaos/datacentres.py $(if $(SEED),--seed $(SEED)) $(if $(SVG),--svg $(SVG))
 
 .PHONY: chaos-datacentres-short
-chaos-datacentres-short: everything ## The same in a minute, with two nodes in each: SEED=42; as root
+chaos-datacentres-short: everything ## Run a one-minute version with two nodes per data centre (needs root) [SEED=42]
 	@COVEY_BIN=build/release tests/chaos/datacentres.py --short $(if $(SEED),--seed $(SEED))
 
 .PHONY: bench
-bench: setup-all configure ## Measures a fresh three-node cluster (bench/README.md)
+bench: setup-all configure ## Benchmark a new three-node cluster (see bench/README.md)
 	@cmake --build --preset release -j $(JOBS) --target coveyd covey covey_bench
 	@bench/cluster.py
 
 .PHONY: format
-format: ## Formats all sources
+format: ## Format the C++ sources
 	@clang-format -i $(sources)
 
 .PHONY: lint
-lint: setup-all ## Fails if a source is not formatted, or a script has faults
+lint: setup-all ## Check C++ formatting, shell scripts and Python code
 	@clang-format --dry-run -Werror $(sources)
 	@shellcheck .ci/run $$(git ls-files '*.sh')
 	@flake8 $$(git ls-files '*.py')
 	@for folder in tests/process tests/chaos tests/histories tests/storage/faults tests/tidy bench; do \
 	  MYPYPATH=tests/process:tests/chaos mypy $$folder/*.py || exit 1; done
-	@mypy scripts/*.py
+	@mypy --disallow-untyped-defs scripts/*.py
 
 .PHONY: tidy
-tidy: setup-all configure ## Runs clang-tidy on all sources; SINCE="3 hours ago": where something came since
+tidy: setup-all configure ## Run clang-tidy on new and changed files [ALL=1 for every file, PATHS="core client"]
 	@cmake --build --preset release --target covey_generated
-	@tests/tidy/clang_tidy.sh build/release $(JOBS) $(if $(SINCE),"$(SINCE)")
+	@tests/tidy/clang_tidy.py build/release $(PATHS) --jobs $(JOBS) $(if $(ALL),--all)
