@@ -110,8 +110,7 @@ class BackupTest(ProcessTest):
         for verb in "empty", "remove":
             self.done(self.cluster.covey("keyspace", verb, "photos", "--yes"))
             self.assertEqual(restore(), before)
-        for key, _, _ in before:
-            self.cluster.covey(*ours, "delete", key)
+        self.done(self.cluster.covey(*ours, "delete", *sorted({x[0] for x in before})))
         self.assertEqual(restore(), before)
         # What somebody deletes after a restore stays so, and is not counted as restored.
         self.done(self.cluster.covey(*ours, "delete", "k7"))

@@ -98,6 +98,7 @@ class EpochsTest(ProcessTest):
         self.refused(self.add(cluster, "films"), 3, "1 of 3 members that vote")
         cluster["n2"].start()
         cluster["n3"].start()
+        cluster.wait_until_whole()
         self.wait_for_keyspace(cluster, "photos", ["n1", "n2", "n3"])
         self.assertNotIn("films", self.keyspaces(cluster, "n1"))
 

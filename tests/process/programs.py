@@ -26,7 +26,8 @@ Outcome = collections.namedtuple("Outcome", "code out err")
 
 def wait_until(condition, seconds, what):
     """Returns the first true value of `condition`; fails if there is none in time."""
-    deadline = time.monotonic() + seconds
+    started = time.monotonic()
+    deadline = started + seconds
     while True:
         asked = time.monotonic()
         value = condition()
@@ -36,7 +37,9 @@ def wait_until(condition, seconds, what):
         if now > deadline:
             raise AssertionError(f"not within {seconds} s: {what}")
         # What takes long to ask leaves half of the time to those that it waits for.
-        time.sleep(min(max(0.01, now - asked), 0.1))
+        pause = min(max(0.01, now - asked), 0.1)
+        # Most polls start a process, so long waits back off to leave the CPU to other tests.
+        time.sleep(max(pause, min((now - started) / 25, 0.25)))
 
 
 def run_program(command, stdin=b"", seconds=COMMAND_SECONDS):
