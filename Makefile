@@ -4,6 +4,7 @@ SHELL := /bin/bash
 .DEFAULT_GOAL := help
 JOBS ?= $(shell nproc)
 SEEDS ?= 200
+SANITIZER_SEEDS ?= 20
 folders := core messages storage actors runtime client tests bench examples
 sources = $(shell find $(folders) -name '*.[ch]pp')
 
@@ -19,6 +20,27 @@ demo: build ## Show a three-node cluster surviving the loss of a node
 test: everything ## Build everything and run the tests
 	@# CAF 0.17 may hang while it shuts down detached actors, so timeouts are retried.
 	@ctest --preset release --repeat after-timeout:3
+
+.PHONY: test-long
+test-long: everything ## Run the soak tests and seed sweeps that are too slow for make test (needs root)
+	build/release/tests/covey_simulate --seeds 1000
+	build/release/tests/covey_simulate --rounds --seeds 250
+	COVEY_BIN=build/release COVEY_LONG_TESTS=1 python3 -B tests/process/package_test.py
+	COVEY_BIN=build/release python3 -B tests/process/tls_soak.py
+	$(MAKE) -j1 test-sanitizers test-upgrades histories chaos chaos-datacentres
+
+# The simulation exercises the actors, whose unit tests would take minutes longer to build.
+.PHONY: test-sanitizers
+test-sanitizers: setup-all ## Run unit tests and the simulation under ASan and UBSan [SANITIZER_SEEDS=20 EXCLUDE=REGEX]
+	@cmake --preset asan
+	@cmake --build --preset asan -j $(JOBS) --target core_test storage_test messages_test covey_simulate
+	@ctest --preset asan -L unit -R '^(core|storage|messages)\.' $(if $(EXCLUDE),-E '$(EXCLUDE)')
+	@build/asan/tests/covey_simulate --seeds $(SANITIZER_SEEDS)
+
+.PHONY: update-seeds
+update-seeds: setup-all configure ## Record a seed that finds each planted bug, which speeds up make test
+	@cmake --build --preset release -j $(JOBS) --target covey_simulate
+	@tests/simulation/planted_bugs.py build/release/tests/covey_simulate --update
 
 .PHONY: test-debian13
 test-debian13: ## Run make demo and make test on the last commit in a Debian 13 chroot (needs root)
@@ -110,7 +132,7 @@ lint: setup-all ## Check C++ formatting, shell scripts and Python code
 	@clang-format --dry-run -Werror $(sources)
 	@shellcheck .ci/run $$(git ls-files '*.sh')
 	@flake8 $$(git ls-files '*.py')
-	@for folder in tests/process tests/chaos tests/histories tests/storage/faults tests/tidy bench; do \
+	@for folder in tests/process tests/chaos tests/histories tests/storage/faults tests/simulation tests/tidy bench; do \
 	  MYPYPATH=tests/process:tests/chaos mypy $$folder/*.py || exit 1; done
 	@mypy --disallow-untyped-defs scripts/*.py
 

@@ -1,3 +1,6 @@
+include(schedule.cmake)
+cmake_language(DEFER CALL covey_default_test_slots)
+
 # What CAF's tests take for one suite: a regular expression, with Clang its name.
 function(covey_suite_option result name)
   if(NOT CMAKE_CXX_COMPILER_ID MATCHES Clang)
@@ -10,6 +13,10 @@ endfunction()
 function(covey_test_unity target)
   set_target_properties(${target} PROPERTIES UNITY_BUILD ${COVEY_UNITY}
     UNITY_BUILD_CODE_AFTER_INCLUDE "#undef CAF_SUITE")
+  # Every batch instantiates the same templates, so full builds use large ones.
+  if(CMAKE_BUILD_TYPE STREQUAL Release OR COVEY_SANITIZE)
+    set_target_properties(${target} PROPERTIES UNITY_BUILD_BATCH_SIZE 32)
+  endif()
 endfunction()
 
 # covey_suites(<folder> <library>...): one binary per folder, one ctest per
@@ -29,7 +36,13 @@ function(covey_suites folder)
     get_filename_component(name ${source} NAME_WE)
     string(REGEX REPLACE "_test$" "" name ${name})
     covey_suite_option(suite ${folder}.${name})
-    add_test(NAME ${folder}.${name} COMMAND ${folder}_test -s "${suite}" -r 600)
+    set(command $<TARGET_FILE:${folder}_test> -s "${suite}" -r 600)
+    if(folder MATCHES "^(core|simulation)$")
+      add_test(NAME ${folder}.${name} COMMAND ${low_priority} ${command})
+      covey_test_slots(1 ${folder}.${name})
+    else()
+      add_test(NAME ${folder}.${name} COMMAND ${command})
+    endif()
     set_tests_properties(${folder}.${name} PROPERTIES
       LABELS "unit;${folder}" TIMEOUT 900 FAIL_REGULAR_EXPRESSION "suites: +0")
   endforeach()
@@ -83,36 +96,32 @@ if(NOT COVEY_SANITIZE)
 endif()
 covey_suites(simulation covey_simulation covey_test_plain_main)
 
-add_test(NAME simulation.seeds COMMAND covey_simulate --seeds 250)
-add_test(NAME simulation.rounds COMMAND covey_simulate --rounds --seeds 60)
-add_test(NAME simulation.replay COMMAND covey_simulate --seed 7)
-# Tests that cannot fail are none: these defects must be found. The bounds are
-# several times what is needed (docs/internals/design/simulation.md).
-foreach(planted ack-before-flush:250 send-before-commit:400 lease-counters:300 reuse-incarnation:50
-    forget-requests:50 ignore-deadline:800 error-is-absence:200 read-unflushed:6000 join-sent-read:1000 older-sibling:200 drop-hint:100
-    repair-backwards:100 purge-by-time:20 purge-despite-hints:100
-    read-ahead:150 write-one-set:150 copy-from-any:100 forget-votes:50
-    copy-from-one:20 keep-identity:20 trust-old-copy:40 forget-origin:20 believe-clock:100
-    reuse-at-once:20 local-elsewhere:100 trust-carrier:200
-    two-copies-cross:20 lose-hand-on:100
-    accept-stale:300 rerun-adopted:300 rerun-retried:300
-    refuse-unknown:300 trust-unsettled:300 ignore-contested-read:300 ignore-contested-write:300)
-  string(REPLACE ":" ";" planted ${planted})
-  list(GET planted 0 bug)
-  list(GET planted 1 seeds)
-  add_test(NAME simulation.finds_${bug}
-    COMMAND covey_simulate --seeds ${seeds} --bug ${bug} --until-found --expect 1)
-  set_tests_properties(simulation.finds_${bug} PROPERTIES LABELS simulation TIMEOUT 600)
+# covey_simulation_test(<name> <command>...)
+function(covey_simulation_test name)
+  add_test(NAME ${name} COMMAND ${low_priority} ${ARGN})
+  set_tests_properties(${name} PROPERTIES LABELS simulation TIMEOUT 1200)
+  covey_test_slots(1 ${name})
+endfunction()
+
+# Seed 101 is the first that can replace every member. `make test-long` runs more.
+set(simulate $<TARGET_FILE:covey_simulate>)
+covey_simulation_test(simulation.seeds ${simulate} --seeds 110)
+covey_simulation_test(simulation.rounds ${simulate} --rounds --seeds 30)
+covey_simulation_test(simulation.replay ${simulate} --seed 7)
+set_tests_properties(simulation.seeds PROPERTIES COST 10)
+
+# The simulation must find each planted bug (docs/internals/design/simulation.md).
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS simulation/planted_bugs.txt)
+file(STRINGS simulation/planted_bugs.txt rows)
+foreach(row IN LISTS rows)
+  string(REGEX MATCH "^[^ ]+" bug "${row}")
+  covey_simulation_test(simulation.finds_${bug}
+    ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/simulation/planted_bugs.py ${simulate} ${bug})
 endforeach()
-set_tests_properties(simulation.seeds simulation.rounds simulation.replay
-  PROPERTIES LABELS simulation TIMEOUT 600)
-# The longest begin first.
-set_tests_properties(simulation.seeds PROPERTIES COST 90)
 
 # Gossip of many members; `covey_gossip_sim` alone runs a thousand.
-add_test(NAME simulation.gossip
-  COMMAND covey_gossip_sim --members 2,10,100 --loss 0,5 --seconds 60 --check)
-set_tests_properties(simulation.gossip PROPERTIES LABELS simulation TIMEOUT 600)
+covey_simulation_test(simulation.gossip
+  $<TARGET_FILE:covey_gossip_sim> --members 2,10,100 --loss 0,5 --seconds 60 --check)
 
 covey_suites(messages covey_messages covey_test_actor_main)
 covey_suites(actors covey_actors covey_storage covey_test_actor_main)
@@ -139,6 +148,22 @@ add_subdirectory(storage/faults)
 add_subdirectory(chaos)
 add_subdirectory(process)
 add_subdirectory(histories)
+
+# These targets take much longer to optimize than to run.
+function(covey_optimization level)
+  foreach(target IN LISTS ARGN)
+    target_compile_options(${target} PRIVATE ${level})
+  endforeach()
+endfunction()
+if(CMAKE_BUILD_TYPE STREQUAL Release OR COVEY_SANITIZE)
+  covey_optimization(-O0 covey_test_plain_main covey_test_actor_main storage_test chaos_test
+                     shopping_cart watching_actor supervising_actor)
+endif()
+if(COVEY_SANITIZE)
+  covey_optimization(-O0 covey_simulation covey_simulate)
+elseif(CMAKE_BUILD_TYPE STREQUAL Release AND NOT COVEY_SLOTS)
+  covey_optimization(-O1 core_test bench_test covey_simulation covey_simulate)
+endif()
 
 add_test(NAME tidy.layers COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tidy/layers.sh)
 set_tests_properties(tidy.layers PROPERTIES LABELS tidy WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})

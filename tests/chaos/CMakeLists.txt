@@ -36,3 +36,6 @@ set_tests_properties(chaos.datacentres PROPERTIES SKIP_RETURN_CODE 77 RUN_SERIAL
 # A test that cannot fail is none: what was not synced must be missed.
 covey_chaos_run(finds_lost_writes chaos.py --short --only power,power --durability periodic
   --expect-lost --patience-s 10)
+
+covey_test_slots(4 chaos.short)
+covey_default_test_slots()

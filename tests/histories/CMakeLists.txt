@@ -8,3 +8,6 @@ add_test(NAME histories.short
 set_tests_properties(histories.short PROPERTIES
   LABELS "process;histories" TIMEOUT 600 COST 60
   ENVIRONMENT "COVEY_BIN=$<TARGET_FILE_DIR:coveyd>")
+
+covey_test_slots(4 histories.short)
+covey_default_test_slots()

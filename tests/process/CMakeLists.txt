@@ -8,25 +8,29 @@ foreach(file IN LISTS files)
   add_test(NAME process.${name}
     COMMAND ${Python3_EXECUTABLE} -B ${file})
   set_tests_properties(process.${name} PROPERTIES
-    LABELS process TIMEOUT 300
+    LABELS process TIMEOUT 450
     ENVIRONMENT "COVEY_BIN=$<TARGET_FILE_DIR:coveyd>")
 endforeach()
 set_tests_properties(process.package PROPERTIES TIMEOUT 900)
-# Compiles on all cores unless it is cached. Skipped if the history lacks the commit.
+# Compiles in the background unless it is cached. Skipped if the history lacks the commit.
 add_test(NAME process.release_from_git_history
-  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/releases.py)
+  COMMAND ${low_priority} ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/releases.py)
 set_tests_properties(process.release_from_git_history PROPERTIES
-  LABELS process TIMEOUT 1800 RUN_SERIAL ON SKIP_RETURN_CODE 77)
+  LABELS process TIMEOUT 1800 SKIP_RETURN_CODE 77)
 set_tests_properties(process.upgrade PROPERTIES
   DEPENDS process.release_from_git_history TIMEOUT 900)
 # It compares what is served in one phase with another one.
 set_tests_properties(process.overload PROPERTIES RUN_SERIAL ON)
 
 # Seconds: the longest begin first, so that none is left alone at the end.
-foreach(long moves:90 purge:70 availability:60 durability:60 join:60 overload:40 membership:30
-        hints:30 semantics:30 watch:25 kill:20 bench:20 disaster:20 tls:20 identity:30 package:100 backup:40 replication:40)
+foreach(long data_centres:60 purge:70 availability:60 durability:60 join:60 overload:40 membership:30
+        hints:30 semantics:30 watch:25 clocks:30 bench:20 disaster:20 tls:20 identity:30 package:30 backup:40 replication:40)
   string(REPLACE ":" ";" long ${long})
   list(GET long 0 name)
   list(GET long 1 seconds)
   set_tests_properties(process.${name} PROPERTIES COST ${seconds})
 endforeach()
+
+covey_test_slots(1 process.release_from_git_history process.purge)
+covey_test_slots(4 process.autoscale process.kill process.moves process.upgrade)
+covey_default_test_slots()

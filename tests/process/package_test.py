@@ -1,5 +1,6 @@
 """covey as a part of somebody else's project (tests/package), in the three ways there are."""
 
+import os
 import pathlib
 import tempfile
 import unittest
@@ -10,6 +11,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 PROJECT = ROOT / "tests" / "package"
 # What the client library is made of: nobody else's folders are touched.
 LIBRARY = ["CMakeLists.txt", "core", "messages", "client"]
+OUTSIDER_OBJECT = "CMakeFiles/outsider.dir/outsider.cpp.o"
 
 
 class PackageTest(unittest.TestCase):
@@ -62,9 +64,15 @@ class PackageTest(unittest.TestCase):
         self.must(*git, "add", "-A")
         self.must(*git, "commit", "-q", "-m", "A copy")
         build = self.configure("fetch", f"-DCOVEY=file://{copy}")
-        # From here on it is as with a copy of the sources: the library takes minutes.
-        self.must("cmake", "--build", build, "--target", "CMakeFiles/outsider.dir/outsider.cpp.o")
+        # Compiling the library again takes minutes; the installed library covers linking.
+        self.must("cmake", "--build", build, "--target", OUTSIDER_OBJECT)
 
+    def test_a_program_compiles_against_a_copy_of_the_sources(self) -> None:
+        build = self.configure("subdirectory", f"-DCOVEY={self.copy_library()}")
+        self.must("cmake", "--build", build, "--target", OUTSIDER_OBJECT)
+        self.assertIn(b"libcovey_client.a", self.must("ninja", "-C", build, "-tquery", "outsider"))
+
+    @unittest.skipUnless(os.environ.get("COVEY_LONG_TESTS"), "runs in make test-long")
     def test_a_copy_of_the_sources_is_enough(self) -> None:
         self.build("subdirectory", f"-DCOVEY={self.copy_library()}")
 

@@ -29,3 +29,5 @@ if(IS_DIRECTORY /dev/shm)
   set_property(TEST storage.crash.first_start APPEND PROPERTY
     ENVIRONMENT "TMPDIR=/dev/shm" "WIREDTIGER_CONFIG=log=(file_max=1MB)")
 endif()
+
+covey_default_test_slots()

@@ -15,3 +15,5 @@ foreach(name refusals failing_disks full_disks damaged_files)
   set_tests_properties(storage.faults.${name} PROPERTIES LABELS "process;storage" TIMEOUT 180
     ENVIRONMENT "ASAN_OPTIONS=verify_asan_link_order=0:detect_leaks=0")
 endforeach()
+
+covey_default_test_slots()
