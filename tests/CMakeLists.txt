@@ -14,7 +14,8 @@ function(covey_test_unity target)
   set_target_properties(${target} PROPERTIES UNITY_BUILD ${COVEY_UNITY}
     UNITY_BUILD_CODE_AFTER_INCLUDE "#undef CAF_SUITE")
   # Every batch instantiates the same templates, so full builds use large ones.
-  if(CMAKE_BUILD_TYPE STREQUAL Release OR COVEY_SANITIZE)
+  # In the client's suites that can make the name `client` ambiguous.
+  if((CMAKE_BUILD_TYPE STREQUAL Release OR COVEY_SANITIZE) AND NOT target STREQUAL client_test)
     set_target_properties(${target} PROPERTIES UNITY_BUILD_BATCH_SIZE 32)
   endif()
 endfunction()

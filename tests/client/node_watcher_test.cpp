@@ -10,9 +10,9 @@ using namespace covey::client;
 namespace {
 
 using strings = std::vector<std::string>;
-using client::test::milliseconds;
+using covey::client::test::milliseconds;
 
-struct fixture : client::test::watcher_fixture {
+struct fixture : covey::client::test::watcher_fixture {
   fixture() {
     w->members = {{"n1", 1}, {"n2", 2}, {"n3", 3}};
   }

@@ -88,13 +88,13 @@ public:
         continue;
       auto look = scaling_look{t,       t, *now,  static_cast<member_index>(i),
                                loads(), t, down()};
-      auto next = scalers[i].look(look);
-      if (next.change)
-        scalers[i].decided(decide(*next.change), t);
-      if (next.call) {
+      auto proposed = scalers[i].look(look);
+      if (proposed.change)
+        scalers[i].decided(decide(*proposed.change), t);
+      if (proposed.call) {
         ++calls;
-        last = *next.call;
-        scalers[i].called(program(*next.call), t);
+        last = *proposed.call;
+        scalers[i].called(program(*proposed.call), t);
       }
       for (auto& event : scalers[i].news()) {
         warnings += event.warns ? 1 : 0;
