@@ -78,7 +78,7 @@ setup-all: ## Also install the packages needed for tests, benchmarks and linters
 .PHONY: cluster
 cluster: build ## Run three local nodes until Ctrl-C [DETACH=1 for background, CERTS=data/certs for TLS]
 	@COVEY_CERTS=$(CERTS) scripts/cluster.sh $(if $(DETACH),start,foreground)
-	@$(if $(DETACH),echo "To stop the nodes, run: make cluster-stop")
+	@$(if $(DETACH),echo "Stop the nodes with: make cluster-stop")
 
 .PHONY: cluster-stop
 cluster-stop: ## Stop the nodes started by make cluster DETACH=1
