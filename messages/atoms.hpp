@@ -29,7 +29,7 @@ using knock_atom = caf::atom_constant<caf::atom("knock")>;
 using refused_atom = caf::atom_constant<caf::atom("refused")>;
 using gateway_atom = caf::atom_constant<caf::atom("gateway")>;
 using children_atom = caf::atom_constant<caf::atom("children")>;
-/// Who repairs for clients, told to the gateway.
+/// Announces the anti-entropy actor to the admin actor.
 using repair_atom = caf::atom_constant<caf::atom("repair")>;
 /// Who is up, as the gossiper sees it.
 using liveness_atom = caf::atom_constant<caf::atom("liveness")>;

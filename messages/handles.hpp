@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "covey/messages/admin.hpp"
 #include "covey/messages/local.hpp"
 #include "covey/messages/trees.hpp"
 #include "covey/messages/wire_handles.hpp"
@@ -212,14 +213,36 @@ using local_peer_link_actor = peer_link_actor::extend<
   caf::reacts_to<exchange_frame>, caf::reacts_to<view_atom, view_ptr>,
   caf::reacts_to<go_atom>, caf::reacts_to<tick_atom>>;
 
+/// The gateway as the admin actor sees it.
+using traffic_source_actor
+  = caf::typed_actor<caf::replies_to<traffic_query>::with<traffic_report>>;
+
+/// Receives the gossiper's view of which members are up.
+using liveness_listener_actor
+  = caf::typed_actor<caf::reacts_to<liveness_atom, liveness_ptr>>;
+
+/// Serves the administrative requests that the gateway delegates.
+using admin_actor = caf::typed_actor<
+  // The handle is that of the delegating gateway.
+  caf::replies_to<wire::StatusRequest,
+                  traffic_source_actor>::with<wire::StatusReply>,
+  caf::replies_to<wire::RingRequest>::with<wire::RingReply>,
+  caf::replies_to<wire::KeyspaceRequest,
+                  change_terms>::with<wire::KeyspaceReply>,
+  caf::replies_to<wire::MemberRequest, change_terms>::with<wire::MemberReply>,
+  caf::replies_to<wire::RepairRequest>::with<wire::RepairReply>,
+  caf::replies_to<wire::MoveRateRequest>::with<wire::MoveRateReply>,
+  caf::reacts_to<liveness_atom, liveness_ptr>,
+  // Sent by the anti-entropy actor whenever it starts.
+  caf::reacts_to<repair_atom, anti_entropy_actor>,
+  caf::reacts_to<view_atom, view_ptr>, caf::reacts_to<tick_atom>>;
+
 /// The gateway as its own node sees it.
 using local_gateway_actor
   = gateway_actor::extend<caf::reacts_to<client_answers>,
                           // Of whoever speaks other protocols here.
                           caf::reacts_to<client_ops>,
-                          // For the status.
-                          caf::reacts_to<liveness_atom, liveness_ptr>,
-                          caf::reacts_to<repair_atom, anti_entropy_actor>,
+                          caf::replies_to<traffic_query>::with<traffic_report>,
                           caf::reacts_to<view_atom, view_ptr>,
                           caf::reacts_to<go_atom>, caf::reacts_to<tick_atom>,
                           caf::replies_to<drain_atom>::with<bool>>;
@@ -238,6 +261,10 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::replica_ops)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::replica_answers)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::client_ops)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::client_answers)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::change_terms)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::traffic_query)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::traffic_report)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::traffic_source_actor)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::known_counters)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::incarnation_list)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::statistic_list)

@@ -214,7 +214,7 @@ void node::impl::start_actors(node_events events) {
   };
   auto options = wiring_of(config);
   options.gateway.latencies = latencies;
-  options.gateway.connections = sys->middleman().actor_handle();
+  options.admin.connections = sys->middleman().actor_handle();
   options.shard.engine = &directory->engine();
   options.shard.row_cache_bytes
     = (row_cache_mb(config) << 20) / config.storage.shards;
@@ -237,8 +237,7 @@ void node::impl::start_actors(node_events events) {
                                                   config.autoscale.limit});
   options.scaling.program = scaling_program;
   options.coordinator.execute = execute_with_scripts;
-  supervisor_config tree;
-  tree.children = wire_node(*sys, context, options);
+  auto tree = wire_node(*sys, context, options);
   auto note = [this](child_spec& spec) {
     spec.start = [this, name = spec.name,
                   start = std::move(spec.start)](const auto& earlier) {
@@ -250,12 +249,11 @@ void node::impl::start_actors(node_events events) {
   };
   for (auto& spec : tree.children)
     note(spec);
-  tree.make_link
-    = [note, make = link_maker(*sys, context, options)](auto peer) {
-        auto spec = make(peer);
-        note(spec);
-        return spec;
-      };
+  tree.make_link = [note, make = std::move(tree.make_link)](auto peer) {
+    auto spec = make(peer);
+    note(spec);
+    return spec;
+  };
   tree.restarts = config.supervisor.restarts;
   tree.window_ms = static_cast<uint64_t>(
     std::chrono::milliseconds{config.supervisor.window}.count());

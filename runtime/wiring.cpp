@@ -2,260 +2,186 @@
 
 #include "covey/core/base/hash.hpp"
 
+#include <algorithm>
+#include <functional>
 #include <memory>
 #include <random>
+#include <string>
+#include <utility>
+#include <vector>
 
 namespace covey::runtime {
 
 namespace {
 
-using role = child_spec::kind;
+/// Starts the actors of a node and keeps the newest handle of each. An actor
+/// may use only those started before it, because the supervisor restarts a
+/// crashed child together with all later ones. Only the supervisor calls this.
+class node_actors {
+public:
+  node_actors(caf::actor_system& sys, node_context_ptr node,
+              wiring_options options)
+    : sys_(sys), node_(std::move(node)), options_(std::move(options)),
+      seeds_(options_.seed), readers_(node_->shards), shards_(node_->shards),
+      replicas_(node_->shards) {}
 
-template <class Handle>
-caf::strong_actor_ptr erase(const Handle& handle) {
-  return caf::actor_cast<caf::strong_actor_ptr>(handle);
-}
+  flusher_actor start_flusher() {
+    return flusher_
+           = spawn(options_.detached_flusher, flusher, options_.flusher, node_);
+  }
 
-/// Where the children of each sort start in the supervisor's order.
-struct positions {
-  size_t readers;
-  size_t shards;
-  size_t replicas;
-  size_t coordinator;
-  size_t keeper;
-  size_t gateway;
-  size_t gossiper;
-  size_t hints;
-  size_t repairs;
-  size_t mover;
-  size_t scaler;
-  size_t links;
+  table_reader_actor start_reader(uint32_t shard) {
+    auto config = options_.reader;
+    config.engine = options_.shard.engine;
+    return readers_[shard]
+           = spawn(options_.detached_readers, table_reader, config);
+  }
+
+  storage_shard_actor start_shard(uint32_t shard) {
+    auto config = seeded(options_.shard);
+    config.shard = shard;
+    return shards_[shard] = spawn(options_.detached_shards, storage_shard,
+                                  config, node_, flusher_, readers_[shard]);
+  }
+
+  replica_actor start_replica(uint32_t shard) {
+    auto config = options_.replica;
+    config.shard = shard;
+    return replicas_[shard]
+           = sys_.spawn(replica, config, node_, shards_[shard]);
+  }
+
+  coordinator_actor start_coordinator() {
+    return coordinator_
+           = sys_.spawn(coordinator, options_.coordinator, node_, replicas_);
+  }
+
+  epoch_keeper_actor start_keeper() {
+    return keeper_ = sys_.spawn(epoch_keeper, seeded(options_.keeper), node_,
+                                row_keeper_actor{shards_.front()});
+  }
+
+  admin_actor start_admin() {
+    return admin_ = sys_.spawn(administrator, options_.admin, node_, flusher_,
+                               keeper_);
+  }
+
+  local_gateway_actor start_gateway() {
+    return sys_.spawn(gateway, seeded(options_.gateway), node_,
+                      std::vector<coordinator_actor>{coordinator_}, admin_);
+  }
+
+  hint_store_actor start_hint_store() {
+    return hints_ = sys_.spawn(hint_store, options_.hints, node_, shards_);
+  }
+
+  anti_entropy_actor start_anti_entropy() {
+    anti_entropy_collaborators with;
+    with.trees.assign(shards_.begin(), shards_.end());
+    with.shards = shards_;
+    with.replicas = replicas_;
+    with.admin = admin_;
+    return repairs_
+           = sys_.spawn(anti_entropy, seeded(options_.repair), node_, with);
+  }
+
+  slot_mover_actor start_slot_mover() {
+    slot_mover_collaborators with;
+    with.shards = shards_;
+    with.replicas = replicas_;
+    with.repairs = repairs_;
+    with.keeper = keeper_;
+    return mover_ = sys_.spawn(slot_mover, options_.moves, node_, with);
+  }
+
+  gossiper_actor start_gossiper() {
+    return gossiper_ = sys_.spawn(gossiper, seeded(options_.gossip), node_,
+                                  coordinator_, liveness_listener_actor{admin_},
+                                  hints_, repairs_, mover_);
+  }
+
+  autoscaler_actor start_autoscaler() {
+    return sys_.spawn(autoscaler, seeded(options_.scaling), node_, flusher_,
+                      keeper_);
+  }
+
+  local_peer_link_actor start_link(core::member_index peer) {
+    auto config = seeded(options_.link);
+    config.peer = peer;
+    peer_link_collaborators with;
+    with.connector = options_.connector(peer);
+    with.knocker = options_.knocker;
+    with.shards = shards_;
+    with.replicas = replicas_;
+    with.coordinator = coordinator_;
+    with.gossiper = gossiper_;
+    with.hints = hints_;
+    with.repairs = repairs_;
+    with.mover = mover_;
+    with.keeper = keeper_;
+    return sys_.spawn(peer_link, config, node_, with);
+  }
+
+  /// Ticks go to the shards, the coordinator and every child after it. Links
+  /// come and go, so the supervisor supplies the list of children.
+  ticker_actor start_ticker(const started_children& children) {
+    std::vector<ticked_actor> ticked(shards_.begin(), shards_.end());
+    auto first
+      = std::find(children.begin(), children.end(),
+                  caf::actor_cast<caf::strong_actor_ptr>(coordinator_));
+    for (auto i = first; i != children.end(); ++i)
+      ticked.push_back(caf::actor_cast<ticked_actor>(*i));
+    return sys_.spawn(ticker, options_.ticker, ticked);
+  }
+
+private:
+  /// Every start, including a restart, gets a new seed.
+  template <class Config>
+  Config seeded(Config config) {
+    config.seed = seeds_();
+    return config;
+  }
+
+  template <class Actor, class... Args>
+  caf::infer_handle_from_fun_t<Actor> spawn(bool detached, Actor actor,
+                                            const Args&... args) {
+    return detached ? sys_.spawn<caf::detached>(actor, args...)
+                    : sys_.spawn(actor, args...);
+  }
+
+  caf::actor_system& sys_;
+  node_context_ptr node_;
+  wiring_options options_;
+  std::mt19937_64 seeds_;
+  flusher_actor flusher_;
+  std::vector<table_reader_actor> readers_;
+  std::vector<storage_shard_actor> shards_;
+  std::vector<replica_actor> replicas_;
+  coordinator_actor coordinator_;
+  epoch_keeper_actor keeper_;
+  admin_actor admin_;
+  hint_store_actor hints_;
+  anti_entropy_actor repairs_;
+  slot_mover_actor mover_;
+  gossiper_actor gossiper_;
 };
 
-template <class Handle>
-std::vector<Handle> pick(const started_children& children, size_t from,
-                         size_t n) {
-  std::vector<Handle> result;
-  for (size_t i = from; i < from + n; ++i)
-    result.push_back(caf::actor_cast<Handle>(children[i]));
-  return result;
-}
-
-/// Draws seeds for the children; a restarted child gets a new one.
-using seed_source = std::shared_ptr<std::mt19937_64>;
-
-void add_storage(caf::actor_system& sys, const node_context_ptr& node,
-                 const wiring_options& options, const seed_source& seeds,
-                 const positions& at, std::vector<child_spec>& out) {
-  out.push_back(
-    {"flusher", role::plain, true, 0,
-     [&sys, node, options](const started_children&) {
-       return erase(options.detached_flusher
-                      ? sys.spawn<caf::detached>(flusher, options.flusher, node)
-                      : sys.spawn(flusher, options.flusher, node));
-     }});
-  for (uint32_t i = 0; i < node->shards; ++i)
-    out.push_back({"table-reader/" + std::to_string(i), role::plain, true, 0,
-                   [&sys, options](const started_children&) {
-                     auto config = options.reader;
-                     config.engine = options.shard.engine;
-                     return erase(
-                       options.detached_readers
-                         ? sys.spawn<caf::detached>(table_reader, config)
-                         : sys.spawn(table_reader, config));
-                   }});
-  for (uint32_t i = 0; i < node->shards; ++i)
-    out.push_back(
-      {"storage-shard/" + std::to_string(i), role::shard, true, 0,
-       [&sys, node, options, seeds, at, i](const started_children& earlier) {
-         auto config = options.shard;
-         config.shard = i;
-         config.seed = (*seeds)();
-         auto f = caf::actor_cast<flusher_actor>(earlier.front());
-         auto reader
-           = caf::actor_cast<table_reader_actor>(earlier[at.readers + i]);
-         return erase(
-           options.detached_shards
-             ? sys.spawn<caf::detached>(storage_shard, config, node, f, reader)
-             : sys.spawn(storage_shard, config, node, f, reader));
-       },
-       true});
-  for (uint32_t i = 0; i < node->shards; ++i)
-    out.push_back(
-      {"replica/" + std::to_string(i), role::plain, false, 0,
-       [&sys, node, options, at, i](const started_children& earlier) {
-         auto config = options.replica;
-         config.shard = i;
-         return erase(sys.spawn(
-           replica, config, node,
-           caf::actor_cast<storage_shard_actor>(earlier[at.shards + i])));
-       },
-       true});
-}
-
-void add_requests(caf::actor_system& sys, const node_context_ptr& node,
-                  const wiring_options& options, const seed_source& seeds,
-                  const positions& at, std::vector<child_spec>& out) {
-  out.push_back({"coordinator/0", role::plain, false, 0,
-                 [&sys, node, options, at](const started_children& earlier) {
-                   return erase(sys.spawn(
-                     coordinator, options.coordinator, node,
-                     pick<replica_actor>(earlier, at.replicas, node->shards)));
-                 },
-                 true});
-  out.push_back(
-    {"epoch-keeper", role::keeper, false, 0,
-     [&sys, node, options, seeds, at](const started_children& earlier) {
-       auto config = options.keeper;
-       config.seed = (*seeds)();
-       auto shard = caf::actor_cast<storage_shard_actor>(earlier[at.shards]);
-       return erase(sys.spawn(epoch_keeper, config, node,
-                              caf::actor_cast<row_keeper_actor>(shard)));
-     }});
-  out.push_back(
-    {"gateway", role::gateway, false, 0,
-     [&sys, node, options, seeds, at](const started_children& earlier) {
-       auto config = options.gateway;
-       config.seed = (*seeds)();
-       return erase(sys.spawn(
-         gateway, config, node,
-         std::vector<coordinator_actor>{
-           caf::actor_cast<coordinator_actor>(earlier[at.coordinator])},
-         caf::actor_cast<flusher_actor>(earlier.front()),
-         caf::actor_cast<epoch_keeper_actor>(earlier[at.keeper])));
-     },
-     true});
-}
-
-void add_gossiper(caf::actor_system& sys, const node_context_ptr& node,
-                  const wiring_options& options, const seed_source& seeds,
-                  const positions& at, std::vector<child_spec>& out) {
-  out.push_back(
-    {"gossiper", role::plain, false, 0,
-     [&sys, node, options, seeds, at](const started_children& earlier) {
-       auto config = options.gossip;
-       config.seed = (*seeds)();
-       return erase(
-         sys.spawn(gossiper, config, node,
-                   caf::actor_cast<coordinator_actor>(earlier[at.coordinator]),
-                   caf::actor_cast<local_gateway_actor>(earlier[at.gateway]),
-                   caf::actor_cast<hint_store_actor>(earlier[at.hints]),
-                   caf::actor_cast<anti_entropy_actor>(earlier[at.repairs]),
-                   caf::actor_cast<slot_mover_actor>(earlier[at.mover])));
-     },
-     true});
-}
-
-void add_hints(caf::actor_system& sys, const node_context_ptr& node,
-               const wiring_options& options, const positions& at,
-               std::vector<child_spec>& out) {
-  out.push_back({"hint-store", role::plain, false, 0,
-                 [&sys, node, options, at](const started_children& earlier) {
-                   return erase(sys.spawn(hint_store, options.hints, node,
-                                          pick<storage_shard_actor>(
-                                            earlier, at.shards, node->shards)));
-                 },
-                 true});
-}
-
-void add_anti_entropy(caf::actor_system& sys, const node_context_ptr& node,
-                      const wiring_options& options, const seed_source& seeds,
-                      const positions& at, std::vector<child_spec>& out) {
-  out.push_back(
-    {"anti-entropy", role::plain, false, 0,
-     [&sys, node, options, seeds, at](const started_children& earlier) {
-       auto config = options.repair;
-       config.seed = (*seeds)();
-       anti_entropy_collaborators with;
-       with.trees = pick<tree_source_actor>(earlier, at.shards, node->shards);
-       with.shards
-         = pick<storage_shard_actor>(earlier, at.shards, node->shards);
-       with.replicas = pick<replica_actor>(earlier, at.replicas, node->shards);
-       with.gateway = caf::actor_cast<local_gateway_actor>(earlier[at.gateway]);
-       return erase(sys.spawn(anti_entropy, config, node, with));
-     },
-     true});
-}
-
-void add_slot_mover(caf::actor_system& sys, const node_context_ptr& node,
-                    const wiring_options& options, const positions& at,
-                    std::vector<child_spec>& out) {
-  out.push_back(
-    {"slot-mover", role::plain, false, 0,
-     [&sys, node, options, at](const started_children& earlier) {
-       slot_mover_collaborators with;
-       with.shards
-         = pick<storage_shard_actor>(earlier, at.shards, node->shards);
-       with.replicas = pick<replica_actor>(earlier, at.replicas, node->shards);
-       with.repairs = caf::actor_cast<anti_entropy_actor>(earlier[at.repairs]);
-       with.keeper = caf::actor_cast<epoch_keeper_actor>(earlier[at.keeper]);
-       return erase(sys.spawn(slot_mover, options.moves, node, with));
-     },
-     true});
-}
-
-void add_autoscaler(caf::actor_system& sys, const node_context_ptr& node,
-                    const wiring_options& options, const seed_source& seeds,
-                    const positions& at, std::vector<child_spec>& out) {
-  out.push_back(
-    {"autoscaler", role::plain, false, 0,
-     [&sys, node, options, seeds, at](const started_children& earlier) {
-       auto config = options.scaling;
-       config.seed = (*seeds)();
-       return erase(
-         sys.spawn(autoscaler, config, node,
-                   caf::actor_cast<flusher_actor>(earlier.front()),
-                   caf::actor_cast<epoch_keeper_actor>(earlier[at.keeper])));
-     },
-     true});
-}
-
-child_spec link_to(caf::actor_system& sys, const node_context_ptr& node,
-                   const wiring_options& options, const seed_source& seeds,
-                   const positions& at, core::member_index peer) {
-  auto connector = options.connector;
-  return {
-    "peer-link/" + node->newest_view()->at(peer).name,
-    role::link,
-    false,
-    peer,
-    [&sys, node, options, seeds, at, peer,
-     connector](const started_children& earlier) {
-      auto config = options.link;
-      config.peer = peer;
-      config.seed = (*seeds)();
-      peer_link_collaborators with;
-      with.connector = connector(peer);
-      with.shards = pick<storage_shard_actor>(earlier, at.shards, node->shards);
-      with.replicas = pick<replica_actor>(earlier, at.replicas, node->shards);
-      with.coordinator
-        = caf::actor_cast<coordinator_actor>(earlier[at.coordinator]);
-      with.gossiper = caf::actor_cast<gossiper_actor>(earlier[at.gossiper]);
-      with.knocker = options.knocker;
-      with.hints = caf::actor_cast<hint_store_actor>(earlier[at.hints]);
-      with.repairs = caf::actor_cast<anti_entropy_actor>(earlier[at.repairs]);
-      with.mover = caf::actor_cast<slot_mover_actor>(earlier[at.mover]);
-      with.keeper = caf::actor_cast<epoch_keeper_actor>(earlier[at.keeper]);
-      return erase(sys.spawn(peer_link, config, node, with));
-    },
-    true};
-}
-
-positions positions_of(const node_context& node) {
-  positions at{};
-  at.readers = 1;
-  at.shards = at.readers + node.shards;
-  at.replicas = at.shards + node.shards;
-  at.coordinator = at.replicas + node.shards;
-  at.keeper = at.coordinator + 1;
-  at.gateway = at.keeper + 1;
-  at.hints = at.gateway + 1;
-  at.repairs = at.hints + 1;
-  at.mover = at.repairs + 1;
-  at.gossiper = at.mover + 1;
-  at.scaler = at.gossiper + 1;
-  at.links = at.scaler + 1;
-  return at;
+/// A child that is started by calling `start` with `args`. It receives new
+/// views if its interface accepts them.
+template <class Handle, class... Args>
+child_spec make_child(const std::shared_ptr<node_actors>& actors,
+                      const std::string& name,
+                      Handle (node_actors::*start)(Args...), Args... args) {
+  child_spec spec;
+  spec.name = name;
+  spec.holds_view
+    = caf::detail::tl_subset_of<view_holder_actor::signatures,
+                                typename Handle::signatures>::value;
+  spec.start = [actors, start, args...](const started_children&) {
+    return caf::actor_cast<caf::strong_actor_ptr>(
+      std::invoke(start, *actors, args...));
+  };
+  return spec;
 }
 
 } // namespace
@@ -272,47 +198,58 @@ make_node_context(view_ptr view, core::member_index self, uint32_t shards) {
   return node;
 }
 
-std::vector<child_spec> wire_node(caf::actor_system& sys,
-                                  const node_context_ptr& node,
-                                  const wiring_options& options) {
-  auto seeds = std::make_shared<std::mt19937_64>(options.seed);
-  auto at = positions_of(*node);
-  std::vector<child_spec> result;
-  add_storage(sys, node, options, seeds, at, result);
-  add_requests(sys, node, options, seeds, at, result);
-  add_hints(sys, node, options, at, result);
-  add_anti_entropy(sys, node, options, seeds, at, result);
-  add_slot_mover(sys, node, options, at, result);
-  add_gossiper(sys, node, options, seeds, at, result);
-  add_autoscaler(sys, node, options, seeds, at, result);
+supervisor_config wire_node(caf::actor_system& sys,
+                            const node_context_ptr& node,
+                            const wiring_options& options) {
+  using role = child_spec::kind;
+  auto actors = std::make_shared<node_actors>(sys, node, options);
+  supervisor_config tree;
+  auto add = [&](const std::string& name, auto... start) -> child_spec& {
+    return tree.children.emplace_back(make_child(actors, name, start...));
+  };
+  add("flusher", &node_actors::start_flusher);
+  for (uint32_t i = 0; i < node->shards; ++i)
+    add("table-reader/" + std::to_string(i), &node_actors::start_reader, i);
+  for (uint32_t i = 0; i < node->shards; ++i)
+    add("storage-shard/" + std::to_string(i), &node_actors::start_shard, i).role
+      = role::shard;
+  // The storage actors above cannot be restarted without the process.
+  for (auto& child : tree.children)
+    child.essential = true;
+  for (uint32_t i = 0; i < node->shards; ++i)
+    add("replica/" + std::to_string(i), &node_actors::start_replica, i);
+  add("coordinator/0", &node_actors::start_coordinator);
+  add("epoch-keeper", &node_actors::start_keeper).role = role::keeper;
+  add("admin", &node_actors::start_admin);
+  add("gateway", &node_actors::start_gateway).role = role::gateway;
+  add("hint-store", &node_actors::start_hint_store);
+  add("anti-entropy", &node_actors::start_anti_entropy);
+  add("slot-mover", &node_actors::start_slot_mover);
+  add("gossiper", &node_actors::start_gossiper);
+  add("autoscaler", &node_actors::start_autoscaler);
+
+  tree.make_link = [actors, node](core::member_index peer) {
+    auto link
+      = make_child(actors, "peer-link/" + node->newest_view()->at(peer).name,
+                   &node_actors::start_link, peer);
+    link.role = role::link;
+    link.peer = peer;
+    return link;
+  };
   auto view = node->newest_view();
   for (core::member_index peer = 0; peer < view->members(); ++peer)
     if (peer != node->self
         && view->at(peer).state != core::member_state::removed)
-      result.push_back(link_to(sys, node, options, seeds, at, peer));
-  result.push_back(
-    {"ticker", role::ticker, false, 0,
-     [&sys, node, options, at](const started_children& earlier) {
-       std::vector<ticked_actor> woken;
-       for (size_t i = 0; i < earlier.size(); ++i) {
-         auto ticked
-           = (i >= at.shards && i < at.replicas) || i >= at.coordinator;
-         if (ticked)
-           woken.push_back(caf::actor_cast<ticked_actor>(earlier[i]));
-       }
-       return erase(sys.spawn(ticker, options.ticker, woken));
-     }});
-  return result;
-}
+      tree.children.push_back(tree.make_link(peer));
 
-std::function<child_spec(core::member_index)>
-link_maker(caf::actor_system& sys, const node_context_ptr& node,
-           const wiring_options& options) {
-  auto seeds = std::make_shared<std::mt19937_64>(~options.seed);
-  return [&sys, node, options, seeds,
-          at = positions_of(*node)](core::member_index peer) {
-    return link_to(sys, node, options, seeds, at, peer);
+  auto& last = tree.children.emplace_back();
+  last.name = "ticker";
+  last.role = role::ticker;
+  last.start = [actors](const started_children& earlier) {
+    return caf::actor_cast<caf::strong_actor_ptr>(
+      actors->start_ticker(earlier));
   };
+  return tree;
 }
 
 } // namespace covey::runtime

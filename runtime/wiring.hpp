@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/actors/admin/admin.hpp"
 #include "covey/actors/cluster/epoch_keeper.hpp"
 #include "covey/actors/cluster/gossiper.hpp"
 #include "covey/actors/cluster/peer_link.hpp"
@@ -30,6 +31,7 @@ struct wiring_options {
   storage_shard_config shard;
   replica_config replica;
   coordinator_config coordinator;
+  admin_config admin;
   gateway_config gateway;
   gossiper_config gossip;
   hint_store_config hints;
@@ -61,15 +63,10 @@ wiring_options wiring_of(const node_config& config);
 std::shared_ptr<node_context>
 make_node_context(view_ptr view, core::member_index self, uint32_t shards);
 
-/// The children of a node's supervisor, in order.
-std::vector<child_spec> wire_node(caf::actor_system& sys,
-                                  const node_context_ptr& node,
-                                  const wiring_options& options);
-
-/// Makes links to members that are added while the node runs; `options` as for
-/// `wire_node`.
-std::function<child_spec(core::member_index)>
-link_maker(caf::actor_system& sys, const node_context_ptr& node,
-           const wiring_options& options);
+/// Returns a configuration for one supervisor, with `children` and `make_link`
+/// set. The other fields have their defaults.
+supervisor_config wire_node(caf::actor_system& sys,
+                            const node_context_ptr& node,
+                            const wiring_options& options);
 
 } // namespace covey::runtime

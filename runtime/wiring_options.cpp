@@ -87,10 +87,10 @@ wiring_options wiring_of(const node_config& config) {
   out.gateway.default_timeout_us = micros(config.limits.default_timeout);
   out.gateway.max_timeout_us = micros(config.limits.max_timeout);
   out.gateway.burst_bytes = size_t{config.links.burst_kb} << 10;
-  out.gateway.version = version;
-  out.gateway.durability = config.storage.durability == durability_mode::fsync
-                             ? "fsync"
-                             : "periodic";
+  out.admin.version = version;
+  out.admin.durability = config.storage.durability == durability_mode::fsync
+                           ? "fsync"
+                           : "periodic";
   out.link.heartbeat_ms = static_cast<uint64_t>(config.links.heartbeat.count());
   out.link.timeout_ms = static_cast<uint64_t>(config.links.timeout.count());
   out.link.retry_min_ms = static_cast<uint64_t>(config.links.retry_min.count());

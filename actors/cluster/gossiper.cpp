@@ -225,7 +225,7 @@ void gossiper_state::publish() {
   published.epoch = view->id().number;
   auto liveness = std::make_shared<const core::liveness_view>(published);
   self->send(coordinator, liveness_atom::value, liveness_ptr{liveness});
-  self->send(gateway, liveness_atom::value, liveness_ptr{liveness});
+  self->send(admin, liveness_atom::value, liveness_ptr{liveness});
   self->send(hints, liveness_atom::value, liveness_ptr{liveness});
   self->send(repairs, liveness_atom::value, liveness_ptr{liveness});
   self->send(mover, liveness_atom::value, liveness_ptr{liveness});
@@ -307,11 +307,11 @@ gossiper_actor::behavior_type
 gossiper(gossiper_actor::stateful_pointer<gossiper_state> self,
          const gossiper_config& config, const node_context_ptr& node,
          const coordinator_actor& coordinator,
-         const local_gateway_actor& gateway, const hint_store_actor& hints,
+         const liveness_listener_actor& admin, const hint_store_actor& hints,
          const anti_entropy_actor& repairs, const slot_mover_actor& mover) {
   auto& st = self->state;
   st.coordinator = coordinator;
-  st.gateway = gateway;
+  st.admin = admin;
   st.hints = hints;
   st.repairs = repairs;
   st.mover = mover;

@@ -30,7 +30,7 @@ struct gossiper_config {
 };
 
 /// Tells `core::membership` of time and of what links bring, sends what it
-/// says, and gives each new view to those who route and to the gateway.
+/// says, and gives each new view to those who route and to the admin actor.
 struct gossiper_state {
   explicit gossiper_state(gossiper_actor::pointer ptr) : self(ptr) {}
 
@@ -49,7 +49,7 @@ struct gossiper_state {
   node_context_ptr node;
   view_ptr view;
   coordinator_actor coordinator;
-  local_gateway_actor gateway;
+  liveness_listener_actor admin;
   hint_store_actor hints;
   anti_entropy_actor repairs;
   slot_mover_actor mover;
@@ -104,13 +104,13 @@ private:
   void log_clock(core::member_index m, int64_t ahead_us) const;
 };
 
-/// Spawn with `sys.spawn(gossiper, config, node, coordinator, gateway,
+/// Spawn with `sys.spawn(gossiper, config, node, coordinator, admin,
 /// hints, repairs, mover)`; links announce themselves with `peer_up`.
 gossiper_actor::behavior_type
 gossiper(gossiper_actor::stateful_pointer<gossiper_state> self,
          const gossiper_config& config, const node_context_ptr& node,
          const coordinator_actor& coordinator,
-         const local_gateway_actor& gateway, const hint_store_actor& hints,
+         const liveness_listener_actor& admin, const hint_store_actor& hints,
          const anti_entropy_actor& repairs, const slot_mover_actor& mover);
 
 } // namespace covey

@@ -1,4 +1,4 @@
-// What a node tells people of itself, by way of the gateway.
+// The values that actors record for the status and the metrics.
 
 #pragma once
 
@@ -9,87 +9,18 @@
 
 namespace covey {
 
-/// Numbers that actors count up and the gateway reports. Relaxed: they order
-/// nothing. No actor goes by one, but for what `node_context::operations` sums
-/// up.
+/// One atomic for each COVEY_FIELD in statistics.def.
 struct node_counters {
-  std::atomic<uint64_t> puts{0};
-  std::atomic<uint64_t> gets{0};
-  /// Operations that its replicas were asked for by requests.
+#define COVEY_STATISTIC(name, metric, kind, unit, help, source) source
+#define COVEY_FIELD(field) std::atomic<uint64_t> field{0};
+#define COVEY_VALUE(expression)
+#define COVEY_PER_MEMBER(expression)
+#define COVEY_FROM_ENGINE
+#include "covey/actors/node/statistics.def"
+
+  /// Replica operations on behalf of clients. Not reported; background work
+  /// uses it to detect load.
   std::atomic<uint64_t> replica_operations{0};
-  /// 99 of 100 puts and gets took less, a moment ago, and while no slots were
-  /// copied; 0: not known.
-  std::atomic<uint64_t> p99_us{0};
-  std::atomic<uint64_t> usual_p99_us{0};
-  std::atomic<uint64_t> refused{0};
-  std::atomic<uint64_t> failed{0};
-  std::atomic<uint64_t> inflight{0};
-  /// How many may be.
-  std::atomic<uint64_t> load_limit{0};
-  std::atomic<uint64_t> repairs{0};
-  /// Stored here, taken over by their targets, and given up for a limit.
-  std::atomic<uint64_t> hints_stored{0};
-  std::atomic<uint64_t> hints_replayed{0};
-  std::atomic<uint64_t> hints_dropped{0};
-  /// Repairs that nobody waited for and that were not made.
-  std::atomic<uint64_t> repairs_dropped{0};
-  /// Reads of one more home because those asked took longer than usual.
-  std::atomic<uint64_t> extra_reads{0};
-  /// Gets answered by the reads of another one.
-  std::atomic<uint64_t> joined_gets{0};
-  /// Records that were read because a digest differed.
-  std::atomic<uint64_t> digest_misses{0};
-  std::atomic<uint64_t> forwards{0};
-  std::atomic<uint64_t> flushes{0};
-  std::atomic<uint64_t> flushed_writes{0};
-  std::atomic<uint64_t> batches{0};
-  std::atomic<uint64_t> bursts_sent{0};
-  /// To other data centres.
-  std::atomic<uint64_t> far_bytes{0};
-  std::atomic<uint64_t> frames_sent{0};
-  std::atomic<uint64_t> clients{0};
-  std::atomic<uint64_t> restarts{0};
-  std::atomic<uint64_t> incarnations{0};
-  /// The newest decided epoch.
-  std::atomic<uint64_t> epoch_generation{0};
-  std::atomic<uint64_t> epoch_number{0};
-  std::atomic<uint64_t> filter_skips{0};
-  /// Reads that found no room for their answer: in this node, towards a client,
-  /// towards a peer.
-  std::atomic<uint64_t> answers_refused{0};
-  std::atomic<uint64_t> client_answers_refused{0};
-  std::atomic<uint64_t> peer_answers_refused{0};
-  /// Of the gossiper: what it has sent, and what core::membership counts.
-  std::atomic<uint64_t> gossip_messages{0};
-  std::atomic<uint64_t> gossip_bytes{0};
-  std::atomic<uint64_t> gossip_refused{0};
-  std::atomic<uint64_t> member_suspects{0};
-  std::atomic<uint64_t> member_downs{0};
-  std::atomic<uint64_t> accusations{0};
-  std::atomic<uint64_t> refutations{0};
-  std::atomic<uint64_t> pauses{0};
-  /// Of anti-entropy: exchanges of this node's own that came to an end, records
-  /// given to peers and got from them, bytes sent.
-  std::atomic<uint64_t> exchanges{0};
-  std::atomic<uint64_t> exchange_sent{0};
-  std::atomic<uint64_t> exchange_fetched{0};
-  std::atomic<uint64_t> exchange_bytes{0};
-  /// Records removed for good, values whose bytes went when they had expired,
-  /// and records that came too late to be taken (errc::outdated).
-  std::atomic<uint64_t> purged{0};
-  std::atomic<uint64_t> expired{0};
-  std::atomic<uint64_t> outdated{0};
-  /// Answers that came after their deadline.
-  std::atomic<uint64_t> answers_late{0};
-  /// Sessions ended because their answers were not taken.
-  std::atomic<uint64_t> clients_dropped{0};
-  /// Epochs that the node has gone on with.
-  std::atomic<uint64_t> epochs_adopted{0};
-  /// Operations refused because their slots' homes have changed, requests that
-  /// were planned anew for that, and what had to wait for a newer epoch.
-  std::atomic<uint64_t> stale_operations{0};
-  std::atomic<uint64_t> replanned{0};
-  std::atomic<uint64_t> waited_for_epoch{0};
 };
 
 /// Of a member, from its gossip, also of this node; of comparisons with it.

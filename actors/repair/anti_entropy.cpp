@@ -301,7 +301,7 @@ anti_entropy(loop_pointer<anti_entropy_actor, anti_entropy_state> self,
   auto& st = self->state;
   st.with = collaborators;
   st.start(config, node);
-  self->send(st.with.gateway, repair_atom::value,
+  self->send(st.with.admin, repair_atom::value,
              caf::actor_cast<anti_entropy_actor>(self));
   return {
     [&st](const exchange_frame& in) {

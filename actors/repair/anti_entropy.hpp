@@ -68,7 +68,7 @@ struct anti_entropy_collaborators {
   std::vector<tree_source_actor> trees;
   std::vector<storage_shard_actor> shards;
   std::vector<replica_actor> replicas;
-  local_gateway_actor gateway;
+  admin_actor admin;
 };
 
 /// One exchange at a time is this node's own: what a client asked for comes

@@ -5,6 +5,7 @@
 #include "covey/messages/convert.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace covey {
 
@@ -21,332 +22,350 @@ const char* name_of(client_verb verb) {
   }
 }
 
-client_answer late_answer(const client_answer& a) {
+client_answer late_read_error(client_verb verb) {
   client_answer result;
-  result.verb = a.verb;
+  result.verb = verb;
   result.code = errc::timed_out;
-  result.text = "the answer was ready after the deadline";
+  result.text = "the read finished after its deadline; use a longer timeout";
+  return result;
+}
+
+wire::ClientWelcome session_error(errc code, const char* text) {
+  wire::ClientWelcome result;
+  result.set_code(static_cast<uint32_t>(code));
+  result.set_text(text);
   return result;
 }
 
 } // namespace
 
-template <class Request>
-void gateway_state::take(Request& in, in_flight x) {
+client_session* gateway_state::sender_session() {
+  return sessions_->find(
+    caf::actor_cast<caf::actor_addr>(self_->current_sender()));
+}
+
+request_decoder gateway_state::decoder(const client_session* sender) const {
+  return {*node_, *view_, config_.max_page_bytes, sender != nullptr};
+}
+
+void gateway_state::on_hello(const wire::ClientHello& hello) {
+  auto client = caf::actor_cast<client_session_actor>(self_->current_sender());
+  if (!client)
+    return;
+  auto* session = sender_session();
+  if (session == nullptr) {
+    session = sessions_->open(client);
+    if (session == nullptr) {
+      auto refusal = session_error(errc::overloaded,
+                                   "the node has too many clients; close "
+                                   "unused clients or connect to another node");
+      refusal.set_nonce(hello.nonce());
+      self_->send(client, std::move(refusal));
+      return;
+    }
+    self_->monitor(client);
+    node_->log->debug("gateway: opened a session for {:?}", hello.agent());
+  }
+  if (!session->output.empty())
+    send_output(*session);
+  self_->send(client, sessions_->welcome(*session, hello, *view_));
+}
+
+template <class Reply, class Request>
+caf::typed_response_promise<Reply> gateway_state::on_request(Request& in) {
+  auto promise = self_->make_response_promise<Reply>();
+  in_flight request;
+  request.client_id = in.id();
+  request.recipient = promise;
   client_op op;
-  x.client_id = in.id();
-  fill(in, op);
-  if (x.session == 0)
-    op.deadline_us = own_deadline(op.deadline_us);
-  admit(std::move(op), in.keyspace(), std::move(x));
+  decoder(sender_session()).decode(in, op);
+  submit(std::move(op), in.keyspace(), std::move(request), nullptr);
+  schedule_flush();
+  return promise;
 }
 
-void gateway_state::take(client_ops& ops) {
-  for (auto& op : ops.ops) {
-    in_flight x;
-    x.client_id = op.id;
-    x.promise = ops.from;
-    const auto* ks = view->find_keyspace(op.keyspace);
-    admit(std::move(op), ks != nullptr ? ks->name : std::string{},
-          std::move(x));
-  }
-}
-
-void gateway_state::admit(client_op op, const std::string& keyspace,
-                          in_flight x) {
-  op.epoch = view->id();
-  client_answer refusal;
-  refusal.verb = op.verb();
-  refusal.code = check(op, keyspace, refusal.text);
-  if (refusal.code == errc::none) {
-    refusal.text = crowded(op, x.session != 0 ? &sessions[x.session] : nullptr);
-    if (!refusal.text.empty())
-      refusal.code = errc::overloaded;
-  }
-  if (refusal.code != errc::none) {
-    ++node->worker.counters.refused;
-    if (const auto* ks = view->find_keyspace(keyspace))
-      config.latencies->of(ks->id, ks->name).add(op.verb(), refusal.code, 0);
-    deliver(x, refusal);
+void gateway_state::on_batch(const std::string& bytes) {
+  auto* session = sender_session();
+  // Without a session, the client is not subject to flow control.
+  if (session == nullptr)
     return;
-  }
-  submit(std::move(op), std::move(x));
-}
-
-void gateway_state::submit(client_op op, in_flight x) {
-  if (op.verb() != client_verb::scan)
-    hot.note(op.keyspace, op.key);
-  ticket t;
-  auto* row = table.add(t);
-  x.bytes = op.size();
-  bytes_in_flight += x.bytes;
-  x.verb = op.verb();
-  x.page_bytes = op.page_bytes();
-  x.taken_us = node->wall_us();
-  x.deadline_us = op.deadline_us;
-  const auto* ks = view->find_keyspace(op.keyspace);
-  x.latencies = &config.latencies->of(ks->id, ks->name);
-  auto* from = x.session != 0 ? &sessions[x.session] : nullptr;
-  if (from != nullptr) {
-    ++from->in_flight;
-    ++from->asked[static_cast<size_t>(op.verb())];
-  }
-  if (x.verb != client_verb::put) {
-    reads.opened(x.page_bytes);
-    if (from != nullptr)
-      from->reads.opened(x.page_bytes);
-  }
-  if (node->log->should_log(spdlog::level::debug))
-    node->log->debug("gateway: {} of {:?} in {} for {:?}", name_of(op.verb()),
-                     op.key, ks->name,
-                     from != nullptr ? from->agent : "a single request");
-  *row = std::move(x);
-  op.id = t.pack();
-  auto slot = op.verb() == client_verb::scan
-                ? op.as<client_scan>().slot
-                : core::slot_of(op.key, ks->hash_tags);
-  to_coordinators[slot % to_coordinators.size()].push_back(std::move(op));
-  node->worker.counters.inflight = table.size();
-}
-
-void gateway_state::burst(const std::string& bytes) {
-  auto i = session_numbers.find(
-    caf::actor_cast<caf::actor_addr>(self->current_sender()));
-  // Without a hello nobody has said what it may send.
-  if (i == session_numbers.end())
-    return;
-  sessions[i->second].bytes_in += bytes.size();
+  session->bytes_in += bytes.size();
+  auto submit_frame = [this, session](std::string_view frame, auto& in) {
+    if (!parse(frame, in))
+      return false;
+    in_flight request;
+    request.client_id = in.id();
+    request.session = session->id;
+    client_op op;
+    decoder(session).decode(in, op);
+    submit(std::move(op), in.keyspace(), std::move(request), session);
+    return true;
+  };
   burst_reader frames{bytes};
   frame_kind kind;
   std::string_view message;
-  auto sound = true;
+  auto valid = true;
   while (frames.next(kind, message)) {
-    in_flight x;
-    x.session = i->second;
     if (kind == frame_kind::put_request) {
-      if (parse(message, put_in))
-        take(put_in, std::move(x));
-      else
-        sound = false;
+      valid &= submit_frame(message, put_);
     } else if (kind == frame_kind::get_request) {
-      if (parse(message, get_in))
-        take(get_in, std::move(x));
-      else
-        sound = false;
+      valid &= submit_frame(message, get_);
     } else if (kind == frame_kind::scan_request) {
-      if (parse(message, scan_in))
-        take(scan_in, std::move(x));
-      else
-        sound = false;
+      valid &= submit_frame(message, scan_);
     } else if (kind == frame_kind::taken) {
-      if (parse(message, taken_in))
-        taken(sessions[x.session], taken_in.bytes());
+      if (wire::Taken ack; parse(message, ack))
+        sessions_->acknowledge(*session, ack.bytes());
       else
-        sound = false;
+        valid = false;
     }
   }
-  if (!sound || !frames.ok())
-    node->log->warn("gateway drops malformed frames of a burst of {} bytes",
-                    bytes.size());
+  if (!valid || !frames.ok())
+    node_->log->warn(
+      "gateway: dropped malformed frames from a client's batch of {} bytes",
+      bytes.size());
+  schedule_flush();
 }
 
-void gateway_state::deliver(in_flight& x, client_answer& a) {
-  a.id = x.client_id;
-  if (x.session != 0) {
-    if (auto i = sessions.find(x.session); i != sessions.end())
-      append(i->first, i->second, a);
+void gateway_state::on_local_requests(client_ops& batch) {
+  for (auto& op : batch.ops) {
+    in_flight request;
+    request.client_id = op.id;
+    request.recipient = batch.from;
+    const auto* ks = view_->find_keyspace(op.keyspace);
+    submit(std::move(op), ks != nullptr ? ks->name : std::string{},
+           std::move(request), nullptr);
+  }
+  schedule_flush();
+}
+
+void gateway_state::submit(client_op&& op, const std::string& keyspace,
+                           in_flight&& request, client_session* session) {
+  op.epoch = view_->id();
+  std::string error;
+  auto code = admission_->validate(op, *view_, keyspace, error);
+  if (code == errc::none)
+    if (const auto* limit = admission_->exceeded_limit(op, session)) {
+      code = errc::overloaded;
+      error = limit;
+    }
+  if (code != errc::none) {
+    ++node_->worker.counters.refused;
+    if (const auto* ks = view_->find_keyspace(keyspace))
+      config_.latencies->of(ks->id, ks->name).add(op.verb(), code, 0);
+    client_answer refusal;
+    refusal.verb = op.verb();
+    refusal.code = code;
+    refusal.text = std::move(error);
+    respond(request, refusal, session);
     return;
   }
-  if (auto* local = std::get_if<client_asker_actor>(&x.promise)) {
-    to_local.add(*local, std::move(a));
-  } else if (auto* put = std::get_if<put_promise>(&x.promise)) {
+  const auto* scan = op.find<client_scan>();
+  if (scan == nullptr)
+    hot_keys_.note(op.keyspace, op.key);
+  const auto* ks = view_->find_keyspace(op.keyspace);
+  request.reservation = admission_->reserve(op, session);
+  request.latencies = &config_.latencies->of(ks->id, ks->name);
+  if (node_->log->should_log(spdlog::level::debug))
+    node_->log->debug("gateway: {} of {:?} in {} for {:?}", name_of(op.verb()),
+                      op.key, ks->name,
+                      session != nullptr ? session->agent
+                                         : "a client without a session");
+  ticket id;
+  *requests_.add(id) = std::move(request);
+  op.id = id.pack();
+  auto slot
+    = scan != nullptr ? scan->slot : core::slot_of(op.key, ks->hash_tags);
+  to_coordinators_[slot % to_coordinators_.size()].push_back(std::move(op));
+  node_->worker.counters.inflight = requests_.size();
+}
+
+void gateway_state::on_responses(client_answers& batch) {
+  auto now_us = node_->wall_us();
+  for (auto& response : batch.answers) {
+    auto id = ticket::unpack(response.id);
+    auto* request = requests_.find(id);
+    if (request == nullptr)
+      continue;
+    auto* session = sessions_->find(request->session);
+    const auto& held = request->reservation;
+    admission_->release(held, response, session, now_us);
+    // The client has stopped waiting, so the values are not worth sending.
+    if (held.verb != client_verb::put && response.code == errc::none
+        && held.deadline_us < now_us) {
+      ++node_->worker.counters.answers_late;
+      response = late_read_error(response.verb);
+    }
+    request->latencies->add(held.verb, response.code,
+                            now_us - std::min(now_us, held.admitted_us));
+    respond(*request, response, session);
+    response.charge = {};
+    requests_.remove(id);
+  }
+  node_->worker.counters.inflight = requests_.size();
+  if (requests_.size() == 0 && drained_.pending())
+    drained_.deliver(true);
+  schedule_flush();
+}
+
+void gateway_state::respond(in_flight& request, client_answer& response,
+                            client_session* session) {
+  response.id = request.client_id;
+  auto* to = &request.recipient;
+  if (session != nullptr) {
+    if (sessions_->append(*session, response, view_->id()))
+      send_output(*session);
+  } else if (auto* local = std::get_if<client_asker_actor>(to)) {
+    to_local_.add(*local, std::move(response));
+  } else if (auto* put = std::get_if<put_promise>(to)) {
     wire::PutReply reply;
-    to_wire(a, view->id(), reply);
+    to_wire(response, view_->id(), reply);
     put->deliver(std::move(reply));
-  } else if (auto* get = std::get_if<get_promise>(&x.promise)) {
+  } else if (auto* get = std::get_if<get_promise>(to)) {
     wire::GetReply reply;
-    to_wire(a, view->id(), reply);
+    to_wire(response, view_->id(), reply);
     get->deliver(std::move(reply));
-  } else if (auto* scan = std::get_if<scan_promise>(&x.promise)) {
+  } else if (auto* scan = std::get_if<scan_promise>(to)) {
     wire::ScanReply reply;
-    to_wire(a, reply);
+    to_wire(response, reply);
     scan->deliver(std::move(reply));
   }
 }
 
-void gateway_state::note_load(const in_flight& x, errc code, uint64_t now_us) {
-  auto late = code == errc::timed_out || code == errc::deadline_expired;
-  // Other failures come early and say nothing about the load.
-  if ((code == errc::none || late) && now_us >= x.taken_us)
-    load.answered(now_us - x.taken_us, x.deadline_us - x.taken_us,
-                  code == errc::none);
+void gateway_state::send_output(client_session& session) {
+  self_->send(session.handle, burst_atom::value,
+              sessions_->take_output(session));
 }
 
-void gateway_state::answers(client_answers& batch) {
-  auto now_us = node->wall_us();
-  for (auto& a : batch.answers) {
-    auto t = ticket::unpack(a.id);
-    auto* x = table.find(t);
-    if (x == nullptr)
-      continue;
-    bytes_in_flight -= x->bytes;
-    note_load(*x, a.code, now_us);
-    auto i = sessions.find(x->session);
-    auto* to = i != sessions.end() ? &i->second : nullptr;
-    if (to != nullptr)
-      --to->in_flight;
-    if (x->verb != client_verb::put) {
-      reads.closed(x->page_bytes);
-      if (to != nullptr)
-        to->reads.closed(x->page_bytes);
-      if (x->verb == client_verb::get && a.code == errc::none)
-        average.observed(a.charge.bytes());
-      // Whoever asked has given up: the values are not worth sending.
-      if (a.code == errc::none && x->deadline_us < now_us) {
-        ++node->worker.counters.answers_late;
-        a = late_answer(a);
-      }
-    }
-    x->latencies->add(x->verb, a.code, now_us - std::min(now_us, x->taken_us));
-    deliver(*x, a);
-    a.charge = {};
-    table.remove(t);
+void gateway_state::evict_sessions() {
+  for (const auto& client : sessions_->evict()) {
+    // If the client resumes reading, this tells it to open a new session.
+    self_->send(client, session_error(errc::connection_lost,
+                                      "the node closed the session because "
+                                      "this client stopped reading responses"));
+    self_->demonitor(client.address());
   }
-  node->worker.counters.inflight = table.size();
-  if (draining && table.size() == 0 && drained.pending())
-    drained.deliver(true);
+}
+
+void gateway_state::schedule_flush() {
+  flush_when_idle(self_, flush_scheduled_, [this] {
+    flush();
+  });
 }
 
 void gateway_state::flush() {
-  auto me = caf::actor_cast<client_asker_actor>(self);
-  for (size_t i = 0; i < coordinators.size(); ++i)
-    if (!to_coordinators[i].empty()) {
-      self->send(coordinators[i],
-                 client_ops{me, std::move(to_coordinators[i])});
-      to_coordinators[i].clear();
-    }
-  to_local.take_all([this](const auto& to, auto local) {
-    self->send(to, client_answers{std::move(local)});
+  auto me = caf::actor_cast<client_asker_actor>(self_);
+  for (size_t i = 0; i < coordinators_.size(); ++i)
+    if (!to_coordinators_[i].empty())
+      self_->send(coordinators_[i],
+                  client_ops{me, std::exchange(to_coordinators_[i], {})});
+  to_local_.take_all([this](const auto& to, auto responses) {
+    self_->send(to, client_answers{std::move(responses)});
   });
-  for (auto id : dirty) {
-    auto i = sessions.find(id);
-    if (i != sessions.end() && !i->second.out.empty())
-      send(i->second);
-  }
-  dirty.clear();
-  drop_overrun();
+  sessions_->flush([this](client_session& session) {
+    send_output(session);
+  });
+  evict_sessions();
+}
+
+local_gateway_actor::behavior_type
+gateway_state::handlers(const admin_actor& admin) {
+  auto delegate_change = [this, admin](auto& in) {
+    auto terms = admission_->terms_for_change(
+      decoder(sender_session()).local_time(in.deadline_us()));
+    return self_->delegate(admin, std::move(in), terms);
+  };
+  return {
+    [this](wire::PutRequest& in) {
+      return on_request<wire::PutReply>(in);
+    },
+    [this](wire::GetRequest& in) {
+      return on_request<wire::GetReply>(in);
+    },
+    [this](wire::ScanRequest& in) {
+      return on_request<wire::ScanReply>(in);
+    },
+    [this, admin](wire::StatusRequest& in) {
+      return self_->delegate(admin, std::move(in),
+                             caf::actor_cast<traffic_source_actor>(self_));
+    },
+    [this, admin](wire::RingRequest& in) {
+      return self_->delegate(admin, std::move(in));
+    },
+    [delegate_change](wire::KeyspaceRequest& in) {
+      return delegate_change(in);
+    },
+    [delegate_change](wire::MemberRequest& in) {
+      return delegate_change(in);
+    },
+    [this, admin](wire::RepairRequest& in) {
+      return self_->delegate(admin, std::move(in));
+    },
+    [this, admin](wire::MoveRateRequest& in) {
+      return self_->delegate(admin, std::move(in));
+    },
+    [this](const wire::ClientHello& in) {
+      on_hello(in);
+    },
+    [this](burst_atom, const std::string& bytes) {
+      on_batch(bytes);
+    },
+    [this](client_answers& batch) {
+      on_responses(batch);
+    },
+    [this](client_ops& batch) {
+      on_local_requests(batch);
+    },
+    [this](const traffic_query& query) {
+      return traffic_report{hot_keys_.hottest(query.max_hot_keys),
+                            sessions_->busiest(query.max_clients)};
+    },
+    [this](view_atom, view_ptr& next) {
+      view_ = std::move(next);
+    },
+    [this](go_atom) {
+      flush_scheduled_ = false;
+      flush();
+    },
+    [this](tick_atom) {
+      admission_->tick();
+      sessions_->mark_stalled();
+      evict_sessions();
+    },
+    [this](drain_atom) {
+      admission_->close();
+      drained_ = self_->make_response_promise<bool>();
+      if (requests_.size() == 0)
+        drained_.deliver(true);
+      return drained_;
+    },
+  };
+}
+
+local_gateway_actor::behavior_type
+gateway_state::start(const gateway_config& config, const node_context_ptr& node,
+                     const std::vector<coordinator_actor>& coordinators,
+                     const admin_actor& admin) {
+  config_ = config;
+  node_ = node;
+  view_ = node->newest_view();
+  coordinators_ = coordinators;
+  to_coordinators_.resize(coordinators.size());
+  admission_.emplace(config, node);
+  sessions_.emplace(config, node);
+  // A crashed gateway leaves its last value behind.
+  node->worker.counters.inflight = 0;
+  self_->set_down_handler([this](const caf::down_msg& msg) {
+    sessions_->close(msg.source);
+  });
+  return handlers(admin);
 }
 
 local_gateway_actor::behavior_type
 gateway(loop_pointer<local_gateway_actor, gateway_state> self,
         const gateway_config& config, const node_context_ptr& node,
         const std::vector<coordinator_actor>& coordinators,
-        const flusher_actor& flusher, const epoch_keeper_actor& keeper) {
-  auto& st = self->state;
-  st.config = config;
-  st.node = node;
-  st.replacements = core::replacement_pace{config.replacements};
-  st.adopt(node->newest_view());
-  st.coordinators = coordinators;
-  st.flusher = flusher;
-  st.keeper = keeper;
-  st.to_coordinators.resize(coordinators.size());
-  st.random.seed(config.seed);
-  st.load = core::load_limit{config.max_requests};
-  st.started_us = node->wall_us();
-  // The gateway before this one may have left its figures.
-  node->worker.counters.inflight = 0;
-  node->worker.counters.clients = 0;
-  self->set_down_handler([&st](const caf::down_msg& msg) {
-    st.forget(msg.source);
-  });
-  auto done = [&st, self] {
-    flush_when_idle(self, st.armed, [&st] {
-      st.flush();
-    });
-  };
-  return {
-    [&st, self, done](wire::PutRequest& in) {
-      gateway_state::in_flight x;
-      auto promise = self->make_response_promise<wire::PutReply>();
-      x.promise = promise;
-      st.take(in, std::move(x));
-      done();
-      return promise;
-    },
-    [&st, self, done](wire::GetRequest& in) {
-      gateway_state::in_flight x;
-      auto promise = self->make_response_promise<wire::GetReply>();
-      x.promise = promise;
-      st.take(in, std::move(x));
-      done();
-      return promise;
-    },
-    [&st, self, done](wire::ScanRequest& in) {
-      gateway_state::in_flight x;
-      auto promise = self->make_response_promise<wire::ScanReply>();
-      x.promise = promise;
-      st.take(in, std::move(x));
-      done();
-      return promise;
-    },
-    [&st](const wire::StatusRequest& in) {
-      return st.ask_status(in);
-    },
-    [&st](const wire::RingRequest& in) {
-      return st.ring(in);
-    },
-    [&st](const wire::KeyspaceRequest& in) {
-      return st.change_keyspace(in);
-    },
-    [&st](const wire::MemberRequest& in) {
-      return st.change_members(in);
-    },
-    [&st](const wire::RepairRequest& in) {
-      return st.ask_repair(in);
-    },
-    [&st](const wire::MoveRateRequest& in) {
-      return st.set_move_rate(in);
-    },
-    [&st](const wire::ClientHello& in) {
-      st.hello(in);
-    },
-    [&st, done](burst_atom, const std::string& bytes) {
-      st.burst(bytes);
-      done();
-    },
-    [&st, done](client_answers& batch) {
-      st.answers(batch);
-      done();
-    },
-    [&st, done](client_ops& ops) {
-      st.take(ops);
-      done();
-    },
-    [&st](liveness_atom, liveness_ptr& liveness) {
-      st.liveness = std::move(liveness);
-    },
-    [&st](view_atom, view_ptr& next) {
-      st.adopt(std::move(next));
-    },
-    [&st](repair_atom, const anti_entropy_actor& repairs) {
-      st.repairs = repairs;
-    },
-    [&st](go_atom) {
-      st.armed = false;
-      st.flush();
-    },
-    [&st](tick_atom) {
-      st.tick();
-    },
-    [&st, self](drain_atom) {
-      st.draining = true;
-      st.drained = self->make_response_promise<bool>();
-      if (st.table.size() == 0)
-        st.drained.deliver(true);
-      return st.drained;
-    },
-  };
+        const admin_actor& admin) {
+  return self->state.start(config, node, coordinators, admin);
 }
 
 } // namespace covey

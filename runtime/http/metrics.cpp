@@ -1,10 +1,11 @@
 #include "covey/runtime/http/metrics.hpp"
 
+#include "covey/actors/admin/statistics.hpp"
 #include "covey/messages/data_centres.hpp"
-#include "covey/runtime/http/metric_names.hpp"
 
 #include <algorithm>
 #include <map>
+#include <sstream>
 #include <utility>
 #include <vector>
 
@@ -12,10 +13,57 @@ namespace covey::runtime {
 
 namespace {
 
-constexpr metric_unit in_micros{1, 1'000'000};
+struct metric_family {
+  /// Without the prefix `covey_`.
+  std::string_view name;
+  std::string_view type;
+  /// For the reference page.
+  std::string_view labels;
+  std::string_view help;
+};
+
+/// The metrics that do not correspond to one declared statistic.
+constexpr metric_family derived_metrics[] = {
+  {"node_info", "gauge", "cluster,node,version",
+   "Identifies the node by its labels. Always 1."},
+  {"uptime_seconds", "gauge", "",
+   "Time since the node started serving requests."},
+  {"member_up", "gauge", "member",
+   "1 for this node and for each member it is connected to, otherwise 0."},
+  {"member_slots", "gauge", "member",
+   "Slots of the first keyspace for which a member is a replica."},
+  {"data_centre_members", "gauge", "data_centre", "Members in a data centre."},
+  {"data_centre_members_up", "gauge", "data_centre",
+   "Members in a data centre that this node is connected to, counting itself."},
+  {"data_centre_hints_pending", "gauge", "data_centre",
+   "Hints stored on this node for members in a data centre."},
+  {"data_centre_hints_bytes", "gauge", "data_centre",
+   "Size of the hints stored on this node for a data centre."},
+  {"data_centre_hints_waiting_seconds", "gauge", "data_centre",
+   "Upper bound on the age of this node's oldest hint for a data centre."},
+  {"request_duration_seconds", "histogram", "keyspace,verb,outcome",
+   "Latency of client requests inside this node, from admission to response."},
+  {"statistic", "untyped", "name",
+   "A statistic that has no metric of its own. Normally absent."},
+};
+
+const metric_family& derived_metric(std::string_view name) {
+  const auto* found
+    = std::find_if(std::begin(derived_metrics), std::end(derived_metrics),
+                   [name](const auto& x) {
+                     return x.name == name;
+                   });
+  COVEY_CHECK(found != std::end(derived_metrics));
+  return *found;
+}
+
+metric_family family_of(const statistic_info& info) {
+  return {info.metric, info.kind == metric_kind::counter ? "counter" : "gauge",
+          info.per_member() ? "member" : "", info.help};
+}
 
 /// Exact, unlike a floating-point number.
-std::string number(uint64_t x, metric_unit unit) {
+std::string number(uint64_t x, statistic_unit unit) {
   x *= unit.factor;
   auto result = std::to_string(x / unit.divisor);
   if (x % unit.divisor == 0)
@@ -34,17 +82,17 @@ std::string label(std::string_view name, std::string_view value) {
 /// stand together.
 class exposition {
 public:
-  void add(std::string_view metric, const char* type, std::string_view help,
-           const std::string& labels, const std::string& value) {
-    family(metric, type, help) += sample(metric, labels, value);
+  void add(const metric_family& metric, const std::string& labels,
+           const std::string& value) {
+    family(metric) += sample(metric.name, labels, value);
   }
-  std::string& family(std::string_view metric, const char* type,
-                      std::string_view help) {
-    auto [i, fresh] = places_.emplace(std::string{metric}, families_.size());
+  std::string& family(const metric_family& metric) {
+    auto [i, fresh] = places_.emplace(metric.name, families_.size());
     if (fresh) {
-      auto name = "covey_" + std::string{metric};
-      families_.push_back("# HELP " + name + ' ' + std::string{help}
-                          + "\n# TYPE " + name + ' ' + type + '\n');
+      auto name = "covey_" + std::string{metric.name};
+      families_.push_back("# HELP " + name + ' ' + std::string{metric.help}
+                          + "\n# TYPE " + name + ' ' + std::string{metric.type}
+                          + '\n');
     }
     return families_[i->second];
   }
@@ -86,12 +134,12 @@ merged_by_name(const google::protobuf::RepeatedPtrField<Row>& rows,
 }
 
 void add_overview(const wire::StatusReply& status, exposition& out) {
-  out.add("node_info", "gauge", "What runs here; always 1.",
+  out.add(derived_metric("node_info"),
           label("cluster", status.cluster()) + ','
             + label("node", status.node()) + ','
             + label("version", status.version()),
           "1");
-  out.add("uptime_seconds", "gauge", "Since the node began to serve.", {},
+  out.add(derived_metric("uptime_seconds"), {},
           std::to_string(status.uptime_s()));
   auto merge = [](auto& first, const auto& other) {
     first.set_up(first.up() || other.up());
@@ -99,48 +147,36 @@ void add_overview(const wire::StatusReply& status, exposition& out) {
   };
   for (const auto& m : merged_by_name(status.members(), merge)) {
     auto member = label("member", m.name());
-    out.add("member_up", "gauge",
-            "Whether this node is connected to a member, or is it.", member,
-            m.up() ? "1" : "0");
-    out.add("member_slots", "gauge",
-            "Slots that a member is a home of, in the first keyspace.", member,
-            std::to_string(m.slots()));
+    out.add(derived_metric("member_up"), member, m.up() ? "1" : "0");
+    out.add(derived_metric("member_slots"), member, std::to_string(m.slots()));
   }
 }
 
 void add_data_centres(const wire::StatusReply& status, exposition& out) {
   for (const auto& x : data_centres_of(status, is_connected)) {
-    auto add = [&](const char* metric, const char* help, uint64_t value) {
-      out.add(metric, "gauge", help, label("data_centre", x.name),
+    auto add = [&](const char* metric, uint64_t value) {
+      out.add(derived_metric(metric), label("data_centre", x.name),
               std::to_string(value));
     };
-    add("data_centre_members", "Members in a data centre.", x.members());
-    add("data_centre_members_up",
-        "Members in a data centre that this node is connected to, or is.",
-        x.up.size());
-    add("data_centre_hints_pending",
-        "Hints that this node keeps for members in a data centre.",
-        x.lacks.hints);
-    add("data_centre_hints_bytes",
-        "Bytes of the hints that this node keeps for a data centre.",
-        x.lacks.bytes);
-    add("data_centre_hints_waiting_seconds",
-        "How long the oldest hint for a data centre may have waited here.",
-        x.lacks.waiting_s);
+    add("data_centre_members", x.members());
+    add("data_centre_members_up", x.up.size());
+    add("data_centre_hints_pending", x.lacks.hints);
+    add("data_centre_hints_bytes", x.lacks.bytes);
+    add("data_centre_hints_waiting_seconds", x.lacks.waiting_s);
   }
 }
 
 void add_statistic(const wire::Statistic& x, exposition& out) {
-  std::string_view member;
-  const auto* known = find_metric(x.name(), member);
-  if (known == nullptr)
-    out.add("statistic", "untyped", "A statistic of the node's status.",
-            label("name", x.name()), std::to_string(x.value()));
-  else
-    out.add(
-      known->metric, known->kind == metric_kind::count ? "counter" : "gauge",
-      known->help, member.empty() ? std::string{} : label("member", member),
-      number(x.value(), known->unit));
+  const auto* info = find_statistic(x.name());
+  if (info == nullptr) {
+    out.add(derived_metric("statistic"), label("name", x.name()),
+            std::to_string(x.value()));
+    return;
+  }
+  auto member = x.name().substr(info->name.size());
+  out.add(family_of(*info),
+          member.empty() ? std::string{} : label("member", member),
+          number(x.value(), info->unit));
 }
 
 void add_histogram(const latency_histogram& x, const std::string& labels,
@@ -150,7 +186,8 @@ void add_histogram(const latency_histogram& x, const std::string& labels,
   for (size_t i = 0; i < latency_histogram::buckets; ++i) {
     total += x.count(i);
     auto bound = i < latency_histogram::bounds_us.size()
-                   ? number(latency_histogram::bounds_us[i], in_micros)
+                   ? number(latency_histogram::bounds_us[i],
+                            statistic_units::microseconds)
                    : "+Inf";
     lines += exposition::sample("request_duration_seconds_bucket",
                                 labels + ',' + label("le", bound),
@@ -161,7 +198,7 @@ void add_histogram(const latency_histogram& x, const std::string& labels,
     return;
   out += lines;
   out += exposition::sample("request_duration_seconds_sum", labels,
-                            number(x.sum_us(), in_micros));
+                            number(x.sum_us(), statistic_units::microseconds));
   out += exposition::sample("request_duration_seconds_count", labels,
                             std::to_string(total));
 }
@@ -177,8 +214,7 @@ void add_latencies(const request_latencies& latencies, exposition& out) {
        {request_outcome::refused, "refused"},
        {request_outcome::timed_out, "timed_out"},
        {request_outcome::failed, "failed"}};
-  auto& text = out.family("request_duration_seconds", "histogram",
-                          "How long client requests took in this node.");
+  auto& text = out.family(derived_metric("request_duration_seconds"));
   for (size_t i = 0; i < latencies.size(); ++i) {
     const auto& keyspace = latencies.at(i);
     for (const auto& [verb, verb_name] : verbs)
@@ -191,7 +227,65 @@ void add_latencies(const request_latencies& latencies, exposition& out) {
   }
 }
 
+/// Writes the cells for a metric's name, type and help, and ends the row.
+void write_metric_cells(const metric_family& metric, std::ostream& out) {
+  out << "| `covey_" << metric.name;
+  if (!metric.labels.empty())
+    out << '{' << metric.labels << '}';
+  out << "` | " << metric.type << " | " << metric.help << " |\n";
+}
+
+constexpr const char* metrics_introduction = R"(# Statistics and metrics
+
+Generated by `coveyd --reference=metrics`. To collect these values, see
+[Monitor a cluster](../how-to/monitor.md).
+
+`covey status --json` reports each **statistic** in the unit shown. The HTTP
+port's `/metrics` reports it as a Prometheus **metric**, converted to seconds or
+bytes. Braces list a metric's labels, and `MEMBER` stands for a member's name.
+Values describe the node that responds. Counters reset when it restarts.
+)";
+
+constexpr const char* histogram_description = R"(
+The histogram consists of `covey_request_duration_seconds_bucket`,
+`covey_request_duration_seconds_sum` and `covey_request_duration_seconds_count`.
+A series appears with its first request.
+
+- `verb` is `put` (any write), `get` or `scan`.
+- `outcome` is `ok`, `invalid`, `refused`, `timed_out` or `failed`.
+)";
+
 } // namespace
+
+std::string metrics_reference() {
+  std::map<std::string_view, std::vector<statistic_info>> sections;
+  for (const auto& info : all_statistics())
+    sections[info.name.substr(0, info.name.find('.'))].push_back(info);
+  std::ostringstream out;
+  out << metrics_introduction;
+  for (const auto& [section, rows] : sections) {
+    out << "\n## " << section << "\n\n"
+        << "| Statistic | Unit | Metric | Type | Description |\n"
+        << "| --- | --- | --- | --- | --- |\n";
+    for (const auto& info : rows) {
+      out << "| `" << info.name << (info.per_member() ? "MEMBER" : "") << "` | "
+          << info.unit.name << ' ';
+      write_metric_cells(family_of(info), out);
+    }
+  }
+  out << "\n## Other metrics\n\n"
+      << "| Metric | Type | Description |\n| --- | --- | --- |\n";
+  for (const auto& metric : derived_metrics)
+    write_metric_cells(metric, out);
+  out << histogram_description << "- `keyspace` is `"
+      << request_latencies::others << "` for all keyspaces after the first "
+      << request_latencies::max_keyspaces << " in use.\n"
+      << "- The bucket bounds in seconds (`le`) are ";
+  for (auto bound : latency_histogram::bounds_us)
+    out << number(bound, statistic_units::microseconds) << ", ";
+  out << "+Inf.\n";
+  return out.str();
+}
 
 std::string escape_label(std::string_view text) {
   std::string result;

@@ -11,9 +11,12 @@
 namespace covey::runtime {
 
 /// All statistics of `status`, each with a help text, and the latencies.
-/// Statistics that this file does not know come as `covey_statistic`.
+/// Statistics that are not declared come as `covey_statistic`.
 std::string metrics_text(const wire::StatusReply& status,
                          const request_latencies& latencies);
+
+/// The content of docs/reference/metrics.md.
+std::string metrics_reference();
 
 /// `text` as the value of a label, without the quotes.
 std::string escape_label(std::string_view text);

@@ -10,7 +10,7 @@ namespace covey::runtime {
 
 namespace {
 
-/// The gateway itself waits 2 s for the engine's figures.
+/// The admin actor itself waits 2 s for the engine's figures.
 constexpr auto status_timeout = std::chrono::seconds{3};
 /// So many readers cost the gateway no more than one.
 constexpr auto fresh = std::chrono::milliseconds{100};

@@ -1,7 +1,8 @@
-// A gateway of n1 between played clients and a played coordinator.
+// The gateway and admin actor of n1, with fake clients and collaborators.
 
 #pragma once
 
+#include "covey/actors/admin/admin.hpp"
 #include "covey/actors/requests/gateway.hpp"
 #include "covey/messages/burst.hpp"
 #include "covey/tests/actors/fixture.hpp"
@@ -17,14 +18,20 @@ struct gateway_fixture : node_fixture {
   ~gateway_fixture() override {
     // Promises must end before the system does.
     kill(aut);
+    kill(admin);
   }
   void start() {
-    if (aut)
+    if (aut) {
       kill(aut);
+      kill(admin);
+    }
     keeper = &play_epoch_keeper();
+    admin
+      = keep(sys.spawn(administrator, admin_settings, node_context_ptr{node},
+                       flusher.handle, keeper->handle));
     aut = keep(sys.spawn(gateway, config, node_context_ptr{node},
                          std::vector<coordinator_actor>{coordinator.handle},
-                         flusher.handle, keeper->handle));
+                         admin));
     sched.run();
   }
 
@@ -41,6 +48,21 @@ struct gateway_fixture : node_fixture {
     result.set_id(id);
     result.set_keyspace("default");
     result.set_key("k");
+    return result;
+  }
+
+  template <class Reply, class Request>
+  Reply answer_to(const Request& in) {
+    auto reply = self->request(aut, caf::infinite, in);
+    sched.run();
+    Reply result;
+    reply.receive(
+      [&](const Reply& out) {
+        result = out;
+      },
+      [&](const caf::error& err) {
+        CAF_FAIL(sys.render(err));
+      });
     return result;
   }
 
@@ -109,9 +131,11 @@ struct gateway_fixture : node_fixture {
   }
 
   gateway_config config;
+  admin_config admin_settings;
   played_coordinator& coordinator;
   played_flusher& flusher;
   played_epoch_keeper* keeper = nullptr;
+  admin_actor admin;
   local_gateway_actor aut;
 };
 

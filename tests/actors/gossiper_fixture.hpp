@@ -1,4 +1,4 @@
-// A gossiper of n2, whose peers, coordinator and gateway are played.
+// A gossiper of n2, whose peers, coordinator and admin are played.
 
 #pragma once
 
@@ -44,49 +44,11 @@ play_coordinator_view(coordinator_actor::pointer, played_viewer* x) {
   };
 }
 
-inline local_gateway_actor::behavior_type
-play_gateway(local_gateway_actor::pointer, played_viewer* x) {
+inline liveness_listener_actor::behavior_type
+play_admin(liveness_listener_actor::pointer, played_viewer* x) {
   return {
-    [](const wire::PutRequest&) {
-      return wire::PutReply{};
-    },
-    [](const wire::GetRequest&) {
-      return wire::GetReply{};
-    },
-    [](const wire::ScanRequest&) {
-      return wire::ScanReply{};
-    },
-    [](const wire::StatusRequest&) {
-      return wire::StatusReply{};
-    },
-    [](const wire::RingRequest&) {
-      return wire::RingReply{};
-    },
-    [](const wire::KeyspaceRequest&) {
-      return wire::KeyspaceReply{};
-    },
-    [](const wire::MemberRequest&) {
-      return wire::MemberReply{};
-    },
-    [](const wire::RepairRequest&) {
-      return wire::RepairReply{};
-    },
-    [](const wire::MoveRateRequest&) {
-      return wire::MoveRateReply{};
-    },
-    [](const wire::ClientHello&) {},
-    [](burst_atom, const std::string&) {},
-    [](const client_answers&) {},
-    [](const client_ops&) {},
     [x](liveness_atom, const liveness_ptr& view) {
       x->views.push_back(view);
-    },
-    [](repair_atom, const anti_entropy_actor&) {},
-    [](view_atom, const view_ptr&) {},
-    [](go_atom) {},
-    [](tick_atom) {},
-    [](drain_atom) {
-      return true;
     },
   };
 }
@@ -97,7 +59,7 @@ struct fixture : node_fixture {
     become(1, 1);
     node->run = 1'600'000'000;
     coordinator = keep(sys.spawn(play_coordinator_view, &coordinator_saw));
-    gateway = keep(sys.spawn(play_gateway, &gateway_saw));
+    admin = keep(sys.spawn(play_admin, &admin_saw));
     start();
     for (auto* x : {&n1, &n3})
       x->handle = keep(sys.spawn([x]() -> gossip_link_actor::behavior_type {
@@ -109,7 +71,7 @@ struct fixture : node_fixture {
   }
   void start() {
     aut = keep(sys.spawn(gossiper, gossiper_config{}, node_context_ptr{node},
-                         coordinator, gateway, play_hint_store().handle,
+                         coordinator, admin, play_hint_store().handle,
                          play_anti_entropy().handle, play_slot_mover()));
     sched.run();
   }
@@ -167,11 +129,11 @@ struct fixture : node_fixture {
   }
 
   played_viewer coordinator_saw;
-  played_viewer gateway_saw;
+  played_viewer admin_saw;
   played_link n1;
   played_link n3;
   coordinator_actor coordinator;
-  local_gateway_actor gateway;
+  liveness_listener_actor admin;
   gossiper_actor aut;
 };
 

@@ -66,7 +66,7 @@ CAF_TEST(who does not answer is suspect at once
   CAF_CHECK(seen(2) == core::health::up);
   live_ms(3000, {0});
   CAF_CHECK(seen(2) == core::health::suspect);
-  CAF_CHECK(gateway_saw.views.back()->state_of(2) == core::health::suspect);
+  CAF_CHECK(admin_saw.views.back()->state_of(2) == core::health::suspect);
   CAF_CHECK((coordinator_saw.views.back()->members[2].accusers
              == std::vector<core::member_index>{1}));
   live_ms(3000, {0});
@@ -104,7 +104,7 @@ CAF_TEST(views are sent when they change and not before) {
   auto before = coordinator_saw.views.size();
   live_ms(5000, {0, 2});
   CAF_CHECK_EQUAL(coordinator_saw.views.size(), before);
-  CAF_CHECK_EQUAL(gateway_saw.views.size(), before);
+  CAF_CHECK_EQUAL(admin_saw.views.size(), before);
 }
 
 CAF_TEST(who returns is told while hints are kept for it and when none is left) {

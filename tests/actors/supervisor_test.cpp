@@ -53,8 +53,9 @@ local_gateway_actor::behavior_type play(local_gateway_actor::pointer self,
     [](burst_atom, const std::string&) {},
     [](client_answers&) {},
     [](client_ops&) {},
-    [](liveness_atom, const liveness_ptr&) {},
-    [](repair_atom, const anti_entropy_actor&) {},
+    [](const traffic_query&) {
+      return traffic_report{};
+    },
     [](view_atom, const view_ptr&) {},
     [](go_atom) {},
     // Promises can be kept only while their actor runs.

@@ -2,6 +2,7 @@
 
 #define CAF_SUITE runtime.metrics
 
+#include "covey/actors/admin/statistics.hpp"
 #include "covey/runtime/http/metrics.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -41,7 +42,8 @@ CAF_TEST(a statistic comes with help and type and in base units) {
   add("requests.p99_us", 1'500);
   add("clock.ahead_ms", 60'000);
   add("moves.set_mb_per_s", 20);
-  CAF_CHECK(tells("# HELP covey_requests_puts_total Puts and deletes.\n"
+  CAF_CHECK(tells("# HELP covey_requests_puts_total Writes coordinated by this "
+                  "node, including deletes and read-modify-write commands.\n"
                   "# TYPE covey_requests_puts_total counter\n"
                   "covey_requests_puts_total 18446744073709551615\n"));
   CAF_CHECK(tells("# TYPE covey_requests_p99_seconds gauge\n"
@@ -99,6 +101,21 @@ CAF_TEST(what is known of members is added up by data centre) {
 CAF_TEST(a statistic without a name of its own is not lost) {
   add("new.one", 5);
   CAF_CHECK(tells("covey_statistic{name=\"new.one\"} 5\n"));
+}
+
+CAF_TEST(every statistic has its own metric and is in the reference) {
+  auto reference = metrics_reference();
+  std::set<std::string> metrics;
+  for (const auto& info : all_statistics()) {
+    auto name = std::string{info.name} + (info.per_member() ? "MEMBER" : "");
+    auto metric = "covey_" + std::string{info.metric};
+    CAF_CHECK(find_statistic(name) == &info);
+    CAF_CHECK(metrics.insert(metric).second);
+    CAF_CHECK_EQUAL(metric.substr(metric.rfind('_')) == "_total",
+                    info.kind == metric_kind::counter);
+    CAF_CHECK(reference.find('`' + name + '`') != std::string::npos);
+    CAF_CHECK(reference.find('`' + metric) != std::string::npos);
+  }
 }
 
 CAF_TEST(no text leaves its quotes) {

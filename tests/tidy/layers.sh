@@ -28,9 +28,9 @@ allow core/updates    'core/(base|versions|ring|requests|repair|commands|updates
 allow messages '(messages|core)/'         'wiredtiger|spdlog'
 allow storage  '(storage|core)/'          'caf/|google/|spdlog'
 
-# The actors: five columns on one base. Only the shard's touch the engine, and
+# The actors: columns on one base. Only the shard's touch the engine, and
 # none knows sockets.
-for column in node requests storage cluster repair scaling; do
+for column in node admin requests storage cluster repair scaling; do
   engine=
   [ $column != storage ] || engine='|storage/'
   allow actors/$column "(actors/(node|$column)/|messages/[^/]*\"|core/$engine)" \

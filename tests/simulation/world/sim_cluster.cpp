@@ -125,18 +125,14 @@ void sim_cluster::start(host n) {
   node.context->run = node.previous_run = ++node.run;
   node.stopping = node.done = false;
   node.actors.clear();
-  supervisor_config tree;
-  auto wiring = wiring_of(n);
-  tree.children = runtime::wire_node(sys_, node.context, wiring);
+  auto tree = runtime::wire_node(sys_, node.context, wiring_of(n));
   for (auto& spec : tree.children)
     watch_child(n, spec);
-  tree.make_link
-    = [this, n,
-       make = runtime::link_maker(sys_, node.context, wiring)](auto peer) {
-        auto spec = make(peer);
-        watch_child(n, spec);
-        return spec;
-      };
+  tree.make_link = [this, n, make = std::move(tree.make_link)](auto peer) {
+    auto spec = make(peer);
+    watch_child(n, spec);
+    return spec;
+  };
   tree.make_view = [this](const view_ptr& before, const epoch_ptr& next) {
     return make_view(before, next);
   };

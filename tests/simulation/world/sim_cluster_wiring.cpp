@@ -53,9 +53,9 @@ runtime::wiring_options sim_cluster::wiring_of(host n) {
   // So few that writes come in between.
   result.reader.max_rows = 3;
   result.gateway.default_timeout_us = 1'000'000;
-  result.gateway.planted = options_.planted;
+  result.admin.planted = options_.planted;
   // Disks are lost more often than anywhere else.
-  result.gateway.replacements.free = SIZE_MAX;
+  result.admin.replacements.free = SIZE_MAX;
   result.link.timeout_ms = 1'000;
   result.link.heartbeat_ms = 250;
   // Members are suspected and downed within the time of a scenario.

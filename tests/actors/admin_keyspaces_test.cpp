@@ -1,10 +1,10 @@
-// What the gateway hands to the epoch keeper, and what clients hear of it.
+// Keyspace changes, sent through the gateway to the admin actor.
 
-#define CAF_SUITE actors.gateway_epochs
+#define CAF_SUITE actors.admin_keyspaces
 
 #include "covey/tests/actors/gateway_fixture.hpp"
 
-namespace gateway_epochs_test {
+namespace admin_keyspaces_test {
 
 using namespace covey;
 
@@ -12,17 +12,7 @@ namespace {
 
 struct fixture : test::gateway_fixture {
   wire::KeyspaceReply ask(const wire::KeyspaceRequest& in) {
-    auto reply = self->request(aut, caf::infinite, in);
-    sched.run();
-    wire::KeyspaceReply result;
-    reply.receive(
-      [&](const wire::KeyspaceReply& out) {
-        result = out;
-      },
-      [&](const caf::error& err) {
-        CAF_FAIL(sys.render(err));
-      });
-    return result;
+    return answer_to<wire::KeyspaceReply>(in);
   }
   static wire::KeyspaceRequest request() {
     wire::KeyspaceRequest in;
@@ -38,7 +28,7 @@ struct fixture : test::gateway_fixture {
 
 } // namespace
 
-CAF_TEST_FIXTURE_SCOPE(gateway_epochs_tests, fixture)
+CAF_TEST_FIXTURE_SCOPE(admin_keyspaces_tests, fixture)
 
 CAF_TEST(a change of a keyspace goes to the keeper and its outcome back) {
   keeper->outcome.id = {1, 2};
@@ -89,7 +79,7 @@ CAF_TEST(a keyspace is emptied once all members can read that) {
   for (auto& m : beliefs->members)
     m.epoch_format = core::newest_epoch_format;
   keeper->outcome.id = {1, 2};
-  tell(aut, liveness_atom::value, liveness_ptr{beliefs});
+  tell(admin, liveness_atom::value, liveness_ptr{beliefs});
   auto before_us = node->date_us();
   auto reply = self->request(aut, caf::infinite, in);
   sched.run();
@@ -97,13 +87,13 @@ CAF_TEST(a keyspace is emptied once all members can read that) {
   auto what = std::get<core::empty_keyspace>(keeper->proposals[0].change);
   CAF_CHECK(what.emptied_us > before_us);
   // Not before all give later stamps.
-  tell(aut, tick_atom::value);
+  tell(admin, tick_atom::value);
   CAF_CHECK(self->mailbox().empty());
   for (auto& m : beliefs->members)
     m.moving.adopted = 2;
-  tell(aut, liveness_atom::value, liveness_ptr{beliefs});
-  tell(aut, view_atom::value, next_view([&](core::epoch&) {}));
-  tell(aut, tick_atom::value);
+  tell(admin, liveness_atom::value, liveness_ptr{beliefs});
+  tell(admin, view_atom::value, next_view([&](core::epoch&) {}));
+  tell(admin, tick_atom::value);
   auto answered = false;
   reply.receive(
     [&](const wire::KeyspaceReply&) {
@@ -115,6 +105,12 @@ CAF_TEST(a keyspace is emptied once all members can read that) {
   CAF_CHECK(answered);
 }
 
+CAF_TEST(a draining node proposes no changes) {
+  tell(aut, drain_atom::value);
+  CAF_CHECK(code_of(ask(request())) == errc::shutting_down);
+  CAF_CHECK(keeper->proposals.empty());
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()
 
-} // namespace gateway_epochs_test
+} // namespace admin_keyspaces_test

@@ -1,11 +1,11 @@
 // Changes of members that clients ask the gateway for.
 
-#define CAF_SUITE actors.gateway_members
+#define CAF_SUITE actors.admin_members
 
 #include "covey/core/ring/epoch_codec.hpp"
 #include "covey/tests/actors/gateway_fixture.hpp"
 
-namespace gateway_members_test {
+namespace admin_members_test {
 
 using namespace covey;
 using verb = wire::MemberRequest;
@@ -13,20 +13,6 @@ using verb = wire::MemberRequest;
 namespace {
 
 struct fixture : test::gateway_fixture {
-  template <class Reply, class Request>
-  Reply answer_to(const Request& in) {
-    auto reply = self->request(aut, caf::infinite, in);
-    sched.run();
-    Reply result;
-    reply.receive(
-      [&](const Reply& out) {
-        result = out;
-      },
-      [&](const caf::error& err) {
-        CAF_FAIL(sys.render(err));
-      });
-    return result;
-  }
   wire::MemberReply ask(const wire::MemberRequest& in) {
     return answer_to<wire::MemberReply>(in);
   }
@@ -75,18 +61,18 @@ struct fixture : test::gateway_fixture {
     keeper->outcome.text = "it does not apply";
     keeper->outcome.before = view->epoch_handle();
   }
-  /// The gateway goes by what the keeper has made.
+  /// The admin actor goes by what the keeper has made.
   void adopt() {
     view
       = std::make_shared<const core::cluster_view>(*view, keeper->outcome.made);
-    tell(aut, view_atom::value, view);
+    tell(admin, view_atom::value, view);
   }
   void believe(core::member_index m, core::health state) {
     auto seen = std::make_shared<core::liveness_view>();
     seen->members.resize(view->members());
     seen->members[m].state = state;
     seen->epoch = view->id().number;
-    tell(aut, liveness_atom::value, liveness_ptr{seen});
+    tell(admin, liveness_atom::value, liveness_ptr{seen});
   }
   static errc code_of(const wire::MemberReply& x) {
     return static_cast<errc>(x.code());
@@ -95,7 +81,7 @@ struct fixture : test::gateway_fixture {
 
 } // namespace
 
-CAF_TEST_FIXTURE_SCOPE(gateway_members_tests, fixture)
+CAF_TEST_FIXTURE_SCOPE(admin_members_tests, fixture)
 
 CAF_TEST(a new member gets the epoch that has it) {
   decide(core::add_member{fresh()});
@@ -116,7 +102,7 @@ CAF_TEST(a new member gets the epoch that has it) {
 CAF_TEST(a join is answered again when its first answer was lost) {
   decide(core::add_member{fresh()});
   auto first = ask(join());
-  // This gateway has not heard of it yet; its keeper has.
+  // This admin actor has not heard of it yet; its keeper has.
   auto made = keeper->outcome.made;
   refuse();
   keeper->outcome.before = made;
@@ -200,7 +186,7 @@ CAF_TEST(by force those who are left go on and are told what is lost) {
   seen->members.resize(3);
   // There is nobody else who could call them down.
   seen->members[1].state = seen->members[2].state = core::health::suspect;
-  tell(aut, liveness_atom::value, liveness_ptr{seen});
+  tell(admin, liveness_atom::value, liveness_ptr{seen});
   CAF_CHECK(keeper->proposals.empty());
   const auto& n1 = view->at(0).id;
   decide(core::force_generation{{n1}});
@@ -254,14 +240,14 @@ CAF_TEST(a new member is given the place of one that all have forgotten) {
     e.members[1].state = core::member_state::removed;
     e.members.push_back(make_member("n0"));
   });
-  tell(aut, view_atom::value, view);
+  tell(admin, view_atom::value, view);
   auto settle = [this](uint64_t number) {
     auto seen = std::make_shared<core::liveness_view>();
     seen->members.resize(view->members());
     seen->epoch = view->id().number;
     for (auto& m : seen->members)
       m.moving.settled = number;
-    tell(aut, liveness_atom::value, liveness_ptr{seen});
+    tell(admin, liveness_atom::value, liveness_ptr{seen});
   };
   auto place = [this] {
     decide(core::add_member{fresh()});
@@ -294,7 +280,7 @@ CAF_TEST(a new member is given the place of one that all have forgotten) {
       e.members.back().state = core::member_state::removed;
     }
   });
-  tell(aut, view_atom::value, view);
+  tell(admin, view_atom::value, view);
   settle(1);
   auto asked = keeper->proposals.size();
   CAF_CHECK(code_of(ask(join())) == errc::unavailable);
@@ -376,4 +362,4 @@ CAF_TEST(the rate of copying is set for this node and told by its answer) {
 
 CAF_TEST_FIXTURE_SCOPE_END()
 
-} // namespace gateway_members_test
+} // namespace admin_members_test

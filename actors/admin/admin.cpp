@@ -1,0 +1,374 @@
+#include "covey/actors/admin/admin.hpp"
+
+#include "covey/actors/admin/keyspace_changes.hpp"
+#include "covey/core/changes/copy_pace.hpp"
+#include "covey/messages/epoch_frames.hpp"
+#include "covey/messages/member_changes.hpp"
+
+#include <algorithm>
+#include <memory>
+#include <set>
+#include <utility>
+
+namespace covey {
+
+namespace {
+
+constexpr size_t max_hot_keys = 5;
+constexpr size_t max_listed_clients = 1000;
+// Beyond these limits, replies are sent without addresses or size estimates.
+constexpr size_t max_client_lists = 8;
+constexpr size_t max_estimates = 16;
+
+constexpr auto engine_statistics_timeout = std::chrono::seconds(2);
+constexpr auto client_lookup_timeout = std::chrono::seconds(1);
+constexpr auto repair_request_timeout = std::chrono::seconds(5);
+/// The keeper responds by the deadline unless it is restarted.
+constexpr auto keeper_timeout_margin = std::chrono::seconds(1);
+/// A member that has not adopted an epoch after this long counts as down.
+constexpr uint64_t adoption_timeout_us = 5'000'000;
+
+template <class Reply>
+Reply admin_error(uint64_t id, errc code, const std::string& text = {}) {
+  Reply out;
+  out.set_id(id);
+  out.set_code(static_cast<uint32_t>(code));
+  out.set_text(text);
+  return out;
+}
+
+/// The average size of a slot on this node; 0 if unknown.
+uint64_t mean_slot_size(const cluster_snapshot& cluster,
+                        const statistic_list& engine) {
+  std::set<uint32_t> groups;
+  uint64_t slots = 0;
+  for (const auto& ks : cluster.view.keyspaces())
+    if (groups.insert(ks.group).second)
+      slots += ks.homes().slots_of(cluster.node.self);
+  uint64_t bytes = 0;
+  for (const auto& [name, value] : engine.values)
+    // Writes since the last checkpoint are not in the tables yet.
+    if (name == "table_bytes" || name == "cache_dirty_bytes")
+      bytes += value;
+  return slots == 0 ? 0 : bytes / slots;
+}
+
+wire::RingReply locate_key(const wire::RingRequest& in,
+                           const core::cluster_view& view) {
+  const auto* ks = view.find_keyspace(in.keyspace());
+  if (ks == nullptr || ks->removed)
+    return admin_error<wire::RingReply>(in.id(), errc::unknown_keyspace);
+  if (in.key().empty())
+    return admin_error<wire::RingReply>(in.id(), errc::empty_key);
+  auto slot = core::slot_of(in.key(), ks->hash_tags);
+  auto list = ks->at(slot);
+  wire::RingReply out;
+  out.set_id(in.id());
+  out.set_slot(slot);
+  for (uint32_t i = 0; i < list.size; ++i) {
+    const auto& member = view.at(list[i]);
+    if (i < list.homes)
+      out.add_homes(member.name);
+    else
+      out.add_fallbacks(member.name);
+  }
+  return out;
+}
+
+wire::MoveRateReply set_rebalancing_rate(const wire::MoveRateRequest& in,
+                                         const node_context& node) {
+  wire::MoveRateReply out;
+  out.set_id(in.id());
+  out.set_node(node.me().name);
+  auto rate = in.mb_per_s();
+  if (rate > core::max_copy_mb_per_s) {
+    out.set_code(static_cast<uint32_t>(errc::bad_message));
+    out.set_text("the rebalancing rate must be at most "
+                 + std::to_string(core::max_copy_mb_per_s) + " MB/s");
+    return out;
+  }
+  if (node.cluster.moves.set_mb_per_s.exchange(rate) == rate)
+    return out;
+  if (rate == 0)
+    node.log->info("admin: rebalancing rate reset to the configured value");
+  else
+    node.log->info("admin: rebalancing rate set to {} MB/s", rate);
+  return out;
+}
+
+} // namespace
+
+cluster_snapshot admin_state::cluster() const {
+  return {*node_, *view_, *liveness_};
+}
+
+uint64_t admin_state::now_ms() const {
+  return static_cast<uint64_t>(self_->clock().now().time_since_epoch()
+                               / std::chrono::milliseconds(1));
+}
+
+void admin_state::adopt(view_ptr next) {
+  view_ = std::move(next);
+  members_.adopt(cluster(), now_ms());
+}
+
+void admin_state::read_engine(
+  const std::function<void(const statistic_list&)>& done) {
+  self_->request(flusher_, engine_statistics_timeout, stats_atom::value)
+    .then(done, [done](const caf::error&) {
+      done({});
+    });
+}
+
+admin_state::promise<wire::StatusReply>
+admin_state::status(const wire::StatusRequest& in,
+                    const traffic_source_actor& gateway) {
+  auto to = self_->make_response_promise<wire::StatusReply>();
+  if (statuses_in_flight_ >= config_.max_statuses) {
+    to.deliver(admin_error<wire::StatusReply>(
+      in.id(), errc::overloaded,
+      "the node has too many status requests in flight; retry later"));
+    return to;
+  }
+  ++statuses_in_flight_;
+  awaiting_engine_.push_back({in, to});
+  if (awaiting_engine_.size() == 1)
+    read_engine([this, gateway](const statistic_list& engine) {
+      finish_statuses(engine, gateway);
+    });
+  return to;
+}
+
+void admin_state::finish_statuses(const statistic_list& engine,
+                                  const traffic_source_actor& gateway) {
+  traffic_query query{max_hot_keys, 0};
+  for (const auto& waiter : awaiting_engine_)
+    if (waiter.request.clients())
+      query.max_clients = max_listed_clients;
+  auto waiters = std::make_shared<std::vector<status_waiter>>(
+    std::exchange(awaiting_engine_, {}));
+  auto finish = [this, engine, waiters](const traffic_report& traffic) {
+    auto reply = status_report(cluster(), engine, traffic,
+                               members_.free_entries(cluster()));
+    reply.set_uptime_s((node_->wall_us() - started_us_) / 1'000'000);
+    reply.set_version(config_.version);
+    reply.set_durability(config_.durability);
+    statuses_in_flight_ -= waiters->size();
+    for (auto& waiter : *waiters) {
+      reply.set_id(waiter.request.id());
+      if (waiter.request.clients())
+        reply_with_clients(reply, traffic.clients, std::move(waiter.to));
+      else
+        waiter.to.deliver(reply);
+    }
+  };
+  self_->request(gateway, client_lookup_timeout, query)
+    .then(finish, [finish](const caf::error&) {
+      finish({});
+    });
+}
+
+void admin_state::reply_with_clients(wire::StatusReply reply,
+                                     const std::vector<client_summary>& clients,
+                                     promise<wire::StatusReply> to) {
+  struct client_list {
+    wire::StatusReply reply;
+    promise<wire::StatusReply> to;
+    /// Address lookups in flight, plus one until all have been started.
+    size_t pending = 1;
+  };
+  auto list = std::make_shared<client_list>(
+    client_list{std::move(reply), std::move(to)});
+  auto step_done = [this, list] {
+    if (--list->pending > 0)
+      return;
+    --client_lists_in_flight_;
+    list->to.deliver(std::move(list->reply));
+  };
+  auto with_addresses = ++client_lists_in_flight_ <= max_client_lists
+                        && config_.connections != nullptr;
+  for (const auto& client : clients) {
+    auto* row = list->reply.add_clients();
+    *row = client.row;
+    if (!with_addresses || !client.process || client.process == self_->node())
+      continue;
+    ++list->pending;
+    self_
+      ->request(config_.connections, client_lookup_timeout,
+                caf::get_atom::value, client.process)
+      .then(
+        [row, step_done](const caf::node_id&, const std::string& host,
+                         uint16_t port) {
+          if (!host.empty())
+            row->set_address(host + ":" + std::to_string(port));
+          step_done();
+        },
+        [step_done](const caf::error&) {
+          step_done();
+        });
+  }
+  step_done();
+}
+
+void admin_state::propose(
+  change_plan plan, bool dry_run, const change_terms& terms,
+  const std::function<void(const epoch_outcome&)>& done) {
+  if (const auto* outcome = std::get_if<epoch_outcome>(&plan))
+    return done(*outcome);
+  if (terms.shutting_down)
+    return done(epoch_failure(errc::shutting_down, {}));
+  auto now_us = node_->wall_us();
+  if (terms.deadline_us < now_us)
+    return done(epoch_failure(errc::deadline_expired, {}));
+  caf::timespan timeout = std::chrono::microseconds{terms.deadline_us - now_us}
+                          + keeper_timeout_margin;
+  epoch_proposal proposal{std::get<core::epoch_change>(std::move(plan)),
+                          dry_run, terms.deadline_us};
+  self_->request(keeper_, timeout, std::move(proposal))
+    .then(done, [done](const caf::error&) {
+      done(epoch_failure(errc::timed_out,
+                         "the epoch keeper restarted, and the change may still "
+                         "take effect; check 'covey status' before retrying"));
+    });
+}
+
+template <class Reply>
+void admin_state::reply_with_moves(Reply reply, const core::move_counts& moves,
+                                   const epoch_ptr& epoch, promise<Reply> to) {
+  auto finish = [this, reply = std::move(reply), moves, epoch,
+                 to = std::move(to)](const statistic_list& engine) mutable {
+    --estimates_in_flight_;
+    if (!moves.empty())
+      *reply.mutable_moves()
+        = to_wire(moves, *epoch, mean_slot_size(cluster(), engine));
+    to.deliver(std::move(reply));
+  };
+  if (++estimates_in_flight_ > max_estimates || moves.empty())
+    finish({});
+  else
+    read_engine(finish);
+}
+
+admin_state::promise<wire::KeyspaceReply>
+admin_state::change_keyspace(const wire::KeyspaceRequest& in,
+                             const change_terms& terms) {
+  auto to = self_->make_response_promise<wire::KeyspaceReply>();
+  auto planned = plan_keyspace_change(in, cluster());
+  auto finish
+    = [this, to, in, effect = planned.effect](const epoch_outcome& outcome) {
+        wire::KeyspaceReply reply;
+        reply.set_id(in.id());
+        to_wire(outcome, reply);
+        if (outcome.code == errc::none && effect == keyspace_effect::empties) {
+          // Writes sent after the reply must survive, whichever node gets them.
+          awaiting_adoption_.push_back(
+            {node_->wall_us() + adoption_timeout_us, std::move(reply), to});
+          return;
+        }
+        std::optional<core::move_counts> moves;
+        if (outcome.made && effect == keyspace_effect::changes_replication)
+          moves = replication_moves(*outcome.made, in.name());
+        reply.set_begins(moves.has_value());
+        reply_with_moves(std::move(reply), moves.value_or(core::move_counts{}),
+                         outcome.made, to);
+      };
+  propose(std::move(planned.plan), in.dry_run(), terms, finish);
+  return to;
+}
+
+void admin_state::release_adopted() {
+  auto now_us = node_->wall_us();
+  for (auto& waiter : std::exchange(awaiting_adoption_, {}))
+    if (now_us >= waiter.deadline_us
+        || adopted_by_live_members(waiter.reply.epoch_number(), cluster()))
+      waiter.to.deliver(std::move(waiter.reply));
+    else
+      awaiting_adoption_.push_back(std::move(waiter));
+}
+
+admin_state::promise<wire::MemberReply>
+admin_state::change_members(const wire::MemberRequest& in,
+                            const change_terms& terms) {
+  auto to = self_->make_response_promise<wire::MemberReply>();
+  auto finish = [this, to, in](const epoch_outcome& outcome) {
+    auto result = describe_member_change(in, outcome, node_->seed_hash);
+    reply_with_moves(std::move(result.reply), result.moves, result.epoch, to);
+  };
+  propose(members_.plan(in, cluster(), now_ms()), in.dry_run(), terms, finish);
+  return to;
+}
+
+admin_state::promise<wire::RepairReply>
+admin_state::repair(const wire::RepairRequest& in) {
+  auto to = self_->make_response_promise<wire::RepairReply>();
+  auto refuse = [to, id = in.id()](const caf::error&) mutable {
+    to.deliver(admin_error<wire::RepairReply>(
+      id, errc::unavailable,
+      "anti-entropy repair is not running on this node; retry later"));
+  };
+  if (!repairs_) {
+    refuse(caf::error{});
+    return to;
+  }
+  self_->request(repairs_, repair_request_timeout, in)
+    .then(
+      [to](wire::RepairReply& reply) mutable {
+        to.deliver(std::move(reply));
+      },
+      refuse);
+  return to;
+}
+
+admin_actor::behavior_type
+admin_state::start(const admin_config& config, const node_context_ptr& node,
+                   const flusher_actor& flusher,
+                   const epoch_keeper_actor& keeper) {
+  config_ = config;
+  node_ = node;
+  flusher_ = flusher;
+  keeper_ = keeper;
+  members_ = member_planner{config.replacements, config.planted};
+  started_us_ = node->wall_us();
+  adopt(node->newest_view());
+  return {
+    [this](const wire::StatusRequest& in, const traffic_source_actor& gateway) {
+      return status(in, gateway);
+    },
+    [this](const wire::RingRequest& in) {
+      return locate_key(in, *view_);
+    },
+    [this](const wire::KeyspaceRequest& in, const change_terms& terms) {
+      return change_keyspace(in, terms);
+    },
+    [this](const wire::MemberRequest& in, const change_terms& terms) {
+      return change_members(in, terms);
+    },
+    [this](const wire::RepairRequest& in) {
+      return repair(in);
+    },
+    [this](const wire::MoveRateRequest& in) {
+      return set_rebalancing_rate(in, *node_);
+    },
+    [this](liveness_atom, liveness_ptr& liveness) {
+      liveness_ = std::move(liveness);
+    },
+    [this](repair_atom, const anti_entropy_actor& repairs) {
+      repairs_ = repairs;
+    },
+    [this](view_atom, view_ptr& next) {
+      adopt(std::move(next));
+    },
+    [this](tick_atom) {
+      release_adopted();
+    },
+  };
+}
+
+admin_actor::behavior_type
+administrator(loop_pointer<admin_actor, admin_state> self,
+              const admin_config& config, const node_context_ptr& node,
+              const flusher_actor& flusher, const epoch_keeper_actor& keeper) {
+  return self->state.start(config, node, flusher, keeper);
+}
+
+} // namespace covey

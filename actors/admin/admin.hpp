@@ -1,0 +1,119 @@
+// The admin actor: serves the status and changes to keyspaces and members.
+// Clients reach it through the gateway, which delegates these requests.
+
+#pragma once
+
+#include "covey/actors/admin/member_planner.hpp"
+#include "covey/actors/admin/status_report.hpp"
+#include "covey/core/changes/move_plan.hpp"
+#include "covey/messages/handles.hpp"
+#include "covey/messages/loop_actor.hpp"
+
+#include <caf/typed_event_based_actor.hpp>
+#include <caf/typed_response_promise.hpp>
+
+#include <functional>
+#include <string>
+#include <vector>
+
+namespace covey {
+
+/// Finds the address of a connected process. CAF's middleman implements it.
+using address_lookup_actor = caf::typed_actor<caf::replies_to<
+  caf::get_atom, caf::node_id>::with<caf::node_id, std::string, uint16_t>>;
+
+struct admin_config {
+  /// Status requests in flight. Further ones fail with `overloaded`.
+  uint32_t max_statuses = 256;
+  // Reported in the status.
+  std::string durability = "fsync";
+  std::string version;
+  core::replacement_pace_config replacements;
+  /// If null, clients are listed without addresses.
+  address_lookup_actor connections;
+  planted_bug planted = planted_bug::none;
+};
+
+class admin_state {
+public:
+  explicit admin_state(admin_actor::pointer self) : self_(self) {}
+
+  admin_actor::behavior_type start(const admin_config& config,
+                                   const node_context_ptr& node,
+                                   const flusher_actor& flusher,
+                                   const epoch_keeper_actor& keeper);
+
+  static inline constexpr const char* name = "admin";
+
+private:
+  template <class Reply>
+  using promise = caf::typed_response_promise<Reply>;
+
+  struct status_waiter {
+    wire::StatusRequest request;
+    promise<wire::StatusReply> to;
+  };
+
+  /// A reply that waits until all live members have adopted its epoch.
+  struct adoption_waiter {
+    uint64_t deadline_us = 0;
+    wire::KeyspaceReply reply;
+    promise<wire::KeyspaceReply> to;
+  };
+
+  cluster_snapshot cluster() const;
+  uint64_t now_ms() const;
+  void adopt(view_ptr next);
+  /// Passes an empty list if the engine does not respond in time.
+  void read_engine(const std::function<void(const statistic_list&)>& done);
+
+  /// Concurrent requests share one reading of the engine's statistics.
+  promise<wire::StatusReply> status(const wire::StatusRequest& in,
+                                    const traffic_source_actor& gateway);
+  void finish_statuses(const statistic_list& engine,
+                       const traffic_source_actor& gateway);
+  void reply_with_clients(wire::StatusReply reply,
+                          const std::vector<client_summary>& clients,
+                          promise<wire::StatusReply> to);
+
+  promise<wire::KeyspaceReply> change_keyspace(const wire::KeyspaceRequest& in,
+                                               const change_terms& terms);
+  promise<wire::MemberReply> change_members(const wire::MemberRequest& in,
+                                            const change_terms& terms);
+  void propose(change_plan plan, bool dry_run, const change_terms& terms,
+               const std::function<void(const epoch_outcome&)>& done);
+  /// Adds `moves` with estimated sizes to the reply and delivers it.
+  template <class Reply>
+  void reply_with_moves(Reply reply, const core::move_counts& moves,
+                        const epoch_ptr& epoch, promise<Reply> to);
+  void release_adopted();
+
+  promise<wire::RepairReply> repair(const wire::RepairRequest& in);
+
+  admin_actor::pointer self_;
+  admin_config config_;
+  node_context_ptr node_;
+  flusher_actor flusher_;
+  epoch_keeper_actor keeper_;
+  /// Null until the anti-entropy actor has started.
+  anti_entropy_actor repairs_;
+  view_ptr view_;
+  liveness_ptr liveness_ = std::make_shared<core::liveness_view>();
+  member_planner members_;
+  uint64_t started_us_ = 0;
+  std::vector<status_waiter> awaiting_engine_;
+  std::vector<adoption_waiter> awaiting_adoption_;
+  size_t statuses_in_flight_ = 0;
+  size_t client_lists_in_flight_ = 0;
+  size_t estimates_in_flight_ = 0;
+};
+
+/// Spawn with `sys.spawn(administrator, config, node, flusher, keeper)`. It
+/// runs on the event loop, so the network cannot fill its mailbox faster than
+/// it works.
+admin_actor::behavior_type
+administrator(loop_pointer<admin_actor, admin_state> self,
+              const admin_config& config, const node_context_ptr& node,
+              const flusher_actor& flusher, const epoch_keeper_actor& keeper);
+
+} // namespace covey

@@ -1,0 +1,99 @@
+#include "covey/actors/admin/keyspace_changes.hpp"
+
+#include "covey/core/changes/change_moves.hpp"
+#include "covey/messages/epoch_frames.hpp"
+
+#include <algorithm>
+#include <cstdlib>
+#include <utility>
+
+namespace covey {
+
+namespace {
+
+/// An upper bound for the skew between two synchronized clocks.
+constexpr uint64_t normal_clock_skew_us = 200'000;
+
+/// A time that no member's clock has reached yet.
+uint64_t after_all_clocks_us(const cluster_snapshot& cluster) {
+  int64_t skew = 0;
+  for (core::member_index m = 0; m < cluster.view.members(); ++m)
+    skew = std::max(skew, std::abs(cluster.node.clock_ahead_us(m)));
+  return cluster.node.date_us() + normal_clock_skew_us
+         + 2 * static_cast<uint64_t>(skew);
+}
+
+/// A member that is not known to support `effect`, or null.
+const core::member* member_without_support(keyspace_effect effect,
+                                           const cluster_snapshot& cluster) {
+  if (effect == keyspace_effect::none)
+    return nullptr;
+  auto format = effect == keyspace_effect::empties
+                  ? core::emptied_epoch_format
+                  : core::replication_epoch_format;
+  // Every member already has to read the current epoch.
+  if (format <= core::format_of(cluster.view.epoch()))
+    return nullptr;
+  const auto& members = cluster.view.epoch().members;
+  for (core::member_index m = 0; m < members.size(); ++m)
+    if (members[m].state != core::member_state::removed
+        && m != cluster.node.self && cluster.liveness.epoch_format(m) < format
+        && cluster.node.cluster.peers[m].epoch_format < format)
+      return &members[m];
+  return nullptr;
+}
+
+} // namespace
+
+keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& in,
+                                   const cluster_snapshot& cluster) {
+  std::string error;
+  auto change = in.cancel() ? cancel_of(in, cluster.view.epoch(), error)
+                            : change_of(in, error);
+  if (!change)
+    return {epoch_failure(errc::change_refused, error)};
+  const auto* existing = cluster.view.find_keyspace(in.name());
+  auto effect = keyspace_effect::none;
+  if (auto* emptied = std::get_if<core::empty_keyspace>(&*change)) {
+    emptied->emptied_us = after_all_clocks_us(cluster);
+    effect = keyspace_effect::empties;
+  } else if (auto* added = std::get_if<core::add_keyspace>(&*change)) {
+    added->what.emptied_us = after_all_clocks_us(cluster);
+    if (existing != nullptr && existing->removed)
+      effect = keyspace_effect::empties;
+  } else if (auto* altered = std::get_if<core::alter_keyspace>(&*change)) {
+    if (altered->replication && existing != nullptr
+        && *altered->replication != existing->replication)
+      effect = keyspace_effect::changes_replication;
+  }
+  if (const auto* member = member_without_support(effect, cluster))
+    return {epoch_failure(errc::change_refused,
+                          "member " + member->name
+                            + " runs an older version or has not reported its "
+                              "version; upgrade and start all members first")};
+  return {std::move(*change), effect};
+}
+
+std::optional<core::move_counts>
+replication_moves(const core::epoch& epoch, const std::string& keyspace) {
+  const auto* ks = epoch.find_keyspace(keyspace);
+  if (ks == nullptr)
+    return std::nullopt;
+  auto group = core::id_of_group(core::group_of(*ks));
+  for (const auto& change : epoch.changes)
+    if (change.member == group)
+      return core::moves_of_change(epoch, group);
+  return std::nullopt;
+}
+
+bool adopted_by_live_members(uint64_t epoch_number,
+                             const cluster_snapshot& cluster) {
+  for (core::member_index m = 0; m < cluster.view.members(); ++m)
+    if (core::holds_slots(cluster.view.at(m)) && m != cluster.node.self
+        && cluster.liveness.state_of(m) != core::health::down
+        && cluster.liveness.moving(m).adopted < epoch_number)
+      return false;
+  return cluster.view.id().number >= epoch_number;
+}
+
+} // namespace covey

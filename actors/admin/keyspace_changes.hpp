@@ -1,0 +1,35 @@
+// Turns keyspace requests into epoch changes.
+
+#pragma once
+
+#include "covey/actors/admin/cluster_snapshot.hpp"
+#include "covey/core/changes/move_plan.hpp"
+#include "covey/messages/client.pb.h"
+
+#include <optional>
+#include <string>
+
+namespace covey {
+
+/// What a change does to stored data.
+enum class keyspace_effect : uint8_t { none, empties, changes_replication };
+
+struct keyspace_plan {
+  change_plan plan;
+  keyspace_effect effect = keyspace_effect::none;
+};
+
+/// Refuses a change whose epoch some member may be unable to read.
+keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& in,
+                                   const cluster_snapshot& cluster);
+
+/// The slots that move for the keyspace's pending replication change, if
+/// `epoch` has one. Another node may already have completed the change.
+std::optional<core::move_counts> replication_moves(const core::epoch& epoch,
+                                                   const std::string& keyspace);
+
+/// Whether every member that is not down uses this epoch or a later one.
+bool adopted_by_live_members(uint64_t epoch_number,
+                             const cluster_snapshot& cluster);
+
+} // namespace covey

@@ -1,0 +1,138 @@
+#include "covey/actors/admin/status_report.hpp"
+
+#include "covey/actors/admin/statistics.hpp"
+#include "covey/messages/member_changes.hpp"
+
+#include <algorithm>
+#include <string>
+
+namespace covey {
+
+namespace {
+
+void report_health(const cluster_snapshot& cluster, core::member_index m,
+                   wire::MemberStatus& row) {
+  const auto& node = cluster.node;
+  const auto& gossip = node.statistics.peers[m];
+  row.set_heartbeat(gossip.heartbeat);
+  row.set_heartbeat_age_ms(gossip.heartbeat_age_ms);
+  row.set_load(gossip.load);
+  row.set_unflushed_ms(gossip.unflushed_ms);
+  row.set_slots_to_copy(gossip.slots_to_copy);
+  row.set_slots_copied(gossip.slots_copied);
+  row.set_bytes_copied(gossip.bytes_copied);
+  row.set_copy_mb_per_s(gossip.copy_mb_per_s);
+  auto ahead_us = node.clock_ahead_us(m);
+  row.set_clock_ahead_us(ahead_us);
+  row.set_clock_off(node.cluster.clocks.is_off(ahead_us));
+  auto load = node.cluster.peers[m].told.get();
+  row.set_tells_load(load.known);
+  row.set_busy_permille(load.busy_permille);
+  row.set_requests_per_s(load.requests_per_s);
+  row.set_p99_us(load.p99_us);
+  row.set_disk_used(load.disk_used);
+  row.set_disk_free(load.disk_free);
+  if (m >= cluster.liveness.members.size())
+    return;
+  const auto& health = cluster.liveness.members[m];
+  row.set_health(static_cast<uint32_t>(health.state));
+  if (health.since_us != 0)
+    row.set_since_us(health.since_us + node.date_us() - node.wall_us());
+  // Falls back to the stored generation until the member has gossiped.
+  row.set_run(std::max<uint64_t>(health.run, node.cluster.peers[m].run));
+  row.set_stalled(health.stalled);
+  row.set_disk_full(health.disk_full);
+  row.set_build(health.build);
+  row.set_catching_up(health.catching_up);
+  for (auto accuser : health.accusers)
+    row.add_accusers(cluster.view.at(accuser).name);
+}
+
+void report_member(const cluster_snapshot& cluster, core::member_index m,
+                   wire::MemberStatus& row) {
+  const auto& member = cluster.view.at(m);
+  const auto& peer = cluster.node.cluster.peers[m];
+  row.set_name(member.name);
+  row.set_address(member.host + ":" + std::to_string(member.port));
+  row.set_rack(member.rack);
+  row.set_data_centre(member.data_centre);
+  row.set_weight(member.weight);
+  row.set_up(m == cluster.node.self || peer.up);
+  row.set_round_trip_us(peer.round_trip_us);
+  row.set_slots(cluster.view.keyspaces().front().homes().slots_of(m));
+  row.set_id(core::to_string(member.id));
+  row.set_state(static_cast<uint32_t>(member.state));
+  report_health(cluster, m, row);
+}
+
+void report_members(const cluster_snapshot& cluster, wire::StatusReply& out) {
+  // Joining nodes built from commit 6568954 expect joining members last.
+  for (auto joining : {false, true})
+    for (core::member_index m = 0; m < cluster.view.members(); ++m) {
+      auto state = cluster.view.at(m).state;
+      if (state != core::member_state::removed
+          && (state == core::member_state::joining) == joining)
+        report_member(cluster, m, *out.add_members());
+    }
+}
+
+void report_keyspaces(const core::epoch& epoch, wire::StatusReply& out) {
+  for (const auto& ks : epoch.keyspaces) {
+    if (ks.removed)
+      continue;
+    auto* row = out.add_keyspaces();
+    row->set_name(ks.name);
+    row->set_replication(core::to_string(ks.replication));
+    row->set_policy(ks.policy == core::conflict_policy::lww ? "lww"
+                                                            : "siblings");
+    row->set_default_read(core::to_string(ks.default_read));
+    row->set_default_write(core::to_string(ks.default_write));
+    row->set_default_ttl_s(ks.default_ttl_s);
+    row->set_hash_tags(ks.hash_tags);
+    row->set_write_quorum(ks.strict_puts ? "strict" : "sloppy");
+  }
+}
+
+void report_scaling(const scaling_report& report, wire::StatusReply& out) {
+  if (report.why.empty())
+    return;
+  auto& to = *out.mutable_scaling();
+  to.set_why(report.why);
+  for (const auto& x : report.news) {
+    auto* row = to.add_news();
+    row->set_date_us(x.date_us);
+    row->set_text(x.text);
+  }
+}
+
+} // namespace
+
+wire::StatusReply status_report(const cluster_snapshot& cluster,
+                                const statistic_list& engine,
+                                const traffic_report& traffic,
+                                size_t free_member_entries) {
+  const auto& node = cluster.node;
+  const auto& epoch = cluster.view.epoch();
+  wire::StatusReply out;
+  out.set_cluster(epoch.cluster);
+  out.set_node(node.me().name);
+  out.set_epoch_generation(epoch.id.generation);
+  out.set_epoch_number(epoch.id.number);
+  out.set_run(node.run);
+  out.set_clock_us(node.date_us());
+  report_members(cluster, out);
+  report_keyspaces(epoch, out);
+  to_wire(epoch, out);
+  report_scaling(*node.cluster.scaling(), out);
+  for (const auto& x : traffic.hot_keys)
+    if (const auto* ks = epoch.find_keyspace(x.keyspace)) {
+      auto* row = out.add_hot_keys();
+      row->set_keyspace(ks->name);
+      row->set_key(x.key);
+      row->set_permille(static_cast<uint32_t>(x.share * 1000));
+    }
+  add_statistics(cluster, engine, free_member_entries, out);
+  return out;
+}
+
+} // namespace covey

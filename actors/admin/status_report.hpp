@@ -1,0 +1,16 @@
+// Builds the reply to a status request.
+
+#pragma once
+
+#include "covey/actors/admin/cluster_snapshot.hpp"
+#include "covey/messages/admin.hpp"
+
+namespace covey {
+
+/// Reports members, keyspaces, pending changes, hot keys and statistics.
+wire::StatusReply status_report(const cluster_snapshot& cluster,
+                                const statistic_list& engine,
+                                const traffic_report& traffic,
+                                size_t free_member_entries);
+
+} // namespace covey

@@ -1,0 +1,215 @@
+#include "covey/actors/requests/admission.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace covey {
+
+namespace {
+
+/// Far larger than any context that a node issues.
+constexpr size_t max_context_bytes = 64 << 10;
+/// A QUORUM read of three replicas holds two records and the response.
+constexpr uint64_t copies_per_read = 3;
+/// A client with a smaller backlog is served even when the shared budget is
+/// exhausted, so that slow readers cannot starve fast ones.
+constexpr uint64_t guaranteed_backlog_bytes = 64 << 10;
+
+std::string size_and_limit(size_t bytes, size_t limit) {
+  return std::to_string(bytes) + " bytes, the limit is "
+         + std::to_string(limit);
+}
+
+} // namespace
+
+admission::admission(gateway_config config, node_context_ptr node)
+  : config_(std::move(config)), node_(std::move(node)),
+    load_(config_.max_requests), random_(config_.seed) {}
+
+errc admission::check_sizes(const client_op& op, std::string& text) const {
+  if (!op.is<client_scan>() && op.key.empty())
+    return errc::empty_key;
+  if (op.key.size() > config_.max_key_bytes) {
+    text = size_and_limit(op.key.size(), config_.max_key_bytes);
+    return errc::key_too_large;
+  }
+  auto payload_bytes = op.payload().size();
+  if (op.is<client_scan>() && payload_bytes > config_.max_key_bytes) {
+    text = "the scan prefix has "
+           + size_and_limit(payload_bytes, config_.max_key_bytes);
+    return errc::key_too_large;
+  }
+  // A restored record includes siblings, and a command may carry two values.
+  auto limit = config_.max_value_bytes;
+  if (op.is<client_restore>())
+    limit += config_.max_record_bytes + max_context_bytes;
+  else if (op.is<client_mutate>())
+    limit += config_.max_value_bytes + max_context_bytes;
+  if (payload_bytes > limit) {
+    text = size_and_limit(payload_bytes, limit);
+    return errc::value_too_large;
+  }
+  const auto* put = op.find<client_put>();
+  if (put != nullptr && put->context.size() > max_context_bytes) {
+    text = "the context is too long; pass the context from a get unchanged";
+    return errc::bad_context;
+  }
+  return errc::none;
+}
+
+errc admission::validate(client_op& op, const core::cluster_view& view,
+                         const std::string& keyspace, std::string& text) {
+  const auto* ks = view.find_keyspace(keyspace);
+  if (ks == nullptr || ks->removed) {
+    text = "there is no keyspace " + keyspace.substr(0, 64);
+    return errc::unknown_keyspace;
+  }
+  op.keyspace = ks->id;
+  if (auto code = check_sizes(op, text); code != errc::none)
+    return code;
+  if (op.level.level > core::consistency_level::number
+      || (op.level.level == core::consistency_level::number
+          && op.level.count == 0)) {
+    text = "use a named consistency level or a replica count of at least 1";
+    return errc::unknown_level;
+  }
+  auto* write = op.find<client_write>();
+  if (write != nullptr && write->quorum > core::quorum_kind::strict) {
+    text = "the write quorum must be sloppy or strict";
+    return errc::unknown_level;
+  }
+  auto now_us = node_->wall_us();
+  op.deadline_us = effective_deadline(op.deadline_us, now_us);
+  if (op.deadline_us < now_us
+      || (write != nullptr && write->begin_by_us != 0
+          && write->begin_by_us < now_us))
+    return errc::deadline_expired;
+  if (closed_)
+    return errc::shutting_down;
+  if (auto* value = op.find<value_write>()) {
+    // A tombstone must last until it is purged.
+    if (op.is<client_put>() && op.as<client_put>().tombstone)
+      value->expires_at_ms = 0;
+    else if (value->expires_at_ms == 0 && ks->default_ttl_s != 0)
+      value->expires_at_ms = node_->date_us() / 1000 + ks->default_ttl_s * 1000;
+  }
+  if (write != nullptr && !write->request) {
+    write->request = {random_(), random_()};
+    // The client does not know this ID, so it cannot retry under it.
+    if (write->begin_by_us == 0)
+      write->begin_by_us = op.deadline_us;
+  }
+  return errc::none;
+}
+
+uint64_t admission::effective_deadline(uint64_t deadline_us,
+                                       uint64_t now_us) const {
+  if (deadline_us == 0)
+    deadline_us = now_us + config_.default_timeout_us;
+  return std::min(deadline_us, now_us + config_.max_timeout_us);
+}
+
+change_terms admission::terms_for_change(uint64_t deadline_us) const {
+  return {effective_deadline(deadline_us, node_->wall_us()), closed_};
+}
+
+const char* admission::exceeded_limit(const client_op& op,
+                                      const client_session* session) const {
+  if (requests_ >= load_.limit() && load_.limit() < config_.max_requests)
+    return "the node is too busy to meet the request's deadline; reduce the "
+           "load or add nodes";
+  if (requests_ >= config_.max_requests)
+    return "the node has too many requests in flight; retry later, or raise "
+           "limits.inflight-requests";
+  if (bytes_ > config_.max_bytes)
+    return "the node has too much request data in flight; retry later, or "
+           "raise limits.inflight-mb";
+  if (session != nullptr && session->in_flight >= config_.client_credit)
+    return "this client has too many requests in flight; send fewer at a time, "
+           "or raise limits.client-inflight-requests";
+  // Applies to writes too, because even small responses add up.
+  if (session != nullptr
+      && !session->window.admits(session->output.size() + 1)) {
+    ++node_->worker.counters.client_answers_refused;
+    return "this client has too many unread responses; read them faster, or "
+           "raise limits.client-answer-mb";
+  }
+  return op.is<client_write>() ? nullptr
+                               : exceeded_read_limit(op.page_bytes(), session);
+}
+
+const char*
+admission::exceeded_read_limit(uint64_t page_bytes,
+                               const client_session* session) const {
+  auto& worker = node_->worker;
+  auto expected
+    = copies_per_read * reads_.expected(average_response_, page_bytes);
+  if (reads_.any() && expected > worker.answers->limit()) {
+    ++worker.counters.answers_refused;
+    return "the node's reads in flight would need too much memory; retry "
+           "later, or raise limits.answers-mb";
+  }
+  if (session == nullptr)
+    return nullptr;
+  expected = session->output.size()
+             + session->reads.expected(average_response_, page_bytes);
+  if (session->reads.any() && !session->window.fits(expected)) {
+    ++worker.counters.client_answers_refused;
+    return "this client's reads in flight would return too much data; send "
+           "fewer at a time, or raise limits.client-answer-mb";
+  }
+  if (session->window.under_way() > guaranteed_backlog_bytes
+      && !worker.answers_under_way->admits(expected)) {
+    ++worker.counters.client_answers_refused;
+    return "the node's clients have too many unread responses in total; retry "
+           "later, or raise limits.answers-mb";
+  }
+  return nullptr;
+}
+
+admission::reservation admission::reserve(const client_op& op,
+                                          client_session* session) {
+  reservation held{op.verb(), op.size(), op.page_bytes(), node_->wall_us(),
+                   op.deadline_us};
+  ++requests_;
+  bytes_ += held.bytes;
+  if (session != nullptr) {
+    ++session->in_flight;
+    ++session->requests[static_cast<size_t>(held.verb)];
+  }
+  if (held.verb != client_verb::put) {
+    reads_.opened(held.page_bytes);
+    if (session != nullptr)
+      session->reads.opened(held.page_bytes);
+  }
+  return held;
+}
+
+void admission::release(const reservation& held, const client_answer& response,
+                        client_session* session, uint64_t now_us) {
+  --requests_;
+  bytes_ -= held.bytes;
+  if (session != nullptr)
+    --session->in_flight;
+  if (held.verb != client_verb::put) {
+    reads_.closed(held.page_bytes);
+    if (session != nullptr)
+      session->reads.closed(held.page_bytes);
+  }
+  auto ok = response.code == errc::none;
+  if (ok && held.verb == client_verb::get)
+    average_response_.observed(response.charge.bytes());
+  auto late = response.code == errc::timed_out
+              || response.code == errc::deadline_expired;
+  // Other failures return early, so their latency does not reflect the load.
+  if ((ok || late) && now_us >= held.admitted_us)
+    load_.answered(now_us - held.admitted_us,
+                   held.deadline_us - held.admitted_us, ok);
+}
+
+void admission::tick() {
+  load_.tick(node_->wall_us());
+  node_->worker.counters.load_limit = load_.limit();
+}
+
+} // namespace covey

@@ -1,0 +1,69 @@
+// Admission control: validates client requests and limits those in flight.
+
+#pragma once
+
+#include "covey/actors/requests/client_sessions.hpp"
+#include "covey/actors/requests/gateway_config.hpp"
+#include "covey/core/flow/answer_forecast.hpp"
+#include "covey/core/flow/load_limit.hpp"
+
+#include <random>
+#include <string>
+
+namespace covey {
+
+/// Wherever a method takes a session, null means a request without one.
+class admission {
+public:
+  /// The capacity that one admitted request holds.
+  struct reservation {
+    client_verb verb = client_verb::put;
+    size_t bytes = 0;
+    /// The page size of a scan, otherwise 0.
+    uint64_t page_bytes = 0;
+    uint64_t admitted_us = 0;
+    uint64_t deadline_us = 0;
+  };
+
+  admission(gateway_config config, node_context_ptr node);
+
+  /// Validates `op` and fills in its keyspace ID and its default deadline,
+  /// expiry and request ID. On failure, `text` may receive details.
+  errc validate(client_op& op, const core::cluster_view& view,
+                const std::string& keyspace, std::string& text);
+  /// The error text for the limit that `op` would exceed; null if it fits.
+  const char* exceeded_limit(const client_op& op,
+                             const client_session* session) const;
+  /// Counts `op` as in flight until the reservation is released.
+  reservation reserve(const client_op& op, client_session* session);
+  /// Also feeds the response's latency and size into the adaptive limits.
+  void release(const reservation& held, const client_answer& response,
+               client_session* session, uint64_t now_us);
+  /// The conditions for a cluster change. A deadline of 0 means the default.
+  change_terms terms_for_change(uint64_t deadline_us) const;
+
+  /// Adapts the request limit to recent latency.
+  void tick();
+  /// From now on, valid requests fail with `shutting_down`.
+  void close() {
+    closed_ = true;
+  }
+
+private:
+  errc check_sizes(const client_op& op, std::string& text) const;
+  uint64_t effective_deadline(uint64_t deadline_us, uint64_t now_us) const;
+  const char* exceeded_read_limit(uint64_t page_bytes,
+                                  const client_session* session) const;
+
+  gateway_config config_;
+  node_context_ptr node_;
+  uint64_t requests_ = 0;
+  uint64_t bytes_ = 0;
+  core::load_limit load_;
+  core::reads_under_way reads_;
+  core::answer_average average_response_;
+  std::mt19937_64 random_;
+  bool closed_ = false;
+};
+
+} // namespace covey
