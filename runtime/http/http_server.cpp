@@ -95,16 +95,16 @@ private:
     const auto& request = parser_.get();
     if (e == http::error::header_limit || e == http::error::buffer_overflow)
       send(plain(http::status::request_header_fields_too_large,
-                 "the request is too long"));
+                 "the request headers are too large"));
     else if (is_malformed(e))
-      send(plain(http::status::bad_request, "this is no HTTP request"));
+      send(plain(http::status::bad_request, "malformed HTTP request"));
     else if (e)
       return;
     else if (request.method() != http::verb::get
              && request.method() != http::verb::head)
-      send(plain(http::status::method_not_allowed, "only GET and HEAD"));
+      send(plain(http::status::method_not_allowed, "use GET or HEAD"));
     else if (request.target().empty() || request.target().front() != '/')
-      send(plain(http::status::bad_request, "the target is no path"));
+      send(plain(http::status::bad_request, "the path must start with /"));
     else
       ask(path_of(request.target()));
   }

@@ -66,11 +66,11 @@ void operator_port::disconnect() {
 std::string operator_port::why_not_ready() {
   std::lock_guard<std::mutex> guard{mutex_};
   if (stopping_)
-    return "the node stops";
+    return "the node is shutting down";
   if (!node_)
-    return "the node starts";
+    return "the node is starting";
   if (node_->disk.lost)
-    return "the node answers no reads until it has what the others have";
+    return "the node is missing data and refuses reads until it is repaired";
   return {};
 }
 
@@ -101,12 +101,14 @@ void operator_port::answer(const std::string& path,
              && loop_->is_blocked(steady_ms())) {
     say(reply, 503, "the event loop is blocked");
   } else if (path == "/health/live") {
-    say(reply, 200, "the node runs");
+    say(reply, 200, "the node is running");
   } else if (path == "/health/ready") {
     auto why = why_not_ready();
-    say(reply, why.empty() ? 200 : 503, why.empty() ? "the node serves" : why);
+    say(reply, why.empty() ? 200 : 503,
+        why.empty() ? "the node is ready" : why);
   } else {
-    say(reply, 404, "there is /, /metrics, /health/live and /health/ready");
+    say(reply, 404,
+        "not found; try /, /metrics, /health/live or /health/ready");
   }
 }
 
@@ -120,7 +122,7 @@ void operator_port::answer_status(
         return http_answer{200, type, write(*status)};
       });
     else
-      say(reply, 503, "the node does not tell its status now");
+      say(reply, 503, "the node's status is unavailable; retry later");
   });
 }
 

@@ -24,29 +24,33 @@ table { border-collapse: collapse; width: 100%; }
 th, td { text-align: left; padding: .25rem 1.3rem .25rem 0; border-bottom: 1px solid var(--line); white-space: nowrap; }
 th { font-weight: 600; color: var(--soft); }
 .number { text-align: right; font-variant-numeric: tabular-nums; }
-#curves { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(24rem, 100%), 1fr)); gap: 1rem 2rem; margin-top: 1rem; }
+#charts { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(24rem, 100%), 1fr)); gap: 1rem 2rem; margin-top: 1rem; }
 figure { margin: 0; }
 figcaption { display: flex; gap: 0 .8rem; flex-wrap: wrap; }
 figcaption span { white-space: nowrap; }
-svg { width: 100%; height: 6rem; border-bottom: 1px solid var(--line); }
-polyline { fill: none; stroke-width: 1.5; vector-effect: non-scaling-stroke; }
+svg { width: 100%; }
+line { stroke: var(--line); }
+text { fill: var(--soft); font-size: 11px; text-anchor: middle; }
+text.end { text-anchor: end; }
+path { fill: none; stroke-width: 1.5; stroke-linecap: round; stroke-linejoin: round; }
 .a { stroke: var(--a); color: var(--a); }
 .b { stroke: var(--b); color: var(--b); }
 </style>
 <h1 id="cluster">covey</h1>
 <p id="node" class="soft"></p>
 <p id="trouble" class="bad" role="status"></p>
-<div id="curves"></div>
-<p class="soft">This node, the last ten minutes.</p>
+<h2>Last ten minutes on this node</h2>
+<div id="charts"></div>
 <h2>Members</h2>
 <div class="scroll"><table id="members"></table></div>
 <div class="scroll"><table id="centres"></table></div>
 <div id="changes"></div>
 <h2>Requests to this node since it started</h2>
 <div class="scroll"><table id="requests"></table></div>
+<p class="soft">Percentiles are the upper bounds of histogram buckets, measured inside the node.</p>
 <h2>This node</h2>
 <div class="scroll"><table id="state"></table></div>
-<noscript><p>This page needs JavaScript. The same is in <code>covey status</code> and <code>covey members</code>.</p></noscript>
+<noscript><p>This page needs JavaScript. You can also run <code>covey status</code> and <code>covey members</code>.</p></noscript>
 <script>
 "use strict";
 const period_ms = 5000;
@@ -68,7 +72,7 @@ function scaled(x, units, step) {
 }
 const count = x => scaled(x, ["", " k", " M", " G"], 1000);
 const bytes = x => scaled(x, [" B", " KB", " MB", " GB", " TB"], 1024);
-const micros = x => !x ? "not known" : x < 1e6 ? scaled(x, [" µs", " ms"], 1000) : seconds(x / 1e6);
+const micros = x => !x ? "unknown" : x < 1e6 ? scaled(x, [" µs", " ms"], 1000) : seconds(x / 1e6);
 function seconds(x) {
   if (x < 120) return (x < 10 ? +x.toFixed(1) : Math.round(x)) + " s";
   if (x < 7200) return Math.round(x / 60) + " min";
@@ -86,38 +90,62 @@ function fill(table, head, rows) {
   table.replaceChildren(...(head ? [line(head, "th")] : []), ...rows.map(x => line(x, "td")));
 }
 
-function curve(title, show, lines) {
-  const figure = document.createElement("figure");
+function shape(name, attributes, text = "") {
+  const result = document.createElementNS("http://www.w3.org/2000/svg", name);
+  for (const [key, value] of Object.entries(attributes)) result.setAttribute(key, value);
+  result.textContent = text;
+  return result;
+}
+
+/* Round values from 0 to at least `peak`. */
+function axis_ticks(peak, min_step) {
+  const needed = Math.max(peak / 4, min_step);
+  const power = 10 ** Math.floor(Math.log10(needed));
+  const step = [1, 2, 5, 10].find(x => x * power >= needed) * power;
+  return Array.from({length: Math.max(1, Math.ceil(peak / step)) + 1}, (_, i) => i * step);
+}
+
+/* `series` maps names to points {age_min, value}. A null value leaves a gap. */
+function chart(title, unit, series, min_step = 1) {
+  const left = 58, right = 425, top = 8, bottom = 108, minutes = 10;
+  const peak = Math.max(0, ...Object.values(series).flat().map(p => p.value));
+  const ticks = axis_ticks(peak, min_step);
+  const x = age_min => right - age_min / minutes * (right - left);
+  const y = value => bottom - value / ticks.at(-1) * (bottom - top);
+  const label = value => value < 1000 ? +value.toPrecision(3) : count(value);
+  const svg = shape("svg", {viewBox: "0 0 440 144", role: "img", "aria-label": `${title}, peak ${label(peak)} ${unit}`});
+  for (const tick of ticks)
+    svg.append(shape("line", {x1: left, x2: right, y1: y(tick), y2: y(tick)}),
+      shape("text", {x: left - 6, y: y(tick) + 4, class: "end"}, label(tick)));
+  for (let age = 0; age <= minutes; age += 2)
+    svg.append(shape("line", {x1: x(age), x2: x(age), y1: top, y2: bottom + 4}),
+      shape("text", {x: x(age), y: bottom + 16}, age || "now"));
+  svg.append(shape("text", {x: (left + right) / 2, y: bottom + 31}, "minutes ago"),
+    shape("text", {transform: `translate(11 ${(top + bottom) / 2}) rotate(-90)`}, unit));
   const caption = element("figcaption", title);
-  const svg = document.createElementNS("http://www.w3.org/2000/svg", "svg");
-  const top = Math.max(...lines.flatMap(x => x.values), 0);
-  svg.setAttribute("viewBox", "0 0 120 100");
-  svg.setAttribute("preserveAspectRatio", "none");
-  lines.forEach((line, i) => {
-    const style = "ab"[i];
-    const drawn = document.createElementNS(svg.namespaceURI, "polyline");
-    const right = 120 - line.values.length;
-    drawn.setAttribute("class", style);
-    drawn.setAttribute("points", line.values.map((y, x) =>
-      (right + x + 1) + "," + (99 - (top ? y / top * 95 : 0))).join(" "));
-    svg.append(drawn);
-    if (line.values.length)
-      caption.append(element("span", line.name + " " + show(line.values[line.values.length - 1]), style));
+  Object.entries(series).forEach(([name, all_points], i) => {
+    const points = all_points.filter(p => p.age_min <= minutes);
+    const d = points.map((p, n) => p.value === null ? "" :
+      `${n && points[n - 1].value !== null ? "L" : "M"}${x(p.age_min)},${y(p.value)}h0`).join("");
+    svg.append(shape("path", {d, class: "ab"[i]}));
+    const latest = points.at(-1)?.value ?? null;
+    caption.append(element("span", `${name}: ${latest === null ? "no data" : label(latest)}`, "ab"[i]));
   });
-  caption.append(element("span", "highest " + show(top), "soft"));
+  const figure = document.createElement("figure");
   figure.append(caption, svg);
   return figure;
 }
 
-function show_curves(history) {
-  const rate = name => history.slice(1).map((x, i) =>
-    Math.max(0, x[name] - history[i][name]) * 1000 / Math.max(1, x.at_ms - history[i].at_ms));
-  const level = name => history.slice(1).map(x => x[name]);
-  at("curves").replaceChildren(
-    curve("Requests a second", count, [{name: "puts", values: rate("puts")}, {name: "gets", values: rate("gets")}]),
-    curve("Errors a second", count, [{name: "failed", values: rate("failed")}, {name: "refused", values: rate("refused")}]),
-    curve("99 of 100 take less than", micros, [{name: "", values: level("p99_us")}]),
-    curve("Requests under way", count, [{name: "", values: level("in_flight")}]));
+function show_charts(history) {
+  const points = value_of => history.slice(1).map((sample, i) =>
+    ({age_min: (history.at(-1).at_ms - sample.at_ms) / 60000, value: value_of(sample, history[i])}));
+  const rate = name => points((sample, previous) =>
+    Math.max(0, sample[name] - previous[name]) * 1000 / Math.max(1, sample.at_ms - previous.at_ms));
+  at("charts").replaceChildren(
+    chart("Throughput", "requests/s", {puts: rate("puts"), gets: rate("gets")}),
+    chart("Errors", "errors/s", {failed: rate("failed"), refused: rate("refused")}),
+    chart("Latency (ms)", "milliseconds", {p99: points(x => x.p99_us ? x.p99_us / 1000 : null)}, 0.1),
+    chart("Requests in flight", "requests", {now: points(x => x.in_flight)}));
 }
 
 function state_of(m) {
@@ -136,8 +164,8 @@ function show_members(s) {
   const hints = m => s.statistics["hints.pending." + m.name] || 0;
   const compared = m => s.statistics["repair.compared_s_ago." + m.name];
   fill(at("members"),
-    ["Member", "Address", "Data centre", "Rack", ["Slots", "number"], "State", ["For", "number"],
-     ["Round trip", "number"], ["Hints kept for it", "number"], ["Compared", "number"]],
+    ["Member", "Address", "Data centre", "Rack", ["Slots", "number"], "State", ["Time in state", "number"],
+     ["Round trip", "number"], ["Pending hints", "number"], ["Last repair", "number"]],
     s.members.map(m => [m.name, m.address, m.data_centre, m.rack, [m.slots, "number"], state_of(m),
       [m.since_us ? seconds(Math.max(0, s.clock_us - m.since_us) / 1e6) : "", "number"],
       [m.name !== s.node && m.connected ? micros(m.round_trip_us) : "", "number"],
@@ -151,7 +179,7 @@ function show_centres(s) {
   const x = name => s.statistics[name] || 0;
   fill(at("centres"), null, []);
   if (names.length > 1)
-    fill(at("centres"), ["Data centre", "Up", "Not up", ["Hints kept for it", "number"], ["The oldest for", "number"]],
+    fill(at("centres"), ["Data centre", "Up", "Not up", ["Pending hints", "number"], ["Oldest hint (at most)", "number"]],
       names.map(name => {
         const members = s.members.filter(m => m.data_centre === name);
         const away = members.filter(m => m.health !== "up").map(m => m.name);
@@ -162,12 +190,22 @@ function show_centres(s) {
       }));
 }
 
+function describe_change(x) {
+  return {
+    "joins": `Adding ${x.member}`,
+    "leaves": `Decommissioning ${x.member}`,
+    "is removed": `Removing ${x.member}`,
+    "takes the place of": `Replacing ${x.other} with ${x.member}`,
+    "gets the weight": `Changing the weight of ${x.member} to ${x.weight}`,
+    "was given up by force": `Recovering from the forced removal of ${x.member}`,
+    "gets replication": `Changing the replication of ${x.member} to ${x.replication}`,
+  }[x.kind] || `Changing ${x.member}`;
+}
+
 function show_changes(s) {
   const sum = name => s.members.reduce((n, m) => n + m[name], 0);
-  at("changes").replaceChildren(...s.changes.map((x, i) => element("p",
-    [x.member, x.kind, x.other || x.weight || x.replication || ""].join(" ").trim() + ": " +
-    (i ? "waits for the change before it"
-       : sum("slots_copied") + " of " + sum("slots_to_copy") + " slots copied, " + bytes(sum("bytes_copied"))))));
+  at("changes").replaceChildren(...s.changes.map((x, i) => element("p", describe_change(x) + ": " +
+    (i ? "queued" : sum("slots_copied") + " of " + sum("slots_to_copy") + " slots copied, " + bytes(sum("bytes_copied"))))));
 }
 
 function show_requests(s) {
@@ -175,7 +213,7 @@ function show_requests(s) {
     const total = counts.reduce((a, b) => a + b, 0);
     let seen = 0;
     const i = counts.findIndex(n => (seen += n) >= total * share);
-    return i < s.bounds_us.length ? micros(s.bounds_us[i]) : "more than " + micros(s.bounds_us[i - 1]);
+    return i < s.bounds_us.length ? "≤ " + micros(s.bounds_us[i]) : "> " + micros(s.bounds_us[i - 1]);
   };
   const rows = [];
   for (const keyspace of s.latencies)
@@ -185,31 +223,31 @@ function show_requests(s) {
         rows.push([keyspace.keyspace, verbs[v], [outcomes[o], o ? "bad" : ""], [count(total), "number"],
           [below(counts, 0.5), "number"], [below(counts, 0.99), "number"]]);
     }));
-  fill(at("requests"), ["Keyspace", "Request", "Outcome", ["Number", "number"], ["Half take up to", "number"],
-    ["99 of 100 up to", "number"]], rows.length ? rows : [[["none yet", "soft"]]]);
+  fill(at("requests"), ["Keyspace", "Request", "Outcome", ["Count", "number"], ["p50 latency", "number"],
+    ["p99 latency", "number"]], rows.length ? rows : [[["No requests yet", "soft"]]]);
 }
 
 function show_state(s) {
   const x = name => s.statistics[name] || 0;
   fill(at("state"), null, [
     ["Disk", bytes(x("engine.table_bytes")) + " of data, " + bytes(x("engine.disk_free_bytes")) + " free"],
-    ["Cache of the engine", bytes(x("engine.cache_bytes")) + " of " + bytes(x("engine.cache_max_bytes"))],
-    ["Clients", count(x("clients"))],
-    ["Clock", x("clock.ahead_ms") ? seconds(x("clock.ahead_ms") / 1000) + " ahead of most others"
-      : x("clock.behind_ms") ? seconds(x("clock.behind_ms") / 1000) + " behind most others" : "as most others"],
-    ["Hints kept for others", x("hints.pending") ? count(x("hints.pending")) + ", " + bytes(x("hints.bytes")) : "none"],
-    ["Comparisons", x("repair.never_compared_peers") ? "not yet with " + x("repair.never_compared_peers") + " of the members"
-      : s.members.length > 1 ? "with all members " + seconds(x("repair.compared_s_ago")) + " ago" : "no other members"],
-    ["Slots to copy here", x("moves.slots") ? x("moves.slots_done") + " of " + x("moves.slots") + " done" : "none"],
-    ["Actors restarted", count(x("supervisor.restarts"))]]);
+    ["Storage cache", bytes(x("engine.cache_bytes")) + " of " + bytes(x("engine.cache_max_bytes"))],
+    ["Native clients", count(x("clients"))],
+    ["Clock", x("clock.ahead_ms") ? seconds(x("clock.ahead_ms") / 1000) + " ahead of the cluster"
+      : x("clock.behind_ms") ? seconds(x("clock.behind_ms") / 1000) + " behind the cluster" : "in sync"],
+    ["Pending hints", x("hints.pending") ? count(x("hints.pending")) + ", " + bytes(x("hints.bytes")) : "none"],
+    ["Anti-entropy repair", x("repair.never_compared_peers") ? "first pass pending with " + x("repair.never_compared_peers") + " of the members"
+      : s.members.length > 1 ? "completed with all members " + seconds(x("repair.compared_s_ago")) + " ago" : "no other members"],
+    ["Rebalancing", x("moves.slots") ? x("moves.slots_done") + " of " + x("moves.slots") + " slots copied to this node" : "idle"],
+    ["Actor restarts", count(x("supervisor.restarts"))]]);
 }
 
 function show(s) {
-  document.title = s.node + " of " + s.cluster;
+  document.title = s.node + " (" + s.cluster + ") - covey";
   at("cluster").textContent = "Cluster " + s.cluster;
-  at("node").textContent = "as " + s.node + " sees it: covey " + s.version + ", up " + seconds(s.uptime_s) +
+  at("node").textContent = "Node " + s.node + ", covey " + s.version + ", uptime " + seconds(s.uptime_s) +
     ", durability " + s.durability + ", epoch " + s.epoch;
-  show_curves(s.history);
+  show_charts(s.history);
   show_members(s);
   show_centres(s);
   show_changes(s);
@@ -224,7 +262,7 @@ async function refresh() {
     show(await answer.json());
     at("trouble").textContent = "";
   } catch (error) {
-    at("trouble").textContent = "No news from the node since " + (refresh.last || "this page was opened") + ": " + error.message;
+    at("trouble").textContent = "No status received since " + (refresh.last || "this page was opened") + ": " + error.message;
     return;
   } finally {
     setTimeout(refresh, period_ms);

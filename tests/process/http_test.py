@@ -170,7 +170,7 @@ class AnswersTest(HttpTest):
                 check=True,
             ).stdout.decode()
         # What only its script writes.
-        for cell in "n1", self.node.address, "up", "as most others":
+        for cell in "n1", self.node.address, "up", "in sync":
             self.assertRegex(shown, f"<td[^>]*>{cell}</td>")
 
     def test_requests_are_counted_by_keyspace_verb_and_outcome(self):
@@ -262,7 +262,7 @@ class HealthTest(HttpTest):
             PATIENCE,
             "the node is not ready",
         )
-        self.assertEqual((status, text), (503, "the node stops\n"))
+        self.assertEqual((status, text), (503, "the node is shutting down\n"))
         self.assertEqual(self.ask(node, "/health/live")[0], 200)
         cluster["n2"].thaw()
         self.assertEqual(node.wait(), 0)
