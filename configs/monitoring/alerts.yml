@@ -1,8 +1,9 @@
-# Alerts for Prometheus, from the metrics of coveyd's HTTP port. Each says what to do.
+# Prometheus alerting rules for covey. Load them with:
 #
 #   rule_files: [alerts.yml]
 #
-# "page" means that somebody is to look now, "ticket" within the day.
+# Severity "page" needs attention immediately, and "ticket" within a day.
+# Each alert has a first action to take and the path of its runbook in the manual.
 groups:
   - name: covey
     rules:
@@ -11,10 +12,11 @@ groups:
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
+          summary: "{{ $labels.instance }} is not responding to scrapes"
           action: >-
-            Look at the end of its log ('journalctl -u covey'), and start it. If its disk or machine is gone for good,
-            'covey remove NAME'. The others serve while a majority of each key's homes is up.
+            Check its log ('journalctl -u covey') and restart it. If its disk or machine is permanently lost, replace
+            the node or run 'covey remove NAME'. Keys stay available while a majority of their replicas is up.
+          runbook: docs/how-to/recover.md#restart-a-failed-node
 
       - alert: CoveyMemberUnreachable
         expr: covey_member_up == 0
@@ -23,28 +25,32 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has no connection to {{ $labels.member }}"
           action: >-
-            'covey members' says whether the others reach it. All do not: the node is down. Only some: look at the
-            network, and at certificates, between the two.
+            Run 'covey members'. If no node can reach the member, it is down and must be restarted. If some nodes can,
+            check the network and the TLS certificates between these two nodes.
+          runbook: docs/how-to/monitor.md#check-the-members
 
       - alert: CoveyDataCentreGone
         expr: covey_data_centre_members_up == 0
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} reaches no node of data centre {{ $labels.data_centre }}"
+          summary: "{{ $labels.instance }} cannot reach any node in data centre {{ $labels.data_centre }}"
           action: >-
-            If its nodes serve, mend the network between the two. The others go on at LOCAL levels, and keep what it misses
-            for 'hints.max-age-s'; what is older is found by comparisons.
+            If the nodes there are running, fix the network between the data centres. The other data centres keep
+            serving LOCAL consistency levels and store hints for up to 'hints.max-age-s'. Anti-entropy repair copies
+            older writes.
+          runbook: docs/how-to/recover.md#handle-a-data-centre-outage
 
       - alert: CoveyDataCentreBehind
         expr: max by (data_centre) (covey_data_centre_hints_waiting_seconds) > 900
         for: 15m
         labels: {severity: ticket}
         annotations:
-          summary: "Writes have waited for data centre {{ $labels.data_centre }} for {{ $value | humanizeDuration }}"
+          summary: "Data centre {{ $labels.data_centre }} is up to {{ $value | humanizeDuration }} behind"
           action: >-
-            'covey status' says how much waits, 'covey members' which nodes are down there. If all are up, the line between
-            is too slow, or 'hints.replay-mb-per-s' too low.
+            Run 'covey status' to see the hint backlog and 'covey members' to find nodes that are down. If all are up,
+            check the bandwidth between the data centres and the replay rates in the [hints] settings.
+          runbook: docs/how-to/monitor.md#monitor-several-data-centres
 
       - alert: CoveyRequestsFail
         expr: >-
@@ -55,12 +61,11 @@ groups:
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: >-
-            {{ $labels.instance }}: more than 1 % of the {{ $labels.verb }}s in {{ $labels.keyspace }} are
-            {{ $labels.outcome }}
+          summary: "{{ $labels.instance }}: over 1% of {{ $labels.verb }}s in {{ $labels.keyspace }} end as {{ $labels.outcome }}"
           action: >-
-            'covey members' for nodes that are down or whose disk is full; 'covey clients' for who sends how much.
-            "refused" means too much load: add nodes, or have clients send less.
+            Run 'covey members' to find nodes that are down or have a full disk, and 'covey clients' to find the busiest
+            clients. The outcome "refused" means overload: add nodes or reduce the load.
+          runbook: docs/how-to/troubleshoot.md#requests-fail-with-overloaded
 
       - alert: CoveySlow
         expr: >-
@@ -69,10 +74,11 @@ groups:
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }}: one request of a hundred takes longer than 250 ms"
+          summary: "{{ $labels.instance }}: p99 latency is above 250 ms"
           action: >-
-            Compare the CPU and disk of the nodes. If one is slow, stop it: the others take over. If all are, see "Too
-            much load" in docs/how-to/operating.md.
+            Compare CPU and disk load across the nodes. If one node is slow, stop it so that the others take over. If
+            all are slow, add nodes or reduce the load.
+          runbook: docs/how-to/troubleshoot.md#requests-are-slow
 
       - alert: CoveyDiskFillsUp
         expr: >-
@@ -81,42 +87,50 @@ groups:
         for: 15m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }}: the disk is full, or will be within a day"
+          summary: "{{ $labels.instance }}: the disk has less than 2 GB free or is predicted to fill within a day"
           action: >-
-            A full disk refuses writes and serves reads. Make room on it, add a node ('cluster.join'), or let values expire
-            ('covey keyspace alter NAME --ttl-s').
+            A node with a full disk rejects writes but still serves reads. Free some space, add a node, or set a default
+            TTL with 'covey keyspace alter NAME --ttl-s SECONDS'.
+          runbook: docs/how-to/troubleshoot.md#a-disk-is-full
 
       - alert: CoveyClockWrong
         expr: covey_clock_members_off > 0
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} sees {{ $value }} members with a wrong clock"
-          action: "'covey members' names them. Mend the time service of those machines; nothing is purged meanwhile."
+          summary: "{{ $labels.instance }} reports clock skew on {{ $value }} members"
+          action: >-
+            Run 'covey members' to identify the members, then fix time synchronization on their machines. Deleted and
+            expired records are not purged until the clocks agree.
+          runbook: docs/how-to/troubleshoot.md#a-clock-is-wrong
 
       - alert: CoveyReplicasNotCompared
         expr: covey_repair_compared_age_seconds > 86400 or covey_repair_never_compared_peers > 0
         for: 6h
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} has not compared its replicas with all others for a day"
+          summary: "{{ $labels.instance }}: anti-entropy repair is overdue"
           action: >-
-            'covey status' names the member that is behind (repair.compared_s_ago). One that is gone for good holds up
-            purging, too: 'covey remove NAME'.
+            Run 'covey status --json' and look for a member whose repair.compared_s_ago is high or missing. Start that
+            member. If it is permanently lost, run 'covey remove NAME', because it also blocks purging.
+          runbook: docs/how-to/troubleshoot.md#replicas-differ
 
       - alert: CoveyActorsCrash
         expr: increase(covey_supervisor_restarts_total[1h]) > 0
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }}: parts of the node crashed and run again"
-          action: "This is a fault of covey: report it with the log of that hour."
+          summary: "{{ $labels.instance }}: an actor crashed and was restarted"
+          action: >-
+            This is a bug in covey. Report it and include the node's log for the last hour.
+          runbook: docs/how-to/run.md#read-and-rotate-the-log
 
       - alert: CoveySlotsStuck
         expr: covey_moves_stuck > 0
         for: 15m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} needs {{ $value }} slots that nobody can give"
+          summary: "{{ $labels.instance }}: rebalancing has no available source for {{ $value }} slots"
           action: >-
-            Start the members that are down. If their disks are gone for good, see "All who held some slots have lost their
-            disks" in docs/how-to/operating.md.
+            Start the members that are down. If their disks are permanently lost, follow
+            docs/how-to/recover.md#accept-the-loss-of-slots.
+          runbook: docs/how-to/troubleshoot.md#rebalancing-is-stuck
