@@ -5,6 +5,7 @@
 #include "covey/runtime/config_help.hpp"
 #include "covey/runtime/config_names.hpp"
 #include "covey/runtime/config_schema.hpp"
+#include "covey/runtime/http/metrics.hpp"
 
 #include <map>
 #include <utility>
@@ -201,6 +202,8 @@ parse_result printed(std::string text) {
 parse_result print_reference(const std::string& name) {
   if (name == "settings")
     return printed(settings_reference());
+  if (name == "metrics")
+    return printed(metrics_reference());
   if (name == "annotated-config")
     return printed(annotated_config());
   return failed(

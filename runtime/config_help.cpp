@@ -15,7 +15,7 @@ usage: coveyd --config-file=FILE [--SECTION.KEY=VALUE ...]
   --SECTION.KEY=VALUE    Override a setting from the file.
   --dump-config          Validate and print the effective settings, then exit.
   --verify               Check a stopped node's store for damage, then exit.
-  --reference=NAME       Print a reference, then exit. NAME is settings
+  --reference=NAME       Print a reference, then exit. NAME is settings, metrics
                          (Markdown) or annotated-config (a configuration file).
   --version              Print the version, then exit.
   --help                 Print this help, then exit.
