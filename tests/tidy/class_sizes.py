@@ -23,7 +23,7 @@ class Size(NamedTuple):
 LIMITS = {
     "coordinator_state": Size(14, 2851, 115, 34),
     "storage_shard_state": Size(12, 2548, 73, 49),
-    "gateway_state": Size(8, 1971, 46, 40),
+    "gateway_state": Size(1, 474, 15, 16),
     "node_context": Size(0, 328, 17, 51),
 }
 
