@@ -56,8 +56,8 @@ class MembersTest(ProcessTest):
             (["decommission", "n3"], "exceeds the 2 members"),
             (["decommission", "n9"], "no member named n9"),
             (["remove", "n3"], "covey decommission"),
-            (["weight", "n3", "1"], "has weight 1 already"),
-            (["cancel", "n3"], "unfinished"),
+            (["weight", "n3", "1"], "already has weight 1"),
+            (["cancel", "n3"], "no pending change"),
         ]:
             with self.subTest(command=command):
                 self.refused(cluster.covey(*command), 5, why)
