@@ -79,7 +79,7 @@ void promise_table::rolled_back() {
 }
 
 void promise_table::sweep(
-  storage::session& session,
+  shard_transaction& transaction,
   const std::function<bool(const std::string&, uint64_t)>& is_obsolete) {
   constexpr size_t checked_per_sweep = 64;
   std::vector<std::string> obsolete;
@@ -88,15 +88,15 @@ void promise_table::sweep(
     if (is_obsolete(i->first, i->second.current.ballot))
       obsolete.push_back(i->first);
   swept_to_ = i != entries_.end() ? i->first : std::string{};
-  if (obsolete.empty() || session.begin() != status::ok)
+  if (obsolete.empty())
     return;
-  // The commit reports a failed write.
-  for (const auto& key : obsolete)
-    write(session, key, {});
-  if (session.commit() == status::ok)
-    committed();
-  else
-    rolled_back();
+  transaction.run([&] {
+    for (const auto& key : obsolete)
+      if (auto result = write(transaction.session(), key, {});
+          result != status::ok)
+        return result;
+    return status::ok;
+  });
 }
 
 } // namespace covey

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/actors/storage/shard_transaction.hpp"
 #include "covey/core/updates/promise.hpp"
 #include "covey/storage/engine.hpp"
 
@@ -18,7 +19,7 @@ namespace covey {
 /// each round in flight, and for each round that a failure has interrupted.
 /// Changes are part of the caller's transaction, which ends with `committed` or
 /// `rolled_back`.
-class promise_table {
+class promise_table final : public transaction_participant {
 public:
   static constexpr size_t capacity = 500'000;
 
@@ -37,12 +38,12 @@ public:
   /// Ends the promise if the record now carries its ballot or a higher one.
   storage::status fulfil(storage::session& session, const std::string& key,
                          uint64_t accepted_ballot);
-  void committed();
-  void rolled_back();
+  void committed() override;
+  void rolled_back() override;
 
   /// Checks the next few promises, and removes the obsolete ones in a
   /// transaction of its own.
-  void sweep(storage::session& session,
+  void sweep(shard_transaction& transaction,
              const std::function<bool(const std::string& key, uint64_t ballot)>&
                is_obsolete);
 

@@ -13,10 +13,11 @@ constexpr uint64_t leased = 1'000'000;
 
 } // namespace
 
-bool shard_identity::start(storage::session& session, storage::engine& engine) {
+bool shard_identity::start(shard_transaction& transaction,
+                           storage::engine& engine) {
   std::string_view bytes;
-  auto found = session.get(storage::system_table,
-                           storage::shard_state_row(shard_), bytes);
+  auto found = transaction.session().get(
+    storage::system_table, storage::shard_state_row(shard_), bytes);
   if (found == status::failed)
     return false;
   if (found == status::ok)
@@ -28,13 +29,14 @@ bool shard_identity::start(storage::session& session, storage::engine& engine) {
         was_clean_ = stored->clean;
         if (planted_ == planted_bug::lease_counters)
           state_.counter += leased;
-        return save(session, engine);
+        return save(transaction, engine);
       }
     }
-  return renew(session, engine);
+  return renew(transaction, engine);
 }
 
-bool shard_identity::renew(storage::session& session, storage::engine& engine) {
+bool shard_identity::renew(shard_transaction& transaction,
+                           storage::engine& engine) {
   // Of the defect's two guards the second has to go as well.
   if (planted_ == planted_bug::reuse_incarnation && state_.inc != 0)
     return true;
@@ -42,20 +44,18 @@ bool shard_identity::renew(storage::session& session, storage::engine& engine) {
   while (fresh == 0 || fresh == state_.inc)
     fresh = random_();
   state_ = {fresh, 0, false};
-  return save(session, engine);
+  return save(transaction, engine);
 }
 
-bool shard_identity::save(storage::session& session, storage::engine& engine) {
+bool shard_identity::save(shard_transaction& transaction,
+                          storage::engine& engine) {
   state_.clean = false;
-  if (session.begin() != status::ok)
-    return false;
-  if (session.put(storage::system_table, storage::shard_state_row(shard_),
-                  core::encode(state_))
-      != status::ok) {
-    session.rollback();
-    return false;
-  }
-  if (session.commit() != status::ok)
+  auto write_state = [&] {
+    return transaction.session().put(storage::system_table,
+                                     storage::shard_state_row(shard_),
+                                     core::encode(state_));
+  };
+  if (transaction.run(write_state) != status::ok)
     return false;
   engine.sync();
   return true;

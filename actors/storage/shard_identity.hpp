@@ -3,6 +3,8 @@
 #pragma once
 
 #include "covey/actors/node/planted_bug.hpp"
+#include "covey/actors/storage/shard_transaction.hpp"
+#include "covey/core/versions/context.hpp"
 #include "covey/core/versions/shard_state.hpp"
 #include "covey/storage/engine.hpp"
 
@@ -19,7 +21,6 @@ namespace covey {
 /// function says whether it worked.
 class shard_identity {
 public:
-  shard_identity() = default;
   shard_identity(uint32_t shard, uint64_t seed,
                  planted_bug planted = planted_bug::none)
     : shard_(shard), planted_(planted), random_(seed) {}
@@ -27,9 +28,9 @@ public:
   /// At the start of a run: goes on under the stored incarnation if the last
   /// stop was clean, else starts a new one. The clean mark is gone from the
   /// disk when it returns.
-  bool start(storage::session& session, storage::engine& engine);
+  bool start(shard_transaction& transaction, storage::engine& engine);
   /// Starts a new incarnation; it is on disk when this returns.
-  bool renew(storage::session& session, storage::engine& engine);
+  bool renew(shard_transaction& transaction, storage::engine& engine);
   /// Stores the counter with the clean mark, inside the caller's transaction.
   storage::status save_clean(storage::session& session);
 
@@ -42,12 +43,17 @@ public:
   uint64_t counter() const {
     return state_.counter;
   }
+  /// Whether `seen` has dots of this incarnation above the counter, which
+  /// proves that the shard has lost writes.
+  bool is_behind(const core::context& seen) const {
+    return seen.highest(state_.inc) > state_.counter;
+  }
   bool was_clean() const {
     return was_clean_;
   }
 
 private:
-  bool save(storage::session& session, storage::engine& engine);
+  bool save(shard_transaction& transaction, storage::engine& engine);
 
   uint32_t shard_ = 0;
   planted_bug planted_ = planted_bug::none;

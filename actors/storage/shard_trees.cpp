@@ -1,13 +1,66 @@
 #include "covey/actors/storage/shard_trees.hpp"
 
+#include "covey/actors/storage/system_rows.hpp"
+#include "covey/core/base/bytes.hpp"
 #include "covey/core/base/check.hpp"
+#include "covey/core/ring/slot.hpp"
 #include "covey/storage/layout.hpp"
 
 #include <algorithm>
+#include <set>
+#include <unordered_set>
 
 namespace covey {
 
 using storage::status;
+
+namespace {
+
+constexpr uint8_t trees_format = 1;
+
+std::string made_with() {
+  std::string result;
+  core::byte_writer out{result};
+  out.u8(trees_format);
+  out.u32(tree_number);
+  return result;
+}
+
+/// The rows of the slots that have records, as far as `out` is concerned: a
+/// seek for each. False if the store cannot tell.
+bool find_slots(storage::session& session, uint32_t shard,
+                std::set<std::string>& out) {
+  std::string from;
+  for (auto found = true; found;) {
+    found = false;
+    storage::record_position at;
+    auto result
+      = session.scan(shard, from, {}, [&](std::string_view key, auto&&) {
+          found = storage::parse_record_key(key, at);
+          return false;
+        });
+    if (result != status::ok)
+      return false;
+    if (found) {
+      out.insert(storage::tree_row(shard, at.group, at.slot));
+      from = storage::slot_begin(at.group, at.slot + 1u);
+    }
+  }
+  return true;
+}
+
+/// Of a slot whose size is not known before it was read: enough for 65,536
+/// keys, and folded afterwards.
+constexpr uint8_t reading_depth = 10;
+
+/// The slot of a record, or the one that begins with the key.
+core::group_slot slot_of(const std::string& key) {
+  storage::record_position at;
+  storage::parse_record_key(key + std::string(4, '\0'), at);
+  return {at.group, at.slot};
+}
+
+} // namespace
 
 const shard_trees::slot_tree* shard_trees::find(uint32_t group,
                                                 uint16_t slot) const {
@@ -131,34 +184,33 @@ void shard_trees::rolled_back() {
   marked_.clear();
 }
 
-status shard_trees::save(storage::session& session) {
+status shard_trees::save(shard_transaction& transaction) {
   std::string row;
   size_t bytes = 0;
-  auto result = session.begin();
-  for (const auto& group : groups_)
-    for (size_t i = 0; i < group.slots.size() && result == status::ok; ++i) {
-      const auto* slot = group.slots[i];
-      // Another's row is as it should be.
-      if (slot == nullptr || !slot->dirty || !slot->ready)
-        continue;
-      row.assign(1, saved_row);
-      slot->tree.encode(row);
-      bytes += row.size();
-      result = session.put(storage::system_table,
-                           storage::tree_row(config_.shard, group.group,
-                                             static_cast<uint16_t>(first_ + i)),
-                           row);
-      if (result == status::ok && bytes >= config_.bytes_per_save) {
-        bytes = 0;
-        result = session.commit();
-        if (result == status::ok)
-          result = session.begin();
+  auto& session = transaction.session();
+  return transaction.run([&] {
+    auto result = status::ok;
+    for (const auto& group : groups_)
+      for (size_t i = 0; i < group.slots.size() && result == status::ok; ++i) {
+        const auto* slot = group.slots[i];
+        // Another's row is as it should be.
+        if (slot == nullptr || !slot->dirty || !slot->ready)
+          continue;
+        row.assign(1, saved_row);
+        slot->tree.encode(row);
+        bytes += row.size();
+        result
+          = session.put(storage::system_table,
+                        storage::tree_row(config_.shard, group.group,
+                                          static_cast<uint16_t>(first_ + i)),
+                        row);
+        if (result == status::ok && bytes >= config_.bytes_per_save) {
+          bytes = 0;
+          result = transaction.commit_and_continue();
+        }
       }
-    }
-  if (result == status::ok)
-    return session.commit();
-  session.rollback();
-  return result;
+    return result;
+  });
 }
 
 held_slots shard_trees::held() const {
@@ -221,6 +273,245 @@ void shard_trees::publish() {
   to.bytes += totals_.bytes - published_.bytes;
   to.records += totals_.records - published_.records;
   published_ = totals_;
+}
+
+bool shard_trees::load(shard_transaction& transaction,
+                       const shard_trees_config& config,
+                       node_context_ptr node) {
+  auto& session = transaction.session();
+  config_ = config;
+  node_ = std::move(node);
+  first_ = core::first_slot_of(config_.shard, node_->shards);
+  end_ = core::first_slot_of(config_.shard + 1, node_->shards);
+  std::string_view bytes;
+  auto found = session.get(storage::system_table,
+                           storage::trees_row(config_.shard), bytes);
+  if (found == status::failed)
+    return false;
+  if (!config_.enabled)
+    return found == status::not_found || forget(transaction);
+  auto known = found == status::ok && bytes == made_with();
+  if (!known && !begin_anew(transaction))
+    return false;
+  if (!load_rows(session))
+    return false;
+  publish();
+  return true;
+}
+
+bool shard_trees::load_rows(storage::session& session) {
+  return visit_prefix(
+    session, storage::tree_prefix(config_.shard),
+    [this](std::string_view key, std::string_view value) {
+      core::group_slot at;
+      auto mine = storage::parse_tree_row(key, config_.shard, at.group, at.slot)
+                  && is_mine(at.slot);
+      if (!mine)
+        return;
+      auto saved = !value.empty() && value.front() == saved_row
+                     ? core::merkle_tree::decode(value.substr(1))
+                     : std::nullopt;
+      // What cannot be understood is as good as dirty.
+      if (!saved) {
+        set_dirty(at);
+        return;
+      }
+      auto& slot = make(at);
+      set_tree(slot, std::move(*saved));
+      if (slot.tree.outgrown())
+        enqueue(at, slot);
+    });
+}
+
+/// For a store that has no trees, or those of another function: every slot that
+/// has records gets a row that says dirty.
+bool shard_trees::begin_anew(shard_transaction& transaction) {
+  auto& session = transaction.session();
+  std::set<std::string> old;
+  std::set<std::string> dirty;
+  auto seen = visit_prefix(session, storage::tree_prefix(config_.shard),
+                           [&old](std::string_view key, auto&&) {
+                             old.emplace(key);
+                           });
+  if (!seen || !find_slots(session, config_.shard, dirty))
+    return false;
+  auto write_rows = [&] {
+    auto result = status::ok;
+    for (const auto& row : old)
+      if (result == status::ok && dirty.count(row) == 0)
+        result = session.remove(storage::system_table, row);
+    for (const auto& row : dirty)
+      if (result == status::ok)
+        result = session.put(storage::system_table, row,
+                             std::string_view{&dirty_row, 1});
+    if (result == status::ok)
+      result = session.put(storage::system_table,
+                           storage::trees_row(config_.shard), made_with());
+    return result;
+  };
+  return transaction.run(write_rows) == status::ok;
+}
+
+/// What is written without trees must be found by the next start with them.
+bool shard_trees::forget(shard_transaction& transaction) {
+  auto remove_row = [&] {
+    return transaction.session().remove(storage::system_table,
+                                        storage::trees_row(config_.shard));
+  };
+  return transaction.run(remove_row) == status::ok;
+}
+
+void shard_trees::change::apply_to(core::merkle_tree& tree) const {
+  if (old && version)
+    tree.replace(key_hash, *old, *version);
+  else if (version)
+    tree.add(key_hash, *version);
+  else if (old)
+    tree.remove(key_hash, *old);
+}
+
+void shard_trees::note_late(change& x) {
+  if (reading_ && reading_->at == x.at && x.key <= reading_->position)
+    x.apply_to(reading_->tree);
+  else if (asked_ && x.key >= asked_->first
+           && (asked_->second.empty() || x.key < asked_->second))
+    late_[std::move(x.key)] = {x.key_hash, x.version};
+}
+
+std::optional<key_range> shard_trees::next_range() const {
+  if (queue_.empty())
+    return std::nullopt;
+  auto first = reading_ ? queue_.find(reading_->at) : queue_.begin();
+  COVEY_CHECK(first != queue_.end());
+  auto last = first;
+  // As far as there is nothing between them that need not be read.
+  for (auto next = std::next(last);
+       next != queue_.end() && next->group == last->group
+       && next->slot == last->slot + 1;
+       ++next)
+    last = next;
+  return key_range{reading_ ? reading_->position + '\0'
+                            : storage::slot_begin(first->group, first->slot),
+                   storage::slot_begin(last->group, last->slot + 1u)};
+}
+
+void shard_trees::begin(key_range range) {
+  if (reading_ && range.first != reading_->position + '\0')
+    reading_.reset();
+  asked_ = std::move(range);
+  late_.clear();
+}
+
+void shard_trees::add_rows(reading& x, const std::vector<tree_row>& rows,
+                           bool whole) {
+  auto from = late_.lower_bound(storage::slot_begin(x.at.group, x.at.slot));
+  auto to = late_.lower_bound(storage::slot_begin(x.at.group, x.at.slot + 1u));
+  std::unordered_set<uint64_t> late;
+  for (auto i = from; i != to; ++i) {
+    late.insert(i->second.key_hash);
+    if (i->second.version && (whole || i->first <= x.position))
+      x.tree.add(i->second.key_hash, *i->second.version);
+  }
+  for (const auto& row : rows)
+    if (late.empty() || late.count(row.key_hash) == 0)
+      x.tree.add(row.key_hash, row.version);
+}
+
+void shard_trees::take(const rows_page& page) {
+  static const slot_rows none;
+  auto range = std::exchange(asked_, std::nullopt).value();
+  auto found = page.slots.begin();
+  auto i = range.first.empty() ? queue_.begin()
+                               : queue_.lower_bound(slot_of(range.first));
+  while (i != queue_.end()) {
+    auto at = *i;
+    auto begin = storage::slot_begin(at.group, at.slot);
+    auto outside = !range.second.empty() && begin >= range.second;
+    if (outside || (!page.end && begin > page.last))
+      break;
+    while (found != page.slots.end() && found->at < at)
+      ++found;
+    auto has_rows = found != page.slots.end() && found->at == at;
+    const auto& rows = has_rows ? *found : none;
+    auto whole = page.end || !(slot_of(page.last) == at);
+    auto goes_on = reading_ && reading_->at == at;
+    // It is to be read since a part of it was passed.
+    if (!goes_on && range.first > begin) {
+      ++i;
+      continue;
+    }
+    if (rows.damaged) {
+      // It stays in the books, so that only the next start tries again.
+      node_->log->error(
+        "storage-shard {}: anti-entropy repair skips slot {} because it "
+        "contains a record that cannot be decoded; check the disk",
+        config_.shard, at.slot);
+      reading_.reset();
+      make(at).queued = false;
+      i = queue_.erase(i);
+      continue;
+    }
+    auto& slot = make(at);
+    auto x
+      = goes_on
+          ? std::move(*reading_)
+          : reading{at,
+                    core::merkle_tree{std::max(
+                      reading_depth, core::merkle_tree::depth_for(
+                                       slot.ready ? slot.tree.keys() : 0))},
+                    {}};
+    reading_.reset();
+    x.position = page.last;
+    add_rows(x, rows.rows, whole);
+    if (!whole) {
+      reading_ = std::move(x);
+      break;
+    }
+    i = queue_.erase(i);
+    finish(std::move(x));
+  }
+  late_.clear();
+  publish();
+}
+
+void shard_trees::give_up() {
+  auto range = std::exchange(asked_, std::nullopt).value();
+  late_.clear();
+  reading_.reset();
+  auto i = queue_.lower_bound(slot_of(range.first));
+  if (i == queue_.end())
+    return;
+  node_->log->error(
+    "storage-shard {}: anti-entropy repair skips slot {} because its records "
+    "cannot be read; check the disk and restart the node",
+    config_.shard, i->slot);
+  make(*i).queued = false;
+  queue_.erase(i);
+}
+
+void shard_trees::finish(reading x) {
+  auto& slot = make(x.at);
+  auto differs
+    = slot.ready
+      && (slot.tree.sum() != x.tree.sum() || slot.tree.keys() != x.tree.keys());
+  if (differs)
+    node_->log->error("storage-shard {}: the Merkle tree of slot {} did not "
+                      "match the stored records and was rebuilt",
+                      config_.shard, x.at.slot);
+  x.tree.fold(
+    std::min(x.tree.depth(), core::merkle_tree::depth_for(x.tree.keys())));
+  set_tree(slot, std::move(x.tree));
+  totals_.unready -= slot.ready ? 0 : 1;
+  slot.ready = true;
+  slot.queued = false;
+  if (slot.tree.outgrown())
+    enqueue(x.at, slot);
+}
+
+std::optional<uint64_t> shard_trees::records() const {
+  if (!config_.enabled || totals_.unready > 0)
+    return std::nullopt;
+  return totals_.records;
 }
 
 } // namespace covey

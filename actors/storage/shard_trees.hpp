@@ -4,6 +4,7 @@
 #pragma once
 
 #include "covey/actors/node/node_context.hpp"
+#include "covey/actors/storage/shard_transaction.hpp"
 #include "covey/actors/storage/table_reader.hpp"
 #include "covey/core/repair/merkle_tree.hpp"
 #include "covey/core/ring/group_slot.hpp"
@@ -50,10 +51,10 @@ using key_range = std::pair<std::string, std::string>;
 /// Uses the shard's session. `changed` needs an open transaction of it, after
 /// which `committed` or `rolled_back` has to be called; the other functions
 /// must not be called in between.
-class shard_trees {
+class shard_trees final : public transaction_participant {
 public:
   /// Loads what was saved. False if the store cannot tell.
-  bool load(storage::session& session, const shard_trees_config& config,
+  bool load(shard_transaction& transaction, const shard_trees_config& config,
             node_context_ptr node);
 
   /// `changed` may come for this key: fetches what it will need.
@@ -65,13 +66,12 @@ public:
   /// The record of `key`, of version `old`, is gone from this transaction on.
   storage::status removed(storage::session& session, std::string_view key,
                           uint64_t old);
-  void committed();
-  void rolled_back();
+  void committed() override;
+  void rolled_back() override;
   /// Saves all trees that are ready, in transactions of its own, after which
   /// the shard writes nothing any more.
-  storage::status save(storage::session& session);
+  storage::status save(shard_transaction& transaction);
 
-  // shard_trees_read.cpp
   /// What has to be read next, if anything.
   std::optional<key_range> next_range() const;
   /// These are being read from now on, one range at a time.
@@ -148,8 +148,8 @@ private:
                             std::optional<uint64_t> old,
                             std::optional<uint64_t> version);
   bool load_rows(storage::session& session);
-  bool begin_anew(storage::session& session);
-  bool forget(storage::session& session);
+  bool begin_anew(shard_transaction& transaction);
+  bool forget(shard_transaction& transaction);
   bool is_mine(uint32_t slot) const {
     return slot >= first_ && slot < end_;
   }

@@ -49,7 +49,7 @@ void slot_watermarks::add_groups(const core::cluster_view& view) {
   }
 }
 
-void slot_watermarks::adopt(storage::session& session,
+void slot_watermarks::adopt(shard_transaction& transaction,
                             const core::cluster_view& view) {
   add_groups(view);
   std::vector<core::group_slot> lost;
@@ -64,17 +64,18 @@ void slot_watermarks::adopt(storage::session& session,
         lost.push_back(at);
     }
   }
-  if (lost.empty() || session.begin() != status::ok)
+  if (lost.empty())
     return;
-  auto result = status::ok;
-  for (const auto& at : lost)
-    if (result == status::ok)
-      result
-        = session.remove(storage::system_table,
-                         storage::watermark_row(shard_, at.group, at.slot));
-  if (result != status::ok)
-    session.rollback();
-  else if (session.commit() == status::ok)
+  auto remove_rows = [&] {
+    auto result = status::ok;
+    for (const auto& at : lost)
+      if (result == status::ok)
+        result = transaction.session().remove(
+          storage::system_table,
+          storage::watermark_row(shard_, at.group, at.slot));
+    return result;
+  };
+  if (transaction.run(remove_rows) == status::ok)
     for (const auto& at : lost)
       *find(at) = {};
   publish();

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "covey/actors/node/node_context.hpp"
+#include "covey/actors/storage/shard_transaction.hpp"
 #include "covey/core/ring/group_slot.hpp"
 #include "covey/core/versions/record.hpp"
 #include "covey/messages/local.hpp"
@@ -19,7 +20,7 @@ namespace covey {
 /// Watermarks come from anti-entropy and are in memory. The one under which
 /// something was purged is in the store as well, from the same transaction on:
 /// what is older must be refused after a restart, too.
-class slot_watermarks {
+class slot_watermarks final : public transaction_participant {
 public:
   /// When something of a slot is due: its values expire, its records are gone
   /// (core::gone_at). Milliseconds since 1970; never is `none`.
@@ -38,7 +39,7 @@ public:
   /// Forgets the watermarks of slots that this node is no home of: it may come
   /// to hold them again, and then begins without any. Tried again with the next
   /// epoch if the store refuses.
-  void adopt(storage::session& session, const core::cluster_view& view);
+  void adopt(shard_transaction& transaction, const core::cluster_view& view);
 
   /// Zero: nothing may be purged.
   uint64_t of(const core::group_slot& at) const;
@@ -62,8 +63,8 @@ public:
   /// Stores the watermark of a slot, in the transaction that purges something
   /// of it, unless the store has it.
   storage::status keep(storage::session& session, const core::group_slot& at);
-  void committed();
-  void rolled_back();
+  void committed() override;
+  void rolled_back() override;
 
 private:
   struct entry {

@@ -1,15 +1,29 @@
 #include "covey/actors/storage/storage_shard.hpp"
 
 #include "covey/actors/node/outbox.hpp"
-#include "covey/actors/storage/system_rows.hpp"
-#include "covey/core/base/bytes.hpp"
-#include "covey/core/base/check.hpp"
+#include "covey/actors/storage/durability_queue.hpp"
+#include "covey/actors/storage/hint_keeper.hpp"
+#include "covey/actors/storage/index_rebuilder.hpp"
+#include "covey/actors/storage/local_writer.hpp"
+#include "covey/actors/storage/read_queue.hpp"
+#include "covey/actors/storage/record_store.hpp"
+#include "covey/actors/storage/replica_writer.hpp"
+#include "covey/actors/storage/round_scheduler.hpp"
+#include "covey/actors/storage/shard_metadata.hpp"
+#include "covey/actors/storage/shard_transaction.hpp"
+#include "covey/actors/storage/shard_versions.hpp"
+#include "covey/actors/storage/slot_remover.hpp"
+#include "covey/actors/storage/sweeper.hpp"
+#include "covey/actors/storage/write_gate.hpp"
 #include "covey/core/base/hash.hpp"
+#include "covey/core/ring/slot.hpp"
 #include "covey/storage/caching_session.hpp"
 #include "covey/storage/layout.hpp"
 
-#include <algorithm>
+#include <chrono>
+#include <set>
 #include <utility>
+#include <vector>
 
 namespace covey {
 
@@ -17,379 +31,439 @@ using storage::status;
 
 namespace {
 
-/// How long a silent executor keeps others waiting for a key.
-constexpr uint64_t turn_timeout_us = 500'000;
-/// Executors of release 056316c have no ballots, and rely on this much time.
-constexpr uint64_t legacy_turn_timeout_us = 2'000'000;
-
-bool is_read(answer_kind kind) {
-  return kind == answer_kind::record || kind == answer_kind::digest;
+/// Whether the shard replicates a slot that it did not in `previous`.
+bool gains_slots(const shard_context& context,
+                 const core::cluster_view& previous) {
+  const auto& node = *context.node;
+  std::set<uint32_t> checked;
+  for (const auto& old : previous.keyspaces()) {
+    const auto* current = context.find_group(old.group);
+    if (current == nullptr || current->slots == old.slots
+        || !checked.insert(old.group).second)
+      continue;
+    for (uint32_t i = 0; i < core::slot_count; ++i) {
+      auto slot = static_cast<uint16_t>(i);
+      if (core::shard_of(slot, node.shards) == context.config.shard
+          && current->at(slot).is_home(node.self)
+          && !old.at(slot).is_home(node.self))
+        return true;
+    }
+  }
+  return false;
 }
 
 } // namespace
 
-void storage_shard_state::start(storage_shard_config cfg, node_context_ptr ctx,
-                                flusher_actor f, table_reader_actor r) {
-  config = cfg;
-  node = std::move(ctx);
-  view = node->newest_view();
-  flusher = std::move(f);
-  reader_ = std::move(r);
-  clock = core::hybrid_clock{config.max_drift_us};
-  session = storage::remember_rows(config.engine->open_session(), config.shard,
-                                   config.row_cache_bytes);
-  identity = shard_identity{config.shard, config.seed, config.planted};
-  std::string_view bytes;
-  auto found = session->get(storage::system_table,
-                            storage::sequence_row(config.shard), bytes);
-  // A disk that fails this read is not an empty disk.
-  COVEY_CHECK(found == status::ok || found == status::not_found);
-  if (found == status::ok)
-    sequence_ = core::byte_reader{bytes}.u64();
-  flushed_ = sequence_;
-  forgotten_ = core::forgotten_requests{node->wall_us()};
-  COVEY_CHECK(promises_.load(*session, config.shard));
-  std::vector<std::string> forgotten;
-  COVEY_CHECK(visit_prefix(*session, storage::forgotten_prefix(config.shard),
-                           [&](std::string_view, std::string_view value) {
-                             forgotten.emplace_back(value);
-                           }));
-  forgotten_.restore(forgotten);
-  // What it writes is on disk with the identity.
-  shard_trees_config trees;
-  trees.shard = config.shard;
-  trees.enabled = config.trees;
-  COVEY_CHECK(trees_.load(*session, trees, node));
-  COVEY_CHECK(
-    watermarks_.load(*session, config.shard, config.expiry_delay_ms, node));
-  // Slots may have gone since they were written.
-  watermarks_.adopt(*session, *view);
-  // A shard without an identity on disk must not run: its dots would repeat.
-  COVEY_CHECK(identity.start(*session, *config.engine));
-  COVEY_CHECK(hints_.load(*session,
-                          {config.shard, config.seed ^ 0x68696e7473,
-                           config.hint_bytes, config.hint_age_ms},
-                          node));
-  node->disk.incarnations[config.shard] = identity.incarnation();
-  if (!identity.was_clean())
-    ++node->worker.counters.incarnations;
-  // A filter saved before an unclean stop may lack keys: it must go as well.
-  filter_ready_ = load_filter() && identity.was_clean();
-  if (!filter_ready_) {
-    filter_ = core::bloom_filter{};
-    filter_position_.emplace();
+/// Collects operations into batches, and passes operations and other messages
+/// to the parts of the shard.
+class shard_dispatcher {
+public:
+  shard_dispatcher(storage_shard_actor::pointer self, shard_context context,
+                   const flusher_actor& flusher, table_reader_actor reader)
+    : self_(self), reader_(std::move(reader)), context_(std::move(context)),
+      transaction_(storage::remember_rows(
+                     context_.config.engine->open_session(),
+                     context_.config.shard, context_.config.row_cache_bytes),
+                   context_.config.shard),
+      durability_(
+        context_, transaction_.sequence(),
+        [self, flusher, shard = context_.config.shard](uint64_t up_to) {
+          self->send(flusher, flush_atom::value, shard, up_to);
+        }) {}
+
+  storage_shard_actor::behavior_type make_behavior();
+
+private:
+  void enqueue(replica_ops&& ops);
+  /// Runs `writes` and all queued operations, and sends the responses.
+  void run_batch(std::vector<shard_request> writes = {});
+  /// Runs `batch` as one transaction.
+  void write_batch(std::vector<shard_request>& batch, answer_groups& ready);
+  status write_one(const replica_op& op, uint64_t now_us, write_outcome& out);
+  void send(answer_groups& ready);
+  void flushed(uint64_t sequence);
+  void tick();
+  void continue_rebuild();
+  void adopt(view_ptr next);
+  /// Reads and writes rows of the system table for other actors.
+  caf::result<kept_rows> read_rows(const kept_rows_query& query);
+  bool write_rows(const kept_rows& rows);
+  /// Stops serving. True if the shutdown was recorded as clean.
+  bool drain();
+
+  /// While false, anti-entropy is told that no slot is ready.
+  bool serves_repair() const {
+    return !drained_ && !durability_.is_congested();
   }
-  disk_full_ = config.engine->disk_is_full();
-  node->disk.full = disk_full_;
+  /// Delays a response until all commits so far are on disk, because
+  /// anti-entropy must compare only durable data.
+  template <class Page>
+  caf::typed_response_promise<Page> after_flush(Page page) {
+    auto promise = self_->make_response_promise<Page>();
+    auto sequence = transaction_.sequence();
+    if (durability_.is_flushed(sequence))
+      promise.deliver(std::move(page));
+    else
+      durability_.after_flush(sequence,
+                              [promise, held = std::move(page)]() mutable {
+                                promise.deliver(std::move(held));
+                              });
+    return promise;
+  }
+
+  storage_shard_actor::pointer self_;
+  table_reader_actor reader_;
+  shard_context context_;
+  shard_transaction transaction_;
+  durability_queue durability_;
+  shard_metadata metadata_{context_, transaction_};
+  record_store records_{context_, transaction_, metadata_};
+  hint_keeper hints_{context_, transaction_, metadata_, records_};
+  local_writer local_{context_, metadata_, records_, hints_};
+  replica_writer replicated_{context_, transaction_, metadata_, records_};
+  read_queue reads_{context_, metadata_, records_, durability_};
+  round_scheduler rounds_{context_};
+  write_gate gate_{context_};
+  sweeper sweeper_{context_, transaction_, metadata_.watermarks, records_};
+  slot_remover remover_{context_, transaction_, records_, durability_};
+  index_rebuilder rebuilder_{context_.config.shard, metadata_.filter,
+                             metadata_.trees};
+  std::vector<replica_ops> queue_;
+  size_t queued_ops_ = 0;
+  /// A `go` message to this actor is in flight.
+  bool armed_ = false;
+  bool drained_ = false;
+  bool closed_cleanly_ = false;
+};
+
+void shard_dispatcher::enqueue(replica_ops&& ops) {
+  queued_ops_ += ops.ops.size();
+  queue_.push_back(std::move(ops));
+  if (queued_ops_ >= context_.config.max_batch)
+    run_batch();
+  else
+    flush_when_idle(self_, armed_, [this] {
+      run_batch();
+    });
 }
 
-const core::placed_keyspace*
-storage_shard_state::keyspace_of(const replica_op& op) const {
-  return view->find_keyspace(op.keyspace);
-}
-
-std::string storage_shard_state::key_of(const core::placed_keyspace& ks,
-                                        const replica_op& op) {
-  return storage::record_key(ks.group, op.slot, op.keyspace, op.key);
-}
-
-void storage_shard_state::run_batch() {
-  if (queue.empty() && reads_.empty() && resumed_.empty())
+void shard_dispatcher::run_batch(std::vector<shard_request> writes) {
+  if (queue_.empty() && reads_.empty() && writes.empty())
     return;
-  ++node->worker.counters.batches;
-  answer_groups now;
-  auto writes = std::exchange(resumed_, {});
+  ++context_.node->worker.counters.batches;
+  answer_groups ready;
   size_t bytes = 0;
-  auto write = [&] {
-    if (!writes.empty())
-      write_all(writes, now);
-    writes.clear();
-    bytes = 0;
-  };
-  for (auto& ops : std::exchange(queue, {}))
+  for (auto& ops : std::exchange(queue_, {}))
     for (auto& op : ops.ops) {
-      if (drained) {
-        now.add(ops.from, refusal(op.id, errc::shutting_down));
-      } else if (op.verb() == replica_verb::read
-                 || op.verb() == replica_verb::scan) {
-        reads_.push_back({ops.from, std::move(op)});
-      } else {
-        bytes += op.payload().size();
-        if (op.is<round_step>())
-          take_turn({ops.from, std::move(op)}, writes, now);
-        else
-          writes.push_back({ops.from, std::move(op)});
-        // The cache of the engine has to hold a transaction.
-        if (bytes >= config.max_batch_bytes)
-          write();
+      if (drained_) {
+        ready.add(ops.from, refusal(op.id, errc::shutting_down));
+        continue;
+      }
+      if (op.is<replica_read>() || op.is<replica_scan>()) {
+        reads_.push({ops.from, std::move(op)});
+        continue;
+      }
+      bytes += op.payload().size();
+      if (op.is<round_step>())
+        rounds_.submit({ops.from, std::move(op)}, writes, ready);
+      else
+        writes.push_back({ops.from, std::move(op)});
+      // A transaction must fit into the engine's cache.
+      if (bytes >= context_.config.max_batch_bytes) {
+        write_batch(writes, ready);
+        writes.clear();
+        bytes = 0;
       }
     }
-  queued = 0;
-  write();
-  if (drained)
-    for (auto& x : std::exchange(reads_, {}))
-      now.add(x.from, refusal(x.op.id, errc::shutting_down));
-  // Reads come after the commit: they never see what may yet be undone.
-  read_some(now);
-  send_answers(now);
-  ask_flush();
-  if (!reads_.empty() && !armed) {
-    armed = true;
-    // Not a message that is handled at once: others have their turn first.
-    self->delayed_send(self, std::chrono::microseconds{1}, go_atom::value);
+  queued_ops_ = 0;
+  write_batch(writes, ready);
+  writes.clear();
+  if (drained_)
+    reads_.reject_all(errc::shutting_down, ready);
+  // Reads run after the commit, so they never see a write that is rolled back.
+  reads_.serve(ready);
+  send(ready);
+  durability_.request_flush(transaction_.sequence());
+  if (!reads_.empty() && !armed_) {
+    armed_ = true;
+    // The delay lets other actors on this thread run first.
+    self_->delayed_send(self_, std::chrono::microseconds{1}, go_atom::value);
   }
 }
 
-void storage_shard_state::ask_flush() {
-  if (sequence_ <= flush_asked_)
+void shard_dispatcher::write_batch(std::vector<shard_request>& batch,
+                                   answer_groups& ready) {
+  gate_.admit(batch, durability_.unflushed_bytes(), ready);
+  if (batch.empty())
     return;
-  flush_asked_ = sequence_;
-  unflushed_commits_.push_back({sequence_, node->wall_us()});
-  node->disk.unflushed_since_us[config.shard]
-    = unflushed_commits_.front().committed_us;
-  self->send(flusher, flush_atom::value, config.shard, sequence_);
-}
-
-void storage_shard_state::read_some(answer_groups& now) {
-  if (reads_.empty())
+  auto planted = context_.config.planted;
+  auto now_us = context_.node->wall_us();
+  auto old_sequence = transaction_.sequence();
+  std::vector<write_outcome> outcomes(batch.size());
+  auto report_committed = [&] {
+    for (size_t i = 0; i < batch.size(); ++i)
+      if (outcomes[i].committed.kind == answer_kind::committed)
+        ready.add(batch[i].from, std::move(outcomes[i].committed));
+  };
+  auto lost_dots = false;
+  auto write_all = [&] {
+    if (gate_.disk_is_full())
+      transaction_.session().make_room();
+    auto result = status::ok;
+    for (size_t i = 0; i < batch.size() && result == status::ok; ++i) {
+      result = write_one(batch[i].op, now_us, outcomes[i]);
+      lost_dots = outcomes[i].lost_dots;
+    }
+    if (planted == planted_bug::send_before_commit) {
+      report_committed();
+      send(ready);
+    }
+    return result;
+  };
+  if (auto result = transaction_.run_counted(write_all); result != status::ok) {
+    // No dot of the failed batch has left the shard.
+    if (lost_dots)
+      metadata_.renew_incarnation(
+        "a request refers to writes that this shard has no record of");
+    gate_.reject(batch, result, ready);
     return;
-  auto now_us = node->wall_us();
-  read_bytes_ = 0;
-  while (!reads_.empty() && read_bytes_ < config.read_bytes_per_turn) {
-    auto x = std::move(reads_.front());
-    reads_.pop_front();
-    if (x.op.deadline_us < now_us)
-      now.add(x.from, refusal(x.op.id, errc::deadline_expired));
-    else if (x.op.verb() == replica_verb::scan)
-      scan(x, now);
-    else
-      read(x, now);
+  }
+  gate_.succeeded();
+  if (planted != planted_bug::send_before_commit)
+    report_committed();
+  auto sequence = transaction_.sequence();
+  for (size_t i = 0; i < batch.size(); ++i) {
+    auto& out = outcomes[i];
+    if (out.durable.kind == answer_kind::failed) {
+      ready.add(batch[i].from, std::move(out.durable));
+      continue;
+    }
+    if (sequence > old_sequence && planted != planted_bug::ack_before_flush)
+      durability_.written(sequence, out.key_hash, batch[i].op.payload().size());
+    durability_.respond(out.key_hash, batch[i], std::move(out.durable), ready);
   }
 }
 
-bool storage_shard_state::has_room(const asked& x, size_t bytes,
-                                   answer_groups& now) const {
-  if (node->worker.answers->admits_first(bytes))
-    return true;
-  ++node->worker.counters.answers_refused;
-  now.add(x.from, refusal(x.op.id, errc::overloaded,
-                          node->me().name
-                            + " has as many bytes of answers in memory as it "
-                              "may"));
-  return false;
+status shard_dispatcher::write_one(const replica_op& op, uint64_t now_us,
+                                   write_outcome& out) {
+  auto at = locate(*context_.view, op);
+  out.key_hash = core::hash64(at.key);
+  metadata_.trees.prefetch(at.key);
+  // Checked just before a dot is assigned: a node that was paused must not
+  // execute a write that its client has abandoned.
+  if (op.deadline_us < now_us
+      && context_.config.planted != planted_bug::ignore_deadline)
+    return out.reject(refusal(op.id, errc::deadline_expired));
+  if (const auto* body = op.find<replica_put>())
+    return local_.put(at, *body, out);
+  if (const auto* body = op.find<replica_write>())
+    return replicated_.merge(at, *body, {}, out);
+  if (const auto* body = op.find<replica_prepare>())
+    return replicated_.prepare(at, *body, out);
+  if (const auto* body = op.find<replica_accept>())
+    return replicated_.merge(at, *body, *body, out);
+  if (const auto* body = op.find<replica_release>())
+    return replicated_.release(at, *body, out);
+  if (const auto* body = op.find<replica_hint>())
+    return hints_.store(at, *body, out);
+  if (const auto* body = op.find<replica_mark>())
+    return hints_.mark(at, *body, out);
+  if (const auto* body = op.find<replica_restore>())
+    return local_.restore(at, *body, out);
+  return out.reject(
+    refusal(op.id, errc::bad_message, "a shard cannot execute this operation"));
 }
 
-void storage_shard_state::send_answers(answer_groups& now) {
-  now.take_all([this](const auto& to, auto answers) {
-    self->send(to, replica_answers{node->self, std::move(answers)});
+void shard_dispatcher::send(answer_groups& ready) {
+  ready.take_all([this](const auto& to, auto answers) {
+    self_->send(to, replica_answers{context_.node->self, std::move(answers)});
   });
 }
 
-void storage_shard_state::renew(const char* why) {
-  node->log->warn("storage-shard {} starts a new incarnation: {}", config.shard,
-                  why);
-  // Going on under the old one could give a dot twice.
-  COVEY_CHECK(identity.renew(*session, *config.engine));
-  node->disk.incarnations[config.shard] = identity.incarnation();
-  ++node->worker.counters.incarnations;
+void shard_dispatcher::flushed(uint64_t sequence) {
+  answer_groups ready;
+  durability_.flushed(sequence, ready);
+  send(ready);
 }
 
-void storage_shard_state::answer_flushed(uint64_t key_hash, const asked& x,
-                                         replica_answer answer,
-                                         answer_groups& now) {
-  auto i = unflushed_.find(key_hash);
-  if (i == unflushed_.end())
-    now.add(x.from, std::move(answer));
-  else
-    waiting_.push_back(
-      {i->second, x.op.deadline_us, x.from, std::move(answer)});
-}
-
-void storage_shard_state::take_turn(asked x, std::vector<asked>& writes,
-                                    answer_groups& now) {
-  auto key = key_of(*keyspace_of(x.op), x.op);
-  core::turn who{
-    x.op.is<replica_prepare>() ? x.op.as<replica_prepare>().executor : 0,
-    x.op.as<round_step>().round, x.op.as<round_step>().ballot, turn_timeout_us};
-  if (x.op.verb() != replica_verb::prepare) {
-    writes.push_back(std::move(x));
-    turns_.leave(key, who.round, node->wall_us(), writes);
-  } else {
-    turns_.renew(key, who.round, node->wall_us());
-    const auto* holder = turns_.holder(key);
-    auto held = holder != nullptr ? holder->ballot : 0;
-    if (who.ballot == 0) {
-      who.ballot = std::max(node->date_us(), held + 1);
-      who.timeout_us = legacy_turn_timeout_us;
-    }
-    if (who.ballot <= held) {
-      now.add(x.from, ballot_refusal(x.op.id, held));
-      return;
-    }
-    turns_.enter(key, who, std::move(x), node->wall_us(), writes);
-  }
-  for (const auto& late : turns_.take_cancelled())
-    now.add(late.from, ballot_refusal(late.op.id, 0));
-}
-
-void storage_shard_state::read(const asked& x, answer_groups& now) {
-  const auto& op = x.op;
-  auto key = key_of(*keyspace_of(op), op);
-  std::string_view bytes;
-  auto found = load(key, bytes);
-  if (found != status::ok && found != status::not_found) {
-    now.add(x.from, refusal(op.id, errc::storage_failed));
+void shard_dispatcher::tick() {
+  gate_.tick();
+  if (drained_)
     return;
-  }
-  replica_answer answer;
-  answer.id = op.id;
-  answer.kind = answer_kind::record;
-  auto digest
-    = found == status::ok
-      && op.as<replica_read>().digest_number == core::version_hash_number
-      && bytes.size() > op.as<replica_read>().digest_above;
-  if (digest) {
-    auto record = core::decode_record(bytes);
-    if (!record) {
-      now.add(x.from, refusal(op.id, errc::storage_failed));
-      return;
-    }
-    answer.kind = answer_kind::digest;
-    answer.digest = core::version_hash(*record);
-  } else if (found == status::ok) {
-    if (!has_room(x, bytes.size(), now))
-      return;
-    answer.bytes.assign(bytes);
-    answer.charge = {node->worker.answers, bytes.size()};
-    read_bytes_ += bytes.size();
-  }
-  if (auto open = promises_.find(key); open.ballot != 0 && found == status::ok)
-    if (auto record = core::decode_record(bytes))
-      answer.contested = core::is_contested(*record, *record, open);
-  if (op.as<replica_read>().flushed
-      && config.planted != planted_bug::read_unflushed)
-    answer_flushed(core::hash64(key), x, std::move(answer), now);
-  else
-    now.add(x.from, std::move(answer));
+  if (auto prepares = rounds_.expire(); !prepares.empty())
+    run_batch(std::move(prepares));
+  replicated_.remove_obsolete_promises();
+  continue_rebuild();
+  hints_.publish_oldest(durability_);
+  sweeper_.tick();
+  if (auto records = metadata_.trees.records())
+    metadata_.filter.rebuild_if_stale(*records);
 }
 
-void storage_shard_state::flushed(uint64_t up_to) {
-  flushed_ = std::max(flushed_, up_to);
-  release_pages();
-  while (!written_.empty() && written_.front().sequence <= up_to) {
-    auto i = unflushed_.find(written_.front().key_hash);
-    if (i != unflushed_.end() && i->second <= up_to)
-      unflushed_.erase(i);
-    unflushed_bytes_ -= written_.front().bytes;
-    written_.pop_front();
-  }
-  while (!unflushed_commits_.empty()
-         && unflushed_commits_.front().sequence <= up_to)
-    unflushed_commits_.pop_front();
-  node->disk.unflushed_since_us[config.shard]
-    = unflushed_commits_.empty() ? 0 : unflushed_commits_.front().committed_us;
-  answer_groups now;
-  auto now_us = waiting_.empty() ? 0 : node->wall_us();
-  // Reads may wait for an older commit than what was queued before them.
-  std::deque<waiting> rest;
-  for (auto& x : waiting_) {
-    if (x.sequence > up_to)
-      rest.push_back(std::move(x));
-    else if (is_read(x.answer.kind) && x.deadline_us < now_us)
-      now.add(x.to, refusal(x.answer.id, errc::deadline_expired));
-    else
-      now.add(x.to, std::move(x.answer));
-  }
-  waiting_.swap(rest);
-  send_answers(now);
+void shard_dispatcher::continue_rebuild() {
+  auto query = rebuilder_.next_query();
+  if (!query)
+    return;
+  self_->request(reader_, caf::infinite, std::move(*query))
+    .then(
+      [this](rows_page& page) {
+        rebuilder_.take(page);
+        // A failed scan is retried at the next tick.
+        if (page.ok && !drained_)
+          continue_rebuild();
+      },
+      [](const caf::error&) {
+        // The reader exits only when the node does.
+      });
 }
+
+void shard_dispatcher::adopt(view_ptr next) {
+  auto previous = std::exchange(context_.view, std::move(next));
+  if (drained_)
+    return;
+  // The records of a returning slot may contain dots of this incarnation that
+  // the shard no longer stores.
+  if (gains_slots(context_, *previous))
+    metadata_.renew_incarnation("it was assigned new slots");
+  sweeper_.view_changed(*previous);
+}
+
+caf::result<kept_rows>
+shard_dispatcher::read_rows(const kept_rows_query& query) {
+  kept_rows result;
+  for (const auto& name : query.names) {
+    std::string_view bytes;
+    auto found = transaction_.session().get(storage::system_table,
+                                            storage::kept_row(name), bytes);
+    if (found == status::ok)
+      result.rows.emplace_back(name, bytes);
+    else if (found != status::not_found)
+      return caf::make_error(errc::storage_failed);
+  }
+  return result;
+}
+
+bool shard_dispatcher::write_rows(const kept_rows& rows) {
+  auto write_all = [&] {
+    transaction_.advance();
+    auto result = status::ok;
+    for (const auto& [name, bytes] : rows.rows)
+      if (result == status::ok)
+        result = transaction_.session().put(storage::system_table,
+                                            storage::kept_row(name), bytes);
+    return result;
+  };
+  if (transaction_.run(write_all) != status::ok)
+    return false;
+  // The rows hold votes, which must be durable even if fsync is disabled.
+  context_.config.engine->sync();
+  durability_.request_flush(transaction_.sequence());
+  return true;
+}
+
+bool shard_dispatcher::drain() {
+  run_batch();
+  if (!std::exchange(drained_, true) && metadata_.close()) {
+    flushed(transaction_.sequence());
+    closed_cleanly_ = true;
+  }
+  return closed_cleanly_;
+}
+
+storage_shard_actor::behavior_type shard_dispatcher::make_behavior() {
+  return {
+    [this](const kept_rows_query& query) {
+      return read_rows(query);
+    },
+    [this](const kept_rows& rows) {
+      return !drained_ && write_rows(rows);
+    },
+    [this](replica_ops& ops) {
+      enqueue(std::move(ops));
+    },
+    [this](view_atom, view_ptr& next) {
+      adopt(std::move(next));
+    },
+    [this](flushed_atom, uint64_t sequence) {
+      flushed(sequence);
+    },
+    [this](renew_atom) {
+      metadata_.renew_incarnation(
+        "a peer has seen a later boot generation of this node");
+    },
+    [this](known_atom, const known_counters& known) {
+      for (const auto& dot : known.dots)
+        if (dot.inc == metadata_.identity.incarnation()
+            && dot.counter > metadata_.identity.counter())
+          metadata_.renew_incarnation(
+            "a peer has seen writes that this shard has no record of");
+    },
+    [this](known_atom, const incarnation_list& list) {
+      return metadata_.peers.find(list);
+    },
+    [this](go_atom) {
+      armed_ = false;
+      run_batch();
+    },
+    [this](tick_atom) {
+      tick();
+    },
+    [this](const hint_query& query) {
+      return drained_ ? hint_page{} : hints_.read(query);
+    },
+    [this](const hint_removal& removal) {
+      if (!drained_)
+        metadata_.hints.remove(transaction_, removal);
+    },
+    [this](const repair_mark_query&) {
+      return drained_ ? repair_mark_list{}
+                      : metadata_.hints.marks(transaction_.session());
+    },
+    [this](const repair_mark_removal& removal) {
+      if (!drained_)
+        metadata_.hints.unmark(transaction_, removal);
+    },
+    [this](const held_slots_query&) {
+      return drained_ ? held_slots{} : metadata_.trees.held();
+    },
+    [this](const slot_removal& removal) {
+      return !drained_ && remover_.step(removal);
+    },
+    [this](const watermark_list& proven) {
+      sweeper_.raise_watermarks(proven);
+    },
+    [this](const roots_query& query) {
+      return after_flush(serves_repair() ? metadata_.trees.roots(query)
+                                         : roots_page{});
+    },
+    [this](const leaves_query& query) {
+      return after_flush(serves_repair() ? metadata_.trees.leaves(query)
+                                         : leaves_page{});
+    },
+    [this](const versions_query& query) {
+      versions_page page;
+      if (serves_repair())
+        page
+          = read_versions(transaction_.session(), context_.config.shard, query);
+      page.watermark_ms = metadata_.watermarks.of({query.group, query.slot});
+      return after_flush(std::move(page));
+    },
+    [this](drain_atom) {
+      return drain();
+    },
+  };
+}
+
+storage_shard_state::storage_shard_state() = default;
+storage_shard_state::~storage_shard_state() = default;
 
 storage_shard_actor::behavior_type
 storage_shard(loop_pointer<storage_shard_actor, storage_shard_state> self,
               const storage_shard_config& config, const node_context_ptr& node,
               const flusher_actor& flusher, const table_reader_actor& reader) {
-  auto& st = self->state;
-  st.start(config, node, flusher, reader);
-  return {
-    [&st](const kept_rows_query& query) {
-      return st.read_rows(query);
-    },
-    [&st](const kept_rows& rows) {
-      return st.keep_rows(rows);
-    },
-    [&st, self](replica_ops& ops) {
-      st.queued += ops.ops.size();
-      st.queue.push_back(std::move(ops));
-      if (st.queued >= st.config.max_batch)
-        st.run_batch();
-      else
-        flush_when_idle(self, st.armed, [&st] {
-          st.run_batch();
-        });
-    },
-    [&st](view_atom, view_ptr& next) {
-      st.adopt(std::move(next));
-    },
-    [&st](flushed_atom, uint64_t up_to) {
-      st.flushed(up_to);
-    },
-    [&st](renew_atom) {
-      st.renew("a peer has met a later run");
-    },
-    [&st](known_atom, const known_counters& known) {
-      for (const auto& d : known.dots)
-        if (d.inc == st.identity.incarnation()
-            && d.counter > st.identity.counter())
-          st.renew("a peer has seen writes of its own that it does not know");
-    },
-    [&st](known_atom, const incarnation_list& list) {
-      known_counters result;
-      for (auto inc : list.incarnations)
-        if (auto counter = st.counter_of(inc); counter > 0)
-          result.dots.push_back({inc, counter});
-      return result;
-    },
-    [&st](go_atom) {
-      st.armed = false;
-      st.run_batch();
-    },
-    [&st](tick_atom) {
-      st.tick();
-    },
-    [&st](const hint_query& query) {
-      return st.read_hints(query);
-    },
-    [&st](const hint_removal& what) {
-      st.forget_hints(what);
-    },
-    [&st](const repair_mark_query&) {
-      return st.read_marks();
-    },
-    [&st](const repair_mark_removal& what) {
-      st.forget_marks(what);
-    },
-    [&st](const held_slots_query&) {
-      return st.list_slots();
-    },
-    [&st](const slot_removal& what) {
-      return st.remove_slot(what);
-    },
-    [&st](const watermark_list& proven) {
-      st.raise_watermarks(proven);
-    },
-    [&st](const roots_query& query) {
-      return st.tell_roots(query);
-    },
-    [&st](const leaves_query& query) {
-      return st.tell_leaves(query);
-    },
-    [&st](const versions_query& query) {
-      return st.tell_versions(query);
-    },
-    [&st](drain_atom) {
-      return st.drain();
-    },
-  };
+  self->state.dispatcher = std::make_unique<shard_dispatcher>(
+    self, shard_context{config, node, node->newest_view()}, flusher, reader);
+  return self->state.dispatcher->make_behavior();
 }
 
 } // namespace covey

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/actors/node/node_context.hpp"
+#include "covey/actors/storage/shard_transaction.hpp"
 #include "covey/core/base/uuid.hpp"
 #include "covey/core/repair/hint.hpp"
 #include "covey/core/repair/hint_ages.hpp"
@@ -39,9 +40,8 @@ struct hint_key {
   std::string_view key;
 };
 
-/// Uses the shard's session. Functions that write need an open transaction of
-/// it, after which `committed` or `rolled_back` has to be called.
-class hint_table {
+/// Functions that take a session and write require an open transaction.
+class hint_table final : public transaction_participant {
 public:
   /// What became of a hint.
   enum class outcome : uint8_t { stored, no_room };
@@ -61,7 +61,7 @@ public:
   /// All marks, or the first of very many. Not in a transaction.
   repair_mark_list marks(storage::session& session) const;
   /// In a transaction of its own.
-  void unmark(storage::session& session, const repair_mark_removal& what);
+  void unmark(shard_transaction& transaction, const repair_mark_removal& what);
 
   /// The record parked for these members: what is kept for any of them, merged
   /// and encoded; empty if there is nothing.
@@ -78,10 +78,10 @@ public:
 
   /// A page of rows, of about `max_bytes` with their records. Not in a
   /// transaction: drops what is too old in one of its own.
-  hint_page page(storage::session& session, const hint_query& query,
+  hint_page page(shard_transaction& transaction, const hint_query& query,
                  const record_source& record_of);
   /// In a transaction of its own.
-  void remove(storage::session& session, const hint_removal& what);
+  void remove(shard_transaction& transaction, const hint_removal& what);
 
   /// No hint was stored before, as of the last commit.
   uint64_t oldest_ms(uint64_t now_ms) const {
@@ -92,10 +92,10 @@ public:
     return removals_;
   }
 
-  void committed();
-  void rolled_back();
-  /// Writes the sums, if they have changed. The last call of a transaction.
-  storage::status save(storage::session& session);
+  void committed() override;
+  void rolled_back() override;
+  /// Writes the sums, if they have changed.
+  storage::status before_commit(storage::session& session) override;
 
 private:
   struct found_row {
@@ -113,7 +113,7 @@ private:
   bool look(storage::session& session, const hint_query& query,
             std::vector<found_row>& rows, std::vector<std::string>& old,
             std::string& next) const;
-  void drop(storage::session& session, const core::uuid& target,
+  void drop(shard_transaction& transaction, const core::uuid& target,
             const std::vector<std::string>& rows);
   /// A parking incarnation goes on only as long as every record parked under it
   /// is here: a record with a later dot claims all earlier ones, and merges

@@ -1,4 +1,4 @@
-#include "covey/actors/storage/storage_shard_hints.hpp"
+#include "covey/actors/storage/hint_table.hpp"
 
 #include "covey/core/base/bytes.hpp"
 #include "covey/core/base/check.hpp"
@@ -17,6 +17,16 @@ constexpr size_t max_rows_per_look = 16;
 
 /// After all rows of a member.
 const std::string no_row(8, '\xff');
+
+/// A mark is renewed this long after it was made or renewed, so that it is
+/// older by less than this than what it stands for.
+constexpr uint64_t renewal_us = 1'000'000;
+constexpr size_t max_marks = 65'536;
+
+/// When the mark was made or renewed, milliseconds since 1970.
+uint64_t since_ms(std::string_view row) {
+  return core::byte_reader{row}.u64();
+}
 
 } // namespace
 
@@ -50,7 +60,7 @@ bool hint_table::load(storage::session& session,
   return true;
 }
 
-status hint_table::save(storage::session& session) {
+status hint_table::before_commit(storage::session& session) {
   if (!changed_)
     return status::ok;
   std::string row;
@@ -239,8 +249,10 @@ bool hint_table::look(storage::session& session, const hint_query& query,
   return result == status::ok;
 }
 
-hint_page hint_table::page(storage::session& session, const hint_query& query,
+hint_page hint_table::page(shard_transaction& transaction,
+                           const hint_query& query,
                            const record_source& record_of) {
+  auto& session = transaction.session();
   hint_page result;
   auto step = query;
   size_t bytes = 0;
@@ -250,7 +262,7 @@ hint_page hint_table::page(storage::session& session, const hint_query& query,
     if (!look(session, step, found, old, result.next))
       return result;
     if (!old.empty())
-      drop(session, query.target, old);
+      drop(transaction, query.target, old);
     for (auto& x : found) {
       if (bytes >= query.max_bytes) {
         result.next = result.rows.back().row;
@@ -287,77 +299,175 @@ void hint_table::find_first(storage::session& session,
     first = left;
 }
 
-void hint_table::drop(storage::session& session, const core::uuid& target,
+void hint_table::drop(shard_transaction& transaction, const core::uuid& target,
                       const std::vector<std::string>& rows) {
-  if (session.begin() != status::ok)
-    return;
+  auto& session = transaction.session();
   auto prefix = storage::hint_prefix(config_.shard, target);
-  auto result = status::ok;
-  for (const auto& row : rows) {
-    std::string_view value;
-    if (result != status::ok)
-      break;
-    if (session.get(storage::system_table, prefix + row, value) != status::ok)
-      continue;
-    auto size = static_cast<int64_t>(prefix.size() + row.size() + value.size());
-    auto h = core::decode_hint(value);
-    ages_.remove(h ? h->since_ms : 0);
-    storage::record_position at;
-    if (storage::parse_record_key(row, at))
-      result = mark(session, {target, at.group, at.slot, at.keyspace, at.key});
-    if (result == status::ok)
-      result = session.remove(storage::system_table, prefix + row);
-    add(target, -1, -size);
-    ++dropped_;
-  }
-  if (result == status::ok)
-    result = save(session);
-  if (session.commit() == status::ok && result == status::ok) {
-    retire();
-    ++removals_;
-    node_->log->warn("storage-shard {} drops {} hints that are too old; their "
-                     "slots need repair",
-                     config_.shard, rows.size());
-    committed();
-    find_first(session, target);
-  } else {
-    rolled_back();
-  }
+  auto remove_rows = [&] {
+    auto result = status::ok;
+    for (const auto& row : rows) {
+      std::string_view value;
+      if (result != status::ok)
+        break;
+      if (session.get(storage::system_table, prefix + row, value) != status::ok)
+        continue;
+      auto size
+        = static_cast<int64_t>(prefix.size() + row.size() + value.size());
+      auto h = core::decode_hint(value);
+      ages_.remove(h ? h->since_ms : 0);
+      storage::record_position at;
+      if (storage::parse_record_key(row, at))
+        result
+          = mark(session, {target, at.group, at.slot, at.keyspace, at.key});
+      if (result == status::ok)
+        result = session.remove(storage::system_table, prefix + row);
+      add(target, -1, -size);
+      ++dropped_;
+    }
+    return result;
+  };
+  if (transaction.run(remove_rows) != status::ok)
+    return;
+  retire();
+  ++removals_;
+  node_->log->warn("storage-shard {}: dropped {} expired or corrupt hints and "
+                   "marked their slots for anti-entropy repair",
+                   config_.shard, rows.size());
+  find_first(session, target);
 }
 
-void hint_table::remove(storage::session& session, const hint_removal& what) {
-  if (session.begin() != status::ok)
-    return;
+void hint_table::remove(shard_transaction& transaction,
+                        const hint_removal& what) {
+  auto& session = transaction.session();
   auto prefix = storage::hint_prefix(config_.shard, what.target);
-  auto result = status::ok;
-  for (const auto& [row, version] : what.rows) {
-    std::string_view value;
-    if (result != status::ok)
-      break;
-    result = session.get(storage::system_table, prefix + row, value);
-    if (result == status::not_found) {
-      result = status::ok;
+  auto remove_rows = [&] {
+    auto result = status::ok;
+    for (const auto& [row, version] : what.rows) {
+      std::string_view value;
+      if (result != status::ok)
+        break;
+      result = session.get(storage::system_table, prefix + row, value);
+      if (result == status::not_found) {
+        result = status::ok;
+        continue;
+      }
+      auto h = core::decode_hint(value);
+      if (result != status::ok || !h || h->version != version)
+        continue;
+      auto size
+        = static_cast<int64_t>(prefix.size() + row.size() + value.size());
+      ages_.remove(h->since_ms);
+      result = session.remove(storage::system_table, prefix + row);
+      add(what.target, -1, -size);
+    }
+    return result;
+  };
+  // Tried again by the next replay if the store refuses.
+  if (transaction.run(remove_rows) != status::ok)
+    return;
+  retire();
+  ++removals_;
+  find_first(session, what.target);
+}
+
+status hint_table::mark(storage::session& session, const hint_key& at) {
+  auto key = storage::repair_row(config_.shard, at.target, at.group, at.slot);
+  std::string_view known;
+  auto found = session.get(storage::system_table, key, known);
+  auto now_ms = node_->date_us() / 1000;
+  if (found == status::ok) {
+    auto since = since_ms(known);
+    // Either way: the clock may have been set.
+    if (since <= now_ms && now_ms < since + renewal_us / 1000)
+      return found;
+  } else if (found == status::not_found) {
+    changed_ = true;
+    ++marks_;
+  } else {
+    return found;
+  }
+  std::string since;
+  core::byte_writer{since}.u64(now_ms);
+  return session.put(storage::system_table, key, since);
+}
+
+repair_mark_list hint_table::marks(storage::session& session) const {
+  repair_mark_list result;
+  auto prefix = storage::repair_prefix(config_.shard);
+  session.scan(storage::system_table, prefix, storage::end_of_prefix(prefix),
+               [&](std::string_view key, std::string_view) {
+                 if (auto at = storage::parse_repair_row(key))
+                   result.marks.push_back({at->target, at->group, at->slot});
+                 return result.marks.size() < max_marks;
+               });
+  return result;
+}
+
+void hint_table::unmark(shard_transaction& transaction,
+                        const repair_mark_removal& what) {
+  auto& session = transaction.session();
+  auto remove_rows = [&] {
+    auto result = status::ok;
+    for (const auto& x : what.marks) {
+      auto key = storage::repair_row(config_.shard, x.target, x.group, x.slot);
+      std::string_view row;
+      result = session.get(storage::system_table, key, row);
+      auto is_newer = result == status::ok
+                      && since_ms(row) * 1000 + renewal_us > what.before_us;
+      if (result == status::not_found || is_newer) {
+        result = status::ok;
+        continue;
+      }
+      if (result == status::ok)
+        result = session.remove(storage::system_table, key);
+      if (result != status::ok)
+        break;
+      --marks_;
+      changed_ = true;
+    }
+    return result;
+  };
+  // Tried again after the next comparison if the store refuses.
+  transaction.run(remove_rows);
+}
+
+status hint_table::parked(storage::session& session, hint_key at,
+                          const std::vector<core::uuid>& targets,
+                          core::conflict_policy policy,
+                          std::string& out) const {
+  out.clear();
+  auto row = storage::record_key(at.group, at.slot, at.keyspace, at.key);
+  for (const auto& target : targets) {
+    std::string_view bytes;
+    auto found
+      = session.get(storage::system_table,
+                    storage::hint_prefix(config_.shard, target) + row, bytes);
+    if (found == status::not_found)
+      continue;
+    if (found != status::ok)
+      return found;
+    auto h = core::decode_hint(bytes);
+    auto x = h ? core::decode_record(h->record) : std::nullopt;
+    // The next hint for this home sees to one that is damaged.
+    if (!x)
+      continue;
+    if (out.empty()) {
+      out.assign(h->record);
       continue;
     }
-    auto h = core::decode_hint(value);
-    if (result != status::ok || !h || h->version != version)
-      continue;
-    auto size = static_cast<int64_t>(prefix.size() + row.size() + value.size());
-    ages_.remove(h->since_ms);
-    result = session.remove(storage::system_table, prefix + row);
-    add(what.target, -1, -size);
+    auto y = core::decode_record(out);
+    std::string merged;
+    core::encode(core::merge(*y, *x, policy), merged);
+    out = std::move(merged);
   }
-  if (result == status::ok)
-    result = save(session);
-  // Tried again by the next replay if the store refuses.
-  if (session.commit() == status::ok && result == status::ok) {
-    retire();
-    ++removals_;
-    committed();
-    find_first(session, what.target);
-  } else {
-    rolled_back();
-  }
+  return status::ok;
+}
+
+core::dot hint_table::parking_dot() {
+  while (parking_.inc == 0)
+    parking_ = {random_(), 0};
+  ++parking_.counter;
+  return parking_;
 }
 
 } // namespace covey

@@ -1,0 +1,66 @@
+// Writes that this node coordinates: puts and restores.
+
+#pragma once
+
+#include "covey/actors/storage/hint_keeper.hpp"
+#include "covey/actors/storage/record_store.hpp"
+#include "covey/actors/storage/shard_request.hpp"
+#include "covey/core/versions/hybrid_clock.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+namespace covey {
+
+/// Assigns dots and timestamps to new values, recognizes retries, and enforces
+/// the sibling limits. Requires an open transaction.
+class local_writer {
+public:
+  local_writer(const shard_context& context, shard_metadata& metadata,
+               record_store& records, hint_keeper& hints)
+    : context_(context), metadata_(metadata), records_(records), hints_(hints),
+      clock_(context.config.max_drift_us) {}
+
+  storage::status put(const located_op& at, const replica_put& body,
+                      write_outcome& out);
+  storage::status restore(const located_op& at, const replica_restore& body,
+                          write_outcome& out);
+
+private:
+  struct put_attempt;
+
+  /// Whether an earlier execution of the put would still be known.
+  bool would_remember(const put_attempt& attempt,
+                      const core::record& record) const;
+  std::optional<core::executed_request>
+  find_execution(const put_attempt& attempt, const core::record& record) const;
+  /// Adds the value of a put that was not executed before.
+  storage::status apply(const put_attempt& attempt, loaded_record& base,
+                        write_outcome& out);
+  uint64_t next_timestamp(const put_attempt& attempt,
+                          const core::record& record);
+  /// Returns an error text if the record has grown too large, else nothing.
+  std::string check_size(const located_op& at, const core::record& record,
+                         size_t old_bytes);
+  /// The record that results from restoring `incoming` over `base`.
+  core::record combine(const located_op& at, const replica_restore& body,
+                       const core::record& base, core::record&& incoming);
+  /// Stores the record and the hints for absent replicas.
+  storage::status store(const located_op& at, const local_write& body,
+                        std::optional<uint64_t> old_version,
+                        const core::record& record);
+  void acknowledge(uint64_t id, std::string record, write_outcome& out) const;
+  replica_answer late_start_error(uint64_t id) const;
+
+  const shard_context& context_;
+  shard_metadata& metadata_;
+  record_store& records_;
+  hint_keeper& hints_;
+  core::hybrid_clock clock_;
+  /// When a large record was last logged.
+  uint64_t warned_us_ = 0;
+};
+
+} // namespace covey

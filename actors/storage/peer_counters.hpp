@@ -1,0 +1,28 @@
+// The highest dots that a shard has received from other shards.
+
+#pragma once
+
+#include "covey/core/versions/context.hpp"
+#include "covey/messages/local.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+
+namespace covey {
+
+/// A reconnecting peer compares these counters with its own to detect that its
+/// disk has lost writes. They are kept in memory only.
+class peer_counters {
+public:
+  static constexpr size_t capacity = 1024;
+
+  void observe(const core::context& seen);
+  /// The highest counter of each listed incarnation that was observed.
+  known_counters find(const incarnation_list& list) const;
+
+private:
+  std::map<core::incarnation, uint64_t> highest_;
+};
+
+} // namespace covey

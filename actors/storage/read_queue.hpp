@@ -1,0 +1,57 @@
+// The reads and scans of a shard.
+
+#pragma once
+
+#include "covey/actors/storage/durability_queue.hpp"
+#include "covey/actors/storage/record_store.hpp"
+#include "covey/actors/storage/shard_request.hpp"
+
+#include <cstddef>
+#include <deque>
+#include <utility>
+
+namespace covey {
+
+/// Serves reads and scans in order, a limited number of bytes at a time.
+class read_queue {
+public:
+  read_queue(const shard_context& context, const shard_metadata& metadata,
+             record_store& records, durability_queue& durability)
+    : context_(context), metadata_(metadata), records_(records),
+      durability_(durability) {}
+
+  /// Takes a read or a scan.
+  void push(shard_request&& request) {
+    requests_.push_back(std::move(request));
+  }
+  bool empty() const {
+    return requests_.empty();
+  }
+  /// Serves requests up to `read_bytes_per_turn`. No transaction may be open.
+  void serve(answer_groups& ready);
+  void reject_all(errc code, answer_groups& ready);
+
+private:
+  struct scan_cursor;
+
+  void read(const shard_request& request, const replica_read& body,
+            answer_groups& ready);
+  void scan(const shard_request& request, const replica_scan& body,
+            answer_groups& ready);
+  /// Appends rows of the cursor's slot until the slot ends or the page is full.
+  storage::status scan_slot(const replica_scan& body, scan_cursor& cursor);
+  /// Rejects the request and returns false if the node has no memory for a
+  /// response of `bytes`.
+  bool check_memory(const shard_request& request, size_t bytes,
+                    answer_groups& ready) const;
+
+  const shard_context& context_;
+  const shard_metadata& metadata_;
+  record_store& records_;
+  durability_queue& durability_;
+  std::deque<shard_request> requests_;
+  /// Bytes read in the current call of `serve`.
+  size_t served_bytes_ = 0;
+};
+
+} // namespace covey

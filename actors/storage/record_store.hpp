@@ -1,0 +1,87 @@
+// The record table of a shard.
+
+#pragma once
+
+#include "covey/actors/storage/shard_context.hpp"
+#include "covey/actors/storage/shard_metadata.hpp"
+#include "covey/actors/storage/shard_transaction.hpp"
+#include "covey/core/versions/record.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace covey {
+
+/// A record together with the bytes that its values point into.
+struct loaded_record {
+  loaded_record() = default;
+  loaded_record(const loaded_record&) = delete;
+  loaded_record& operator=(const loaded_record&) = delete;
+
+  /// Sets `record` from `bytes`.
+  void decode() {
+    if (bytes.empty())
+      record.emplace();
+    else
+      record = core::decode_record(bytes);
+  }
+
+  /// Empty if the key is absent.
+  std::string bytes;
+  /// An empty record if the key is absent; no value if `bytes` is corrupt.
+  std::optional<core::record> record;
+};
+
+/// Reads and writes records by storage key, and keeps the Bloom filter, Merkle
+/// trees, sweep schedule and promises consistent with them. Writes require an
+/// open transaction.
+class record_store {
+public:
+  record_store(const shard_context& context, shard_transaction& transaction,
+               shard_metadata& metadata)
+    : context_(context), transaction_(transaction), metadata_(metadata) {}
+
+  /// `bytes` is valid until the next use of the session.
+  storage::status find(const std::string& key, std::string_view& bytes);
+  /// Copies and decodes a record. An absent key is not an error.
+  storage::status load(const std::string& key, loaded_record& out);
+  /// As storage::session::scan.
+  template <class Visit>
+  storage::status scan(std::string_view from, std::string_view to,
+                       const Visit& visit) {
+    return transaction_.session().scan(context_.config.shard, from, to, visit);
+  }
+
+  /// The `old_version` for replacing `record`, which was decoded from `bytes`.
+  std::optional<uint64_t> version_of(std::string_view bytes,
+                                     const core::record& record) const;
+  /// Writes a new version of a record and advances the sequence number.
+  storage::status store(const std::string& key,
+                        std::optional<uint64_t> old_version,
+                        const core::record& record);
+  /// Replaces a record with another encoding of the same version.
+  storage::status rewrite(const std::string& key, std::string_view bytes);
+  /// Deletes a record whose core::version_hash is `version`.
+  storage::status remove(const std::string& key, uint64_t version);
+
+  /// Encodes a record into a reused buffer, without storing it.
+  const std::string& encode(const core::record& record);
+  /// The bytes of the last `store` or `encode`.
+  const std::string& last_encoded() const {
+    return buffer_;
+  }
+  /// The error for an operation whose stored record is corrupt.
+  replica_answer corruption_error(uint64_t id) const;
+
+private:
+  void schedule_sweep(const std::string& key, const core::record& record);
+
+  const shard_context& context_;
+  shard_transaction& transaction_;
+  shard_metadata& metadata_;
+  std::string buffer_;
+};
+
+} // namespace covey

@@ -1,0 +1,141 @@
+#include "covey/actors/storage/replica_writer.hpp"
+
+#include "covey/core/repair/purge.hpp"
+#include "covey/core/updates/promise.hpp"
+#include "covey/storage/layout.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+namespace covey {
+
+using storage::status;
+
+status replica_writer::merge(const located_op& at, const record_transfer& body,
+                             const round_step& step, write_outcome& out) {
+  const auto& op = at.op;
+  auto incoming = core::decode_record(body.record.view());
+  if (!incoming)
+    return out.reject(malformed_record(op.id));
+  if (metadata_.identity.is_behind(incoming->seen))
+    return out.abort_for_lost_dots();
+  metadata_.peers.observe(incoming->seen);
+  // The sender may not have swept an emptied keyspace yet.
+  core::annul(*incoming, at.keyspace.emptied_us);
+  std::string_view bytes;
+  auto found = records_.find(at.key, bytes);
+  auto exists = found == status::ok;
+  if (!exists && found != status::not_found)
+    return found;
+  auto stored
+    = exists ? core::decode_record(bytes) : std::make_optional<core::record>();
+  if (!stored)
+    return out.reject(records_.corruption_error(op.id));
+  auto promise = metadata_.promises.find(at.key);
+  if (step.ballot != 0 && !core::may_accept(step.ballot, *stored, promise)
+      && context_.config.planted != planted_bug::accept_stale)
+    return out.reject(
+      ballot_refusal(op.id, core::promise_floor(*stored, promise)));
+  out.durable.id = op.id;
+  out.durable.kind = answer_kind::durable;
+  out.durable.contested = core::is_contested(*incoming, *stored, promise);
+  auto& history = metadata_.history.requests();
+  for (const auto& request : step.requests) {
+    history.remember(
+      {request, {core::update_incarnation, step.ballot}, step.ballot, false});
+    transaction_.advance();
+  }
+  switch (core::admit(exists ? &*stored : nullptr, *incoming,
+                      metadata_.watermarks.of(at.slot()),
+                      {op.background, body.watermark_ms})) {
+    case core::admission::purged:
+      return status::ok;
+    case core::admission::outdated:
+      ++context_.node->worker.counters.outdated;
+      return out.reject(refusal(op.id, errc::outdated));
+    case core::admission::merge:
+      break;
+  }
+  if (!exists)
+    return records_.store(at.key, std::nullopt, *incoming);
+  auto keeps_siblings = at.keyspace.policy == core::conflict_policy::siblings;
+  auto old_version = records_.version_of(bytes, *stored);
+  auto corrected = keeps_siblings && history.drop_replaced(*stored, *incoming);
+  std::vector<core::executed_request> dropped;
+  auto merged = core::merge(*stored, *incoming, at.keyspace.policy, &dropped);
+  // In a read repair, the coordinator is about to return the incoming record to
+  // a client, and needs the correction.
+  if (corrected && !op.background)
+    core::encode(merged, out.durable.bytes);
+  if (core::same_version(merged, *stored))
+    return status::ok;
+  history.dropped(dropped, merged, keeps_siblings);
+  return records_.store(at.key, old_version, merged);
+}
+
+status replica_writer::prepare(const located_op& at,
+                               const replica_prepare& body,
+                               write_outcome& out) {
+  const auto& op = at.op;
+  loaded_record stored;
+  if (auto found = records_.load(at.key, stored); found != status::ok)
+    return found;
+  if (!stored.record)
+    return out.reject(records_.corruption_error(op.id));
+  // The slot may have moved while the prepare waited for its turn.
+  if (op.epoch < at.keyspace.changed_in(op.slot))
+    return out.reject(refusal(op.id, errc::stale_epoch));
+  auto promise = metadata_.promises.find(at.key);
+  // Purged records had timestamps too.
+  auto floor = std::max(core::promise_floor(*stored.record, promise),
+                        metadata_.watermarks.of(at.slot()) * core::us_per_ms);
+  if (body.ballot != 0 && body.ballot <= floor)
+    return out.reject(ballot_refusal(op.id, floor));
+  const auto& budget = context_.node->worker.answers;
+  if (!metadata_.promises.has_room(at.key)
+      || !budget->admits_first(stored.bytes.size()))
+    return out.reject(refusal(op.id, errc::overloaded));
+  auto next = core::next_promise(body.ballot, *stored.record, promise);
+  auto& answer = out.durable;
+  answer.id = op.id;
+  answer.kind = answer_kind::record;
+  answer.contested = promise.ballot > stored.record->highest_stamp();
+  for (const auto& request : body.requests)
+    if (auto known = metadata_.history.requests().find(request))
+      answer.known_requests.push_back(*known);
+  answer.charge = {budget, stored.bytes.size()};
+  answer.bytes = std::move(stored.bytes);
+  if (body.ballot == 0)
+    return status::ok;
+  transaction_.advance();
+  return metadata_.promises.add(transaction_.session(), at.key, next,
+                                body.round);
+}
+
+status replica_writer::release(const located_op& at,
+                               const replica_release& body,
+                               write_outcome& out) {
+  out.durable.id = at.op.id;
+  out.durable.kind = answer_kind::record;
+  auto result
+    = metadata_.promises.release(transaction_.session(), at.key, body.round);
+  if (result == status::ok)
+    transaction_.advance();
+  return result == status::not_found ? status::ok : result;
+}
+
+void replica_writer::remove_obsolete_promises() {
+  auto is_obsolete = [this](const std::string& key, uint64_t ballot) {
+    storage::record_position at;
+    storage::parse_record_key(key, at);
+    const auto* keyspace = context_.view->find_keyspace(at.keyspace);
+    // Every replica has every proposal below the watermark.
+    return keyspace == nullptr
+           || !keyspace->at(at.slot).is_home(context_.node->self)
+           || ballot / 1000 < metadata_.watermarks.of({at.group, at.slot});
+  };
+  metadata_.promises.sweep(transaction_, is_obsolete);
+}
+
+} // namespace covey

@@ -1,0 +1,60 @@
+// Background removal of expired values and old tombstones.
+
+#pragma once
+
+#include "covey/actors/storage/record_store.hpp"
+#include "covey/actors/storage/slot_watermarks.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace covey {
+
+/// Scans the slots that have work due, a little at each tick. Drops expired
+/// values, and purges dead records below the slot's watermark
+/// (docs/internals/design/purge.md).
+class sweeper {
+public:
+  sweeper(const shard_context& context, shard_transaction& transaction,
+          slot_watermarks& watermarks, record_store& records)
+    : context_(context), transaction_(transaction), watermarks_(watermarks),
+      records_(records) {}
+
+  void tick();
+  /// Ignores slots that have moved away since their watermarks were proven.
+  void raise_watermarks(const watermark_list& proven);
+  /// Called after the context's view has replaced `previous`.
+  void view_changed(const core::cluster_view& previous);
+
+private:
+  struct row_change;
+  struct tick_budget;
+  struct slot_cursor {
+    core::group_slot at;
+    std::string last_key;
+    /// When the records that were kept will be due.
+    slot_watermarks::due_times remaining;
+  };
+
+  /// Continues at the cursor, and clears it at the end of its slot.
+  void scan_slot(uint64_t now_ms, tick_budget& budget,
+                 std::vector<row_change>& changes);
+  /// Decides what to do with the record at the cursor.
+  void check_record(uint32_t keyspace_id, core::record& record, uint64_t now_ms,
+                    std::vector<row_change>& changes);
+  /// False if the transaction fails.
+  bool commit(const std::vector<row_change>& changes);
+  storage::status apply(const row_change& change);
+
+  const shard_context& context_;
+  shard_transaction& transaction_;
+  slot_watermarks& watermarks_;
+  record_store& records_;
+  std::optional<slot_cursor> cursor_;
+  /// Since when work has been due without a break; 0 when idle.
+  uint64_t busy_since_us_ = 0;
+};
+
+} // namespace covey
