@@ -1,0 +1,40 @@
+// Which writes a full or slow disk accepts.
+
+#define CAF_SUITE actors.write_gate
+
+#include "covey/actors/storage/write_gate.hpp"
+#include "covey/tests/actors/shard_parts_fixture.hpp"
+
+namespace write_gate_test {
+
+using namespace covey;
+
+CAF_TEST_FIXTURE_SCOPE(write_gate_tests, test::shard_parts_fixture)
+
+CAF_TEST(a full disk admits deletes but not values until it has space) {
+  engine.set_disk_full(true);
+  write_gate gate{context};
+  std::vector batch{make(replica_verb::write, "value", encoded("v")),
+                    make(replica_verb::write, "delete", encoded(""))};
+  gate.admit(batch, 0, ready);
+  CAF_CHECK_EQUAL(batch.at(0).op.key, "delete");
+  CAF_CHECK(take_ready().at(0).code == errc::disk_full);
+  CAF_CHECK(node->disk.full.load());
+  engine.set_disk_full(false);
+  gate.tick();
+  CAF_CHECK(!gate.disk_is_full() && !node->disk.full);
+}
+
+CAF_TEST(writes are rejected above the limit of unflushed bytes) {
+  write_gate gate{context};
+  std::vector batch{make(replica_verb::put, "k", "v")};
+  gate.admit(batch, context.config.max_unflushed_bytes, ready);
+  CAF_CHECK_EQUAL(batch.size(), 1u);
+  gate.admit(batch, context.config.max_unflushed_bytes + 1, ready);
+  CAF_CHECK(batch.empty());
+  CAF_CHECK(take_ready().at(0).code == errc::overloaded);
+}
+
+CAF_TEST_FIXTURE_SCOPE_END()
+
+} // namespace write_gate_test
