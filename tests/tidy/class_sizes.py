@@ -22,7 +22,7 @@ class Size(NamedTuple):
 # Lower a limit when its class shrinks.
 LIMITS = {
     "coordinator_state": Size(14, 2851, 115, 34),
-    "storage_shard_state": Size(12, 2548, 73, 49),
+    "shard_dispatcher": Size(1, 469, 15, 21),
     "gateway_state": Size(1, 474, 15, 16),
     "node_context": Size(0, 328, 17, 51),
 }
