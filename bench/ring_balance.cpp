@@ -73,11 +73,13 @@ void print_balance(size_t n) {
   std::printf("| %zu | %.0f | %.3f | %.3f |", n, mean, most / mean,
               least / mean);
   auto join = moved(here, make_ring(make_members(n + 1)));
-  std::printf(" %.3f %% (%.3f %%) |", 100 * join, 100.0 / (n + 1.0));
+  std::printf(" %.3f %% (%.3f %%) |", 100 * join,
+              100.0 / static_cast<double>(n + 1));
   if (n > replicas) {
     // The last member leaves, so that the others keep their indexes.
     auto leave = moved(here, make_ring(make_members(n - 1)));
-    std::printf(" %.3f %% (%.3f %%) |", 100 * leave, 100.0 / n);
+    std::printf(" %.3f %% (%.3f %%) |", 100 * leave,
+                100.0 / static_cast<double>(n));
   } else {
     std::printf(" - |");
   }

@@ -238,7 +238,7 @@ private:
 
 } // namespace
 
-int main(int argc, char** argv) {
+int main(int argc, char** argv) try {
   options o;
   CLI::App app{"Overload a cluster and count the responses."};
   app.option_defaults()->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
@@ -275,4 +275,7 @@ int main(int argc, char** argv) {
   std::string go;
   std::getline(std::cin, go);
   std::cout << s.run() << std::endl;
+} catch (const std::exception& failure) {
+  std::fprintf(stderr, "covey_storm: %s\n", failure.what());
+  return 1;
 }

@@ -189,7 +189,7 @@ void print_values(const settings& asked) {
 
 } // namespace
 
-int main(int argc, char** argv) {
+int main(int argc, char** argv) try {
   settings asked;
   CLI::App app{
     "Compare storage layouts on data much larger than memory. One thread runs "
@@ -218,9 +218,9 @@ int main(int argc, char** argv) {
   } catch (const std::invalid_argument& wrong) {
     std::fprintf(stderr, "covey_engine_settings: usage: %s\n", wrong.what());
     return 2;
-  } catch (const std::exception& failure) {
-    std::fprintf(stderr, "covey_engine_settings: %s\n", failure.what());
-    return 1;
   }
   return 0;
+} catch (const std::exception& failure) {
+  std::fprintf(stderr, "covey_engine_settings: %s\n", failure.what());
+  return 1;
 }

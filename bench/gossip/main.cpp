@@ -150,7 +150,7 @@ nlohmann::ordered_json to_json(const result& x) {
 
 } // namespace
 
-int main(int argc, char** argv) {
+int main(int argc, char** argv) try {
   CLI::App app{"Simulate gossip in large clusters using virtual time."};
   std::vector<size_t> members{10, 100, 1000};
   std::vector<double> losses{0, 1, 5, 10};
@@ -201,4 +201,7 @@ int main(int argc, char** argv) {
   if (json)
     std::printf("%s\n", rows.dump(2).c_str());
   return check && !sound ? 1 : 0;
+} catch (const std::exception& failure) {
+  std::fprintf(stderr, "covey_gossip_sim: %s\n", failure.what());
+  return 1;
 }

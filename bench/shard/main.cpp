@@ -185,7 +185,7 @@ void compete_without_trees(const settings& asked) {
 
 } // namespace
 
-int main(int argc, char** argv) {
+int main(int argc, char** argv) try {
   settings asked;
   CLI::App app{"Compare a storage shard's durable puts with a plain WiredTiger "
                "loop that uses the same transactions and flushes",
@@ -209,4 +209,7 @@ int main(int argc, char** argv) {
     return 1;
   }
   return 0;
+} catch (const std::exception& failure) {
+  std::fprintf(stderr, "covey_shard_ratio: %s\n", failure.what());
+  return 1;
 }
