@@ -68,7 +68,7 @@ public:
       return error;
     if (m->weight == x.weight)
       return "member " + m->name + " already has weight "
-             + std::to_string(x.weight) + "; nothing was changed";
+             + std::to_string(x.weight);
     next.changes.push_back({change_kind::weight, x.id, {}, x.weight, next.id});
     return {};
   }
@@ -90,9 +90,7 @@ public:
       m->host = where.host;
       m->port = where.port;
     }
-    return changed
-             ? std::string{}
-             : "the members already have these addresses; nothing was changed";
+    return changed ? std::string{} : "the members already have these addresses";
   }
 
   std::string operator()(const begin_votes_anew&) {

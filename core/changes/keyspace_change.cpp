@@ -142,7 +142,7 @@ std::string change(epoch& next, const alter_keyspace& x) {
       && same(before.default_write, k.default_write)
       && before.strict_puts == k.strict_puts
       && before.default_ttl_s == k.default_ttl_s)
-    return label + "these settings already apply; nothing was changed";
+    return label + "these settings already apply";
   return {};
 }
 

@@ -4,8 +4,7 @@ namespace covey::core {
 
 namespace {
 
-constexpr const char* somebody_else
-  = "another member runs the autoscaler; nothing was changed";
+constexpr const char* somebody_else = "another member runs the autoscaler";
 
 /// Why nobody can be done without who scales the cluster; empty: nothing is
 /// being done. Only the epoch remembers which machine is to be freed.
@@ -40,7 +39,7 @@ std::string change(epoch& next, const name_scaler& x) {
     return somebody_else;
   if (!x.who) {
     if (!x.before)
-      return "no autoscaler is active; nothing was changed";
+      return "no autoscaler is active";
     auto error = unfinished(next);
     if (error.empty())
       next.scales = {};
@@ -58,8 +57,8 @@ std::string change(epoch& next, const pause_scaling& x) {
     return "no autoscaler is active: set autoscale.program on at least one "
            "member";
   if (now.paused == x.paused)
-    return x.paused ? "autoscaling is already paused; nothing was changed"
-                    : "autoscaling is already running; nothing was changed";
+    return x.paused ? "autoscaling is already paused"
+                    : "autoscaling is already running";
   now.paused = x.paused;
   // Who leaves goes on, and its machine is freed. So is one that was asked for,
   // unless its node joins.
@@ -87,7 +86,7 @@ std::string change(epoch& next, const end_scaling& x) {
   if (now.who != x.by)
     return somebody_else;
   if (now.order.what == scaling::stay || now.order.since != x.since)
-    return "the scaling operation has already finished; nothing was changed";
+    return "the scaling operation has already finished";
   // Once it is given up the machine that was asked for is to be freed.
   auto frees = x.failed && now.order.what == scaling::add && !now.failed;
   now.failed = x.failed;

@@ -64,8 +64,8 @@ CAF_TEST(members may trade their addresses) {
   CAF_CHECK_EQUAL(y.members[0].host, n2.host);
   CAF_CHECK_EQUAL(y.members[1].host, n1.host);
   CAF_CHECK(contains(difference(x, y), "member n1 is at n2.example:7000"));
-  CAF_CHECK(contains(why(x, set_addresses{{{n1.id, n1.host, n1.port}}}),
-                     "nothing was changed"));
+  CAF_CHECK(
+    contains(why(x, set_addresses{{{n1.id, n1.host, n1.port}}}), "already"));
   CAF_CHECK(contains(why(x, set_addresses{{{{7, 7}, "a", 1}}}), "no member"));
 }
 
