@@ -21,10 +21,10 @@ class Size(NamedTuple):
 
 # Lower a limit when its class shrinks.
 LIMITS = {
-    "coordinator_state": Size(14, 2851, 115, 34),
+    "coordinator_state": Size(1, 600, 18, 13),
     "shard_dispatcher": Size(1, 469, 15, 21),
     "gateway_state": Size(1, 474, 15, 16),
-    "node_context": Size(0, 328, 17, 51),
+    "node_context": Size(0, 160, 11, 11),
 }
 
 COMMENT_OR_LITERAL = re.compile(r"""//[^\n]*|/\*.*?\*/|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])'""", re.S)
