@@ -159,14 +159,21 @@ if(NOT COVEY_FUZZ)
 endif()
 
 if(NOT COVEY_FUZZ AND NOT COVEY_CLIENT_ONLY)
+  file(GLOB sources CONFIGURE_DEPENDS actors/frontend/*.cpp)
+  covey_library(frontend ${sources} LINKS covey_messages)
+
+  file(GLOB sources CONFIGURE_DEPENDS actors/redis/*.cpp)
+  covey_library(redis ${sources} LINKS covey_frontend covey_network ${LUA})
+  target_include_directories(covey_redis SYSTEM PRIVATE ${LUA_INCLUDE_DIR})
+
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS actors/*.cpp)
-  covey_library(actors ${sources} LINKS covey_messages covey_storage spdlog::spdlog ${ZSTD})
+  list(FILTER sources EXCLUDE REGEX "/actors/(frontend|redis)/[^/]*$")
+  covey_library(actors ${sources} LINKS covey_frontend covey_storage spdlog::spdlog ${ZSTD})
   target_include_directories(covey_actors SYSTEM PRIVATE ${ZSTD_INCLUDE_DIR})
 
   file(GLOB sources CONFIGURE_DEPENDS runtime/*.cpp runtime/http/*.cpp runtime/redis/*.cpp)
   list(REMOVE_ITEM sources ${PROJECT_SOURCE_DIR}/runtime/main.cpp)
-  covey_library(runtime ${sources} LINKS covey_actors covey_network spdlog::spdlog ${LUA})
-  target_include_directories(covey_runtime SYSTEM PRIVATE ${LUA_INCLUDE_DIR})
+  covey_library(runtime ${sources} LINKS covey_actors covey_redis covey_network spdlog::spdlog)
   target_include_directories(covey_runtime SYSTEM PRIVATE ${BOOST_INCLUDE_DIR})
   # Beast's headers are as much work as the rest of a batch.
   set_source_files_properties(runtime/http/http_server.cpp

@@ -52,6 +52,11 @@ endforeach()
 file(APPEND ${forwarding}/client/client.hpp "#include <covey/core/ring/epoch.hpp>\n")
 file(APPEND ${forwarding}/client/report.hpp "#include <covey/messages/errors.hpp>\n")
 install(DIRECTORY ${forwarding}/ DESTINATION ${released})
+# Earlier releases installed core/redis as core/commands.
+foreach(name arguments collection collection_command combination command_list glob
+    replace_command reply resp_parser script_cache value_command)
+  install(FILES ${forwarding}/core/${name}.hpp DESTINATION ${headers}/core/commands)
+endforeach()
 if(TARGET covey_command)
   target_link_libraries(covey_client INTERFACE $<INSTALL_INTERFACE:covey::command>)
 endif()

@@ -1,5 +1,6 @@
 #include "covey/runtime/node.hpp"
 
+#include "covey/actors/redis/scripts.hpp"
 #include "covey/actors/scaling/program_runner.hpp"
 #include "covey/messages/network/dialer.hpp"
 #include "covey/messages/network/knocker.hpp"
@@ -13,7 +14,6 @@
 #include "covey/runtime/node_clocks.hpp"
 #include "covey/runtime/process_time.hpp"
 #include "covey/runtime/redis/redis_port.hpp"
-#include "covey/runtime/redis/scripts.hpp"
 #include "covey/runtime/store_check.hpp"
 #include "covey/runtime/stored_epoch.hpp"
 #include "covey/runtime/wiring.hpp"
@@ -236,7 +236,7 @@ void node::impl::start_actors(node_events events) {
       = sys->spawn(program_runner, program_config{config.autoscale.program,
                                                   config.autoscale.limit});
   options.scaling.program = scaling_program;
-  options.coordinator.execute = execute_with_scripts;
+  options.coordinator.execute = redis::execute_with_scripts;
   auto tree = wire_node(*sys, context, options);
   auto note = [this](child_spec& spec) {
     spec.start = [this, name = spec.name,

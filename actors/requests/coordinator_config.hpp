@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/actors/node/planted_bug.hpp"
-#include "covey/core/commands/value_command.hpp"
+#include "covey/core/redis/value_command.hpp"
 
 #include <cstddef>
 #include <cstdint>

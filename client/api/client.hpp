@@ -274,7 +274,7 @@ public:
   core::request_id new_request_id();
 
 private:
-  /// A command of core/commands, whose second argument is the key.
+  /// A command of core/redis, whose second argument is the key.
   void run(std::vector<std::string> command, std::string key,
            const request_options& options, callback done);
 

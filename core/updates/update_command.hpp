@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/core/commands/value_command.hpp"
+#include "covey/core/redis/value_command.hpp"
 #include "covey/core/ring/level.hpp"
 #include "covey/core/versions/request_id.hpp"
 

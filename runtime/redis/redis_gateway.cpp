@@ -114,22 +114,22 @@ void redis_gateway_state::welcome(handle x) {
   self_->configure_read(x, caf::io::receive_policy::at_most(most_read));
   if (connections_.size() + leaving_.size() >= config_->max_clients) {
     std::string text;
-    write_reply(core::reply::error("ERR max number of clients reached"), 2,
-                text);
+    redis::write_reply(core::reply::error("ERR max number of clients reached"),
+                       2, text);
     auto& out = self_->wr_buf(x);
     out.insert(out.end(), text.begin(), text.end());
     self_->flush(x);
     self_->close(x);
     return;
   }
-  redis_client client;
+  redis::redis_client client;
   client.id = ++last_client_;
   client.address
     = self_->remote_addr(x) + ":" + std::to_string(self_->remote_port(x));
   client.is_known = config_->users.empty();
   auto& c = connections_[x];
   c.heard_ms = now_ms();
-  c.session = std::make_shared<redis_session>(
+  c.session = std::make_shared<redis::redis_session>(
     *this, std::move(client), config_->limits, [this, x] {
       if (auto i = connections_.find(x);
           i != connections_.end() && !i->second.dirty) {
@@ -192,7 +192,7 @@ void redis_gateway_state::send_requests() {
 }
 
 void redis_gateway_state::finish_leaving() {
-  auto done = [](const std::shared_ptr<redis_session>& x) {
+  auto done = [](const std::shared_ptr<redis::redis_session>& x) {
     while (x->has_output())
       x->sent(x->output().size());
     return x->is_idle();
@@ -296,7 +296,7 @@ void redis_gateway_state::ask(std::vector<client_op> ops, answers_to done) {
 }
 
 void redis_gateway_state::empty_keyspace(const std::string& keyspace,
-                                         reply_to done) {
+                                         redis::reply_to done) {
   auto gateway = config_->gateway();
   if (!gateway) {
     done(core::reply::error("CLUSTERDOWN the node starts"));

@@ -2,12 +2,12 @@
 
 #pragma once
 
+#include "covey/actors/frontend/request_board.hpp"
 #include "covey/actors/node/node_context.hpp"
+#include "covey/actors/redis/redis_session.hpp"
 #include "covey/messages/handles.hpp"
 #include "covey/messages/network/tls_context.hpp"
-#include "covey/runtime/redis/redis_session.hpp"
 #include "covey/runtime/redis/redis_users.hpp"
-#include "covey/runtime/redis/request_board.hpp"
 
 #include <caf/io/broker.hpp>
 #include <caf/stateful_actor.hpp>
@@ -44,7 +44,7 @@ struct redis_gateway_config {
 
 /// A broker of CAF's: its connections are handled by the thread that runs the
 /// data path, so that a request changes threads nowhere.
-class redis_gateway_state : public redis_host {
+class redis_gateway_state : public redis::redis_host {
 public:
   using pointer = caf::stateful_actor<redis_gateway_state, caf::io::broker>*;
 
@@ -55,7 +55,7 @@ public:
   caf::behavior start(const std::shared_ptr<redis_gateway_config>& config);
 
   void ask(std::vector<client_op> ops, answers_to done) override;
-  void empty_keyspace(const std::string& name, reply_to done) override;
+  void empty_keyspace(const std::string& name, redis::reply_to done) override;
   const core::cluster_view& view() const override {
     return *view_;
   }
@@ -105,7 +105,7 @@ public:
 private:
   using handle = caf::io::connection_handle;
   struct connection {
-    std::shared_ptr<redis_session> session;
+    std::shared_ptr<redis::redis_session> session;
     uint64_t heard_ms = 0;
     bool dirty = false;
     /// Not read, for its session is full.
@@ -139,7 +139,7 @@ private:
   view_ptr view_;
   std::unordered_map<handle, connection> connections_;
   std::vector<handle> dirty_;
-  std::vector<std::shared_ptr<redis_session>> leaving_;
+  std::vector<std::shared_ptr<redis::redis_session>> leaving_;
   request_board board_;
   /// The gateway that has the requests in flight.
   caf::actor_id gateway_id_ = 0;

@@ -2,10 +2,10 @@
 
 #define CAF_SUITE core.client_limits
 
-#include "covey/core/commands/script_cache.hpp"
 #include "covey/core/flow/client_memory.hpp"
 #include "covey/core/flow/request_queue.hpp"
 #include "covey/core/flow/time_slicer.hpp"
+#include "covey/core/redis/script_cache.hpp"
 
 #include <caf/test/unit_test.hpp>
 

@@ -2,8 +2,8 @@
 
 #define CAF_SUITE core.resp_parser
 
-#include "covey/core/commands/glob.hpp"
-#include "covey/core/commands/resp_parser.hpp"
+#include "covey/core/redis/glob.hpp"
+#include "covey/core/redis/resp_parser.hpp"
 
 #include <caf/test/unit_test.hpp>
 

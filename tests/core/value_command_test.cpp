@@ -2,7 +2,7 @@
 
 #define CAF_SUITE core.value_command
 
-#include "covey/core/commands/value_command.hpp"
+#include "covey/core/redis/value_command.hpp"
 
 #include <caf/test/unit_test.hpp>
 

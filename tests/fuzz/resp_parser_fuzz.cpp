@@ -1,8 +1,8 @@
 // Arbitrary bytes are cut into the same commands however they arrive.
 
 #include "covey/core/base/check.hpp"
-#include "covey/core/commands/glob.hpp"
-#include "covey/core/commands/resp_parser.hpp"
+#include "covey/core/redis/glob.hpp"
+#include "covey/core/redis/resp_parser.hpp"
 
 #include <string>
 #include <vector>

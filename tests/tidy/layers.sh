@@ -22,8 +22,8 @@ allow core/membership 'core/(base|ring|membership)/'                "$no_caf"
 allow core/repair     'core/(base|versions|ring|repair)/'           "$no_caf"
 allow core/changes    'core/(base|flow|ring|membership|changes)/'   "$no_caf"
 allow core/scaling    'core/(base|ring|changes|scaling)/'          "$no_caf"
-allow core/commands   'core/(base|commands)/'                       "$no_caf"
-allow core/updates    'core/(base|versions|ring|requests|repair|commands|updates)/' "$no_caf"
+allow core/redis      'core/(base|redis)/'                          "$no_caf"
+allow core/updates    'core/(base|versions|ring|requests|repair|redis|updates)/' "$no_caf"
 
 allow messages '(messages|core)/'         'wiredtiger|spdlog'
 allow storage  '(storage|core)/'          'caf/|google/|spdlog'
@@ -36,6 +36,11 @@ for column in node admin requests storage cluster repair scaling; do
   allow actors/$column "(actors/(node|$column)/|messages/[^/]*\"|core/$engine)" \
     'caf/io/|openssl|wiredtiger|fstream|iostream|thread|mutex'
 done
+
+# Protocol front ends share actors/frontend and never include each other.
+no_io='caf/io/|openssl|wiredtiger|fstream|iostream|thread'
+allow actors/frontend 'actors/frontend/|messages/[^/]*"|core/(base|flow)/' "$no_io"
+allow actors/redis    'actors/(frontend|redis)/|messages/([^/]*"|network/digest)|core/' "$no_io|caf/|mutex"
 
 allow runtime  '(runtime|actors|messages|storage|core)/' 'wiredtiger|openssl'
 

@@ -1,7 +1,7 @@
 #include "covey/tests/simulation/checks/key_history.hpp"
 
 #include "covey/core/base/check.hpp"
-#include "covey/core/commands/value_command.hpp"
+#include "covey/core/redis/value_command.hpp"
 
 #include <algorithm>
 #include <set>

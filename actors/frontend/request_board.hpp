@@ -1,0 +1,59 @@
+// Requests of a protocol front end to the gateway, and the commands waiting for
+// them.
+
+#pragma once
+
+#include "covey/core/flow/request_queue.hpp"
+#include "covey/messages/client_operations.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <unordered_map>
+#include <vector>
+
+namespace covey {
+
+using answers_to = std::function<void(std::vector<client_answer>&)>;
+
+/// Turns overload into back-pressure: requests wait until the node has room,
+/// and those it refuses without executing them are retried.
+class request_board {
+public:
+  void add(std::vector<client_op> ops, answers_to done, uint64_t now_ms);
+  /// The requests to send now. Fails those that have waited too long.
+  std::vector<client_op> take_ops(const core::request_queue::window& room,
+                                  uint64_t now_ms);
+  void answer(client_answer a, uint64_t now_ms);
+  /// Reports the outcome of requests sent before that time as unknown.
+  void expire(uint64_t sent_before_ms);
+  /// If so, `take_ops` must be called again soon, even without a response.
+  bool has_retries() const {
+    return queue_.has_retries();
+  }
+
+private:
+  struct waiting {
+    std::vector<client_answer> answers;
+    size_t missing = 0;
+    answers_to done;
+    /// Nothing is sent after this.
+    uint64_t deadline_ms = 0;
+  };
+  struct row {
+    std::shared_ptr<waiting> group;
+    uint32_t place = 0;
+    client_op op;
+    /// Set while it is in flight.
+    std::optional<uint64_t> sent_ms;
+  };
+
+  void complete(client_answer a);
+
+  std::unordered_map<uint64_t, row> rows_;
+  core::request_queue queue_;
+  uint64_t last_ = 0;
+};
+
+} // namespace covey

@@ -1,0 +1,248 @@
+// Commands on a whole keyspace: SCAN, KEYS, DBSIZE, FLUSHDB.
+
+#include "covey/actors/redis/redis_host.hpp"
+#include "covey/core/redis/arguments.hpp"
+#include "covey/core/redis/glob.hpp"
+
+#include <algorithm>
+#include <memory>
+
+namespace covey::redis {
+
+namespace {
+
+using core::reply;
+
+constexpr uint32_t page_bytes = 64 << 10;
+constexpr size_t scanned_pages = 16;
+/// Of one answer: more are to be asked for by SCAN.
+constexpr size_t most_keys = 1'000'000;
+
+/// Goes through slots, page by page.
+struct walk {
+  walk(redis_host& node, client_op first, std::string keys_like)
+    : host(node), next(std::move(first)), pattern(std::move(keys_like)),
+      kept(node.memory().charge()) {}
+
+  redis_host& host;
+  client_op next;
+  std::string pattern;
+  /// Only values of this kind; empty: all.
+  std::string kind;
+  /// Stops after a slot once there are so many.
+  size_t wanted = SIZE_MAX;
+  size_t count = 0;
+  /// Also after so many answers: few keys may match.
+  size_t pages = SIZE_MAX;
+  std::shared_ptr<bool> is_wanted;
+  bool counts_only = false;
+  std::vector<reply> keys;
+  /// The memory of `keys`.
+  core::answer_charge kept;
+  size_t key_bytes = 0;
+  /// Gets the error, if there is one.
+  std::function<void(walk&, const reply*)> done;
+
+  void fail(const reply& error) {
+    done(*this, &error);
+  }
+};
+
+void go_on(const std::shared_ptr<walk>& x) {
+  if (!*x->is_wanted)
+    return;
+  x->host.ask({x->next}, [x](auto& answers) {
+    const auto& a = answers.front();
+    if (a.code != errc::none) {
+      x->fail(error_of(a));
+      return;
+    }
+    core::bounded_glob glob;
+    for (const auto& entry : a.entries) {
+      if (entry.values.empty() || !glob.matches(x->pattern, entry.key)
+          || (!x->kind.empty()
+              && x->kind != to_string(core::kind_of(entry.values.front()))))
+        continue;
+      ++x->count;
+      if (x->counts_only)
+        continue;
+      x->keys.push_back(reply::bulk(entry.key));
+      x->key_bytes += entry.key.size();
+    }
+    x->kept.resize(x->key_bytes + x->keys.size() * sizeof(reply));
+    const auto* error
+      = glob.exhausted() ? core::bounded_glob::too_complex
+        : x->key_bytes > x->host.most_answer_bytes()
+          ? "ERR the reply is too large: use SCAN with a small COUNT"
+        : x->host.memory().must_release(x->kept.bytes()) ? client_memory_full
+                                                         : nullptr;
+    if (error != nullptr) {
+      x->fail(reply::error(error));
+      return;
+    }
+    x->pages -= x->pages > 0 ? 1 : 0;
+    x->next.as<client_scan>().slot = static_cast<uint16_t>(a.next_slot);
+    x->next.key = a.next_after_key;
+    auto ends = a.next_slot >= core::slot_count;
+    // Within a slot there is no number that says where to go on.
+    auto enough = x->count >= x->wanted || x->pages == 0;
+    if (ends || (enough && x->next.key.empty()) || x->keys.size() > most_keys) {
+      x->next.as<client_scan>().slot
+        = ends ? 0 : x->next.as<client_scan>().slot;
+      x->done(*x, nullptr);
+      return;
+    }
+    go_on(x);
+  });
+}
+
+std::shared_ptr<walk> walk_through(const redis_call& call,
+                                   std::string pattern) {
+  auto op = operation(call, client_verb::scan, {});
+  op.as<client_scan>().prefix = std::string{core::fixed_prefix(pattern)};
+  op.as<client_scan>().max_bytes = page_bytes;
+  auto result
+    = std::make_shared<walk>(call.host, std::move(op), std::move(pattern));
+  result->is_wanted = call.client.is_there;
+  return result;
+}
+
+void scan(redis_call& call) {
+  const auto& xs = call.arguments;
+  auto cursor = core::to_integer(xs[1]);
+  if (!cursor) {
+    call.done(reply::error("ERR invalid cursor"));
+    return;
+  }
+  std::string pattern = "*";
+  int64_t wanted = 10;
+  std::string kind;
+  for (size_t i = 2; i < xs.size(); i += 2) {
+    auto option = core::lower(xs[i]);
+    auto known = option == "match" || option == "count" || option == "type";
+    if (!known || i + 1 == xs.size()) {
+      call.done(reply::error(core::syntax_error));
+      return;
+    }
+    if (option == "match")
+      pattern = xs[i + 1];
+    else if (option == "type")
+      kind = core::lower(xs[i + 1]);
+    else if (auto n = core::to_integer(xs[i + 1]); n && *n > 0) {
+      wanted = *n;
+    } else {
+      call.done(reply::error(n ? core::syntax_error : core::not_an_integer));
+      return;
+    }
+  }
+  if (*cursor < 0 || *cursor >= core::slot_count) {
+    call.done(reply::array({reply::bulk("0"), reply::array()}));
+    return;
+  }
+  auto x = walk_through(call, std::move(pattern));
+  x->next.as<client_scan>().slot = static_cast<uint16_t>(*cursor);
+  x->kind = std::move(kind);
+  x->wanted = static_cast<size_t>(wanted);
+  x->pages = scanned_pages;
+  x->done = [done = std::move(call.done)](walk& w, const reply* error) {
+    done(error != nullptr
+           ? *error
+           : reply::array(
+             {reply::bulk(std::to_string(w.next.as<client_scan>().slot)),
+              reply::array(std::move(w.keys))}));
+  };
+  go_on(x);
+}
+
+void keys(redis_call& call) {
+  auto x = walk_through(call, call.arguments[1]);
+  x->done = [done = std::move(call.done)](walk& w, const reply* error) {
+    if (error != nullptr)
+      done(*error);
+    else if (w.keys.size() > most_keys)
+      done(reply::error("ERR too many keys for one answer: use SCAN"));
+    else
+      done(reply::array(std::move(w.keys)));
+  };
+  go_on(x);
+}
+
+void dbsize(redis_call& call) {
+  auto x = walk_through(call, "*");
+  x->counts_only = true;
+  x->done = [done = std::move(call.done)](const walk& w, const reply* error) {
+    done(error != nullptr ? *error
+                          : reply::integer(static_cast<int64_t>(w.count)));
+  };
+  go_on(x);
+}
+
+/// One of the first keys after a slot that is drawn.
+void randomkey(redis_call& call) {
+  auto x = walk_through(call, "*");
+  x->next.as<client_scan>().slot
+    = static_cast<uint16_t>(call.host.random() % core::slot_count);
+  x->wanted = 1;
+  auto draw = call.host.random();
+  auto wraps = std::make_shared<bool>(x->next.as<client_scan>().slot != 0);
+  std::weak_ptr<walk> weak = x;
+  x->done = [=, done = std::move(call.done)](walk& w, const reply* error) {
+    if (error != nullptr) {
+      done(*error);
+    } else if (!w.keys.empty()) {
+      done(w.keys[draw % w.keys.size()]);
+    } else if (std::exchange(*wraps, false)) {
+      w.next.as<client_scan>().slot = 0;
+      go_on(weak.lock());
+    } else {
+      done(reply{});
+    }
+  };
+  go_on(x);
+}
+
+/// FLUSHDB [ASYNC | SYNC], and nothing else: a typing error must not cost data.
+bool is_flush(redis_call& call) {
+  const auto& xs = call.arguments;
+  auto how = xs.size() == 2 ? core::lower(xs[1]) : "";
+  auto fits = xs.size() == 1 || how == "async" || how == "sync";
+  if (!fits)
+    call.done(reply::error(core::syntax_error));
+  return fits;
+}
+
+void flushdb(redis_call& call) {
+  if (!is_flush(call))
+    return;
+  call.host.empty_keyspace(call.host.databases()[call.client.database],
+                           std::move(call.done));
+}
+
+void flushall(redis_call& call) {
+  if (!is_flush(call))
+    return;
+  auto left = std::make_shared<size_t>(call.host.databases().size());
+  auto result = std::make_shared<reply>(reply::ok());
+  for (const auto& name : call.host.databases())
+    call.host.empty_keyspace(name, [=, done = call.done](const reply& x) {
+      if (x.is_error())
+        *result = x;
+      if (--*left == 0)
+        done(*result);
+    });
+}
+
+} // namespace
+
+void add_keyspace_commands(redis_command_table& out) {
+  for (const redis_command& x :
+       {redis_command{"scan", -2, false, 0, 0, 0, scan, true},
+        {"keys", 2, false, 0, 0, 0, keys, true},
+        {"dbsize", 1, false, 0, 0, 0, dbsize, true},
+        {"randomkey", 1, false, 0, 0, 0, randomkey, true},
+        {"flushdb", -1, true, 0, 0, 0, flushdb, true},
+        {"flushall", -1, true, 0, 0, 0, flushall, true}})
+    out.emplace(x.name, x);
+}
+
+} // namespace covey::redis

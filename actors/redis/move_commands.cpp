@@ -1,0 +1,237 @@
+// COPY, MOVE and RENAME.
+
+#include "covey/actors/redis/redis_host.hpp"
+#include "covey/core/redis/arguments.hpp"
+
+#include <memory>
+
+namespace covey::redis {
+
+namespace {
+
+using core::reply;
+
+/// Writes what `from` has to `to`, in the database of the client, if that fits
+/// the `condition`.
+void copy_to(redis_call call, const core::value_state& from,
+             const std::string& to, const std::vector<std::string>& condition) {
+  auto& set = call.arguments;
+  set = {"set", to, *from.value};
+  if (from.expires_at_ms != 0)
+    set.insert(set.end(), {"pxat", std::to_string(from.expires_at_ms)});
+  set.insert(set.end(), condition.begin(), condition.end());
+  update(std::move(call), to);
+}
+
+/// COPY, RENAME and MOVE: others may write to the first key meanwhile, and lose
+/// nothing by that. Whoever is stopped in between leaves both. Of two that
+/// rename one key at the same time neither may take back what the other has
+/// written: both succeed.
+class key_move : public std::enable_shared_from_this<key_move> {
+public:
+  /// Answers `done_well` if all went well; `arguments`: the command, and both
+  /// keys.
+  key_move(redis_call call, size_t to_database, bool removes, bool only_absent,
+           reply done_well)
+    : client_(call.client),
+      there_(call.client), call_{call.host, client_, std::move(call.arguments),
+                                 std::move(call.done)},
+      removes_(removes), only_absent_(only_absent),
+      done_well_(std::move(done_well)) {
+    there_.database = to_database;
+  }
+
+  void begin() {
+    auto get = operation(call_, client_verb::get, from());
+    call_.host.ask({std::move(get)},
+                   [self = shared_from_this()](auto& answers) {
+                     self->found(answers.front());
+                   });
+  }
+
+private:
+  const std::string& from() const {
+    return call_.arguments[1];
+  }
+  const std::string& to() const {
+    return call_.arguments[2];
+  }
+
+  void found(client_answer& a) {
+    if (a.code != errc::none) {
+      fail(error_of(a));
+    } else if (a.values.empty()) {
+      // Somebody has deleted it since it was copied, or renamed it.
+      call_.done(copied_ ? done_well_
+                 : removes_ && client_.database == there_.database
+                   ? reply::error("ERR no such key")
+                   : reply::integer(0));
+    } else if (from() == to() && client_.database == there_.database) {
+      call_.done(only_absent_ ? reply::integer(0) : done_well_);
+    } else {
+      version_ = a.version;
+      copy(state_of(a));
+    }
+  }
+
+  void fail(const reply& error) const {
+    call_.done(copied_ ? partly_applied(error) : error);
+  }
+
+  void copy(core::value_state source) {
+    // Another client has written the same value again, for example by renaming
+    // it back. That write is ordered after this command.
+    if (copied_ && source.value == source_.value
+        && source.expires_at_ms == source_.expires_at_ms) {
+      call_.done(done_well_);
+      return;
+    }
+    std::vector<std::string> condition;
+    if (only_absent_ && copied_)
+      condition = {"ifeq", *source_.value};
+    else if (only_absent_)
+      condition = {"nx"};
+    source_ = std::move(source);
+    copy_to({call_.host,
+             there_,
+             {},
+             [self = shared_from_this()](const reply& x) {
+               self->copied(x);
+             }},
+            source_, to(), condition);
+  }
+
+  void copied(const reply& x) {
+    if (x.what != reply::kind::status) {
+      if (x.is_error())
+        fail(x);
+      else
+        call_.done(reply::integer(0));
+      return;
+    }
+    copied_ = true;
+    if (removes_)
+      remove();
+    else
+      call_.done(done_well_);
+  }
+
+  void removed(const reply& x) {
+    if (x.is_error())
+      fail(x);
+    else if (x.what == reply::kind::array)
+      call_.done(done_well_);
+    else if (++attempts_ < most_attempts)
+      begin();
+    else
+      fail(reply::error("other clients keep changing the source key"));
+  }
+
+  /// Deletes the source unless it was written since it was read.
+  void remove() {
+    update_atomically(call_.host, operation(call_, client_verb::put, from()),
+                      {{"del", from()}}, version_,
+                      [self = shared_from_this()](const reply& x) {
+                        self->removed(x);
+                      });
+  }
+
+  static constexpr int most_attempts = 32;
+
+  /// The client may have gone on, or away.
+  redis_client client_;
+  /// The same, in the database of the other key.
+  redis_client there_;
+  redis_call call_;
+  bool removes_;
+  bool only_absent_;
+  reply done_well_;
+  core::value_state source_;
+  uint64_t version_ = 0;
+  bool copied_ = false;
+  int attempts_ = 0;
+};
+
+void move_value(redis_call& call, bool removes, bool only_absent,
+                reply done_well) {
+  auto here = call.client.database;
+  std::make_shared<key_move>(std::move(call), here, removes, only_absent,
+                             std::move(done_well))
+    ->begin();
+}
+
+/// Nothing, and an answer, if there is no such database.
+std::optional<size_t> database_of(redis_call& call, const std::string& text) {
+  auto index = core::to_integer(text);
+  auto is_there
+    = index && *index >= 0
+      && *index < static_cast<int64_t>(call.host.databases().size());
+  if (is_there)
+    return static_cast<size_t>(*index);
+  call.done(reply::error(index ? "ERR DB index is out of range"
+                               : core::not_an_integer));
+  return std::nullopt;
+}
+
+/// MOVE key database
+void move(redis_call& call) {
+  auto to = database_of(call, call.arguments[2]);
+  if (!to)
+    return;
+  if (*to == call.client.database) {
+    call.done(reply::error("ERR source and destination objects are the same"));
+    return;
+  }
+  call.arguments[2] = call.arguments[1];
+  std::make_shared<key_move>(std::move(call), *to, true, true,
+                             reply::integer(1))
+    ->begin();
+}
+
+void rename(redis_call& call) {
+  move_value(call, true, false, reply::ok());
+}
+
+void renamenx(redis_call& call) {
+  move_value(call, true, true, reply::integer(1));
+}
+
+void copy(redis_call& call) {
+  const auto& xs = call.arguments;
+  auto replaces = false;
+  auto to = call.client.database;
+  for (size_t i = 3; i < xs.size(); ++i) {
+    auto option = core::lower(xs[i]);
+    if (option == "replace") {
+      replaces = true;
+    } else if (option == "db" && i + 1 < xs.size()) {
+      auto database = database_of(call, xs[++i]);
+      if (!database)
+        return;
+      to = *database;
+    } else {
+      call.done(reply::error(core::syntax_error));
+      return;
+    }
+  }
+  if (xs[1] == xs[2] && to == call.client.database) {
+    call.done(reply::error("ERR source and destination objects are the same"));
+    return;
+  }
+  std::make_shared<key_move>(std::move(call), to, false, !replaces,
+                             reply::integer(1))
+    ->begin();
+}
+
+} // namespace
+
+void add_move_commands(redis_command_table& out) {
+  for (const redis_command& x :
+       {redis_command{"rename", 3, true, 1, 2, 1, rename},
+        {"renamenx", 3, true, 1, 2, 1, renamenx},
+        {"copy", -3, true, 1, 2, 1, copy},
+        {"move", 3, true, 1, 1, 1, move}})
+    out.emplace(x.name, x);
+}
+
+} // namespace covey::redis

@@ -1,0 +1,161 @@
+// One client of the Redis port: its commands, in order, and their answers.
+
+#pragma once
+
+#include "covey/actors/redis/redis_host.hpp"
+#include "covey/actors/redis/redis_transaction.hpp"
+#include "covey/actors/redis/update_pipeline.hpp"
+#include "covey/core/flow/byte_queue.hpp"
+#include "covey/core/redis/resp_parser.hpp"
+
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <vector>
+
+namespace covey::redis {
+
+/// Bytes of an answer: "$3\r\nabc\r\n".
+void write_reply(const core::reply& x, int protocol, std::string& out);
+
+/// Commands that come without waiting for answers run side by side as long as
+/// nobody could tell: not if one changes a key that another one names.
+class redis_session : public std::enable_shared_from_this<redis_session> {
+public:
+  /// `on_output` is called when there is something to send, or room for input.
+  redis_session(redis_host& host, redis_client client,
+                const core::resp_parser::limits& limits,
+                std::function<void()> on_output)
+    : host_(host), client_(std::move(client)), limits_(limits),
+      parser_(client_.is_known ? limits : stranger()),
+      on_output_(std::move(on_output)), charge_(host.memory().charge()) {}
+
+  ~redis_session() {
+    *client_.is_there = false;
+  }
+  redis_session(const redis_session&) = delete;
+  redis_session& operator=(const redis_session&) = delete;
+
+  /// Takes what has come.
+  void feed(std::string_view bytes);
+  /// Unsent replies; valid until the next call.
+  std::string_view output() const {
+    return output_.view();
+  }
+  /// The first `n` bytes of the output have been sent.
+  void sent(size_t n);
+  bool has_output() const {
+    return output_.size() > 0;
+  }
+  /// What this client holds of the node's budget.
+  uint64_t memory_bytes() const {
+    return charge_.bytes();
+  }
+  /// Drops the buffers, and the commands that have not started.
+  void abandon();
+  /// To be closed: all that it has said was taken.
+  bool ends() const {
+    return ends_ && slots_.empty() && !has_output();
+  }
+  /// Too much is unanswered: nothing more is to be read.
+  bool is_full() const {
+    return (held_ || pumping_)
+           && in_.size() > host_.memory().input_limit(output_.size());
+  }
+  /// All that has come is answered, or is no whole command.
+  bool is_idle() const {
+    return slots_.empty() && (!held_ || ends_) && !pumping_ && !has_output();
+  }
+
+private:
+  using arguments = std::vector<std::string>;
+
+  static constexpr size_t most_in_flight = 256;
+  /// A replica may run these back to back, each up to its time limit.
+  static constexpr size_t max_scripts_in_flight = 16;
+  /// Arguments of the commands in flight, and replies waiting behind them.
+  static constexpr size_t max_slot_bytes = 16 << 20;
+  static constexpr size_t most_queued_bytes = 64 << 20;
+
+  /// What somebody may send who has not said who it is.
+  static core::resp_parser::limits stranger() {
+    return {10, 16 << 10, 64 << 10, 0};
+  }
+
+  struct slot {
+    std::string bytes;
+    bool ready = false;
+    /// Hashes of the keys that the command names.
+    std::vector<uint64_t> keys;
+    bool writes = false;
+    bool is_script = false;
+    size_t argument_bytes = 0;
+  };
+  /// How many commands under way name a key, and how many of them change it.
+  struct hold {
+    uint32_t all = 0;
+    uint32_t writes = 0;
+    /// They all run through `updates_`, which keeps them in order.
+    bool pipelined = false;
+  };
+
+  /// Starts as many commands as possible, now or in a later time slice.
+  void pump();
+  void start_commands();
+  void update_charge();
+  bool next_command();
+  /// Answers a command that cannot be read.
+  void refuse(std::string why);
+  /// How many commands may be under way: few until answers have come.
+  size_t room() const;
+  bool may_start(const arguments& xs) const;
+  void start(arguments xs);
+  void run(arguments xs, reply_to done);
+  void queue(arguments xs, const reply_to& done);
+  std::vector<arguments> take_queued();
+  void execute_queued(const reply_to& done);
+  /// Keeps this session while it is used.
+  std::shared_ptr<redis_client> lasting_client() {
+    return {shared_from_this(), &client_};
+  }
+  void finish(uint64_t slot, const core::reply& x);
+
+  redis_host& host_;
+  redis_client client_;
+  core::resp_parser::limits limits_;
+  core::resp_parser parser_;
+  std::function<void()> on_output_;
+  core::answer_charge charge_;
+  core::byte_queue in_;
+  core::byte_queue output_;
+  /// Of the command that is being parsed, or is in `held_`.
+  size_t parsed_bytes_ = 0;
+  /// Held by `slots_`.
+  size_t slot_bytes_ = 0;
+  size_t scripts_in_flight_ = 0;
+  /// Bytes of answers: the largest, and less with each that is smaller.
+  size_t usual_answer_ = 1 << 20;
+  /// Read, and not begun yet.
+  std::optional<arguments> held_;
+  std::deque<slot> slots_;
+  uint64_t first_slot_ = 0;
+  std::unordered_map<uint64_t, hold> holds_;
+  /// The slot of a command that runs alone.
+  std::optional<uint64_t> alone_;
+  /// `start_commands` is running, or waiting for a time slice.
+  bool pumping_ = false;
+  bool ends_ = false;
+  /// Between MULTI and EXEC.
+  bool gathers_ = false;
+  bool aborted_ = false;
+  std::vector<arguments> queued_;
+  watched_keys watched_;
+  std::shared_ptr<update_pipeline> updates_
+    = std::make_shared<update_pipeline>();
+  size_t queued_bytes_ = 0;
+};
+
+} // namespace covey::redis

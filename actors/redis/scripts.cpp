@@ -1,0 +1,309 @@
+#include "covey/actors/redis/scripts.hpp"
+
+#include "covey/actors/redis/lua_library.hpp"
+#include "covey/actors/redis/lua_sandbox.hpp"
+#include "covey/actors/redis/lua_values.hpp"
+#include "covey/core/redis/arguments.hpp"
+#include "covey/messages/network/digest.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cstdio>
+#include <lua.hpp>
+#include <string_view>
+
+namespace covey::redis {
+
+namespace {
+
+using core::reply;
+
+/// CPU time: scripts block the event loop.
+constexpr uint64_t max_run_us = 20'000;
+/// For compiling a script and passing it its arguments.
+constexpr uint64_t max_load_us = 100'000;
+
+/// What commands of the script that runs work on.
+struct running {
+  const std::string* key = nullptr;
+  core::value_state& state;
+  const core::command_context& context;
+  /// EVAL_RO.
+  bool reads_only = false;
+  /// Of the current redis.call. A Lua error would skip the destructor of a
+  /// local variable.
+  reply answer{};
+};
+
+constexpr char running_key = 0;
+
+running& running_in(lua_State* lua) {
+  lua_pushlightuserdata(lua, const_cast<char*>(&running_key));
+  lua_rawget(lua, LUA_REGISTRYINDEX);
+  auto* result = static_cast<running*>(lua_touserdata(lua, -1));
+  lua_pop(lua, 1);
+  return *result;
+}
+
+/// All its digits, which Lua would round.
+std::string number_text(lua_Number x) {
+  std::array<char, 32> text{};
+  auto n = std::snprintf(text.data(), text.size(), "%.17g", x);
+  return {text.data(), static_cast<size_t>(n)};
+}
+
+/// The arguments of redis.call, as a client would send them.
+bool read_arguments(lua_State* lua, std::vector<std::string>& out) {
+  auto n = lua_gettop(lua);
+  for (int i = 1; i <= n; ++i) {
+    auto type = lua_type(lua, i);
+    if (type != LUA_TNUMBER && type != LUA_TSTRING)
+      return false;
+    out.push_back(type == LUA_TNUMBER ? number_text(lua_tonumber(lua, i))
+                                      : text_at(lua, i));
+  }
+  return !out.empty();
+}
+
+reply call(running& x, std::vector<std::string> arguments) {
+  auto name = core::lower(arguments.front());
+  if (name == "time")
+    return reply::array(
+      {reply::bulk(std::to_string(x.context.now_ms / 1000)),
+       reply::bulk(std::to_string(x.context.now_ms % 1000 * 1000))});
+  if (name == "ping" && arguments.size() == 1)
+    return reply::status("PONG");
+  // With one key these are others.
+  if (name == "mget" && arguments.size() == 2) {
+    arguments.front() = "get";
+    auto found = call(x, std::move(arguments));
+    if (found.is_error() && found.text.rfind("WRONGTYPE", 0) == 0)
+      found = reply{};
+    return found.is_error() ? found : reply::array({std::move(found)});
+  }
+  if ((name == "mset" || name == "msetnx") && arguments.size() == 3)
+    name = arguments.front() = name == "mset" ? "set" : "setnx";
+  // Of one key they are the same.
+  if ((name == "exists" || name == "del" || name == "unlink")
+      && arguments.size() != 2)
+    return reply::error("ERR a script names one key");
+  const auto* command = core::find_value_command(name);
+  if (command == nullptr)
+    return reply::error("ERR Unknown Redis command called from script");
+  if (command->writes && x.reads_only)
+    return reply::error(
+      "ERR Write commands are not allowed from read-only scripts.");
+  if (x.key == nullptr || arguments.size() < 2 || arguments[1] != *x.key)
+    return reply::error("ERR Script attempted to access a key that it has not "
+                        "declared: "
+                        + (arguments.size() > 1 ? arguments[1].substr(0, 128)
+                                                : std::string{"none"}));
+  return core::execute(arguments, x.state, x.context);
+}
+
+reply call_from_stack(lua_State* lua, running& x) {
+  std::vector<std::string> arguments;
+  return read_arguments(lua, arguments)
+           ? call(x, std::move(arguments))
+           : reply::error("ERR Lua redis lib command arguments must be "
+                          "strings or integers");
+}
+
+/// Runs the command on the stack and pushes its reply; false for an error.
+bool push_answer(lua_State* lua) {
+  auto& x = running_in(lua);
+  x.answer = call_from_stack(lua, x);
+  push(lua, x.answer);
+  return !x.answer.is_error();
+}
+
+int lua_redis_call(lua_State* lua) {
+  if (push_answer(lua))
+    return 1;
+  return lua_error(lua);
+}
+
+int redis_pcall(lua_State* lua) {
+  push_answer(lua);
+  return 1;
+}
+
+int make_field(lua_State* lua, const char* name) {
+  lua_settop(lua, 1);
+  lua_createtable(lua, 0, 1);
+  lua_insert(lua, 1);
+  lua_setfield(lua, 1, name);
+  return 1;
+}
+
+/// redis.error_reply("CODE text"); what has no code gets one.
+int error_reply(lua_State* lua) {
+  size_t size = 0;
+  const auto* text = luaL_checklstring(lua, 1, &size);
+  std::string_view x{text, size};
+  if (!x.empty() && x.front() == '-')
+    x.remove_prefix(1);
+  lua_pushstring(lua, x.find(' ') == std::string_view::npos ? "ERR " : "");
+  lua_pushlstring(lua, x.data(), x.size());
+  lua_concat(lua, 2);
+  lua_replace(lua, 1);
+  return make_field(lua, "err");
+}
+
+int sha1hex(lua_State* lua) {
+  size_t size = 0;
+  const auto* text = luaL_checklstring(lua, 1, &size);
+  std::array<char, 41> hex{};
+  network::sha1(std::string{text, size}).copy(hex.data(), hex.size() - 1);
+  lua_pushstring(lua, hex.data());
+  return 1;
+}
+
+int yes(lua_State* lua) {
+  lua_pushboolean(lua, 1);
+  return 1;
+}
+
+int status_reply(lua_State* lua) {
+  return make_field(lua, "ok");
+}
+
+int nothing(lua_State*) {
+  return 0;
+}
+
+void open_libraries(lua_State* lua) {
+  open_bounded_library(lua);
+  const luaL_Reg functions[] = {{"call", lua_redis_call},
+                                {"pcall", redis_pcall},
+                                {"error_reply", error_reply},
+                                {"status_reply", status_reply},
+                                {"log", nothing},
+                                {"replicate_commands", yes},
+                                {"set_repl", nothing},
+                                {"setresp", nothing},
+                                {"sha1hex", sha1hex},
+                                {nullptr, nullptr}};
+  luaL_register(lua, "redis", functions);
+  int level = 0;
+  for (const auto* name :
+       {"LOG_DEBUG", "LOG_VERBOSE", "LOG_NOTICE", "LOG_WARNING"}) {
+    lua_pushinteger(lua, level++);
+    lua_setfield(lua, -2, name);
+  }
+  lua_settop(lua, 0);
+}
+
+void set_list(lua_State* lua, const char* name,
+              const std::vector<std::string>& xs, size_t first, size_t last) {
+  lua_createtable(lua, static_cast<int>(last - first), 0);
+  for (auto i = first; i < last; ++i) {
+    push(lua, xs[i]);
+    lua_rawseti(lua, -2, static_cast<int>(i - first) + 1);
+  }
+  lua_setglobal(lua, name);
+}
+
+struct prepared {
+  const std::vector<std::string>& arguments;
+  size_t keys;
+  running& with;
+};
+
+/// Runs under lua_cpcall, so that want of memory ends the script alone. Leaves
+/// the chunk to be called in the registry.
+int prepare(lua_State* lua) {
+  const auto& x = *static_cast<prepared*>(lua_touserdata(lua, 1));
+  open_libraries(lua);
+  lua_pushlightuserdata(lua, const_cast<char*>(&running_key));
+  lua_pushlightuserdata(lua, &x.with);
+  lua_rawset(lua, LUA_REGISTRYINDEX);
+  set_list(lua, "KEYS", x.arguments, 3, 3 + x.keys);
+  set_list(lua, "ARGV", x.arguments, 3 + x.keys, x.arguments.size());
+  return 0;
+}
+
+/// Leaves the script to be called on the stack; else says why it is none.
+std::string compile(lua_sandbox& sandbox, std::string_view script) {
+  // Compiled code is trusted by the interpreter.
+  if (!script.empty() && script.front() == LUA_SIGNATURE[0])
+    return "ERR Error compiling script: it is no text";
+  // "#!lua": lines keep their numbers.
+  if (script.substr(0, 5) == "#!lua")
+    script.remove_prefix(std::min(script.find('\n'), script.size()));
+  auto code = sandbox.load(script);
+  if (sandbox.timed_out())
+    return "ERR Error compiling script: it takes too long; simplify it";
+  if (code != 0)
+    return "ERR Error compiling script (new function): "
+           + text_at(sandbox.lua(), -1);
+  return {};
+}
+
+reply failure(lua_sandbox& sandbox) {
+  if (sandbox.timed_out())
+    return reply::error("ERR Error running script: the script takes too long "
+                        "and was rolled back; the limit is "
+                        + std::to_string(max_run_us / 1'000) + " ms");
+  sandbox.lift_limits();
+  auto* lua = sandbox.lua();
+  std::string text;
+  if (lua_istable(lua, -1) && read_field(lua, "err", text))
+    return reply::error(text);
+  return reply::error("ERR Error running script: " + text_at(lua, -1));
+}
+
+} // namespace
+
+std::string why_no_script(const std::string& script) {
+  lua_sandbox sandbox;
+  if (sandbox.lua() == nullptr)
+    return "ERR there is no memory for the script";
+  sandbox.limit(max_load_us);
+  return compile(sandbox, script);
+}
+
+reply run_script(const std::vector<std::string>& arguments,
+                 core::value_state& state,
+                 const core::command_context& context) {
+  auto keys = arguments.size() > 2 ? core::to_integer(arguments[2])
+                                   : std::optional<int64_t>{};
+  if (!keys || *keys < 0 || *keys > 1
+      || arguments.size() < 3 + static_cast<size_t>(*keys))
+    return reply::error("ERR a script names one key at most");
+  // A new one for each script, so that scripts share no state.
+  lua_sandbox sandbox;
+  auto* lua = sandbox.lua();
+  if (lua == nullptr)
+    return reply::error("ERR there is no memory for the script");
+  running with{*keys == 1 ? &arguments[3] : nullptr, state, context,
+               core::lower(arguments.front()) == "eval_ro"};
+  prepared x{arguments, static_cast<size_t>(*keys), with};
+  sandbox.limit(max_load_us);
+  if (lua_cpcall(lua, prepare, &x) != 0)
+    return failure(sandbox);
+  if (auto why = compile(sandbox, arguments[1]); !why.empty())
+    return reply::error(std::move(why));
+  auto before = state;
+  sandbox.limit(max_run_us);
+  auto code = lua_pcall(lua, 0, 1, 0);
+  // Half of what a script does is worth nothing. One that fails by itself has
+  // done what it wanted, as in Redis.
+  if (sandbox.timed_out() || code == LUA_ERRMEM)
+    state = std::move(before);
+  if (code != 0 || sandbox.timed_out())
+    return failure(sandbox);
+  sandbox.lift_limits();
+  return reply_at_top(lua, lua_sandbox::max_bytes);
+}
+
+reply execute_with_scripts(const std::vector<std::string>& arguments,
+                           core::value_state& state,
+                           const core::command_context& context) {
+  auto name = core::lower(arguments.front());
+  if (name != "eval" && name != "eval_ro")
+    return core::execute(arguments, state, context);
+  return run_script(arguments, state, context);
+}
+
+} // namespace covey::redis

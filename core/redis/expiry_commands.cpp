@@ -1,0 +1,184 @@
+// EXPIRE, TTL and their like.
+
+#include "covey/core/redis/arguments.hpp"
+#include "covey/core/redis/command_list.hpp"
+
+namespace covey::core {
+
+std::optional<int64_t> expiry(std::string_view unit, std::string_view text,
+                              uint64_t now_ms) {
+  auto number = to_integer(text);
+  if (!number || *number <= 0)
+    return std::nullopt;
+  auto result = *number;
+  if ((unit == "ex" || unit == "exat")
+      && __builtin_mul_overflow(result, int64_t{1000}, &result))
+    return std::nullopt;
+  if ((unit == "ex" || unit == "px")
+      && __builtin_add_overflow(result, static_cast<int64_t>(now_ms), &result))
+    return std::nullopt;
+  return result;
+}
+
+namespace {
+
+/// Conditions of EXPIRE and its like.
+struct expiry_conditions {
+  bool never = false;
+  bool expires = false;
+  bool later = false;
+  bool sooner = false;
+
+  /// Why `xs` has none, or some that exclude each other; empty if all is well.
+  std::string read(const std::vector<std::string>& xs) {
+    for (size_t i = 3; i < xs.size(); ++i) {
+      auto option = lower(xs[i]);
+      auto* flag = option == "nx"   ? &never
+                   : option == "xx" ? &expires
+                   : option == "gt" ? &later
+                   : option == "lt" ? &sooner
+                                    : nullptr;
+      if (flag == nullptr)
+        return "ERR Unsupported option " + xs[i];
+      *flag = true;
+    }
+    if (never && (expires || later || sooner))
+      return "ERR NX and XX, GT or LT options at the same time are not "
+             "compatible";
+    return later && sooner
+             ? "ERR GT and LT options at the same time are not compatible"
+             : "";
+  }
+  /// `now_ms`: when it expires, 0: never.
+  bool hold(uint64_t now_ms, int64_t next_ms) const {
+    auto now = static_cast<int64_t>(now_ms);
+    return (!never || now == 0) && (!expires || now != 0)
+           && (!later || (now != 0 && next_ms > now))
+           && (!sooner || now == 0 || next_ms < now);
+  }
+};
+
+/// `scale`: milliseconds of a unit; `base`: since when they count.
+reply expire(const command_call& x, int64_t scale, int64_t base_ms) {
+  auto name = lower(x.arguments.front());
+  expiry_conditions only;
+  if (auto why = only.read(x.arguments); !why.empty())
+    return reply::error(std::move(why));
+  auto at_ms = to_integer(x.arguments[2]);
+  if (!at_ms)
+    return reply::error(not_an_integer);
+  if (__builtin_mul_overflow(*at_ms, scale, &*at_ms)
+      || __builtin_add_overflow(*at_ms, base_ms, &*at_ms))
+    return reply::error("ERR invalid expire time in '" + name + "' command");
+  if (!only.hold(x.state.expires_at_ms, *at_ms))
+    return reply::integer(0);
+  if (!x.state.value)
+    return reply::integer(0);
+  if (*at_ms <= static_cast<int64_t>(x.context.now_ms))
+    x.state.remove();
+  else
+    x.state.set(*x.state.value, static_cast<uint64_t>(*at_ms));
+  return reply::integer(1);
+}
+
+int64_t now_of(const command_call& x) {
+  return static_cast<int64_t>(x.context.now_ms);
+}
+
+reply expire_s(const command_call& x) {
+  return expire(x, 1000, now_of(x));
+}
+
+reply expire_ms(const command_call& x) {
+  return expire(x, 1, now_of(x));
+}
+
+reply expireat_s(const command_call& x) {
+  return expire(x, 1000, 0);
+}
+
+reply expireat_ms(const command_call& x) {
+  return expire(x, 1, 0);
+}
+
+reply persist(const command_call& x) {
+  if (!x.state.value || x.state.expires_at_ms == 0)
+    return reply::integer(0);
+  x.state.expires_at_ms = 0;
+  x.state.keep(*x.state.value);
+  return reply::integer(1);
+}
+
+/// -2: there is no value, -1: it does not expire.
+reply time_left(const command_call& x, bool in_seconds, bool from_now) {
+  if (!x.state.value)
+    return reply::integer(-2);
+  if (x.state.expires_at_ms == 0)
+    return reply::integer(-1);
+  auto ms
+    = static_cast<int64_t>(x.state.expires_at_ms) - (from_now ? now_of(x) : 0);
+  ms = ms < 0 ? 0 : ms;
+  return reply::integer(in_seconds ? (ms + 500) / 1000 : ms);
+}
+
+reply ttl(const command_call& x) {
+  return time_left(x, true, true);
+}
+
+reply pttl(const command_call& x) {
+  return time_left(x, false, true);
+}
+
+reply expiretime(const command_call& x) {
+  return time_left(x, true, false);
+}
+
+reply pexpiretime(const command_call& x) {
+  return time_left(x, false, false);
+}
+
+/// GETEX: a get that may change the expiry.
+reply getex(const command_call& x) {
+  const auto& xs = x.arguments;
+  auto result = x.state.value ? reply::bulk(*x.state.value) : reply{};
+  if (xs.size() == 2)
+    return result;
+  auto option = lower(xs[2]);
+  if (xs.size() == 3 && option == "persist") {
+    if (x.state.value && x.state.expires_at_ms != 0) {
+      x.state.expires_at_ms = 0;
+      x.state.keep(*x.state.value);
+    }
+    return result;
+  }
+  if (xs.size() != 4
+      || (option != "ex" && option != "px" && option != "exat"
+          && option != "pxat"))
+    return reply::error(syntax_error);
+  if (!x.state.value)
+    return result;
+  if (!to_integer(xs[3]))
+    return reply::error(not_an_integer);
+  auto at_ms = expiry(option, xs[3], x.context.now_ms);
+  if (!at_ms)
+    return reply::error("ERR invalid expire time in 'getex' command");
+  x.state.set(*x.state.value, static_cast<uint64_t>(*at_ms));
+  return result;
+}
+
+} // namespace
+
+void add_expiry_commands(std::vector<value_command>& out) {
+  out.insert(out.end(), {{"expire", -3, true, expire_s, std::nullopt},
+                         {"pexpire", -3, true, expire_ms, std::nullopt},
+                         {"expireat", -3, true, expireat_s, std::nullopt},
+                         {"pexpireat", -3, true, expireat_ms, std::nullopt},
+                         {"persist", 2, true, persist, std::nullopt},
+                         {"ttl", 2, false, ttl, std::nullopt},
+                         {"pttl", 2, false, pttl, std::nullopt},
+                         {"expiretime", 2, false, expiretime, std::nullopt},
+                         {"pexpiretime", 2, false, pexpiretime, std::nullopt},
+                         {"getex", -2, true, getex}});
+}
+
+} // namespace covey::core

@@ -1,0 +1,183 @@
+// HGET, HSET and their like.
+
+#include "covey/core/redis/arguments.hpp"
+#include "covey/core/redis/collection_command.hpp"
+#include "covey/core/redis/command_list.hpp"
+
+namespace covey::core {
+
+namespace {
+
+constexpr auto of_hash = value_kind::hash;
+
+reply held(const std::string_view* x) {
+  return x != nullptr ? reply::bulk(std::string{*x}) : reply{};
+}
+
+reply hget(const command_call& x, const collection_items& items) {
+  return held(find_item(items, x.arguments[2]));
+}
+
+reply hmget(const command_call& x, const collection_items& items) {
+  // A large field may be named any number of times.
+  constexpr size_t max_bytes = 32 << 20;
+  size_t bytes = 0;
+  for (size_t i = 2; i < x.arguments.size(); ++i)
+    if (const auto* value = find_item(items, x.arguments[i]))
+      bytes += value->size();
+  if (bytes > max_bytes)
+    return reply::error("ERR the reply is too large: ask for less at a time");
+  std::vector<reply> result;
+  for (size_t i = 2; i < x.arguments.size(); ++i)
+    result.push_back(held(find_item(items, x.arguments[i])));
+  return reply::array(std::move(result));
+}
+
+reply hgetall(const command_call&, const collection_items& items) {
+  std::vector<reply> result;
+  for (const auto& [field, value] : items) {
+    result.push_back(reply::bulk(std::string{field}));
+    result.push_back(reply::bulk(std::string{value}));
+  }
+  return reply::map(std::move(result));
+}
+
+reply hkeys(const command_call&, const collection_items& items) {
+  std::vector<reply> result;
+  for (const auto& x : items)
+    result.push_back(reply::bulk(std::string{x.first}));
+  return reply::array(std::move(result));
+}
+
+reply hvals(const command_call&, const collection_items& items) {
+  std::vector<reply> result;
+  for (const auto& x : items)
+    result.push_back(reply::bulk(std::string{x.second}));
+  return reply::array(std::move(result));
+}
+
+reply hlen(const command_call&, const collection_items& items) {
+  return reply::integer(static_cast<int64_t>(items.size()));
+}
+
+reply hexists(const command_call& x, const collection_items& items) {
+  return reply::integer(find_item(items, x.arguments[2]) != nullptr ? 1 : 0);
+}
+
+reply hstrlen(const command_call& x, const collection_items& items) {
+  const auto* found = find_item(items, x.arguments[2]);
+  return reply::integer(found != nullptr ? static_cast<int64_t>(found->size())
+                                         : 0);
+}
+
+reply hscan(const command_call& x, const collection_items& items) {
+  return scan_items(x, items, true);
+}
+
+reply hrandfield(const command_call& x, const collection_items& items) {
+  const auto& xs = x.arguments;
+  auto with_values = xs.size() == 4 && lower(xs[3]) == "withvalues";
+  return xs.size() > 3 && !with_values ? reply::error(syntax_error)
+                                       : random_items(x, items, with_values);
+}
+
+/// Of HSET and HMSET: fields and values by turns.
+reply set_fields(const command_call& x, const collection_items& items,
+                 const char* name) {
+  const auto& xs = x.arguments;
+  if (xs.size() % 2 != 0)
+    return wrong_arity(name);
+  item_changes changes;
+  int64_t fresh = 0;
+  for (size_t i = 2; i < xs.size(); i += 2) {
+    if (find_item(items, xs[i]) == nullptr && changes.count(xs[i]) == 0)
+      ++fresh;
+    changes[xs[i]] = xs[i + 1];
+  }
+  store(x, of_hash, changed(items, changes));
+  return reply::integer(fresh);
+}
+
+reply hset(const command_call& x, const collection_items& items) {
+  return set_fields(x, items, "hset");
+}
+
+reply hmset(const command_call& x, const collection_items& items) {
+  auto result = set_fields(x, items, "hmset");
+  return result.is_error() ? result : reply::ok();
+}
+
+reply hsetnx(const command_call& x, const collection_items& items) {
+  const auto& xs = x.arguments;
+  if (find_item(items, xs[2]) != nullptr)
+    return reply::integer(0);
+  store(x, of_hash, changed(items, {{xs[2], xs[3]}}));
+  return reply::integer(1);
+}
+
+reply hdel(const command_call& x, const collection_items& items) {
+  return remove_items(x, of_hash, items);
+}
+
+/// Stores what a number has become.
+reply set_number(const command_call& x, const collection_items& items,
+                 const std::string& text, reply answer) {
+  store(x, of_hash, changed(items, {{x.arguments[2], text}}));
+  return answer;
+}
+
+reply hincrby(const command_call& x, const collection_items& items) {
+  const auto* found = find_item(items, x.arguments[2]);
+  auto now = found != nullptr ? to_integer(*found) : 0;
+  auto by = to_integer(x.arguments[3]);
+  if (!by)
+    return reply::error(not_an_integer);
+  if (!now)
+    return reply::error("ERR hash value is not an integer");
+  int64_t next = 0;
+  if (__builtin_add_overflow(*now, *by, &next))
+    return reply::error("ERR increment or decrement would overflow");
+  return set_number(x, items, std::to_string(next), reply::integer(next));
+}
+
+reply hincrbyfloat(const command_call& x, const collection_items& items) {
+  const auto* found = find_item(items, x.arguments[2]);
+  auto now = found != nullptr ? to_real(std::string{*found}) : 0.0L;
+  auto by = to_real(x.arguments[3]);
+  if (!by)
+    return reply::error("ERR value is not a valid float");
+  if (!now)
+    return reply::error("ERR hash value is not a float");
+  auto next = sum_of(*now, *by);
+  return next ? set_number(x, items, *next, reply::bulk(*next))
+              : reply::error("ERR increment would produce NaN or Infinity");
+}
+
+template <collection_function* Run>
+reply on_hash(const command_call& x) {
+  return on_collection(x, of_hash, Run);
+}
+
+} // namespace
+
+void add_hash_commands(std::vector<value_command>& out) {
+  out.insert(out.end(),
+             {{"hget", 3, false, on_hash<hget>, of_hash},
+              {"hmget", -3, false, on_hash<hmget>, of_hash},
+              {"hgetall", 2, false, on_hash<hgetall>, of_hash},
+              {"hkeys", 2, false, on_hash<hkeys>, of_hash},
+              {"hvals", 2, false, on_hash<hvals>, of_hash},
+              {"hlen", 2, false, on_hash<hlen>, of_hash},
+              {"hexists", 3, false, on_hash<hexists>, of_hash},
+              {"hstrlen", 3, false, on_hash<hstrlen>, of_hash},
+              {"hscan", -3, false, on_hash<hscan>, of_hash},
+              {"hrandfield", -2, false, on_hash<hrandfield>, of_hash},
+              {"hset", -4, true, on_hash<hset>, of_hash},
+              {"hmset", -4, true, on_hash<hmset>, of_hash},
+              {"hsetnx", 4, true, on_hash<hsetnx>, of_hash},
+              {"hdel", -3, true, on_hash<hdel>, of_hash},
+              {"hincrby", 4, true, on_hash<hincrby>, of_hash},
+              {"hincrbyfloat", 4, true, on_hash<hincrbyfloat>, of_hash}});
+}
+
+} // namespace covey::core

@@ -1,0 +1,95 @@
+#include "covey/core/redis/reply.hpp"
+
+#include "covey/core/base/bytes.hpp"
+
+namespace covey::core {
+
+namespace {
+
+/// Of scripts: what is deeper is none of theirs.
+/// A transaction adds one level.
+constexpr int max_depth = 17;
+
+void append(const reply& x, byte_writer& out) {
+  out.u8(static_cast<uint8_t>(x.what));
+  if (x.what == reply::kind::integer) {
+    out.u64(static_cast<uint64_t>(x.number));
+  } else if (x.what >= reply::kind::array) {
+    out.varint(x.items.size());
+    for (const auto& item : x.items)
+      append(item, out);
+  } else {
+    out.bytes(x.text);
+  }
+}
+
+bool read(byte_reader& in, reply& out, int depth) {
+  out.what = static_cast<reply::kind>(in.u8());
+  if (out.what > reply::kind::pairs || depth > max_depth)
+    return false;
+  if (out.what == reply::kind::integer) {
+    out.number = static_cast<int64_t>(in.u64());
+  } else if (out.what >= reply::kind::array) {
+    for (auto n = in.varint(); n > 0 && in.ok(); --n)
+      if (!read(in, out.items.emplace_back(), depth + 1))
+        return false;
+  } else {
+    out.text = in.bytes();
+  }
+  return in.ok();
+}
+
+size_t approximate_size(const reply& x) {
+  auto result = x.text.size() + 16;
+  for (const auto& item : x.items)
+    result += approximate_size(item);
+  return result;
+}
+
+} // namespace
+
+reply within_limit(reply x, size_t& used, size_t limit) {
+  auto size = approximate_size(x);
+  if (used + size > limit)
+    return reply::error("ERR executed, but the answers of the transaction "
+                        "would be too large");
+  used += size;
+  return x;
+}
+
+std::string encode(const reply& x) {
+  std::string result;
+  byte_writer out{result};
+  append(x, out);
+  return result;
+}
+
+std::optional<reply> decode_reply(std::string_view bytes) {
+  byte_reader in{bytes};
+  reply result;
+  if (!read(in, result, 0) || !in.done())
+    return std::nullopt;
+  return result;
+}
+
+std::string encode(const std::vector<std::string>& arguments) {
+  std::string result;
+  byte_writer out{result};
+  out.varint(arguments.size());
+  for (const auto& x : arguments)
+    out.bytes(x);
+  return result;
+}
+
+std::optional<std::vector<std::string>>
+decode_arguments(std::string_view bytes) {
+  byte_reader in{bytes};
+  std::vector<std::string> result;
+  for (auto n = in.varint(); n > 0 && in.ok(); --n)
+    result.emplace_back(in.bytes());
+  if (!in.done() || result.size() < 2)
+    return std::nullopt;
+  return result;
+}
+
+} // namespace covey::core

@@ -1,0 +1,267 @@
+// GET, SET and their like.
+
+#include "covey/core/redis/arguments.hpp"
+#include "covey/core/redis/command_list.hpp"
+
+#include <algorithm>
+
+namespace covey::core {
+
+namespace {
+
+constexpr const char* too_long
+  = "ERR string exceeds maximum allowed size (proto-max-bulk-len)";
+
+/// What commands take that do not look into the value.
+constexpr auto any = std::nullopt;
+
+reply value_of(const value_state& state) {
+  return state.value ? reply::bulk(*state.value) : reply{};
+}
+
+reply bad_expiry(std::string_view command) {
+  return reply::error("ERR invalid expire time in '" + std::string{command}
+                      + "' command");
+}
+
+reply get(const command_call& x) {
+  return value_of(x.state);
+}
+
+struct set_options {
+  bool absent = false;
+  bool present = false;
+  bool keeps_expiry = false;
+  bool gets = false;
+  std::optional<std::string> equal;
+  std::string unit;
+  std::string time;
+};
+
+/// False: that is none.
+bool read_options(const std::vector<std::string>& xs, set_options& out) {
+  for (size_t i = 3; i < xs.size(); ++i) {
+    auto option = lower(xs[i]);
+    auto is_time = option == "ex" || option == "px" || option == "exat"
+                   || option == "pxat";
+    if (option == "nx")
+      out.absent = true;
+    else if (option == "xx")
+      out.present = true;
+    else if (option == "get")
+      out.gets = true;
+    else if (option == "keepttl")
+      out.keeps_expiry = true;
+    else if (option == "ifeq" && i + 1 < xs.size() && !out.equal)
+      out.equal = xs[++i];
+    else if (is_time && i + 1 < xs.size()
+             && (out.unit.empty() || out.unit == option)) {
+      out.unit = option;
+      out.time = xs[++i];
+    } else {
+      return false;
+    }
+  }
+  return static_cast<int>(out.absent) + static_cast<int>(out.present)
+             + static_cast<int>(out.equal.has_value())
+           <= 1
+         && (out.unit.empty() || !out.keeps_expiry);
+}
+
+reply set(const command_call& x) {
+  set_options how;
+  if (!read_options(x.arguments, how))
+    return reply::error(syntax_error);
+  std::optional<int64_t> expires_ms = 0;
+  if (!how.unit.empty()) {
+    if (!to_integer(how.time))
+      return reply::error(not_an_integer);
+    expires_ms = expiry(how.unit, how.time, x.context.now_ms);
+  }
+  if (!expires_ms)
+    return bad_expiry("set");
+  auto& state = x.state;
+  if ((how.gets || how.equal) && state.value
+      && kind_of(*state.value) != value_kind::string)
+    return reply::error(wrong_kind);
+  auto before = value_of(state);
+  auto fits = (!how.absent || !state.value) && (!how.present || state.value)
+              && (!how.equal || state.value == how.equal);
+  if (!fits)
+    return how.gets ? before : reply{};
+  state.keeps_expiry = how.keeps_expiry;
+  state.set(x.arguments[2], how.keeps_expiry
+                              ? state.expires_at_ms
+                              : static_cast<uint64_t>(*expires_ms));
+  return how.gets ? before : reply::ok();
+}
+
+reply set_for(const command_call& x, const char* unit, const char* name) {
+  if (!to_integer(x.arguments[2]))
+    return reply::error(not_an_integer);
+  auto expires_ms = expiry(unit, x.arguments[2], x.context.now_ms);
+  if (!expires_ms)
+    return bad_expiry(name);
+  x.state.set(x.arguments[3], static_cast<uint64_t>(*expires_ms));
+  return reply::ok();
+}
+
+reply setex(const command_call& x) {
+  return set_for(x, "ex", "setex");
+}
+
+reply psetex(const command_call& x) {
+  return set_for(x, "px", "psetex");
+}
+
+reply setnx(const command_call& x) {
+  if (x.state.value)
+    return reply::integer(0);
+  x.state.set(x.arguments[2], 0);
+  return reply::integer(1);
+}
+
+reply getset(const command_call& x) {
+  auto before = value_of(x.state);
+  x.state.set(x.arguments[2], 0);
+  return before;
+}
+
+reply getdel(const command_call& x) {
+  auto before = value_of(x.state);
+  x.state.remove();
+  return before;
+}
+
+reply del(const command_call& x) {
+  auto was_there = x.state.value.has_value();
+  x.state.remove();
+  return reply::integer(was_there ? 1 : 0);
+}
+
+reply delifeq(const command_call& x) {
+  if (x.state.value != x.arguments[2])
+    return reply::integer(0);
+  x.state.remove();
+  return reply::integer(1);
+}
+
+reply exists(const command_call& x) {
+  return reply::integer(x.state.value ? 1 : 0);
+}
+
+reply type(const command_call& x) {
+  return reply::status(x.state.value ? to_string(kind_of(*x.state.value))
+                                     : "none");
+}
+
+int64_t length_of(const value_state& x) {
+  return x.value ? static_cast<int64_t>(x.value->size()) : 0;
+}
+
+reply strlen(const command_call& x) {
+  return reply::integer(length_of(x.state));
+}
+
+reply append(const command_call& x) {
+  auto next = x.state.value.value_or(std::string{}) + x.arguments[2];
+  if (next.size() > x.context.max_value_bytes)
+    return reply::error(too_long);
+  x.state.keep(std::move(next));
+  return reply::integer(length_of(x.state));
+}
+
+reply getrange(const command_call& x) {
+  auto first = to_integer(x.arguments[2]);
+  auto last = to_integer(x.arguments[3]);
+  if (!first || !last)
+    return reply::error(not_an_integer);
+  auto size = length_of(x.state);
+  // From the end; what lies before the value is its first byte.
+  auto place = [size](int64_t i) {
+    return std::max<int64_t>(i < 0 ? size + i : i, 0);
+  };
+  auto from = place(*first);
+  auto to = std::min(place(*last), size - 1);
+  if (size == 0 || from > to || (*first < 0 && *last < 0 && *first > *last))
+    return reply::bulk({});
+  return reply::bulk(x.state.value->substr(static_cast<size_t>(from),
+                                           static_cast<size_t>(to - from + 1)));
+}
+
+reply setrange(const command_call& x) {
+  auto offset = to_integer(x.arguments[2]);
+  if (!offset)
+    return reply::error(not_an_integer);
+  if (*offset < 0)
+    return reply::error("ERR offset is out of range");
+  const auto& part = x.arguments[3];
+  if (part.empty())
+    return reply::integer(length_of(x.state));
+  auto end = static_cast<uint64_t>(*offset) + part.size();
+  if (end > x.context.max_value_bytes)
+    return reply::error(too_long);
+  auto next = x.state.value.value_or(std::string{});
+  next.resize(std::max<size_t>(next.size(), end));
+  next.replace(static_cast<size_t>(*offset), part.size(), part);
+  x.state.keep(std::move(next));
+  return reply::integer(length_of(x.state));
+}
+
+/// What Redis would keep a collection as, with its defaults.
+reply encoding_of(const std::string& value, value_kind kind) {
+  auto items = decode_items(value, kind).value_or(collection_items{});
+  auto all_are = [&items](auto small) {
+    return std::all_of(items.begin(), items.end(), small);
+  };
+  if (kind == value_kind::hash) {
+    auto fits = items.size() <= 128 && all_are([](const auto& x) {
+                  return std::max(x.first.size(), x.second.size()) <= 64;
+                });
+    return reply::bulk(fits ? "listpack" : "hashtable");
+  }
+  auto fits = items.size() <= 512 && all_are([](const auto& x) {
+                return to_integer(x.first).has_value();
+              });
+  return reply::bulk(fits ? "intset" : "hashtable");
+}
+
+/// OBJECT comes with its part first: see the server.
+reply encoding(const command_call& x) {
+  if (!x.state.value)
+    return {};
+  if (auto kind = kind_of(*x.state.value); kind != value_kind::string)
+    return encoding_of(*x.state.value, kind);
+  constexpr size_t embedded = 44;
+  return reply::bulk(to_integer(*x.state.value)          ? "int"
+                     : x.state.value->size() <= embedded ? "embstr"
+                                                         : "raw");
+}
+
+} // namespace
+
+void add_string_commands(std::vector<value_command>& out) {
+  out.insert(out.end(), {{"get", 2, false, get},
+                         {"set", -3, true, set, any},
+                         {"setex", 4, true, setex, any},
+                         {"psetex", 4, true, psetex, any},
+                         {"setnx", 3, true, setnx, any},
+                         {"getset", 3, true, getset},
+                         {"getdel", 2, true, getdel},
+                         {"del", 2, true, del, any},
+                         {"unlink", 2, true, del, any},
+                         {"delifeq", 3, true, delifeq},
+                         {"exists", 2, false, exists, any},
+                         {"touch", 2, false, exists, any},
+                         {"type", 2, false, type, any},
+                         {"strlen", 2, false, strlen},
+                         {"append", 3, true, append},
+                         {"getrange", 4, false, getrange},
+                         {"substr", 4, false, getrange},
+                         {"setrange", 4, true, setrange},
+                         {"object|encoding", 2, false, encoding, any},
+                         // Nodes of release 056316c forward this for RENAME.
+                         {"del|same", 3, true, delifeq, any}});
+}
+
+} // namespace covey::core
