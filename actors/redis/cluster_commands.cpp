@@ -1,7 +1,7 @@
 // What clients that know the slots of a Redis Cluster ask: they then send each
 // key to a home of it. Any other node answers it as well.
 
-#include "covey/actors/redis/redis_host.hpp"
+#include "covey/actors/redis/redis_commands.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/requests/slot_availability.hpp"
 
@@ -213,8 +213,9 @@ void cluster(redis_call& call) {
 
 } // namespace
 
-void add_cluster_commands(redis_command_table& out) {
-  out.emplace("cluster", redis_command{"cluster", -2, false, 0, 0, 0, cluster});
+void add_cluster_commands(command_rows& out) {
+  out.insert(out.end(),
+             {core::command_spec{"cluster", -2, flag::read, cluster}});
 }
 
 } // namespace covey::redis

@@ -50,18 +50,11 @@ void read_all(redis_call& call, std::vector<std::string> keys,
   run_batch(call.host, std::move(batch));
 }
 
-/// Gives the key that value, or none, and then answers.
-void replace(redis_call call, std::string key, std::string value,
-             reply answer) {
-  auto op = operation(call, client_verb::put, std::move(key));
-  op.as<value_write>().replaces = true;
-  op.as<client_put>().tombstone = value.empty();
-  op.as<client_put>().value = std::move(value);
-  call.host.ask({std::move(op)}, [answer = std::move(answer),
-                                  done = std::move(call.done)](auto& answers) {
-    const auto& a = answers.front();
-    done(a.code == errc::none ? answer : error_of(a));
-  });
+/// An empty result deletes the destination key.
+client_op store_result(const operation_factory& operations,
+                       const std::string& key, std::string value) {
+  return value.empty() ? operations.remove(key)
+                       : operations.put(key, std::move(value));
 }
 
 /// `then` gets what the sets make together.
@@ -107,13 +100,13 @@ void keep(redis_call& call) {
   auto& xs = call.arguments;
   // The client may have gone on when the sets are there.
   combine(call, {xs.begin() + 2, xs.end()}, How,
-          [&host = call.host, client = call.client, to = xs[1],
-           done = call.done](const core::collection_items& items) mutable {
+          [&host = call.host, operations = call.operations(), to = xs[1],
+           done = call.done](const core::collection_items& items) {
             auto value = items.empty()
                            ? std::string{}
                            : core::encode_items(items, core::value_kind::set);
-            replace({host, client, {}, done}, to, std::move(value),
-                    reply::integer(static_cast<int64_t>(items.size())));
+            send_put(host, store_result(operations, to, std::move(value)),
+                     reply::integer(static_cast<int64_t>(items.size())), done);
           });
 }
 
@@ -163,30 +156,33 @@ void bitop(redis_call& call) {
     return;
   }
   read_all(call, {xs.begin() + 3, xs.end()}, core::value_kind::string,
-           [how, &host = call.host, client = call.client, to = xs[2],
-            done = call.done](const std::vector<std::string>& values) mutable {
+           [how, &host = call.host, operations = call.operations(), to = xs[2],
+            done = call.done](const std::vector<std::string>& values) {
              auto value = core::combined(how, {values.begin(), values.end()});
              auto size = static_cast<int64_t>(value.size());
-             replace({host, client, {}, done}, to, std::move(value),
-                     reply::integer(size));
+             send_put(host, store_result(operations, to, std::move(value)),
+                      reply::integer(size), done);
            });
 }
 
 } // namespace
 
-void add_combining_commands(redis_command_table& out) {
+void add_combining_commands(command_rows& out) {
   using core::set_operation;
-  for (const redis_command& x :
-       {redis_command{"sinter", -2, false, 1, -1, 1,
-                      show<set_operation::intersection>},
-        {"sunion", -2, false, 1, -1, 1, show<set_operation::union_of>},
-        {"sdiff", -2, false, 1, -1, 1, show<set_operation::difference>},
-        {"sinterstore", -3, true, 1, -1, 1, keep<set_operation::intersection>},
-        {"sunionstore", -3, true, 1, -1, 1, keep<set_operation::union_of>},
-        {"sdiffstore", -3, true, 1, -1, 1, keep<set_operation::difference>},
-        {"sintercard", -3, false, -2, 0, 0, sintercard},
-        {"bitop", -4, true, 2, -1, 1, bitop}})
-    out.emplace(x.name, x);
+  out.insert(
+    out.end(),
+    {{"sinter", -2, flag::read, show<set_operation::intersection>,
+      core::all_keys},
+     {"sunion", -2, flag::read, show<set_operation::union_of>, core::all_keys},
+     {"sdiff", -2, flag::read, show<set_operation::difference>, core::all_keys},
+     {"sinterstore", -3, flag::write, keep<set_operation::intersection>,
+      core::all_keys},
+     {"sunionstore", -3, flag::write, keep<set_operation::union_of>,
+      core::all_keys},
+     {"sdiffstore", -3, flag::write, keep<set_operation::difference>,
+      core::all_keys},
+     {"sintercard", -3, flag::read, sintercard, {-2, 0, 0}},
+     {"bitop", -4, flag::write, bitop, {2, -1, 1}}});
 }
 
 } // namespace covey::redis

@@ -1,6 +1,7 @@
 // Commands about the connection, and about the server.
 
-#include "covey/actors/redis/redis_host.hpp"
+#include "covey/actors/redis/connection_state.hpp"
+#include "covey/actors/redis/redis_commands.hpp"
 #include "covey/core/base/build.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/glob.hpp"
@@ -31,13 +32,22 @@ reply unknown_part(const redis_call& call) {
                       + " HELP.");
 }
 
-void ping(redis_call& call) {
+reply ping(const core::command_call& call) {
   if (call.arguments.size() > 2)
-    call.done(core::wrong_arity("ping"));
-  else
-    call.done(call.arguments.size() == 2
-                ? reply::bulk(std::move(call.arguments[1]))
-                : reply::status("PONG"));
+    return core::wrong_arity("ping");
+  return call.arguments.size() == 2 ? reply::bulk(call.arguments[1])
+                                    : reply::status("PONG");
+}
+
+void quit(redis_call& call) {
+  call.connection->closing = true;
+  call.done(reply::ok());
+}
+
+/// A web page can make a browser send a request here. Its body must not run.
+void reject_http(redis_call& call) {
+  call.connection->closing = true;
+  call.done(reply::error("ERR this port serves the Redis protocol, not HTTP"));
 }
 
 void echo(redis_call& call) {
@@ -186,32 +196,25 @@ void client(redis_call& call) {
   }
 }
 
-reply described(const std::string& name, int arity, bool writes, int first,
-                int last, int step) {
-  std::vector<reply> flags{reply::status(writes ? "write" : "readonly"),
+reply described(const core::command_spec& spec) {
+  auto [first, last, step] = spec.keys;
+  std::vector<reply> flags{reply::status(spec.writes ? "write" : "readonly"),
                            reply::status("fast")};
   // Clients ask where those keys are.
   if (first < 0)
     flags.push_back(reply::status("movablekeys"));
-  return reply::array({reply::bulk(name), reply::integer(arity),
-                       reply::array(std::move(flags)),
-                       reply::integer(std::max(first, 0)), reply::integer(last),
-                       reply::integer(step), reply::array(), reply::array(),
-                       reply::array(), reply::array()});
+  return reply::array(
+    {reply::bulk(std::string{spec.name}), reply::integer(spec.arity),
+     reply::array(std::move(flags)), reply::integer(std::max(first, 0)),
+     reply::integer(last), reply::integer(step), reply::array(), reply::array(),
+     reply::array(), reply::array()});
 }
 
 std::vector<reply> all_commands() {
   std::vector<reply> result;
-  for (const auto& [name, x] : redis_commands())
-    result.push_back(
-      described(name, x.arity, x.writes, x.first_key, x.last_key, x.step));
-  for (const auto& x : core::value_commands())
-    if (redis_commands().count(std::string{x.name}) == 0
-        && x.name.find('|') == std::string_view::npos)
-      result.push_back(
-        described(std::string{x.name}, x.arity, x.writes, 1, 1, 1));
-  for (const auto* name : {"multi", "exec", "discard"})
-    result.push_back(described(name, 1, false, 0, 0, 0));
+  for (const auto& spec : redis_commands().rows())
+    if (!spec.has(flag::hidden))
+      result.push_back(described(spec));
   return result;
 }
 
@@ -235,22 +238,18 @@ void command(redis_call& call) {
     call.done(reply::error("ERR too many names: ask for less at a time"));
   } else if (part == "info") {
     std::vector<reply> found;
-    auto all = all_commands();
     if (call.arguments.size() == 2)
-      found = all;
+      found = all_commands();
     for (size_t i = 2; i < call.arguments.size(); ++i) {
-      auto name = lower(call.arguments[i]);
-      auto x = std::find_if(all.begin(), all.end(), [&](const reply& y) {
-        return y.items.front().text == name;
-      });
-      found.push_back(x != all.end() ? *x : reply{});
+      const auto* spec = redis_commands().find(call.arguments[i]);
+      auto listed = spec != nullptr && !spec->has(flag::hidden);
+      found.push_back(listed ? described(*spec) : reply{});
     }
     call.done(reply::array(std::move(found)));
   } else if (part == "getkeys" && call.arguments.size() > 2) {
-    std::vector<std::string> asked{call.arguments.begin() + 2,
-                                   call.arguments.end()};
+    redis_request asked{{call.arguments.begin() + 2, call.arguments.end()}};
     std::vector<reply> keys;
-    for (auto key : keys_of(asked))
+    for (auto key : asked.keys())
       keys.push_back(reply::bulk(std::string{key}));
     call.done(keys.empty() ? reply::error("ERR The command has no key "
                                           "arguments")
@@ -309,10 +308,10 @@ void info(redis_call& call) {
   call.done(reply::bulk(std::move(text)));
 }
 
-void time(redis_call& call) {
-  auto ms = call.host.date_ms();
-  call.done(reply::array({reply::bulk(std::to_string(ms / 1000)),
-                          reply::bulk(std::to_string(ms % 1000 * 1000))}));
+reply time(const core::command_call& call) {
+  auto ms = call.context.now_ms;
+  return reply::array({reply::bulk(std::to_string(ms / 1000)),
+                       reply::bulk(std::to_string(ms % 1000 * 1000))});
 }
 
 /// WAIT copies milliseconds: what the client has written is on as many other
@@ -357,6 +356,7 @@ void consistency(redis_call& call) {
 }
 
 void reset(redis_call& call) {
+  call.connection->discard_transaction();
   auto& x = call.client;
   x.protocol = 2;
   x.database = 0;
@@ -368,28 +368,28 @@ void reset(redis_call& call) {
 
 } // namespace
 
-void add_connection_commands(redis_command_table& out) {
-  for (const redis_command& x :
-       {redis_command{"ping", -1, false, 0, 0, 0, ping},
-        {"echo", 2, false, 0, 0, 0, echo},
-        {"select", 2, false, 0, 0, 0, select, true},
-        {"auth", -2, false, 0, 0, 0, auth, true},
-        {"hello", -1, false, 0, 0, 0, hello, true},
-        {"client", -2, false, 0, 0, 0, client},
-        {"command", -1, false, 0, 0, 0, command},
-        {"config", -2, false, 0, 0, 0, config},
-        {"info", -1, false, 0, 0, 0, info},
-        {"time", 1, false, 0, 0, 0, time},
-        {"wait", 3, false, 0, 0, 0, wait, true},
-        {"reset", 1, false, 0, 0, 0, reset, true},
-        {"quit", -1, false, 0, 0, 0, ok},
-        {"readonly", 1, false, 0, 0, 0, ok},
-        {"readwrite", 1, false, 0, 0, 0, ok},
-        {"asking", 1, false, 0, 0, 0, ok},
-        {"unwatch", 1, false, 0, 0, 0, ok},
-        {"watch", -2, false, 1, -1, 1, ok},
-        {"covey.consistency", 2, false, 0, 0, 0, consistency, true}})
-    out.emplace(x.name, x);
+void add_connection_commands(command_rows& out) {
+  out.insert(
+    out.end(),
+    {{"ping", -1, flag::read, ping, std::nullopt, core::no_keys},
+     {"echo", 2, flag::read, echo},
+     {"select", 2, flag::exclusive | flag::no_watch, select},
+     {"auth", -2, flag::exclusive | flag::no_auth, auth},
+     {"hello", -1, flag::exclusive | flag::no_auth, hello},
+     {"client", -2, flag::read, client},
+     {"command", -1, flag::read, command},
+     {"config", -2, flag::read, config},
+     {"info", -1, flag::read, info},
+     {"time", 1, flag::read, time, std::nullopt, core::no_keys},
+     {"wait", 3, flag::exclusive, wait},
+     {"reset", 1, flag::exclusive | flag::no_auth | flag::no_queue, reset},
+     {"quit", -1, flag::no_auth | flag::no_queue, quit},
+     {"readonly", 1, flag::read, ok},
+     {"readwrite", 1, flag::read, ok},
+     {"asking", 1, flag::read, ok},
+     {"covey.consistency", 2, flag::exclusive | flag::no_watch, consistency},
+     {"post", -1, flag::no_queue | flag::hidden, reject_http},
+     {"host:", -1, flag::no_queue | flag::hidden, reject_http}});
 }
 
 } // namespace covey::redis

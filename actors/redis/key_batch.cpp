@@ -80,12 +80,10 @@ private:
 key_batch read_batch(const redis_call& call, std::vector<std::string> keys) {
   key_batch result;
   result.size = keys.size();
-  result.request = [get = operation(call, client_verb::get, {}),
-                    keys = std::move(keys)](size_t i) {
-    auto op = get;
-    op.key = keys[i];
-    return op;
-  };
+  result.request
+    = [operations = call.operations(), keys = std::move(keys)](size_t i) {
+        return operations.get(keys[i]);
+      };
   result.on_error = call.done;
   return result;
 }

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/actors/redis/redis_host.hpp"
+#include "covey/actors/redis/redis_commands.hpp"
 
 namespace covey::redis {
 

@@ -62,16 +62,11 @@ void mset(redis_call& call) {
   }
   key_batch batch;
   batch.size = places.size();
-  batch.request
-    = [put = operation(call, client_verb::put, {}), xs = std::move(xs),
-       places = std::move(places)](size_t i) mutable {
-        auto place = places[places.size() - 1 - i];
-        auto op = put;
-        op.as<value_write>().replaces = true;
-        op.key = std::move(xs[place]);
-        op.as<client_put>().value = std::move(xs[place + 1]);
-        return op;
-      };
+  batch.request = [operations = call.operations(), xs = std::move(xs),
+                   places = std::move(places)](size_t i) mutable {
+    auto place = places[places.size() - 1 - i];
+    return operations.put(std::move(xs[place]), std::move(xs[place + 1]));
+  };
   batch.consume = [](size_t, client_answer&) {
     return size_t{0};
   };
@@ -82,39 +77,13 @@ void mset(redis_call& call) {
   run_batch(call.host, std::move(batch));
 }
 
-/// Adds up what the command answers for each key alone.
-void sum(redis_call& call) {
-  auto writes = changes(call.arguments);
-  auto batch = read_batch(call, take_operands(call));
-  if (writes)
-    batch.request = [get = std::move(batch.request)](size_t i) {
-      auto op = get(i);
-      auto& mutate = op.emplace<client_mutate>();
-      mutate.replaces = true;
-      mutate.command = core::encode({"del", op.key});
-      return op;
-    };
-  auto n = std::make_shared<int64_t>(0);
-  batch.consume = [n, writes](size_t, const client_answer& a) {
-    if (writes)
-      *n += core::decode_reply(a.reply).value_or(reply{}).number;
-    else
-      *n += a.values.empty() ? 0 : 1;
-    return size_t{0};
-  };
-  batch.on_success = [n, done = call.done] {
-    done(reply::integer(*n));
-  };
-  run_batch(call.host, std::move(batch));
-}
-
 /// OBJECT ENCODING, REFCOUNT and IDLETIME of a key: the last two are known of
 /// none.
 void object(redis_call& call) {
   auto part = core::lower(call.arguments[1]);
   auto fits = call.arguments.size() == 3;
   if (fits && (part == "refcount" || part == "idletime")) {
-    auto op = operation(call, client_verb::get, call.arguments[2]);
+    auto op = call.operations().get(call.arguments[2]);
     call.host.ask({std::move(op)},
                   [n = part == "refcount" ? 1 : 0,
                    done = std::move(call.done)](auto& answers) {
@@ -133,13 +102,12 @@ void object(redis_call& call) {
     return;
   }
   call.arguments = {"object|encoding", std::move(call.arguments[2])};
-  run_command(std::move(call));
+  run_rewritten(std::move(call));
 }
 
 /// COVEY.GET key: the context, and all values.
 void get_all(redis_call& call) {
-  auto op = operation(call, client_verb::get, std::move(call.arguments[1]));
-  op.latest_only = false;
+  auto op = call.operations().get_siblings(std::move(call.arguments[1]));
   call.host.ask({std::move(op)}, [done = std::move(call.done)](auto& answers) {
     auto& a = answers.front();
     if (a.code != errc::none) {
@@ -154,8 +122,9 @@ void get_all(redis_call& call) {
 }
 
 /// The new context: it replaces what the given one has seen.
-void write_with(redis_call call, client_op op) {
-  op.latest_only = false;
+void write_with(redis_call call, client_put body) {
+  auto op = call.operations().put_with_context(std::move(call.arguments[1]),
+                                               std::move(body));
   call.host.ask({std::move(op)}, [done = std::move(call.done)](auto& answers) {
     auto& a = answers.front();
     done(a.code == errc::none ? reply::bulk(std::move(a.context))
@@ -166,44 +135,67 @@ void write_with(redis_call call, client_op op) {
 /// COVEY.PUT key value context [milliseconds]
 void put_with(redis_call& call) {
   auto& xs = call.arguments;
-  auto op = operation(call, client_verb::put, std::move(xs[1]));
-  op.as<client_put>().value = std::move(xs[2]);
-  op.as<client_put>().context
-    = xs.size() > 3 ? std::move(xs[3]) : std::string{};
+  client_put body;
+  body.value = std::move(xs[2]);
+  body.context = xs.size() > 3 ? std::move(xs[3]) : std::string{};
   if (xs.size() > 4) {
     auto at_ms = core::expiry("px", xs[4], call.host.date_ms());
     if (xs.size() > 5 || !at_ms) {
       call.done(reply::error(core::syntax_error));
       return;
     }
-    op.as<value_write>().expires_at_ms = static_cast<uint64_t>(*at_ms);
+    body.expires_at_ms = static_cast<uint64_t>(*at_ms);
   }
-  write_with(std::move(call), std::move(op));
+  write_with(std::move(call), std::move(body));
 }
 
 /// COVEY.DEL key context
 void delete_with(redis_call& call) {
-  auto op = operation(call, client_verb::put, std::move(call.arguments[1]));
-  op.as<client_put>().tombstone = true;
-  op.as<client_put>().context = std::move(call.arguments[2]);
-  write_with(std::move(call), std::move(op));
+  client_put body;
+  body.tombstone = true;
+  body.context = std::move(call.arguments[2]);
+  write_with(std::move(call), std::move(body));
 }
 
 } // namespace
 
-void add_key_commands(redis_command_table& out) {
-  for (const redis_command& x :
-       {redis_command{"mget", -2, false, 1, -1, 1, mget},
-        {"mset", -3, true, 1, -1, 2, mset},
-        {"del", -2, true, 1, -1, 1, sum},
-        {"unlink", -2, true, 1, -1, 1, sum},
-        {"exists", -2, false, 1, -1, 1, sum},
-        {"touch", -2, false, 1, -1, 1, sum},
-        {"object", -2, false, 2, 2, 1, object},
-        {"covey.get", 2, false, 1, 1, 1, get_all},
-        {"covey.put", -3, true, 1, 1, 1, put_with},
-        {"covey.del", 3, true, 1, 1, 1, delete_with}})
-    out.emplace(x.name, x);
+void sum_over_keys(redis_call& call) {
+  const auto* spec = call.spec;
+  auto keys = std::make_shared<std::vector<std::string>>(take_operands(call));
+  auto total = std::make_shared<int64_t>(0);
+  key_batch batch;
+  batch.size = keys->size();
+  batch.request = [spec, keys, operations = call.operations()](size_t i) {
+    const auto& key = (*keys)[i];
+    return spec->writes ? operations.mutate(key, {std::string{spec->name}, key})
+                        : operations.get(key);
+  };
+  batch.consume = [spec, keys, total, context = context_of(call.host)](
+                    size_t i, client_answer& a) {
+    if (spec->writes) {
+      *total += core::decode_reply(a.reply).value_or(reply{}).number;
+    } else {
+      auto state = state_of(a);
+      std::vector<std::string> line{std::string{spec->name}, (*keys)[i]};
+      *total += spec->run({line, state, context}).number;
+    }
+    return size_t{0};
+  };
+  batch.on_success = [total, done = call.done] {
+    done(reply::integer(*total));
+  };
+  batch.on_error = call.done;
+  run_batch(call.host, std::move(batch));
+}
+
+void add_key_commands(command_rows& out) {
+  out.insert(out.end(),
+             {{"mget", -2, flag::array_reply, mget, core::all_keys, "get"},
+              {"mset", -3, flag::write, mset, {1, -1, 2}, "set"},
+              {"object", -2, flag::read, object, {2, 2, 1}},
+              {"covey.get", 2, flag::read, get_all, core::one_key},
+              {"covey.put", -3, flag::write, put_with, core::one_key},
+              {"covey.del", 3, flag::write, delete_with, core::one_key}});
 }
 
 } // namespace covey::redis

@@ -1,6 +1,6 @@
 // Commands on a whole keyspace: SCAN, KEYS, DBSIZE, FLUSHDB.
 
-#include "covey/actors/redis/redis_host.hpp"
+#include "covey/actors/redis/redis_commands.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/glob.hpp"
 
@@ -20,12 +20,18 @@ constexpr size_t most_keys = 1'000'000;
 
 /// Goes through slots, page by page.
 struct walk {
-  walk(redis_host& node, client_op first, std::string keys_like)
-    : host(node), next(std::move(first)), pattern(std::move(keys_like)),
-      kept(node.memory().charge()) {}
+  walk(const redis_call& call, std::string keys_like)
+    : host(call.host), operations(call.operations()),
+      pattern(std::move(keys_like)), is_wanted(call.client.is_there),
+      kept(host.memory().charge()) {
+    page.prefix = std::string{core::fixed_prefix(pattern)};
+    page.max_bytes = page_bytes;
+  }
 
   redis_host& host;
-  client_op next;
+  operation_factory operations;
+  client_scan page;
+  std::string after_key;
   std::string pattern;
   /// Only values of this kind; empty: all.
   std::string kind;
@@ -51,7 +57,7 @@ struct walk {
 void go_on(const std::shared_ptr<walk>& x) {
   if (!*x->is_wanted)
     return;
-  x->host.ask({x->next}, [x](auto& answers) {
+  x->host.ask({x->operations.scan(x->after_key, x->page)}, [x](auto& answers) {
     const auto& a = answers.front();
     if (a.code != errc::none) {
       x->fail(error_of(a));
@@ -81,30 +87,19 @@ void go_on(const std::shared_ptr<walk>& x) {
       return;
     }
     x->pages -= x->pages > 0 ? 1 : 0;
-    x->next.as<client_scan>().slot = static_cast<uint16_t>(a.next_slot);
-    x->next.key = a.next_after_key;
+    x->page.slot = static_cast<uint16_t>(a.next_slot);
+    x->after_key = a.next_after_key;
     auto ends = a.next_slot >= core::slot_count;
     // Within a slot there is no number that says where to go on.
     auto enough = x->count >= x->wanted || x->pages == 0;
-    if (ends || (enough && x->next.key.empty()) || x->keys.size() > most_keys) {
-      x->next.as<client_scan>().slot
-        = ends ? 0 : x->next.as<client_scan>().slot;
+    if (ends || (enough && x->after_key.empty())
+        || x->keys.size() > most_keys) {
+      x->page.slot = ends ? 0 : x->page.slot;
       x->done(*x, nullptr);
       return;
     }
     go_on(x);
   });
-}
-
-std::shared_ptr<walk> walk_through(const redis_call& call,
-                                   std::string pattern) {
-  auto op = operation(call, client_verb::scan, {});
-  op.as<client_scan>().prefix = std::string{core::fixed_prefix(pattern)};
-  op.as<client_scan>().max_bytes = page_bytes;
-  auto result
-    = std::make_shared<walk>(call.host, std::move(op), std::move(pattern));
-  result->is_wanted = call.client.is_there;
-  return result;
 }
 
 void scan(redis_call& call) {
@@ -139,23 +134,22 @@ void scan(redis_call& call) {
     call.done(reply::array({reply::bulk("0"), reply::array()}));
     return;
   }
-  auto x = walk_through(call, std::move(pattern));
-  x->next.as<client_scan>().slot = static_cast<uint16_t>(*cursor);
+  auto x = std::make_shared<walk>(call, std::move(pattern));
+  x->page.slot = static_cast<uint16_t>(*cursor);
   x->kind = std::move(kind);
   x->wanted = static_cast<size_t>(wanted);
   x->pages = scanned_pages;
   x->done = [done = std::move(call.done)](walk& w, const reply* error) {
     done(error != nullptr
            ? *error
-           : reply::array(
-             {reply::bulk(std::to_string(w.next.as<client_scan>().slot)),
-              reply::array(std::move(w.keys))}));
+           : reply::array({reply::bulk(std::to_string(w.page.slot)),
+                           reply::array(std::move(w.keys))}));
   };
   go_on(x);
 }
 
 void keys(redis_call& call) {
-  auto x = walk_through(call, call.arguments[1]);
+  auto x = std::make_shared<walk>(call, call.arguments[1]);
   x->done = [done = std::move(call.done)](walk& w, const reply* error) {
     if (error != nullptr)
       done(*error);
@@ -168,7 +162,7 @@ void keys(redis_call& call) {
 }
 
 void dbsize(redis_call& call) {
-  auto x = walk_through(call, "*");
+  auto x = std::make_shared<walk>(call, "*");
   x->counts_only = true;
   x->done = [done = std::move(call.done)](const walk& w, const reply* error) {
     done(error != nullptr ? *error
@@ -179,12 +173,11 @@ void dbsize(redis_call& call) {
 
 /// One of the first keys after a slot that is drawn.
 void randomkey(redis_call& call) {
-  auto x = walk_through(call, "*");
-  x->next.as<client_scan>().slot
-    = static_cast<uint16_t>(call.host.random() % core::slot_count);
+  auto x = std::make_shared<walk>(call, "*");
+  x->page.slot = static_cast<uint16_t>(call.host.random() % core::slot_count);
   x->wanted = 1;
   auto draw = call.host.random();
-  auto wraps = std::make_shared<bool>(x->next.as<client_scan>().slot != 0);
+  auto wraps = std::make_shared<bool>(x->page.slot != 0);
   std::weak_ptr<walk> weak = x;
   x->done = [=, done = std::move(call.done)](walk& w, const reply* error) {
     if (error != nullptr) {
@@ -192,7 +185,7 @@ void randomkey(redis_call& call) {
     } else if (!w.keys.empty()) {
       done(w.keys[draw % w.keys.size()]);
     } else if (std::exchange(*wraps, false)) {
-      w.next.as<client_scan>().slot = 0;
+      w.page.slot = 0;
       go_on(weak.lock());
     } else {
       done(reply{});
@@ -234,15 +227,14 @@ void flushall(redis_call& call) {
 
 } // namespace
 
-void add_keyspace_commands(redis_command_table& out) {
-  for (const redis_command& x :
-       {redis_command{"scan", -2, false, 0, 0, 0, scan, true},
-        {"keys", 2, false, 0, 0, 0, keys, true},
-        {"dbsize", 1, false, 0, 0, 0, dbsize, true},
-        {"randomkey", 1, false, 0, 0, 0, randomkey, true},
-        {"flushdb", -1, true, 0, 0, 0, flushdb, true},
-        {"flushall", -1, true, 0, 0, 0, flushall, true}})
-    out.emplace(x.name, x);
+void add_keyspace_commands(command_rows& out) {
+  out.insert(out.end(),
+             {{"scan", -2, flag::exclusive | flag::scan, scan},
+              {"keys", 2, flag::exclusive | flag::scan, keys},
+              {"dbsize", 1, flag::exclusive | flag::scan, dbsize},
+              {"randomkey", 1, flag::exclusive | flag::scan, randomkey},
+              {"flushdb", -1, flag::write | flag::exclusive, flushdb},
+              {"flushall", -1, flag::write | flag::exclusive, flushall}});
 }
 
 } // namespace covey::redis

@@ -1,6 +1,6 @@
 // COPY, MOVE and RENAME.
 
-#include "covey/actors/redis/redis_host.hpp"
+#include "covey/actors/redis/redis_commands.hpp"
 #include "covey/core/redis/arguments.hpp"
 
 #include <memory>
@@ -42,7 +42,7 @@ public:
   }
 
   void begin() {
-    auto get = operation(call_, client_verb::get, from());
+    auto get = call_.operations().get(from());
     call_.host.ask({std::move(get)},
                    [self = shared_from_this()](auto& answers) {
                      self->found(answers.front());
@@ -129,11 +129,12 @@ private:
 
   /// Deletes the source unless it was written since it was read.
   void remove() {
-    update_atomically(call_.host, operation(call_, client_verb::put, from()),
-                      {{"del", from()}}, version_,
-                      [self = shared_from_this()](const reply& x) {
-                        self->removed(x);
-                      });
+    core::key_transaction deletion{{{"del", from()}}, version_};
+    send_update(call_.host,
+                call_.operations().transact(from(), std::move(deletion)),
+                [self = shared_from_this()](const reply& x) {
+                  self->removed(x);
+                });
   }
 
   static constexpr int most_attempts = 32;
@@ -225,13 +226,11 @@ void copy(redis_call& call) {
 
 } // namespace
 
-void add_move_commands(redis_command_table& out) {
-  for (const redis_command& x :
-       {redis_command{"rename", 3, true, 1, 2, 1, rename},
-        {"renamenx", 3, true, 1, 2, 1, renamenx},
-        {"copy", -3, true, 1, 2, 1, copy},
-        {"move", 3, true, 1, 1, 1, move}})
-    out.emplace(x.name, x);
+void add_move_commands(command_rows& out) {
+  out.insert(out.end(), {{"rename", 3, flag::write, rename, {1, 2, 1}},
+                         {"renamenx", 3, flag::write, renamenx, {1, 2, 1}},
+                         {"copy", -3, flag::write, copy, {1, 2, 1}},
+                         {"move", 3, flag::write, move, core::one_key}});
 }
 
 } // namespace covey::redis

@@ -1,6 +1,6 @@
 // MSETNX.
 
-#include "covey/actors/redis/redis_host.hpp"
+#include "covey/actors/redis/redis_commands.hpp"
 #include "covey/core/redis/replace_command.hpp"
 
 #include <algorithm>
@@ -49,7 +49,7 @@ public:
       else
         self->set_next();
     };
-    run_command(std::move(keys));
+    run_rewritten(std::move(keys));
   }
 
 private:
@@ -126,8 +126,8 @@ void msetnx(redis_call& call) {
   if (call.arguments.size() % 2 == 0) {
     call.done(core::wrong_arity("msetnx"));
   } else if (call.arguments.size() == 3) {
-    call.arguments.front() = "setnx";
-    run_command(std::move(call));
+    call.arguments.front() = call.spec->single_key_form;
+    run_rewritten(std::move(call));
   } else {
     std::make_shared<several_if_absent>(call)->begin();
   }
@@ -135,8 +135,10 @@ void msetnx(redis_call& call) {
 
 } // namespace
 
-void add_msetnx_command(redis_command_table& out) {
-  out.emplace("msetnx", redis_command{"msetnx", -3, true, 1, -1, 2, msetnx});
+void add_msetnx_command(command_rows& out) {
+  out.insert(out.end(),
+             {core::command_spec{
+               "msetnx", -3, flag::write, msetnx, {1, -1, 2}, "setnx"}});
 }
 
 } // namespace covey::redis

@@ -1,6 +1,5 @@
-// Which commands there are, and how those of one key are run.
+#include "covey/actors/redis/redis_commands.hpp"
 
-#include "covey/actors/redis/redis_host.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/updates/update_command.hpp"
 
@@ -13,60 +12,48 @@ namespace {
 
 using core::reply;
 
-void send_update(redis_host& host, client_op op, reply_to done) {
-  op.as<value_write>().replaces = true;
-  std::vector<client_op> ops;
-  ops.push_back(std::move(op));
-  host.ask(std::move(ops), [done = std::move(done)](auto& answers) {
-    const auto& a = answers.front();
-    auto answer = core::decode_reply(a.reply);
-    done(a.code == errc::none && answer ? std::move(*answer) : error_of(a));
-  });
-}
-
-/// One that says nothing of the value before.
-void replace(redis_call call) {
+void blind_write(redis_call& call) {
   core::value_state state;
-  auto answer = core::execute(call.arguments, state, context_of(call.host));
+  auto answer = call.spec->run({call.arguments, state, context_of(call.host)});
   if (!state.changed) {
     call.done(std::move(answer));
     return;
   }
-  auto op = operation(call, client_verb::put, std::move(call.arguments[1]));
-  op.as<value_write>().replaces = true;
-  op.as<client_put>().value = std::move(*state.value);
-  op.as<value_write>().expires_at_ms = state.expires_at_ms;
-  call.host.ask({std::move(op)}, [answer = std::move(answer),
-                                  done = std::move(call.done)](auto& answers) {
-    const auto& a = answers.front();
-    done(a.code == errc::none ? answer : error_of(a));
-  });
+  send_put(call.host,
+           call.operations().put(std::move(call.arguments[1]),
+                                 std::move(*state.value), state.expires_at_ms),
+           std::move(answer), std::move(call.done));
 }
 
-reply unknown(const std::vector<std::string>& arguments) {
+void reject_unknown(redis_call& call) {
+  const auto& arguments = call.arguments;
   auto text = "ERR unknown command '" + arguments.front().substr(0, 128)
               + "', with args beginning with: ";
   for (size_t i = 1; i < arguments.size() && text.size() < 256; ++i)
     text += "'" + arguments[i].substr(0, 128) + "' ";
-  return reply::error(std::move(text));
+  call.done(reply::error(std::move(text)));
 }
 
-bool has_arity(int arity, size_t n) {
-  return arity > 0 ? static_cast<int>(n) == arity
-                   : static_cast<int>(n) >= -arity;
-}
-
-const redis_command* find(const std::string& name) {
-  const auto& all = redis_commands();
-  auto i = all.find(core::lower(name));
-  return i != all.end() ? &i->second : nullptr;
+const core::command_spec& row_of(std::string_view name) {
+  static const core::command_spec unknown{"", -1, flag::hidden, reject_unknown};
+  const auto* spec = redis_commands().find(name);
+  return spec != nullptr ? *spec : unknown;
 }
 
 } // namespace
 
-const redis_command_table& redis_commands() {
+redis_request::redis_request(std::vector<std::string> line)
+  : arguments(std::move(line)), spec(&row_of(arguments.front())) {}
+
+bool redis_request::is_valid() const {
+  return spec->handler != reject_unknown
+         && spec->accepts_count(arguments.size());
+}
+
+const core::command_table& redis_commands() {
   static const auto result = [] {
-    redis_command_table all;
+    auto all = core::value_commands();
+    add_transaction_commands(all);
     add_connection_commands(all);
     add_key_commands(all);
     add_msetnx_command(all);
@@ -75,7 +62,7 @@ const redis_command_table& redis_commands() {
     add_cluster_commands(all);
     add_script_commands(all);
     add_combining_commands(all);
-    return all;
+    return core::command_table{std::move(all)};
   }();
   return result;
 }
@@ -98,110 +85,74 @@ core::command_context context_of(redis_host& host) {
 }
 
 void read(redis_call call, std::string key, value_function* run) {
-  auto op = operation(call, client_verb::get, std::move(key));
-  call.host.ask({std::move(op)},
-                [run, &host = call.host, arguments = std::move(call.arguments),
-                 done = std::move(call.done)](auto& answers) {
-                  auto& a = answers.front();
-                  if (a.code != errc::none) {
-                    done(error_of(a));
-                    return;
-                  }
-                  auto state = state_of(a);
-                  done(run(arguments, state, context_of(host)));
-                });
+  auto op = call.operations().get(std::move(key));
+  call.host.ask({std::move(op)}, [run, spec = call.spec, &host = call.host,
+                                  arguments = std::move(call.arguments),
+                                  done = std::move(call.done)](auto& answers) {
+    auto& a = answers.front();
+    if (a.code != errc::none) {
+      done(error_of(a));
+      return;
+    }
+    auto state = state_of(a);
+    done(run(*spec, {arguments, state, context_of(host)}));
+  });
 }
 
-void run_command(redis_call call) {
-  const auto& arguments = call.arguments;
-  if (const auto* command = find(arguments.front())) {
-    if (has_arity(command->arity, arguments.size()))
-      command->run(call);
+void run_command(const core::command_spec& spec, redis_call call) {
+  call.spec = &spec;
+  if (!spec.accepts_count(call.arguments.size())) {
+    call.done(core::wrong_arity(spec.name));
+  } else if (spec.handler != nullptr) {
+    spec.handler(call);
+  } else if (!spec.is_value_command()) {
+    core::value_state none;
+    call.done(spec.run({call.arguments, none, context_of(call.host)}));
+  } else if (spec.has(flag::per_key)) {
+    sum_over_keys(call);
+  } else if (spec.is_blind_write(call.arguments)) {
+    blind_write(call);
+  } else {
+    auto key = call.arguments[1];
+    if (spec.writes)
+      update(std::move(call), std::move(key));
     else
-      call.done(core::wrong_arity(command->name));
-    return;
+      read(std::move(call), std::move(key), core::execute_command);
   }
-  const auto* command = core::find_value_command(arguments.front());
-  if (command == nullptr)
-    call.done(unknown(arguments));
-  else if (!has_arity(command->arity, arguments.size()))
-    call.done(core::wrong_arity(command->name));
-  else if (!command->writes) {
-    auto key = arguments[1];
-    read(std::move(call), std::move(key), core::execute);
-  } else if (core::is_blind(arguments))
-    replace(std::move(call));
-  else {
-    auto key = arguments[1];
-    update(std::move(call), std::move(key));
-  }
+}
+
+void run_rewritten(redis_call call) {
+  const auto& spec = row_of(call.arguments.front());
+  run_command(spec, std::move(call));
 }
 
 void update(redis_call call, std::string key) {
-  auto op = operation(call, client_verb::put, std::move(key));
-  op.emplace<client_mutate>().command = core::encode(call.arguments);
-  send_update(call.host, std::move(op), std::move(call.done));
+  send_update(call.host,
+              call.operations().mutate(std::move(key), call.arguments),
+              std::move(call.done));
 }
 
-void update_atomically(redis_host& host, client_op request,
-                       std::vector<std::vector<std::string>> steps,
-                       std::optional<uint64_t> expected_version,
-                       reply_to done) {
-  request.emplace<client_mutate>().transaction
-    = std::make_shared<core::key_transaction>(core::key_transaction{
-      std::move(steps), expected_version, host.max_transaction_reply_bytes()});
-  send_update(host, std::move(request), std::move(done));
+void send_update(redis_host& host, client_op op, reply_to done) {
+  std::vector<client_op> ops;
+  ops.push_back(std::move(op));
+  host.ask(std::move(ops), [done = std::move(done)](auto& answers) {
+    const auto& a = answers.front();
+    auto answer = core::decode_reply(a.reply);
+    done(a.code == errc::none && answer ? std::move(*answer) : error_of(a));
+  });
 }
 
-std::vector<std::string_view>
-keys_of(const std::vector<std::string>& arguments) {
-  std::vector<std::string_view> result;
-  const auto* command = find(arguments.front());
-  if (command == nullptr) {
-    if (core::find_value_command(arguments.front()) != nullptr
-        && arguments.size() > 1)
-      result.emplace_back(arguments[1]);
-    return result;
-  }
-  if (command->first_key == 0)
-    return result;
-  if (command->first_key < 0) {
-    auto first = static_cast<size_t>(-command->first_key);
-    auto n = arguments.size() > first
-               ? core::to_integer(arguments[first - 1]).value_or(0)
-               : 0;
-    for (auto i = first; i < arguments.size() && n > 0; ++i, --n)
-      result.emplace_back(arguments[i]);
-    return result;
-  }
-  auto last = command->last_key < 0
-                ? static_cast<int>(arguments.size()) + command->last_key
-                : command->last_key;
-  for (auto i = command->first_key;
-       i <= last && i < static_cast<int>(arguments.size()); i += command->step)
-    result.emplace_back(arguments[static_cast<size_t>(i)]);
-  return result;
+void send_put(redis_host& host, client_op op, reply on_success, reply_to done) {
+  host.ask({std::move(op)}, [on_success = std::move(on_success),
+                             done = std::move(done)](auto& answers) {
+    const auto& a = answers.front();
+    done(a.code == errc::none ? on_success : error_of(a));
+  });
 }
 
-bool changes(const std::vector<std::string>& arguments) {
-  if (const auto* command = find(arguments.front()))
-    return command->writes;
-  const auto* command = core::find_value_command(arguments.front());
-  return command != nullptr && command->writes;
-}
-
-client_op operation(const redis_call& call, client_verb verb, std::string key) {
-  client_op result;
-  if (verb == client_verb::put)
-    result.emplace<client_put>();
-  else if (verb == client_verb::scan)
-    result.emplace<client_scan>();
-  const auto& name = call.host.databases()[call.client.database];
-  result.keyspace = core::keyspace_id(name);
-  result.key = std::move(key);
-  result.level = call.client.level;
-  result.latest_only = true;
-  return result;
+operation_factory operations_of(const redis_host& host,
+                                const redis_client& client) {
+  return {core::keyspace_id(host.databases()[client.database]), client.level};
 }
 
 core::reply partly_applied(const core::reply& error) {

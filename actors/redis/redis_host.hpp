@@ -9,15 +9,13 @@
 #include "covey/core/redis/script_cache.hpp"
 #include "covey/core/redis/value_command.hpp"
 #include "covey/core/ring/cluster_view.hpp"
-#include "covey/messages/local.hpp"
+#include "covey/messages/client_operations.hpp"
 
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 #include <string>
-#include <unordered_map>
 #include <vector>
 
 namespace covey::redis {
@@ -66,9 +64,6 @@ public:
   virtual uint64_t random() = 0;
   /// Keyspaces by the numbers of SELECT.
   virtual const std::vector<std::string>& databases() const = 0;
-  virtual size_t max_value_bytes() const {
-    return 1 << 20;
-  }
   /// Of one answer.
   virtual size_t most_answer_bytes() const {
     return 32 << 20;
@@ -93,75 +88,5 @@ public:
 inline constexpr const char* client_memory_full
   = "OOM the node has no memory left for client buffers: send less at a time, "
     "or raise limits.answers-mb";
-
-/// A command that is being run: `done` is to be called.
-struct redis_call {
-  redis_host& host;
-  /// Only until the command's function returns.
-  redis_client& client;
-  std::vector<std::string> arguments;
-  reply_to done;
-};
-
-struct redis_command {
-  const char* name;
-  /// As in core::value_command.
-  int arity;
-  bool writes;
-  /// Where the keys are among the arguments; 0: it has none. Less than 0: they
-  /// begin there, and the argument before says how many they are.
-  int first_key;
-  int last_key;
-  int step;
-  void (*run)(redis_call& call);
-  /// Nothing else of the client runs meanwhile.
-  bool alone = false;
-};
-
-using redis_command_table = std::unordered_map<std::string, redis_command>;
-
-/// Those that are not of one key alone, by their names in small letters.
-const redis_command_table& redis_commands();
-
-void add_connection_commands(redis_command_table& out);
-void add_key_commands(redis_command_table& out);
-void add_msetnx_command(redis_command_table& out);
-void add_move_commands(redis_command_table& out);
-void add_keyspace_commands(redis_command_table& out);
-void add_cluster_commands(redis_command_table& out);
-void add_script_commands(redis_command_table& out);
-void add_combining_commands(redis_command_table& out);
-
-/// Runs any command, also one of one key.
-void run_command(redis_call call);
-/// What commands that run here know.
-core::command_context context_of(redis_host& host);
-using value_function
-  = core::reply(const std::vector<std::string>& arguments,
-                core::value_state& state, const core::command_context& context);
-/// Answers what `run` makes of the value of `key`.
-void read(redis_call call, std::string key, value_function* run);
-/// Has one run that makes the value of `key` from that of before.
-void update(redis_call call, std::string key);
-/// Runs `steps`, at least one, as a single command on the key of `request`.
-/// The reply is an array of their replies, an error, or nil if the key does not
-/// have the expected version.
-void update_atomically(redis_host& host, client_op request,
-                       std::vector<std::vector<std::string>> steps,
-                       std::optional<uint64_t> expected_version, reply_to done);
-
-/// The keys of a command, by its arguments.
-std::vector<std::string_view>
-keys_of(const std::vector<std::string>& arguments);
-/// Whether it may change something.
-bool changes(const std::vector<std::string>& arguments);
-
-/// Of a get: the value that was written last.
-core::value_state state_of(client_answer& a);
-/// An operation on a key, or a scan, of the client's database.
-client_op operation(const redis_call& call, client_verb verb, std::string key);
-core::reply error_of(const client_answer& a);
-/// The reply of a command that has failed with `error` after writing something.
-core::reply partly_applied(const core::reply& error);
 
 } // namespace covey::redis

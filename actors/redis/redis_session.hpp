@@ -2,8 +2,8 @@
 
 #pragma once
 
-#include "covey/actors/redis/redis_host.hpp"
-#include "covey/actors/redis/redis_transaction.hpp"
+#include "covey/actors/redis/connection_state.hpp"
+#include "covey/actors/redis/redis_commands.hpp"
 #include "covey/actors/redis/update_pipeline.hpp"
 #include "covey/core/flow/byte_queue.hpp"
 #include "covey/core/redis/resp_parser.hpp"
@@ -18,9 +18,6 @@
 
 namespace covey::redis {
 
-/// Bytes of an answer: "$3\r\nabc\r\n".
-void write_reply(const core::reply& x, int protocol, std::string& out);
-
 /// Commands that come without waiting for answers run side by side as long as
 /// nobody could tell: not if one changes a key that another one names.
 class redis_session : public std::enable_shared_from_this<redis_session> {
@@ -29,13 +26,11 @@ public:
   redis_session(redis_host& host, redis_client client,
                 const core::resp_parser::limits& limits,
                 std::function<void()> on_output)
-    : host_(host), client_(std::move(client)), limits_(limits),
-      parser_(client_.is_known ? limits : stranger()),
+    : host_(host),
+      state_(std::make_shared<connection_state>(std::move(client))),
+      limits_(limits), parser_(state_->client.is_known ? limits : stranger()),
       on_output_(std::move(on_output)), charge_(host.memory().charge()) {}
 
-  ~redis_session() {
-    *client_.is_there = false;
-  }
   redis_session(const redis_session&) = delete;
   redis_session& operator=(const redis_session&) = delete;
 
@@ -58,7 +53,7 @@ public:
   void abandon();
   /// To be closed: all that it has said was taken.
   bool ends() const {
-    return ends_ && slots_.empty() && !has_output();
+    return state_->closing && slots_.empty() && !has_output();
   }
   /// Too much is unanswered: nothing more is to be read.
   bool is_full() const {
@@ -67,18 +62,16 @@ public:
   }
   /// All that has come is answered, or is no whole command.
   bool is_idle() const {
-    return slots_.empty() && (!held_ || ends_) && !pumping_ && !has_output();
+    return slots_.empty() && (!held_ || state_->closing) && !pumping_
+           && !has_output();
   }
 
 private:
-  using arguments = std::vector<std::string>;
-
   static constexpr size_t most_in_flight = 256;
   /// A replica may run these back to back, each up to its time limit.
   static constexpr size_t max_scripts_in_flight = 16;
   /// Arguments of the commands in flight, and replies waiting behind them.
   static constexpr size_t max_slot_bytes = 16 << 20;
-  static constexpr size_t most_queued_bytes = 64 << 20;
 
   /// What somebody may send who has not said who it is.
   static core::resp_parser::limits stranger() {
@@ -111,20 +104,13 @@ private:
   void refuse(std::string why);
   /// How many commands may be under way: few until answers have come.
   size_t room() const;
-  bool may_start(const arguments& xs) const;
-  void start(arguments xs);
-  void run(arguments xs, reply_to done);
-  void queue(arguments xs, const reply_to& done);
-  std::vector<arguments> take_queued();
-  void execute_queued(const reply_to& done);
-  /// Keeps this session while it is used.
-  std::shared_ptr<redis_client> lasting_client() {
-    return {shared_from_this(), &client_};
-  }
+  bool may_start(const redis_request& request) const;
+  void start(redis_request request);
+  void run(redis_request request, reply_to done);
   void finish(uint64_t slot, const core::reply& x);
 
   redis_host& host_;
-  redis_client client_;
+  std::shared_ptr<connection_state> state_;
   core::resp_parser::limits limits_;
   core::resp_parser parser_;
   std::function<void()> on_output_;
@@ -139,7 +125,7 @@ private:
   /// Bytes of answers: the largest, and less with each that is smaller.
   size_t usual_answer_ = 1 << 20;
   /// Read, and not begun yet.
-  std::optional<arguments> held_;
+  std::optional<redis_request> held_;
   std::deque<slot> slots_;
   uint64_t first_slot_ = 0;
   std::unordered_map<uint64_t, hold> holds_;
@@ -147,15 +133,8 @@ private:
   std::optional<uint64_t> alone_;
   /// `start_commands` is running, or waiting for a time slice.
   bool pumping_ = false;
-  bool ends_ = false;
-  /// Between MULTI and EXEC.
-  bool gathers_ = false;
-  bool aborted_ = false;
-  std::vector<arguments> queued_;
-  watched_keys watched_;
   std::shared_ptr<update_pipeline> updates_
     = std::make_shared<update_pipeline>();
-  size_t queued_bytes_ = 0;
 };
 
 } // namespace covey::redis

@@ -1,8 +1,8 @@
 #include "covey/actors/redis/redis_transaction.hpp"
 
 #include "covey/actors/redis/key_batch.hpp"
+#include "covey/actors/redis/scripts.hpp"
 #include "covey/core/redis/arguments.hpp"
-#include "covey/messages/network/digest.hpp"
 
 #include <algorithm>
 #include <numeric>
@@ -40,31 +40,16 @@ void read_versions(const redis_call& call, const std::vector<std::string>& keys,
   run_batch(call.host, std::move(batch));
 }
 
-/// Commands that can run as a step under another name if they have one key.
-const char* step_name(const std::string& command) {
-  static const std::map<std::string, const char*> names{
-    {"mget", "get"},          {"mset", "set"},     {"msetnx", "setnx"},
-    {"eval", "eval"},         {"evalsha", "eval"}, {"eval_ro", "eval_ro"},
-    {"evalsha_ro", "eval_ro"}};
-  auto i = names.find(command);
-  return i != names.end() ? i->second : nullptr;
-}
-
 /// Nothing if the command names a script that is not loaded.
-std::optional<std::vector<std::string>>
-to_step(redis_host& host, std::vector<std::string>& command) {
-  auto name = core::lower(command.front());
-  if (name == "eval" || name == "eval_ro") {
-    host.scripts().remember(network::sha1(command[1]), command[1]);
-  } else if (name == "evalsha" || name == "evalsha_ro") {
-    const auto* source = host.scripts().find(core::lower(command[1]));
-    if (source == nullptr)
-      return std::nullopt;
-    command[1] = *source;
-  }
-  auto step = std::exchange(command, {name});
-  if (const auto* other = step_name(name))
-    step.front() = other;
+std::optional<std::vector<std::string>> to_step(redis_host& host,
+                                                redis_request& command) {
+  const auto& spec = *command.spec;
+  if (spec.has(flag::script)
+      && !resolve_script(spec, command.arguments, host.scripts()))
+    return std::nullopt;
+  auto step = std::exchange(command.arguments, {});
+  if (!spec.single_key_form.empty())
+    step.front() = spec.single_key_form;
   return step;
 }
 
@@ -91,9 +76,10 @@ void watch(redis_host& host, const std::shared_ptr<redis_client>& client,
                 });
 }
 
-redis_transaction::redis_transaction(
-  redis_host& host, std::shared_ptr<redis_client> client,
-  std::vector<std::vector<std::string>> commands, reply_to done)
+redis_transaction::redis_transaction(redis_host& host,
+                                     std::shared_ptr<redis_client> client,
+                                     std::vector<redis_request> commands,
+                                     reply_to done)
   : host_(host), client_(std::move(client)), commands_(std::move(commands)),
     done_(std::move(done)), answers_(commands_.size()),
     left_(commands_.size()) {
@@ -111,12 +97,10 @@ std::optional<std::string> redis_transaction::only_key() const {
   std::string_view key;
   size_t count = 0;
   for (size_t i = 0; i < commands_.size(); ++i) {
-    auto keys = keys_of(commands_[i]);
+    auto keys = commands_[i].keys();
     if (keys.empty()) {
       // SELECT, FLUSHDB and the like must keep their place.
-      auto other = redis_commands().find(core::lower(commands_[i].front()));
-      if (other == redis_commands().end() || other->second.alone
-          || other->first == "script")
+      if (commands_[i].spec->has(flag::exclusive | flag::ordered))
         return std::nullopt;
       continue;
     }
@@ -134,8 +118,8 @@ size_t redis_transaction::end_of_group(size_t first) const {
   auto end = first;
   for (; end + 1 < left_.size() && end < first + max_parallel_commands; ++end) {
     const auto& xs = commands_[left_[end]];
-    auto writes = changes(xs);
-    auto keys = keys_of(xs);
+    auto writes = xs.spec->writes;
+    auto keys = xs.keys();
     auto waits = std::any_of(keys.begin(), keys.end(), [&](auto key) {
       auto i = named.find(key);
       return i != named.end() && (writes || i->second);
@@ -164,7 +148,8 @@ void redis_transaction::go_on() {
     running_ = begun_ - first + 1;
     for (auto i = first; i < begun_; ++i)
       run_command(
-        {host_, *client_, commands_[left_[i]],
+        *commands_[left_[i]].spec,
+        {host_, *client_, commands_[left_[i]].arguments,
          [self = shared_from_this(), command = left_[i]](const reply& x) {
            self->keep(command, x);
            if (--self->running_ == 0)
@@ -178,7 +163,7 @@ void redis_transaction::go_on() {
 }
 
 void redis_transaction::keep(size_t command, reply x) {
-  commands_[command].clear();
+  commands_[command].arguments.clear();
   answers_[command] = core::within_limit(std::move(x), bytes_,
                                          host_.max_transaction_reply_bytes());
   charge_.resize(bytes_);
@@ -217,24 +202,22 @@ void redis_transaction::run_if_same(watched_keys watched) {
 
 bool redis_transaction::is_of(size_t command, std::string_view key) const {
   const auto& xs = commands_[command];
-  auto keys = keys_of(xs);
-  auto name = core::lower(xs.front());
+  auto keys = xs.keys();
   if (keys.size() != 1 || keys.front() != key
-      || (name.rfind("eval", 0) == 0 && xs[2] != "1"))
+      || (xs.spec->has(flag::script) && xs.arguments[2] != "1"))
     return false;
-  return core::find_value_command(name) != nullptr
-         || step_name(name) != nullptr;
+  return xs.spec->is_value_command() || !xs.spec->single_key_form.empty();
 }
 
 reply redis_transaction::find_changed(const watched_keys& watched) const {
   reply result;
   for (const auto& xs : commands_) {
-    auto name = core::lower(xs.front());
-    if (name == "select" || name == "covey.consistency")
-      return aborted("there is no " + name);
-    if (!changes(xs))
+    if (xs.spec->has(flag::no_watch))
+      return aborted("a transaction cannot contain "
+                     + std::string{xs.spec->name});
+    if (!xs.spec->writes)
       continue;
-    for (auto key : keys_of(xs)) {
+    for (auto key : xs.keys()) {
       if (watched.versions.count(std::string{key}) == 0)
         continue;
       if (result.what == reply::kind::bulk && result.text != key)
@@ -245,12 +228,12 @@ reply redis_transaction::find_changed(const watched_keys& watched) const {
   if (result.what != reply::kind::bulk)
     return result;
   for (size_t i = 0; i < commands_.size(); ++i) {
-    auto keys = keys_of(commands_[i]);
+    auto keys = commands_[i].keys();
     if (std::count(keys.begin(), keys.end(), result.text) > 0
         && !is_of(i, result.text))
       return aborted("a key that is changed is for commands on that key alone, "
                      "not for "
-                     + commands_[i].front().substr(0, 128));
+                     + std::string{commands_[i].spec->name});
   }
   return result;
 }
@@ -274,9 +257,11 @@ void redis_transaction::run_on_key(const std::string& key,
     }
     steps.push_back(std::move(*step));
   }
-  update_atomically(
-    host_, operation({host_, *client_, {}, {}}, client_verb::put, key),
-    std::move(steps), watched_version,
+  auto op = operations_of(host_, *client_)
+              .transact(key, {std::move(steps), watched_version,
+                              host_.max_transaction_reply_bytes()});
+  send_update(
+    host_, std::move(op),
     [self = shared_from_this(), included = std::move(included)](reply x) {
       if (x.what != reply::kind::array) {
         self->done_(x.is_error() ? x : reply::null_array());
@@ -284,7 +269,7 @@ void redis_transaction::run_on_key(const std::string& key,
       }
       for (size_t i = 0; i < included.size(); ++i) {
         auto& item = x.items[i + 1];
-        if (self->commands_[included[i]].front() == "mget")
+        if (self->commands_[included[i]].spec->has(flag::array_reply))
           item = reply::array({item.is_error() ? reply{} : item});
         self->keep(included[i], std::move(item));
       }

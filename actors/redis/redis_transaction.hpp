@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/actors/redis/redis_host.hpp"
+#include "covey/actors/redis/redis_commands.hpp"
 
 #include <map>
 #include <memory>
@@ -33,8 +33,7 @@ class redis_transaction
 public:
   /// It ends also if the client does not wait for it.
   redis_transaction(redis_host& host, std::shared_ptr<redis_client> client,
-                    std::vector<std::vector<std::string>> commands,
-                    reply_to done);
+                    std::vector<redis_request> commands, reply_to done);
 
   void run();
   /// If the keys still have what was seen. One of them may be changed, from
@@ -59,7 +58,7 @@ private:
 
   redis_host& host_;
   std::shared_ptr<redis_client> client_;
-  std::vector<std::vector<std::string>> commands_;
+  std::vector<redis_request> commands_;
   reply_to done_;
   std::vector<core::reply> answers_;
   /// Those that are to be run, and how many have begun.

@@ -1,6 +1,6 @@
 // EVAL, EVALSHA and SCRIPT.
 
-#include "covey/actors/redis/redis_host.hpp"
+#include "covey/actors/redis/redis_commands.hpp"
 #include "covey/actors/redis/scripts.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/messages/network/digest.hpp"
@@ -21,8 +21,13 @@ reply load_script(redis_host& host, const std::string& source) {
   return reply::bulk(std::move(sha));
 }
 
-/// `arguments` are those of EVAL.
-void run(redis_call call) {
+/// EVAL, EVALSHA and their read-only forms.
+void eval(redis_call& call) {
+  if (!resolve_script(*call.spec, call.arguments, call.host.scripts())) {
+    call.done(reply::error("NOSCRIPT No matching script. Please use EVAL."));
+    return;
+  }
+  call.arguments.front() = call.spec->single_key_form;
   auto keys = core::to_integer(call.arguments[2]);
   auto error = !keys       ? core::not_an_integer
                : *keys < 0 ? "ERR Number of keys can't be negative"
@@ -35,46 +40,23 @@ void run(redis_call call) {
     call.done(reply::error(error));
     return;
   }
-  auto reads_only = call.arguments.front() == "eval_ro";
-  if (*keys == 1 && !reads_only) {
+  if (*keys == 1 && call.spec->writes) {
     auto key = call.arguments[3];
     update(std::move(call), std::move(key));
     return;
   }
   if (*keys == 0) {
     // Other clients get a turn between the scripts of a transaction, too.
-    call.host.slicer().run([&host = call.host,
+    call.host.slicer().run([&host = call.host, spec = call.spec,
                             arguments = std::move(call.arguments),
                             done = std::move(call.done)] {
       core::value_state none;
-      done(run_script(arguments, none, context_of(host)));
+      done(run_script(*spec, {arguments, none, context_of(host)}));
     });
     return;
   }
   auto key = call.arguments[3];
   read(std::move(call), std::move(key), run_script);
-}
-
-/// Also EVAL_RO.
-void eval(redis_call& call) {
-  auto& name = call.arguments.front();
-  name = core::lower(name);
-  call.host.scripts().remember(network::sha1(call.arguments[1]),
-                               call.arguments[1]);
-  run(std::move(call));
-}
-
-/// Also EVALSHA_RO.
-void evalsha(redis_call& call) {
-  const auto* source = call.host.scripts().find(core::lower(call.arguments[1]));
-  if (source == nullptr) {
-    call.done(reply::error("NOSCRIPT No matching script. Please use EVAL."));
-    return;
-  }
-  auto& name = call.arguments.front();
-  name = core::lower(name) == "evalsha_ro" ? "eval_ro" : "eval";
-  call.arguments[1] = *source;
-  run(std::move(call));
 }
 
 void script(redis_call& call) {
@@ -104,14 +86,24 @@ void script(redis_call& call) {
 
 } // namespace
 
-void add_script_commands(redis_command_table& out) {
-  for (const redis_command& x :
-       {redis_command{"eval", -3, true, -3, 0, 0, eval},
-        {"evalsha", -3, true, -3, 0, 0, evalsha},
-        {"eval_ro", -3, false, -3, 0, 0, eval},
-        {"evalsha_ro", -3, false, -3, 0, 0, evalsha},
-        {"script", -2, false, 0, 0, 0, script}})
-    out.emplace(x.name, x);
+void add_script_commands(command_rows& out) {
+  out.insert(
+    out.end(),
+    {{"eval", -3, flag::write | flag::script, eval, {-3, 0, 0}, "eval"},
+     {"evalsha",
+      -3,
+      flag::write | flag::script | flag::by_hash,
+      eval,
+      {-3, 0, 0},
+      "eval"},
+     {"eval_ro", -3, flag::script, eval, {-3, 0, 0}, "eval_ro"},
+     {"evalsha_ro",
+      -3,
+      flag::script | flag::by_hash,
+      eval,
+      {-3, 0, 0},
+      "eval_ro"},
+     {"script", -2, flag::ordered, script}});
 }
 
 } // namespace covey::redis

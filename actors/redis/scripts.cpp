@@ -3,6 +3,7 @@
 #include "covey/actors/redis/lua_library.hpp"
 #include "covey/actors/redis/lua_sandbox.hpp"
 #include "covey/actors/redis/lua_values.hpp"
+#include "covey/actors/redis/redis_commands.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/messages/network/digest.hpp"
 
@@ -65,31 +66,25 @@ bool read_arguments(lua_State* lua, std::vector<std::string>& out) {
   return !out.empty();
 }
 
-reply call(running& x, std::vector<std::string> arguments) {
-  auto name = core::lower(arguments.front());
-  if (name == "time")
-    return reply::array(
-      {reply::bulk(std::to_string(x.context.now_ms / 1000)),
-       reply::bulk(std::to_string(x.context.now_ms % 1000 * 1000))});
-  if (name == "ping" && arguments.size() == 1)
-    return reply::status("PONG");
-  // With one key these are others.
-  if (name == "mget" && arguments.size() == 2) {
-    arguments.front() = "get";
-    auto found = call(x, std::move(arguments));
+reply call_command(running& x, std::vector<std::string> arguments) {
+  const auto* command = redis_commands().find(arguments.front());
+  if (command != nullptr && !command->single_key_form.empty()
+      && !command->has(flag::script) && command->accepts_count(arguments.size())
+      && command->keys_in(arguments).size() == 1) {
+    arguments.front() = command->single_key_form;
+    auto found = call_command(x, std::move(arguments));
+    if (!command->has(flag::array_reply))
+      return found;
     if (found.is_error() && found.text.rfind("WRONGTYPE", 0) == 0)
       found = reply{};
     return found.is_error() ? found : reply::array({std::move(found)});
   }
-  if ((name == "mset" || name == "msetnx") && arguments.size() == 3)
-    name = arguments.front() = name == "mset" ? "set" : "setnx";
-  // Of one key they are the same.
-  if ((name == "exists" || name == "del" || name == "unlink")
-      && arguments.size() != 2)
-    return reply::error("ERR a script names one key");
-  const auto* command = core::find_value_command(name);
-  if (command == nullptr)
+  if (command == nullptr || command->run == nullptr)
     return reply::error("ERR Unknown Redis command called from script");
+  if (!command->is_value_command())
+    return core::execute_command(*command, {arguments, x.state, x.context});
+  if (command->has(flag::per_key) && arguments.size() != 2)
+    return reply::error("ERR a command in a script must have exactly one key");
   if (command->writes && x.reads_only)
     return reply::error(
       "ERR Write commands are not allowed from read-only scripts.");
@@ -98,13 +93,13 @@ reply call(running& x, std::vector<std::string> arguments) {
                         "declared: "
                         + (arguments.size() > 1 ? arguments[1].substr(0, 128)
                                                 : std::string{"none"}));
-  return core::execute(arguments, x.state, x.context);
+  return core::execute_command(*command, {arguments, x.state, x.context});
 }
 
 reply call_from_stack(lua_State* lua, running& x) {
   std::vector<std::string> arguments;
   return read_arguments(lua, arguments)
-           ? call(x, std::move(arguments))
+           ? call_command(x, std::move(arguments))
            : reply::error("ERR Lua redis lib command arguments must be "
                           "strings or integers");
 }
@@ -263,9 +258,22 @@ std::string why_no_script(const std::string& script) {
   return compile(sandbox, script);
 }
 
-reply run_script(const std::vector<std::string>& arguments,
-                 core::value_state& state,
-                 const core::command_context& context) {
+bool resolve_script(const core::command_spec& spec,
+                    std::vector<std::string>& arguments,
+                    core::script_cache& cache) {
+  if (!spec.has(flag::by_hash)) {
+    cache.remember(network::sha1(arguments[1]), arguments[1]);
+    return true;
+  }
+  const auto* source = cache.find(core::lower(arguments[1]));
+  if (source != nullptr)
+    arguments[1] = *source;
+  return source != nullptr;
+}
+
+reply run_script(const core::command_spec& spec,
+                 const core::command_call& call) {
+  const auto& [arguments, state, context] = call;
   auto keys = arguments.size() > 2 ? core::to_integer(arguments[2])
                                    : std::optional<int64_t>{};
   if (!keys || *keys < 0 || *keys > 1
@@ -277,7 +285,7 @@ reply run_script(const std::vector<std::string>& arguments,
   if (lua == nullptr)
     return reply::error("ERR there is no memory for the script");
   running with{*keys == 1 ? &arguments[3] : nullptr, state, context,
-               core::lower(arguments.front()) == "eval_ro"};
+               !spec.writes};
   prepared x{arguments, static_cast<size_t>(*keys), with};
   sandbox.limit(max_load_us);
   if (lua_cpcall(lua, prepare, &x) != 0)
@@ -300,10 +308,12 @@ reply run_script(const std::vector<std::string>& arguments,
 reply execute_with_scripts(const std::vector<std::string>& arguments,
                            core::value_state& state,
                            const core::command_context& context) {
-  auto name = core::lower(arguments.front());
-  if (name != "eval" && name != "eval_ro")
-    return core::execute(arguments, state, context);
-  return run_script(arguments, state, context);
+  const auto* spec = redis_commands().find(arguments.front());
+  if (spec != nullptr && spec->is_value_command())
+    return core::execute_command(*spec, {arguments, state, context});
+  if (spec != nullptr && spec->has(flag::script) && !spec->has(flag::by_hash))
+    return run_script(*spec, {arguments, state, context});
+  return reply::error("ERR unknown command '" + arguments.front() + "'");
 }
 
 } // namespace covey::redis

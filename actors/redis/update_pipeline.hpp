@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/actors/redis/redis_host.hpp"
+#include "covey/actors/redis/redis_commands.hpp"
 
 #include <memory>
 #include <string>
@@ -17,7 +17,7 @@ namespace covey::redis {
 /// database or consistency level while there are any.
 class update_pipeline : public std::enable_shared_from_this<update_pipeline> {
 public:
-  static bool accepts(const std::vector<std::string>& arguments);
+  static bool accepts(const redis_request& request);
 
   void run(redis_call call);
 
@@ -27,7 +27,8 @@ private:
     std::vector<reply_to> clients;
   };
 
-  void send_next(redis_host& host, const client_op& request);
+  void send_next(redis_host& host, const operation_factory& operations,
+                 const std::string& key);
 
   /// The next batch of each key that has a request in flight.
   std::unordered_map<std::string, batch> waiting_;

@@ -343,12 +343,13 @@ reply bitfield_ro(const command_call& x) {
 } // namespace
 
 void add_bit_commands(std::vector<value_command>& out) {
-  out.insert(out.end(), {{"getbit", 3, false, getbit},
-                         {"setbit", 4, true, setbit},
-                         {"bitcount", -2, false, bitcount},
-                         {"bitpos", -3, false, bitpos},
-                         {"bitfield", -2, true, bitfield},
-                         {"bitfield_ro", -2, false, bitfield_ro}});
+  namespace flag = command_flag;
+  out.insert(out.end(), {{"getbit", 3, flag::read, getbit},
+                         {"setbit", 4, flag::write, setbit},
+                         {"bitcount", -2, flag::read, bitcount},
+                         {"bitpos", -3, flag::read, bitpos},
+                         {"bitfield", -2, flag::write, bitfield},
+                         {"bitfield_ro", -2, flag::read, bitfield_ro}});
 }
 
 } // namespace covey::core

@@ -169,16 +169,18 @@ reply getex(const command_call& x) {
 } // namespace
 
 void add_expiry_commands(std::vector<value_command>& out) {
-  out.insert(out.end(), {{"expire", -3, true, expire_s, std::nullopt},
-                         {"pexpire", -3, true, expire_ms, std::nullopt},
-                         {"expireat", -3, true, expireat_s, std::nullopt},
-                         {"pexpireat", -3, true, expireat_ms, std::nullopt},
-                         {"persist", 2, true, persist, std::nullopt},
-                         {"ttl", 2, false, ttl, std::nullopt},
-                         {"pttl", 2, false, pttl, std::nullopt},
-                         {"expiretime", 2, false, expiretime, std::nullopt},
-                         {"pexpiretime", 2, false, pexpiretime, std::nullopt},
-                         {"getex", -2, true, getex}});
+  namespace flag = command_flag;
+  out.insert(out.end(),
+             {{"expire", -3, flag::write, expire_s, std::nullopt},
+              {"pexpire", -3, flag::write, expire_ms, std::nullopt},
+              {"expireat", -3, flag::write, expireat_s, std::nullopt},
+              {"pexpireat", -3, flag::write, expireat_ms, std::nullopt},
+              {"persist", 2, flag::write, persist, std::nullopt},
+              {"ttl", 2, flag::read, ttl, std::nullopt},
+              {"pttl", 2, flag::read, pttl, std::nullopt},
+              {"expiretime", 2, flag::read, expiretime, std::nullopt},
+              {"pexpiretime", 2, flag::read, pexpiretime, std::nullopt},
+              {"getex", -2, flag::write | flag::no_batch, getex}});
 }
 
 } // namespace covey::core

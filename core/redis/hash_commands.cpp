@@ -161,23 +161,25 @@ reply on_hash(const command_call& x) {
 } // namespace
 
 void add_hash_commands(std::vector<value_command>& out) {
-  out.insert(out.end(),
-             {{"hget", 3, false, on_hash<hget>, of_hash},
-              {"hmget", -3, false, on_hash<hmget>, of_hash},
-              {"hgetall", 2, false, on_hash<hgetall>, of_hash},
-              {"hkeys", 2, false, on_hash<hkeys>, of_hash},
-              {"hvals", 2, false, on_hash<hvals>, of_hash},
-              {"hlen", 2, false, on_hash<hlen>, of_hash},
-              {"hexists", 3, false, on_hash<hexists>, of_hash},
-              {"hstrlen", 3, false, on_hash<hstrlen>, of_hash},
-              {"hscan", -3, false, on_hash<hscan>, of_hash},
-              {"hrandfield", -2, false, on_hash<hrandfield>, of_hash},
-              {"hset", -4, true, on_hash<hset>, of_hash},
-              {"hmset", -4, true, on_hash<hmset>, of_hash},
-              {"hsetnx", 4, true, on_hash<hsetnx>, of_hash},
-              {"hdel", -3, true, on_hash<hdel>, of_hash},
-              {"hincrby", 4, true, on_hash<hincrby>, of_hash},
-              {"hincrbyfloat", 4, true, on_hash<hincrbyfloat>, of_hash}});
+  namespace flag = command_flag;
+  out.insert(
+    out.end(),
+    {{"hget", 3, flag::read, on_hash<hget>, of_hash},
+     {"hmget", -3, flag::read, on_hash<hmget>, of_hash},
+     {"hgetall", 2, flag::read, on_hash<hgetall>, of_hash},
+     {"hkeys", 2, flag::read, on_hash<hkeys>, of_hash},
+     {"hvals", 2, flag::read, on_hash<hvals>, of_hash},
+     {"hlen", 2, flag::read, on_hash<hlen>, of_hash},
+     {"hexists", 3, flag::read, on_hash<hexists>, of_hash},
+     {"hstrlen", 3, flag::read, on_hash<hstrlen>, of_hash},
+     {"hscan", -3, flag::read, on_hash<hscan>, of_hash},
+     {"hrandfield", -2, flag::read, on_hash<hrandfield>, of_hash},
+     {"hset", -4, flag::write, on_hash<hset>, of_hash},
+     {"hmset", -4, flag::write, on_hash<hmset>, of_hash},
+     {"hsetnx", 4, flag::write, on_hash<hsetnx>, of_hash},
+     {"hdel", -3, flag::write, on_hash<hdel>, of_hash},
+     {"hincrby", 4, flag::write, on_hash<hincrby>, of_hash},
+     {"hincrbyfloat", 4, flag::write, on_hash<hincrbyfloat>, of_hash}});
 }
 
 } // namespace covey::core

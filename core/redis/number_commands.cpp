@@ -88,11 +88,13 @@ reply incrbyfloat(const command_call& x) {
 } // namespace
 
 void add_number_commands(std::vector<value_command>& out) {
-  out.insert(out.end(), {{"incr", 2, true, incr},
-                         {"decr", 2, true, decr},
-                         {"incrby", 3, true, incrby},
-                         {"decrby", 3, true, decrby},
-                         {"incrbyfloat", 3, true, incrbyfloat, std::nullopt}});
+  namespace flag = command_flag;
+  out.insert(out.end(),
+             {{"incr", 2, flag::write, incr},
+              {"decr", 2, flag::write, decr},
+              {"incrby", 3, flag::write, incrby},
+              {"decrby", 3, flag::write, decrby},
+              {"incrbyfloat", 3, flag::write, incrbyfloat, std::nullopt}});
 }
 
 } // namespace covey::core

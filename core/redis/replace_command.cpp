@@ -25,7 +25,9 @@ reply replace_if_same(const command_call& x) {
 } // namespace
 
 void add_replace_command(std::vector<value_command>& out) {
-  out.push_back({"replace|same", -3, true, replace_if_same, std::nullopt});
+  namespace flag = command_flag;
+  out.emplace_back("replace|same", -3, flag::write | flag::hidden,
+                   replace_if_same, std::nullopt);
 }
 
 std::string fingerprint(const value_state& x) {

@@ -86,16 +86,17 @@ reply on_set(const command_call& x) {
 } // namespace
 
 void add_set_commands(std::vector<value_command>& out) {
+  namespace flag = command_flag;
   out.insert(out.end(),
-             {{"sismember", 3, false, on_set<sismember>, of_set},
-              {"smismember", -3, false, on_set<smismember>, of_set},
-              {"smembers", 2, false, on_set<smembers>, of_set},
-              {"scard", 2, false, on_set<scard>, of_set},
-              {"sscan", -3, false, on_set<sscan>, of_set},
-              {"srandmember", -2, false, on_set<srandmember>, of_set},
-              {"sadd", -3, true, on_set<sadd>, of_set},
-              {"srem", -3, true, on_set<srem>, of_set},
-              {"spop", -2, true, on_set<spop>, of_set}});
+             {{"sismember", 3, flag::read, on_set<sismember>, of_set},
+              {"smismember", -3, flag::read, on_set<smismember>, of_set},
+              {"smembers", 2, flag::read, on_set<smembers>, of_set},
+              {"scard", 2, flag::read, on_set<scard>, of_set},
+              {"sscan", -3, flag::read, on_set<sscan>, of_set},
+              {"srandmember", -2, flag::read, on_set<srandmember>, of_set},
+              {"sadd", -3, flag::write, on_set<sadd>, of_set},
+              {"srem", -3, flag::write, on_set<srem>, of_set},
+              {"spop", -2, flag::write, on_set<spop>, of_set}});
 }
 
 } // namespace covey::core

@@ -241,27 +241,29 @@ reply encoding(const command_call& x) {
 } // namespace
 
 void add_string_commands(std::vector<value_command>& out) {
-  out.insert(out.end(), {{"get", 2, false, get},
-                         {"set", -3, true, set, any},
-                         {"setex", 4, true, setex, any},
-                         {"psetex", 4, true, psetex, any},
-                         {"setnx", 3, true, setnx, any},
-                         {"getset", 3, true, getset},
-                         {"getdel", 2, true, getdel},
-                         {"del", 2, true, del, any},
-                         {"unlink", 2, true, del, any},
-                         {"delifeq", 3, true, delifeq},
-                         {"exists", 2, false, exists, any},
-                         {"touch", 2, false, exists, any},
-                         {"type", 2, false, type, any},
-                         {"strlen", 2, false, strlen},
-                         {"append", 3, true, append},
-                         {"getrange", 4, false, getrange},
-                         {"substr", 4, false, getrange},
-                         {"setrange", 4, true, setrange},
-                         {"object|encoding", 2, false, encoding, any},
-                         // Nodes of release 056316c forward this for RENAME.
-                         {"del|same", 3, true, delifeq, any}});
+  namespace flag = command_flag;
+  out.insert(out.end(),
+             {{"get", 2, flag::read, get},
+              {"set", -3, flag::write | flag::overwrite, set, any},
+              {"setex", 4, flag::write | flag::overwrite, setex, any},
+              {"psetex", 4, flag::write | flag::overwrite, psetex, any},
+              {"setnx", 3, flag::write, setnx, any},
+              {"getset", 3, flag::write, getset},
+              {"getdel", 2, flag::write, getdel},
+              {"del", -2, flag::write | flag::per_key, del, any, all_keys},
+              {"unlink", -2, flag::write | flag::per_key, del, any, all_keys},
+              {"delifeq", 3, flag::write, delifeq},
+              {"exists", -2, flag::per_key, exists, any, all_keys},
+              {"touch", -2, flag::per_key, exists, any, all_keys},
+              {"type", 2, flag::read, type, any},
+              {"strlen", 2, flag::read, strlen},
+              {"append", 3, flag::write, append},
+              {"getrange", 4, flag::read, getrange},
+              {"substr", 4, flag::read, getrange},
+              {"setrange", 4, flag::write, setrange},
+              {"object|encoding", 2, flag::hidden, encoding, any},
+              // Nodes of release 056316c forward this for RENAME.
+              {"del|same", 3, flag::write | flag::hidden, delifeq, any}});
 }
 
 } // namespace covey::core

@@ -3,12 +3,11 @@
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/command_list.hpp"
 
-#include <algorithm>
-#include <unordered_map>
-
 namespace covey::core {
 
-const std::vector<value_command>& value_commands() {
+namespace {
+
+const command_table& value_rows() {
   static const auto result = [] {
     std::vector<value_command> all;
     add_string_commands(all);
@@ -18,23 +17,19 @@ const std::vector<value_command>& value_commands() {
     add_hash_commands(all);
     add_set_commands(all);
     add_replace_command(all);
-    std::sort(all.begin(), all.end(), [](const auto& x, const auto& y) {
-      return x.name < y.name;
-    });
-    return all;
+    return command_table{std::move(all)};
   }();
   return result;
 }
 
+} // namespace
+
+const std::vector<value_command>& value_commands() {
+  return value_rows().rows();
+}
+
 const value_command* find_value_command(std::string_view name) {
-  static const auto by_name = [] {
-    std::unordered_map<std::string_view, const value_command*> result;
-    for (const auto& x : value_commands())
-      result.emplace(x.name, &x);
-    return result;
-  }();
-  auto i = by_name.find(lower(name));
-  return i != by_name.end() ? i->second : nullptr;
+  return value_rows().find(name);
 }
 
 reply wrong_arity(std::string_view name) {
@@ -47,32 +42,27 @@ reply execute(const std::vector<std::string>& arguments, value_state& state,
   const auto* command = find_value_command(arguments.front());
   if (command == nullptr)
     return reply::error("ERR unknown command '" + arguments.front() + "'");
-  auto n = static_cast<int>(arguments.size());
-  if (command->arity > 0 ? n != command->arity : n < -command->arity)
-    return wrong_arity(command->name);
-  if (state.value && command->of && kind_of(*state.value) != *command->of) {
+  return execute_command(*command, {arguments, state, context});
+}
+
+reply execute_command(const command_spec& command, const command_call& call) {
+  auto count = call.arguments.size();
+  if (!command.accepts_count(count)
+      || (command.has(command_flag::per_key) && count != 2))
+    return wrong_arity(command.name);
+  if (call.state.value && command.of
+      && kind_of(*call.state.value) != *command.of) {
     // What is wrong with the arguments comes first, as in Redis.
     value_state none;
-    auto answer = command->run({arguments, none, context});
+    auto answer = command.run({call.arguments, none, call.context});
     return answer.is_error() ? answer : reply::error(wrong_kind);
   }
-  return command->run({arguments, state, context});
+  return command.run(call);
 }
 
 bool is_blind(const std::vector<std::string>& arguments) {
-  auto name = lower(arguments.front());
-  if (name == "setex" || name == "psetex")
-    return true;
-  if (name != "set")
-    return false;
-  // What follows one of these is its number.
-  for (size_t i = 3; i < arguments.size(); i += 2) {
-    auto option = lower(arguments[i]);
-    if (option != "ex" && option != "px" && option != "exat"
-        && option != "pxat")
-      return false;
-  }
-  return true;
+  const auto* command = find_value_command(arguments.front());
+  return command != nullptr && command->is_blind_write(arguments);
 }
 
 } // namespace covey::core

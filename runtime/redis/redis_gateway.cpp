@@ -1,5 +1,6 @@
 #include "covey/runtime/redis/redis_gateway.hpp"
 
+#include "covey/core/redis/resp_writer.hpp"
 #include "covey/messages/network/doorman.hpp"
 #include "covey/runtime/node_clocks.hpp"
 
@@ -114,8 +115,8 @@ void redis_gateway_state::welcome(handle x) {
   self_->configure_read(x, caf::io::receive_policy::at_most(most_read));
   if (connections_.size() + leaving_.size() >= config_->max_clients) {
     std::string text;
-    redis::write_reply(core::reply::error("ERR max number of clients reached"),
-                       2, text);
+    core::write_reply(core::reply::error("ERR max number of clients reached"),
+                      2, text);
     auto& out = self_->wr_buf(x);
     out.insert(out.end(), text.begin(), text.end());
     self_->flush(x);

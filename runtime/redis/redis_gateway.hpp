@@ -78,9 +78,6 @@ public:
   const std::vector<std::string>& databases() const override {
     return config_->databases;
   }
-  size_t max_value_bytes() const override {
-    return config_->limits.argument_bytes;
-  }
   size_t most_answer_bytes() const override {
     return 2 * config_->client_answer_bytes;
   }

@@ -1,0 +1,39 @@
+// The state of a connection that commands can change.
+
+#pragma once
+
+#include "covey/actors/redis/multi_queue.hpp"
+#include "covey/actors/redis/redis_transaction.hpp"
+
+#include <memory>
+#include <utility>
+
+namespace covey::redis {
+
+/// Shared by the session and a running EXEC or WATCH, which may outlive it.
+struct connection_state : std::enable_shared_from_this<connection_state> {
+  explicit connection_state(redis_client initial)
+    : client(std::move(initial)) {}
+  ~connection_state() {
+    *client.is_there = false;
+  }
+  connection_state(const connection_state&) = delete;
+  connection_state& operator=(const connection_state&) = delete;
+
+  /// The pointer keeps this whole object alive.
+  std::shared_ptr<redis_client> shared_client() {
+    return {shared_from_this(), &client};
+  }
+  void discard_transaction() {
+    multi.close();
+    watched = {};
+  }
+
+  redis_client client;
+  multi_queue multi;
+  watched_keys watched;
+  /// No more commands start; the connection closes after the last reply.
+  bool closing = false;
+};
+
+} // namespace covey::redis

@@ -1,0 +1,75 @@
+#include "covey/actors/redis/operation_factory.hpp"
+
+#include <memory>
+#include <utility>
+
+namespace covey::redis {
+
+template <class Body>
+client_op operation_factory::make(std::string key, Body body) const {
+  client_op op;
+  op.body = std::move(body);
+  op.keyspace = keyspace_;
+  op.level = level_;
+  op.latest_only = true;
+  op.key = std::move(key);
+  return op;
+}
+
+client_op operation_factory::get(std::string key) const {
+  return make(std::move(key), client_get{});
+}
+
+client_op operation_factory::scan(std::string after_key,
+                                  client_scan page) const {
+  return make(std::move(after_key), std::move(page));
+}
+
+client_op operation_factory::put(std::string key, std::string value,
+                                 uint64_t expires_at_ms) const {
+  client_put body;
+  body.replaces = true;
+  body.value = std::move(value);
+  body.expires_at_ms = expires_at_ms;
+  return make(std::move(key), std::move(body));
+}
+
+client_op operation_factory::remove(std::string key) const {
+  client_put body;
+  body.replaces = true;
+  body.tombstone = true;
+  return make(std::move(key), std::move(body));
+}
+
+client_op
+operation_factory::mutate(std::string key,
+                          const std::vector<std::string>& command) const {
+  client_mutate body;
+  body.replaces = true;
+  body.command = core::encode(command);
+  return make(std::move(key), std::move(body));
+}
+
+client_op operation_factory::transact(std::string key,
+                                      core::key_transaction transaction) const {
+  client_mutate body;
+  body.replaces = true;
+  body.transaction
+    = std::make_shared<core::key_transaction>(std::move(transaction));
+  return make(std::move(key), std::move(body));
+}
+
+client_op operation_factory::get_siblings(std::string key) const {
+  auto op = get(std::move(key));
+  op.latest_only = false;
+  return op;
+}
+
+client_op operation_factory::put_with_context(std::string key,
+                                              client_put body) const {
+  auto op = make(std::move(key), std::move(body));
+  op.latest_only = false;
+  return op;
+}
+
+} // namespace covey::redis

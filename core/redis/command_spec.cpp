@@ -1,0 +1,48 @@
+#include "covey/core/redis/command_spec.hpp"
+
+#include "covey/core/redis/arguments.hpp"
+
+#include <cstdlib>
+
+namespace covey::core {
+
+bool command_spec::accepts_count(size_t arguments) const {
+  auto required = static_cast<size_t>(std::abs(arity));
+  return arity > 0 ? arguments == required : arguments >= required;
+}
+
+std::vector<std::string_view>
+command_spec::keys_in(const std::vector<std::string>& arguments) const {
+  std::vector<std::string_view> result;
+  if (keys.first < 0) {
+    auto first = static_cast<size_t>(-keys.first);
+    auto count = arguments.size() > first
+                   ? to_integer(arguments[first - 1]).value_or(0)
+                   : 0;
+    for (auto i = first; i < arguments.size() && count > 0; ++i, --count)
+      result.emplace_back(arguments[i]);
+  } else if (keys.first > 0) {
+    auto size = static_cast<int>(arguments.size());
+    auto last = keys.last < 0 ? size + keys.last : keys.last;
+    for (auto i = keys.first; i <= last && i < size; i += keys.step)
+      result.emplace_back(arguments[static_cast<size_t>(i)]);
+  }
+  return result;
+}
+
+bool command_spec::is_blind_write(
+  const std::vector<std::string>& arguments) const {
+  if (!has(command_flag::overwrite))
+    return false;
+  // Each expiry option is followed by its number.
+  for (auto i = static_cast<size_t>(std::abs(arity)); i < arguments.size();
+       i += 2) {
+    auto option = lower(arguments[i]);
+    if (option != "ex" && option != "px" && option != "exat"
+        && option != "pxat")
+      return false;
+  }
+  return true;
+}
+
+} // namespace covey::core

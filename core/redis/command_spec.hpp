@@ -1,0 +1,122 @@
+// One row of the Redis command table.
+
+#pragma once
+
+#include "covey/core/redis/collection.hpp"
+#include "covey/core/redis/reply.hpp"
+#include "covey/core/redis/value_state.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace covey::redis {
+struct redis_call;
+} // namespace covey::redis
+
+namespace covey::core {
+
+namespace command_flag {
+
+enum : uint32_t {
+  read = 0,
+  write = 1 << 0,
+  /// Replaces the value without reading it, if all options set an expiry.
+  overwrite = 1 << 1,
+  /// Runs on each key separately; the reply is the sum of the replies.
+  per_key = 1 << 2,
+  /// Never shares a request with other pipelined writes, because their replies
+  /// could be too large together.
+  no_batch = 1 << 3,
+  /// No other command of the connection runs at the same time.
+  exclusive = 1 << 4,
+  /// Allowed before authentication.
+  no_auth = 1 << 5,
+  /// Runs immediately after MULTI instead of being queued.
+  no_queue = 1 << 6,
+  /// Runs the commands queued since MULTI.
+  runs_queue = 1 << 7,
+  /// Affects later commands, so a transaction must not reorder it.
+  ordered = 1 << 8,
+  /// Not allowed in a transaction that follows WATCH.
+  no_watch = 1 << 9,
+  /// Runs the Lua script in its first argument.
+  script = 1 << 10,
+  /// The script is given by its SHA-1.
+  by_hash = 1 << 11,
+  /// The reply of `single_key_form` must be wrapped in an array.
+  array_reply = 1 << 12,
+  /// Iterates over the keyspace.
+  scan = 1 << 13,
+  /// Not listed by COMMAND.
+  hidden = 1 << 14,
+};
+
+} // namespace command_flag
+
+/// Indexes of the keys among the arguments; the command name has index 0.
+struct key_positions {
+  /// 0: no keys. Negative: the keys start at `-first`, and the preceding
+  /// argument is their count.
+  int first = 0;
+  /// Negative: counted from the end.
+  int last = 0;
+  int step = 0;
+};
+
+inline constexpr key_positions no_keys{};
+inline constexpr key_positions one_key{1, 1, 1};
+inline constexpr key_positions all_keys{1, -1, 1};
+
+/// Exactly one of `run` and `handler` is set.
+struct command_spec {
+  using pure_function = reply(const command_call&);
+  using port_function = void(redis::redis_call&);
+
+  /// A pure function of the arguments and at most one value.
+  command_spec(std::string_view lowercase_name, int argument_count,
+               uint32_t flag_set, pure_function* function,
+               std::optional<value_kind> type = value_kind::string,
+               key_positions positions = one_key)
+    : name(lowercase_name), arity(argument_count), flags(flag_set),
+      keys(positions), run(function), of(type) {}
+  /// A command that needs the connection or the node.
+  command_spec(std::string_view lowercase_name, int argument_count,
+               uint32_t flag_set, port_function* function,
+               key_positions positions = no_keys,
+               std::string_view equivalent = {})
+    : name(lowercase_name), arity(argument_count), flags(flag_set),
+      keys(positions), handler(function), single_key_form(equivalent) {}
+
+  /// Whether any flag in `mask` is set.
+  bool has(uint32_t mask) const {
+    return (flags & mask) != 0;
+  }
+  bool is_value_command() const {
+    return run != nullptr && keys.first != 0;
+  }
+  bool accepts_count(size_t arguments) const;
+  /// Views into `arguments`, which may have the wrong arity.
+  std::vector<std::string_view>
+  keys_in(const std::vector<std::string>& arguments) const;
+  /// Whether neither the new value nor the reply depends on the old value.
+  bool is_blind_write(const std::vector<std::string>& arguments) const;
+
+  std::string_view name;
+  /// The number of arguments including the name; a minimum if negative.
+  int arity;
+  uint32_t flags;
+  bool writes = has(command_flag::write);
+  key_positions keys;
+  pure_function* run = nullptr;
+  /// The type of value that `run` requires; empty for any type.
+  std::optional<value_kind> of;
+  port_function* handler = nullptr;
+  /// The command that replaces this one in a transaction or script on one key.
+  std::string_view single_key_form;
+};
+
+} // namespace covey::core

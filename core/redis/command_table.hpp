@@ -1,0 +1,32 @@
+// Looks up Redis commands by name.
+
+#pragma once
+
+#include "covey/core/redis/command_spec.hpp"
+
+#include <string_view>
+#include <unordered_map>
+#include <vector>
+
+namespace covey::core {
+
+class command_table {
+public:
+  /// Names must be unique.
+  explicit command_table(std::vector<command_spec> specs);
+  command_table(const command_table&) = delete;
+  command_table& operator=(const command_table&) = delete;
+
+  /// Ignores case. Null if there is no such command.
+  const command_spec* find(std::string_view name) const;
+  /// Sorted by name.
+  const std::vector<command_spec>& rows() const {
+    return rows_;
+  }
+
+private:
+  std::vector<command_spec> rows_;
+  std::unordered_map<std::string_view, const command_spec*> by_name_;
+};
+
+} // namespace covey::core

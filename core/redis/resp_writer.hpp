@@ -1,0 +1,18 @@
+// Serializes replies in the Redis protocol.
+
+#pragma once
+
+#include "covey/core/redis/reply.hpp"
+
+#include <cstddef>
+#include <string>
+
+namespace covey::core {
+
+/// Appends `x` to `out`. `protocol` is the RESP version, 2 or 3.
+void write_reply(const reply& x, int protocol, std::string& out);
+
+/// A lower bound on the number of bytes that `write_reply` appends.
+size_t min_reply_bytes(const reply& x);
+
+} // namespace covey::core
