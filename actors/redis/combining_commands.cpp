@@ -71,7 +71,8 @@ void combine(redis_call& call, std::vector<std::string> keys,
                      ? core::collection_items{}
                      : core::decode_items(value, core::value_kind::set);
                if (!items) {
-                 done(reply::error("ERR the value is damaged"));
+                 done(reply::error("ERR the stored hash or set is corrupt: "
+                                   "delete or overwrite the key"));
                  return;
                }
                sets.push_back(std::move(*items));

@@ -235,7 +235,7 @@ void command(redis_call& call) {
       names.push_back(std::move(x.items.front()));
     call.done(reply::array(std::move(names)));
   } else if (part == "info" && call.arguments.size() > max_described) {
-    call.done(reply::error("ERR too many names: ask for less at a time"));
+    call.done(reply::error("ERR too many command names: split the request"));
   } else if (part == "info") {
     std::vector<reply> found;
     if (call.arguments.size() == 2)
@@ -261,8 +261,8 @@ void command(redis_call& call) {
 
 void config(redis_call& call) {
   if (lower(call.arguments[1]) != "get" || call.arguments.size() < 3) {
-    call.done(reply::error("ERR covey is configured by its own file: see "
-                           "'coveyd --help'"));
+    call.done(reply::error("ERR only CONFIG GET <pattern> is supported: change "
+                           "settings in the node's configuration file"));
     return;
   }
   const std::map<std::string, std::string> all{
@@ -349,10 +349,11 @@ void consistency(redis_call& call) {
   auto level = core::parse_consistency(call.arguments[1]);
   if (level)
     call.client.level = *level;
-  call.done(level ? reply::ok()
-                  : reply::error("ERR no such level: ONE, QUORUM, ALL, "
-                                 "LOCAL_QUORUM, EACH_QUORUM, LOCAL_ONE, or a "
-                                 "number"));
+  call.done(
+    level ? reply::ok()
+          : reply::error("ERR unknown consistency level: use ONE, QUORUM, ALL, "
+                         "LOCAL_QUORUM, EACH_QUORUM, LOCAL_ONE, or a "
+                         "number"));
 }
 
 void reset(redis_call& call) {

@@ -54,9 +54,9 @@ private:
       batch_.on_error(error_of(*failure_));
     } else if (too_large()) {
       batch_.on_error(core::reply::error(
-        "ERR the values are too large together, the limit is "
+        "ERR the values are too large: their total size is limited to "
         + std::to_string(batch_.max_kept_bytes >> 20)
-        + " MB: ask for less at a time"));
+        + " MB; request fewer keys"));
     } else if (out_of_memory_) {
       batch_.on_error(core::reply::error(client_memory_full));
     } else {

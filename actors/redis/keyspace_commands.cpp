@@ -154,7 +154,7 @@ void keys(redis_call& call) {
     if (error != nullptr)
       done(*error);
     else if (w.keys.size() > most_keys)
-      done(reply::error("ERR too many keys for one answer: use SCAN"));
+      done(reply::error("ERR too many keys for one reply: use SCAN"));
     else
       done(reply::array(std::move(w.keys)));
   };

@@ -19,7 +19,7 @@ int repeat(lua_State* lua) {
   const auto* text = luaL_checklstring(lua, 1, &size);
   auto n = luaL_checkint(lua, 2);
   if (n > 0 && size > longest_repeat / static_cast<size_t>(n))
-    return luaL_error(lua, "the text would be too long");
+    return luaL_error(lua, "the resulting string is too long");
   luaL_Buffer out;
   luaL_buffinit(lua, &out);
   for (; n > 0 && size > 0; --n)

@@ -130,10 +130,10 @@ reply reply_at_top(lua_State* lua, size_t most_bytes) {
   auto result = reply_at(lua, 0, left);
   if (left.exceeded)
     return reply::error(
-      "ERR executed, but the answer of the script is too large: it may have "
+      "ERR the script was executed, but its reply is too large: the limits are "
       + std::to_string(most_items) + " items, "
-      + std::to_string(most_bytes >> 20) + " MB, and tables "
-      + std::to_string(most_depth) + " deep");
+      + std::to_string(most_bytes >> 20) + " MB and "
+      + std::to_string(most_depth) + " levels of nested tables");
   return result;
 }
 

@@ -168,9 +168,10 @@ core::reply error_of(const client_answer& a) {
     return reply::error("UNKNOWN " + text);
   switch (a.code) {
     case errc::empty_key:
-      return reply::error("ERR no value can have the empty key");
+      return reply::error(
+        "ERR an empty key cannot be written: use a key of at least one byte");
     case errc::key_too_large:
-      return reply::error("ERR the key has " + text);
+      return reply::error("ERR the key is too large: " + text);
     // What clients of a Redis Cluster ask again for.
     case errc::overloaded:
     case errc::behind:

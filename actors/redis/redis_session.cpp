@@ -192,9 +192,9 @@ void redis_session::run(redis_request request, reply_to done) {
 void redis_session::finish(uint64_t number, const reply& x) {
   auto& done = slots_[number - first_slot_];
   if (auto size = min_reply_bytes(x); size > host_.most_answer_bytes())
-    write_reply(reply::error("ERR the answer would have "
+    write_reply(reply::error("ERR the reply is too large ("
                              + std::to_string(size >> 20)
-                             + " MB: ask for less at a time"),
+                             + " MB): request less data at a time"),
                 state_->client.protocol, done.bytes);
   else
     write_reply(x, state_->client.protocol, done.bytes);

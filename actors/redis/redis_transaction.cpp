@@ -20,7 +20,7 @@ constexpr size_t max_parallel_commands = 64;
 constexpr size_t max_expanded_bytes = 64 << 20;
 
 reply aborted(const std::string& why) {
-  return reply::error("EXECABORT Transaction discarded: after WATCH " + why);
+  return reply::error("EXECABORT Transaction discarded: after WATCH, " + why);
 }
 
 using key_versions = std::map<std::string, uint64_t>;
@@ -59,12 +59,13 @@ void watch(redis_host& host, const std::shared_ptr<redis_client>& client,
            watched_keys& watched, const std::vector<std::string>& keys,
            const reply_to& done) {
   if (watched.versions.size() + keys.size() > most_watched) {
-    done(reply::error("ERR too many keys are watched"));
+    done(reply::error(
+      "ERR too many watched keys: run UNWATCH and watch fewer keys"));
     return;
   }
   if (!watched.versions.empty() && watched.database != client->database) {
-    done(reply::error("ERR keys of another database are watched: UNWATCH them "
-                      "first"));
+    done(reply::error("ERR this connection is watching keys in another "
+                      "database: run UNWATCH first"));
     return;
   }
   read_versions({host, *client, {}, done}, keys,
@@ -171,7 +172,7 @@ void redis_transaction::keep(size_t command, reply x) {
 
 void redis_transaction::run_if_same(watched_keys watched) {
   if (watched.database != client_->database) {
-    done_(aborted("the database may not change"));
+    done_(aborted("the selected database must not change"));
     return;
   }
   auto changed = find_changed(watched);
@@ -221,7 +222,7 @@ reply redis_transaction::find_changed(const watched_keys& watched) const {
       if (watched.versions.count(std::string{key}) == 0)
         continue;
       if (result.what == reply::kind::bulk && result.text != key)
-        return aborted("one of the watched keys may be changed, not several");
+        return aborted("a transaction can write only one of the watched keys");
       result = reply::bulk(std::string{key});
     }
   }
@@ -231,9 +232,9 @@ reply redis_transaction::find_changed(const watched_keys& watched) const {
     auto keys = commands_[i].keys();
     if (std::count(keys.begin(), keys.end(), result.text) > 0
         && !is_of(i, result.text))
-      return aborted("a key that is changed is for commands on that key alone, "
-                     "not for "
-                     + std::string{commands_[i].spec->name});
+      return aborted(
+        "a watched key that is written supports only single-key commands, not "
+        + std::string{commands_[i].spec->name});
   }
   return result;
 }
@@ -251,8 +252,8 @@ void redis_transaction::run_on_key(const std::string& key,
       continue;
     bytes += (*step)[1].size();
     if (bytes > max_expanded_bytes) {
-      done_(reply::error("EXECABORT Transaction discarded: its scripts are too "
-                         "large together; split it"));
+      done_(reply::error("EXECABORT Transaction discarded: the total size of "
+                         "its scripts is too large; split the transaction"));
       return;
     }
     steps.push_back(std::move(*step));

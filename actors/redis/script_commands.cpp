@@ -33,9 +33,10 @@ void eval(redis_call& call) {
                : *keys < 0 ? "ERR Number of keys can't be negative"
                : static_cast<size_t>(*keys) + 3 > call.arguments.size()
                  ? "ERR Number of keys can't be greater than number of args"
-               : *keys > 1 ? "ERR scripts of several keys are not supported: "
-                             "their homes may be different nodes"
-                           : nullptr;
+               : *keys > 1
+                 ? "ERR scripts with several keys are not supported, because "
+                   "the keys may be on different nodes: use one script per key"
+                 : nullptr;
   if (error != nullptr) {
     call.done(reply::error(error));
     return;

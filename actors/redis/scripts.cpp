@@ -222,13 +222,15 @@ int prepare(lua_State* lua) {
 std::string compile(lua_sandbox& sandbox, std::string_view script) {
   // Compiled code is trusted by the interpreter.
   if (!script.empty() && script.front() == LUA_SIGNATURE[0])
-    return "ERR Error compiling script: it is no text";
+    return "ERR Error compiling script: precompiled Lua is not supported; send "
+           "the source code";
   // "#!lua": lines keep their numbers.
   if (script.substr(0, 5) == "#!lua")
     script.remove_prefix(std::min(script.find('\n'), script.size()));
   auto code = sandbox.load(script);
   if (sandbox.timed_out())
-    return "ERR Error compiling script: it takes too long; simplify it";
+    return "ERR Error compiling script: compilation took too long; simplify "
+           "the script";
   if (code != 0)
     return "ERR Error compiling script (new function): "
            + text_at(sandbox.lua(), -1);
@@ -237,7 +239,7 @@ std::string compile(lua_sandbox& sandbox, std::string_view script) {
 
 reply failure(lua_sandbox& sandbox) {
   if (sandbox.timed_out())
-    return reply::error("ERR Error running script: the script takes too long "
+    return reply::error("ERR Error running script: the script ran for too long "
                         "and was rolled back; the limit is "
                         + std::to_string(max_run_us / 1'000) + " ms");
   sandbox.lift_limits();
@@ -253,7 +255,7 @@ reply failure(lua_sandbox& sandbox) {
 std::string why_no_script(const std::string& script) {
   lua_sandbox sandbox;
   if (sandbox.lua() == nullptr)
-    return "ERR there is no memory for the script";
+    return "ERR not enough memory to start the script: retry later";
   sandbox.limit(max_load_us);
   return compile(sandbox, script);
 }
@@ -278,12 +280,13 @@ reply run_script(const core::command_spec& spec,
                                    : std::optional<int64_t>{};
   if (!keys || *keys < 0 || *keys > 1
       || arguments.size() < 3 + static_cast<size_t>(*keys))
-    return reply::error("ERR a script names one key at most");
+    return reply::error("ERR a script can declare at most one key");
   // A new one for each script, so that scripts share no state.
   lua_sandbox sandbox;
   auto* lua = sandbox.lua();
   if (lua == nullptr)
-    return reply::error("ERR there is no memory for the script");
+    return reply::error(
+      "ERR not enough memory to start the script: retry later");
   running with{*keys == 1 ? &arguments[3] : nullptr, state, context,
                !spec.writes};
   prepared x{arguments, static_cast<size_t>(*keys), with};

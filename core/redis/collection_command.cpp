@@ -13,7 +13,9 @@ reply on_collection(const command_call& x, value_kind kind,
   // The views of the items outlive what `store` puts in its place.
   const auto value = x.state.value;
   auto items = decode_items(value, kind);
-  return items ? run(x, *items) : reply::error("ERR the value is damaged");
+  return items ? run(x, *items)
+               : reply::error("ERR the stored hash or set is corrupt: delete "
+                              "or overwrite the key");
 }
 
 void store(const command_call& x, value_kind kind,
@@ -74,8 +76,7 @@ reply random_items(const command_call& x, const collection_items& items,
       add(random() % items.size());
   }
   if (*n < 0 && !items.empty())
-    return reply::error("ERR the answer would be too large: ask for fewer at a "
-                        "time");
+    return reply::error("ERR the reply is too large: use a smaller count");
   if (x.arguments.size() == 2)
     return result.empty() ? reply{} : std::move(result.front());
   return with_values ? reply::pairs(std::move(result))

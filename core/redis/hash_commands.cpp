@@ -26,7 +26,7 @@ reply hmget(const command_call& x, const collection_items& items) {
     if (const auto* value = find_item(items, x.arguments[i]))
       bytes += value->size();
   if (bytes > max_bytes)
-    return reply::error("ERR the reply is too large: ask for less at a time");
+    return reply::error("ERR the reply is too large: request fewer fields");
   std::vector<reply> result;
   for (size_t i = 2; i < x.arguments.size(); ++i)
     result.push_back(held(find_item(items, x.arguments[i])));

@@ -51,8 +51,9 @@ size_t approximate_size(const reply& x) {
 reply within_limit(reply x, size_t& used, size_t limit) {
   auto size = approximate_size(x);
   if (used + size > limit)
-    return reply::error("ERR executed, but the answers of the transaction "
-                        "would be too large");
+    return reply::error(
+      "ERR the command was executed, but the transaction's replies are too "
+      "large to return: use smaller transactions");
   used += size;
   return x;
 }

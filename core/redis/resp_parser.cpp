@@ -166,7 +166,7 @@ resp_parser::outcome resp_parser::next(std::string_view& in) {
           || size_ > static_cast<int64_t>(most))
         return fail("invalid bulk length");
       if (size_ > static_cast<int64_t>(limits_.argument_bytes)) {
-        error = "ERR an argument has " + std::to_string(size_)
+        error = "ERR an argument is too large: " + std::to_string(size_)
                 + " bytes, the limit is "
                 + std::to_string(limits_.argument_bytes);
         skipped_ = static_cast<size_t>(std::exchange(size_, -1)) + 2;

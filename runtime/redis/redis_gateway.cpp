@@ -255,7 +255,7 @@ void redis_gateway_state::evict() {
 
 void redis_gateway_state::drop(handle x, const char* why) {
   config_->node->log->warn(
-    "redis-gateway: disconnecting {}:{}, which holds {} bytes: {}",
+    "redis-gateway: disconnecting {}:{}, whose buffers use {} bytes: {}",
     self_->remote_addr(x), self_->remote_port(x),
     connections_.at(x).session->memory_bytes(), why);
   ++config_->node->worker.counters.clients_dropped;
@@ -317,7 +317,8 @@ void redis_gateway_state::empty_keyspace(const std::string& keyspace,
         flush();
       },
       [this, done](const caf::error&) {
-        done(core::reply::error("ERR the node did not answer in time"));
+        done(core::reply::error("ERR the flush timed out and may still "
+                                "complete: check DBSIZE before you retry"));
         flush();
       });
 }

@@ -25,7 +25,9 @@ bool is_hash(const std::string& x) {
 std::string redis_users::read(const std::string& path) {
   std::ifstream in{path};
   if (!in)
-    return path + " cannot be read";
+    return path
+           + " cannot be read: check redis.users-file and the file's "
+             "permissions";
   std::string line;
   for (size_t number = 1; std::getline(in, line); ++number) {
     std::istringstream words{line};
@@ -36,11 +38,13 @@ std::string redis_users::read(const std::string& path) {
       continue;
     if (!(words >> hash) || !is_hash(hash) || words >> more)
       return path + ", line " + std::to_string(number)
-             + ", is not a name and the 64 small hexadecimal digits of the "
-               "password's SHA-256: printf '%s' PASSWORD | sha256sum";
+             + ": expected a user name and the password's SHA-256 as 64 "
+               "lowercase hex digits; compute it with: printf '%s' PASSWORD | "
+               "sha256sum";
     hashes_[name] = hash;
   }
-  return hashes_.empty() ? path + " names nobody" : std::string{};
+  return hashes_.empty() ? path + " contains no users: add a 'NAME SHA256' line"
+                         : std::string{};
 }
 
 bool redis_users::contains(const std::string& name,

@@ -70,9 +70,9 @@ CAF_TEST(an argument that is too large costs its command alone) {
               + "\r\n$1\r\na\r\nPING\r\n*1\r\n$2000\r\n"
               + std::string(2000, '*') + "\r\nPING\r\n";
   std::vector<arguments> expected{
-    {"ERR an argument has 1001 bytes, the limit is 1000"},
+    {"ERR an argument is too large: 1001 bytes, the limit is 1000"},
     {"PING"},
-    {"ERR an argument has 2000 bytes, the limit is 1000"},
+    {"ERR an argument is too large: 2000 bytes, the limit is 1000"},
     {"PING"}};
   for (size_t size : {1, 7, 500, 5000})
     CAF_CHECK(parse(text, size) == expected);

@@ -127,10 +127,10 @@ CAF_TEST(one large field is not given without end) {
   std::string large(1 << 20, 'x');
   state.value = encode_items({{"f", large}}, value_kind::hash);
   CAF_CHECK_EQUAL(run("hrandfield -1000000 withvalues").substr(0, 21),
-                  "ERR the answer would ");
+                  "ERR the reply is too ");
   state.value = encode_items({{large, ""}}, value_kind::set);
   CAF_CHECK_EQUAL(run("srandmember -1000000").substr(0, 21),
-                  "ERR the answer would ");
+                  "ERR the reply is too ");
 }
 
 CAF_TEST(what is wrong is said as Redis does) {

@@ -146,9 +146,9 @@ class RedisAnswersTest(RedisCase):
         )
         with self.assertRaisesRegex(redis.ResponseError, "no key arguments"):
             client.execute_command(keys, "EVAL", "return 1")
-        with self.assertRaisesRegex(redis.ResponseError, "executed, but the answer .* too large"):
+        with self.assertRaisesRegex(redis.ResponseError, "executed, but its reply is too large"):
             client.eval("local t = {} for i = 1, 150000 do t[i] = 1 end return t", 0)
-        with self.assertRaisesRegex(redis.ResponseError, "the key has 5000 bytes"):
+        with self.assertRaisesRegex(redis.ResponseError, "key is too large.* 5000 bytes"):
             client.set("k" * 5000, 1)
 
 

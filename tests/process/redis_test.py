@@ -251,7 +251,7 @@ class RedisPyTest(RedisCase):
             ("return redis.call('get', 'other')", "not declared"),
             ("return redis.call('incr', KEYS[1], 'x')", "wrong number"),
             ("return os.time()", "nil value"),
-            ("\x1bLua", "no text"),
+            ("\x1bLua", "precompiled Lua"),
             ("this is no script", "compiling"),
         ):
             if error is None:
@@ -324,7 +324,7 @@ class RedisPyTest(RedisCase):
         for _ in range(100):
             client.get("large")
         self.assertEqual(client.mget(["a"] * 1000), [b"1"] * 1000)
-        with self.assertRaisesRegex(redis.ResponseError, "ask for less"):
+        with self.assertRaisesRegex(redis.ResponseError, "request fewer keys"):
             client.mget(["large"] * 40)
         self.assertEqual(client.client_info()["db"], 0)
         self.assertEqual(client.flushdb(asynchronous=True), True)
