@@ -126,6 +126,8 @@ covey_simulation_test(simulation.gossip
 
 covey_suites(messages covey_messages covey_test_actor_main)
 covey_suites(actors covey_actors covey_storage covey_test_actor_main)
+covey_suites(frontend covey_frontend covey_test_plain_main)
+covey_suites(redis covey_redis covey_test_plain_main)
 covey_suites(network covey_network covey_test_actor_main)
 set_tests_properties(network.dialer PROPERTIES TIMEOUT 120)
 covey_suites(client covey_command covey_test_actor_main)
@@ -136,7 +138,7 @@ covey_suites(runtime covey_runtime covey_client covey_test_plain_main)
 set_tests_properties(runtime.supervision PROPERTIES TIMEOUT 120)
 
 # CAF's templates cost the optimizer minutes.
-foreach(name messages actors network client runtime)
+foreach(name messages actors frontend redis network client runtime)
   target_compile_options(${name}_test PRIVATE -O0)
 endforeach()
 # __FILE__ may be relative, with ccache for one.

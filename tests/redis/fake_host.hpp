@@ -1,0 +1,181 @@
+// An in-memory node for testing Redis sessions without sockets or actors.
+
+#pragma once
+
+#include "covey/actors/redis/redis_session.hpp"
+#include "covey/actors/redis/scripts.hpp"
+#include "covey/tests/core/epochs.hpp"
+
+#include <deque>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace covey::test {
+
+/// Requests stay in `pending` until the test responds to them. There is one
+/// database, and a scan returns all keys in one page.
+class fake_host : public redis::redis_host {
+public:
+  struct request {
+    std::vector<client_op> ops;
+    answers_to done;
+  };
+
+  void respond(size_t index = 0) {
+    auto next = std::move(pending.at(index));
+    pending.erase(pending.begin() + static_cast<ptrdiff_t>(index));
+    std::vector<client_answer> answers;
+    for (const auto& op : next.ops)
+      answers.push_back(execute(op));
+    next.done(answers);
+  }
+  void respond_to_all() {
+    while (!pending.empty())
+      respond();
+  }
+
+  void ask(std::vector<client_op> ops, answers_to done) override {
+    pending.push_back({std::move(ops), std::move(done)});
+  }
+  void empty_keyspace(const std::string&, redis::reply_to done) override {
+    values_.clear();
+    done(core::reply::ok());
+  }
+  const core::cluster_view& view() const override {
+    static const core::cluster_view result{
+      std::make_shared<core::epoch>(core::test::make_epoch())};
+    return result;
+  }
+  core::member_index self() const override {
+    return 0;
+  }
+  bool is_up(core::member_index) const override {
+    return true;
+  }
+  uint16_t redis_port(core::member_index) const override {
+    return 6379;
+  }
+  uint64_t date_ms() const override {
+    return 5'000;
+  }
+  uint64_t random() override {
+    return 0;
+  }
+  const std::vector<std::string>& databases() const override {
+    return databases_;
+  }
+  bool has_users() const override {
+    return !password.empty();
+  }
+  bool is_user(const std::string&, const std::string& given) const override {
+    return given == password;
+  }
+  core::script_cache& scripts() override {
+    return scripts_;
+  }
+  std::map<std::string, std::string> figures() const override {
+    return {};
+  }
+  const core::client_memory& memory() const override {
+    return memory_;
+  }
+  core::time_slicer& slicer() override {
+    return slicer_;
+  }
+
+  std::deque<request> pending;
+  /// Requests for these keys fail.
+  std::map<std::string, errc> failures;
+  std::string password;
+
+private:
+  client_answer execute(const client_op& op) {
+    client_answer answer;
+    answer.verb = op.verb();
+    auto& state = values_[op.key];
+    if (failures.count(op.key) > 0) {
+      answer.code = failures[op.key];
+    } else if (const auto* put = op.find<client_put>()) {
+      state.set(std::string{op.payload()}, put->expires_at_ms);
+      if (put->tombstone)
+        state.remove();
+    } else if (op.is<client_mutate>()) {
+      answer.reply = core::encode(mutate(op, state));
+    } else if (op.is<client_scan>()) {
+      for (const auto& [key, stored] : values_)
+        if (stored.value)
+          answer.entries.push_back({key, {*stored.value}, {}, {}});
+      answer.next_slot = core::slot_count;
+    } else if (state.value) {
+      answer.values = {*state.value};
+      answer.expires_at_ms = {state.expires_at_ms};
+    }
+    if (std::exchange(state.changed, false))
+      ++versions_[op.key];
+    answer.version = versions_[op.key];
+    return answer;
+  }
+
+  core::reply mutate(const client_op& op, core::value_state& state) {
+    auto run = [&](const std::vector<std::string>& step) {
+      return redis::execute_with_scripts(step, state, {date_ms()});
+    };
+    const auto& transaction = op.as<client_mutate>().transaction;
+    if (!transaction)
+      return run(core::decode_arguments(op.payload()).value());
+    auto version = versions_[op.key];
+    if (transaction->expected_version.value_or(version) != version)
+      return {};
+    auto result = core::reply::array();
+    for (const auto& step : transaction->steps)
+      result.items.push_back(run(step));
+    return result;
+  }
+
+  std::map<std::string, core::value_state> values_;
+  std::map<std::string, uint64_t> versions_;
+  std::vector<std::string> databases_{"carts"};
+  core::script_cache scripts_;
+  core::client_memory memory_{256 << 20, 16 << 20};
+  core::time_slicer slicer_{[] {
+                              return uint64_t{0};
+                            },
+                            [] {}};
+};
+
+struct session_fixture {
+  std::shared_ptr<redis::redis_session> connect() {
+    redis::redis_client client;
+    client.is_known = !host.has_users();
+    return std::make_shared<redis::redis_session>(
+      host, client, core::resp_parser::limits{}, [] {});
+  }
+  /// Completes all requests. Returns the replies with spaces between lines.
+  std::string replies() {
+    host.respond_to_all();
+    std::string result;
+    for (auto c : session->output())
+      if (c != '\r')
+        result += c == '\n' ? ' ' : c;
+    session->sent(session->output().size());
+    return result.substr(0, result.size() - 1);
+  }
+  /// Sends inline commands as one pipeline.
+  template <class... Lines>
+  void send(const Lines&... lines) {
+    (session->feed(std::string{lines} + "\r\n"), ...);
+  }
+  template <class... Lines>
+  std::string run(const Lines&... lines) {
+    send(lines...);
+    return replies();
+  }
+
+  fake_host host;
+  std::shared_ptr<redis::redis_session> session = connect();
+};
+
+} // namespace covey::test
