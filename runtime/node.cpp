@@ -90,8 +90,8 @@ struct node::impl {
   /// Null without TLS.
   network::tls_context_ptr tls;
   std::unique_ptr<network::publication> published;
-  /// Null if it does not speak the Redis protocol.
-  caf::actor redis;
+  /// The open Redis port, if any, until the supervisor takes it over.
+  std::shared_ptr<redis_gateway_config> redis_settings;
   /// Children by name, noted as they are started.
   std::mutex children_mutex;
   std::map<std::string, caf::strong_actor_ptr> children;
@@ -129,19 +129,8 @@ bool node::impl::open_http(storage::failure& error) {
 bool node::impl::open_redis(storage::failure& error) {
   if (config.redis.port == 0)
     return true;
-  auto settings = open_redis_port(config, error);
-  if (!settings)
-    return false;
-  settings->tls = tls;
-  settings->node = context;
-  settings->gateway = [this] {
-    std::lock_guard<std::mutex> guard{children_mutex};
-    auto i = children.find("gateway");
-    return i != children.end() ? caf::actor_cast<local_gateway_actor>(i->second)
-                               : local_gateway_actor{};
-  };
-  redis = sys->middleman().spawn_broker(redis_gateway, settings);
-  return true;
+  redis_settings = open_redis_port(config, error);
+  return redis_settings != nullptr;
 }
 
 void node::impl::serve_http() {
@@ -237,6 +226,15 @@ void node::impl::start_actors(node_events events) {
                                                   config.autoscale.limit});
   options.scaling.program = scaling_program;
   options.coordinator.execute = redis::execute_with_scripts;
+  if (redis_settings) {
+    redis_settings->tls = tls;
+    redis_settings->node = context;
+    options.redis_port = [this, settings = std::move(redis_settings)](
+                           const local_gateway_actor& to) {
+      return caf::actor_cast<ticked_actor>(
+        sys->middleman().spawn_broker(redis_gateway, settings, to));
+    };
+  }
   auto tree = wire_node(*sys, context, options);
   auto note = [this](child_spec& spec) {
     spec.start = [this, name = spec.name,
@@ -309,7 +307,7 @@ std::unique_ptr<node> node::start(const node_config& config, node_events events,
   if (!x->directory)
     return nullptr;
   x->first_epoch = stored_epoch(x->directory->engine(), config, error);
-  if (!x->first_epoch) {
+  if (!x->first_epoch || !x->open_redis(error)) {
     x->directory->close();
     return nullptr;
   }
@@ -322,7 +320,7 @@ std::unique_ptr<node> node::start(const node_config& config, node_events events,
   x->loop->attach([&backend = x->sys->middleman().backend()](auto probe) {
     backend.post(std::move(probe));
   });
-  auto published = x->open_redis(error) && x->publish(error);
+  auto published = x->publish(error);
   if (published)
     x->serve_http();
   std::unique_ptr<node> result{new node{std::move(x)}};
@@ -366,11 +364,6 @@ void node::stop() {
   {
     caf::scoped_actor self{*x.sys};
     x.published.reset();
-    if (x.redis) {
-      self->send_exit(x.redis, caf::exit_reason::user_shutdown);
-      self->wait_for(x.redis);
-      x.redis = nullptr;
-    }
     // Not under the lock: a child may need it to finish its last message.
     std::map<std::string, caf::strong_actor_ptr> children;
     {

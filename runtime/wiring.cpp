@@ -67,8 +67,9 @@ public:
   }
 
   local_gateway_actor start_gateway() {
-    return sys_.spawn(gateway, seeded(options_.gateway), node_,
-                      std::vector<coordinator_actor>{coordinator_}, admin_);
+    return gateway_
+           = sys_.spawn(gateway, seeded(options_.gateway), node_,
+                        std::vector<coordinator_actor>{coordinator_}, admin_);
   }
 
   hint_store_actor start_hint_store() {
@@ -103,6 +104,10 @@ public:
   autoscaler_actor start_autoscaler() {
     return sys_.spawn(autoscaler, seeded(options_.scaling), node_, flusher_,
                       keeper_);
+  }
+
+  ticked_actor start_redis_port() {
+    return options_.redis_port(gateway_);
   }
 
   local_peer_link_actor start_link(core::member_index peer) {
@@ -160,6 +165,7 @@ private:
   coordinator_actor coordinator_;
   epoch_keeper_actor keeper_;
   admin_actor admin_;
+  local_gateway_actor gateway_;
   hint_store_actor hints_;
   anti_entropy_actor repairs_;
   slot_mover_actor mover_;
@@ -227,6 +233,9 @@ supervisor_config wire_node(caf::actor_system& sys,
   add("slot-mover", &node_actors::start_slot_mover);
   add("gossiper", &node_actors::start_gossiper);
   add("autoscaler", &node_actors::start_autoscaler);
+  // Before the links, so that their restarts do not disconnect Redis clients.
+  if (options.redis_port)
+    add("redis-gateway", &node_actors::start_redis_port);
 
   tree.make_link = [actors, node](core::member_index peer) {
     auto link

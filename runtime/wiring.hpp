@@ -49,6 +49,8 @@ struct wiring_options {
   /// Makes the connector of a link to a member; it ends with the link.
   std::function<connector_actor(core::member_index)> connector;
   knocker_actor knocker;
+  /// Starts the broker of the Redis port. Empty if the port is disabled.
+  std::function<ticked_actor(const local_gateway_actor&)> redis_port;
 };
 
 struct node_config;

@@ -9,6 +9,7 @@
 #include <caf/io/network/doorman_impl.hpp>
 
 #include <chrono>
+#include <fcntl.h>
 #include <list>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -57,7 +58,7 @@ private:
   std::chrono::steady_clock::time_point last_;
 };
 
-class doorman final : public caf::io::network::doorman_impl {
+class doorman : public caf::io::network::doorman_impl {
 public:
   doorman(default_multiplexer& loop, native_socket socket,
           const middleman_config& config)
@@ -135,7 +136,28 @@ private:
   std::shared_ptr<rare_word> warn_overfull_;
 };
 
+class shared_doorman final : public doorman {
+public:
+  shared_doorman(default_multiplexer& loop, native_socket socket,
+                 const middleman_config& config)
+    : network::doorman(loop, socket, config) {}
+
+  /// The base class calls shutdown(), which affects all copies of a descriptor.
+  void graceful_shutdown() override {
+    detach(&acceptor_.backend(), false);
+  }
+};
+
 } // namespace
+
+caf::io::doorman_ptr make_shared_doorman(default_multiplexer& loop,
+                                         caf::io::network::native_socket socket,
+                                         const middleman_config& config) {
+  auto copy = ::fcntl(socket, F_DUPFD_CLOEXEC, 0);
+  if (copy < 0)
+    return nullptr;
+  return caf::make_counted<shared_doorman>(loop, copy, config);
+}
 
 caf::io::doorman_ptr make_doorman(default_multiplexer& loop,
                                   caf::io::network::native_socket socket,

@@ -19,4 +19,11 @@ caf::io::doorman_ptr make_doorman(caf::io::network::default_multiplexer& loop,
                                   caf::io::network::native_socket socket,
                                   const middleman_config& config);
 
+/// Like `make_doorman`, but the caller keeps `socket`, which goes on listening
+/// after the broker has exited. Null if no file descriptor is available.
+caf::io::doorman_ptr
+make_shared_doorman(caf::io::network::default_multiplexer& loop,
+                    caf::io::network::native_socket socket,
+                    const middleman_config& config);
+
 } // namespace covey::network

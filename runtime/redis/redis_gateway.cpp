@@ -18,12 +18,12 @@ using slice_atom = caf::atom_constant<caf::atom("slice")>;
 using resend_atom = caf::atom_constant<caf::atom("resend")>;
 
 constexpr auto resend_period = std::chrono::milliseconds{4};
-constexpr auto tick_period = std::chrono::seconds{1};
+constexpr uint64_t sweep_period_ms = 1'000;
 /// Less than what connections read at once: those are copied, not asked for.
 constexpr size_t most_read = 32 << 10;
 /// A connection buffers two such chunks outside the memory budget.
 constexpr size_t most_sent = 128 << 10;
-/// The node answers by the deadline; this is for a gateway that has crashed.
+/// The node answers by the deadline; this limit covers lost responses.
 constexpr uint64_t longest_answer_ms = 60'000;
 constexpr auto emptying_patience = std::chrono::seconds{10};
 
@@ -42,13 +42,15 @@ redis_gateway_state::redis_gateway_state(caf::io::broker* self)
       request_slice(self);
     }) {}
 
-caf::behavior redis_gateway_state::start(
-  const std::shared_ptr<redis_gateway_config>& config) {
+caf::behavior
+redis_gateway_state::start(const std::shared_ptr<redis_gateway_config>& config,
+                           const local_gateway_actor& gateway) {
   config_ = config;
+  gateway_ = gateway;
   view_ = config_->node->newest_view();
   memory_.emplace(config_->node->worker.answers->limit(),
                   config_->client_answer_bytes);
-  random_.seed(config_->seed);
+  random_.seed(std::random_device{}());
   network::middleman_config doors;
   doors.tls = config_->tls;
   doors.warn = [log = config_->node->log](const std::string& what) {
@@ -56,8 +58,13 @@ caf::behavior redis_gateway_state::start(
   };
   auto& loop = static_cast<caf::io::network::default_multiplexer&>(
     self_->system().middleman().backend());
-  self_->add_doorman(network::make_doorman(loop, config_->socket, doors));
-  self_->delayed_send(self_, tick_period, tick_atom::value);
+  auto doorman = network::make_shared_doorman(loop, config_->socket, doors);
+  if (!doorman) {
+    self_->quit(caf::make_error(caf::sec::cannot_open_port,
+                                "too many open files; raise ulimit -n"));
+    return {};
+  }
+  self_->add_doorman(std::move(doorman));
   return {
     [this](const caf::io::new_connection_msg& x) {
       welcome(x.handle);
@@ -105,7 +112,6 @@ caf::behavior redis_gateway_state::start(
       flush();
     },
     [this](tick_atom) {
-      self_->delayed_send(self_, tick_period, tick_atom::value);
       tick();
     },
   };
@@ -171,13 +177,6 @@ void redis_gateway_state::flush() {
 }
 
 void redis_gateway_state::send_requests() {
-  // While it is started anew they wait for the next tick.
-  auto gateway = config_->gateway();
-  if (!gateway)
-    return;
-  // A gateway that has crashed will not respond.
-  if (std::exchange(gateway_id_, gateway.id()) != gateway.id())
-    board_.expire(UINT64_MAX);
   // A quarter of the node's limit is left to native clients.
   uint64_t limit = config_->node->worker.counters.load_limit;
   auto ops
@@ -188,7 +187,7 @@ void redis_gateway_state::send_requests() {
     return;
   commands_ += ops.size();
   auto me = caf::actor_cast<client_asker_actor>(caf::actor{self_});
-  self_->send(caf::actor_cast<caf::actor>(gateway),
+  self_->send(caf::actor_cast<caf::actor>(gateway_),
               client_ops{me, std::move(ops)});
 }
 
@@ -270,6 +269,9 @@ void redis_gateway_state::disconnect(handle x) {
 
 void redis_gateway_state::tick() {
   auto now = now_ms();
+  if (now < next_sweep_ms_)
+    return;
+  next_sweep_ms_ = now + sweep_period_ms;
   board_.expire(now - std::min(now, longest_answer_ms));
   for (auto i = connections_.begin(); i != connections_.end();) {
     auto x = i->first;
@@ -298,17 +300,12 @@ void redis_gateway_state::ask(std::vector<client_op> ops, answers_to done) {
 
 void redis_gateway_state::empty_keyspace(const std::string& keyspace,
                                          redis::reply_to done) {
-  auto gateway = config_->gateway();
-  if (!gateway) {
-    done(core::reply::error("CLUSTERDOWN the node starts"));
-    return;
-  }
   wire::KeyspaceRequest request;
   request.set_name(keyspace);
   request.set_alter(true);
   request.set_empty(true);
   self_
-    ->request(caf::actor_cast<caf::actor>(gateway), emptying_patience,
+    ->request(caf::actor_cast<caf::actor>(gateway_), emptying_patience,
               std::move(request))
     .then(
       [this, done](const wire::KeyspaceReply& x) {
@@ -351,10 +348,10 @@ std::map<std::string, std::string> redis_gateway_state::figures() const {
           {"Keyspace", ""}};
 }
 
-caf::behavior
-redis_gateway(redis_gateway_state::pointer self,
-              const std::shared_ptr<redis_gateway_config>& config) {
-  return self->state.start(config);
+caf::behavior redis_gateway(redis_gateway_state::pointer self,
+                            const std::shared_ptr<redis_gateway_config>& config,
+                            const local_gateway_actor& gateway) {
+  return self->state.start(config, gateway);
 }
 
 } // namespace covey::runtime

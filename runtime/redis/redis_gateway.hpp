@@ -9,12 +9,13 @@
 #include "covey/messages/network/tls_context.hpp"
 #include "covey/runtime/redis/redis_users.hpp"
 
+#include <caf/detail/socket_guard.hpp>
 #include <caf/io/broker.hpp>
 #include <caf/stateful_actor.hpp>
 
 #include <cstdint>
-#include <functional>
 #include <memory>
+#include <optional>
 #include <random>
 #include <string>
 #include <unordered_map>
@@ -23,8 +24,10 @@
 namespace covey::runtime {
 
 struct redis_gateway_config {
-  /// It listens already; the actor owns it.
+  /// The listening socket. It outlives the broker, so new connections wait in
+  /// its backlog during a restart.
   int socket = -1;
+  std::optional<caf::detail::socket_guard> socket_owner;
   /// Null: plain connections.
   network::tls_context_ptr tls;
   /// limits.client-answer-mb.
@@ -37,9 +40,6 @@ struct redis_gateway_config {
   bool cluster = true;
   redis_users users;
   node_context_ptr node;
-  /// The gateway of now: it changes when it is started anew.
-  std::function<local_gateway_actor()> gateway;
-  uint64_t seed = 0;
 };
 
 /// A broker of CAF's: its connections are handled by the thread that runs the
@@ -52,7 +52,8 @@ public:
 
   explicit redis_gateway_state(caf::io::broker* self);
 
-  caf::behavior start(const std::shared_ptr<redis_gateway_config>& config);
+  caf::behavior start(const std::shared_ptr<redis_gateway_config>& config,
+                      const local_gateway_actor& gateway);
 
   void ask(std::vector<client_op> ops, answers_to done) override;
   void empty_keyspace(const std::string& name, redis::reply_to done) override;
@@ -138,8 +139,8 @@ private:
   std::vector<handle> dirty_;
   std::vector<std::shared_ptr<redis::redis_session>> leaving_;
   request_board board_;
-  /// The gateway that has the requests in flight.
-  caf::actor_id gateway_id_ = 0;
+  local_gateway_actor gateway_;
+  uint64_t next_sweep_ms_ = 0;
   core::script_cache scripts_;
   std::optional<core::client_memory> memory_;
   core::time_slicer slicer_;
@@ -150,9 +151,9 @@ private:
   bool retry_armed_ = false;
 };
 
-/// Spawn with `sys.middleman().spawn_broker(redis_gateway, config)`.
-caf::behavior
-redis_gateway(redis_gateway_state::pointer self,
-              const std::shared_ptr<redis_gateway_config>& config);
+/// Spawn with `sys.middleman().spawn_broker(redis_gateway, config, gateway)`.
+caf::behavior redis_gateway(redis_gateway_state::pointer self,
+                            const std::shared_ptr<redis_gateway_config>& config,
+                            const local_gateway_actor& gateway);
 
 } // namespace covey::runtime

@@ -5,7 +5,6 @@
 #include <caf/io/network/default_multiplexer.hpp>
 
 #include <chrono>
-#include <random>
 
 namespace covey::runtime {
 
@@ -24,6 +23,7 @@ std::shared_ptr<redis_gateway_config> open_redis_port(const node_config& config,
     return nullptr;
   }
   out->socket = *socket;
+  out->socket_owner.emplace(*socket);
   out->client_answer_bytes = config.limits.client_answer_mb << 20;
   out->max_clients = at.clients;
   out->idle_ms
@@ -31,7 +31,6 @@ std::shared_ptr<redis_gateway_config> open_redis_port(const node_config& config,
   out->limits.argument_bytes = config.limits.value_bytes;
   out->databases = at.databases;
   out->cluster = at.cluster;
-  out->seed = std::random_device{}();
   return out;
 }
 

@@ -51,7 +51,7 @@ bool eventually(const std::function<bool()>& done, int seconds) {
   return true;
 }
 
-cluster::cluster() {
+cluster::cluster(bool with_redis) : redis_port_(with_redis ? free_port() : 0) {
   // Crashes on purpose need not be read about.
   spdlog::set_level(spdlog::level::off);
   auto pattern
@@ -94,6 +94,7 @@ void cluster::start(size_t i) {
   config.node.name = name;
   config.node.port = ports_[i];
   config.node.data_directory = (directory_ / name).string();
+  config.redis.port = i == 0 ? redis_port_ : 0;
   config.storage.cache_mb = 32;
   config.storage.min_free_mb = 16;
   config.supervisor.restarts = 100;

@@ -20,7 +20,7 @@ namespace covey::test {
 /// Starts n1 to n3 on free ports with data in a directory of its own.
 class cluster {
 public:
-  cluster();
+  explicit cluster(bool with_redis = false);
   ~cluster();
 
   void start(size_t i);
@@ -36,12 +36,17 @@ public:
   client::node_address address(size_t i) const {
     return {"127.0.0.1", ports_[i]};
   }
+  /// Only n1 serves the Redis protocol.
+  uint16_t redis_port() const {
+    return redis_port_;
+  }
   /// Restarts of the child called `name`, as the supervisor counts them.
   uint32_t restarts(size_t i, const std::string& name);
 
 private:
   std::filesystem::path directory_;
   std::array<uint16_t, 3> ports_{};
+  uint16_t redis_port_ = 0;
   std::array<std::unique_ptr<runtime::node>, 3> nodes_;
   std::mutex mutex_;
   std::array<std::string, 3> reasons_;

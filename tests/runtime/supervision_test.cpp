@@ -5,6 +5,11 @@
 #include <caf/all.hpp>
 #include <caf/test/unit_test.hpp>
 
+#include <arpa/inet.h>
+#include <string>
+#include <sys/socket.h>
+#include <unistd.h>
+
 namespace supervision_test {
 
 using namespace covey;
@@ -18,7 +23,59 @@ void crash(runtime::node& node, const std::string& child) {
                       caf::exit_reason::kill);
 }
 
+class redis_connection {
+public:
+  explicit redis_connection(uint16_t port) {
+    timeval timeout{20, 0};
+    ::setsockopt(fd_, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout));
+    sockaddr_in to{AF_INET, htons(port), {htonl(INADDR_LOOPBACK)}, {}};
+    CAF_CHECK_EQUAL(
+      ::connect(fd_, reinterpret_cast<sockaddr*>(&to), sizeof(to)), 0);
+  }
+  ~redis_connection() {
+    ::close(fd_);
+  }
+
+  /// Returns a one-line reply, or an empty string if the connection is closed.
+  std::string run(std::string line) const {
+    line += "\r\n";
+    ::send(fd_, line.data(), line.size(), MSG_NOSIGNAL);
+    std::string reply;
+    for (char c = 0; ::recv(fd_, &c, 1, 0) == 1 && c != '\n';)
+      reply += c;
+    return reply.substr(0, reply.find('\r'));
+  }
+
+private:
+  int fd_ = ::socket(AF_INET, SOCK_STREAM, 0);
+};
+
 } // namespace
+
+CAF_TEST(the Redis port serves new connections after a crash) {
+  test::cluster cluster{true};
+  auto serves = [&](const char* command, const char* reply) {
+    return test::eventually([&] {
+      return redis_connection{cluster.redis_port()}.run(command) == reply;
+    });
+  };
+  CAF_REQUIRE(serves("SET k abc", "+OK"));
+  for (std::string child : {"redis-gateway", "gateway", "peer-link/n2"}) {
+    redis_connection old{cluster.redis_port()};
+    CAF_REQUIRE_EQUAL(old.run("PING"), "+PONG");
+    crash(cluster.at(0), child);
+    CAF_REQUIRE(test::eventually([&] {
+      return cluster.restarts(0, child) == 1;
+    }));
+    CAF_CHECK(serves("STRLEN k", ":3"));
+    CAF_CHECK_EQUAL(old.run("PING"), child == "peer-link/n2" ? "+PONG" : "");
+  }
+  CAF_CHECK_EQUAL(cluster.gave_up(0), "");
+  // Stopping the node releases the port.
+  cluster.stop(0);
+  cluster.start(0);
+  CAF_CHECK(serves("STRLEN k", ":3"));
+}
 
 CAF_TEST(
   a crash of any child that can be restarted loses no acknowledged write) {
