@@ -229,6 +229,7 @@ void node::impl::start_actors(node_events events) {
   if (redis_settings) {
     redis_settings->tls = tls;
     redis_settings->node = context;
+    redis_settings->clients = options.gateway.clients;
     options.redis_port = [this, settings = std::move(redis_settings)](
                            const local_gateway_actor& to) {
       return caf::actor_cast<ticked_actor>(

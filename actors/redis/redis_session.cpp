@@ -12,6 +12,14 @@ namespace {
 
 using core::reply;
 
+void count_request(const core::command_spec& spec, client_activity& activity) {
+  auto verb = spec.writes            ? client_verb::put
+              : spec.has(flag::scan) ? client_verb::scan
+                                     : client_verb::get;
+  if (verb != client_verb::get || spec.keys.first != 0)
+    ++activity.requests[static_cast<size_t>(verb)];
+}
+
 /// The memory of the arguments from `first` on.
 size_t argument_bytes(const std::vector<std::string>& xs, size_t first = 0) {
   size_t result = 0;
@@ -25,6 +33,7 @@ size_t argument_bytes(const std::vector<std::string>& xs, size_t first = 0) {
 void redis_session::feed(std::string_view bytes) {
   if (state_->closing)
     return;
+  activity_.bytes_in += bytes.size();
   in_.append(bytes);
   pump();
 }
@@ -91,9 +100,12 @@ void redis_session::update_charge() {
                  + state_->multi.bytes() + output_.size()
                  + state_->client.name.size()
                  + state_->watched.versions.size() * watched_key_bytes);
+  activity_.in_flight.store(static_cast<uint32_t>(slots_.size()),
+                            std::memory_order_relaxed);
 }
 
 void redis_session::sent(size_t n) {
+  activity_.bytes_out += n;
   output_.consume(n);
   // Commands may have waited for that.
   pump();
@@ -139,6 +151,7 @@ bool redis_session::may_start(const redis_request& request) const {
 void redis_session::start(redis_request request) {
   auto number = first_slot_ + slots_.size();
   const auto& spec = *request.spec;
+  count_request(spec, activity_);
   auto& entry = slots_.emplace_back();
   entry.argument_bytes
     = std::exchange(parsed_bytes_, 0)
@@ -202,6 +215,8 @@ void redis_session::finish(uint64_t number, const reply& x) {
   scripts_in_flight_ -= done.is_script ? 1 : 0;
   usual_answer_ = std::max(done.bytes.size(), usual_answer_ / 4 * 3);
   done.ready = true;
+  if (done.bytes.front() == '-')
+    ++activity_.failed;
   for (auto key : done.keys) {
     auto i = holds_.find(key);
     i->second.writes -= done.writes ? 1 : 0;

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/actors/frontend/client_activity.hpp"
 #include "covey/actors/redis/connection_state.hpp"
 #include "covey/actors/redis/redis_commands.hpp"
 #include "covey/actors/redis/update_pipeline.hpp"
@@ -48,6 +49,10 @@ public:
   /// What this client holds of the node's budget.
   uint64_t memory_bytes() const {
     return charge_.bytes();
+  }
+  /// Commands that access no data, such as PING, do not count as requests.
+  const client_activity& activity() const {
+    return activity_;
   }
   /// Drops the buffers, and the commands that have not started.
   void abandon();
@@ -115,6 +120,7 @@ private:
   core::resp_parser parser_;
   std::function<void()> on_output_;
   core::answer_charge charge_;
+  client_activity activity_;
   core::byte_queue in_;
   core::byte_queue output_;
   /// Of the command that is being parsed, or is in `held_`.

@@ -4,8 +4,6 @@
 #include "covey/messages/burst.hpp"
 #include "covey/messages/convert.hpp"
 
-#include <algorithm>
-#include <numeric>
 #include <utility>
 
 namespace covey {
@@ -29,31 +27,6 @@ uint64_t response_data_bytes(const client_answer& response) {
 
 void update_charge(client_session& session) {
   session.charge.resize(session.window.under_way() + session.output.size());
-}
-
-uint64_t total_requests(const client_session& session) {
-  return std::accumulate(session.requests.begin(), session.requests.end(),
-                         uint64_t{0});
-}
-
-client_summary summarize(const client_session& session, uint64_t now_us) {
-  auto requests = [&session](client_verb verb) {
-    return session.requests[static_cast<size_t>(verb)];
-  };
-  client_summary result;
-  result.process = session.handle.node();
-  auto& row = result.row;
-  row.set_agent(session.agent);
-  row.set_connected_s((now_us - std::min(now_us, session.opened_us))
-                      / 1'000'000);
-  row.set_puts(requests(client_verb::put));
-  row.set_gets(requests(client_verb::get));
-  row.set_scans(requests(client_verb::scan));
-  row.set_failed(session.failed);
-  row.set_in_flight(session.in_flight);
-  row.set_bytes_in(session.bytes_in);
-  row.set_bytes_out(session.bytes_out);
-  return result;
 }
 
 } // namespace
@@ -98,6 +71,8 @@ client_sessions::welcome(client_session& session,
   session.agent = hello.agent().substr(0, max_agent_bytes);
   while (!core::is_utf8(session.agent))
     session.agent.pop_back();
+  session.registration = config_.clients->add(
+    {session.agent, session.opened_us, {}, session.handle.node()}, session);
   session.window.reset();
   update_charge(session);
   wire::ClientWelcome out;
@@ -199,27 +174,6 @@ std::vector<client_session_actor> client_sessions::evict() {
   }
   to_evict_.clear();
   return evicted;
-}
-
-std::vector<client_summary> client_sessions::busiest(size_t limit) const {
-  if (limit == 0)
-    return {};
-  std::vector<const client_session*> sorted;
-  sorted.reserve(sessions_.size());
-  for (const auto& entry : sessions_)
-    sorted.push_back(&entry.second);
-  auto count = std::min(sorted.size(), limit);
-  std::partial_sort(sorted.begin(),
-                    sorted.begin() + static_cast<ptrdiff_t>(count),
-                    sorted.end(), [](const auto* x, const auto* y) {
-                      return total_requests(*x) > total_requests(*y);
-                    });
-  auto now_us = node_->wall_us();
-  std::vector<client_summary> result;
-  result.reserve(count);
-  for (size_t i = 0; i < count; ++i)
-    result.push_back(summarize(*sorted[i], now_us));
-  return result;
 }
 
 } // namespace covey

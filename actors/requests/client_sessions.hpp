@@ -8,18 +8,16 @@
 #include "covey/core/flow/answer_window.hpp"
 #include "covey/messages/handles.hpp"
 
-#include <array>
 #include <map>
 #include <string>
 #include <vector>
 
 namespace covey {
 
-struct client_session {
+struct client_session : client_activity {
   /// Never 0 and never reused. Actor IDs would collide between processes.
   uint64_t id = 0;
   client_session_actor handle;
-  uint32_t in_flight = 0;
   core::reads_under_way reads;
   /// Encoded responses that have not been sent yet.
   std::string output;
@@ -30,11 +28,7 @@ struct client_session {
   // For `covey clients`.
   std::string agent;
   uint64_t opened_us = 0;
-  /// Indexed by client_verb.
-  std::array<uint64_t, 4> requests{};
-  uint64_t failed = 0;
-  uint64_t bytes_in = 0;
-  uint64_t bytes_out = 0;
+  client_registry::registration registration;
 };
 
 /// Buffers responses and applies flow control; the caller sends the messages.
@@ -76,9 +70,6 @@ public:
   void mark_stalled();
   /// Closes stalled and overflowing sessions, and returns their clients.
   std::vector<client_session_actor> evict();
-
-  /// The `limit` clients with the most requests, in descending order.
-  std::vector<client_summary> busiest(size_t limit) const;
 
 private:
   gateway_config config_;

@@ -315,9 +315,9 @@ gateway_state::handlers(const admin_actor& admin) {
     [this](client_ops& batch) {
       on_local_requests(batch);
     },
-    [this](const traffic_query& query) {
-      return traffic_report{hot_keys_.hottest(query.max_hot_keys),
-                            sessions_->busiest(query.max_clients)};
+    [this](const traffic_query& in) {
+      auto clients = config_.clients->busiest(in.max_clients, node_->wall_us());
+      return traffic_report{hot_keys_.hottest(in.max_hot_keys), clients};
     },
     [this](view_atom, view_ptr& next) {
       view_ = std::move(next);

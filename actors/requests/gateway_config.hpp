@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/actors/frontend/client_registry.hpp"
 #include "covey/actors/requests/request_latencies.hpp"
 
 #include <cstddef>
@@ -35,6 +36,9 @@ struct gateway_config {
   /// Latency histograms. Only one gateway at a time may write to them.
   std::shared_ptr<request_latencies> latencies
     = std::make_shared<request_latencies>();
+  /// Shared with the node's other protocol front ends.
+  std::shared_ptr<client_registry> clients
+    = std::make_shared<client_registry>();
 };
 
 } // namespace covey

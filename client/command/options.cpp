@@ -304,7 +304,7 @@ void add_commands(CLI::App& app, options& out, raw_options& raw) {
   add_command(app, "clients", "List a node's clients and their request counts",
               "Clients are sorted by the number of requests since they "
               "connected, highest\n"
-              "first. Redis clients are not included.\n"
+              "first. Redis clients are listed as the program 'redis'.\n"
               "Example:\n"
               "  covey --node n2:7101 clients");
   add_watch(app, out);

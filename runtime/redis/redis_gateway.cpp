@@ -134,6 +134,8 @@ void redis_gateway_state::welcome(handle x) {
   client.address
     = self_->remote_addr(x) + ":" + std::to_string(self_->remote_port(x));
   client.is_known = config_->users.empty();
+  client_identity identity{
+    "redis", config_->node->wall_us(), client.address, {}};
   auto& c = connections_[x];
   c.heard_ms = now_ms();
   c.session = std::make_shared<redis::redis_session>(
@@ -144,6 +146,8 @@ void redis_gateway_state::welcome(handle x) {
         dirty_.push_back(x);
       }
     });
+  c.registration
+    = config_->clients->add(std::move(identity), c.session->activity());
 }
 
 void redis_gateway_state::take(handle x, const std::vector<char>& bytes) {

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/actors/frontend/client_registry.hpp"
 #include "covey/actors/frontend/request_board.hpp"
 #include "covey/actors/node/node_context.hpp"
 #include "covey/actors/redis/redis_session.hpp"
@@ -40,6 +41,7 @@ struct redis_gateway_config {
   bool cluster = true;
   redis_users users;
   node_context_ptr node;
+  std::shared_ptr<client_registry> clients;
 };
 
 /// A broker of CAF's: its connections are handled by the thread that runs the
@@ -104,6 +106,7 @@ private:
   using handle = caf::io::connection_handle;
   struct connection {
     std::shared_ptr<redis::redis_session> session;
+    client_registry::registration registration;
     uint64_t heard_ms = 0;
     bool dirty = false;
     /// Not read, for its session is full.

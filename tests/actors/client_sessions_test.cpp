@@ -29,7 +29,8 @@ struct fixture : test::node_fixture {
     return node->worker.answers_under_way->held();
   }
 
-  client_sessions sessions{limits(), node};
+  gateway_config settings = limits();
+  client_sessions sessions{settings, node};
   client_session* session = sessions.open(play_client().handle);
 };
 
@@ -60,7 +61,7 @@ CAF_TEST(a response that exceeds the window becomes an error) {
   append(600);
   sessions.take_output(*session);
   append(600);
-  CAF_CHECK_EQUAL(session->failed, 1u);
+  CAF_CHECK_EQUAL(session->failed.load(), 1u);
   CAF_CHECK_LESS(session->output.size(), 600u);
 }
 
@@ -78,8 +79,10 @@ CAF_TEST(a stalled session is evicted after the timeout) {
 
 CAF_TEST(the client list keeps the busiest clients) {
   auto* busy = sessions.open(play_client().handle);
+  sessions.welcome(*session, {}, *view);
+  sessions.welcome(*busy, {}, *view);
   busy->requests[static_cast<size_t>(client_verb::get)] = 5;
-  auto listed = sessions.busiest(1);
+  auto listed = settings.clients->busiest(1, now_us);
   CAF_REQUIRE_EQUAL(listed.size(), 1u);
   CAF_CHECK_EQUAL(listed[0].row.gets(), 5u);
 }

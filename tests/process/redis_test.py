@@ -64,6 +64,25 @@ class RedisToolsTest(RedisCase):
         self.assertEqual(transaction, "OK\nQUEUED\nQUEUED\nOK\n2\nERR EXEC without MULTI\n\n")
         self.assertEqual(self.talk(n1, "flushdb", "dbsize"), "OK\n0\n")
 
+    def test_covey_clients_lists_a_redis_connection_until_it_closes(self) -> None:
+        cluster, ports = self.start_redis()
+
+        def listed() -> list[Any]:
+            rows = json.loads(self.done(cluster.covey("clients", "--json")))["clients"]
+            return [row for row in rows if row["address"] == address]
+
+        with socket.create_connection(("127.0.0.1", ports["n1"]), timeout=30) as connection:
+            address = f"127.0.0.1:{connection.getsockname()[1]}"
+            sent = b"SET listed x\r\nINCR listed\r\nSTRLEN listed\r\nDBSIZE\r\nPING\r\n"
+            connection.sendall(sent)
+            with connection.makefile("rb") as replies:
+                received = sum(len(replies.readline()) for _ in range(5))
+            (row,) = listed()
+        expected = {"agent": "redis", "puts": 2, "gets": 1, "scans": 1, "failed": 1}
+        expected |= {"in_flight": 0, "bytes_in": len(sent), "bytes_out": received}
+        self.assertEqual({name: row[name] for name in expected}, expected)
+        wait_until(lambda: not listed(), 30, "the closed connection is no longer listed")
+
     def test_the_benchmark_of_redis_runs_on_one_node_and_on_the_cluster(self) -> None:
         _, ports = self.start_redis()
         modes: list[list[str]] = [[], ["--cluster"]]

@@ -33,7 +33,7 @@ allow storage  '(storage|core)/'          'caf/|google/|spdlog'
 for column in node admin requests storage cluster repair scaling; do
   engine=
   [ $column != storage ] || engine='|storage/'
-  allow actors/$column "(actors/(node|$column)/|messages/[^/]*\"|core/$engine)" \
+  allow actors/$column "(actors/(node|frontend|$column)/|messages/[^/]*\"|core/$engine)" \
     'caf/io/|openssl|wiredtiger|fstream|iostream|thread|mutex'
 done
 
