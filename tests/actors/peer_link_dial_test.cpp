@@ -289,8 +289,8 @@ CAF_TEST(who answers for another member tells where it is itself) {
   in.set_member_high(view->at(0).id.high);
   in.set_member_low(view->at(0).id.low);
   send_as(remote.handle, aut, in);
-  CAF_CHECK_EQUAL(node->cluster.addresses.of(0, view->epoch()).back().host,
-                  view->at(2).host);
+  CAF_CHECK(node->cluster.addresses.of(0, view->epoch()).back().host
+            == view->at(2).host);
 }
 
 CAF_TEST(a welcome of another cluster is not learnt from) {

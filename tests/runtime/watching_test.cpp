@@ -77,7 +77,7 @@ CAF_TEST(the crash of any child is reported from outside) {
   // Every child of the node is among those that are told.
   auto children = w.it().nodes().at(1).children;
   CAF_REQUIRE(!children.empty());
-  CAF_CHECK_EQUAL(w.it().nodes().at(1).name, "n2");
+  CAF_CHECK(w.it().nodes().at(1).name == "n2");
   for (auto i = children.rbegin(); i != children.rend(); ++i) {
     if (i->essential)
       continue;
