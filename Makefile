@@ -123,6 +123,11 @@ bench: setup-all configure ## Benchmark a new three-node cluster (see bench/READ
 	@cmake --build --preset release -j $(JOBS) --target coveyd covey covey_bench
 	@bench/cluster.py
 
+.PHONY: performance
+performance: setup-all configure ## Measure the figures of docs/reference/performance.md
+	@cmake --build --preset release -j $(JOBS) --target coveyd covey covey_bench
+	@bench/summary.py
+
 .PHONY: format
 format: ## Format the C++ sources
 	@clang-format -i $(sources)

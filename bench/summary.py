@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures every figure of docs/reference/performance.md and prints its tables.
 
-Starts three nodes on loopback with default settings. Takes about three minutes,
+Starts three nodes on loopback with default settings. Takes about four minutes,
 and needs an otherwise idle machine.
 """
 
