@@ -124,11 +124,10 @@ CAF_TEST(the log says why a peer cannot be reached once for each reason) {
   start(2);
   live_ms(5000);
   CAF_CHECK(connector.dialled.size() > 2);
-  CAF_CHECK_EQUAL(told("n3 at n3.example:7001 yet: TLS failed: certificate"),
-                  1);
+  CAF_CHECK_EQUAL(told("n3 at n3.example:7001, will retry: TLS failed"), 1);
   connector.why = "connection refused";
   live_ms(5000);
-  CAF_CHECK_EQUAL(told("yet: connection refused"), 1);
+  CAF_CHECK_EQUAL(told("will retry: connection refused"), 1);
   // A loss makes it news again.
   connector.portal = portal.handle;
   live_ms(2100);
@@ -139,7 +138,7 @@ CAF_TEST(the log says why a peer cannot be reached once for each reason) {
   connector.portal = supervisor_actor{};
   kill(remote.handle);
   live_ms(5000);
-  CAF_CHECK_EQUAL(told("yet: connection refused"), 2);
+  CAF_CHECK_EQUAL(told("will retry: connection refused"), 2);
 }
 
 CAF_TEST(one dial at a time) {

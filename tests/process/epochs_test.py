@@ -95,7 +95,7 @@ class EpochsTest(ProcessTest):
         wait_until(
             lambda: cluster.members_up("n1") == {"n1"}, NOTICE_SECONDS, "n1 knows that it is alone"
         )
-        self.refused(self.add(cluster, "films"), 3, "1 of 3 members that vote")
+        self.refused(self.add(cluster, "films"), 3, "1 of 3 voting members")
         cluster["n2"].start()
         cluster["n3"].start()
         cluster.wait_until_whole()
