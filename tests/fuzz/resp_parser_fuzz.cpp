@@ -32,6 +32,7 @@ std::vector<std::vector<std::string>> parse(std::string_view bytes,
 
 } // namespace
 
+// NOLINTNEXTLINE(readability-identifier-naming): libFuzzer requires this name.
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (size == 0)
     return 0;
@@ -40,6 +41,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   COVEY_CHECK(whole == parse(bytes, size_t{data[0]} + 1));
   for (const auto& command : whole)
     if (command.size() > 1)
-      matches(command[0], command[1]);
+      bounded_glob{}.matches(command[0], command[1]);
   return 0;
 }
