@@ -12,6 +12,7 @@ namespace covey {
 /// One atomic for each COVEY_FIELD in statistics.def.
 struct node_counters {
 #define COVEY_STATISTIC(name, metric, kind, unit, help, source) source
+// NOLINTNEXTLINE(bugprone-macro-parentheses): the argument is a declarator.
 #define COVEY_FIELD(field) std::atomic<uint64_t> field{0};
 #define COVEY_VALUE(expression)
 #define COVEY_PER_MEMBER(expression)
