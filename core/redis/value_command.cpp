@@ -60,9 +60,4 @@ reply execute_command(const command_spec& command, const command_call& call) {
   return command.run(call);
 }
 
-bool is_blind(const std::vector<std::string>& arguments) {
-  const auto* command = find_value_command(arguments.front());
-  return command != nullptr && command->is_blind_write(arguments);
-}
-
 } // namespace covey::core

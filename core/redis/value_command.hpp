@@ -21,10 +21,6 @@ using value_command = command_spec;
 const value_command* find_value_command(std::string_view name);
 const std::vector<value_command>& value_commands();
 
-/// Whether the command replaces the value whatever it is, and says nothing of
-/// it: SET without conditions.
-bool is_blind(const std::vector<std::string>& arguments);
-
 /// Checks the arity and the value's type, then calls `command.run`.
 reply execute_command(const command_spec& command, const command_call& call);
 

@@ -140,9 +140,14 @@ CAF_TEST(what is wrong is said as Redis does) {
   CAF_CHECK_EQUAL(run("set a ex"), "ERR syntax error");
   CAF_CHECK_EQUAL(run("set a ex 5 keepttl"), "ERR syntax error");
   CAF_CHECK(run("foo").find("ERR unknown command 'foo'") == 0);
-  CAF_CHECK(is_blind({"SET", "k", "v", "EX", "5"}));
-  CAF_CHECK(!is_blind({"SET", "k", "v", "NX"}));
-  CAF_CHECK(!is_blind({"SET", "k", "v", "EX", "5", "GET"}));
+}
+
+CAF_TEST(only an unconditional SET is a blind write) {
+  const auto& set = *find_value_command("SET");
+  CAF_CHECK(set.is_blind_write({"SET", "k", "v", "EX", "5"}));
+  CAF_CHECK(!set.is_blind_write({"SET", "k", "v", "NX"}));
+  CAF_CHECK(!set.is_blind_write({"SET", "k", "v", "EX", "5", "GET"}));
+  CAF_CHECK(!find_value_command("INCR")->is_blind_write({"INCR", "k"}));
 }
 
 CAF_TEST(ranges begin and end where those of Redis do) {
