@@ -51,7 +51,7 @@ void add_errors(std::string& out, const phase_result& x) {
   }
   out += '\n';
   if (x.unanswered > 0)
-    add(out, "  never answered %llu\n", number{x.unanswered});
+    add(out, "  no response    %llu\n", number{x.unanswered});
   if (x.total.not_found > 0)
     add(out, "  not found      %llu\n", number{x.total.not_found});
   if (x.total.siblings > 0)

@@ -83,8 +83,9 @@ place_request(const place_seeker& seeker, const wire::StatusReply& status,
       && earlier->health() != static_cast<uint32_t>(core::health::down)) {
     why_not.refused = true;
     why_not.text
-      = "member " + me.name + " at this node's address is not down: "
-        + "if another process is running as that member, stop one of the two";
+      = "member " + me.name
+        + " at this node's address is not marked down yet; if this persists, "
+          "check for another process running as that member";
     return std::nullopt;
   }
   wire::MemberRequest request;

@@ -30,9 +30,10 @@ std::string change_text(const wire::MemberChange& x) {
     case core::change_kind::remove:
       return x.member() + " is removed";
     case core::change_kind::replace:
-      return x.member() + " takes the place of " + x.other();
+      return x.member() + " is replacing " + x.other();
     case core::change_kind::weight:
-      return x.member() + " is to have weight " + std::to_string(x.weight());
+      return x.member() + " is changing to weight "
+             + std::to_string(x.weight());
     case core::change_kind::recover:
       return "restoring replicas after the forced removal of " + x.member()
              + " and any other lost members";

@@ -10,7 +10,7 @@
 
 namespace covey::client {
 
-/// "n4 leaves", "n5 takes the place of n2", "n4 is to have weight 2".
+/// "n4 leaves", "n5 is replacing n2", "n4 is changing to weight 2".
 std::string change_text(const wire::MemberChange& x);
 
 /// Slots that members take over for the change under way.

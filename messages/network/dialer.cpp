@@ -30,8 +30,8 @@ std::string silence(bool tls, const std::string& note) {
   if (tls)
     return "connected, but the handshake failed; check that the node uses TLS "
            "and accepts this certificate";
-  return "connected, but the handshake failed; if the node uses TLS, configure "
-         "TLS on this side too";
+  return "connected, but the handshake failed; the node may be unresponsive or "
+         "may require TLS";
 }
 
 connector_actor::behavior_type

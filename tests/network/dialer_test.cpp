@@ -221,7 +221,7 @@ CAF_TEST(plain text and TLS do not mix) {
   process plain{nullptr};
   auto secured_port = secured.publish();
   auto plain_port = plain.publish();
-  CAF_CHECK(contains(plain.dial(secured_port), "configure TLS on this side"));
+  CAF_CHECK(contains(plain.dial(secured_port), "may require TLS"));
   CAF_CHECK(contains(secured.dial(plain_port), "TLS failed: "));
 }
 

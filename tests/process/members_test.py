@@ -77,12 +77,12 @@ class MembersTest(ProcessTest):
             self.done(cluster.covey("--json", "weight", "n3", "2", "--no-wait", via="n3"))
         )
         self.assertTrue(decided["decided"])
-        self.wait_for_changes(cluster, ["n4 leaves", "n3 is to have weight 2"])
+        self.wait_for_changes(cluster, ["n4 leaves", "n3 is changing to weight 2"])
         states = {x["name"]: x["membership"] for x in self.members(cluster)["members"]}
         self.assertEqual((states["n3"], states["n4"]), ("member", "leaving"))
         text = self.done(cluster.covey("members")).decode()
         self.assertIn("up, leaving", text)
-        self.assertIn("n3 is to have weight 2: queued behind the change to n4", text)
+        self.assertIn("n3 is changing to weight 2: queued behind the change to n4", text)
         self.refused(cluster.covey("weight", "n4", "2"), 5, "already has a pending change")
         # Values are written and read all the while.
         self.done(cluster.covey("put", "k", "v", via="n3"))

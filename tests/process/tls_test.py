@@ -164,7 +164,7 @@ class TlsClusterTest(ProcessTest):
 
     def test_a_client_without_tls_is_told_what_may_be_wrong(self):
         plain = run_program([COVEY, "--node", self.cluster.addresses(), *SOON, "get", "k"])
-        self.refused(plain, 3, "configure TLS on this side")
+        self.refused(plain, 3, "may require TLS")
 
     def test_a_client_of_another_ca_is_refused_by_either_side(self):
         def get(ca):
