@@ -92,6 +92,8 @@ private:
   void count();
 
   // gossiper_log.cpp
+  /// The name, with the ID while a member and its replacement share that name.
+  std::string name_of(core::member_index m) const;
   std::string names_of(const std::vector<core::member_index>& members) const;
   void log_health(core::member_index m) const;
   /// What has changed since the last view was published.

@@ -28,7 +28,7 @@ void gossiper_state::watch_clocks() {
 void gossiper_state::log_clock(core::member_index m, int64_t ahead_us) const {
   auto seconds = (std::abs(ahead_us) + 500'000) / 1'000'000;
   const auto* side = ahead_us > 0 ? "ahead of" : "behind";
-  const auto& member = view->at(m).name;
+  auto member = name_of(m);
   if (!clocks_off[m])
     node->log->info("gossiper: the clock of {} is back in sync", member);
   else if (m == node->self)

@@ -2,19 +2,35 @@
 
 #include "covey/actors/cluster/gossiper.hpp"
 
+#include <algorithm>
+
 namespace covey {
+
+std::string gossiper_state::name_of(core::member_index m) const {
+  const auto& member = view->at(m);
+  const auto& all = view->epoch().members;
+  auto is_shared
+    = std::any_of(all.begin(), all.end(), [&member](const auto& x) {
+        return x.name == member.name && x.id != member.id
+               && x.state != core::member_state::removed;
+      });
+  if (!is_shared)
+    return member.name;
+  // The same prefix as in the ID column of `covey members`.
+  return member.name + " (ID " + core::to_string(member.id).substr(0, 8) + ")";
+}
 
 std::string
 gossiper_state::names_of(const std::vector<core::member_index>& members) const {
   std::string result;
   for (auto m : members)
-    result += (result.empty() ? "" : ", ") + view->at(m).name;
+    result += (result.empty() ? "" : ", ") + name_of(m);
   return result;
 }
 
 void gossiper_state::log_health(core::member_index m) const {
   const auto& now = membership->view().members[m];
-  const auto& peer = view->at(m).name;
+  auto peer = name_of(m);
   if (now.state == core::health::up)
     node->log->info("gossiper: {} is up, boot generation {}", peer, now.run);
   else
@@ -28,17 +44,20 @@ void gossiper_state::log_changes() const {
   const auto& beliefs = membership->view();
   for (size_t i = 0; i < beliefs.members.size(); ++i) {
     const auto& now = beliefs.members[i];
-    const auto& member = view->at(static_cast<core::member_index>(i));
+    auto m = static_cast<core::member_index>(i);
+    const auto& member = view->at(m);
+    if (member.state == core::member_state::removed)
+      continue;
     if (now.stalled != published.members[i].stalled)
-      node->log->warn("gossiper: the disk of {} {}", member.name,
+      node->log->warn("gossiper: the disk of {} {}", name_of(m),
                       now.stalled ? "has stalled" : "is no longer stalled");
     if (now.disk_full != published.members[i].disk_full)
-      node->log->warn("gossiper: the disk of {} {}", member.name,
+      node->log->warn("gossiper: the disk of {} {}", name_of(m),
                       now.disk_full ? "is full: that node is rejecting writes"
                                     : "has free space again");
     if (now.state != published.members[i].state
         && member.data_centre == node->me().data_centre)
-      log_health(static_cast<core::member_index>(i));
+      log_health(m);
   }
 }
 

@@ -49,9 +49,13 @@ void supervisor_state::adopt(const epoch_ptr& next) {
                 : std::make_shared<const core::cluster_view>(*before, next);
   node->replace_view(view);
   ++node->worker.counters.epochs_adopted;
+  auto members = std::count_if(next->members.begin(), next->members.end(),
+                               [](const core::member& x) {
+                                 return x.state != core::member_state::removed;
+                               });
   node->log->info(
     "supervisor: applied epoch {} with {} members and {} keyspaces",
-    to_string(next->id), next->members.size(), next->keyspaces.size());
+    to_string(next->id), members, next->keyspaces.size());
   if (view->at(node->self).state == core::member_state::removed) {
     node->log->warn(
       "supervisor: {} was removed from the cluster as of epoch {}",

@@ -136,6 +136,48 @@ CAF_TEST(a clock that most others contradict is told and not gone by) {
   CAF_CHECK_EQUAL(node->date_us(), now_us + 5);
 }
 
+CAF_TEST(
+  a member and its replacement are logged with IDs until one is removed) {
+  std::ostringstream log;
+  node->log = std::make_shared<spdlog::logger>(
+    "test", std::make_shared<spdlog::sinks::ostream_sink_mt>(log));
+  auto logged = [&log](const std::string& text) {
+    return log.str().find(text) != std::string::npos;
+  };
+  auto adopt = [this](const std::function<void(core::epoch&)>& change) {
+    node->replace_view(next_view(change));
+    tell(aut, view_atom::value, view);
+  };
+  connect(0);
+  connect(2);
+  live_ms(2000, {0, 2});
+  adopt([](core::epoch& e) {
+    auto fresh = e.members[2];
+    fresh.id = {0xfcf40770'00000000, 1};
+    fresh.state = core::member_state::joining;
+    e.members[2].state = core::member_state::leaving;
+    auto& change = e.changes.emplace_back();
+    change.kind = core::change_kind::replace;
+    change.member = fresh.id;
+    change.other = e.members[2].id;
+    e.members.push_back(fresh);
+  });
+  live_ms(10'000, {0});
+  auto old_id = core::to_string(view->at(2).id).substr(0, 8);
+  CAF_CHECK(logged("n3 (ID " + old_id + ") is suspect"));
+  CAF_CHECK(logged("n3 (ID fcf40770) is suspect"));
+  CAF_CHECK(!logged("n2 (ID"));
+  log.str({});
+  adopt([](core::epoch& e) {
+    e.members[2].state = core::member_state::removed;
+    e.members[3].state = core::member_state::up;
+    e.changes.clear();
+  });
+  live_ms(1000, {0});
+  CAF_CHECK(seen(2) != core::health::suspect);
+  CAF_CHECK_EQUAL(log.str(), "");
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()
 
 } // namespace gossiper_rows_test
