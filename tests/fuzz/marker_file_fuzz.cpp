@@ -22,7 +22,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   auto summed = std::string{"coveymk1"} + bytes.substr(8, 32);
   core::byte_writer out{summed};
   out.u32(shards);
-  summed += bytes.substr(44, shards * 8);
+  summed += bytes.substr(44, size_t{shards} * 8);
   out.u64(core::hash64(summed));
   summed.resize(4096);
   auto copy = storage::decode_markers(summed);
