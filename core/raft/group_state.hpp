@@ -1,0 +1,81 @@
+// The state that the roles of a Raft replica share.
+
+#pragma once
+
+#include "covey/core/raft/message.hpp"
+
+namespace covey::core::raft {
+
+/// Defects that the seeded tests must find. Never set outside of tests.
+enum class planted_bug : uint8_t {
+  none,
+  // Raft.
+  forget_vote,
+  forget_position,
+  ack_before_flush,
+  commit_old_term,
+  skip_joint,
+  stale_target,
+  read_without_quorum,
+  reuse_read_round,
+  serve_before_noop,
+  pages_without_entries,
+  learner_never_votes,
+  never_wake,
+  // Execution (core/consensus).
+  keep_overlay,
+  read_uncommitted,
+  forget_replies,
+  forget_request_ids,
+};
+
+struct options {
+  uint32_t heartbeat_ticks = 2;
+  /// The election timeout is drawn from 1 to 1.5 times this number. A group
+  /// without requests for this long goes to sleep.
+  uint32_t election_ticks = 12;
+  /// The preferred replica becomes leader once it has responded for this long.
+  uint32_t rebalance_ticks = 60;
+  /// Of the entries in one message; a larger entry travels alone.
+  uint64_t message_bytes = 1 << 20;
+  /// Of the unacknowledged entries sent to one replica.
+  uint64_t window_bytes = 4 << 20;
+  /// Of the applied entries that are retained for lagging replicas.
+  uint64_t retained_bytes = 64 << 20;
+  planted_bug planted = planted_bug::none;
+};
+
+struct group_state {
+  voter_id self = 0;
+  options settings;
+  target wanted;
+  uint64_t term = 0;
+  log entries;
+  uint64_t commit = 0;
+  uint64_t applied = 0;
+  /// The log is on this replica's disk up to this index.
+  uint64_t durable = 0;
+  /// This node is shutting down.
+  bool draining = false;
+  /// Messages that need not wait for a flush.
+  std::vector<message> outbox;
+
+  uint64_t era() const {
+    return entries.config().era;
+  }
+  bool has_bug(planted_bug x) const {
+    return settings.planted == x;
+  }
+  /// Whether the log matches a leader's log of this era up to that entry.
+  bool has_entry(uint64_t index, uint64_t entry_term) const {
+    return index <= commit
+           || (index <= entries.last_index()
+               && entries.term_at(index) == entry_term);
+  }
+  template <class Body>
+  void send(voter_id to, Body body) {
+    outbox.push_back({self, to, term, std::move(body)});
+  }
+};
+
+} // namespace covey::core::raft

@@ -1,0 +1,80 @@
+// The leader role of a Raft replica, for one term.
+
+#pragma once
+
+#include "covey/core/raft/replication.hpp"
+
+#include <map>
+
+namespace covey::core::raft {
+
+/// Commits entries, confirms reads, moves the configuration to the target and
+/// hands over leadership.
+class leader {
+public:
+  /// Appends the no-op. `group` outlives the leader.
+  explicit leader(group_state& group);
+
+  /// Whether commands may run: the no-op is applied and no handover is pending.
+  bool is_serving() const;
+  uint64_t propose(shared_bytes effects);
+  /// Returns a read round that starts after this call.
+  uint64_t request_round();
+  /// A quorum has acknowledged this leader since that round started.
+  uint64_t confirmed_round() const;
+
+  void on_reply(voter_id from, const append_reply& x);
+  void on_refusal(voter_id from, const append_refusal& x);
+  /// Retires the sender of a vote request if it is no longer a replica.
+  void on_campaign(voter_id from);
+  void advance_commit();
+  /// Returns false if no quorum responds, in which case the leader must resign.
+  bool tick();
+  /// Sends everything that is due. Snapshot steps need `may_send_pages`.
+  void flush(bool may_send_pages);
+
+  bool is_asleep() const {
+    return asleep_;
+  }
+  void wake();
+  /// No replica that is worth waiting for needs the entries up to this index.
+  uint64_t trim_index() const;
+  bool has_snapshot_step_due() const {
+    return std::any_of(replicas_.begin(), replicas_.end(), [](const auto& x) {
+      return x.second.is_step_due();
+    });
+  }
+  const std::map<voter_id, replication>& replicas() const {
+    return replicas_;
+  }
+
+private:
+  void append(entry x);
+  void append_configuration(configuration x);
+  void update_replicas();
+  bool target_is_newer() const;
+  void reconfigure();
+  /// The replica that should lead instead of this one; 0 if there is none.
+  voter_id successor() const;
+  void hand_over();
+  bool may_sleep() const;
+
+  group_state& group_;
+  std::map<voter_id, replication> replicas_;
+  uint64_t streams_ = 0;
+  uint64_t noop_index_;
+  uint64_t round_ = 0;
+  bool round_wanted_ = false;
+  bool heartbeat_due_ = true;
+  bool asleep_ = false;
+  uint32_t ticks_ = 0;
+  uint32_t idle_ticks_ = 0;
+  /// For how long the preferred leader has been able to take over.
+  uint32_t preferred_ticks_ = 0;
+  voter_id handover_to_ = 0;
+  bool handover_sent_ = false;
+  /// Counts down the handover, and then the pause before another attempt.
+  uint32_t handover_ticks_ = 0;
+};
+
+} // namespace covey::core::raft

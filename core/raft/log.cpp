@@ -1,0 +1,83 @@
+#include "covey/core/raft/log.hpp"
+
+namespace covey::core::raft {
+
+namespace {
+
+/// Counted for each entry, so that byte limits also bound the number of
+/// entries.
+constexpr uint64_t entry_overhead_bytes = 256;
+
+} // namespace
+
+void write_entry(byte_writer& out, const entry& x) {
+  out.varint(x.index);
+  out.varint(x.term);
+  out.u8(x.config ? 1 : 0);
+  if (x.config)
+    write_configuration(out, *x.config);
+  out.bytes(x.effects.view());
+}
+
+bool read_entry(byte_reader& in, const shared_bytes& buffer, entry& x) {
+  x.index = in.varint();
+  x.term = in.varint();
+  if (in.u8() != 0) {
+    configuration config;
+    if (!read_configuration(in, config))
+      return false;
+    x.config = std::make_shared<const configuration>(std::move(config));
+  }
+  x.effects = buffer.slice(in.bytes());
+  return in.ok();
+}
+
+const configuration& log::config_at(uint64_t index) const {
+  for (auto i = config_indexes_.rbegin(); i != config_indexes_.rend(); ++i)
+    if (*i <= index)
+      return *at(*i).config;
+  return base_.config;
+}
+
+uint64_t log::offset_at(uint64_t index) const {
+  return index <= base_.index ? base_offset_
+                              : slots_.at(index - base_.index - 1).end_offset;
+}
+
+void log::append(entry x) {
+  COVEY_CHECK(x.index == last_index() + 1);
+  if (x.config)
+    config_indexes_.push_back(x.index);
+  auto end = offset_at(last_index()) + x.effects.size() + entry_overhead_bytes;
+  slots_.push_back({std::move(x), end});
+}
+
+void log::truncate_after(uint64_t index) {
+  COVEY_CHECK(index >= base_.index);
+  while (last_index() > index)
+    slots_.pop_back();
+  while (!config_indexes_.empty() && config_indexes_.back() > index)
+    config_indexes_.pop_back();
+}
+
+void log::trim_to(uint64_t index) {
+  while (base_.index < index) {
+    const auto& first = slots_.at(0);
+    base_.index = first.value.index;
+    base_.term = first.value.term;
+    base_offset_ = first.end_offset;
+    if (first.value.config) {
+      base_.config = *first.value.config;
+      config_indexes_.erase(config_indexes_.begin());
+    }
+    slots_.pop_front();
+  }
+}
+
+void log::reset(log_base base) {
+  base_ = std::move(base);
+  slots_.clear();
+  config_indexes_.clear();
+}
+
+} // namespace covey::core::raft

@@ -1,0 +1,99 @@
+// The entries that a Raft replica retains, in memory.
+
+#pragma once
+
+#include "covey/core/base/shared_bytes.hpp"
+#include "covey/core/raft/configuration.hpp"
+
+#include <deque>
+#include <memory>
+#include <tuple>
+
+namespace covey::core::raft {
+
+/// With neither a configuration nor effects, it is a new leader's no-op.
+struct entry {
+  uint64_t index = 0;
+  uint64_t term = 0;
+  std::shared_ptr<const configuration> config;
+  /// Opaque to Raft.
+  shared_bytes effects;
+};
+
+void write_entry(byte_writer& out, const entry& x);
+/// `in` reads from `buffer`, which the entry then shares. False if malformed.
+bool read_entry(byte_reader& in, const shared_bytes& buffer, entry& x);
+
+/// The end of a log. A greater position is more up to date.
+struct position {
+  uint64_t era = 0;
+  uint64_t term = 0;
+  uint64_t index = 0;
+};
+
+inline bool operator<(const position& x, const position& y) {
+  return std::tie(x.era, x.term, x.index) < std::tie(y.era, y.term, y.index);
+}
+
+/// The last entry that was trimmed or installed by a snapshot.
+struct log_base {
+  uint64_t index = 0;
+  uint64_t term = 0;
+  configuration config;
+};
+
+/// Holds the entries after the base. Indexes passed to it must lie between the
+/// base and the last entry unless stated otherwise.
+class log {
+public:
+  const log_base& base() const {
+    return base_;
+  }
+  uint64_t last_index() const {
+    return base_.index + slots_.size();
+  }
+  position last() const {
+    return {config().era, term_at(last_index()), last_index()};
+  }
+  /// `index` is after the base.
+  const entry& at(uint64_t index) const {
+    return slots_.at(index - base_.index - 1).value;
+  }
+  uint64_t term_at(uint64_t index) const {
+    return index == base_.index ? base_.term : at(index).term;
+  }
+  /// The newest configuration, committed or not, and its index.
+  const configuration& config() const {
+    return config_at(last_index());
+  }
+  uint64_t config_index() const {
+    return config_indexes_.empty() ? base_.index : config_indexes_.back();
+  }
+  const configuration& config_at(uint64_t index) const;
+  /// The memory of the entries after `first`, up to and including `last`.
+  uint64_t bytes_between(uint64_t first, uint64_t last) const {
+    return offset_at(last) - offset_at(first);
+  }
+
+  void append(entry x);
+  /// Removes all entries after `index`.
+  void truncate_after(uint64_t index);
+  /// Makes `index` the base.
+  void trim_to(uint64_t index);
+  void reset(log_base base);
+
+private:
+  struct slot {
+    entry value;
+    uint64_t end_offset;
+  };
+
+  uint64_t offset_at(uint64_t index) const;
+
+  log_base base_;
+  uint64_t base_offset_ = 0;
+  std::deque<slot> slots_;
+  std::vector<uint64_t> config_indexes_;
+};
+
+} // namespace covey::core::raft

@@ -1,0 +1,380 @@
+#include "covey/core/raft/node.hpp"
+
+#include "covey/core/base/hash.hpp"
+
+namespace covey::core::raft {
+
+namespace {
+
+/// Bounds the deletes of one transaction.
+constexpr uint64_t max_trimmed_entries = 1024;
+
+} // namespace
+
+void write_state(byte_writer& out, const stored_state& x) {
+  out.varint(x.term);
+  out.u64(x.vote);
+  out.varint(x.base.index);
+  out.varint(x.base.term);
+  write_configuration(out, x.base.config);
+  out.varint(x.applied);
+  out.u8(x.missing ? 1 : 0);
+  if (const auto& m = x.missing)
+    for (auto number : {m->last.era, m->last.term, m->last.index, m->floor})
+      out.varint(number);
+}
+
+bool read_state(byte_reader& in, stored_state& x) {
+  x.term = in.varint();
+  x.vote = in.u64();
+  x.base.index = in.varint();
+  x.base.term = in.varint();
+  if (!read_configuration(in, x.base.config))
+    return false;
+  x.applied = in.varint();
+  x.missing.reset();
+  if (in.u8() != 0)
+    x.missing
+      = missing_copy{{in.varint(), in.varint(), in.varint()}, in.varint()};
+  return in.ok();
+}
+
+node::node(voter_id self, const options& settings, const stored_state& stored,
+           std::vector<entry> entries, uint64_t seed)
+  : follower_(group_, stored.missing),
+    vote_(settings.planted == planted_bug::forget_vote ? 0 : stored.vote),
+    random_(seed) {
+  group_.self = self;
+  group_.settings = settings;
+  group_.term = stored.term;
+  group_.entries.reset(stored.base);
+  for (auto& x : entries)
+    group_.entries.append(std::move(x));
+  group_.commit = group_.applied = stored.applied;
+  group_.durable = group_.entries.last_index();
+  stored_ = {stored.base.index, group_.durable, stored.applied};
+  // A pre-vote disturbs nobody, so a restarted group need not wait.
+  restart_timer(2);
+}
+
+void node::restart_timer(uint32_t min_ticks) {
+  random_ = hash64({}, random_ + 1);
+  auto spread = group_.settings.election_ticks / 2 + 1;
+  ticks_left_ = min_ticks + static_cast<uint32_t>(random_ % spread);
+  asleep_ = false;
+}
+
+void node::set_target(target wanted) {
+  group_.wanted = std::move(wanted);
+  wake();
+  const auto& voters = group_.wanted.voters;
+  if (!group_.wanted.includes(group_.self)) {
+    asleep_ = false;
+  } else if (leader_id_ == 0 && group_.term == 0 && !voters.empty()) {
+    // A new group starts with its preferred leader.
+    restart_timer(group_.settings.heartbeat_ticks * 2);
+    if (voters.front() == group_.self && may_campaign())
+      start_campaign(true);
+  }
+}
+
+void node::drain() {
+  group_.draining = true;
+  campaign_.reset();
+  wake();
+}
+
+void node::wake() {
+  if (leader_)
+    leader_->wake();
+}
+
+bool node::is_asleep() const {
+  if (leader_)
+    return leader_->is_asleep();
+  return asleep_
+         || (leader_id_ == 0 && !may_campaign()
+             && !follower_.is_receiving_snapshot());
+}
+
+void node::peer_lost(voter_id peer) {
+  wake();
+  if (leader_ || peer != leader_id_
+      || (asleep_ && group_.has_bug(planted_bug::never_wake)))
+    return;
+  leader_id_ = 0;
+  restart_timer(1);
+}
+
+void node::resign() {
+  leader_.reset();
+  campaign_.reset();
+  leader_id_ = 0;
+  asleep_ = false;
+}
+
+void node::enter_term(uint64_t term) {
+  if (leader_ || asleep_)
+    restart_timer(group_.settings.election_ticks);
+  resign();
+  group_.term = term;
+  vote_ = 0;
+  vote_changed_ = true;
+  follower_.begin_term();
+}
+
+bool node::needs_recovery() const {
+  const auto& wanted = group_.wanted;
+  return wanted.recovery_era > group_.era()
+         && (!follower_.missing() || wanted.includes(group_.self))
+         && !group_.entries.config().has_quorum([&](voter_id id) {
+              return contains(wanted.survivors, id);
+            });
+}
+
+/// A replica campaigns even outside its own configuration, because a learner
+/// with the newest log could otherwise block every election.
+bool node::may_campaign() const {
+  return !group_.draining && (!follower_.missing() || needs_recovery());
+}
+
+void node::tick() {
+  if (leader_) {
+    if (!leader_->tick()) {
+      resign();
+      restart_timer(group_.settings.election_ticks);
+    }
+  } else if (!asleep_ && --ticks_left_ == 0) {
+    leader_id_ = 0;
+    // The first timeout proves that the leader is gone; retries can be quick.
+    restart_timer(group_.settings.election_ticks / 2);
+    if (!group_.wanted.includes(group_.self))
+      follower_.abandon_snapshot();
+    if (may_campaign())
+      start_campaign(true);
+  }
+}
+
+void node::start_campaign(bool pre_vote) {
+  auto recovery = needs_recovery();
+  if (!pre_vote) {
+    enter_term(group_.term + 1);
+    restart_timer(group_.settings.election_ticks);
+    vote_ = group_.self;
+    ++elections_;
+  }
+  campaign_ = campaign{pre_vote, recovery, {}};
+  const auto& config = group_.entries.config();
+  std::set<voter_id> receivers{config.voters.begin(), config.voters.end()};
+  receivers.insert(config.outgoing.begin(), config.outgoing.end());
+  // The target's leader can tell a former replica to retire.
+  const auto& others
+    = recovery ? group_.wanted.survivors : group_.wanted.voters;
+  receivers.insert(others.begin(), others.end());
+  receivers.erase(group_.self);
+  vote_request request{pre_vote, recovery, !follower_.missing(),
+                       follower_.last()};
+  auto& queue = pre_vote ? group_.outbox : held_;
+  for (auto id : receivers)
+    queue.push_back({group_.self, id, group_.term, request});
+  vote_reply own{pre_vote, recovery, true, group_.term};
+  if (pre_vote)
+    on_vote_reply(group_.self, own);
+  else
+    held_.push_back({group_.self, group_.self, group_.term, own});
+}
+
+void node::on_vote_request(const message& from, const vote_request& x) {
+  auto complete = !follower_.missing();
+  auto up_to_date = !(x.last < follower_.last());
+  // A refounded group continues from the best copy that has rows.
+  if (x.recovery && x.complete != complete)
+    up_to_date = x.complete;
+  auto granted = up_to_date && from.term >= group_.term;
+  if (group_.has_bug(planted_bug::learner_never_votes))
+    granted = granted && group_.entries.config().has_voter(group_.self);
+  if (x.pre_vote) {
+    if (leader_)
+      leader_->on_campaign(from.from);
+    else if (from.from == leader_id_ && from.term >= group_.term)
+      peer_lost(leader_id_);
+    group_.send(from.from, vote_reply{true, x.recovery,
+                                      granted && leader_id_ == 0, from.term});
+    return;
+  }
+  granted = granted && (vote_ == 0 || vote_ == from.from);
+  if (granted) {
+    vote_ = from.from;
+    vote_changed_ = true;
+    campaign_.reset();
+    restart_timer(group_.settings.election_ticks);
+  }
+  held_.push_back({group_.self, from.from, group_.term,
+                   vote_reply{false, x.recovery, granted, from.term}});
+}
+
+void node::on_vote_reply(voter_id from, const vote_reply& x) {
+  if (!campaign_ || !x.granted || x.request_term != group_.term
+      || x.pre_vote != campaign_->pre_vote || x.recovery != campaign_->recovery)
+    return;
+  campaign_->votes.insert(from);
+  auto has_voted = [this](voter_id id) {
+    return campaign_->votes.count(id) != 0;
+  };
+  const auto& survivors = group_.wanted.survivors;
+  auto wins = x.recovery ? needs_recovery()
+                             && std::all_of(survivors.begin(), survivors.end(),
+                                            has_voted)
+                         : group_.entries.config().has_quorum(has_voted);
+  if (!wins)
+    return;
+  if (x.pre_vote) {
+    start_campaign(false);
+    return;
+  }
+  campaign_.reset();
+  if (x.recovery) {
+    if (follower_.missing())
+      follower_.start_empty();
+    configuration sole{group_.wanted.recovery_era, 0, {group_.self}, {}};
+    group_.entries.append({group_.entries.last_index() + 1,
+                           group_.term,
+                           std::make_shared<const configuration>(sole),
+                           {}});
+  }
+  leader_id_ = group_.self;
+  leader_.emplace(group_);
+}
+
+void node::on_leader_message(message& x) {
+  if (leader_)
+    return;
+  if (const auto* notice = std::get_if<retirement>(&x.body)) {
+    campaign_.reset();
+    follower_.on_retirement(*notice);
+    return;
+  }
+  if (std::holds_alternative<handover>(x.body)) {
+    if (may_campaign())
+      start_campaign(false);
+    return;
+  }
+  campaign_.reset();
+  leader_id_ = x.from;
+  restart_timer(group_.settings.election_ticks);
+  if (auto* append = std::get_if<append_request>(&x.body))
+    asleep_ = follower_.on_append(x.from, *append) && append->sleep
+              && group_.wanted.includes(group_.self);
+  else
+    follower_.on_snapshot_step(x.from, std::get<snapshot_step>(x.body));
+}
+
+void node::receive(message x) {
+  const auto* request = std::get_if<vote_request>(&x.body);
+  const auto* append = std::get_if<append_request>(&x.body);
+  const auto* step = std::get_if<snapshot_step>(&x.body);
+  auto era = request != nullptr && !request->recovery ? request->last.era
+             : append != nullptr                      ? append->era
+             : step != nullptr                        ? step->to.config.era
+                                                      : group_.era();
+  if (era < group_.era()) {
+    if (leader_)
+      leader_->on_campaign(x.from);
+    return;
+  }
+  if (x.term > group_.term && (request == nullptr || !request->pre_vote))
+    enter_term(x.term);
+  if (request != nullptr) {
+    on_vote_request(x, *request);
+  } else if (const auto* vote = std::get_if<vote_reply>(&x.body)) {
+    // A pre-vote may come from a replica that is still in an earlier term.
+    on_vote_reply(x.from, *vote);
+  } else if (x.term < group_.term) {
+    // Tells a deposed leader the current term.
+    if (append != nullptr || std::holds_alternative<retirement>(x.body))
+      group_.send(x.from, vote_reply{});
+  } else if (const auto* reply = std::get_if<append_reply>(&x.body)) {
+    if (leader_)
+      leader_->on_reply(x.from, *reply);
+  } else if (const auto* refusal = std::get_if<append_refusal>(&x.body)) {
+    if (leader_)
+      leader_->on_refusal(x.from, *refusal);
+  } else {
+    on_leader_message(x);
+    // A late flush must not vouch for entries that have been replaced.
+    for (auto& write : pending_)
+      write.last_index = std::min(write.last_index, follower_.truncation());
+  }
+}
+
+void node::flushed(uint64_t write) {
+  std::vector<message> released;
+  for (; !pending_.empty() && pending_.front().write <= write;
+       pending_.pop_front()) {
+    group_.durable = std::max(group_.durable, pending_.front().last_index);
+    for (auto& x : pending_.front().messages)
+      released.push_back(std::move(x));
+  }
+  for (auto& x : released)
+    if (x.to == group_.self)
+      receive(std::move(x));
+    else
+      group_.outbox.push_back(std::move(x));
+}
+
+void node::trim_log() {
+  auto& log = group_.entries;
+  auto index = std::max(log.base().index, leader_ ? leader_->trim_index()
+                                                  : follower_.trim_index());
+  auto limit
+    = std::min(stored_.applied, log.base().index + max_trimmed_entries);
+  while (index < limit
+         && log.bytes_between(index, group_.applied)
+              > group_.settings.retained_bytes)
+    ++index;
+  log.trim_to(std::min(index, limit));
+}
+
+void node::collect_writes(output& out) {
+  const auto& log = group_.entries;
+  auto base = log.base().index;
+  auto valid = std::min(stored_.last, follower_.take_truncation());
+  if (base > stored_.base && stored_.last > stored_.base)
+    out.erased.emplace_back(stored_.base + 1, std::min(base, stored_.last));
+  if (stored_.last > log.last_index())
+    out.erased.emplace_back(log.last_index() + 1, stored_.last);
+  for (auto i = std::max(valid, base) + 1; i <= log.last_index(); ++i)
+    out.appended.push_back(log.at(i));
+  auto copied = out.copy.discard || !out.copy.steps.empty();
+  if (vote_changed_ || copied || base != stored_.base
+      || group_.applied != stored_.applied)
+    out.state = stored_state{group_.term, vote_, log.base(), group_.applied,
+                             follower_.missing()};
+  if (vote_changed_ || copied || !held_.empty() || !out.appended.empty()) {
+    out.write = ++writes_;
+    pending_.push_back({writes_, log.last_index(), std::exchange(held_, {})});
+  }
+  vote_changed_ = false;
+  stored_ = {base, log.last_index(), group_.applied};
+}
+
+output node::take_output(bool may_send_pages) {
+  output out;
+  out.copy = follower_.take_changes();
+  if (out.copy.discard)
+    stored_ = {};
+  if (leader_)
+    leader_->advance_commit();
+  while (group_.applied < group_.commit)
+    out.committed.push_back(group_.entries.at(++group_.applied));
+  trim_log();
+  if (leader_)
+    leader_->flush(may_send_pages);
+  else
+    follower_.flush();
+  collect_writes(out);
+  out.messages = std::exchange(group_.outbox, {});
+  return out;
+}
+
+} // namespace covey::core::raft

@@ -1,0 +1,142 @@
+// One replica of a Raft group, without I/O, threads or clocks
+// (docs/internals/design/linearizable.md).
+
+#pragma once
+
+#include "covey/core/raft/follower.hpp"
+#include "covey/core/raft/leader.hpp"
+
+#include <deque>
+#include <set>
+
+namespace covey::core::raft {
+
+/// What a replica keeps on disk besides its entries and rows.
+struct stored_state {
+  uint64_t term = 0;
+  voter_id vote = 0;
+  log_base base;
+  uint64_t applied = 0;
+  /// A new replica that is not a founder starts without a copy.
+  std::optional<missing_copy> missing = missing_copy{};
+};
+
+void write_state(byte_writer& out, const stored_state& x);
+bool read_state(byte_reader& in, stored_state& x);
+
+/// The caller must, in this order:
+/// 1. Carry out `copy`, `erased`, `appended`, `committed` and `state` in one
+///    transaction. Transactions must become durable in order.
+/// 2. Fill in the page of each snapshot step in `messages` that has one, from
+///    the rows as they are now, and send the messages.
+/// 3. If `write` is not 0, call `node::flushed` with it once the transaction is
+///    durable.
+struct output {
+  copy_changes copy;
+  /// First and last index of stored entries to delete.
+  std::vector<std::pair<uint64_t, uint64_t>> erased;
+  std::vector<entry> appended;
+  /// Entries whose effects must be applied to the rows.
+  std::vector<entry> committed;
+  std::optional<stored_state> state;
+  uint64_t write = 0;
+  std::vector<message> messages;
+};
+
+/// Owns the term, the vote and elections, and passes other messages to its
+/// roles. Messages may be lost, delayed, duplicated and reordered.
+class node {
+public:
+  /// `stored` and `entries` must be durable.
+  node(voter_id self, const options& settings, const stored_state& stored,
+       std::vector<entry> entries, uint64_t seed);
+  node(const node&) = delete;
+  node& operator=(const node&) = delete;
+
+  void set_target(target wanted);
+  void set_retained_bytes(uint64_t bytes) {
+    group_.settings.retained_bytes = bytes;
+  }
+  /// Hands over leadership and stops campaigning.
+  void drain();
+  void receive(message x);
+  /// May be skipped while `is_asleep`.
+  void tick();
+  /// The host of `peer` has restarted, fallen silent, or lost its connection.
+  void peer_lost(voter_id peer);
+  /// Restarts a sleeping leader's timers.
+  void wake();
+  void flushed(uint64_t write);
+  output take_output(bool may_send_pages);
+
+  bool is_asleep() const;
+  /// Null unless this replica leads.
+  leader* as_leader() {
+    return leader_ ? &*leader_ : nullptr;
+  }
+  const leader* as_leader() const {
+    return leader_ ? &*leader_ : nullptr;
+  }
+  /// 0 if unknown.
+  voter_id leader_id() const {
+    return leader_id_;
+  }
+  const group_state& group() const {
+    return group_;
+  }
+  const follower& as_follower() const {
+    return follower_;
+  }
+  uint64_t elections() const {
+    return elections_;
+  }
+
+private:
+  struct campaign {
+    bool pre_vote = true;
+    bool recovery = false;
+    std::set<voter_id> votes;
+  };
+  /// Waits for a flush.
+  struct pending_write {
+    uint64_t write = 0;
+    uint64_t last_index = 0;
+    std::vector<message> messages;
+  };
+
+  void enter_term(uint64_t term);
+  void resign();
+  void restart_timer(uint32_t min_ticks);
+  bool needs_recovery() const;
+  bool may_campaign() const;
+  void start_campaign(bool pre_vote);
+  void on_vote_request(const message& from, const vote_request& x);
+  void on_vote_reply(voter_id from, const vote_reply& x);
+  void on_leader_message(message& x);
+  void trim_log();
+  void collect_writes(output& out);
+
+  group_state group_;
+  follower follower_;
+  std::optional<leader> leader_;
+  std::optional<campaign> campaign_;
+  voter_id vote_;
+  voter_id leader_id_ = 0;
+  bool asleep_ = false;
+  uint32_t ticks_left_ = 0;
+  uint64_t random_;
+  uint64_t elections_ = 0;
+  /// Votes and vote requests, which may leave only after the next flush.
+  std::vector<message> held_;
+  bool vote_changed_ = false;
+  std::deque<pending_write> pending_;
+  uint64_t writes_ = 0;
+  /// What the last output has stored.
+  struct {
+    uint64_t base = 0;
+    uint64_t last = 0;
+    uint64_t applied = 0;
+  } stored_;
+};
+
+} // namespace covey::core::raft

@@ -1,0 +1,135 @@
+#include "covey/core/raft/replication.hpp"
+
+namespace covey::core::raft {
+
+namespace {
+
+/// The entries after `after` and up to `last` that fit into one message.
+std::vector<entry> entries_for_message(const group_state& group, uint64_t after,
+                                       uint64_t last) {
+  std::vector<entry> result;
+  for (auto i = after + 1; i <= last; ++i) {
+    if (!result.empty()
+        && group.entries.bytes_between(after, i) > group.settings.message_bytes)
+      break;
+    result.push_back(group.entries.at(i));
+  }
+  return result;
+}
+
+} // namespace
+
+replication::replication(voter_id to, const group_state& group,
+                         uint64_t& streams)
+  : to_(to), stream_(++streams), window_start_(group.entries.last_index()),
+    sent_(window_start_) {}
+
+bool replication::is_caught_up(const group_state& group) const {
+  return !sends_snapshot() && is_responsive(group.settings) && match_ > 0
+         && match_ >= group.entries.base().index
+         && group.entries.bytes_between(match_, group.entries.last_index())
+              <= group.settings.window_bytes;
+}
+
+void replication::heard(uint64_t round) {
+  silent_ticks_ = 0;
+  round_ = std::max(round_, round);
+}
+
+void replication::resume_after(uint64_t index) {
+  state_ = state::entries;
+  window_start_ = sent_ = index;
+}
+
+void replication::on_reply(const append_reply& x, const group_state& group) {
+  if (x.match > group.entries.last_index())
+    return;
+  heard(x.round);
+  draining_ = x.draining;
+  match_ = std::max(match_, x.match);
+  if (state_ == state::step_sent && x.stream == stream_)
+    resume_after(snapshot_index_);
+  window_start_ = std::max(window_start_, match_);
+  sent_ = std::max(sent_, match_);
+}
+
+void replication::on_refusal(const append_refusal& x, group_state& group,
+                             uint64_t& streams) {
+  heard(x.round);
+  if (x.stream != stream_)
+    return;
+  stream_ = ++streams;
+  auto base = group.entries.base().index;
+  if (!x.needs_snapshot && x.refused_index > base) {
+    match_ = std::min(match_, x.index);
+    resume_after(std::min(x.index, group.entries.last_index()));
+    return;
+  }
+  state_ = state::step_due;
+  match_ = 0;
+  auto resumes = x.needs_snapshot && x.era == group.era()
+                 && x.index <= group.entries.last_index();
+  snapshot_index_ = resumes ? x.index : 0;
+  cursor_ = resumes ? x.cursor : std::string{};
+  // The no-op of this leader may need this replica's acknowledgement, so the
+  // snapshot cannot wait for that to advance the commit index.
+  group.commit = std::max(group.commit, snapshot_index_);
+}
+
+void replication::tick(const options& settings, uint64_t& streams) {
+  silent_ticks_ = std::min(silent_ticks_ + 1, settings.election_ticks);
+  if (state_ == state::step_sent && ++step_ticks_ > settings.election_ticks) {
+    // The refusal of the next heartbeat says where the replica stands.
+    stream_ = ++streams;
+    resume_after(snapshot_index_);
+  }
+}
+
+void replication::send(const append_request& header, bool heartbeat,
+                       group_state& group) {
+  const auto& log = group.entries;
+  sent_ = std::max(sent_, log.base().index);
+  auto has_room = [&] {
+    return !sends_snapshot() && is_responsive(group.settings)
+           && sent_ < log.last_index()
+           && log.bytes_between(window_start_, sent_)
+                < group.settings.window_bytes;
+  };
+  for (; heartbeat || has_room(); heartbeat = false) {
+    auto request = header;
+    // The refusal of a heartbeat must not trigger a second snapshot step.
+    request.stream = sends_snapshot() ? 0 : stream_;
+    request.previous_index = sent_;
+    request.previous_term = log.term_at(sent_);
+    if (has_room())
+      request.entries = entries_for_message(group, sent_, log.last_index());
+    sent_ += request.entries.size();
+    group.send(to_, std::move(request));
+  }
+}
+
+void replication::send_snapshot_step(group_state& group, uint64_t& streams) {
+  const auto& log = group.entries;
+  if (state_ != state::step_due || group.applied < snapshot_index_
+      || log.config_at(group.applied).era != group.era())
+    return;
+  snapshot_step step;
+  step.stream = stream_ = ++streams;
+  auto to = group.applied;
+  if (!cursor_.empty() && snapshot_index_ >= log.base().index) {
+    step.from_index = snapshot_index_;
+    step.cursor = cursor_;
+    step.entries = entries_for_message(group, snapshot_index_, group.applied);
+    to = snapshot_index_ + step.entries.size();
+    if (group.has_bug(planted_bug::pages_without_entries))
+      step.entries.clear();
+  }
+  step.to = {to, log.term_at(to), log.config_at(to)};
+  step.has_page = to == group.applied;
+  state_ = state::step_sent;
+  step_ticks_ = 0;
+  snapshot_index_ = to;
+  group.send(to_, std::move(step));
+}
+
+} // namespace covey::core::raft

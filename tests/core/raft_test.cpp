@@ -1,0 +1,230 @@
+// Raft episodes that random faults rarely produce.
+
+#define CAF_SUITE core.raft
+
+#include "covey/tests/core/raft_world.hpp"
+
+#include <caf/test/unit_test.hpp>
+
+namespace raft_test {
+
+using namespace covey::core;
+using covey::core::test::raft_world;
+using raft::planted_bug;
+using raft::voter_id;
+
+namespace {
+
+raft::options small_options(planted_bug bug = planted_bug::none) {
+  raft::options result;
+  result.rebalance_ticks = 1'000'000;
+  result.message_bytes = 1;
+  result.window_bytes = 1;
+  result.planted = bug;
+  return result;
+}
+
+/// Lets messages pass only between these replicas.
+auto among(std::vector<voter_id> ids) {
+  return [ids = std::move(ids)](const raft::message& x) {
+    return raft::contains(ids, x.from) && raft::contains(ids, x.to);
+  };
+}
+
+auto votes_among(std::vector<voter_id> ids) {
+  return [passes = among(std::move(ids))](const raft::message& x) {
+    return passes(x)
+           && (std::holds_alternative<raft::vote_request>(x.body)
+               || std::holds_alternative<raft::vote_reply>(x.body));
+  };
+}
+
+/// Only the timer of `id` runs. Returns whether it becomes leader.
+template <class F>
+bool elect(raft_world& world, voter_id id, F passes) {
+  for (voter_id other = 1; other < world.replicas.size(); ++other)
+    world.act(other, [](raft::node& x) {
+      x.peer_lost(x.leader_id());
+    });
+  for (int i = 0; i < 100 && !world.replicas[id].raft->as_leader(); ++i) {
+    world.tick(id);
+    world.settle(passes);
+  }
+  return world.replicas[id].raft->as_leader() != nullptr;
+}
+
+void set_targets(raft_world& world, const raft::target& wanted) {
+  for (voter_id id = 1; id < world.replicas.size(); ++id)
+    world.set_target(id, wanted);
+}
+
+template <class F>
+bool is_violated(F episode) {
+  try {
+    episode();
+  } catch (const test::violation&) {
+    return true;
+  }
+  return false;
+}
+
+/// Figure 3.7 of the thesis: an entry of an old term reaches a majority, and a
+/// later leader still replaces it.
+void overwrite_old_entry(planted_bug bug) {
+  raft_world world{1, 3, 3, small_options(bug)};
+  world.run(5);
+  auto index = world.write(1);
+  world.settle(among({1}));
+  world.crash(1);
+  CAF_REQUIRE(elect(world, 3, votes_among({2, 3})));
+  world.crash(3);
+  world.start(1);
+  auto without_new_entries = [&](const raft::message& x) {
+    const auto* append = std::get_if<raft::append_request>(&x.body);
+    return append == nullptr || append->entries.empty()
+           || append->entries.back().index <= index;
+  };
+  CAF_REQUIRE(elect(world, 1, without_new_entries));
+  world.run(4, without_new_entries);
+  CAF_REQUIRE_EQUAL(world.group(2).entries.last_index(), index);
+  world.crash(1);
+  world.start(3);
+  CAF_REQUIRE(elect(world, 3, among({2, 3})));
+  world.run(5);
+  CAF_CHECK_NOT_EQUAL(world.group(2).entries.term_at(index), 1U);
+}
+
+/// Replica 2 has acknowledged a write and then been retired. Replica 3 has
+/// missed both, and asks for its vote.
+bool stale_replica_wins(planted_bug bug) {
+  raft_world world{1, 4, 3, small_options(bug)};
+  world.run(5);
+  world.write(1);
+  for (voter_id id : {1, 2, 4})
+    world.set_target(id, {2, {1, 4}, {}, 0, {}});
+  world.run(80, among({1, 2, 4}));
+  CAF_REQUIRE(world.replicas[2].raft->as_follower().missing().has_value());
+  return elect(world, 3, votes_among({2, 3}));
+}
+
+} // namespace
+
+CAF_TEST(a single voter leads once its own vote is on disk) {
+  raft_world world{1, 1, 1, small_options()};
+  CAF_CHECK(world.replicas[1].raft->as_leader() == nullptr);
+  world.run(2);
+  auto index = world.write(1);
+  CAF_CHECK_LESS(world.committed(), index);
+  world.flush(1);
+  CAF_CHECK_EQUAL(world.committed(), index);
+}
+
+CAF_TEST(an entry of an old term is not committed by counting replicas) {
+  CAF_CHECK(!is_violated([] {
+    overwrite_old_entry(planted_bug::none);
+  }));
+  CAF_CHECK(is_violated([] {
+    overwrite_old_entry(planted_bug::commit_old_term);
+  }));
+}
+
+CAF_TEST(a retired replica votes by the log that it has discarded) {
+  CAF_CHECK(!stale_replica_wins(planted_bug::none));
+  CAF_CHECK(stale_replica_wins(planted_bug::forget_position));
+}
+
+CAF_TEST(an isolated follower does not disturb the leader when it returns) {
+  raft_world world{1, 3, 3, small_options()};
+  world.run(5);
+  auto term = world.group(1).term;
+  world.run(200, among({1, 2}));
+  world.run(40);
+  CAF_CHECK_EQUAL(world.leader(), 1U);
+  CAF_CHECK_EQUAL(world.group(3).term, term);
+}
+
+CAF_TEST(a leader without a majority resigns and confirms no read) {
+  raft_world world{1, 3, 3, small_options()};
+  world.run(5);
+  world.start_read(1);
+  world.run(13, among({2, 3}));
+  CAF_CHECK(world.replicas[1].raft->as_leader() == nullptr);
+  CAF_CHECK_EQUAL(world.confirmed_reads, 0U);
+}
+
+CAF_TEST(an idle group sends nothing and needs no stored entries) {
+  raft_world world{1, 3, 3, small_options()};
+  world.run(5);
+  world.write(1);
+  world.run(30);
+  size_t sent = 0;
+  world.run(200, [&](const raft::message&) {
+    return ++sent > 0;
+  });
+  CAF_CHECK_EQUAL(sent, 0U);
+  for (voter_id id : {1, 2, 3})
+    CAF_CHECK(world.replicas[id].cached.entries.empty());
+}
+
+CAF_TEST(a draining leader hands over without a timeout) {
+  raft_world world{1, 3, 3, small_options()};
+  world.run(40);
+  world.act(1, std::mem_fn(&raft::node::drain));
+  world.settle(among({1, 2, 3}));
+  CAF_CHECK(world.leader() == 2 || world.leader() == 3);
+}
+
+CAF_TEST(a group without a majority is refounded only with consent) {
+  raft_world world{1, 5, 3, small_options()};
+  world.run(5);
+  world.write(1);
+  world.run(5);
+  auto rows = world.replicas[3].cached.data;
+  world.crash(1);
+  world.crash(2);
+  set_targets(world, {2, {4, 5, 3}, {}, 0, {}});
+  world.run(100);
+  CAF_CHECK_EQUAL(world.leader(), 0U);
+  world.accept_loss();
+  set_targets(world, {3, {4, 5, 3}, {}, 3, {3, 4, 5}});
+  // Replica 5 might have a better copy.
+  world.run(100, among({3, 4}));
+  CAF_CHECK_EQUAL(world.leader(), 0U);
+  world.run(100);
+  for (voter_id id : {3, 4, 5}) {
+    CAF_CHECK_EQUAL(world.group(id).era(), 3U);
+    CAF_CHECK_EQUAL(world.group(id).entries.config().voters.size(), 3U);
+    CAF_CHECK(world.replicas[id].cached.data == rows);
+  }
+}
+
+CAF_TEST(a group that has lost every copy is refounded empty) {
+  raft_world world{1, 3, 1, small_options()};
+  world.run(5);
+  world.write(1);
+  world.run(5);
+  world.crash(1);
+  world.accept_loss();
+  set_targets(world, {2, {2, 3}, {}, 2, {2, 3}});
+  world.run(100);
+  CAF_REQUIRE_NOT_EQUAL(world.leader(), 0U);
+  CAF_CHECK_EQUAL(world.group(2).entries.config().voters.size(), 2U);
+  CAF_CHECK(world.replicas[world.leader()].cached.data.empty());
+}
+
+CAF_TEST(consent does not refound a group that still has a majority) {
+  raft_world world{1, 4, 3, small_options()};
+  world.run(5);
+  world.write(1);
+  world.run(5);
+  world.crash(1);
+  world.act(2, [](raft::node& x) {
+    x.peer_lost(1);
+  });
+  set_targets(world, {2, {4, 2, 3}, {}, 2, {2, 3, 4}});
+  world.run(100);
+  CAF_CHECK_EQUAL(world.group(4).era(), 1U);
+  CAF_CHECK_EQUAL(world.replicas[4].cached.data.size(), 1U);
+}
+
+} // namespace raft_test

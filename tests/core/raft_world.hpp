@@ -1,0 +1,307 @@
+// Raft replicas on a simulated network and disks, with the safety checks.
+
+#pragma once
+
+#include "covey/core/raft/node.hpp"
+
+#include <random>
+#include <stdexcept>
+
+namespace covey::core::test {
+
+/// Thrown when an invariant does not hold.
+struct violation : std::runtime_error {
+  using std::runtime_error::runtime_error;
+};
+
+/// The effects of an entry are two bytes: a key, and a value to store under it.
+class raft_world {
+public:
+  using rows = std::map<char, char>;
+  struct disk {
+    raft::stored_state state;
+    std::map<uint64_t, raft::entry> entries;
+    rows data;
+  };
+  struct read {
+    uint64_t term;
+    uint64_t round;
+    /// What the read saw, and what was committed when it started.
+    uint64_t applied;
+    uint64_t committed;
+  };
+  struct replica {
+    std::unique_ptr<raft::node> raft;
+    disk cached;
+    disk durable;
+    uint64_t unflushed = 0;
+    raft::target wanted;
+    std::vector<read> reads;
+  };
+
+  /// Replicas have the ids 1 to `count`; the first `founders` are voters.
+  raft_world(uint64_t seed, size_t count, size_t founders,
+             const raft::options& settings)
+    : random(seed), replicas(count + 1), settings_(settings) {
+    raft::target first;
+    first.epoch = 1;
+    for (raft::voter_id id = 1; id <= founders; ++id)
+      first.voters.push_back(id);
+    for (raft::voter_id id = 1; id <= count; ++id) {
+      auto& x = replicas[id];
+      x.wanted = first;
+      if (id <= founders) {
+        x.durable.state.missing.reset();
+        x.durable.state.base.config = {1, 0, first.voters, {}};
+      }
+      start(id);
+    }
+  }
+
+  void start(raft::voter_id id) {
+    auto& x = replicas[id];
+    x.cached = x.durable;
+    x.unflushed = 0;
+    x.reads.clear();
+    std::vector<raft::entry> entries;
+    for (const auto& [index, item] : x.cached.entries)
+      entries.push_back(item);
+    x.raft = std::make_unique<raft::node>(id, settings_, x.cached.state,
+                                          std::move(entries), random());
+    x.raft->set_target(x.wanted);
+    turn(id);
+  }
+  /// Loses everything that is not flushed.
+  void crash(raft::voter_id id) {
+    replicas[id].raft.reset();
+  }
+  void set_target(raft::voter_id id, const raft::target& wanted) {
+    replicas[id].wanted = wanted;
+    act(id, [&](raft::node& x) {
+      x.set_target(wanted);
+    });
+  }
+  template <class F>
+  void act(raft::voter_id id, F f) {
+    if (!replicas[id].raft)
+      return;
+    f(*replicas[id].raft);
+    turn(id);
+  }
+  void flush(raft::voter_id id) {
+    act(id, [&x = replicas[id]](raft::node& raft) {
+      x.durable = x.cached;
+      raft.flushed(std::exchange(x.unflushed, 0));
+    });
+  }
+  void tick(raft::voter_id id) {
+    act(id, [](raft::node& x) {
+      if (!x.is_asleep())
+        x.tick();
+    });
+  }
+  /// Goes through the wire format.
+  void deliver(const raft::message& x) {
+    std::string bytes;
+    byte_writer out{bytes};
+    raft::write_message(out, x);
+    shared_bytes buffer{std::move(bytes)};
+    byte_reader in{buffer.view()};
+    auto copy = raft::read_message(in, buffer);
+    require(copy && in.done(), "a message does not decode");
+    act(x.to, [&](raft::node& to) {
+      to.receive(std::move(*copy));
+    });
+  }
+  /// Returns the index of the entry, or 0 if the replica does not serve.
+  uint64_t write(raft::voter_id id) {
+    uint64_t index = 0;
+    if (auto* leader = serving(id)) {
+      index = leader->propose(std::string{static_cast<char>('a' + random() % 6),
+                                          static_cast<char>(random())});
+      turn(id);
+    }
+    return index;
+  }
+  void start_read(raft::voter_id id) {
+    if (auto* leader = serving(id)) {
+      const auto& group = replicas[id].raft->group();
+      replicas[id].reads.push_back(
+        {group.term, leader->request_round(), group.applied, committed()});
+      turn(id);
+    }
+  }
+  raft::leader* serving(raft::voter_id id) {
+    auto* x = replicas[id].raft ? replicas[id].raft->as_leader() : nullptr;
+    return x != nullptr && x->is_serving() ? x : nullptr;
+  }
+  /// The serving leader with the highest term, or 0.
+  raft::voter_id leader() {
+    raft::voter_id result = 0;
+    for (raft::voter_id id = 1; id < replicas.size(); ++id)
+      if (serving(id) != nullptr
+          && (result == 0 || group(id).term > group(result).term))
+        result = id;
+    return result;
+  }
+  const raft::group_state& group(raft::voter_id id) const {
+    return replicas[id].raft->group();
+  }
+  uint64_t committed() const {
+    return history_.size() - 1;
+  }
+  /// Forgets the entries that an accepted data loss may have removed.
+  void accept_loss() {
+    may_lose_ = true;
+  }
+
+  /// Runs without faults. Messages for which `passes` is false are lost.
+  template <class F>
+  void run(size_t ticks, F passes) {
+    for (; ticks > 0; --ticks) {
+      for (raft::voter_id id = 1; id < replicas.size(); ++id)
+        tick(id);
+      settle(passes);
+    }
+  }
+  void run(size_t ticks) {
+    run(ticks, [](const raft::message&) {
+      return true;
+    });
+  }
+  template <class F>
+  void settle(F passes) {
+    for (int i = 0; i < 20; ++i) {
+      for (raft::voter_id id = 1; id < replicas.size(); ++id)
+        if (replicas[id].unflushed != 0)
+          flush(id);
+      if (network.empty())
+        return;
+      for (const auto& x : std::exchange(network, {}))
+        if (passes(x))
+          deliver(x);
+    }
+  }
+  static void require(bool holds, const char* what) {
+    if (!holds)
+      throw violation{what};
+  }
+
+  std::mt19937_64 random;
+  std::vector<replica> replicas;
+  std::vector<raft::message> network;
+  size_t confirmed_reads = 0;
+  size_t snapshots = 0;
+
+private:
+  struct committed_entry {
+    uint64_t term = 0;
+    uint64_t epoch = 0;
+    rows after;
+  };
+
+  static void apply(const raft::entry& x, rows& to, std::string_view below) {
+    auto effects = x.effects.view();
+    if (!effects.empty() && effects.substr(0, 1) < below)
+      to[effects[0]] = effects[1];
+  }
+
+  void store_copy(const raft::copy_changes& changes, disk& to) {
+    if (changes.discard) {
+      to.data.clear();
+      to.entries.clear();
+    }
+    for (const auto& step : changes.steps) {
+      for (const auto& x : step.entries)
+        apply(x, to.data, step.cursor);
+      if (auto page = step.page.view(); !page.empty())
+        to.data[page[0]] = page[1];
+      snapshots += step.has_page && step.next_cursor.empty() ? 1 : 0;
+    }
+  }
+
+  static void fill_page(raft::snapshot_step& step, const rows& data) {
+    auto i = data.lower_bound(step.cursor.empty() ? 'a' : step.cursor[0]);
+    if (i == data.end())
+      return;
+    step.page = std::string{i->first, i->second};
+    step.next_cursor = std::string(1, static_cast<char>(i->first + 1));
+  }
+
+  void check_committed(const raft::entry& x) {
+    if (may_lose_ && x.index < history_.size()
+        && history_[x.index].term != x.term)
+      history_.resize(x.index);
+    if (x.index == history_.size()) {
+      auto next = history_.back();
+      next.term = x.term;
+      apply(x, next.after, "z");
+      if (x.config) {
+        require(may_lose_ || x.config->epoch >= next.epoch,
+                "the configuration went back to an older epoch");
+        next.epoch = x.config->epoch;
+      }
+      history_.push_back(std::move(next));
+    }
+    require(history_.at(x.index).term == x.term, "a committed entry was lost");
+  }
+
+  void check_leader(raft::voter_id id) {
+    auto& x = replicas[id];
+    const auto* leader = x.raft->as_leader();
+    if (leader == nullptr) {
+      x.reads.clear();
+      return;
+    }
+    auto term = group(id).term;
+    require(leaders_.try_emplace({group(id).era(), term}, id).first->second
+              == id,
+            "two leaders in one term");
+    auto is_over = [&](const read& r) {
+      auto confirmed = r.term == term && leader->confirmed_round() >= r.round;
+      require(!confirmed || may_lose_ || r.applied >= r.committed,
+              "a read missed a committed write");
+      confirmed_reads += confirmed ? 1 : 0;
+      return confirmed || r.term != term;
+    };
+    x.reads.erase(std::remove_if(x.reads.begin(), x.reads.end(), is_over),
+                  x.reads.end());
+  }
+
+  void turn(raft::voter_id id) {
+    auto& x = replicas[id];
+    auto out = x.raft->take_output(true);
+    auto& to = x.cached;
+    store_copy(out.copy, to);
+    for (auto [first, last] : out.erased)
+      to.entries.erase(to.entries.lower_bound(first),
+                       to.entries.upper_bound(last));
+    for (const auto& item : out.appended)
+      to.entries[item.index] = item;
+    for (const auto& item : out.committed) {
+      check_committed(item);
+      apply(item, to.data, "z");
+    }
+    if (out.state) {
+      to.state = *out.state;
+      require(to.state.missing || to.data == history_.at(to.state.applied).after
+                || may_lose_,
+              "the rows differ from the log");
+    }
+    x.unflushed = std::max(x.unflushed, out.write);
+    for (auto& item : out.messages) {
+      auto* step = std::get_if<raft::snapshot_step>(&item.body);
+      if (step != nullptr && step->has_page)
+        fill_page(*step, to.data);
+      network.push_back(std::move(item));
+    }
+    check_leader(id);
+  }
+
+  raft::options settings_;
+  std::vector<committed_entry> history_{1};
+  std::map<std::pair<uint64_t, uint64_t>, raft::voter_id> leaders_;
+  bool may_lose_ = false;
+};
+
+} // namespace covey::core::test
