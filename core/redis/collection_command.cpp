@@ -4,50 +4,109 @@
 #include "covey/core/redis/glob.hpp"
 
 #include <algorithm>
+#include <forward_list>
 #include <random>
+#include <set>
 
 namespace covey::core {
 
-reply on_collection(const command_call& x, value_kind kind,
-                    collection_function* run) {
-  // The views of the items outlive what `store` puts in its place.
-  const auto value = x.state.value;
-  auto items = decode_items(value, kind);
-  return items ? run(x, *items)
-               : reply::error("ERR the stored hash or set is corrupt: delete "
-                              "or overwrite the key");
-}
+namespace {
 
-void store(const command_call& x, value_kind kind,
-           const collection_items& items) {
-  if (items.empty())
-    x.state.remove();
-  else
-    x.state.keep(encode_items(items, kind));
-}
+/// A collection that is stored as one value.
+class packed_collection final : public collection_access {
+public:
+  explicit packed_collection(collection_items items)
+    : items_(std::move(items)), size_(items_.size()) {}
 
-reply remove_items(const command_call& x, value_kind kind,
-                   const collection_items& items) {
-  item_changes changes;
-  for (size_t i = 2; i < x.arguments.size(); ++i)
-    if (find_item(items, x.arguments[i]) != nullptr)
-      changes[x.arguments[i]] = std::nullopt;
-  if (!changes.empty())
-    store(x, kind, changed(items, changes));
-  return reply::integer(static_cast<int64_t>(changes.size()));
-}
+  size_t size() const override {
+    return size_;
+  }
+  std::optional<std::string_view> find(std::string_view field) override {
+    if (auto i = changes_.find(field); i != changes_.end())
+      return i->second;
+    const auto* value = find_item(items_, field);
+    return value != nullptr ? std::optional{*value} : std::nullopt;
+  }
+  bool put(std::string_view field, std::string_view value) override {
+    auto is_new = !find(field);
+    size_ += is_new ? 1 : 0;
+    changes_[field] = values_.emplace_front(value);
+    return is_new;
+  }
+  bool erase(std::string_view field) override {
+    if (!find(field))
+      return false;
+    --size_;
+    changes_[field] = std::nullopt;
+    return true;
+  }
+  collection_items all() override {
+    return items_;
+  }
+  collection_items sample(size_t count, uint64_t random) override {
+    return draw(items_, count, random);
+  }
+  /// All at once, as Redis does with a small collection.
+  uint64_t page(uint64_t, size_t, collection_items& out) override {
+    out = items_;
+    return 0;
+  }
 
-std::set<size_t> draw(const command_call& x, size_t n, size_t size) {
-  std::mt19937_64 random{x.context.random};
-  std::set<size_t> result;
-  // Floyd's way: as many draws as are wanted.
-  for (auto last = size - n; last < size; ++last)
-    if (!result.insert(random() % (last + 1)).second)
-      result.insert(last);
+  void save(value_kind kind, value_state& state) const {
+    if (changes_.empty())
+      return;
+    if (size_ == 0)
+      state.remove();
+    else
+      state.keep(encode_items(changed(items_, changes_), kind));
+  }
+
+private:
+  collection_items items_;
+  size_t size_;
+  item_changes changes_;
+  std::forward_list<std::string> values_;
+};
+
+} // namespace
+
+collection_items draw(const collection_items& items, size_t count,
+                      uint64_t random) {
+  std::mt19937_64 generator{random};
+  std::set<size_t> places;
+  // Floyd's algorithm needs only as many draws as there are results.
+  auto size = items.size();
+  for (auto last = size - std::min(count, size); last < size; ++last)
+    if (!places.insert(generator() % (last + 1)).second)
+      places.insert(last);
+  collection_items result;
+  for (auto place : places)
+    result.push_back(items[place]);
   return result;
 }
 
-reply random_items(const command_call& x, const collection_items& items,
+reply on_collection(const command_call& x, value_kind kind,
+                    collection_function* run) {
+  if (x.state.elements != nullptr)
+    return run(x, *x.state.elements);
+  auto items = decode_items(x.state.value, kind);
+  if (!items)
+    return reply::error("ERR the stored hash or set is corrupt: delete or "
+                        "overwrite the key");
+  packed_collection packed{std::move(*items)};
+  auto result = run(x, packed);
+  packed.save(kind, x.state);
+  return result;
+}
+
+reply remove_items(const command_call& x, collection_access& items) {
+  int64_t removed = 0;
+  for (size_t i = 2; i < x.arguments.size(); ++i)
+    removed += items.erase(x.arguments[i]) ? 1 : 0;
+  return reply::integer(removed);
+}
+
+reply random_items(const command_call& x, collection_access& from,
                    bool with_values) {
   constexpr int64_t most = 1'000'000;
   // The same large one may come again and again.
@@ -57,6 +116,9 @@ reply random_items(const command_call& x, const collection_items& items,
     return reply::error(not_an_integer);
   if (*n < -most)
     return reply::error("ERR value is out of range");
+  // With repetition, a pool of several times the count is as good as all.
+  auto items = from.sample(static_cast<size_t>(*n >= 0 ? *n : -*n * 8),
+                           x.context.random);
   std::vector<reply> result;
   size_t bytes = 0;
   auto add = [&](size_t place) {
@@ -67,8 +129,7 @@ reply random_items(const command_call& x, const collection_items& items,
     }
   };
   if (*n >= 0) {
-    auto wanted = std::min(static_cast<size_t>(*n), items.size());
-    for (auto place : draw(x, wanted, items.size()))
+    for (size_t place = 0; place < items.size(); ++place)
       add(place);
   } else {
     std::mt19937_64 random{x.context.random};
@@ -83,12 +144,15 @@ reply random_items(const command_call& x, const collection_items& items,
                      : reply::array(std::move(result));
 }
 
-reply scan_items(const command_call& x, const collection_items& items,
+reply scan_items(const command_call& x, collection_access& from,
                  bool with_values) {
   const auto& xs = x.arguments;
-  if (!to_integer(xs[2]))
+  constexpr int64_t max_count = 10'000;
+  auto cursor = to_integer(xs[2]);
+  if (!cursor)
     return reply::error("ERR invalid cursor");
   std::string_view pattern = "*";
+  int64_t count = 10;
   for (size_t i = 3; i < xs.size(); i += 2) {
     auto option = lower(xs[i]);
     if (i + 1 == xs.size() || (option != "match" && option != "count"))
@@ -97,7 +161,12 @@ reply scan_items(const command_call& x, const collection_items& items,
       pattern = xs[i + 1];
     else if (auto n = to_integer(xs[i + 1]); !n || *n < 1)
       return reply::error(n ? syntax_error : not_an_integer);
+    else
+      count = std::min(*n, max_count);
   }
+  collection_items items;
+  auto next = from.page(static_cast<uint64_t>(*cursor),
+                        static_cast<size_t>(count), items);
   std::vector<reply> found;
   bounded_glob glob;
   for (const auto& [field, value] : items) {
@@ -109,7 +178,8 @@ reply scan_items(const command_call& x, const collection_items& items,
   }
   if (glob.exhausted())
     return reply::error(bounded_glob::too_complex);
-  return reply::array({reply::bulk("0"), reply::array(std::move(found))});
+  return reply::array(
+    {reply::bulk(std::to_string(next)), reply::array(std::move(found))});
 }
 
 } // namespace covey::core

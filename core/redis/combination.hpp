@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/redis/collection.hpp"
+#include "covey/core/redis/reply.hpp"
 
 #include <cstdint>
 #include <string>
@@ -22,5 +23,18 @@ enum class bit_operation : uint8_t { and_of, or_of, xor_of, not_of };
 /// As long as the longest: zeros follow the others. `not_of` has one value.
 std::string combined(bit_operation how,
                      const std::vector<std::string_view>& values);
+
+/// Reads the operation of BITOP. Returns an error, or nil if it is valid.
+reply parse_bitop(const std::vector<std::string>& arguments,
+                  bit_operation& how);
+
+struct sintercard_options {
+  size_t keys = 0;
+  int64_t limit = INT64_MAX;
+};
+
+/// Reads SINTERCARD's arguments. Returns an error, or nil if they are valid.
+reply parse_sintercard(const std::vector<std::string>& arguments,
+                       sintercard_options& out);
 
 } // namespace covey::core

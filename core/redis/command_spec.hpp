@@ -19,6 +19,8 @@ struct redis_call;
 
 namespace covey::core {
 
+class database;
+
 namespace command_flag {
 
 enum : uint32_t {
@@ -53,6 +55,8 @@ enum : uint32_t {
   scan = 1 << 13,
   /// Not listed by COMMAND.
   hidden = 1 << 14,
+  /// The option DB after the keys names another database.
+  db_option = 1 << 15,
 };
 
 } // namespace command_flag
@@ -75,6 +79,7 @@ inline constexpr key_positions all_keys{1, -1, 1};
 struct command_spec {
   using pure_function = reply(const command_call&);
   using port_function = void(redis::redis_call&);
+  using row_function = reply(database&, const std::vector<std::string>&);
 
   /// A pure function of the arguments and at most one value.
   command_spec(std::string_view lowercase_name, int argument_count,
@@ -91,6 +96,16 @@ struct command_spec {
     : name(lowercase_name), arity(argument_count), flags(flag_set),
       keys(positions), handler(function), single_key_form(equivalent) {}
 
+  /// This row, with the handler for linearizable keyspaces.
+  command_spec with(row_function* function) const {
+    auto result = *this;
+    result.on_rows = function;
+    return result;
+  }
+  /// Whether a linearizable keyspace runs the command at a partition's leader.
+  bool runs_on_rows() const {
+    return on_rows != nullptr || is_value_command();
+  }
   /// Whether any flag in `mask` is set.
   bool has(uint32_t mask) const {
     return (flags & mask) != 0;
@@ -115,6 +130,8 @@ struct command_spec {
   /// The type of value that `run` requires; empty for any type.
   std::optional<value_kind> of;
   port_function* handler = nullptr;
+  /// Replaces `handler` in linearizable keyspaces.
+  row_function* on_rows = nullptr;
   /// The command that replaces this one in a transaction or script on one key.
   std::string_view single_key_form;
 };

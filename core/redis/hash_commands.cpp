@@ -10,71 +10,69 @@ namespace {
 
 constexpr auto of_hash = value_kind::hash;
 
-reply held(const std::string_view* x) {
-  return x != nullptr ? reply::bulk(std::string{*x}) : reply{};
+reply held(std::optional<std::string_view> x) {
+  return x ? reply::bulk(std::string{*x}) : reply{};
 }
 
-reply hget(const command_call& x, const collection_items& items) {
-  return held(find_item(items, x.arguments[2]));
+reply hget(const command_call& x, collection_access& items) {
+  return held(items.find(x.arguments[2]));
 }
 
-reply hmget(const command_call& x, const collection_items& items) {
+reply hmget(const command_call& x, collection_access& items) {
   // A large field may be named any number of times.
   constexpr size_t max_bytes = 32 << 20;
   size_t bytes = 0;
-  for (size_t i = 2; i < x.arguments.size(); ++i)
-    if (const auto* value = find_item(items, x.arguments[i]))
-      bytes += value->size();
-  if (bytes > max_bytes)
-    return reply::error("ERR the reply is too large: request fewer fields");
   std::vector<reply> result;
-  for (size_t i = 2; i < x.arguments.size(); ++i)
-    result.push_back(held(find_item(items, x.arguments[i])));
+  for (size_t i = 2; i < x.arguments.size(); ++i) {
+    result.push_back(held(items.find(x.arguments[i])));
+    bytes += result.back().text.size();
+    if (bytes > max_bytes)
+      return reply::error("ERR the reply is too large: request fewer fields");
+  }
   return reply::array(std::move(result));
 }
 
-reply hgetall(const command_call&, const collection_items& items) {
+reply hgetall(const command_call&, collection_access& items) {
   std::vector<reply> result;
-  for (const auto& [field, value] : items) {
+  for (const auto& [field, value] : items.all()) {
     result.push_back(reply::bulk(std::string{field}));
     result.push_back(reply::bulk(std::string{value}));
   }
   return reply::map(std::move(result));
 }
 
-reply hkeys(const command_call&, const collection_items& items) {
+reply hkeys(const command_call&, collection_access& items) {
   std::vector<reply> result;
-  for (const auto& x : items)
+  for (const auto& x : items.all())
     result.push_back(reply::bulk(std::string{x.first}));
   return reply::array(std::move(result));
 }
 
-reply hvals(const command_call&, const collection_items& items) {
+reply hvals(const command_call&, collection_access& items) {
   std::vector<reply> result;
-  for (const auto& x : items)
+  for (const auto& x : items.all())
     result.push_back(reply::bulk(std::string{x.second}));
   return reply::array(std::move(result));
 }
 
-reply hlen(const command_call&, const collection_items& items) {
+reply hlen(const command_call&, collection_access& items) {
   return reply::integer(static_cast<int64_t>(items.size()));
 }
 
-reply hexists(const command_call& x, const collection_items& items) {
-  return reply::integer(find_item(items, x.arguments[2]) != nullptr ? 1 : 0);
+reply hexists(const command_call& x, collection_access& items) {
+  return reply::integer(items.find(x.arguments[2]) ? 1 : 0);
 }
 
-reply hstrlen(const command_call& x, const collection_items& items) {
-  const auto* found = find_item(items, x.arguments[2]);
-  return reply::integer(found != nullptr ? static_cast<int64_t>(found->size())
-                                         : 0);
+reply hstrlen(const command_call& x, collection_access& items) {
+  auto found = items.find(x.arguments[2]);
+  return reply::integer(found ? static_cast<int64_t>(found->size()) : 0);
 }
 
-reply hscan(const command_call& x, const collection_items& items) {
+reply hscan(const command_call& x, collection_access& items) {
   return scan_items(x, items, true);
 }
 
-reply hrandfield(const command_call& x, const collection_items& items) {
+reply hrandfield(const command_call& x, collection_access& items) {
   const auto& xs = x.arguments;
   auto with_values = xs.size() == 4 && lower(xs[3]) == "withvalues";
   return xs.size() > 3 && !with_values ? reply::error(syntax_error)
@@ -82,53 +80,48 @@ reply hrandfield(const command_call& x, const collection_items& items) {
 }
 
 /// Of HSET and HMSET: fields and values by turns.
-reply set_fields(const command_call& x, const collection_items& items,
+reply set_fields(const command_call& x, collection_access& items,
                  const char* name) {
   const auto& xs = x.arguments;
   if (xs.size() % 2 != 0)
     return wrong_arity(name);
-  item_changes changes;
   int64_t fresh = 0;
-  for (size_t i = 2; i < xs.size(); i += 2) {
-    if (find_item(items, xs[i]) == nullptr && changes.count(xs[i]) == 0)
-      ++fresh;
-    changes[xs[i]] = xs[i + 1];
-  }
-  store(x, of_hash, changed(items, changes));
+  for (size_t i = 2; i < xs.size(); i += 2)
+    fresh += items.put(xs[i], xs[i + 1]) ? 1 : 0;
   return reply::integer(fresh);
 }
 
-reply hset(const command_call& x, const collection_items& items) {
+reply hset(const command_call& x, collection_access& items) {
   return set_fields(x, items, "hset");
 }
 
-reply hmset(const command_call& x, const collection_items& items) {
+reply hmset(const command_call& x, collection_access& items) {
   auto result = set_fields(x, items, "hmset");
   return result.is_error() ? result : reply::ok();
 }
 
-reply hsetnx(const command_call& x, const collection_items& items) {
+reply hsetnx(const command_call& x, collection_access& items) {
   const auto& xs = x.arguments;
-  if (find_item(items, xs[2]) != nullptr)
+  if (items.find(xs[2]))
     return reply::integer(0);
-  store(x, of_hash, changed(items, {{xs[2], xs[3]}}));
+  items.put(xs[2], xs[3]);
   return reply::integer(1);
 }
 
-reply hdel(const command_call& x, const collection_items& items) {
-  return remove_items(x, of_hash, items);
+reply hdel(const command_call& x, collection_access& items) {
+  return remove_items(x, items);
 }
 
 /// Stores what a number has become.
-reply set_number(const command_call& x, const collection_items& items,
+reply set_number(const command_call& x, collection_access& items,
                  const std::string& text, reply answer) {
-  store(x, of_hash, changed(items, {{x.arguments[2], text}}));
+  items.put(x.arguments[2], text);
   return answer;
 }
 
-reply hincrby(const command_call& x, const collection_items& items) {
-  const auto* found = find_item(items, x.arguments[2]);
-  auto now = found != nullptr ? to_integer(*found) : 0;
+reply hincrby(const command_call& x, collection_access& items) {
+  auto found = items.find(x.arguments[2]);
+  auto now = found ? to_integer(*found) : 0;
   auto by = to_integer(x.arguments[3]);
   if (!by)
     return reply::error(not_an_integer);
@@ -140,9 +133,9 @@ reply hincrby(const command_call& x, const collection_items& items) {
   return set_number(x, items, std::to_string(next), reply::integer(next));
 }
 
-reply hincrbyfloat(const command_call& x, const collection_items& items) {
-  const auto* found = find_item(items, x.arguments[2]);
-  auto now = found != nullptr ? to_real(std::string{*found}) : 0.0L;
+reply hincrbyfloat(const command_call& x, collection_access& items) {
+  auto found = items.find(x.arguments[2]);
+  auto now = found ? to_real(std::string{*found}) : 0.0L;
   auto by = to_real(x.arguments[3]);
   if (!by)
     return reply::error("ERR value is not a valid float");

@@ -72,7 +72,7 @@ reply decrby(const command_call& x) {
 
 reply incrbyfloat(const command_call& x) {
   // Of all commands this one looks at the value before its argument.
-  if (x.state.value && kind_of(*x.state.value) != value_kind::string)
+  if (x.state.value && x.state.kind() != value_kind::string)
     return reply::error(wrong_kind);
   auto now = x.state.value ? to_real(*x.state.value) : 0.0L;
   auto by = to_real(x.arguments[2]);

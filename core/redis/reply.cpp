@@ -65,6 +65,15 @@ std::string encode(const reply& x) {
   return result;
 }
 
+std::string encode_array(size_t count, std::string_view items) {
+  std::string result;
+  byte_writer out{result};
+  out.u8(static_cast<uint8_t>(reply::kind::array));
+  out.varint(count);
+  out.raw(items);
+  return result;
+}
+
 std::optional<reply> decode_reply(std::string_view bytes) {
   byte_reader in{bytes};
   reply result;

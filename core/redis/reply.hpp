@@ -77,6 +77,8 @@ reply within_limit(reply x, size_t& used, size_t limit);
 
 /// Between nodes: the kind, then the number, the text, or the items.
 std::string encode(const reply& x);
+/// The encoding of an array, from the concatenated encodings of its items.
+std::string encode_array(size_t count, std::string_view items);
 std::optional<reply> decode_reply(std::string_view bytes);
 
 /// A command and its arguments, between nodes.

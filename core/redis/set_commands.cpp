@@ -4,75 +4,67 @@
 #include "covey/core/redis/collection_command.hpp"
 #include "covey/core/redis/command_list.hpp"
 
-#include <algorithm>
-
 namespace covey::core {
 
 namespace {
 
 constexpr auto of_set = value_kind::set;
 
-reply sismember(const command_call& x, const collection_items& items) {
-  return reply::integer(find_item(items, x.arguments[2]) != nullptr ? 1 : 0);
+reply sismember(const command_call& x, collection_access& items) {
+  return reply::integer(items.find(x.arguments[2]) ? 1 : 0);
 }
 
-reply smismember(const command_call& x, const collection_items& items) {
+reply smismember(const command_call& x, collection_access& items) {
   std::vector<reply> result;
   for (size_t i = 2; i < x.arguments.size(); ++i)
-    result.push_back(
-      reply::integer(find_item(items, x.arguments[i]) != nullptr ? 1 : 0));
+    result.push_back(reply::integer(items.find(x.arguments[i]) ? 1 : 0));
   return reply::array(std::move(result));
 }
 
-reply smembers(const command_call&, const collection_items& items) {
+reply smembers(const command_call&, collection_access& items) {
   std::vector<reply> result;
-  for (const auto& x : items)
+  for (const auto& x : items.all())
     result.push_back(reply::bulk(std::string{x.first}));
   return reply::set(std::move(result));
 }
 
-reply scard(const command_call&, const collection_items& items) {
+reply scard(const command_call&, collection_access& items) {
   return reply::integer(static_cast<int64_t>(items.size()));
 }
 
-reply sscan(const command_call& x, const collection_items& items) {
+reply sscan(const command_call& x, collection_access& items) {
   return scan_items(x, items, false);
 }
 
-reply sadd(const command_call& x, const collection_items& items) {
-  item_changes changes;
+reply sadd(const command_call& x, collection_access& items) {
+  int64_t added = 0;
   for (size_t i = 2; i < x.arguments.size(); ++i)
-    if (find_item(items, x.arguments[i]) == nullptr)
-      changes[x.arguments[i]] = std::string_view{};
-  if (!changes.empty())
-    store(x, of_set, changed(items, changes));
-  return reply::integer(static_cast<int64_t>(changes.size()));
+    if (!items.find(x.arguments[i]) && items.put(x.arguments[i], {}))
+      ++added;
+  return reply::integer(added);
 }
 
-reply srem(const command_call& x, const collection_items& items) {
-  return remove_items(x, of_set, items);
+reply srem(const command_call& x, collection_access& items) {
+  return remove_items(x, items);
 }
 
-reply srandmember(const command_call& x, const collection_items& items) {
+reply srandmember(const command_call& x, collection_access& items) {
   return x.arguments.size() > 3 ? reply::error(syntax_error)
                                 : random_items(x, items, false);
 }
 
-reply spop(const command_call& x, const collection_items& items) {
+reply spop(const command_call& x, collection_access& items) {
   if (x.arguments.size() > 3)
     return reply::error(syntax_error);
   auto n = x.arguments.size() > 2 ? to_integer(x.arguments[2]) : 1;
   if (!n || *n < 0)
     return reply::error("ERR value is out of range, must be positive");
-  item_changes changes;
   std::vector<reply> result;
-  for (auto i :
-       draw(x, std::min(static_cast<size_t>(*n), items.size()), items.size())) {
-    changes[items[i].first] = std::nullopt;
-    result.push_back(reply::bulk(std::string{items[i].first}));
+  for (const auto& item :
+       items.sample(static_cast<size_t>(*n), x.context.random)) {
+    items.erase(item.first);
+    result.push_back(reply::bulk(std::string{item.first}));
   }
-  if (!changes.empty())
-    store(x, of_set, changed(items, changes));
   if (x.arguments.size() > 2)
     return reply::set(std::move(result));
   return result.empty() ? reply{} : std::move(result.front());

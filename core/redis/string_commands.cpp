@@ -82,7 +82,7 @@ reply set(const command_call& x) {
     return bad_expiry("set");
   auto& state = x.state;
   if ((how.gets || how.equal) && state.value
-      && kind_of(*state.value) != value_kind::string)
+      && state.kind() != value_kind::string)
     return reply::error(wrong_kind);
   auto before = value_of(state);
   auto fits = (!how.absent || !state.value) && (!how.present || state.value)
@@ -151,8 +151,7 @@ reply exists(const command_call& x) {
 }
 
 reply type(const command_call& x) {
-  return reply::status(x.state.value ? to_string(kind_of(*x.state.value))
-                                     : "none");
+  return reply::status(x.state.value ? to_string(x.state.kind()) : "none");
 }
 
 int64_t length_of(const value_state& x) {
@@ -230,7 +229,7 @@ reply encoding_of(const std::string& value, value_kind kind) {
 reply encoding(const command_call& x) {
   if (!x.state.value)
     return {};
-  if (auto kind = kind_of(*x.state.value); kind != value_kind::string)
+  if (auto kind = x.state.kind(); kind != value_kind::string)
     return encoding_of(*x.state.value, kind);
   constexpr size_t embedded = 44;
   return reply::bulk(to_integer(*x.state.value)          ? "int"

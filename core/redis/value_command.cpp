@@ -50,8 +50,7 @@ reply execute_command(const command_spec& command, const command_call& call) {
   if (!command.accepts_count(count)
       || (command.has(command_flag::per_key) && count != 2))
     return wrong_arity(command.name);
-  if (call.state.value && command.of
-      && kind_of(*call.state.value) != *command.of) {
+  if (call.state.value && command.of && call.state.kind() != *command.of) {
     // What is wrong with the arguments comes first, as in Redis.
     value_state none;
     auto answer = command.run({call.arguments, none, call.context});

@@ -2,6 +2,8 @@
 
 #pragma once
 
+#include "covey/core/redis/collection_access.hpp"
+
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -20,7 +22,17 @@ struct value_state {
   /// keyspace's own is for other values.
   bool keeps_expiry = false;
   bool changed = false;
+  /// Set if the store records types: the value is a string, whatever it begins
+  /// with.
+  bool is_string = false;
+  /// Set if the store has one row per element. Hash and set commands then use
+  /// it instead of `value`.
+  collection_access* elements = nullptr;
 
+  /// There must be a value.
+  value_kind kind() const {
+    return is_string ? value_kind::string : kind_of(*value);
+  }
   void set(std::string next, uint64_t expires_ms) {
     value = std::move(next);
     expires_at_ms = expires_ms;

@@ -1,0 +1,188 @@
+#include "covey/core/types/database.hpp"
+
+namespace covey::core {
+
+database::database(row_reader& rows, const partition_totals& totals,
+                   const execution_context& context, leader_notes& notes)
+  : layer_(rows), totals_(totals), context_(context), notes_(notes),
+    first_counter_(totals.counter) {}
+
+void database::fail(operation_status status, std::string text) {
+  if (status_ != operation_status::ok)
+    return;
+  status_ = status;
+  error_ = std::move(text);
+}
+
+void database::fail_damaged() {
+  fail(operation_status::storage_failed,
+       "the partition's leader cannot read its data; check its log and disk");
+}
+
+operation_status database::status() {
+  if (layer_.failed())
+    fail_damaged();
+  return status_;
+}
+
+bool database::count_read(size_t bytes) {
+  const auto& limits = context_.limits;
+  read_.bytes += bytes;
+  if (++read_.rows > limits.rows_read || read_.bytes > limits.bytes_read)
+    fail(operation_status::too_large,
+         "the operation reads more than " + std::to_string(limits.rows_read)
+           + " rows or " + std::to_string(limits.bytes_read >> 20)
+           + " MB and was not applied; split it, or use HSCAN, SSCAN or SCAN");
+  return status_ == operation_status::ok;
+}
+
+std::optional<std::string_view> database::get_row(std::string_view key) {
+  if (status_ != operation_status::ok)
+    return std::nullopt;
+  auto result = layer_.get(key);
+  return count_read(result ? result->size() : 0) ? result : std::nullopt;
+}
+
+void database::scan_rows(std::string_view from, std::string_view to,
+                         const row_visitor& visit) {
+  if (status_ == operation_status::ok)
+    layer_.scan(from, to, [&](std::string_view key, std::string_view value) {
+      return count_read(key.size() + value.size()) && visit(key, value);
+    });
+}
+
+void database::put_row(std::string key, std::optional<std::string> value) {
+  const auto& limits = context_.limits;
+  written_.bytes += key.size() + (value ? value->size() : 0);
+  if (++written_.rows > limits.rows_written
+      || written_.bytes > limits.bytes_written)
+    fail(operation_status::too_large,
+         "the operation writes more than " + std::to_string(limits.rows_written)
+           + " rows or " + std::to_string(limits.bytes_written >> 20)
+           + " MB and was not applied; split it");
+  if (status_ == operation_status::ok)
+    layer_.put(std::move(key), std::move(value));
+}
+
+std::string database::head_key(std::string_view key) {
+  auto slot = slot_of(key, context_.hash_tags);
+  if (key.size() > context_.limits.key_bytes)
+    fail(operation_status::key_too_large,
+         std::to_string(key.size()) + " bytes, the limit is "
+           + std::to_string(context_.limits.key_bytes));
+  else if (slot < context_.first_slot || slot >= context_.end_slot)
+    fail(operation_status::invalid,
+         "the keys are in different partitions; give them the same hash tag");
+  else
+    return row_key::head(totals_.generation, slot, key);
+  return {};
+}
+
+bool database::has_expired(const key_head& head) const {
+  return context_.may_expire && head.expires_at_ms != 0
+         && head.expires_at_ms <= context_.now_ms;
+}
+
+std::optional<key_head> database::find(std::string_view key) {
+  auto row = get_row(head_key(key));
+  if (!row)
+    return std::nullopt;
+  auto head = decode_head(*row);
+  if (!head) {
+    fail_damaged();
+  } else if (has_expired(*head)) {
+    remove(key, *head);
+    head.reset();
+  }
+  return head;
+}
+
+write_version database::next_version() {
+  // All writes of one operation share a version.
+  totals_.counter = first_counter_ + 1;
+  return {context_.era, totals_.counter};
+}
+
+void database::add_garbage(const std::string& prefix) {
+  put_row(std::string{row_key::garbage} + prefix, "");
+  notes_.has_garbage = true;
+}
+
+/// Removes what belongs to `old` and not to `next`.
+void database::unlink(std::string_view key, const key_head& old,
+                      const key_head& next) {
+  if (old.expires_at_ms != 0 && old.expires_at_ms != next.expires_at_ms)
+    put_row(row_key::expiry(totals_.generation, old.expires_at_ms, key), {});
+  if (old.collection != 0 && old.collection != next.collection)
+    add_garbage(row_key::elements(totals_.generation, old.collection));
+}
+
+void database::store(std::string_view key, key_head head,
+                     const std::optional<key_head>& old) {
+  if (key.empty())
+    fail(operation_status::invalid,
+         "an empty key cannot be written: use a key of at least one byte");
+  if (old)
+    unlink(key, *old, head);
+  else
+    ++totals_.keys;
+  if (head.expires_at_ms != 0
+      && (!old || old->expires_at_ms != head.expires_at_ms)) {
+    put_row(row_key::expiry(totals_.generation, head.expires_at_ms, key), "");
+    notes_.next_expiry_ms = std::min(notes_.next_expiry_ms, head.expires_at_ms);
+  }
+  head.version = next_version();
+  put_row(head_key(key), encode(head));
+}
+
+void database::remove(std::string_view key, const key_head& old,
+                      bool keeps_elements) {
+  key_head next;
+  next.collection = keeps_elements ? old.collection : 0;
+  unlink(key, old, next);
+  --totals_.keys;
+  notes_.watches.deleted(key, next_version().counter);
+  put_row(head_key(key), {});
+}
+
+void database::clear() {
+  if (totals_.keys == 0)
+    return;
+  add_garbage(row_key::data(totals_.generation++));
+  totals_.keys = 0;
+  next_version();
+  notes_.watches.forget_all();
+}
+
+key_head database::new_collection(value_kind kind) {
+  key_head result;
+  result.kind = kind;
+  result.collection = ++totals_.last_collection;
+  result.expires_at_ms = default_expiry_ms();
+  return result;
+}
+
+void database::admit_value(size_t bytes) {
+  if (bytes > context_.limits.value_bytes)
+    fail(operation_status::too_large,
+         "the value is too large: " + std::to_string(bytes)
+           + " bytes, the limit is "
+           + std::to_string(context_.limits.value_bytes));
+  else if (context_.disk_full)
+    fail(
+      operation_status::disk_full,
+      "the disk of the partition's leader is full; delete keys or free space");
+}
+
+uint64_t database::default_expiry_ms() const {
+  return context_.default_ttl_ms != 0
+           ? context_.now_ms + context_.default_ttl_ms
+           : 0;
+}
+
+command_context database::next_command_context() {
+  return {context_.now_ms, context_.limits.value_bytes,
+          context_.random + ++commands_ * 0x9e3779b97f4a7c15};
+}
+
+} // namespace covey::core

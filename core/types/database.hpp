@@ -1,0 +1,142 @@
+// The keys of one partition, as one atomic operation sees them.
+
+#pragma once
+
+#include "covey/core/redis/value_state.hpp"
+#include "covey/core/ring/slot.hpp"
+#include "covey/core/types/absent_watches.hpp"
+#include "covey/core/types/row_format.hpp"
+#include "covey/core/types/row_layer.hpp"
+
+namespace covey::core {
+
+/// DO NOT REORDER: the numbers travel and are stored. Any status but `ok` means
+/// that the operation had no effect.
+enum class operation_status : uint8_t {
+  ok = 0,
+  /// The operation would fail again.
+  invalid = 1,
+  key_too_large = 2,
+  too_large = 3,
+  disk_full = 4,
+  storage_failed = 5,
+};
+
+/// Keep one operation well below the election timeout.
+struct operation_limits {
+  size_t key_bytes = 1024;
+  size_t value_bytes = 1 << 20;
+  size_t rows_read = 250'000;
+  size_t rows_written = 100'000;
+  size_t bytes_read = 64 << 20;
+  size_t bytes_written = 32 << 20;
+};
+
+/// Everything outside the rows that an operation depends on.
+struct execution_context {
+  uint64_t era = 0;
+  /// Milliseconds since 1970.
+  uint64_t now_ms = 0;
+  /// False while the clock cannot be trusted; nothing expires then.
+  bool may_expire = true;
+  bool disk_full = false;
+  uint64_t random = 0;
+  uint64_t default_ttl_ms = 0;
+  bool hash_tags = false;
+  uint32_t first_slot = 0;
+  uint32_t end_slot = slot_count;
+  operation_limits limits;
+};
+
+/// What a leader keeps in memory between operations. A discarded operation may
+/// leave it too cautious, but never wrong.
+struct leader_notes {
+  /// No key expires before this time.
+  uint64_t next_expiry_ms = 0;
+  bool has_garbage = true;
+  absent_watches watches;
+};
+
+/// Collects changes in a layer of its own, which the caller keeps only if
+/// `status` is `ok`. After a failure, reads find nothing and writes do nothing,
+/// so commands need not check each step.
+class database {
+public:
+  /// All references outlive the database.
+  database(row_reader& rows, const partition_totals& totals,
+           const execution_context& context, leader_notes& notes);
+
+  /// Deletes the key first if it has expired.
+  std::optional<key_head> find(std::string_view key);
+  /// `old` is what `find` has returned; its `value` is not used. The elements
+  /// of a replaced collection become garbage.
+  void store(std::string_view key, key_head head,
+             const std::optional<key_head>& old);
+  /// With `keeps_elements`, the caller has deleted them or takes them over.
+  void remove(std::string_view key, const key_head& old,
+              bool keeps_elements = false);
+  /// Deletes every key.
+  void clear();
+  /// A head without elements for a new hash or set.
+  key_head new_collection(value_kind kind);
+  /// Fails the operation unless a new value of this size may be stored.
+  void admit_value(size_t bytes);
+  /// The expiry of a new value for which the client has set none.
+  uint64_t default_expiry_ms() const;
+  bool has_expired(const key_head& head) const;
+
+  // Raw rows, counted against the limits.
+  std::optional<std::string_view> get_row(std::string_view key);
+  void scan_rows(std::string_view from, std::string_view to,
+                 const row_visitor& visit);
+  void put_row(std::string key, std::optional<std::string> value);
+
+  /// Only the first failure is kept.
+  void fail(operation_status status, std::string text);
+  void fail_damaged();
+  operation_status status();
+  const std::string& error() const {
+    return error_;
+  }
+
+  const execution_context& context() const {
+    return context_;
+  }
+  /// Has a new random number each time.
+  command_context next_command_context();
+  const partition_totals& totals() const {
+    return totals_;
+  }
+  size_t bytes_read() const {
+    return read_.bytes;
+  }
+  leader_notes& notes() {
+    return notes_;
+  }
+  row_layer& changes() {
+    return layer_;
+  }
+
+private:
+  /// Empty, with a failure, if the key is invalid or of another partition.
+  std::string head_key(std::string_view key);
+  write_version next_version();
+  void unlink(std::string_view key, const key_head& old, const key_head& next);
+  void add_garbage(const std::string& prefix);
+  bool count_read(size_t bytes);
+
+  row_layer layer_;
+  partition_totals totals_;
+  const execution_context& context_;
+  leader_notes& notes_;
+  uint64_t first_counter_;
+  uint64_t commands_ = 0;
+  struct {
+    size_t rows = 0;
+    size_t bytes = 0;
+  } read_, written_;
+  operation_status status_ = operation_status::ok;
+  std::string error_;
+};
+
+} // namespace covey::core

@@ -1,0 +1,167 @@
+#include "covey/core/types/row_collection.hpp"
+
+#include <algorithm>
+
+namespace covey::core {
+
+namespace {
+
+constexpr uint64_t bucket_count = uint64_t{1} << 63;
+
+uint64_t bucket_of(std::string_view field) {
+  return hash64(field) % bucket_count;
+}
+
+auto find_field(collection_items& items, std::string_view field) {
+  return std::find_if(items.begin(), items.end(), [field](const auto& x) {
+    return x.first == field;
+  });
+}
+
+} // namespace
+
+row_collection::row_collection(database& db, value_kind kind,
+                               const std::optional<key_head>& head)
+  : db_(db) {
+  head_.kind = kind;
+  if (head)
+    head_ = *head;
+}
+
+std::string row_collection::key_of(uint64_t bucket) const {
+  return row_key::numbered(
+    row_key::elements(db_.totals().generation, head_.collection), bucket);
+}
+
+void row_collection::decode_bucket(std::string_view bytes,
+                                   collection_items& out) {
+  byte_reader in{rows_.emplace_front(bytes)};
+  while (in.ok() && in.remaining() > 0) {
+    auto field = in.bytes();
+    out.emplace_back(field, in.bytes());
+  }
+  if (!in.ok())
+    db_.fail_damaged();
+}
+
+collection_items row_collection::read_bucket(std::string_view field) {
+  collection_items result;
+  if (head_.size > 0)
+    if (auto row = db_.get_row(key_of(bucket_of(field))))
+      decode_bucket(*row, result);
+  return result;
+}
+
+void row_collection::write_bucket(std::string_view field,
+                                  const collection_items& items) {
+  if (head_.collection == 0)
+    head_ = db_.new_collection(head_.kind);
+  changed_ = true;
+  std::optional<std::string> row;
+  if (!items.empty()) {
+    byte_writer out{row.emplace()};
+    for (const auto& [name, value] : items) {
+      out.bytes(name);
+      out.bytes(value);
+    }
+  }
+  db_.put_row(key_of(bucket_of(field)), std::move(row));
+}
+
+std::optional<std::string_view> row_collection::find(std::string_view field) {
+  auto items = read_bucket(field);
+  auto i = find_field(items, field);
+  return i != items.end() ? std::optional{i->second} : std::nullopt;
+}
+
+bool row_collection::put(std::string_view field, std::string_view value) {
+  db_.admit_value(std::max(field.size(), value.size()));
+  auto items = read_bucket(field);
+  auto i = find_field(items, field);
+  auto is_new = i == items.end();
+  if (is_new)
+    items.emplace_back(field, value);
+  else
+    i->second = value;
+  write_bucket(field, items);
+  head_.size += is_new ? 1 : 0;
+  return is_new;
+}
+
+bool row_collection::erase(std::string_view field) {
+  auto items = read_bucket(field);
+  auto i = find_field(items, field);
+  if (i == items.end())
+    return false;
+  items.erase(i);
+  write_bucket(field, items);
+  --head_.size;
+  return true;
+}
+
+uint64_t row_collection::read_range(uint64_t first, uint64_t end, size_t count,
+                                    collection_items& out) {
+  uint64_t next = 0;
+  if (head_.size == 0 || first >= end)
+    return next;
+  db_.scan_rows(key_of(first), key_of(end),
+                [&](std::string_view key, std::string_view value) {
+                  if (out.size() >= count) {
+                    next = byte_reader{key.substr(key.size() - 8)}.u64();
+                    return false;
+                  }
+                  decode_bucket(value, out);
+                  return true;
+                });
+  return next;
+}
+
+collection_items row_collection::all() {
+  collection_items result;
+  read_range(0, bucket_count, SIZE_MAX, result);
+  std::sort(result.begin(), result.end());
+  return result;
+}
+
+collection_items row_collection::sample(size_t count, uint64_t random) {
+  // The element after a random hash is likelier the wider the gap before it.
+  // Drawing among several neighbours evens that out.
+  constexpr size_t min_neighbours = 16;
+  auto wanted = std::max(count, min_neighbours);
+  auto first = hash64({}, random) % bucket_count;
+  collection_items neighbours;
+  read_range(first, bucket_count, wanted, neighbours);
+  if (neighbours.size() < wanted)
+    read_range(0, first, wanted, neighbours);
+  return draw(neighbours, count, random);
+}
+
+uint64_t row_collection::page(uint64_t cursor, size_t count,
+                              collection_items& out) {
+  // Applications rely on Redis returning a small collection in one page.
+  constexpr size_t small_size = 128;
+  if (head_.size > small_size || cursor != 0)
+    return read_range(cursor, bucket_count, count, out);
+  out = all();
+  return 0;
+}
+
+std::string pack_collection(database& db, const key_head& head) {
+  return encode_items(row_collection{db, head.kind, head}.all(), head.kind);
+}
+
+void store_collection(database& db, std::string_view key, value_kind kind,
+                      const collection_items& items, uint64_t expires_at_ms) {
+  auto old = db.find(key);
+  row_collection rows{db, kind, std::nullopt};
+  for (const auto& [field, value] : items)
+    rows.put(field, value);
+  auto head = rows.head();
+  head.expires_at_ms = expires_at_ms;
+  if (head.size > 0)
+    db.store(key, std::move(head), old);
+  else if (old)
+    db.remove(key, *old);
+}
+
+} // namespace covey::core

@@ -1,0 +1,63 @@
+// A hash or set with one row per element.
+
+#pragma once
+
+#include "covey/core/types/database.hpp"
+
+#include <forward_list>
+
+namespace covey::core {
+
+/// An element's row is named by a 63-bit hash of its field, so that row keys
+/// are short, the hash is a stable scan cursor, and a random element is one
+/// seek away. Fields with the same hash share the row.
+class row_collection final : public collection_access {
+public:
+  /// `head` is the key's collection of this kind, or nothing for a new one.
+  row_collection(database& db, value_kind kind,
+                 const std::optional<key_head>& head);
+
+  size_t size() const override {
+    return head_.size;
+  }
+  std::optional<std::string_view> find(std::string_view field) override;
+  bool put(std::string_view field, std::string_view value) override;
+  bool erase(std::string_view field) override;
+  collection_items all() override;
+  collection_items sample(size_t count, uint64_t random) override;
+  uint64_t page(uint64_t cursor, size_t count, collection_items& out) override;
+
+  bool changed() const {
+    return changed_;
+  }
+  /// The head to store; without elements the key must be removed instead.
+  const key_head& head() const {
+    return head_;
+  }
+
+private:
+  std::string key_of(uint64_t bucket) const;
+  collection_items read_bucket(std::string_view field);
+  void write_bucket(std::string_view field, const collection_items& items);
+  void decode_bucket(std::string_view bytes, collection_items& out);
+  /// Reads buckets in [first, end) until `out` has `count` elements. Returns
+  /// the first unread bucket, or 0 if there is none.
+  uint64_t read_range(uint64_t first, uint64_t end, size_t count,
+                      collection_items& out);
+
+  database& db_;
+  key_head head_;
+  bool changed_ = false;
+  /// Owns the rows that returned views point into.
+  std::forward_list<std::string> rows_;
+};
+
+/// The key's hash or set in the one-value format of the other policies.
+std::string pack_collection(database& db, const key_head& head);
+
+/// Replaces the key with a collection of `items`, or removes it if there are
+/// none. An `expires_at_ms` of 0 means never.
+void store_collection(database& db, std::string_view key, value_kind kind,
+                      const collection_items& items, uint64_t expires_at_ms);
+
+} // namespace covey::core

@@ -1,0 +1,42 @@
+// Redis commands on the rows of a partition.
+
+#pragma once
+
+#include "covey/core/redis/combination.hpp"
+#include "covey/core/redis/command_spec.hpp"
+#include "covey/core/types/database.hpp"
+
+/// The handlers take a command line whose arity has been checked.
+namespace covey::core::on_rows {
+
+using command_line = std::vector<std::string>;
+
+/// Runs a command for which `runs_on_rows` is true, after checking its arity.
+reply run(const command_spec& spec, database& db, const command_line& line);
+/// Looks up and runs a command of core/redis.
+reply run_value_command(database& db, const command_line& line);
+
+/// An `expires_at_ms` of 0 means never.
+void store_string(database& db, std::string_view key, std::string value,
+                  uint64_t expires_at_ms);
+
+reply mget(database& db, const command_line& line);
+reply mset(database& db, const command_line& line);
+reply msetnx(database& db, const command_line& line);
+reply rename(database& db, const command_line& line);
+reply renamenx(database& db, const command_line& line);
+reply copy(database& db, const command_line& line);
+reply object(database& db, const command_line& line);
+reply dbsize(database& db, const command_line& line);
+reply flushdb(database& db, const command_line& line);
+reply keys(database& db, const command_line& line);
+
+/// SINTER, SUNION and SDIFF.
+reply combine(set_operation how, database& db, const command_line& line);
+/// SINTERSTORE, SUNIONSTORE and SDIFFSTORE.
+reply combine_and_store(set_operation how, database& db,
+                        const command_line& line);
+reply sintercard(database& db, const command_line& line);
+reply bitop(database& db, const command_line& line);
+
+} // namespace covey::core::on_rows

@@ -1,0 +1,92 @@
+#include "covey/core/types/row_format.hpp"
+
+#include "covey/core/base/bytes.hpp"
+
+namespace covey::core {
+
+std::string encode(const key_head& x) {
+  std::string result;
+  result.reserve(x.value.size() + 15);
+  byte_writer out{result};
+  out.u8(static_cast<uint8_t>(x.kind));
+  out.varint(x.version.era);
+  out.varint(x.version.counter);
+  out.varint(x.expires_at_ms);
+  if (x.kind == value_kind::string) {
+    out.raw(x.value);
+  } else {
+    out.varint(x.collection);
+    out.varint(x.size);
+  }
+  return result;
+}
+
+std::optional<key_head> decode_head(std::string_view bytes) {
+  byte_reader in{bytes};
+  key_head result;
+  result.kind = static_cast<value_kind>(in.u8());
+  result.version = {in.varint(), in.varint()};
+  result.expires_at_ms = in.varint();
+  if (result.kind == value_kind::string) {
+    result.value = in.raw(in.remaining());
+  } else {
+    result.collection = in.varint();
+    result.size = in.varint();
+  }
+  if (!in.done() || result.kind > value_kind::set)
+    return std::nullopt;
+  return result;
+}
+
+std::string encode(const partition_totals& x) {
+  std::string result;
+  byte_writer out{result};
+  out.varint(x.counter);
+  out.varint(x.generation);
+  out.varint(x.last_collection);
+  out.varint(x.keys);
+  return result;
+}
+
+std::optional<partition_totals> decode_totals(std::string_view bytes) {
+  byte_reader in{bytes};
+  partition_totals result{in.varint(), static_cast<uint32_t>(in.varint()),
+                          in.varint(), in.varint()};
+  return in.done() ? std::optional{result} : std::nullopt;
+}
+
+namespace row_key {
+
+std::string data(uint32_t generation) {
+  std::string result = "d";
+  byte_writer{result}.u32(generation);
+  return result;
+}
+
+std::string head(uint32_t generation, uint32_t slot, std::string_view key) {
+  auto result = data(generation);
+  result.reserve(kind_prefix_bytes + 2 + key.size());
+  byte_writer out{result};
+  out.u8('h');
+  out.u16(static_cast<uint16_t>(slot));
+  out.raw(key);
+  return result;
+}
+
+std::string elements(uint32_t generation, uint64_t collection) {
+  return numbered(data(generation) + 'e', collection);
+}
+
+std::string expiry(uint32_t generation, uint64_t at_ms, std::string_view key) {
+  return numbered(data(generation) + 'x', at_ms).append(key);
+}
+
+std::string numbered(std::string_view prefix, uint64_t number) {
+  std::string result{prefix};
+  byte_writer{result}.u64(number);
+  return result;
+}
+
+} // namespace row_key
+
+} // namespace covey::core

@@ -1,0 +1,68 @@
+// The rows of a partition (docs/internals/format/partitions.md).
+
+#pragma once
+
+#include "covey/core/redis/collection.hpp"
+#include "covey/core/types/version.hpp"
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace covey::core {
+
+/// The row of a key.
+struct key_head {
+  value_kind kind = value_kind::string;
+  write_version version;
+  /// Milliseconds since 1970; 0: never.
+  uint64_t expires_at_ms = 0;
+  /// Of a string.
+  std::string value;
+  /// Of a hash or set: the id in the keys of its elements, and their number.
+  uint64_t collection = 0;
+  uint64_t size = 0;
+};
+
+std::string encode(const key_head& x);
+std::optional<key_head> decode_head(std::string_view bytes);
+
+/// The one row of counters.
+struct partition_totals {
+  /// The counter of the newest version.
+  uint64_t counter = 0;
+  /// Part of the key of every row of user data. FLUSHDB increments it.
+  uint32_t generation = 0;
+  uint64_t last_collection = 0;
+  uint64_t keys = 0;
+};
+
+std::string encode(const partition_totals& x);
+std::optional<partition_totals> decode_totals(std::string_view bytes);
+
+namespace row_key {
+
+// DO NOT CHANGE: the first byte of each kind of row is stored.
+inline constexpr std::string_view totals = "m";
+inline constexpr std::string_view sessions = "s";
+inline constexpr std::string_view requests = "q";
+inline constexpr std::string_view request_lists = "r";
+/// Followed by a prefix whose rows are to be deleted.
+inline constexpr std::string_view garbage = "g";
+
+/// The prefix of all user data.
+std::string data(uint32_t generation);
+std::string head(uint32_t generation, uint32_t slot, std::string_view key);
+/// The prefix of a collection's elements. A bucket number (u64) follows.
+std::string elements(uint32_t generation, uint64_t collection);
+std::string expiry(uint32_t generation, uint64_t at_ms, std::string_view key);
+/// `prefix`, followed by a big-endian number.
+std::string numbered(std::string_view prefix, uint64_t number);
+
+/// The bytes of a head's key before its slot, and of an expiry row's key before
+/// its time.
+inline constexpr size_t kind_prefix_bytes = 6;
+
+} // namespace row_key
+
+} // namespace covey::core

@@ -1,0 +1,89 @@
+// Ordered rows, and changes layered over them.
+
+#pragma once
+
+#include "covey/core/base/bytes.hpp"
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace covey::core {
+
+/// Returns false to end the scan. It must not use the reader that calls it.
+using row_visitor
+  = std::function<bool(std::string_view key, std::string_view value)>;
+
+class row_reader {
+public:
+  virtual ~row_reader() = default;
+
+  /// The view is valid until the next call.
+  virtual std::optional<std::string_view> get(std::string_view key) = 0;
+  /// Visits the rows with `from <= key < to` in order. `to` is not empty.
+  virtual void scan(std::string_view from, std::string_view to,
+                    const row_visitor& visit)
+    = 0;
+  /// True once a read has failed. Every result since then is meaningless.
+  virtual bool failed() const = 0;
+};
+
+/// The first key after all that begin with `prefix`, which has a byte other
+/// than 0xff.
+std::string prefix_end(std::string prefix);
+
+/// Puts and deletes that hide the rows of another reader.
+class row_layer : public row_reader {
+public:
+  struct change {
+    /// Empty: the row is deleted.
+    std::optional<std::string> value;
+    /// The log entry that last changed the row; 0 if there is none yet.
+    uint64_t entry = 0;
+  };
+  using change_map = std::map<std::string, change, std::less<>>;
+
+  /// `below` outlives the layer.
+  explicit row_layer(row_reader& below) : below_(below) {}
+
+  std::optional<std::string_view> get(std::string_view key) override;
+  void scan(std::string_view from, std::string_view to,
+            const row_visitor& visit) override;
+  bool failed() const override {
+    return below_.failed();
+  }
+
+  void put(std::string key, std::optional<std::string> value) {
+    changes_[std::move(key)].value = std::move(value);
+  }
+  change_map& changes() {
+    return changes_;
+  }
+
+private:
+  row_reader& below_;
+  change_map changes_;
+};
+
+/// Effects are the puts and deletes of a log entry or a snapshot page.
+void append_effect(std::string& effects, std::string_view key,
+                   std::optional<std::string_view> value);
+
+/// Calls `f(key, optional value)` for each effect. False if they are malformed.
+template <class F>
+bool for_each_effect(std::string_view effects, F f) {
+  byte_reader in{effects};
+  while (in.remaining() > 0) {
+    auto key = in.bytes();
+    auto tag = in.varint();
+    auto value = tag != 0 ? std::optional{in.raw(tag - 1)} : std::nullopt;
+    if (!in.ok())
+      return false;
+    f(key, value);
+  }
+  return true;
+}
+
+} // namespace covey::core
