@@ -37,6 +37,8 @@ enum class frame_kind : uint8_t {
   exchange_end = 34,
   paxos = 40,
   epoch_word = 41,
+  /// A core::host_frame.
+  partitions = 44,
   /// The frames of a whole burst, packed.
   packed = 48,
 };

@@ -11,10 +11,14 @@ std::string_view client_op::payload() const {
     return x->record.view();
   if (const auto* x = find<client_scan>())
     return x->prefix.view();
+  if (const auto* x = find<partition_operation>())
+    return x->operation.view();
   return "";
 }
 
 size_t client_op::size() const {
+  if (const auto* transact = find<client_transact>())
+    return transact->bytes;
   const auto* put = find<client_put>();
   return key.size() + payload().size()
          + (put != nullptr ? put->context.size() : 0);

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "covey/core/base/shared_bytes.hpp"
+#include "covey/core/consensus/transaction.hpp"
 #include "covey/core/flow/answer_budget.hpp"
 #include "covey/core/ring/epoch.hpp"
 #include "covey/core/ring/slot.hpp"
@@ -38,6 +39,11 @@ struct client_scan : client_read {
   uint16_t slot = 0;
   uint16_t last_slot = core::slot_count - 1;
   uint32_t max_bytes = 0;
+  // Only in a linearizable keyspace; as in wire::ScanRequest.
+  uint64_t snapshot = 0;
+  uint32_t snapshot_action = 0;
+  bool in_parts = false;
+  uint64_t element_cursor = 0;
 };
 
 /// How a write is delivered and retried. Times are on this node's clock.
@@ -84,11 +90,32 @@ struct client_restore : client_write {
   core::shared_bytes record;
   /// Also brings back values that were deleted after the backup.
   bool revives = false;
+  /// The record holds some of the elements of a hash or set.
+  bool is_part = false;
 };
 
+/// Runs a transaction on a linearizable keyspace. The operation's key is its
+/// first one.
+struct client_transact : client_write {
+  core::transaction body;
+  size_t bytes = 0;
+};
+
+/// An encoded core::operation for the partition of `slot`, from a protocol
+/// front end. The result is in client_answer::reply.
+struct partition_operation {
+  core::shared_bytes operation;
+  uint16_t slot = 0;
+};
+
+struct client_query : client_read, partition_operation {};
+struct client_execute : client_write, partition_operation {};
+
 /// One request of a client, validated by the gateway.
-struct client_op : operation_body<client_get, client_scan, client_put,
-                                  client_mutate, client_restore> {
+struct client_op
+  : operation_body<client_get, client_scan, client_put, client_mutate,
+                   client_restore, client_transact, client_query,
+                   client_execute> {
   /// Chosen by the sender, and returned in the response.
   uint64_t id = 0;
   uint32_t keyspace = 0;
@@ -106,7 +133,7 @@ struct client_op : operation_body<client_get, client_scan, client_put,
   client_verb verb() const {
     if (is<client_write>())
       return client_verb::put;
-    return is<client_get>() ? client_verb::get : client_verb::scan;
+    return is<client_scan>() ? client_verb::scan : client_verb::get;
   }
   /// The requested page size of a scan, otherwise 0.
   uint32_t page_bytes() const {
@@ -145,10 +172,15 @@ struct client_answer {
   std::vector<uint64_t> expires_at_ms;
   /// get with `latest_only`: core::key_version.
   uint64_t version = 0;
+  /// In a linearizable keyspace: the version that was read or written.
+  core::write_version written;
+  /// Of a transaction.
+  std::optional<core::transaction_result> outcome;
   // scan only.
   std::vector<scan_entry> entries;
   uint32_t next_slot = 0;
   std::string next_after_key;
+  uint64_t next_element_cursor = 0;
   /// Counts the values among the answers that the node has in memory.
   core::answer_charge charge;
 };

@@ -87,6 +87,41 @@ bool read_body(wire::ReplicaRequest& in, replica_op& out) {
   return true;
 }
 
+void write_version(const core::write_version& x, wire::Version& out) {
+  out.set_era(x.era);
+  out.set_counter(x.counter);
+}
+
+/// Takes the keys and values out of `in`. The leader refuses unknown kinds.
+core::transaction read_transaction(wire::Transaction& in) {
+  constexpr uint64_t max_ttl_ms = core::max_default_ttl_s * 1000;
+  core::transaction out;
+  for (auto& x : *in.mutable_conditions())
+    out.conditions.push_back({static_cast<core::key_condition::kind>(
+                                std::clamp<int>(x.kind(), 0, 0xff)),
+                              std::move(*x.mutable_key()),
+                              {x.version().era(), x.version().counter()},
+                              std::move(*x.mutable_value())});
+  for (auto& x : *in.mutable_steps())
+    out.steps.push_back(
+      {static_cast<core::key_step::kind>(std::clamp<int>(x.kind(), 0, 0xff)),
+       std::move(*x.mutable_key()), std::move(*x.mutable_value()),
+       std::min(x.ttl_ms(), max_ttl_ms), 0, x.amount()});
+  return out;
+}
+
+void write_outcome(const core::transaction_result& x,
+                   wire::TransactionResult& out) {
+  out.set_applied(x.applied);
+  for (const auto& step : x.steps) {
+    auto& to = *out.add_steps();
+    to.set_found(step.value.has_value());
+    to.set_value(step.value.value_or(std::string{}));
+    to.set_expires_at_ms(step.expires_at_ms);
+    write_version(step.version, *to.mutable_version());
+  }
+}
+
 } // namespace
 
 wire::PutRequest to_wire(const client_op& op, const core::keyspace& ks) {
@@ -125,10 +160,20 @@ client_write& from_wire(wire::PutRequest& in, client_op& out) {
   core::shared_bytes payload;
   if (!in.tombstone())
     payload = std::move(*in.mutable_value());
-  if (!in.restored_keyspace().empty()) {
+  if (in.has_transaction()) {
+    auto& transact = out.emplace<client_transact>();
+    transact.bytes = in.transaction().ByteSizeLong();
+    const auto& body = transact.body
+      = read_transaction(*in.mutable_transaction());
+    in.set_keyspace(in.transaction().keyspace());
+    in.set_key(!body.steps.empty()        ? body.steps.front().key
+               : !body.conditions.empty() ? body.conditions.front().key
+                                          : std::string{});
+  } else if (!in.restored_keyspace().empty()) {
     auto& restore = out.emplace<client_restore>();
     restore.record = std::move(payload);
     restore.revives = in.revives();
+    restore.is_part = in.is_part();
     in.set_keyspace(std::move(*in.mutable_restored_keyspace()));
   } else if (!in.updated_keyspace().empty()) {
     auto& mutate = out.emplace<client_mutate>();
@@ -180,6 +225,10 @@ void to_wire(const client_answer& a, const core::epoch_id& epoch,
   out.set_context(a.context);
   out.set_homes(a.homes);
   out.set_reply(a.reply);
+  if (a.written)
+    write_version(a.written, *out.mutable_version());
+  if (a.outcome)
+    write_outcome(*a.outcome, *out.mutable_transaction());
   out.set_epoch_generation(epoch.generation);
   out.set_epoch_number(epoch.number);
 }
@@ -196,6 +245,8 @@ void to_wire(client_answer& a, const core::epoch_id& epoch,
     out.add_values(std::move(value));
   for (auto at : a.expires_at_ms)
     out.add_expires_at_ms(at);
+  if (a.written)
+    write_version(a.written, *out.mutable_version());
   out.set_context(a.context);
   out.set_epoch_generation(epoch.generation);
   out.set_epoch_number(epoch.number);
@@ -217,6 +268,7 @@ void to_wire(client_answer& a, wire::ScanReply& out) {
   }
   out.set_next_slot(a.next_slot);
   out.set_next_after_key(a.next_after_key);
+  out.set_next_element_cursor(a.next_element_cursor);
 }
 
 void to_wire(const core::epoch& in, wire::ClientWelcome& out) {

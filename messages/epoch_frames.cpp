@@ -117,12 +117,13 @@ std::optional<core::epoch_change> change_of(const wire::KeyspaceRequest& in,
       error = "invalid replication; use a number from 1 to 16, or a count per "
               "data centre such as dc1:3,dc2:2";
   }
-  if (in.policy() == "siblings")
-    asked.policy = core::conflict_policy::siblings;
-  else if (in.policy() == "lww")
-    asked.policy = core::conflict_policy::lww;
-  else if (!in.policy().empty())
-    error = "the conflict policy must be siblings or lww";
+  asked.policy = core::parse_policy(in.policy());
+  if (!asked.policy && !in.policy().empty())
+    error = "the policy must be siblings, lww or linearizable";
+  if (in.read_only() != 0)
+    asked.read_only = in.read_only() == 2;
+  if (in.partitions() != 0)
+    asked.partitions = in.partitions();
   asked.default_read = level_of(in.read_level(), in.read_count());
   asked.default_write = level_of(in.write_level(), in.write_count());
   if (in.quorum() > static_cast<uint32_t>(core::quorum_kind::strict))
@@ -155,7 +156,8 @@ std::optional<core::epoch_change> change_of(const wire::KeyspaceRequest& in,
   k.default_write = asked.default_write.value_or(k.default_write);
   k.strict_puts = asked.strict_puts.value_or(k.strict_puts);
   k.default_ttl_s = asked.default_ttl_s.value_or(k.default_ttl_s);
-  k.hash_tags = asked.hash_tags.value_or(k.hash_tags);
+  k.partitions = asked.partitions.value_or(k.partitions);
+  k.hash_tags = asked.hash_tags.value_or(k.partitions > 1);
   return added;
 }
 

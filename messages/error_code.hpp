@@ -72,6 +72,9 @@ enum class errc : uint8_t {
   leased = 30,
   /// The replica has seen a higher ballot. Only between nodes, which retry.
   ballot_too_low = 31,
+  /// The keyspace refuses writes until an operator allows them. Nothing was
+  /// done.
+  read_only = 32,
 };
 
 std::string to_string(errc x);

@@ -65,6 +65,8 @@ std::string to_string(errc x) {
       return "leased";
     case errc::ballot_too_low:
       return "ballot_too_low";
+    case errc::read_only:
+      return "read_only";
   }
   return "error_" + std::to_string(static_cast<int>(x));
 }

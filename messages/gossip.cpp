@@ -37,6 +37,7 @@ void to_wire(const core::member_row& in, wire::MemberRow& out) {
   out.set_bytes_copied(in.moving.bytes);
   out.set_copy_mb_per_s(in.moving.set_mb_per_s);
   out.set_settled(in.moving.settled);
+  out.set_configured(in.moving.configured);
   out.set_carriers_ms(in.carriers_ms);
   out.set_written(in.written);
   out.set_token_format(in.token_format);
@@ -72,7 +73,7 @@ core::member_row from_wire(const wire::MemberRow& in) {
   out.catching_up = in.catching_up();
   out.moving = {in.adopted(),      in.copied(),       in.slots_to_copy(),
                 in.slots_copied(), in.bytes_copied(), in.copy_mb_per_s(),
-                in.settled()};
+                in.settled(),      in.configured()};
   out.carriers_ms = in.carriers_ms();
   out.written = in.written();
   out.token_format = in.token_format();

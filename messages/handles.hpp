@@ -34,10 +34,15 @@ using replica_actor = caf::typed_actor<
   // what comes from an earlier one under the new view finds it here.
   caf::reacts_to<view_atom, view_ptr>>;
 
+/// Whoever asks for a flush.
+using flush_listener_actor
+  = caf::typed_actor<caf::reacts_to<flushed_atom, uint64_t>>;
+
 /// Collects flushes: one fsync for all shards.
 using flusher_actor = caf::typed_actor<
   // Shard, and the sequence of its last commit: `flushed` goes to the sender
-  // once everything up to it is on disk.
+  // once everything up to it is on disk. The partition host uses the number
+  // after the last shard.
   caf::reacts_to<flush_atom, uint32_t, uint64_t>, caf::reacts_to<go_atom>,
   // The engine's statistics.
   caf::replies_to<stats_atom>::with<statistic_list>>;
@@ -109,6 +114,22 @@ using coordinator_actor = caf::typed_actor<
   caf::reacts_to<liveness_atom, liveness_ptr>,
   caf::reacts_to<view_atom, view_ptr>, caf::reacts_to<go_atom>,
   caf::reacts_to<hurry_atom>, caf::reacts_to<tick_atom>>;
+
+/// The coordinator or the partition host, as the gateway sees them.
+using request_executor_actor = caf::typed_actor<caf::reacts_to<client_ops>>;
+
+/// A link as the partition host sees it. Frames beyond its credit are dropped.
+using partition_link_actor = caf::typed_actor<caf::reacts_to<partition_frame>>;
+
+/// Serves linearizable keyspaces: routes requests, and runs Raft replicas.
+using partition_host_actor = caf::typed_actor<
+  caf::reacts_to<client_ops>, caf::reacts_to<partition_frame>,
+  caf::reacts_to<flushed_atom, uint64_t>,
+  caf::reacts_to<peer_up_atom, uint16_t, partition_link_actor>,
+  caf::reacts_to<peer_down_atom, uint16_t>, caf::reacts_to<view_atom, view_ptr>,
+  caf::reacts_to<go_atom>, caf::reacts_to<tick_atom>,
+  // Responds once other replicas have taken over all leadership.
+  caf::replies_to<drain_atom>::with<bool>>;
 
 /// A link as the gossiper sees it: what it takes goes out at once, without
 /// credit and before everything else that waits.
@@ -210,8 +231,9 @@ using ticker_actor = caf::typed_actor<caf::reacts_to<tick_atom>>;
 using local_peer_link_actor = peer_link_actor::extend<
   caf::reacts_to<replica_ops>, caf::reacts_to<replica_answers>,
   caf::reacts_to<client_answers>, caf::reacts_to<gossip_frame>,
-  caf::reacts_to<exchange_frame>, caf::reacts_to<view_atom, view_ptr>,
-  caf::reacts_to<go_atom>, caf::reacts_to<tick_atom>>;
+  caf::reacts_to<exchange_frame>, caf::reacts_to<partition_frame>,
+  caf::reacts_to<view_atom, view_ptr>, caf::reacts_to<go_atom>,
+  caf::reacts_to<tick_atom>>;
 
 /// The gateway as the admin actor sees it.
 using traffic_source_actor
@@ -272,6 +294,7 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::liveness_ptr)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::epoch_ptr)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::view_ptr)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::gossip_frame)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::partition_frame)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::epoch_sink_actor)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::epoch_proposal)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::epoch_outcome)

@@ -101,6 +101,13 @@ struct gossip_frame {
   std::string message;
 };
 
+/// An encoded core::host_frame between the partition hosts of two nodes: for
+/// this peer, or from it.
+struct partition_frame {
+  core::member_index peer = 0;
+  std::string bytes;
+};
+
 using epoch_ptr = std::shared_ptr<const core::epoch>;
 
 /// Asks for an epoch in which `change` is made.

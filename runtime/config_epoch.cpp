@@ -248,6 +248,7 @@ private:
     auto replicas = std::min(config_.epoch.members.size(), size_t{3});
     for (auto& [name, k] : keyspaces) {
       k.name = name;
+      k.hash_tags = k.hash_tags || k.partitions > 1;
       if (k.replication.replicas() == 0)
         k.replication.total = static_cast<uint32_t>(replicas);
       config_.epoch.keyspaces.push_back(k);

@@ -75,17 +75,34 @@ void add_keyspace_knobs(std::vector<knob>& out) {
     out, "policy", knob_type::choice,
     "How concurrent writes are resolved. `siblings` keeps all of them until a "
     "client reads and merges them. `lww` (last write wins) needs no merging: "
-    "it keeps the write with the latest timestamp and discards the others.",
+    "it keeps the write with the latest timestamp and discards the others. "
+    "`linearizable` orders all requests with Raft and supports transactions, "
+    "but needs a majority of the replicas for every request, and ignores "
+    "consistency levels.",
     [](keyspace& k, const knob_value& x) -> problem {
-      k.policy = std::get<std::string>(x) == "lww"
-                   ? core::conflict_policy::lww
-                   : core::conflict_policy::siblings;
+      k.policy
+        = core::parse_policy(std::get<std::string>(x)).value_or(k.policy);
       return {};
     },
     [](const keyspace& k) -> std::string {
-      return k.policy == core::conflict_policy::lww ? "lww" : "siblings";
+      return core::to_string(k.policy);
     });
-  policy.choices = {"siblings", "lww"};
+  policy.choices = {"siblings", "lww", "linearizable"};
+  auto& partitions = add(
+    out, "partitions", knob_type::number,
+    "Number of Raft groups of a linearizable keyspace: a power of two that "
+    "cannot be changed later. With 1, a transaction can use any keys, but one "
+    "node executes all requests. More partitions spread the load; they turn on "
+    "`hash-tags`, and the keys of a transaction must then share a hash tag.",
+    [](keyspace& k, const knob_value& x) -> problem {
+      k.partitions = static_cast<uint32_t>(std::get<int64_t>(x));
+      return {};
+    },
+    [](const keyspace& k) {
+      return static_cast<int64_t>(k.partitions);
+    });
+  partitions.min = 1;
+  partitions.max = core::max_partitions;
   add(
     out, "read", knob_type::number_or_text,
     "Default consistency level for reads: `ONE`, `TWO`, `THREE`, `QUORUM`, "

@@ -18,6 +18,7 @@
 #include "covey/runtime/stored_epoch.hpp"
 #include "covey/runtime/wiring.hpp"
 #include "covey/storage/data_directory.hpp"
+#include "covey/storage/keyspace_guard.hpp"
 #include "covey/storage/set_aside.hpp"
 
 #include <caf/io/middleman.hpp>
@@ -60,7 +61,9 @@ storage::directory_options directory_options_of(const node_config& config) {
   out.now_s = wall_us() / 1'000'000;
   out.random = std::random_device{}();
   for (const auto& ks : config.epoch.keyspaces)
-    out.keyspaces[ks.name] = core::to_string(ks.replication);
+    out.keyspaces[ks.name]
+      = core::to_string(ks.replication)
+        + (ks.is_linearizable() ? storage::linearizable_mark : "");
   out.epoch_row = storage::kept_row(epoch_keeper_state::epoch_name);
   return out;
 }
@@ -226,6 +229,8 @@ void node::impl::start_actors(node_events events) {
                                                   config.autoscale.limit});
   options.scaling.program = scaling_program;
   options.coordinator.execute = redis::execute_with_scripts;
+  options.partitions.partitions.replicas.execution.run_command
+    = redis::execute_on_rows;
   if (redis_settings) {
     redis_settings->tls = tls;
     redis_settings->node = context;

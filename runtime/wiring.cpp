@@ -61,14 +61,23 @@ public:
                                 row_keeper_actor{shards_.front()});
   }
 
+  partition_host_actor start_partition_host() {
+    auto config = seeded(options_.partitions);
+    config.engine = options_.shard.engine;
+    return partitions_
+           = sys_.spawn(partition_host, config, node_, flusher_, keeper_);
+  }
+
   admin_actor start_admin() {
     return admin_ = sys_.spawn(administrator, options_.admin, node_, flusher_,
                                keeper_);
   }
 
   local_gateway_actor start_gateway() {
+    auto config = seeded(options_.gateway);
+    config.partitions = partitions_;
     return gateway_
-           = sys_.spawn(gateway, seeded(options_.gateway), node_,
+           = sys_.spawn(gateway, config, node_,
                         std::vector<coordinator_actor>{coordinator_}, admin_);
   }
 
@@ -124,6 +133,7 @@ public:
     with.repairs = repairs_;
     with.mover = mover_;
     with.keeper = keeper_;
+    with.partitions = partitions_;
     return sys_.spawn(peer_link, config, node_, with);
   }
 
@@ -164,6 +174,7 @@ private:
   std::vector<replica_actor> replicas_;
   coordinator_actor coordinator_;
   epoch_keeper_actor keeper_;
+  partition_host_actor partitions_;
   admin_actor admin_;
   local_gateway_actor gateway_;
   hint_store_actor hints_;
@@ -226,6 +237,8 @@ supervisor_config wire_node(caf::actor_system& sys,
     add("replica/" + std::to_string(i), &node_actors::start_replica, i);
   add("coordinator/0", &node_actors::start_coordinator);
   add("epoch-keeper", &node_actors::start_keeper).role = role::keeper;
+  add("partition-host", &node_actors::start_partition_host).role
+    = role::partitions;
   add("admin", &node_actors::start_admin);
   add("gateway", &node_actors::start_gateway).role = role::gateway;
   add("hint-store", &node_actors::start_hint_store);

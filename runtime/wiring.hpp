@@ -7,6 +7,7 @@
 #include "covey/actors/cluster/gossiper.hpp"
 #include "covey/actors/cluster/peer_link.hpp"
 #include "covey/actors/cluster/slot_mover.hpp"
+#include "covey/actors/consensus/partition_host.hpp"
 #include "covey/actors/node/supervisor.hpp"
 #include "covey/actors/node/ticker.hpp"
 #include "covey/actors/repair/anti_entropy.hpp"
@@ -31,6 +32,7 @@ struct wiring_options {
   storage_shard_config shard;
   replica_config replica;
   coordinator_config coordinator;
+  partition_host_config partitions;
   admin_config admin;
   gateway_config gateway;
   gossiper_config gossip;

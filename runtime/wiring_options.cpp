@@ -128,6 +128,13 @@ wiring_options wiring_of(const node_config& config) {
   out.shard.expiry_delay_ms = millis(2 * config.limits.clock_drift);
   out.shard.purge_rows_per_tick = rows_per_tick(
     config.repair.purge_rows_per_s, out.ticker.period, config.storage.shards);
+  auto& partitions = out.partitions.partitions.replicas;
+  partitions.limits.key_bytes = config.limits.key_bytes;
+  partitions.limits.value_bytes = config.limits.value_bytes;
+  partitions.snapshot_bytes_per_s = out.moves.bytes_per_s;
+  partitions.execution.request_retention_ms
+    = std::max(partitions.execution.request_retention_ms,
+               2 * millis(config.limits.max_timeout));
   out.detached_shards = config.storage.detached_shards;
   out.scaling.policy = policy_of(config.autoscale);
   out.scaling.every_ms = millis(config.autoscale.every);

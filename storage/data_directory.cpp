@@ -39,8 +39,10 @@ std::string encode(const identity& x) {
 /// What the engine holds of the marks.
 struct inside_marks {
   std::optional<identity> owner;
-  /// Last commit of each shard; zero if it never committed.
+  /// Last commit of each shard; zero if it never committed. The first includes
+  /// `partition_sequence`, so that the marker file needs no further field.
   std::vector<uint64_t> sequences;
+  uint64_t partition_sequence = 0;
   /// Row `runs`.
   std::vector<uint64_t> runs;
   /// The newest run that others have met of this member, if they told of one
@@ -77,6 +79,10 @@ failure read_inside(session& from, uint32_t shards, const core::uuid& member,
     error = read_integers(from, sequence_row(shard), row);
     out.sequences.push_back(row.empty() ? 0 : row[0]);
   }
+  if (error.empty())
+    error = read_integers(from, partition_sequence_row(), row);
+  if (error.empty() && !row.empty())
+    out.sequences.front() += out.partition_sequence = row[0];
   if (error.empty())
     error = read_integers(from, runs_row(), out.runs);
   if (error.empty())
@@ -156,6 +162,8 @@ struct data_directory::impl {
   std::optional<marker_file> outside;
   std::unique_ptr<storage::engine> inside;
   markers marks;
+  /// The part of the first shard's mark that counts Raft commits.
+  uint64_t partition_sequence = 0;
   uint64_t previous_run = 0;
   /// That others have met: later than the previous one if this is an old copy.
   uint64_t newest_run = 0;
@@ -218,6 +226,7 @@ struct data_directory::impl {
     for (auto run : held.met)
       newest_run = std::max(newest_run, run);
     marks.flushed = std::move(held.sequences);
+    partition_sequence = held.partition_sequence;
     earlier_runs = std::move(held.runs);
     // Of an earlier version, or new.
     if (earlier_runs.empty())
@@ -295,9 +304,14 @@ const std::vector<uint64_t>& data_directory::earlier_runs() const {
 void data_directory::note_flushed(const std::vector<uint64_t>& sequences,
                                   uint64_t now_ms) {
   auto& x = *impl_;
-  COVEY_CHECK(x.inside && sequences.size() == x.marks.flushed.size());
-  for (size_t shard = 0; shard < sequences.size(); ++shard)
-    x.marks.flushed[shard] = std::max(x.marks.flushed[shard], sequences[shard]);
+  auto& flushed = x.marks.flushed;
+  COVEY_CHECK(x.inside && sequences.size() >= flushed.size());
+  flushed.front() -= x.partition_sequence;
+  for (size_t shard = 0; shard < flushed.size(); ++shard)
+    flushed[shard] = std::max(flushed[shard], sequences[shard]);
+  if (sequences.size() > flushed.size())
+    x.partition_sequence = std::max(x.partition_sequence, sequences.back());
+  flushed.front() += x.partition_sequence;
   bool sync = !x.ever_synced || now_ms - x.synced_ms >= sync_period_ms;
   x.write_marks(sync);
   if (sync) {

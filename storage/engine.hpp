@@ -30,6 +30,14 @@ const char* to_string(status x);
 /// Tables of an engine: 0 to shards-1 hold records, `system_table` the rest.
 using table_id = uint32_t;
 inline constexpr table_id system_table = 0xffffffff;
+/// The Raft logs and the rows of linearizable keyspaces. They exist only after
+/// `engine::add_partition_tables`.
+inline constexpr table_id partition_log_table = 0xfffffffe;
+inline constexpr table_id partition_rows_table = 0xfffffffd;
+
+inline bool holds_records(table_id table) {
+  return table < partition_rows_table;
+}
 
 /// Named numbers for people and dashboards, in a stable order.
 using statistics = std::vector<std::pair<std::string, uint64_t>>;
@@ -96,6 +104,11 @@ public:
 
   /// As `flush`, and on disk also where fsync is switched off.
   virtual void sync() = 0;
+
+  /// Creates the tables of linearizable keyspaces unless they exist.
+  virtual status add_partition_tables() {
+    return status::ok;
+  }
 
   /// Number of record tables, fixed at creation.
   virtual uint32_t shards() const = 0;

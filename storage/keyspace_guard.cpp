@@ -46,6 +46,15 @@ std::string changed(const std::string& name, const std::string& stored,
                     const std::string& configured) {
   std::string line = "keyspace ";
   line += name;
+  auto is_linearizable = [](const std::string& spec) {
+    return spec.find(linearizable_mark) != std::string::npos;
+  };
+  if (is_linearizable(stored) != is_linearizable(configured))
+    return line
+           + " cannot change to or from the linearizable policy, which would "
+             "make existing data unreachable: restore the old policy, then "
+             "copy "
+             "the data into a new keyspace";
   line += " is stored with replication ";
   line += stored;
   line += ", but the configuration specifies ";

@@ -10,6 +10,9 @@
 
 namespace covey::storage {
 
+/// Follows the replication in the description of a linearizable keyspace.
+inline constexpr const char* linearizable_mark = " (linearizable)";
+
 /// The replication is part of every record's key: under another one the records
 /// would still be there, and nobody would find them. Compares `keyspaces` (name
 /// to the canonical text of its replication) with what the store was used with,

@@ -84,6 +84,14 @@ std::string sequence_row(uint32_t shard) {
   return "sequence/" + std::to_string(shard);
 }
 
+std::string partition_sequence_row() {
+  return "sequence/raft";
+}
+
+std::string voter_row() {
+  return "voter";
+}
+
 std::string shard_state_row(uint32_t shard) {
   return "shard/" + std::to_string(shard);
 }

@@ -47,6 +47,10 @@ std::string kept_row(std::string_view name);
 std::string met_name(const core::uuid& member);
 /// Sequence of a shard's last commit, written in the same transaction.
 std::string sequence_row(uint32_t shard);
+/// Sequence of the last commit of the Raft replicas that needed a flush.
+std::string partition_sequence_row();
+/// This disk's Raft voter id, once the member's first one has been replaced.
+std::string voter_row();
 /// Incarnation, counter and clean-stop mark of a shard.
 std::string shard_state_row(uint32_t shard);
 /// Piece `part` of a shard's Bloom filter, saved at a clean stop.

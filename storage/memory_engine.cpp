@@ -43,7 +43,7 @@ struct shared_state {
   uint64_t flushes = 0;
 
   bool exists(table_id table) const {
-    return table == system_table || table < disk->shards;
+    return !holds_records(table) || table < disk->shards;
   }
 
   void flush() {
@@ -166,7 +166,7 @@ private:
     COVEY_CHECK(state_->exists(table));
     if (outcome_ != status::ok)
       return outcome_;
-    if (state_->disk_full && table != system_table)
+    if (state_->disk_full && holds_records(table))
       return outcome_ = status::disk_full;
     row_id row{table, std::string{key}};
     auto owner = state_->locked.emplace(row, this).first;

@@ -39,7 +39,16 @@ const char* to_string(compression x) {
 }
 
 std::string table_name(table_id table) {
-  return table == system_table ? "system" : "data." + std::to_string(table);
+  switch (table) {
+    case system_table:
+      return "system";
+    case partition_log_table:
+      return "raft";
+    case partition_rows_table:
+      return "rows";
+    default:
+      return "data." + std::to_string(table);
+  }
 }
 
 std::string table_uri(table_id table) {
@@ -77,11 +86,11 @@ std::string table_config(const wiredtiger_options& options, table_id table) {
       + std::to_string(options.leaf_page_kb)
       + "KB,internal_page_max=16KB,leaf_key_max=4KB,leaf_value_max=64MB"
         ",memory_page_max=1MB,access_pattern_hint=random,checksum=on";
-  if (table == system_table)
+  if (table == system_table || table == partition_log_table)
     return result + ",type=file";
   if (options.compressor != compression::none)
     result += std::string{",block_compressor="} + to_string(options.compressor);
-  if (options.type == table_type::lsm)
+  if (options.type == table_type::lsm && holds_records(table))
     return result + ",type=lsm,lsm=(bloom=true)";
   return result + ",type=file";
 }

@@ -13,6 +13,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <mutex>
+#include <numeric>
 #include <thread>
 
 namespace covey::storage {
@@ -107,6 +108,15 @@ public:
     flush_locked(true);
   }
 
+  status add_partition_tables() override {
+    std::lock_guard<std::mutex> lock{upkeep_mutex_};
+    for (auto table : {partition_log_table, partition_rows_table})
+      if (int code = create_table(table); code != 0)
+        return connection_->translate(code);
+    has_partition_tables_ = true;
+    return status::ok;
+  }
+
   uint32_t shards() const override {
     return options_.shards;
   }
@@ -137,8 +147,8 @@ public:
     std::lock_guard<std::mutex> lock{upkeep_mutex_};
     auto result = read_wiredtiger_statistics(upkeep_session_);
     uint64_t bytes = 0;
-    for (table_id shard = 0; shard < options_.shards; ++shard)
-      bytes += read_table_bytes(upkeep_session_, table_uri(shard));
+    for (auto table : data_tables())
+      bytes += read_table_bytes(upkeep_session_, table_uri(table));
     result.emplace_back("table_bytes", bytes);
     result.emplace_back("reusable_bytes", reusable_bytes_locked());
     result.emplace_back("disk_free_bytes",
@@ -183,8 +193,17 @@ private:
 
   uint64_t reusable_bytes_locked() {
     uint64_t result = 0;
-    for (table_id shard = 0; shard < options_.shards; ++shard)
-      result += read_reusable_bytes(upkeep_session_, table_uri(shard));
+    for (auto table : data_tables())
+      result += read_reusable_bytes(upkeep_session_, table_uri(table));
+    return result;
+  }
+
+  /// The tables that hold users' data. Requires `upkeep_mutex_`.
+  std::vector<table_id> data_tables() const {
+    std::vector<table_id> result(options_.shards);
+    std::iota(result.begin(), result.end(), 0);
+    if (has_partition_tables_)
+      result.insert(result.end(), {partition_log_table, partition_rows_table});
     return result;
   }
 
@@ -203,10 +222,10 @@ private:
     }
   }
 
-  void create_table(table_id table) {
-    // A failure shows when the table is opened.
-    upkeep_session_->create(upkeep_session_, table_uri(table).c_str(),
-                            table_config(options_, table).c_str());
+  /// In `start`, a failure shows when the table is opened.
+  int create_table(table_id table) {
+    return upkeep_session_->create(upkeep_session_, table_uri(table).c_str(),
+                                   table_config(options_, table).c_str());
   }
 
   /// LSM trees make a missing file anew, empty, when they are opened: so
@@ -285,6 +304,7 @@ private:
   std::mutex upkeep_mutex_;
   /// For what never takes long.
   WT_SESSION* upkeep_session_;
+  bool has_partition_tables_ = false;
   std::mutex checkpoint_mutex_;
   WT_SESSION* checkpoint_session_;
   std::mutex saver_mutex_;

@@ -7,6 +7,9 @@ namespace covey::storage {
 
 namespace {
 
+/// Besides those of the shards.
+constexpr size_t other_tables = system_table - partition_rows_table + 1;
+
 WT_ITEM item(std::string_view bytes) {
   WT_ITEM result{};
   result.data = bytes.data();
@@ -48,7 +51,7 @@ int seek(WT_CURSOR* cursor, std::string_view from) {
 
 wiredtiger_session::wiredtiger_session(wiredtiger_connection& connection,
                                        WT_SESSION* handle, uint32_t shards)
-  : connection_(connection), handle_(handle), cursors_(shards + 1),
+  : connection_(connection), handle_(handle), cursors_(shards + other_tables),
     scans_(shards) {
   ++connection_.open_sessions;
 }
@@ -180,7 +183,7 @@ status wiredtiger_session::scan(
   COVEY_CHECK(!active_);
   throttle_.admit();
   throttle_.count_page();
-  auto* cursor = table == system_table ? cursor_of(table) : scan_of(table);
+  auto* cursor = holds_records(table) ? scan_of(table) : cursor_of(table);
   if (cursor == nullptr)
     return status::failed;
   position_guard guard{cursor};
@@ -202,10 +205,15 @@ status wiredtiger_session::scan(
   return code == WT_NOTFOUND ? status::ok : read_result(code);
 }
 
+WT_CURSOR*& wiredtiger_session::cursor_slot(table_id table) {
+  COVEY_CHECK(!holds_records(table) || table < scans_.size());
+  return cursors_[holds_records(table)
+                    ? table
+                    : scans_.size() + (system_table - table)];
+}
+
 int wiredtiger_session::open_table(table_id table) {
-  size_t index = table == system_table ? cursors_.size() - 1 : table;
-  COVEY_CHECK(index < cursors_.size());
-  auto& cursor = cursors_[index];
+  auto*& cursor = cursor_slot(table);
   if (cursor != nullptr)
     return 0;
   return handle_->open_cursor(handle_, table_uri(table).c_str(), nullptr,
@@ -226,7 +234,7 @@ WT_CURSOR* wiredtiger_session::scan_of(table_id table) {
 WT_CURSOR* wiredtiger_session::cursor_of(table_id table) {
   if (open_table(table) != 0)
     return nullptr;
-  return cursors_[table == system_table ? cursors_.size() - 1 : table];
+  return cursor_slot(table);
 }
 
 } // namespace covey::storage

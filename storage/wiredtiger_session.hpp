@@ -41,6 +41,7 @@ public:
   int open_table(table_id table);
 
 private:
+  WT_CURSOR*& cursor_slot(table_id table);
   /// The table's cursor, or nullptr if it cannot be opened.
   WT_CURSOR* cursor_of(table_id table);
   /// The same for a scan: what it reads from the disk must not push out of the
@@ -56,7 +57,7 @@ private:
   wiredtiger_connection& connection_;
   WT_SESSION* handle_;
   wiredtiger_throttle throttle_{handle_};
-  /// One per shard, then the system table's; nullptr until opened.
+  /// One per shard, then those of the other tables; nullptr until opened.
   std::vector<WT_CURSOR*> cursors_;
   /// Of each shard's table.
   std::vector<WT_CURSOR*> scans_;

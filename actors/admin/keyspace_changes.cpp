@@ -23,14 +23,9 @@ uint64_t after_all_clocks_us(const cluster_snapshot& cluster) {
          + 2 * static_cast<uint64_t>(skew);
 }
 
-/// A member that is not known to support `effect`, or null.
-const core::member* member_without_support(keyspace_effect effect,
+/// A member that is not known to read epochs of this format, or null.
+const core::member* member_without_support(uint32_t format,
                                            const cluster_snapshot& cluster) {
-  if (effect == keyspace_effect::none)
-    return nullptr;
-  auto format = effect == keyspace_effect::empties
-                  ? core::emptied_epoch_format
-                  : core::replication_epoch_format;
   // Every member already has to read the current epoch.
   if (format <= core::format_of(cluster.view.epoch()))
     return nullptr;
@@ -43,10 +38,22 @@ const core::member* member_without_support(keyspace_effect effect,
   return nullptr;
 }
 
+/// A new linearizable keyspace has three replicas, or one on each member.
+wire::KeyspaceRequest with_default_replication(wire::KeyspaceRequest in,
+                                               const core::epoch& now) {
+  auto members
+    = std::count_if(now.members.begin(), now.members.end(), core::holds_slots);
+  if (!in.alter() && in.replication().empty()
+      && core::parse_policy(in.policy()) == core::conflict_policy::linearizable)
+    in.set_replication(std::to_string(std::min<long>(members, 3)));
+  return in;
+}
+
 } // namespace
 
-keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& in,
+keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& request,
                                    const cluster_snapshot& cluster) {
+  auto in = with_default_replication(request, cluster.view.epoch());
   std::string error;
   auto change = in.cancel() ? cancel_of(in, cluster.view.epoch(), error)
                             : change_of(in, error);
@@ -66,7 +73,15 @@ keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& in,
         && *altered->replication != existing->replication)
       effect = keyspace_effect::changes_replication;
   }
-  if (const auto* member = member_without_support(effect, cluster))
+  const auto* added = std::get_if<core::add_keyspace>(&*change);
+  auto format
+    = (added != nullptr && added->what.is_linearizable()) || in.read_only() != 0
+        ? core::linearizable_epoch_format
+      : effect == keyspace_effect::empties ? core::emptied_epoch_format
+      : effect == keyspace_effect::changes_replication
+        ? core::replication_epoch_format
+        : 0;
+  if (const auto* member = member_without_support(format, cluster))
     return {epoch_failure(errc::change_refused,
                           "member " + member->name
                             + " runs an older version or has not reported its "

@@ -70,6 +70,29 @@ struct node_totals {
   }
 };
 
+struct raft_totals {
+  uint64_t leaders = 0;
+  uint64_t leaderless = 0;
+  uint64_t degraded = 0;
+  uint64_t max_lag = 0;
+
+  explicit raft_totals(const wire::StatusReply& status) {
+    for (const auto& x : status.partitions()) {
+      leaderless += x.leader().empty() ? 1 : 0;
+      if (x.leader() != status.node())
+        continue;
+      ++leaders;
+      auto is_whole = x.voter_count() == static_cast<uint32_t>(x.voters_size());
+      for (const auto& follower : x.followers()) {
+        max_lag = std::max(max_lag, follower.lag());
+        is_whole
+          = is_whole && follower.responds() && !follower.receives_snapshot();
+      }
+      degraded += is_whole ? 0 : 1;
+    }
+  }
+};
+
 uint64_t count_skewed_clocks(const wire::StatusReply& status) {
   uint64_t result = 0;
   for (const auto& member : status.members())
@@ -102,6 +125,7 @@ void add_statistics(const cluster_snapshot& cluster,
   // Expressions in the table may use these variables and the parameters.
   const auto& node = cluster.node;
   const auto& epoch = cluster.view.epoch();
+  const raft_totals raft{out};
   const node_totals totals{cluster};
   const auto process = node.process ? node.process() : process_time{};
   const auto clock_ahead_ms = node.clock_ahead_us(node.self) / 1000;

@@ -83,13 +83,46 @@ void report_keyspaces(const core::epoch& epoch, wire::StatusReply& out) {
     auto* row = out.add_keyspaces();
     row->set_name(ks.name);
     row->set_replication(core::to_string(ks.replication));
-    row->set_policy(ks.policy == core::conflict_policy::lww ? "lww"
-                                                            : "siblings");
+    row->set_policy(core::to_string(ks.policy));
+    row->set_read_only(ks.read_only);
+    row->set_partitions(ks.is_linearizable() ? ks.partitions : 0);
     row->set_default_read(core::to_string(ks.default_read));
     row->set_default_write(core::to_string(ks.default_write));
     row->set_default_ttl_s(ks.default_ttl_s);
     row->set_hash_tags(ks.hash_tags);
     row->set_write_quorum(ks.strict_puts ? "strict" : "sloppy");
+  }
+}
+
+void report_partitions(const cluster_snapshot& cluster,
+                       wire::StatusReply& out) {
+  const auto& view = cluster.view;
+  auto name_of = [&](core::member_index m) {
+    return m < view.members() ? view.at(m).name : std::string{};
+  };
+  auto replicas = cluster.node.cluster.partitions();
+  for (const auto& x : *replicas) {
+    const auto* ks = view.find_keyspace(x.keyspace);
+    if (ks == nullptr || ks->removed)
+      continue;
+    auto& row = *out.add_partitions();
+    row.set_keyspace(ks->name);
+    row.set_partition(x.partition);
+    row.set_term(x.term);
+    row.set_applied(x.applied);
+    row.set_leader(x.leader ? name_of(*x.leader) : std::string{});
+    row.set_has_copy(x.has_copy);
+    row.set_reconfiguring(x.is_reconfiguring);
+    row.set_voter_count(x.voter_count);
+    for (auto voter : x.voters)
+      row.add_voters(name_of(voter));
+    for (const auto& follower : x.followers) {
+      auto& to = *row.add_followers();
+      to.set_name(name_of(follower.member));
+      to.set_lag(follower.lag);
+      to.set_responds(follower.responds);
+      to.set_receives_snapshot(follower.receives_snapshot);
+    }
   }
 }
 
@@ -122,6 +155,7 @@ wire::StatusReply status_report(const cluster_snapshot& cluster,
   out.set_clock_us(node.date_us());
   report_members(cluster, out);
   report_keyspaces(epoch, out);
+  report_partitions(cluster, out);
   to_wire(epoch, out);
   report_scaling(*node.cluster.scaling(), out);
   for (const auto& x : traffic.hot_keys)

@@ -120,6 +120,7 @@ core::move_state gossiper_state::moving() {
   core::move_state out;
   out.adopted = *std::min_element(x.adopted.begin(), x.adopted.end());
   out.copied = x.copied;
+  out.configured = x.configured;
   out.set_mb_per_s = x.set_mb_per_s;
   const auto& progress = node->statistics.moves;
   out.slots = progress.slots;

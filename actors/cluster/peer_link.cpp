@@ -124,6 +124,18 @@ void peer_link_state::gossip(const gossip_frame& frame) {
   send_burst(std::move(bytes), 1);
 }
 
+void peer_link_state::send_partition_frame(const partition_frame& frame) {
+  // Raft and the batch router send again what is lost. Small frames always go,
+  // so that a backlog does not look like a failed host.
+  constexpr size_t small_frame_bytes = 4 << 10;
+  if (phase_ != phase::up
+      || (frame.bytes.size() > small_frame_bytes
+          && credit_.bytes_under_way() > config.max_bytes_under_way))
+    return;
+  append_frame(out_, frame_kind::partitions, std::string_view{frame.bytes});
+  ++out_frames_;
+}
+
 void peer_link_state::send_burst(std::string bytes, uint32_t frames) {
   // What it takes there once it is unpacked.
   credit_.sent(bytes.size());
@@ -214,6 +226,10 @@ peer_link(loop_pointer<local_peer_link_actor, peer_link_state> self,
     },
     [&st, done](exchange_frame& frame) {
       st.exchange(frame);
+      done();
+    },
+    [&st, done](const partition_frame& frame) {
+      st.send_partition_frame(frame);
       done();
     },
     [&st](go_atom) {

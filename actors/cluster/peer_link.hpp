@@ -57,6 +57,7 @@ struct peer_link_collaborators {
   epoch_keeper_actor keeper;
   anti_entropy_actor repairs;
   slot_mover_actor mover;
+  partition_host_actor partitions;
 };
 
 /// Exactly one of two nodes dials: the one whose name sorts first. Two TCP
@@ -85,6 +86,7 @@ struct peer_link_state {
   void answer_all(client_answers& answers);
   void gossip(const gossip_frame& frame);
   void exchange(exchange_frame& frame);
+  void send_partition_frame(const partition_frame& frame);
   void flush();
   // From the peer.
   void hello(const wire::PeerHello& in);

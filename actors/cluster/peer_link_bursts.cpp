@@ -100,6 +100,10 @@ void peer_link_state::take_frame(uint8_t kind, std::string_view message) {
                  exchange_frame{config.peer, static_cast<frame_kind>(kind),
                                 std::string{message}});
       return;
+    case frame_kind::partitions:
+      self->send(with.partitions,
+                 partition_frame{config.peer, std::string{message}});
+      return;
     case frame_kind::ping:
       if (wire::Ping ping; parse(message, ping)) {
         wire::Pong pong;
@@ -177,7 +181,7 @@ void peer_link_state::take_forward(std::string_view message) {
   op.epoch = {put.epoch_generation(), put.epoch_number()};
   // Whoever knows more may have a keyspace that is not known here yet.
   auto early = ks == nullptr && view->id() < op.epoch;
-  if ((ks == nullptr && !early) || op.key.empty()
+  if ((ks == nullptr && !early) || op.key.empty() || op.is<client_transact>()
       || op.level.level > core::consistency_level::number
       || write.quorum > core::quorum_kind::strict) {
     client_answers refusal;

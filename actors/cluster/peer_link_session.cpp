@@ -83,7 +83,7 @@ void peer_link_state::tell_down() {
     (self->send(all, peer_down_atom::value, config.peer), ...);
   };
   tell(with.coordinator, with.gossiper, with.hints, with.keeper, with.repairs,
-       with.mover);
+       with.mover, with.partitions);
 }
 
 void peer_link_state::go_up(const peer_link_actor& remote, uint64_t session,
@@ -116,6 +116,8 @@ void peer_link_state::go_up(const peer_link_actor& remote, uint64_t session,
   self->send(with.repairs, peer_up_atom::value, config.peer,
              caf::actor_cast<exchange_link_actor>(self));
   self->send(with.mover, peer_up_atom::value, config.peer, me);
+  self->send(with.partitions, peer_up_atom::value, config.peer,
+             caf::actor_cast<partition_link_actor>(self));
   add_ping();
   flush_when_idle(self, armed, [this] {
     flush();

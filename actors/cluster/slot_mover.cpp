@@ -79,6 +79,7 @@ core::move_state slot_mover_state::told_by(core::member_index m) const {
   core::move_state own;
   own.adopted = *std::min_element(x.adopted.begin(), x.adopted.end());
   own.copied = x.copied;
+  own.configured = x.configured;
   return own;
 }
 

@@ -28,6 +28,9 @@ void request_board::add(std::vector<client_op> ops, answers_to done,
     // Reads of a hot key do not wait behind its writes.
     auto lane
       = core::hash64(op.key) + op.keyspace + static_cast<uint64_t>(op.verb());
+    // A hot key does not slow down a partition.
+    if (op.is<partition_operation>())
+      lane = op.id;
     if (op.verb() == client_verb::get)
       queue_.add(op.id, lane, std::nullopt);
     else
@@ -71,7 +74,7 @@ void request_board::answer(client_answer a, uint64_t now_ms) {
     // Nothing can be there.
     if (a.code == errc::empty_key)
       a.code = errc::none;
-    uint64_t bytes = 0;
+    uint64_t bytes = a.reply.size();
     for (const auto& value : a.values)
       bytes += value.size();
     queue_.observe_read(bytes);

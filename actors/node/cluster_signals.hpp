@@ -4,6 +4,7 @@
 
 #include "covey/actors/node/address_book.hpp"
 #include "covey/actors/node/member_clocks.hpp"
+#include "covey/actors/node/partition_report.hpp"
 #include "covey/actors/node/scaling_report.hpp"
 #include "covey/actors/node/shared_load.hpp"
 #include "covey/core/ring/epoch_history.hpp"
@@ -56,6 +57,8 @@ struct move_signals {
   std::vector<std::atomic<uint64_t>> adopted;
   /// The number of the epoch for whose change this node has copied all slots.
   std::atomic<uint64_t> copied{0};
+  /// As core::move_state::configured.
+  std::atomic<uint64_t> configured{0};
   /// Since when this node has held slots that it no longer replicates, in
   /// milliseconds since 1970. Old records may come from them. 0: it holds none.
   std::atomic<uint64_t> left_over_since_ms{1};
@@ -83,6 +86,9 @@ struct cluster_signals {
   std::atomic<uint64_t> epochs_missed{0};
   /// The newest context format that all members are known to read.
   std::atomic<uint32_t> token_format{0};
+  /// The sequence of the last batch sent to a partition. It outlasts a restart
+  /// of the partition host.
+  std::atomic<uint64_t> last_batch{0};
 
   /// The ancestors of the newest epoch on disk.
   std::shared_ptr<const core::epoch_history> history() const {
@@ -100,8 +106,19 @@ struct cluster_signals {
     std::atomic_store(&scaling_,
                       std::make_shared<const scaling_report>(std::move(next)));
   }
+  /// This node's Raft replicas, at most a moment ago.
+  std::shared_ptr<const std::vector<replica_report>> partitions() const {
+    return std::atomic_load(&partitions_);
+  }
+  void replace_partitions(std::vector<replica_report> next) {
+    std::atomic_store(
+      &partitions_,
+      std::make_shared<const std::vector<replica_report>>(std::move(next)));
+  }
 
 private:
+  std::shared_ptr<const std::vector<replica_report>> partitions_
+    = std::make_shared<const std::vector<replica_report>>();
   std::shared_ptr<const scaling_report> scaling_
     = std::make_shared<const scaling_report>();
   std::shared_ptr<const core::epoch_history> history_

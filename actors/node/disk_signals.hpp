@@ -30,6 +30,8 @@ struct disk_signals {
   std::atomic<uint64_t> written{0};
   /// The disk lacks data that it once held, so this node refuses reads.
   std::atomic<bool> lost{false};
+  /// How often a peer has newly raised that doubt since the process started.
+  std::atomic<uint64_t> doubts{0};
   /// When that was noticed and repair could start, in microseconds since 1970.
   /// 0 while the disk is trusted.
   std::atomic<uint64_t> doubted_since_us{0};

@@ -32,6 +32,10 @@ public:
   int64_t passed(int64_t ours_us) const {
     return limits().passed(ours_us, drift());
   }
+  /// The median of the members' clocks, on which all nodes nearly agree.
+  int64_t median(int64_t ours_us) const {
+    return limits().passed(ours_us, 0);
+  }
   /// How far this machine's clock is ahead of what most clocks allow.
   int64_t ahead(int64_t ours_us) const {
     return ours_us - limits().ours.nearest(ours_us);

@@ -100,6 +100,7 @@ struct node_context : node_identity {
                   const std::string& why) const {
     auto news = witness && !cluster.peers[*witness].knows_more.exchange(true);
     if (!disk.lost.exchange(true)) {
+      ++disk.doubts;
       disk.doubted_since_us = wall_us();
       if (hooks.on_disk_doubted)
         hooks.on_disk_doubted(why);

@@ -8,6 +8,8 @@ namespace {
 
 /// Of a child, as outsiders are told.
 constexpr size_t max_reason_bytes = 512;
+/// A handover of Raft leadership normally takes a few round trips.
+constexpr auto handover_timeout = std::chrono::seconds{2};
 
 } // namespace
 
@@ -97,12 +99,30 @@ void supervisor_state::drain() {
   self->request(gateway, config.drain_timeout, drain_atom::value)
     .then(
       [this](bool) {
-        drain_shards();
+        hand_over_partitions();
       },
       [this](const caf::error&) {
         node->log->warn(
           "supervisor: shutting down with {} requests still in flight",
           node->worker.counters.inflight.load());
+        hand_over_partitions();
+      });
+}
+
+void supervisor_state::hand_over_partitions() {
+  auto host = find<partition_host_actor>(child_spec::kind::partitions);
+  if (!host) {
+    drain_shards();
+    return;
+  }
+  self->request(host, handover_timeout, drain_atom::value)
+    .then(
+      [this](bool) {
+        drain_shards();
+      },
+      [this](const caf::error&) {
+        node->log->warn("supervisor: shutting down while leading partitions "
+                        "that no other replica has taken over");
         drain_shards();
       });
 }

@@ -21,7 +21,15 @@ namespace covey {
 using started_children = std::vector<caf::strong_actor_ptr>;
 
 struct child_spec {
-  enum class kind : uint8_t { plain, shard, keeper, gateway, link, ticker };
+  enum class kind : uint8_t {
+    plain,
+    shard,
+    keeper,
+    partitions,
+    gateway,
+    link,
+    ticker
+  };
 
   std::string name;
   kind role = kind::plain;
@@ -71,6 +79,7 @@ struct supervisor_state {
   void child_down(const caf::down_msg& msg);
   void end_node(wire::ChildEvent&& event, const std::string& why);
   void drain();
+  void hand_over_partitions();
   void drain_shards();
 
   // supervisor_epoch.cpp

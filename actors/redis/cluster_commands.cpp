@@ -2,6 +2,7 @@
 // key to a home of it. Any other node answers it as well.
 
 #include "covey/actors/redis/redis_commands.hpp"
+#include "covey/core/changes/partition_placement.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/requests/slot_availability.hpp"
 
@@ -72,10 +73,35 @@ std::vector<slot_run> runs_of(const redis_host& host,
   return result;
 }
 
+/// One run for each partition, with its leader or the replica most likely to
+/// be.
+std::vector<slot_run> partition_runs(const redis_host& host,
+                                     const core::placed_keyspace& ks) {
+  std::vector<slot_run> result;
+  core::partition_placement placement{host.view()};
+  auto leaders = host.leaders(ks.id);
+  for (uint32_t i = 0; i < ks.partitions; ++i) {
+    auto candidates = placement.members(ks, i).voters;
+    if (auto known = leaders.find(i); known != leaders.end())
+      candidates.insert(candidates.begin(), known->second);
+    auto chosen
+      = std::find_if(candidates.begin(), candidates.end(), [&](auto m) {
+          return m < host.view().members() && host.redis_port(m) != 0;
+        });
+    result.push_back({core::first_slot_of_partition(ks, i),
+                      core::first_slot_of_partition(ks, i + 1) - 1,
+                      chosen != candidates.end() ? *chosen : host.self()});
+  }
+  return result;
+}
+
 std::vector<slot_run> runs_of(const redis_call& call) {
   const auto& name = call.host.databases()[call.client.database];
   const auto* ks = call.host.view().find_keyspace(name);
-  return ks != nullptr ? runs_of(call.host, *ks) : std::vector<slot_run>{};
+  if (ks == nullptr)
+    return {};
+  return ks->is_linearizable() ? partition_runs(call.host, *ks)
+                               : runs_of(call.host, *ks);
 }
 
 void append(std::string& out, std::initializer_list<std::string_view> parts) {

@@ -3,7 +3,7 @@
 
 #include "covey/actors/redis/key_batch.hpp"
 #include "covey/core/redis/arguments.hpp"
-#include "covey/core/redis/combination.hpp"
+#include "covey/core/types/row_commands.hpp"
 
 #include <algorithm>
 
@@ -114,46 +114,26 @@ void keep(redis_call& call) {
 /// SINTERCARD number key... [LIMIT most]
 void sintercard(redis_call& call) {
   auto& xs = call.arguments;
-  auto n = core::to_integer(xs[1]);
-  if (!n || *n < 1) {
-    call.done(reply::error("ERR numkeys should be greater than 0"));
+  core::sintercard_options options;
+  if (auto error = core::parse_sintercard(xs, options); error.is_error()) {
+    call.done(std::move(error));
     return;
   }
-  if (static_cast<size_t>(*n) > xs.size() - 2) {
-    call.done(
-      reply::error("ERR Number of keys can't be greater than number of args"));
-    return;
-  }
-  auto rest = xs.begin() + 2 + *n;
-  int64_t most = 0;
-  if (rest != xs.end()) {
-    auto is_limit = xs.end() - rest == 2 && core::lower(*rest) == "limit";
-    most = is_limit ? core::to_integer(rest[1]).value_or(-1) : -1;
-    if (most < 0) {
-      call.done(reply::error(is_limit ? "ERR LIMIT can't be negative"
-                                      : core::syntax_error));
-      return;
-    }
-  }
-  combine(call, {xs.begin() + 2, rest}, core::set_operation::intersection,
-          [most, done = call.done](const core::collection_items& items) {
+  auto first = xs.begin() + 2;
+  combine(call, {first, first + static_cast<long>(options.keys)},
+          core::set_operation::intersection,
+          [options, done = call.done](const core::collection_items& items) {
             auto size = static_cast<int64_t>(items.size());
-            done(reply::integer(most > 0 ? std::min(most, size) : size));
+            done(reply::integer(std::min(options.limit, size)));
           });
 }
 
 /// BITOP operation to key...
 void bitop(redis_call& call) {
   auto& xs = call.arguments;
-  auto name = core::lower(xs[1]);
-  auto how = name == "and"   ? core::bit_operation::and_of
-             : name == "or"  ? core::bit_operation::or_of
-             : name == "xor" ? core::bit_operation::xor_of
-                             : core::bit_operation::not_of;
-  if (how == core::bit_operation::not_of && (name != "not" || xs.size() != 4)) {
-    call.done(reply::error(name == "not" ? "ERR BITOP NOT must be called with "
-                                           "a single source key."
-                                         : core::syntax_error));
+  core::bit_operation how{};
+  if (auto error = core::parse_bitop(xs, how); error.is_error()) {
+    call.done(std::move(error));
     return;
   }
   read_all(call, {xs.begin() + 3, xs.end()}, core::value_kind::string,
@@ -166,24 +146,33 @@ void bitop(redis_call& call) {
            });
 }
 
+/// Adds a command such as SUNION, and the one that stores its result.
+template <core::set_operation How>
+void add_set_operation(command_rows& out, std::string_view name,
+                       std::string_view storing_name) {
+  using line = core::on_rows::command_line;
+  out.push_back(row{name, -2, flag::read, show<How>, core::all_keys}.with(
+    [](core::database& db, const line& x) {
+      return core::on_rows::combine(How, db, x);
+    }));
+  out.push_back(
+    row{storing_name, -3, flag::write, keep<How>, core::all_keys}.with(
+      [](core::database& db, const line& x) {
+        return core::on_rows::combine_and_store(How, db, x);
+      }));
+}
+
 } // namespace
 
 void add_combining_commands(command_rows& out) {
   using core::set_operation;
-  out.insert(
-    out.end(),
-    {{"sinter", -2, flag::read, show<set_operation::intersection>,
-      core::all_keys},
-     {"sunion", -2, flag::read, show<set_operation::union_of>, core::all_keys},
-     {"sdiff", -2, flag::read, show<set_operation::difference>, core::all_keys},
-     {"sinterstore", -3, flag::write, keep<set_operation::intersection>,
-      core::all_keys},
-     {"sunionstore", -3, flag::write, keep<set_operation::union_of>,
-      core::all_keys},
-     {"sdiffstore", -3, flag::write, keep<set_operation::difference>,
-      core::all_keys},
-     {"sintercard", -3, flag::read, sintercard, {-2, 0, 0}},
-     {"bitop", -4, flag::write, bitop, {2, -1, 1}}});
+  add_set_operation<set_operation::intersection>(out, "sinter", "sinterstore");
+  add_set_operation<set_operation::union_of>(out, "sunion", "sunionstore");
+  add_set_operation<set_operation::difference>(out, "sdiff", "sdiffstore");
+  out.push_back(row{"sintercard", -3, flag::read, sintercard, {-2, 0, 0}}.with(
+    core::on_rows::sintercard));
+  out.push_back(row{"bitop", -4, flag::write, bitop, {2, -1, 1}}.with(
+    core::on_rows::bitop));
 }
 
 } // namespace covey::redis

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/actors/redis/multi_queue.hpp"
+#include "covey/actors/redis/partition_pipeline.hpp"
 #include "covey/actors/redis/redis_transaction.hpp"
 
 #include <memory>
@@ -32,6 +33,8 @@ struct connection_state : std::enable_shared_from_this<connection_state> {
   redis_client client;
   multi_queue multi;
   watched_keys watched;
+  std::shared_ptr<partition_pipeline> partitions
+    = std::make_shared<partition_pipeline>();
   /// No more commands start; the connection closes after the last reply.
   bool closing = false;
 };

@@ -2,6 +2,7 @@
 
 #include "covey/actors/redis/key_batch.hpp"
 #include "covey/core/redis/arguments.hpp"
+#include "covey/core/types/row_commands.hpp"
 
 #include <string_view>
 #include <unordered_set>
@@ -189,13 +190,16 @@ void sum_over_keys(redis_call& call) {
 }
 
 void add_key_commands(command_rows& out) {
-  out.insert(out.end(),
-             {{"mget", -2, flag::array_reply, mget, core::all_keys, "get"},
-              {"mset", -3, flag::write, mset, {1, -1, 2}, "set"},
-              {"object", -2, flag::read, object, {2, 2, 1}},
-              {"covey.get", 2, flag::read, get_all, core::one_key},
-              {"covey.put", -3, flag::write, put_with, core::one_key},
-              {"covey.del", 3, flag::write, delete_with, core::one_key}});
+  namespace rows = core::on_rows;
+  out.insert(
+    out.end(),
+    {row{"mget", -2, flag::array_reply, mget, core::all_keys, "get"}.with(
+       rows::mget),
+     row{"mset", -3, flag::write, mset, {1, -1, 2}, "set"}.with(rows::mset),
+     row{"object", -2, flag::read, object, {2, 2, 1}}.with(rows::object),
+     {"covey.get", 2, flag::read, get_all, core::one_key},
+     {"covey.put", -3, flag::write, put_with, core::one_key},
+     {"covey.del", 3, flag::write, delete_with, core::one_key}});
 }
 
 } // namespace covey::redis

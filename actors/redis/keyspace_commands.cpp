@@ -1,8 +1,9 @@
 // Commands on a whole keyspace: SCAN, KEYS, DBSIZE, FLUSHDB.
 
-#include "covey/actors/redis/redis_commands.hpp"
+#include "covey/actors/redis/partition_commands.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/glob.hpp"
+#include "covey/core/types/row_commands.hpp"
 
 #include <algorithm>
 #include <memory>
@@ -162,6 +163,11 @@ void keys(redis_call& call) {
 }
 
 void dbsize(redis_call& call) {
+  if (const auto* ks = linearizable_keyspace(call.host, call.client.database)) {
+    run_on_all_partitions(call.host, *ks, redis_request{{"dbsize"}},
+                          std::move(call.done));
+    return;
+  }
   auto x = std::make_shared<walk>(call, "*");
   x->counts_only = true;
   x->done = [done = std::move(call.done)](const walk& w, const reply* error) {
@@ -204,11 +210,18 @@ bool is_flush(redis_call& call) {
   return fits;
 }
 
+void flush_database(redis_host& host, size_t database, reply_to done) {
+  if (const auto* ks = linearizable_keyspace(host, database))
+    run_on_all_partitions(host, *ks, redis_request{{"flushdb"}},
+                          std::move(done));
+  else
+    host.empty_keyspace(host.databases()[database], std::move(done));
+}
+
 void flushdb(redis_call& call) {
   if (!is_flush(call))
     return;
-  call.host.empty_keyspace(call.host.databases()[call.client.database],
-                           std::move(call.done));
+  flush_database(call.host, call.client.database, std::move(call.done));
 }
 
 void flushall(redis_call& call) {
@@ -216,8 +229,8 @@ void flushall(redis_call& call) {
     return;
   auto left = std::make_shared<size_t>(call.host.databases().size());
   auto result = std::make_shared<reply>(reply::ok());
-  for (const auto& name : call.host.databases())
-    call.host.empty_keyspace(name, [=, done = call.done](const reply& x) {
+  for (size_t i = 0; i < call.host.databases().size(); ++i)
+    flush_database(call.host, i, [=, done = call.done](const reply& x) {
       if (x.is_error())
         *result = x;
       if (--*left == 0)
@@ -230,10 +243,13 @@ void flushall(redis_call& call) {
 void add_keyspace_commands(command_rows& out) {
   out.insert(out.end(),
              {{"scan", -2, flag::exclusive | flag::scan, scan},
-              {"keys", 2, flag::exclusive | flag::scan, keys},
-              {"dbsize", 1, flag::exclusive | flag::scan, dbsize},
+              row{"keys", 2, flag::exclusive | flag::scan, keys}.with(
+                core::on_rows::keys),
+              row{"dbsize", 1, flag::exclusive | flag::scan, dbsize}.with(
+                core::on_rows::dbsize),
               {"randomkey", 1, flag::exclusive | flag::scan, randomkey},
-              {"flushdb", -1, flag::write | flag::exclusive, flushdb},
+              row{"flushdb", -1, flag::write | flag::exclusive, flushdb}.with(
+                core::on_rows::flushdb),
               {"flushall", -1, flag::write | flag::exclusive, flushall}});
 }
 

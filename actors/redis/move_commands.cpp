@@ -1,7 +1,8 @@
 // COPY, MOVE and RENAME.
 
-#include "covey/actors/redis/redis_commands.hpp"
+#include "covey/actors/redis/partition_pipeline.hpp"
 #include "covey/core/redis/arguments.hpp"
+#include "covey/core/types/row_commands.hpp"
 
 #include <memory>
 
@@ -11,10 +12,36 @@ namespace {
 
 using core::reply;
 
+/// Sends a write to a linearizable keyspace. Replies with `on_success`, with
+/// nil if its conditions do not hold, or with an error.
+void write_if(const redis_call& call, core::transaction body,
+              reply on_success) {
+  call.host.ask(
+    {call.operations().conditional_write(std::move(body))},
+    [on_success = std::move(on_success), done = call.done](auto& answers) {
+      const auto& a = answers.front();
+      done(a.code != errc::none ? error_of(a)
+           : a.outcome->applied ? on_success
+                                : reply{});
+    });
+}
+
 /// Writes what `from` has to `to`, in the database of the client, if that fits
 /// the `condition`.
 void copy_to(redis_call call, const core::value_state& from,
              const std::string& to, const std::vector<std::string>& condition) {
+  if (linearizable_keyspace(call.host, call.client.database) != nullptr) {
+    using kind = core::key_condition::kind;
+    core::transaction body{
+      {},
+      {{core::key_step::kind::put, to, *from.value, 0, from.expires_at_ms}}};
+    if (condition.size() == 1)
+      body.conditions.push_back({kind::has_version, to});
+    else if (!condition.empty())
+      body.conditions.push_back({kind::has_value, to, {}, condition.back()});
+    write_if(call, std::move(body), reply::ok());
+    return;
+  }
   auto& set = call.arguments;
   set = {"set", to, *from.value};
   if (from.expires_at_ms != 0)
@@ -70,6 +97,7 @@ private:
       call_.done(only_absent_ ? reply::integer(0) : done_well_);
     } else {
       version_ = a.version;
+      written_ = a.written;
       copy(state_of(a));
     }
   }
@@ -129,12 +157,19 @@ private:
 
   /// Deletes the source unless it was written since it was read.
   void remove() {
-    core::key_transaction deletion{{{"del", from()}}, version_};
-    send_update(call_.host,
-                call_.operations().transact(from(), std::move(deletion)),
-                [self = shared_from_this()](const reply& x) {
-                  self->removed(x);
-                });
+    auto done = [self = shared_from_this()](const reply& x) {
+      self->removed(x);
+    };
+    if (written_)
+      write_if({call_.host, client_, {}, done},
+               {{{core::key_condition::kind::has_version, from(), written_}},
+                {{core::key_step::kind::remove, from()}}},
+               reply::array());
+    else
+      send_update(
+        call_.host,
+        call_.operations().transact(from(), {{{"del", from()}}, version_}),
+        done);
   }
 
   static constexpr int most_attempts = 32;
@@ -148,7 +183,9 @@ private:
   bool only_absent_;
   reply done_well_;
   core::value_state source_;
+  /// Of the source; `written_` in a linearizable keyspace.
   uint64_t version_ = 0;
+  core::write_version written_;
   bool copied_ = false;
   int attempts_ = 0;
 };
@@ -227,10 +264,14 @@ void copy(redis_call& call) {
 } // namespace
 
 void add_move_commands(command_rows& out) {
-  out.insert(out.end(), {{"rename", 3, flag::write, rename, {1, 2, 1}},
-                         {"renamenx", 3, flag::write, renamenx, {1, 2, 1}},
-                         {"copy", -3, flag::write, copy, {1, 2, 1}},
-                         {"move", 3, flag::write, move, core::one_key}});
+  namespace rows = core::on_rows;
+  out.insert(
+    out.end(),
+    {row{"rename", 3, flag::write, rename, {1, 2, 1}}.with(rows::rename),
+     row{"renamenx", 3, flag::write, renamenx, {1, 2, 1}}.with(rows::renamenx),
+     row{"copy", -3, flag::write | flag::db_option, copy, {1, 2, 1}}.with(
+       rows::copy),
+     {"move", 3, flag::write, move, core::one_key}});
 }
 
 } // namespace covey::redis

@@ -2,6 +2,7 @@
 
 #include "covey/actors/redis/redis_commands.hpp"
 #include "covey/core/redis/replace_command.hpp"
+#include "covey/core/types/row_commands.hpp"
 
 #include <algorithm>
 #include <memory>
@@ -136,9 +137,9 @@ void msetnx(redis_call& call) {
 } // namespace
 
 void add_msetnx_command(command_rows& out) {
-  out.insert(out.end(),
-             {core::command_spec{
-               "msetnx", -3, flag::write, msetnx, {1, -1, 2}, "setnx"}});
+  out.push_back(
+    row{"msetnx", -3, flag::write, msetnx, {1, -1, 2}, "setnx"}.with(
+      core::on_rows::msetnx));
 }
 
 } // namespace covey::redis

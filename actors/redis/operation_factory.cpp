@@ -72,4 +72,19 @@ client_op operation_factory::put_with_context(std::string key,
   return op;
 }
 
+client_op operation_factory::at_leader(std::string key, uint16_t slot,
+                                       const core::operation& operation,
+                                       bool writes) const {
+  partition_operation body{core::encode_operation(operation), slot};
+  return writes ? make(std::move(key), client_execute{{}, std::move(body)})
+                : make(std::move(key), client_query{{}, std::move(body)});
+}
+
+client_op operation_factory::conditional_write(core::transaction body) const {
+  const auto& step = body.steps.front();
+  auto key = step.key;
+  auto bytes = key.size() + step.value.size();
+  return make(std::move(key), client_transact{{}, std::move(body), bytes});
+}
+
 } // namespace covey::redis

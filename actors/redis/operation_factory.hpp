@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/core/consensus/operation.hpp"
 #include "covey/core/updates/update_command.hpp"
 #include "covey/messages/client_operations.hpp"
 
@@ -34,6 +35,13 @@ public:
   client_op get_siblings(std::string key) const;
   /// Replaces only the siblings that `body.context` covers.
   client_op put_with_context(std::string key, client_put body) const;
+
+  // For linearizable keyspaces.
+  /// Runs at the leader of the partition of `slot`. `key` may be empty.
+  client_op at_leader(std::string key, uint16_t slot,
+                      const core::operation& operation, bool writes) const;
+  /// `body` has one step.
+  client_op conditional_write(core::transaction body) const;
 
 private:
   template <class Body>

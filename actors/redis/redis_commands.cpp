@@ -1,5 +1,6 @@
 #include "covey/actors/redis/redis_commands.hpp"
 
+#include "covey/actors/redis/connection_state.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/updates/update_command.hpp"
 
@@ -23,6 +24,18 @@ void blind_write(redis_call& call) {
            call.operations().put(std::move(call.arguments[1]),
                                  std::move(*state.value), state.expires_at_ms),
            std::move(answer), std::move(call.done));
+}
+
+void send_to_partition(redis_call call, const core::keyspace& ks) {
+  auto& host = call.host;
+  // A session flushes its pipeline after the last command that has arrived.
+  if (auto* connection = call.connection) {
+    connection->partitions->add(std::move(call), ks);
+    return;
+  }
+  auto pipeline = std::make_shared<partition_pipeline>();
+  pipeline->add(std::move(call), ks);
+  pipeline->flush(host);
 }
 
 void reject_unknown(redis_call& call) {
@@ -101,8 +114,11 @@ void read(redis_call call, std::string key, value_function* run) {
 
 void run_command(const core::command_spec& spec, redis_call call) {
   call.spec = &spec;
+  const auto* ks = linearizable_keyspace(call.host, call.client.database);
   if (!spec.accepts_count(call.arguments.size())) {
     call.done(core::wrong_arity(spec.name));
+  } else if (ks != nullptr && runs_at_leader(spec, call.arguments)) {
+    send_to_partition(std::move(call), *ks);
   } else if (spec.handler != nullptr) {
     spec.handler(call);
   } else if (!spec.is_value_command()) {
@@ -175,6 +191,9 @@ core::reply error_of(const client_answer& a) {
     // What clients of a Redis Cluster ask again for.
     case errc::overloaded:
     case errc::behind:
+    case errc::timed_out:
+    case errc::deadline_expired:
+    case errc::connection_lost:
     case errc::stale_epoch:
     case errc::not_owner:
       return reply::error("TRYAGAIN " + text);
@@ -184,6 +203,8 @@ core::reply error_of(const client_answer& a) {
       return reply::error("CLUSTERDOWN " + text);
     case errc::quorum_not_met:
       return reply::error("NOREPLICAS " + text);
+    case errc::read_only:
+      return reply::error("READONLY " + text);
     case errc::disk_full:
       return reply::error("MISCONF " + text);
     default:

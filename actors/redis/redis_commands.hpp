@@ -19,7 +19,8 @@ struct connection_state;
 /// Every command: the value commands of core/redis and the rows added below.
 const core::command_table& redis_commands();
 
-using command_rows = std::vector<core::command_spec>;
+using row = core::command_spec;
+using command_rows = std::vector<row>;
 
 void add_connection_commands(command_rows& out);
 void add_transaction_commands(command_rows& out);

@@ -56,6 +56,11 @@ public:
   /// Where a member speaks this protocol; 0: it does not, has not said so, or
   /// cannot be reached.
   virtual uint16_t redis_port(core::member_index m) const = 0;
+  /// The leaders that this node's replicas know, by partition.
+  virtual std::map<uint32_t, core::member_index>
+  leaders(uint32_t /*keyspace*/) const {
+    return {};
+  }
   /// Whether clients are told of the slots.
   virtual bool is_cluster() const {
     return true;

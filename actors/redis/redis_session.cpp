@@ -86,6 +86,7 @@ void redis_session::start_commands() {
     start(std::move(xs));
     has_time = host_.slicer().has_time();
   }
+  state_->partitions->flush(host_);
   pumping_ = false;
   if (has_time)
     update_charge();
@@ -99,7 +100,7 @@ void redis_session::update_charge() {
   charge_.resize(in_.size() + parsed_bytes_ + slot_bytes_
                  + state_->multi.bytes() + output_.size()
                  + state_->client.name.size()
-                 + state_->watched.versions.size() * watched_key_bytes);
+                 + state_->watched.size() * watched_key_bytes);
   activity_.in_flight.store(static_cast<uint32_t>(slots_.size()),
                             std::memory_order_relaxed);
 }
@@ -128,13 +129,26 @@ size_t redis_session::room() const {
   return std::clamp<size_t>(n, 1, most_in_flight);
 }
 
+bool redis_session::is_ordered_by_leader(const redis_request& request) const {
+  return runs_at_leader(*request.spec, request.arguments)
+         && linearizable_keyspace(host_, state_->client.database) != nullptr;
+}
+
+bool redis_session::is_exclusive(const redis_request& request) const {
+  const auto& spec = *request.spec;
+  return spec.has(flag::exclusive)
+         || (spec.keys.first != 0 && !runs_at_leader(spec, request.arguments)
+             && linearizable_keyspace(host_, state_->client.database)
+                  != nullptr);
+}
+
 bool redis_session::may_start(const redis_request& request) const {
   if (alone_ || slots_.size() >= room())
     return false;
   const auto& spec = *request.spec;
   if (state_->multi.is_open() && !spec.has(flag::runs_queue))
     return true;
-  if (spec.has(flag::exclusive))
+  if (is_exclusive(request))
     return slots_.empty();
   if (spec.has(flag::script) && scripts_in_flight_ >= max_scripts_in_flight)
     return false;
@@ -159,7 +173,7 @@ void redis_session::start(redis_request request) {
   slot_bytes_ += entry.argument_bytes;
   entry.is_script = spec.has(flag::script);
   scripts_in_flight_ += entry.is_script ? 1 : 0;
-  if (!state_->multi.is_open()) {
+  if (!state_->multi.is_open() && !is_ordered_by_leader(request)) {
     entry.writes = spec.writes;
     for (auto key : request.keys()) {
       entry.keys.push_back(core::hash64(key));
@@ -169,7 +183,7 @@ void redis_session::start(redis_request request) {
       held.writes += entry.writes ? 1 : 0;
     }
   }
-  if (spec.has(flag::exclusive))
+  if (is_exclusive(request))
     alone_ = number;
   run(std::move(request), [weak = weak_from_this(), number](const reply& x) {
     if (auto self = weak.lock())
@@ -191,7 +205,8 @@ void redis_session::run(redis_request request, reply_to done) {
     done(state_->multi.add(std::move(request), bytes, host_.memory()));
     return;
   }
-  auto pipelined = update_pipeline::accepts(request);
+  auto pipelined
+    = update_pipeline::accepts(request) && !is_ordered_by_leader(request);
   redis_call call{host_, state_->client, std::move(request.arguments),
                   std::move(done), state_.get()};
   if (pipelined)

@@ -109,6 +109,10 @@ private:
   void refuse(std::string why);
   /// How many commands may be under way: few until answers have come.
   size_t room() const;
+  /// Whether the command goes to a linearizable keyspace, whose pipeline keeps
+  /// such commands in order.
+  bool is_ordered_by_leader(const redis_request& request) const;
+  bool is_exclusive(const redis_request& request) const;
   bool may_start(const redis_request& request) const;
   void start(redis_request request);
   void run(redis_request request, reply_to done);

@@ -14,7 +14,6 @@ namespace {
 
 using core::reply;
 
-constexpr size_t most_watched = 10'000;
 constexpr size_t max_parallel_commands = 64;
 /// Each EVALSHA step holds a copy of its script.
 constexpr size_t max_expanded_bytes = 64 << 20;
@@ -58,16 +57,6 @@ std::optional<std::vector<std::string>> to_step(redis_host& host,
 void watch(redis_host& host, const std::shared_ptr<redis_client>& client,
            watched_keys& watched, const std::vector<std::string>& keys,
            const reply_to& done) {
-  if (watched.versions.size() + keys.size() > most_watched) {
-    done(reply::error(
-      "ERR too many watched keys: run UNWATCH and watch fewer keys"));
-    return;
-  }
-  if (!watched.versions.empty() && watched.database != client->database) {
-    done(reply::error("ERR this connection is watching keys in another "
-                      "database: run UNWATCH first"));
-    return;
-  }
   read_versions({host, *client, {}, done}, keys,
                 [client, done, &watched](key_versions& found) {
                   watched.database = client->database;
@@ -171,10 +160,6 @@ void redis_transaction::keep(size_t command, reply x) {
 }
 
 void redis_transaction::run_if_same(watched_keys watched) {
-  if (watched.database != client_->database) {
-    done_(aborted("the selected database must not change"));
-    return;
-  }
   auto changed = find_changed(watched);
   if (changed.is_error()) {
     done_(std::move(changed));

@@ -18,6 +18,12 @@ struct watched_keys {
   size_t database = 0;
   /// The core::key_version of each key.
   std::map<std::string, uint64_t> versions;
+  /// In a linearizable keyspace: the token of each key.
+  std::map<std::string, std::string> tokens;
+
+  size_t size() const {
+    return versions.size() + tokens.size();
+  }
 };
 
 /// Adds keys to `watched`, which lives as long as the client.

@@ -24,19 +24,16 @@ reply load_script(redis_host& host, const std::string& source) {
 /// EVAL, EVALSHA and their read-only forms.
 void eval(redis_call& call) {
   if (!resolve_script(*call.spec, call.arguments, call.host.scripts())) {
-    call.done(reply::error("NOSCRIPT No matching script. Please use EVAL."));
+    call.done(reply::error(no_such_script));
     return;
   }
   call.arguments.front() = call.spec->single_key_form;
   auto keys = core::to_integer(call.arguments[2]);
-  auto error = !keys       ? core::not_an_integer
-               : *keys < 0 ? "ERR Number of keys can't be negative"
-               : static_cast<size_t>(*keys) + 3 > call.arguments.size()
-                 ? "ERR Number of keys can't be greater than number of args"
-               : *keys > 1
-                 ? "ERR scripts with several keys are not supported, because "
-                   "the keys may be on different nodes: use one script per key"
-                 : nullptr;
+  const auto* error = key_count_error(call.arguments);
+  if (error == nullptr && *keys > 1)
+    error
+      = "ERR scripts with several keys are not supported by this keyspace's "
+        "policy: use one script per key, or a linearizable keyspace";
   if (error != nullptr) {
     call.done(reply::error(error));
     return;
@@ -88,23 +85,17 @@ void script(redis_call& call) {
 } // namespace
 
 void add_script_commands(command_rows& out) {
-  out.insert(
-    out.end(),
-    {{"eval", -3, flag::write | flag::script, eval, {-3, 0, 0}, "eval"},
-     {"evalsha",
-      -3,
-      flag::write | flag::script | flag::by_hash,
-      eval,
-      {-3, 0, 0},
-      "eval"},
-     {"eval_ro", -3, flag::script, eval, {-3, 0, 0}, "eval_ro"},
-     {"evalsha_ro",
-      -3,
-      flag::script | flag::by_hash,
-      eval,
-      {-3, 0, 0},
-      "eval_ro"},
-     {"script", -2, flag::ordered, script}});
+  auto add
+    = [&out](std::string_view name, uint32_t flags, std::string_view form) {
+        out.push_back(
+          row{name, -3, flags | flag::script, eval, {-3, 0, 0}, form}.with(
+            run_script_on_rows));
+      };
+  add("eval", flag::write, "eval");
+  add("evalsha", flag::write | flag::by_hash, "eval");
+  add("eval_ro", flag::read, "eval_ro");
+  add("evalsha_ro", flag::by_hash, "eval_ro");
+  out.emplace_back("script", -2, flag::ordered, script);
 }
 
 } // namespace covey::redis

@@ -5,6 +5,7 @@
 #include "covey/actors/redis/lua_values.hpp"
 #include "covey/actors/redis/redis_commands.hpp"
 #include "covey/core/redis/arguments.hpp"
+#include "covey/core/types/row_commands.hpp"
 #include "covey/messages/network/digest.hpp"
 
 #include <algorithm>
@@ -24,13 +25,24 @@ constexpr uint64_t max_run_us = 20'000;
 /// For compiling a script and passing it its arguments.
 constexpr uint64_t max_load_us = 100'000;
 
-/// What commands of the script that runs work on.
-struct running {
+constexpr const char* unknown_in_script
+  = "ERR Unknown Redis command called from script";
+constexpr const char* write_in_read_only_script
+  = "ERR Write commands are not allowed from read-only scripts.";
+
+/// What a script works on in a keyspace that is not linearizable.
+struct one_value {
   const std::string* key = nullptr;
   core::value_state& state;
   const core::command_context& context;
   /// EVAL_RO.
   bool reads_only = false;
+};
+
+using command_runner = std::function<reply(std::vector<std::string>)>;
+
+struct running {
+  command_runner run;
   /// Of the current redis.call. A Lua error would skip the destructor of a
   /// local variable.
   reply answer{};
@@ -66,7 +78,7 @@ bool read_arguments(lua_State* lua, std::vector<std::string>& out) {
   return !out.empty();
 }
 
-reply call_command(running& x, std::vector<std::string> arguments) {
+reply call_command(one_value& x, std::vector<std::string> arguments) {
   const auto* command = redis_commands().find(arguments.front());
   if (command != nullptr && !command->single_key_form.empty()
       && !command->has(flag::script) && command->accepts_count(arguments.size())
@@ -80,14 +92,13 @@ reply call_command(running& x, std::vector<std::string> arguments) {
     return found.is_error() ? found : reply::array({std::move(found)});
   }
   if (command == nullptr || command->run == nullptr)
-    return reply::error("ERR Unknown Redis command called from script");
+    return reply::error(unknown_in_script);
   if (!command->is_value_command())
     return core::execute_command(*command, {arguments, x.state, x.context});
   if (command->has(flag::per_key) && arguments.size() != 2)
     return reply::error("ERR a command in a script must have exactly one key");
   if (command->writes && x.reads_only)
-    return reply::error(
-      "ERR Write commands are not allowed from read-only scripts.");
+    return reply::error(write_in_read_only_script);
   if (x.key == nullptr || arguments.size() < 2 || arguments[1] != *x.key)
     return reply::error("ERR Script attempted to access a key that it has not "
                         "declared: "
@@ -96,10 +107,34 @@ reply call_command(running& x, std::vector<std::string> arguments) {
   return core::execute_command(*command, {arguments, x.state, x.context});
 }
 
+reply call_on_rows(core::database& db, const std::vector<std::string>& line,
+                   bool reads_only) {
+  const auto* command = redis_commands().find(line.front());
+  if (command == nullptr || command->has(flag::script)
+      || (command->run == nullptr && !command->runs_on_rows()))
+    return reply::error(unknown_in_script);
+  if (command->writes && reads_only)
+    return reply::error(write_in_read_only_script);
+  if (!command->runs_on_rows()) {
+    core::value_state none;
+    return core::execute_command(*command,
+                                 {line, none, db.next_command_context()});
+  }
+  const auto& context = db.context();
+  if (command->keys.first == 0
+      && context.end_slot - context.first_slot != core::slot_count)
+    return reply::error("ERR a script can use this command only in a keyspace "
+                        "with one partition");
+  auto result = core::on_rows::run(*command, db, line);
+  return db.status() == core::operation_status::ok
+           ? result
+           : reply::error("ERR " + db.error());
+}
+
 reply call_from_stack(lua_State* lua, running& x) {
   std::vector<std::string> arguments;
   return read_arguments(lua, arguments)
-           ? call_command(x, std::move(arguments))
+           ? x.run(std::move(arguments))
            : reply::error("ERR Lua redis lib command arguments must be "
                           "strings or integers");
 }
@@ -250,6 +285,39 @@ reply failure(lua_sandbox& sandbox) {
   return reply::error("ERR Error running script: " + text_at(lua, -1));
 }
 
+struct script_outcome {
+  reply answer;
+  /// The script's writes must be undone. One that fails by itself keeps them,
+  /// as in Redis.
+  bool exceeded_limit = false;
+};
+
+/// The number of keys in `arguments` is valid.
+script_outcome run_lua(const std::vector<std::string>& arguments,
+                       command_runner run) {
+  // A new one for each script, so that scripts share no state.
+  lua_sandbox sandbox;
+  auto* lua = sandbox.lua();
+  if (lua == nullptr)
+    return {
+      reply::error("ERR not enough memory to start the script: retry later")};
+  running with{std::move(run)};
+  prepared x{arguments, static_cast<size_t>(*core::to_integer(arguments[2])),
+             with};
+  sandbox.limit(max_load_us);
+  if (lua_cpcall(lua, prepare, &x) != 0)
+    return {failure(sandbox)};
+  if (auto why = compile(sandbox, arguments[1]); !why.empty())
+    return {reply::error(std::move(why))};
+  sandbox.limit(max_run_us);
+  auto code = lua_pcall(lua, 0, 1, 0);
+  auto exceeded_limit = sandbox.timed_out() || code == LUA_ERRMEM;
+  if (code != 0 || exceeded_limit)
+    return {failure(sandbox), exceeded_limit};
+  sandbox.lift_limits();
+  return {reply_at_top(lua, lua_sandbox::max_bytes)};
+}
+
 } // namespace
 
 std::string why_no_script(const std::string& script) {
@@ -273,39 +341,52 @@ bool resolve_script(const core::command_spec& spec,
   return source != nullptr;
 }
 
+const char* key_count_error(const std::vector<std::string>& arguments) {
+  auto keys = core::to_integer(arguments[2]);
+  return !keys       ? core::not_an_integer
+         : *keys < 0 ? "ERR Number of keys can't be negative"
+         : static_cast<size_t>(*keys) + 3 > arguments.size()
+           ? "ERR Number of keys can't be greater than number of args"
+           : nullptr;
+}
+
 reply run_script(const core::command_spec& spec,
                  const core::command_call& call) {
-  const auto& [arguments, state, context] = call;
-  auto keys = arguments.size() > 2 ? core::to_integer(arguments[2])
-                                   : std::optional<int64_t>{};
-  if (!keys || *keys < 0 || *keys > 1
-      || arguments.size() < 3 + static_cast<size_t>(*keys))
+  const auto& arguments = call.arguments;
+  if (arguments.size() < 3 || key_count_error(arguments) != nullptr
+      || *core::to_integer(arguments[2]) > 1)
     return reply::error("ERR a script can declare at most one key");
-  // A new one for each script, so that scripts share no state.
-  lua_sandbox sandbox;
-  auto* lua = sandbox.lua();
-  if (lua == nullptr)
-    return reply::error(
-      "ERR not enough memory to start the script: retry later");
-  running with{*keys == 1 ? &arguments[3] : nullptr, state, context,
-               !spec.writes};
-  prepared x{arguments, static_cast<size_t>(*keys), with};
-  sandbox.limit(max_load_us);
-  if (lua_cpcall(lua, prepare, &x) != 0)
-    return failure(sandbox);
-  if (auto why = compile(sandbox, arguments[1]); !why.empty())
-    return reply::error(std::move(why));
-  auto before = state;
-  sandbox.limit(max_run_us);
-  auto code = lua_pcall(lua, 0, 1, 0);
-  // Half of what a script does is worth nothing. One that fails by itself has
-  // done what it wanted, as in Redis.
-  if (sandbox.timed_out() || code == LUA_ERRMEM)
-    state = std::move(before);
-  if (code != 0 || sandbox.timed_out())
-    return failure(sandbox);
-  sandbox.lift_limits();
-  return reply_at_top(lua, lua_sandbox::max_bytes);
+  one_value target{arguments[2] == "1" ? &arguments[3] : nullptr, call.state,
+                   call.context, !spec.writes};
+  auto before = call.state;
+  auto outcome = run_lua(arguments, [&target](std::vector<std::string> line) {
+    return call_command(target, std::move(line));
+  });
+  if (outcome.exceeded_limit)
+    call.state = std::move(before);
+  return std::move(outcome.answer);
+}
+
+reply run_script_on_rows(core::database& db,
+                         const std::vector<std::string>& arguments) {
+  if (const auto* error = key_count_error(arguments))
+    return reply::error(error);
+  auto reads_only = !redis_commands().find(arguments.front())->writes;
+  auto outcome = run_lua(arguments, [&](const std::vector<std::string>& line) {
+    return call_on_rows(db, line, reads_only);
+  });
+  if (outcome.exceeded_limit)
+    db.fail(core::operation_status::invalid,
+            outcome.answer.text.substr(outcome.answer.text.find(' ') + 1));
+  return std::move(outcome.answer);
+}
+
+reply execute_on_rows(core::database& db,
+                      const std::vector<std::string>& arguments) {
+  const auto* spec = redis_commands().find(arguments.front());
+  return spec != nullptr && spec->runs_on_rows()
+           ? core::on_rows::run(*spec, db, arguments)
+           : reply::error("ERR unknown command '" + arguments.front() + "'");
 }
 
 reply execute_with_scripts(const std::vector<std::string>& arguments,

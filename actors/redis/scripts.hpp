@@ -1,4 +1,4 @@
-// Scripts of the Redis port: Lua, on the value of one key.
+// Scripts of the Redis port: Lua, on one value or on the rows of a partition.
 
 #pragma once
 
@@ -15,6 +15,22 @@ namespace covey::redis {
 /// alone, and runs for some milliseconds at most. For one thread.
 core::reply run_script(const core::command_spec& spec,
                        const core::command_call& call);
+
+inline constexpr const char* no_such_script
+  = "NOSCRIPT No matching script. Please use EVAL.";
+
+/// The error for the number of keys in a script's command line, or null.
+const char* key_count_error(const std::vector<std::string>& arguments);
+
+/// Runs "eval" or "eval_ro" in a linearizable keyspace. The script may use any
+/// key of the partition. If it exceeds a limit, the database fails.
+core::reply run_script_on_rows(core::database& db,
+                               const std::vector<std::string>& arguments);
+
+/// For core::executor_options::run_command: every command that has a handler
+/// for linearizable keyspaces.
+core::reply execute_on_rows(core::database& db,
+                            const std::vector<std::string>& arguments);
 
 /// Caches the script in `arguments`, or replaces its SHA-1 with the cached
 /// source. Returns false if the SHA-1 is unknown.

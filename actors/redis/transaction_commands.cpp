@@ -1,7 +1,9 @@
 // MULTI, EXEC, DISCARD, WATCH and UNWATCH.
 
-#include "covey/actors/redis/connection_state.hpp"
+#include "covey/actors/redis/partition_commands.hpp"
+#include "covey/core/redis/arguments.hpp"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -10,6 +12,19 @@ namespace covey::redis {
 namespace {
 
 using core::reply;
+
+constexpr size_t most_watched = 10'000;
+
+/// The rest of such a transaction would not be atomic, as that keyspace
+/// promises.
+bool selects_linearizable(const redis_host& host, const redis_request& x) {
+  if (x.spec->name != "select")
+    return false;
+  auto index
+    = static_cast<size_t>(core::to_integer(x.arguments[1]).value_or(-1));
+  return index < host.databases().size()
+         && linearizable_keyspace(host, index) != nullptr;
+}
 
 void multi(redis_call& call) {
   if (call.connection->multi.is_open()) {
@@ -31,6 +46,28 @@ void exec(redis_call& call) {
   if (!requests) {
     call.done(reply::error(
       "EXECABORT Transaction discarded because of previous errors."));
+    return;
+  }
+  if (watched.size() > 0 && watched.database != call.client.database) {
+    call.done(reply::error("EXECABORT Transaction discarded: after WATCH, the "
+                           "selected database must not change"));
+    return;
+  }
+  const auto* ks = linearizable_keyspace(call.host, call.client.database);
+  // The keyspace was replaced by one with another policy after WATCH.
+  if (ks != nullptr ? !watched.versions.empty() : !watched.tokens.empty()) {
+    call.done(reply::null_array());
+    return;
+  }
+  if (ks != nullptr) {
+    exec_at_leader(call, *ks, std::move(*requests), watched);
+    return;
+  }
+  if (std::any_of(requests->begin(), requests->end(), [&](const auto& x) {
+        return selects_linearizable(call.host, x);
+      })) {
+    call.done(reply::error("EXECABORT Transaction discarded: SELECT a "
+                           "linearizable database before MULTI"));
     return;
   }
   auto transaction = std::make_shared<redis_transaction>(
@@ -58,8 +95,19 @@ void watch_keys(redis_call& call) {
     call.done(reply::error("ERR Command not allowed inside a transaction"));
     return;
   }
-  watch(call.host, connection.shared_client(), connection.watched,
-        {call.arguments.begin() + 1, call.arguments.end()}, call.done);
+  auto& watched = connection.watched;
+  if (watched.size() + call.arguments.size() - 1 > most_watched)
+    call.done(reply::error(
+      "ERR too many watched keys: run UNWATCH and watch fewer keys"));
+  else if (watched.size() > 0 && watched.database != call.client.database)
+    call.done(reply::error("ERR this connection is watching keys in another "
+                           "database: run UNWATCH first"));
+  else if (const auto* ks
+           = linearizable_keyspace(call.host, call.client.database))
+    watch_at_leader(call, *ks);
+  else
+    watch(call.host, connection.shared_client(), watched,
+          {call.arguments.begin() + 1, call.arguments.end()}, call.done);
 }
 
 void unwatch(redis_call& call) {

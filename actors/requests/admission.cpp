@@ -26,7 +26,22 @@ admission::admission(gateway_config config, node_context_ptr node)
   : config_(std::move(config)), node_(std::move(node)),
     load_(config_.max_requests), random_(config_.seed) {}
 
-errc admission::check_sizes(const client_op& op, std::string& text) const {
+errc admission::check_sizes(const client_op& op, const core::keyspace& ks,
+                            std::string& text) const {
+  auto needs_leader = op.is<client_transact>() || op.is<partition_operation>();
+  if (needs_leader && !ks.is_linearizable()) {
+    text = "transactions need a keyspace with the policy linearizable, but "
+           + ks.name + " has the policy " + core::to_string(ks.policy);
+    return errc::bad_message;
+  }
+  // The leader checks each key and value, and splits a hash or set into rows.
+  if (needs_leader || (ks.is_linearizable() && !op.is<client_read>())) {
+    if (op.size() <= config_.max_transaction_bytes)
+      return needs_leader || !op.key.empty() ? errc::none : errc::empty_key;
+    text = "the request was not applied because it is too large: "
+           + size_and_limit(op.size(), config_.max_transaction_bytes);
+    return errc::value_too_large;
+  }
   if (!op.is<client_scan>() && op.key.empty())
     return errc::empty_key;
   if (op.key.size() > config_.max_key_bytes) {
@@ -65,7 +80,7 @@ errc admission::validate(client_op& op, const core::cluster_view& view,
     return errc::unknown_keyspace;
   }
   op.keyspace = ks->id;
-  if (auto code = check_sizes(op, text); code != errc::none)
+  if (auto code = check_sizes(op, *ks, text); code != errc::none)
     return code;
   if (op.level.level > core::consistency_level::number
       || (op.level.level == core::consistency_level::number
@@ -77,6 +92,12 @@ errc admission::validate(client_op& op, const core::cluster_view& view,
   if (write != nullptr && write->quorum > core::quorum_kind::strict) {
     text = "the write quorum must be sloppy or strict";
     return errc::unknown_level;
+  }
+  const auto* transact = op.find<client_transact>();
+  if (ks->read_only && write != nullptr
+      && (transact == nullptr || transact->body.writes())) {
+    text = "keyspace " + ks->name + " is read-only";
+    return errc::read_only;
   }
   auto now_us = node_->wall_us();
   op.deadline_us = effective_deadline(op.deadline_us, now_us);

@@ -50,7 +50,8 @@ public:
   }
 
 private:
-  errc check_sizes(const client_op& op, std::string& text) const;
+  errc check_sizes(const client_op& op, const core::keyspace& ks,
+                   std::string& text) const;
   uint64_t effective_deadline(uint64_t deadline_us, uint64_t now_us) const;
   const char* exceeded_read_limit(uint64_t page_bytes,
                                   const client_session* session) const;

@@ -1,5 +1,5 @@
 // The gateway: the actor that clients talk to. It passes admitted requests to
-// the coordinators and delegates administration to the admin actor.
+// a coordinator or the partition host, and administration to the admin actor.
 
 #pragma once
 
@@ -77,13 +77,14 @@ private:
   gateway_config config_;
   node_context_ptr node_;
   view_ptr view_;
-  std::vector<coordinator_actor> coordinators_;
+  /// The coordinators, then the partition host.
+  std::vector<request_executor_actor> executors_;
   // Constructed by `start`.
   std::optional<admission> admission_;
   std::optional<client_sessions> sessions_;
   request_table<in_flight> requests_;
   core::hot_keys hot_keys_;
-  std::vector<std::vector<client_op>> to_coordinators_;
+  std::vector<std::vector<client_op>> to_executors_;
   grouped<client_asker_actor, client_answer> to_local_;
   bool flush_scheduled_ = false;
   caf::typed_response_promise<bool> drained_;

@@ -4,6 +4,7 @@
 
 #include "covey/actors/frontend/client_registry.hpp"
 #include "covey/actors/requests/request_latencies.hpp"
+#include "covey/messages/handles.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -12,6 +13,10 @@
 namespace covey {
 
 struct gateway_config {
+  /// Executes the requests of linearizable keyspaces.
+  request_executor_actor partitions;
+  /// Of one transaction or command line in such a keyspace.
+  size_t max_transaction_bytes = 32 << 20;
   /// Requests in flight on this node, and their total size.
   uint32_t max_requests = 20'000;
   uint64_t max_bytes = 256ull << 20;

@@ -74,6 +74,10 @@ void request_decoder::decode(wire::ScanRequest& in, client_op& out) const {
   scan.prefix = std::move(*in.mutable_prefix());
   scan.max_bytes = std::clamp(in.max_bytes(), 1u, max_page_bytes);
   scan.records = in.records();
+  scan.snapshot = in.snapshot();
+  scan.snapshot_action = in.snapshot_action();
+  scan.in_parts = in.in_parts();
+  scan.element_cursor = in.element_cursor();
 }
 
 } // namespace covey

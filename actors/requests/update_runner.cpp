@@ -150,7 +150,7 @@ void update_runner::execute(key_ref key, const core::cluster_view& view,
     state.protocol.back_off();
     return;
   }
-  core::execution_context context;
+  core::update_context context;
   context.run = &config_.execute;
   context.max_value_bytes = config_.max_value_bytes;
   context.now_ms = node_->date_us() / core::us_per_ms;

@@ -8,7 +8,12 @@ void flusher_state::flush() {
   if (wanted == done)
     return;
   auto covered = wanted;
-  auto on_disk = config.engine->flush();
+  // Raft relies on its votes and entries whatever storage.durability says.
+  auto on_disk = covered.back() != done.back();
+  if (on_disk)
+    config.engine->sync();
+  else
+    on_disk = config.engine->flush();
   ++node->worker.counters.flushes;
   for (size_t shard = 0; shard < covered.size(); ++shard)
     if (covered[shard] != done[shard]) {
@@ -26,16 +31,16 @@ flusher(flusher_actor::stateful_pointer<flusher_state> self,
   auto& st = self->state;
   st.config = config;
   st.node = node;
-  st.askers.resize(node->shards);
-  st.wanted.resize(node->shards);
-  st.done.resize(node->shards);
+  st.askers.resize(node->shards + 1);
+  st.wanted.resize(node->shards + 1);
+  st.done.resize(node->shards + 1);
   return {
     [&st, self](flush_atom, uint32_t shard, uint64_t sequence) {
       // What was flushed in earlier runs is not counted again.
       if (!st.askers.at(shard))
         st.done[shard] = sequence - 1;
       st.askers[shard]
-        = caf::actor_cast<storage_shard_actor>(self->current_sender());
+        = caf::actor_cast<flush_listener_actor>(self->current_sender());
       st.wanted[shard] = sequence;
       flush_when_idle(self, st.armed, [&st] {
         st.flush();

@@ -17,7 +17,8 @@ namespace covey {
 struct flusher_config {
   /// Outlives the actor.
   storage::engine* engine = nullptr;
-  /// Told after each flush how far each shard is on disk; may be empty.
+  /// Told after each flush how far each shard, and then the partition host, is
+  /// on disk; may be empty.
   std::function<void(const std::vector<uint64_t>& sequences)> flushed;
 };
 
@@ -30,8 +31,9 @@ struct flusher_state {
   flusher_actor::pointer self;
   flusher_config config;
   node_context_ptr node;
-  /// By shard: who asked, up to where, and what is on disk.
-  std::vector<storage_shard_actor> askers;
+  /// By shard, then for the partition host: who asked, up to where, and what is
+  /// on disk.
+  std::vector<flush_listener_actor> askers;
   std::vector<uint64_t> wanted;
   std::vector<uint64_t> done;
   bool armed = false;

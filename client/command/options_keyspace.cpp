@@ -20,12 +20,13 @@ void add_keyspace_options(CLI::App& cmd, options& out,
     ->required()
     ->option_text(" ");
   text("--replication", out.change.mutable_replication(),
-       "Number of replicas, in total or per data centre")
+       "Number of replicas, in total or per data centre; a linearizable "
+       "keyspace has up to 3 by default")
     ->option_text("N or DC:N,...");
   text("--policy", out.change.mutable_policy(),
-       "Conflict policy: keep siblings, or last write wins")
-    ->check(CLI::IsMember({"siblings", "lww"}))
-    ->option_text("siblings|lww");
+       "Keep siblings, let the last write win, or order all requests with Raft")
+    ->check(CLI::IsMember({"siblings", "lww", "linearizable"}))
+    ->option_text("siblings|lww|linearizable");
   text("--read", &raw.read_level, "Default consistency level for reads")
     ->option_text("LEVEL");
   text("--write", &raw.write_level, "Default consistency level for writes")
@@ -99,6 +100,7 @@ void add_keyspace_command(CLI::App& app, options& out,
     "Examples:\n"
     "  covey keyspace add photos --replication 3 --dry-run\n"
     "  covey keyspace add photos --replication 3 --policy lww\n"
+    "  covey keyspace add accounts --policy linearizable\n"
     "  covey keyspace alter photos --read ONE --ttl-s 86400\n"
     "  covey keyspace alter photos --replication dc1:3,dc2:3\n"
     "  covey keyspace remove photos --yes");
@@ -106,7 +108,21 @@ void add_keyspace_command(CLI::App& app, options& out,
   auto& add = *cmd.add_subcommand("add", "Add a keyspace");
   add.fallthrough();
   add_keyspace_options(add, out, raw);
-  add.get_option("--replication")->required();
+  add
+    .add_option_function<uint32_t>(
+      "--partitions",
+      [&out](uint32_t n) {
+        out.change.set_partitions(n);
+      },
+      "Raft groups of a linearizable keyspace, a power of two. With the "
+      "default, 1, a transaction can use any keys")
+    ->check(CLI::Range(1, 1024))
+    ->option_text("N");
+  add.callback([&out] {
+    if (out.change.replication().empty()
+        && out.change.policy() != "linearizable")
+      throw CLI::RequiredError{"--replication"};
+  });
   auto& alter = *cmd.add_subcommand(
     "alter", "Change the specified settings of a keyspace");
   alter.fallthrough();

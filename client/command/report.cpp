@@ -33,6 +33,7 @@ int exit_code(errc code) {
     case errc::changed:
     case errc::leased:
     case errc::ballot_too_low:
+    case errc::read_only:
     case errc::bad_context:
     case errc::too_many_siblings:
     case errc::bad_message:
@@ -76,6 +77,8 @@ std::string advice(errc code) {
     case errc::deadline_expired:
       return "Increase --timeout-ms";
     case errc::outdated:
+    case errc::read_only:
+      return "Allow writes with 'covey keyspace alter NAME --read-only off'";
     case errc::changed:
     case errc::leased:
     case errc::ballot_too_low:

@@ -3,6 +3,7 @@
 #include "covey/core/base/check.hpp"
 #include "covey/core/changes/given_up.hpp"
 #include "covey/core/changes/keyspace_change.hpp"
+#include "covey/core/changes/partition_placement.hpp"
 #include "covey/core/changes/room.hpp"
 #include "covey/core/changes/scaling_change.hpp"
 #include "covey/core/changes/vacancies.hpp"
@@ -187,6 +188,7 @@ public:
     next.changes.push_back(
       {change_kind::recover, next.lost.back(), {}, 0, next.id});
     sort_lost();
+    accept_partition_loss(next);
     return {};
   }
 
@@ -200,6 +202,7 @@ public:
       next.lost.push_back(id);
     }
     sort_lost();
+    accept_partition_loss(next);
     return next.lost.size() == was_lost_
              ? "the current change is not waiting for any of these members"
              : std::string{};
@@ -219,6 +222,23 @@ public:
   }
   std::string operator()(const end_scaling& x) {
     return change(next, x);
+  }
+
+  std::string operator()(const found_keyspace&) const {
+    return std::any_of(next.keyspaces.begin(), next.keyspaces.end(),
+                       awaits_founding)
+             ? std::string{}
+             : "all linearizable keyspaces have been created";
+  }
+
+  std::string operator()(const replace_voter& x) {
+    auto* m = find(x.id);
+    if (m == nullptr)
+      return unknown(x.id);
+    if (m->voter == x.voter)
+      return "member " + m->name + " already has this voter ID";
+    m->voter = x.voter;
+    return {};
   }
 
   epoch next;
@@ -367,6 +387,7 @@ changed_epoch make_next(const epoch& from, const epoch_change& change) {
     result.error = problems.front();
     return result;
   }
+  found_partitions(with.next);
   COVEY_CHECK(continues(from, with.next));
   result.next = std::move(with.next);
   return result;

@@ -28,6 +28,8 @@ struct alter_keyspace {
   std::optional<bool> hash_tags;
   /// The replication of those that are stored with it may change, too.
   bool together = false;
+  std::optional<uint32_t> partitions{};
+  std::optional<bool> read_only{};
 };
 
 /// What it has had until then, by the stamps of versions, does not count any
@@ -147,12 +149,23 @@ struct end_scaling {
   bool failed = false;
 };
 
+/// Founds the Raft groups of a linearizable keyspace from the configuration
+/// file. Any other change would do so too.
+struct found_keyspace {};
+
+/// The member's disk may have lost Raft state, so it votes under a new id.
+struct replace_voter {
+  uuid id;
+  uint64_t voter = 0;
+};
+
 using epoch_change
   = std::variant<add_keyspace, alter_keyspace, empty_keyspace, add_member,
                  leave_member, remove_member, replace_member, set_weight,
                  set_addresses, begin_votes_anew, finish_change, make_way,
                  cancel_change, force_generation, accept_loss, name_scaler,
-                 pause_scaling, order_scaling, end_scaling>;
+                 pause_scaling, order_scaling, end_scaling, found_keyspace,
+                 replace_voter>;
 
 /// The next epoch, or one line that says why there is none.
 struct changed_epoch {

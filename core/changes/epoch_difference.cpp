@@ -99,6 +99,11 @@ std::string difference(const epoch& from, const epoch& to) {
           + to_string(k.replication));
     else if (old->emptied_us != k.emptied_us)
       add("keyspace " + k.name + (k.removed ? " is removed" : " is emptied"));
+    else if (old->read_only != k.read_only)
+      add("keyspace " + k.name
+          + (k.read_only ? " is read-only" : " accepts writes"));
+    else if (old->instance != k.instance)
+      add("the partitions of keyspace " + k.name + " are created");
     else if (old->replication != k.replication)
       add("keyspace " + k.name + " has replication "
           + to_string(k.replication));
@@ -111,6 +116,8 @@ std::string difference(const epoch& from, const epoch& to) {
     if (fresh || from.members[i].state != m.state)
       add("member " + m.name + " is "
           + (is_given_up(to, m) ? "being removed" : to_string(m.state)));
+    else if (from.members[i].voter != m.voter)
+      add("member " + m.name + " has a new voter ID");
     else if (from.members[i].weight != m.weight)
       add("member " + m.name + " has weight " + std::to_string(m.weight));
     else if (from.members[i].host != m.host || from.members[i].port != m.port)

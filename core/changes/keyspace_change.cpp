@@ -130,17 +130,22 @@ std::string change(epoch& next, const alter_keyspace& x) {
     return label
            + "the hash-tag setting cannot be changed, because keys would map "
              "to different slots; create a new keyspace and copy the data";
+  if (x.partitions && *x.partitions != k.partitions)
+    return label
+           + "the number of partitions cannot be changed; create a new "
+             "keyspace and copy the data";
   auto before = k;
   k.default_read = x.default_read.value_or(k.default_read);
   k.default_write = x.default_write.value_or(k.default_write);
   k.strict_puts = x.strict_puts.value_or(k.strict_puts);
+  k.read_only = x.read_only.value_or(k.read_only);
   k.default_ttl_s = x.default_ttl_s.value_or(k.default_ttl_s);
   if (x.replication
       && (*x.replication != k.replication || is_changed(next, group_of(k))))
     return change_replication(next, k, x);
   if (same(before.default_read, k.default_read)
       && same(before.default_write, k.default_write)
-      && before.strict_puts == k.strict_puts
+      && before.strict_puts == k.strict_puts && before.read_only == k.read_only
       && before.default_ttl_s == k.default_ttl_s)
     return label + "these settings already apply";
   return {};
@@ -158,8 +163,15 @@ std::string change(epoch& next, const empty_keyspace& x) {
   if (x.remove && others < 2)
     return "cannot remove the only keyspace; add another first, or use 'covey "
            "keyspace empty'";
+  if (k->read_only && !x.remove)
+    return "keyspace " + x.name + " is read-only; run 'covey keyspace alter "
+           + x.name + " --read-only off' first";
+  k->read_only = false;
   k->emptied_us = std::max(k->emptied_us + 1, x.emptied_us);
   k->removed = x.remove;
+  // A linearizable keyspace starts again with new Raft groups.
+  k->instance = k->recovery_era = 0;
+  k->founders.clear();
   return {};
 }
 

@@ -2,6 +2,7 @@
 
 #include "covey/core/changes/given_up.hpp"
 #include "covey/core/changes/handover.hpp"
+#include "covey/core/changes/partition_placement.hpp"
 #include "covey/core/changes/replication_change.hpp"
 
 #include <algorithm>
@@ -212,7 +213,10 @@ bool may_end(const cluster_view& view, const moves_under_way& moves,
           return told(m).adopted >= since;
         },
         moves.gone);
-  return done;
+  return done
+         && partition_placement{view}.all_partitions_have([&](member_index m) {
+              return told(m).configured == view.id().number;
+            });
 }
 
 bool has_to_make_way(const cluster_view& view, const moves_under_way& moves,

@@ -46,12 +46,16 @@ struct move_state {
   /// has removed, and can do with others in their places. Nodes of commit
   /// 6568954 cannot, and say 0.
   uint64_t settled = 0;
+  /// Every Raft partition that this epoch places on the member has applied the
+  /// epoch's final configuration.
+  uint64_t configured = 0;
 };
 
 /// Whether changes of members wait to hear of it.
 inline bool is_news(const move_state& before, const move_state& now) {
   return before.adopted != now.adopted || before.copied != now.copied
-         || before.settled != now.settled;
+         || before.settled != now.settled
+         || before.configured != now.configured;
 }
 
 /// What a member has to do, lately.

@@ -4,6 +4,7 @@
 #include "covey/core/base/hash.hpp"
 
 #include <algorithm>
+#include <functional>
 
 namespace covey::core {
 
@@ -22,6 +23,8 @@ void mix(byte_writer& out, const member& x) {
   out.bytes(x.rack);
   out.bytes(x.data_centre);
   out.u32(x.weight);
+  if (x.voter != 0)
+    out.u64(x.voter);
 }
 
 void mix(byte_writer& out, const consistency& x) {
@@ -50,6 +53,15 @@ void mix(byte_writer& out, const keyspace& x) {
   }
   if (x.own_group != 0)
     out.u32(x.own_group);
+  if (x.read_only)
+    out.u8(1);
+  if (!x.is_linearizable())
+    return;
+  out.u32(x.partitions);
+  out.u64(x.instance);
+  out.u64(x.recovery_era);
+  for (auto voter : x.founders)
+    out.u64(voter);
 }
 
 void mix(byte_writer& out, const member_change& x) {
@@ -106,6 +118,13 @@ uint32_t group_of(const keyspace& x) {
 }
 
 uint32_t format_of(const epoch& x) {
+  if (std::any_of(x.keyspaces.begin(), x.keyspaces.end(),
+                  [](const keyspace& ks) {
+                    return ks.is_linearizable() || ks.read_only;
+                  })
+      || std::any_of(x.members.begin(), x.members.end(),
+                     std::mem_fn(&member::voter)))
+    return linearizable_epoch_format;
   if (x.scales.who)
     return scaling_epoch_format;
   uint32_t result = 1;

@@ -49,6 +49,8 @@ struct member {
   std::string data_centre;
   uint32_t weight = 1;
   member_state state = member_state::up;
+  /// Its Raft voter id, once the one derived from `id` has been replaced.
+  uint64_t voter = 0;
 };
 
 /// Where a member takes connections.
@@ -165,7 +167,28 @@ struct keyspace {
   /// The replication group that its records are stored under, once that is not
   /// the one of its replication: this was changed. Else zero.
   uint32_t own_group = 0;
+  /// Gateways refuse writes, for example while the keyspace is being copied.
+  bool read_only = false;
+  // Only of a linearizable keyspace.
+  /// A power of two.
+  uint32_t partitions = 1;
+  /// The number of the epoch that founded its Raft groups; 0 before that.
+  uint64_t instance = 0;
+  /// The sorted voter ids with which every partition starts.
+  std::vector<uint64_t> founders{};
+  /// The number of the last epoch that accepted data loss, or 0.
+  uint64_t recovery_era = 0;
+
+  bool is_linearizable() const {
+    return policy == conflict_policy::linearizable;
+  }
 };
+
+inline constexpr uint32_t max_partitions = 1024;
+
+inline bool awaits_founding(const keyspace& x) {
+  return x.is_linearizable() && !x.removed && x.instance == 0;
+}
 
 /// The replication group of `x`: keyspaces of one have the same homes.
 uint32_t group_of(const keyspace& x);
@@ -175,7 +198,9 @@ uint32_t group_of(const keyspace& x);
 inline constexpr uint32_t emptied_epoch_format = 2;
 inline constexpr uint32_t replication_epoch_format = 3;
 inline constexpr uint32_t scaling_epoch_format = 4;
-inline constexpr uint32_t newest_epoch_format = scaling_epoch_format;
+/// Epochs with linearizable or read-only keyspaces, or replaced voter ids.
+inline constexpr uint32_t linearizable_epoch_format = 5;
+inline constexpr uint32_t newest_epoch_format = linearizable_epoch_format;
 
 struct epoch;
 /// What a node has to read to go by `x`.

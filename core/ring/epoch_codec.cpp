@@ -19,6 +19,9 @@ constexpr uint8_t flag_strict_puts = 2;
 constexpr uint8_t flag_emptied = 4;
 constexpr uint8_t flag_removed = 8;
 constexpr uint8_t flag_own_group = 16;
+constexpr uint8_t flag_read_only = 32;
+/// In a member's state: a voter id follows.
+constexpr uint8_t flag_voter = 128;
 
 void append(byte_writer& out, const uuid& x) {
   out.u64(x.high);
@@ -43,7 +46,9 @@ void append(byte_writer& out, const member& x) {
   out.bytes(x.rack);
   out.bytes(x.data_centre);
   out.u32(x.weight);
-  out.u8(static_cast<uint8_t>(x.state));
+  out.u8(static_cast<uint8_t>(x.state) | (x.voter != 0 ? flag_voter : 0));
+  if (x.voter != 0)
+    out.u64(x.voter);
 }
 
 void append(byte_writer& out, const replication_spec& x) {
@@ -65,11 +70,20 @@ void append(byte_writer& out, const keyspace& x) {
   out.u8(static_cast<uint8_t>(
     (x.hash_tags ? flag_hash_tags : 0) | (x.strict_puts ? flag_strict_puts : 0)
     | (x.emptied_us != 0 ? flag_emptied : 0) | (x.removed ? flag_removed : 0)
-    | (x.own_group != 0 ? flag_own_group : 0)));
+    | (x.own_group != 0 ? flag_own_group : 0)
+    | (x.read_only ? flag_read_only : 0)));
   if (x.emptied_us != 0)
     out.u64(x.emptied_us);
   if (x.own_group != 0)
     out.u32(x.own_group);
+  if (!x.is_linearizable())
+    return;
+  out.u32(x.partitions);
+  out.u64(x.instance);
+  out.u64(x.recovery_era);
+  out.varint(x.founders.size());
+  for (auto voter : x.founders)
+    out.u64(voter);
 }
 
 void append(byte_writer& out, const member_change& x) {
@@ -131,7 +145,10 @@ bool read(byte_reader& in, member& x) {
   x.rack = in.bytes();
   x.data_centre = in.bytes();
   x.weight = in.u32();
-  x.state = static_cast<member_state>(in.u8());
+  auto state = in.u8();
+  x.state = static_cast<member_state>(state & ~flag_voter);
+  if ((state & flag_voter) != 0)
+    x.voter = in.u64();
   return in.ok() && is_host(x.host);
 }
 
@@ -158,14 +175,20 @@ bool read(byte_reader& in, keyspace& x) {
   auto flags = in.u8();
   x.hash_tags = (flags & flag_hash_tags) != 0;
   x.strict_puts = (flags & flag_strict_puts) != 0;
+  x.read_only = (flags & flag_read_only) != 0;
   x.removed = (flags & flag_removed) != 0;
   if ((flags & flag_emptied) != 0)
     x.emptied_us = in.u64();
   if ((flags & flag_own_group) != 0)
     x.own_group = in.u32();
-  return in.ok()
-         && (x.policy == conflict_policy::siblings
-             || x.policy == conflict_policy::lww);
+  if (x.is_linearizable()) {
+    x.partitions = in.u32();
+    x.instance = in.u64();
+    x.recovery_era = in.u64();
+    for (auto n = in.varint(); n > 0 && in.ok(); --n)
+      x.founders.push_back(in.u64());
+  }
+  return in.ok() && x.policy <= conflict_policy::linearizable;
 }
 
 bool read(byte_reader& in, member_change& x) {

@@ -2,6 +2,7 @@
 
 #include "covey/core/base/name.hpp"
 #include "covey/core/ring/epoch.hpp"
+#include "covey/core/ring/slot.hpp"
 
 #include <algorithm>
 #include <set>
@@ -229,11 +230,28 @@ private:
               + " collides with that of replication " + i->second
               + "; change one of them");
     check_replication(label, x.replication);
+    check_partitions(label, x);
     if (x.default_ttl_s > max_default_ttl_s)
       problem(label + ": the default TTL of " + std::to_string(x.default_ttl_s)
               + " s exceeds 100 years; lower it");
     check_default(label + ": default read", x.default_read, x.replication);
     check_default(label + ": default write", x.default_write, x.replication);
+  }
+
+  void check_partitions(const std::string& label, const keyspace& x) {
+    auto n = x.partitions;
+    if (n != 1 && !x.is_linearizable())
+      problem(label
+              + ": only a linearizable keyspace has partitions; set the "
+                "policy to linearizable, or omit the partitions");
+    else if (n == 0 || n > std::min(max_partitions, slot_count)
+             || (n & (n - 1)) != 0)
+      problem(label + ": " + std::to_string(n)
+              + " partitions are not possible; use a power of two up to 1024");
+    else if (n > 1 && !x.hash_tags)
+      problem(label + ": several partitions need hash tags; turn them on");
+    if (x.founders.size() > max_replicas || x.instance > epoch_.id.number)
+      problem(label + ": invalid Raft founders; the epoch is damaged");
   }
 
   void check_replication(const std::string& label, const replication_spec& x) {

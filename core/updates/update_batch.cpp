@@ -7,7 +7,7 @@
 
 namespace covey::core {
 
-update_batch::update_batch(record base, const execution_context& context)
+update_batch::update_batch(record base, const update_context& context)
   : base_(std::move(base)), context_(context), history_(lineage_of(base_)) {
   for (const auto& s : base_.siblings)
     live_values_ += is_live(s) ? 1 : 0;

@@ -10,7 +10,7 @@
 
 namespace covey::core {
 
-struct execution_context {
+struct update_context {
   const step_function* run = nullptr;
   size_t max_value_bytes = 1 << 20;
   /// The time that commands see, and the time by which values expire.
@@ -24,7 +24,7 @@ struct execution_context {
 /// a long transaction. The bytes behind `base` must outlive the batch.
 class update_batch {
 public:
-  update_batch(record base, const execution_context& context);
+  update_batch(record base, const update_context& context);
 
   /// Runs the next step of `command`, and returns true after its last one.
   /// `seen_elsewhere`: another executor has proposed the same request id.
@@ -74,7 +74,7 @@ private:
   void finish(const update_command& command);
 
   record base_;
-  execution_context context_;
+  update_context context_;
   lineage history_;
   value_state state_;
   /// The `latest_only` with which `state_` was loaded.

@@ -141,7 +141,7 @@ void update_core::promised(uint8_t replica, std::string record_bytes,
     state_ = state::executing;
 }
 
-bool update_core::open_batch(const execution_context& context) {
+bool update_core::open_batch(const update_context& context) {
   // A flush would hide the proposal.
   if (round_.ballot <= context.emptied_us) {
     floor_ = std::max(floor_, context.emptied_us);
@@ -175,7 +175,7 @@ bool update_core::open_batch(const execution_context& context) {
   return false;
 }
 
-void update_core::execute(const execution_context& context, bool wrap_up) {
+void update_core::execute(const update_context& context, bool wrap_up) {
   COVEY_CHECK(state_ == state::executing);
   if (!round_.batch && !open_batch(context))
     return;

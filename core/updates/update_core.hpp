@@ -104,7 +104,7 @@ public:
   /// `floor`: with a conflict, the ballot to exceed.
   void failed(uint8_t replica, failure why, uint64_t floor, uint64_t now_us);
   /// Runs one step. With `wrap_up` the batch ends after the current command.
-  void execute(const execution_context& context, bool wrap_up);
+  void execute(const update_context& context, bool wrap_up);
   void tick(uint64_t now_us);
 
   actions take_actions();
@@ -170,7 +170,7 @@ private:
   void select_commands();
   bool awaits(uint8_t replica) const;
   /// False if no commands are to run in this round.
-  bool open_batch(const execution_context& context);
+  bool open_batch(const update_context& context);
   void propose();
   void complete();
   void end_round(state next);

@@ -326,4 +326,18 @@ void strip_values(record& r) {
   r.executed.clear();
 }
 
+const char* to_string(conflict_policy x) {
+  return x == conflict_policy::linearizable ? "linearizable"
+         : x == conflict_policy::lww        ? "lww"
+                                            : "siblings";
+}
+
+std::optional<conflict_policy> parse_policy(std::string_view name) {
+  for (auto x : {conflict_policy::siblings, conflict_policy::lww,
+                 conflict_policy::linearizable})
+    if (name == to_string(x))
+      return x;
+  return std::nullopt;
+}
+
 } // namespace covey::core

@@ -19,7 +19,13 @@ enum class conflict_policy : uint8_t {
   siblings = 0,
   /// The write with the highest (stamp, dot) is kept.
   lww = 1,
+  /// Raft orders all writes, and the keyspace stores no records.
+  linearizable = 2,
 };
+
+/// The name in configuration files and on the command line.
+const char* to_string(conflict_policy x);
+std::optional<conflict_policy> parse_policy(std::string_view name);
 
 /// One value of a key. `value` points into the bytes that the record was
 /// decoded from, or into the request that writes it.

@@ -324,6 +324,16 @@ void redis_gateway_state::empty_keyspace(const std::string& keyspace,
       });
 }
 
+std::map<uint32_t, core::member_index>
+redis_gateway_state::leaders(uint32_t keyspace) const {
+  std::map<uint32_t, core::member_index> result;
+  auto replicas = config_->node->cluster.partitions();
+  for (const auto& x : *replicas)
+    if (x.keyspace == keyspace && x.leader)
+      result.emplace(x.partition, *x.leader);
+  return result;
+}
+
 uint16_t redis_gateway_state::redis_port(core::member_index m) const {
   const auto& node = *config_->node;
   if (m == node.self)

@@ -68,6 +68,8 @@ public:
   bool is_up(core::member_index m) const override {
     return m == self() || config_->node->cluster.peers[m].up;
   }
+  std::map<uint32_t, core::member_index>
+  leaders(uint32_t keyspace) const override;
   uint16_t redis_port(core::member_index m) const override;
   bool is_cluster() const override {
     return config_->cluster;

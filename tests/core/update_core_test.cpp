@@ -53,7 +53,7 @@ struct executor {
     protocol.promised(0, first, false, {}, 0);
     protocol.promised(1, second, false, {}, 0);
     step_function run = execute;
-    execution_context context;
+    update_context context;
     context.run = &run;
     context.now_ms = context.expired_ms = date_us;
     while (protocol.current() == update_core::state::executing)

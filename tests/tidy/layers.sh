@@ -20,19 +20,22 @@ allow core/ring       'core/(base|versions|ring)/'                  "$no_caf"
 allow core/requests   'core/(base|versions|ring|requests)/'         "$no_caf"
 allow core/membership 'core/(base|ring|membership)/'                "$no_caf"
 allow core/repair     'core/(base|versions|ring|repair)/'           "$no_caf"
-allow core/changes    'core/(base|flow|ring|membership|changes)/'   "$no_caf"
+allow core/raft       'core/(base|raft)/'                           "$no_caf"
+allow core/changes    'core/(base|flow|ring|raft|membership|changes)/' "$no_caf"
 allow core/scaling    'core/(base|ring|changes|scaling)/'          "$no_caf"
 allow core/redis      'core/(base|redis)/'                          "$no_caf"
+allow core/types      'core/(base|ring|redis|types)/'               "$no_caf"
+allow core/consensus  'core/(base|versions|ring|raft|redis|types|consensus)/' "$no_caf"
 allow core/updates    'core/(base|versions|ring|requests|repair|redis|updates)/' "$no_caf"
 
 allow messages '(messages|core)/'         'wiredtiger|spdlog'
 allow storage  '(storage|core)/'          'caf/|google/|spdlog'
 
-# The actors: columns on one base. Only the shard's touch the engine, and
+# The actors: columns on one base. Only the shard's and Raft's touch the engine, and
 # none knows sockets.
-for column in node admin requests storage cluster repair scaling; do
+for column in node admin requests storage consensus cluster repair scaling; do
   engine=
-  [ $column != storage ] || engine='|storage/'
+  case $column in storage | consensus) engine='|storage/' ;; esac
   allow actors/$column "(actors/(node|frontend|$column)/|messages/[^/]*\"|core/$engine)" \
     'caf/io/|openssl|wiredtiger|fstream|iostream|thread|mutex'
 done

@@ -51,7 +51,7 @@ public:
 private:
   void observe(storage::table_id table, std::string_view key,
                std::string_view after) {
-    if (table == storage::system_table)
+    if (!storage::holds_records(table))
       return;
     auto [row, first] = written_.try_emplace({table, std::string{key}});
     if (first)

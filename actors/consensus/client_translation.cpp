@@ -1,0 +1,258 @@
+#include "covey/actors/consensus/client_translation.hpp"
+
+#include "covey/core/changes/partition_placement.hpp"
+#include "covey/core/redis/value_command.hpp"
+
+namespace covey {
+
+namespace {
+
+using step_kind = core::key_step::kind;
+
+/// In the records of a backup, dots are versions: this plus the era, and the
+/// counter. DO NOT CHANGE: incremental backups compare records.
+constexpr core::incarnation first_era_incarnation = uint64_t{0x72616674} << 32;
+
+client_answer translation_error(errc code, std::string text) {
+  client_answer result;
+  result.code = code;
+  result.text = std::move(text);
+  return result;
+}
+
+/// The leader adds the time to live to its own clock.
+uint64_t ttl_of(const value_write& x, uint64_t date_ms) {
+  return x.expires_at_ms == 0
+           ? 0
+           : std::max(x.expires_at_ms, date_ms + 1) - date_ms;
+}
+
+/// A restore leaves a key alone that has a value.
+std::variant<core::transaction, client_answer>
+restore_transaction(const client_op& op, uint64_t date_ms) {
+  auto record = core::decode_record(op.payload());
+  if (!record)
+    return translation_error(errc::bad_message, "the record is damaged");
+  core::transaction result;
+  result.conditions.push_back({core::key_condition::kind::has_version, op.key});
+  for (const auto& x : record->siblings)
+    if (!x.tombstone && (x.expires_at_ms == 0 || x.expires_at_ms > date_ms))
+      result.steps.push_back(
+        {step_kind::put, op.key, std::string{x.value}, 0, x.expires_at_ms});
+  if (result.steps.size() > 1)
+    return translation_error(errc::too_many_siblings,
+                             "a linearizable keyspace holds one value per key; "
+                             "merge the key's siblings first");
+  return result;
+}
+
+std::variant<core::operation, client_answer>
+operation_of(client_op& op, uint64_t date_ms, result_form& form) {
+  core::transaction steps;
+  form = result_form::write;
+  if (const auto* scan = op.find<client_scan>()) {
+    form = scan->records ? result_form::page_of_records : result_form::page;
+    return core::page_request{scan->slot,      scan->last_slot,
+                              op.key,          scan->prefix.str(),
+                              scan->max_bytes, op.latest_only};
+  }
+  if (const auto* mutate = op.find<client_mutate>()) {
+    form = result_form::command;
+    auto line = core::decode_arguments(mutate->command.view());
+    if (!line || core::find_value_command(line->front()) == nullptr)
+      return translation_error(errc::bad_message, "the command is malformed");
+    return core::command_list{
+      core::command_mode::atomic, {}, {std::move(*line)}};
+  }
+  if (auto* transact = op.find<client_transact>()) {
+    form = result_form::transaction;
+    steps = std::move(transact->body);
+  } else if (const auto* put = op.find<client_put>()) {
+    steps.steps.push_back({put->tombstone ? step_kind::remove : step_kind::put,
+                           op.key, put->value.str(), ttl_of(*put, date_ms)});
+  } else if (op.is<client_restore>()) {
+    auto restore = restore_transaction(op, date_ms);
+    if (auto* error = std::get_if<client_answer>(&restore))
+      return std::move(*error);
+    steps = std::get<core::transaction>(std::move(restore));
+  } else {
+    form = result_form::value;
+    steps.steps.push_back({step_kind::get, op.key});
+  }
+  return steps;
+}
+
+/// The same rule as for Redis commands: only one slot is guaranteed to stay in
+/// one partition, whatever their number.
+bool crosses_slots(const core::transaction& x, uint32_t slot) {
+  auto is_elsewhere = [slot](const auto& item) {
+    return core::slot_of(item.key, true) != slot;
+  };
+  return std::any_of(x.conditions.begin(), x.conditions.end(), is_elsewhere)
+         || std::any_of(x.steps.begin(), x.steps.end(), is_elsewhere);
+}
+
+std::string record_of(const core::step_result& x) {
+  core::record record;
+  auto& value = record.siblings.emplace_back();
+  value.id = {first_era_incarnation + x.version.era, x.version.counter};
+  value.stamp = 1;
+  value.expires_at_ms = x.expires_at_ms;
+  value.value = *x.value;
+  record.seen.advance(value.id);
+  std::string bytes;
+  core::encode(record, bytes);
+  return bytes;
+}
+
+template <class Answer>
+void add_value(core::step_result& x, Answer& out) {
+  out.values.push_back(std::move(*x.value));
+  if (x.expires_at_ms != 0)
+    out.expires_at_ms.push_back(x.expires_at_ms);
+}
+
+bool read_page_answer(std::string_view bytes, bool records,
+                      client_answer& out) {
+  auto page = core::decode_page_result(bytes);
+  if (!page)
+    return false;
+  out.next_slot = page->next_slot;
+  out.next_after_key = std::move(page->next_after_key);
+  for (auto& [key, state] : page->entries) {
+    if (!state.value)
+      return false;
+    auto& entry = out.entries.emplace_back();
+    entry.key = std::move(key);
+    if (records)
+      entry.record = record_of(state);
+    else
+      add_value(state, entry);
+  }
+  return true;
+}
+
+/// Returns false if the result is malformed.
+bool read_answer(core::operation_result& x, result_form form,
+                 client_answer& out) {
+  out.written = x.version;
+  switch (form) {
+    case result_form::value: {
+      auto result = core::decode_transaction_result(x.bytes);
+      if (!result || result->steps.size() != 1)
+        return false;
+      out.written = result->steps.front().version;
+      if (result->steps.front().value)
+        add_value(result->steps.front(), out);
+      return true;
+    }
+    case result_form::command: {
+      auto replies = core::decode_reply(x.bytes);
+      if (!replies || replies->items.size() != 1)
+        return false;
+      out.reply = core::encode(replies->items.front());
+      return true;
+    }
+    case result_form::transaction:
+      out.outcome = core::decode_transaction_result(x.bytes);
+      return out.outcome.has_value();
+    case result_form::page:
+    case result_form::page_of_records:
+      return read_page_answer(x.bytes, form == result_form::page_of_records,
+                              out);
+    case result_form::encoded:
+      out.reply = std::move(x.bytes);
+      break;
+    case result_form::write:
+      break;
+  }
+  return true;
+}
+
+errc code_of_status(core::operation_status x) {
+  switch (x) {
+    case core::operation_status::key_too_large:
+      return errc::key_too_large;
+    case core::operation_status::too_large:
+      return errc::value_too_large;
+    case core::operation_status::disk_full:
+      return errc::disk_full;
+    case core::operation_status::storage_failed:
+      return errc::storage_failed;
+    default:
+      return errc::bad_message;
+  }
+}
+
+client_answer routing_error(const core::routed_completion& x) {
+  using kind = core::routed_completion::kind;
+  auto result
+    = x.what == kind::no_leader
+        ? translation_error(errc::unavailable,
+                            "the partition has no leader that this node can "
+                            "reach; a majority of its replicas must be up and "
+                            "connected (see 'covey status')")
+      : x.what == kind::timed_out
+        ? translation_error(errc::timed_out, "the partition's leader did not "
+                                             "respond before the deadline")
+        : translation_error(errc::behind,
+                            "the keyspace has been emptied or removed");
+  result.maybe_written = x.maybe_written;
+  if (x.maybe_written) {
+    result.text += "; the write may or may not take effect";
+    result.code = errc::timed_out;
+  }
+  return result;
+}
+
+} // namespace
+
+std::variant<translated_op, client_answer>
+translate(client_op& op, const core::keyspace& ks, uint64_t date_ms) {
+  translated_op result;
+  const auto* write = op.find<client_write>();
+  result.request.writes = write != nullptr;
+  if (const auto* encoded = op.find<partition_operation>()) {
+    result.partition = core::partition_of(ks, encoded->slot);
+    result.request.item.operation = encoded->operation;
+    return result;
+  }
+  const auto* scan = op.find<client_scan>();
+  uint32_t slot
+    = scan != nullptr ? scan->slot : core::slot_of(op.key, ks.hash_tags);
+  result.partition = core::partition_of(ks, slot);
+  if (const auto* transact = op.find<client_transact>()) {
+    if (ks.partitions > 1 && crosses_slots(transact->body, slot))
+      return translation_error(errc::bad_message,
+                               "the keys of a transaction must be in one slot, "
+                               "because the keyspace has several partitions; "
+                               "give them the same {hash tag}");
+    result.request.writes = transact->body.writes();
+  }
+  auto operation = operation_of(op, date_ms, result.form);
+  if (auto* error = std::get_if<client_answer>(&operation))
+    return std::move(*error);
+  // Repeating a restore is harmless, so its id need not be remembered.
+  if (result.request.writes && !op.is<client_restore>())
+    result.request.item.request = write->request;
+  result.request.item.operation
+    = core::encode_operation(std::get<core::operation>(operation));
+  return result;
+}
+
+client_answer to_answer(core::routed_completion x, result_form form) {
+  if (x.what != core::routed_completion::kind::done)
+    return routing_error(x);
+  if (x.result.status != core::operation_status::ok)
+    return translation_error(code_of_status(x.result.status),
+                             std::move(x.result.bytes));
+  client_answer result;
+  result.homes = true;
+  if (read_answer(x.result, form, result))
+    return result;
+  return translation_error(errc::bad_message,
+                           "the stored result does not fit the request; use a "
+                           "new request ID for each request");
+}
+
+} // namespace covey

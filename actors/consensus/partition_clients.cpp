@@ -1,0 +1,86 @@
+#include "covey/actors/consensus/partition_clients.hpp"
+
+namespace covey {
+
+namespace {
+
+/// Leaves time for the error to reach a client before its deadline.
+constexpr uint64_t founding_margin_us = 200'000;
+
+uint64_t bytes_of_answer(const client_answer& x) {
+  auto result = x.reply.size();
+  for (const auto& value : x.values)
+    result += value.size();
+  for (const auto& entry : x.entries)
+    result += entry.key.size() + entry.record.size()
+              + (entry.values.empty() ? 0 : entry.values.front().size());
+  return result;
+}
+
+} // namespace
+
+void partition_clients::respond(const open_request& to, client_answer x) {
+  x.id = to.id;
+  x.verb = to.verb;
+  x.needed = to.needed;
+  x.answered = x.code == errc::none ? to.needed : 0;
+  if (to.verb != client_verb::put)
+    x.charge = {node_->worker.answers, bytes_of_answer(x)};
+  responses.add(to.from, std::move(x));
+}
+
+void partition_clients::add(const client_asker_actor& from, client_op op,
+                            const core::cluster_view& view, uint64_t now_ms) {
+  open_request request{from, op.id, op.verb()};
+  auto refuse = [&](errc code, const char* text, bool maybe_written = false) {
+    client_answer x;
+    x.code = code;
+    x.text = text;
+    x.maybe_written = maybe_written;
+    respond(request, std::move(x));
+  };
+  const auto* ks = view.find_keyspace(op.keyspace);
+  const auto* write = op.find<client_write>();
+  auto now_us = node_->wall_us();
+  if (ks == nullptr || ks->removed || !ks->is_linearizable())
+    return refuse(errc::behind, "the keyspace has been removed");
+  if (write != nullptr && write->repeated && write->asked_us != 0
+      && write->asked_us + max_retry_age_us_ < now_us)
+    return refuse(errc::timed_out,
+                  "the first attempt is too old to retry safely, and may have "
+                  "been applied; read the key",
+                  true);
+  if (ks->instance == 0 && op.deadline_us > now_us + founding_margin_us)
+    return waiting_.push_back({from, std::move(op)});
+  if (ks->instance == 0)
+    return refuse(errc::unavailable,
+                  "the keyspace has not been created yet, which needs a "
+                  "majority of the members; start them");
+  auto translated = translate(op, *ks, node_->date_us() / 1000);
+  if (auto* error = std::get_if<client_answer>(&translated))
+    return respond(request, std::move(*error));
+  auto& x = std::get<translated_op>(translated);
+  if (request.verb != client_verb::scan)
+    ++(x.request.writes ? node_->worker.counters.puts
+                        : node_->worker.counters.gets);
+  request.form = x.form;
+  request.needed = ks->replication.replicas() / 2 + 1;
+  x.request.ticket = ++last_ticket_;
+  x.request.deadline_ms
+    = now_ms + (op.deadline_us - std::min(op.deadline_us, now_us)) / 1000;
+  open_.emplace(last_ticket_, std::move(request));
+  submit_({ks->instance, x.partition}, std::move(x.request));
+}
+
+void partition_clients::retry_waiting(const core::cluster_view& view,
+                                      uint64_t now_ms) {
+  for (auto& x : std::exchange(waiting_, {}))
+    add(x.from, std::move(x.op), view, now_ms);
+}
+
+void partition_clients::complete(core::routed_completion x) {
+  auto request = open_.extract(x.ticket);
+  respond(request.mapped(), to_answer(std::move(x), request.mapped().form));
+}
+
+} // namespace covey

@@ -1,0 +1,61 @@
+// The client requests that a partition host is working on.
+
+#pragma once
+
+#include "covey/actors/consensus/client_translation.hpp"
+#include "covey/actors/node/grouped.hpp"
+#include "covey/actors/node/node_context.hpp"
+#include "covey/messages/handles.hpp"
+
+#include <unordered_map>
+
+namespace covey {
+
+/// Turns the gateway's operations into routed requests, and completions into
+/// responses. The gateway limits their number and size.
+class partition_clients {
+public:
+  using submit_function
+    = std::function<void(const core::partition_id&, core::routed_request)>;
+
+  /// A retry whose first attempt is older than `max_retry_age_us` is not
+  /// executed, because its request id may have been forgotten.
+  partition_clients(node_context_ptr node, uint64_t max_retry_age_us,
+                    submit_function submit)
+    : node_(std::move(node)), max_retry_age_us_(max_retry_age_us),
+      submit_(std::move(submit)) {}
+
+  /// `now_ms` is on the router's clock.
+  void add(const client_asker_actor& from, client_op op,
+           const core::cluster_view& view, uint64_t now_ms);
+  /// Submits or fails the requests that wait for their keyspace to be founded.
+  void retry_waiting(const core::cluster_view& view, uint64_t now_ms);
+  void complete(core::routed_completion x);
+
+  grouped<client_asker_actor, client_answer> responses;
+
+private:
+  struct open_request {
+    client_asker_actor from;
+    uint64_t id = 0;
+    client_verb verb = client_verb::get;
+    result_form form = result_form::encoded;
+    /// A majority of the keyspace's replicas.
+    uint32_t needed = 0;
+  };
+  struct waiting_request {
+    client_asker_actor from;
+    client_op op;
+  };
+
+  void respond(const open_request& to, client_answer x);
+
+  node_context_ptr node_;
+  uint64_t max_retry_age_us_;
+  submit_function submit_;
+  std::unordered_map<uint64_t, open_request> open_;
+  std::vector<waiting_request> waiting_;
+  uint64_t last_ticket_ = 0;
+};
+
+} // namespace covey

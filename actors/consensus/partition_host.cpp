@@ -1,0 +1,261 @@
+#include "covey/actors/consensus/partition_host.hpp"
+
+#include "covey/actors/node/outbox.hpp"
+
+namespace covey {
+
+namespace {
+
+constexpr uint64_t report_period_ms = 250;
+constexpr auto proposal_timeout = std::chrono::seconds{10};
+/// After a turn this long, other actors and the sockets get time first.
+constexpr auto yield_delay = std::chrono::milliseconds{1};
+
+} // namespace
+
+uint64_t partition_host_state::now_us() const {
+  return static_cast<uint64_t>(self_->clock().now().time_since_epoch()
+                               / std::chrono::microseconds{1});
+}
+
+node_conditions partition_host_state::conditions() const {
+  const auto& clocks = node_->cluster.clocks;
+  auto offset_us = clocks.median(node_->machine_ahead_us());
+  return {(node_->wall_us() + static_cast<uint64_t>(offset_us)) / 1000,
+          clocks.known(), node_->disk.full};
+}
+
+void partition_host_state::adopt(view_ptr next) {
+  if (next->at(node_->self).voter != view_->at(node_->self).voter)
+    partitions_->stop_replicas();
+  view_ = std::move(next);
+  has_partitions_
+    = core::format_of(view_->epoch()) >= core::linearizable_epoch_format;
+  for (auto m : view_->renewed()) {
+    links_.erase(m);
+    partitions_->disconnected(m);
+  }
+  partitions_->adopt(view_);
+  supervise_replicas();
+  clients_->retry_waiting(*view_, now_us() / 1000);
+  times_.next_proposal = times_.next_report = 0;
+}
+
+bool partition_host_state::awaits_greetings() const {
+  if (now_us() / 1000 >= times_.started + config_.greeting_ms)
+    return false;
+  for (core::member_index m = 0; m < view_->members(); ++m)
+    if (m != node_->self && core::votes(view_->at(m)) && links_.count(m) == 0)
+      return true;
+  return false;
+}
+
+void partition_host_state::supervise_replicas() {
+  const auto& me = view_->at(node_->self);
+  auto may_vote = identity_->update(
+    {me.voter, node_->disk.doubts, node_->disk.lost, has_partitions_},
+    random_());
+  if (!may_vote || me.state == core::member_state::removed)
+    partitions_->stop_replicas();
+  else if (has_partitions_ && partitions_->replicas() == nullptr
+           && now_us() / 1000 >= times_.next_load && !drained_.pending()
+           && !awaits_greetings())
+    partitions_->start_replicas();
+}
+
+void partition_host_state::propose_changes() {
+  auto now_ms = now_us() / 1000;
+  if (!has_partitions_ || is_proposing_ || now_ms < times_.next_proposal)
+    return;
+  const auto& keyspaces = view_->epoch().keyspaces;
+  // Members take turns, so that they do not preempt each other's proposals.
+  auto is_first = links_.empty() || links_.begin()->first > node_->self;
+  epoch_proposal proposal;
+  if (auto voter = identity_->unlisted())
+    proposal.change = core::replace_voter{node_->me().id, *voter};
+  else if (is_first && core::votes(view_->at(node_->self))
+           && std::any_of(keyspaces.begin(), keyspaces.end(),
+                          core::awaits_founding))
+    proposal.change = core::found_keyspace{};
+  else
+    return;
+  is_proposing_ = true;
+  auto done = [this](bool committed) {
+    is_proposing_ = false;
+    times_.next_proposal
+      = committed ? 0 : now_us() / 1000 + config_.retry_ms / 4;
+  };
+  self_->request(keeper_, proposal_timeout, std::move(proposal))
+    .then(
+      [done](const epoch_outcome& outcome) {
+        done(outcome.code == errc::none);
+      },
+      [done](const caf::error&) {
+        done(false);
+      });
+}
+
+void partition_host_state::publish() {
+  auto* replicas = partitions_->replicas();
+  auto& signals = node_->cluster;
+  if (replicas != nullptr) {
+    auto activity = replicas->take_activity();
+    node_->worker.counters.raft_elections += activity.elections;
+    node_->worker.counters.raft_snapshot_bytes += activity.snapshot_bytes;
+    if (signals.moves.configured != view_->id().number
+        && replicas->is_configured())
+      signals.moves.configured = view_->id().number;
+  }
+  auto now_ms = now_us() / 1000;
+  if (now_ms < times_.next_report)
+    return;
+  times_.next_report = now_ms + report_period_ms;
+  if (replicas == nullptr)
+    signals.replace_partitions({});
+  else if (replicas->take_changed())
+    signals.replace_partitions(replicas->report());
+}
+
+void partition_host_state::tick() {
+  auto now_ms = now_us() / 1000;
+  if (now_ms < times_.last_tick + config_.min_tick_ms)
+    return;
+  times_.last_tick = now_ms;
+  supervise_replicas();
+  if (!has_partitions_ && partitions_->replicas() == nullptr)
+    return;
+  propose_changes();
+  clients_->retry_waiting(*view_, now_ms);
+  partitions_->tick(conditions());
+  publish();
+  schedule_turn();
+}
+
+void partition_host_state::schedule_turn() {
+  flush_when_idle(self_, turn_scheduled_, [this] {
+    run_turn();
+  });
+}
+
+void partition_host_state::run_turn() {
+  // Nothing may leave a disk that has just come into doubt.
+  supervise_replicas();
+  auto start_us = now_us();
+  auto out = partitions_->run_turn(conditions());
+  if (out.flush != 0)
+    self_->send(flusher_, flush_atom::value, node_->shards, out.flush);
+  for (auto& [peer, bytes] : out.frames)
+    if (auto link = links_.find(peer); link != links_.end())
+      self_->send(link->second, partition_frame{peer, std::move(bytes)});
+  for (auto& x : out.completions)
+    clients_->complete(std::move(x));
+  clients_->responses.take_all([this](const auto& to, auto responses) {
+    self_->send(to, client_answers{std::move(responses)});
+  });
+  if (out.failure != storage::status::ok) {
+    node_->log->error(
+      "partition-host: a storage operation failed ({}); this node's Raft "
+      "replicas are stopped and will be reloaded; check the disk",
+      to_string(out.failure));
+    times_.next_load = now_us() / 1000 + config_.retry_ms;
+  }
+  const auto* replicas = partitions_->replicas();
+  if (drained_.pending()
+      && (replicas == nullptr || !replicas->must_hand_over()))
+    drained_.deliver(true);
+  if (!partitions_->has_work() || std::exchange(turn_scheduled_, true))
+    return;
+  if (now_us() - start_us >= config_.partitions.replicas.turn_us)
+    self_->delayed_send(self_, yield_delay, go_atom::value);
+  else
+    self_->send(self_, go_atom::value);
+}
+
+partition_host_actor::behavior_type partition_host_state::handlers() {
+  return {
+    [this](client_ops& batch) {
+      auto now_ms = now_us() / 1000;
+      for (auto& op : batch.ops)
+        clients_->add(batch.from, std::move(op), *view_, now_ms);
+      schedule_turn();
+    },
+    [this](partition_frame& frame) {
+      auto size = frame.bytes.size();
+      if (!partitions_->receive(frame.peer, std::move(frame.bytes)))
+        node_->log->warn(
+          "partition-host: dropped a malformed frame of {} bytes from {}", size,
+          view_->at(frame.peer).name);
+      schedule_turn();
+    },
+    [this](flushed_atom, uint64_t sequence) {
+      partitions_->flushed(sequence);
+      schedule_turn();
+    },
+    [this](peer_up_atom, uint16_t peer, const partition_link_actor& link) {
+      links_[peer] = link;
+    },
+    [this](peer_down_atom, uint16_t peer) {
+      links_.erase(peer);
+      partitions_->disconnected(peer);
+    },
+    [this](view_atom, view_ptr& next) {
+      adopt(std::move(next));
+      schedule_turn();
+    },
+    [this](go_atom) {
+      turn_scheduled_ = false;
+      run_turn();
+    },
+    [this](tick_atom) {
+      tick();
+    },
+    [this](drain_atom) {
+      drained_ = self_->make_response_promise<bool>();
+      if (auto* replicas = partitions_->replicas())
+        replicas->drain();
+      auto promise = drained_;
+      schedule_turn();
+      return promise;
+    },
+  };
+}
+
+partition_host_actor::behavior_type partition_host_state::start(
+  const partition_host_config& config, const node_context_ptr& node,
+  const flusher_actor& flusher, const epoch_keeper_actor& keeper) {
+  config_ = config;
+  node_ = node;
+  flusher_ = flusher;
+  keeper_ = keeper;
+  view_ = node->newest_view();
+  random_.seed(config.seed);
+  auto& execution = config_.partitions.replicas.execution;
+  execution.now_us = [this] {
+    return now_us();
+  };
+  times_.started = now_us() / 1000;
+  identity_.emplace(*config.engine);
+  partitions_.emplace(
+    *config.engine, config_.partitions, view_, node->self,
+    [node] {
+      return core::batch_number{node->run, ++node->cluster.last_batch};
+    },
+    random_());
+  clients_.emplace(
+    node, execution.request_retention_ms * 1000 / 2,
+    [this](const core::partition_id& partition, core::routed_request x) {
+      partitions_->submit(partition, std::move(x));
+    });
+  adopt(view_);
+  return handlers();
+}
+
+partition_host_actor::behavior_type
+partition_host(loop_pointer<partition_host_actor, partition_host_state> self,
+               const partition_host_config& config,
+               const node_context_ptr& node, const flusher_actor& flusher,
+               const epoch_keeper_actor& keeper) {
+  return self->state.start(config, node, flusher, keeper);
+}
+
+} // namespace covey

@@ -1,0 +1,355 @@
+#include "covey/actors/consensus/replica_set.hpp"
+
+namespace covey {
+
+namespace {
+
+constexpr size_t chores_per_tick = 2000;
+constexpr size_t max_pages_per_turn = 16;
+constexpr uint64_t min_retained_share = 64 << 10;
+
+bool involves(const core::raft::group_state& group, core::raft::voter_id id) {
+  return group.entries.config().has_voter(id) || group.wanted.includes(id);
+}
+
+} // namespace
+
+replica_set::replica_set(storage::engine& engine,
+                         const replica_set_options& options, view_handle view,
+                         core::member_index self, uint64_t seed)
+  : options_(options), self_(self), voter_(core::voter_of(view->at(self))),
+    random_(seed), store_(engine),
+    snapshot_budget_(options.snapshot_bytes_per_s),
+    retained_share_(options.retained_bytes) {
+  store_.page_bytes = options.snapshot_page_bytes;
+  auto stored = store_.load();
+  if (store_.failed())
+    return;
+  for (auto& x : stored)
+    add(std::move(x));
+  adopt(std::move(view));
+}
+
+const core::placed_keyspace*
+replica_set::keyspace_of(const core::partition_id& id) const {
+  auto i = instances_.find(id.instance);
+  return i != instances_.end() && id.index < i->second->partitions ? i->second
+                                                                   : nullptr;
+}
+
+std::optional<core::member_index>
+replica_set::member_of(core::raft::voter_id id) const {
+  auto i = members_.find(id);
+  return i != members_.end() ? std::optional{i->second} : std::nullopt;
+}
+
+replica_set::hosted& replica_set::add(partition_store::stored_replica stored) {
+  auto& x = replicas_[stored.id];
+  x.replica = std::make_unique<partition_replica>(store_, options_.execution,
+                                                  std::move(stored), voter_,
+                                                  options_.raft, random_());
+  x.replica->raft().set_retained_bytes(retained_share_);
+  if (draining_)
+    x.replica->raft().drain();
+  return x;
+}
+
+replica_set::hosted& replica_set::create(const core::partition_id& id,
+                                         const core::placed_keyspace& ks) {
+  partition_store::stored_replica stored{id, store_.new_space(), {}, {}};
+  if (core::raft::contains(ks.founders, voter_)) {
+    stored.state.missing.reset();
+    stored.state.base.config = {ks.instance, 0, ks.founders, {}};
+  }
+  auto& x = add(std::move(stored));
+  x.replica->raft().set_target(placement_->target(ks, id.index));
+  dirty_.insert(id);
+  return x;
+}
+
+void replica_set::adopt(view_handle view) {
+  view_ = std::move(view);
+  changed_ = true;
+  placement_.emplace(*view_);
+  members_.clear();
+  for (core::member_index m = 0; m < view_->members(); ++m)
+    if (view_->at(m).state != core::member_state::removed)
+      members_.emplace(core::voter_of(view_->at(m)), m);
+  instances_.clear();
+  for (const auto& ks : view_->keyspaces())
+    if (ks.instance != 0)
+      instances_.emplace(ks.instance, &ks);
+  for (auto i = replicas_.begin(); i != replicas_.end();) {
+    const auto& [id, x] = *i;
+    if (const auto* ks = keyspace_of(id)) {
+      x.replica->raft().set_target(placement_->target(*ks, id.index));
+      dirty_.insert(id);
+      ++i;
+    } else {
+      store_.remove(id, x.replica->space());
+      dirty_.erase(id);
+      i = replicas_.erase(i);
+    }
+  }
+  store_.commit();
+  for (auto [instance, ks] : instances_)
+    for (uint32_t index = 0; index < ks->partitions; ++index)
+      if (replicas_.count({instance, index}) == 0
+          && (core::raft::contains(ks->founders, voter_)
+              || placement_->target(*ks, index).includes(voter_)))
+        create({instance, index}, *ks);
+}
+
+void replica_set::receive(core::member_index from, core::group_message x) {
+  const auto* ks = keyspace_of(x.partition);
+  // A replaced voter id belongs to a disk that may have forgotten its votes.
+  if (ks == nullptr || x.body.to != voter_ || member_of(x.body.from) != from)
+    return;
+  auto i = replicas_.find(x.partition);
+  auto& to = i != replicas_.end() ? i->second : create(x.partition, *ks);
+  to.replica->raft().receive(std::move(x.body));
+  dirty_.insert(x.partition);
+}
+
+void replica_set::submit(core::member_index from, core::batch x) {
+  using kind = core::batch_response::kind;
+  auto i = replicas_.find(x.partition);
+  if (i != replicas_.end() && !x.items.empty()) {
+    dirty_.insert(x.partition);
+    i->second.replica->submit({from, view_->at(from).id, std::move(x)});
+    return;
+  }
+  auto what = x.items.empty() ? kind::leader_report : kind::refused;
+  reports_.push_back({from, {x.partition, x.lane, x.number, what, 0, {}, {}}});
+}
+
+void replica_set::peer_changed(core::member_index peer, bool is_lost) {
+  auto id = core::voter_of(view_->at(peer));
+  for (auto& [partition, x] : replicas_) {
+    auto& raft = x.replica->raft();
+    if (!involves(raft.group(), id) && raft.leader_id() != id)
+      continue;
+    if (is_lost)
+      raft.peer_lost(id);
+    else
+      raft.wake();
+  }
+}
+
+/// A replica may retain the whole budget while the others need none of it.
+void replica_set::share_retained_bytes() {
+  uint64_t total = 0;
+  for (const auto& [id, x] : replicas_) {
+    const auto& group = x.replica->raft().group();
+    total += group.entries.bytes_between(0, group.applied);
+  }
+  auto share = retained_share_;
+  if (total > options_.retained_bytes)
+    share = std::max(share - share / 8,
+                     std::min(min_retained_share, options_.retained_bytes));
+  else if (total < options_.retained_bytes / 2)
+    share = std::min(share + share / 8, options_.retained_bytes);
+  if (std::exchange(retained_share_, share) != share)
+    for (auto& [id, x] : replicas_)
+      x.replica->raft().set_retained_bytes(share);
+}
+
+void replica_set::tick(
+  const node_conditions& now,
+  const std::function<bool(core::member_index)>& is_alive) {
+  chores_ = chores_per_tick;
+  if (std::exchange(log_has_grown_, false))
+    share_retained_bytes();
+  for (auto& [id, x] : replicas_) {
+    auto& raft = x.replica->raft();
+    if (!raft.is_asleep()) {
+      raft.tick();
+      dirty_.insert(id);
+    } else if (raft.as_leader() != nullptr) {
+      if (x.replica->has_chores(now.date_ms, now.clock_is_trusted))
+        dirty_.insert(id);
+    } else if (raft.leader_id() != 0) {
+      // The leader's voter id may have been replaced, or its member removed.
+      auto leader = member_of(raft.leader_id());
+      if (!leader || !is_alive(*leader))
+        raft.peer_lost(raft.leader_id());
+    }
+  }
+  store_.collect_garbage();
+}
+
+void replica_set::flushed(uint64_t sequence) {
+  for (; !unflushed_.empty() && unflushed_.front().sequence <= sequence;
+       unflushed_.pop_front()) {
+    const auto& done = unflushed_.front();
+    if (auto i = replicas_.find(done.partition); i != replicas_.end()) {
+      i->second.replica->raft().flushed(done.write);
+      dirty_.insert(done.partition);
+    }
+  }
+}
+
+void replica_set::drain() {
+  draining_ = true;
+  for (auto& [id, x] : replicas_) {
+    x.replica->raft().drain();
+    dirty_.insert(id);
+  }
+}
+
+core::execution_context replica_set::context_for(const core::partition_id& id,
+                                                 const node_conditions& now) {
+  const auto& ks = *keyspace_of(id);
+  core::execution_context result;
+  result.now_ms = now.date_ms;
+  result.may_expire = now.clock_is_trusted;
+  result.disk_full = now.disk_full;
+  result.random = random_();
+  result.default_ttl_ms = ks.default_ttl_s * 1000;
+  result.hash_tags = ks.hash_tags;
+  result.first_slot = core::first_slot_of_partition(ks, id.index);
+  result.end_slot = core::first_slot_of_partition(ks, id.index + 1);
+  result.limits = options_.limits;
+  return result;
+}
+
+void replica_set::describe_leader(core::batch_response& x) const {
+  if (auto i = replicas_.find(x.partition); i != replicas_.end()) {
+    const auto& raft = i->second.replica->raft();
+    x.term = raft.group().term;
+    x.leader = member_of(raft.leader_id());
+  }
+}
+
+void replica_set::finish(const core::partition_id& id, hosted& x,
+                         turn_output& out) {
+  std::vector<core::group_message> messages;
+  if (auto write = x.replica->finish(messages, out.responses); write != 0)
+    unflushed_.push_back({store_.sequence(), id, write});
+  for (auto& message : messages) {
+    if (auto* step
+        = std::get_if<core::raft::snapshot_step>(&message.body.body)) {
+      snapshot_budget_.take(step->page.size());
+      activity_.snapshot_bytes += step->page.size();
+    }
+    if (auto to = member_of(message.body.to))
+      out.messages.emplace_back(*to, std::move(message));
+  }
+  const auto& raft = x.replica->raft();
+  activity_.elections
+    += raft.elections() - std::exchange(x.elections, raft.elections());
+  std::pair now{raft.leader_id(), raft.group().term};
+  if (std::exchange(x.reported, now) != now)
+    if (auto leader = member_of(now.first))
+      out.leaders.push_back({id, *leader, now.second});
+  if (x.replica->has_runnable_batch())
+    dirty_.insert(id);
+}
+
+turn_output replica_set::run_turn(const node_conditions& now) {
+  turn_output out;
+  out.responses = std::exchange(reports_, {});
+  std::vector<std::pair<core::partition_id, hosted*>> active;
+  for (const auto& id : dirty_)
+    active.emplace_back(id, &replicas_.at(id));
+  dirty_.clear();
+  changed_ = true;
+  // No partition is always last when a turn runs out of time or chores.
+  std::shuffle(active.begin(), active.end(), random_);
+  auto start_us = options_.execution.now_us();
+  for (auto [id, x] : active) {
+    if (x->replica->raft().as_leader() == nullptr)
+      continue;
+    auto deleted = x->replica->execute(context_for(id, now),
+                                       start_us + options_.turn_us, chores_);
+    chores_ -= std::min(chores_, deleted);
+  }
+  auto may_send_pages = snapshot_budget_.open(start_us);
+  // A page for each of many partitions at once would exceed the budget.
+  size_t senders = 0;
+  for (auto [id, x] : active) {
+    const auto& raft = x->replica->raft();
+    const auto* leader = raft.as_leader();
+    senders += leader != nullptr && leader->has_snapshot_step_due() ? 1 : 0;
+    auto applied = raft.group().applied;
+    x->replica->write(may_send_pages && senders <= max_pages_per_turn);
+    log_has_grown_ = log_has_grown_ || raft.group().applied > applied;
+  }
+  store_.commit();
+  for (auto [id, x] : active)
+    finish(id, *x, out);
+  for (auto& [member, response] : out.responses)
+    describe_leader(response);
+  return out;
+}
+
+bool replica_set::is_configured() const {
+  return std::all_of(replicas_.begin(), replicas_.end(), [this](const auto& x) {
+    const auto& group = x.second.replica->raft().group();
+    const auto& applied = group.entries.config_at(group.applied);
+    return !core::raft::contains(group.wanted.voters, voter_)
+           || (!applied.is_joint() && applied.epoch >= group.wanted.epoch);
+  });
+}
+
+bool replica_set::must_hand_over() const {
+  return std::any_of(replicas_.begin(), replicas_.end(), [](const auto& x) {
+    const auto* leader = x.second.replica->raft().as_leader();
+    return leader != nullptr && !leader->replicas().empty();
+  });
+}
+
+std::set<core::member_index> replica_set::peers() const {
+  std::set<core::member_index> result;
+  for (const auto& [id, x] : replicas_) {
+    const auto& raft = x.replica->raft();
+    const auto& group = raft.group();
+    const auto& config = group.entries.config();
+    if (raft.as_follower().missing() && !group.wanted.includes(voter_))
+      continue;
+    for (const auto* ids : {&config.voters, &config.outgoing,
+                            &group.wanted.voters, &group.wanted.learners})
+      for (auto voter : *ids)
+        if (auto member = member_of(voter); member && voter != voter_)
+          result.insert(*member);
+  }
+  return result;
+}
+
+std::vector<replica_report> replica_set::report() const {
+  std::vector<replica_report> result;
+  for (const auto& [id, x] : replicas_) {
+    const auto& raft = x.replica->raft();
+    const auto& group = raft.group();
+    const auto& config = group.entries.config();
+    auto has_copy = !raft.as_follower().missing();
+    if (!has_copy && !group.wanted.includes(voter_))
+      continue;
+    auto& row = result.emplace_back();
+    row.keyspace = keyspace_of(id)->id;
+    row.partition = id.index;
+    row.term = group.term;
+    row.applied = group.applied;
+    row.leader = member_of(raft.leader_id());
+    row.has_copy = has_copy;
+    row.is_reconfiguring
+      = config.is_joint() || config.epoch < group.wanted.epoch;
+    row.voter_count = static_cast<uint32_t>(config.voters.size());
+    for (auto voter : config.voters)
+      if (auto member = member_of(voter))
+        row.voters.push_back(*member);
+    if (const auto* leader = raft.as_leader())
+      for (const auto& [voter, stream] : leader->replicas())
+        if (auto member = member_of(voter))
+          row.followers.push_back(
+            {*member, group.commit - std::min(group.commit, stream.match()),
+             stream.is_responsive(group.settings), stream.sends_snapshot()});
+  }
+  return result;
+}
+
+partition_activity replica_set::take_activity() {
+  return std::exchange(activity_, {});
+}
+
+} // namespace covey

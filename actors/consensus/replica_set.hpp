@@ -1,0 +1,140 @@
+// All Raft replicas of one node.
+
+#pragma once
+
+#include "covey/actors/consensus/partition_replica.hpp"
+#include "covey/actors/node/partition_report.hpp"
+#include "covey/core/changes/partition_placement.hpp"
+#include "covey/core/flow/token_bucket.hpp"
+
+#include <random>
+#include <unordered_map>
+
+namespace covey {
+
+struct replica_set_options {
+  core::raft::options raft;
+  core::executor_options execution;
+  core::operation_limits limits;
+  /// Of the applied entries that all replicas together retain.
+  uint64_t retained_bytes = 128 << 20;
+  uint64_t snapshot_bytes_per_s = 100 << 20;
+  size_t snapshot_page_bytes = 256 << 10;
+  /// No further batch starts after a turn has executed for this long.
+  uint64_t turn_us = 10'000;
+};
+
+/// What the node's clock and disk say at the start of a turn.
+struct node_conditions {
+  /// Milliseconds since 1970.
+  uint64_t date_ms = 0;
+  bool clock_is_trusted = true;
+  bool disk_full = false;
+};
+
+struct turn_output {
+  struct leader_change {
+    core::partition_id partition;
+    core::member_index leader;
+    uint64_t term;
+  };
+
+  std::vector<std::pair<core::member_index, core::group_message>> messages;
+  std::vector<addressed_response> responses;
+  std::vector<leader_change> leaders;
+};
+
+/// Creates and removes replicas as epochs require, and runs those that have
+/// work in turns. Each turn is one engine transaction.
+class replica_set {
+public:
+  using view_handle = std::shared_ptr<const core::cluster_view>;
+
+  /// Loads the stored replicas. `engine` and `options` outlive the set.
+  replica_set(storage::engine& engine, const replica_set_options& options,
+              view_handle view, core::member_index self, uint64_t seed);
+
+  void adopt(view_handle view);
+  void receive(core::member_index from, core::group_message x);
+  void submit(core::member_index from, core::batch x);
+  /// `is_lost`: the replicas of the peer have stopped or restarted.
+  void peer_changed(core::member_index peer, bool is_lost);
+  /// `is_alive` tells whether a peer's host is sending heartbeats.
+  void tick(const node_conditions& now,
+            const std::function<bool(core::member_index)>& is_alive);
+  /// The store is durable up to this sequence.
+  void flushed(uint64_t sequence);
+  void drain();
+
+  bool has_work() const {
+    return !dirty_.empty() || !reports_.empty();
+  }
+  /// The output is void if the store has failed.
+  turn_output run_turn(const node_conditions& now);
+
+  const partition_store& store() const {
+    return store_;
+  }
+  /// Whether the partitions that the epoch places here have its configuration.
+  bool is_configured() const;
+  /// Whether a replica leads that has other voters to hand over to.
+  bool must_hand_over() const;
+  /// The members that share a group with this node.
+  std::set<core::member_index> peers() const;
+  std::vector<replica_report> report() const;
+  /// Since the last call.
+  partition_activity take_activity();
+  /// Whether `report` may have changed since the last call.
+  bool take_changed() {
+    return std::exchange(changed_, false);
+  }
+
+private:
+  struct hosted {
+    std::unique_ptr<partition_replica> replica;
+    /// The last leader and term that `run_turn` has reported.
+    std::pair<core::raft::voter_id, uint64_t> reported;
+    uint64_t elections = 0;
+  };
+  struct pending_flush {
+    uint64_t sequence;
+    core::partition_id partition;
+    uint64_t write;
+  };
+
+  /// Null if the epoch has no such partition.
+  const core::placed_keyspace* keyspace_of(const core::partition_id& id) const;
+  std::optional<core::member_index> member_of(core::raft::voter_id id) const;
+  hosted& add(partition_store::stored_replica stored);
+  hosted& create(const core::partition_id& id, const core::placed_keyspace& ks);
+  core::execution_context context_for(const core::partition_id& id,
+                                      const node_conditions& now);
+  void finish(const core::partition_id& id, hosted& x, turn_output& out);
+  void describe_leader(core::batch_response& x) const;
+  void share_retained_bytes();
+
+  const replica_set_options& options_;
+  core::member_index self_;
+  core::raft::voter_id voter_;
+  std::mt19937_64 random_;
+  partition_store store_;
+  view_handle view_;
+  std::optional<core::partition_placement> placement_;
+  std::unordered_map<core::raft::voter_id, core::member_index> members_;
+  std::map<uint64_t, const core::placed_keyspace*> instances_;
+  std::map<core::partition_id, hosted> replicas_;
+  std::set<core::partition_id> dirty_;
+  /// Responses that need no replica.
+  std::vector<addressed_response> reports_;
+  std::deque<pending_flush> unflushed_;
+  core::token_bucket snapshot_budget_;
+  uint64_t retained_share_;
+  /// Rows that sweepers may still delete in this tick.
+  size_t chores_ = 0;
+  bool draining_ = false;
+  bool changed_ = true;
+  bool log_has_grown_ = false;
+  partition_activity activity_;
+};
+
+} // namespace covey

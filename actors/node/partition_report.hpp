@@ -1,0 +1,42 @@
+// What a node tells operators about its Raft replicas.
+
+#pragma once
+
+#include "covey/core/ring/epoch.hpp"
+
+#include <optional>
+#include <vector>
+
+namespace covey {
+
+struct follower_report {
+  core::member_index member = 0;
+  /// Committed entries that the follower is not known to have.
+  uint64_t lag = 0;
+  bool responds = false;
+  bool receives_snapshot = false;
+};
+
+struct replica_report {
+  uint32_t keyspace = 0;
+  uint32_t partition = 0;
+  uint64_t term = 0;
+  uint64_t applied = 0;
+  std::optional<core::member_index> leader;
+  /// False until a snapshot has arrived.
+  bool has_copy = false;
+  bool is_reconfiguring = false;
+  /// Counts voters whose id has been replaced, which `voters` omits.
+  uint32_t voter_count = 0;
+  std::vector<core::member_index> voters;
+  /// Only at the leader.
+  std::vector<follower_report> followers;
+};
+
+struct partition_activity {
+  /// Elections that the node has started.
+  uint64_t elections = 0;
+  uint64_t snapshot_bytes = 0;
+};
+
+} // namespace covey

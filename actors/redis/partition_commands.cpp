@@ -1,0 +1,152 @@
+#include "covey/actors/redis/partition_commands.hpp"
+
+#include "covey/actors/redis/key_batch.hpp"
+#include "covey/core/changes/partition_placement.hpp"
+
+namespace covey::redis {
+
+namespace {
+
+using core::reply;
+
+/// Each EVALSHA holds a copy of its script.
+constexpr size_t max_script_bytes_in_transaction = 32 << 20;
+
+reply discarded(const std::string& why) {
+  return reply::error("EXECABORT Transaction discarded: " + why);
+}
+
+bool goes_to_leader(const redis_request& x, const core::keyspace& ks) {
+  return runs_at_leader(*x.spec, x.arguments)
+         || (x.spec->runs_on_rows() && x.spec->keys.first == 0
+             && ks.partitions == 1);
+}
+
+/// Returns an error, or nil if the transaction can be atomic.
+reply check_transaction(const std::vector<redis_request>& requests,
+                        const core::keyspace& ks, slot_check& keys) {
+  for (const auto& x : requests) {
+    if (goes_to_leader(x, ks)) {
+      for (auto key : x.keys())
+        keys.add(key);
+    } else if (x.spec->has(flag::exclusive) || x.spec->keys.first != 0) {
+      return discarded(std::string{x.spec->name}
+                       + " cannot be part of a transaction on a linearizable "
+                         "keyspace; send it separately");
+    }
+  }
+  return keys.error();
+}
+
+} // namespace
+
+void watch_at_leader(redis_call& call, const core::keyspace& ks) {
+  core::command_list request{core::command_mode::watch, {}, {}};
+  slot_check keys{ks};
+  for (size_t i = 1; i < call.arguments.size(); ++i) {
+    keys.add(call.arguments[i]);
+    request.watched.push_back({call.arguments[i], {}});
+  }
+  if (auto error = keys.error(); error.is_error()) {
+    call.done(std::move(error));
+    return;
+  }
+  send_update(
+    call.host,
+    call.operations().at_leader(keys.key(), keys.slot(), request, false),
+    [connection = call.connection->shared_from_this(),
+     names = std::move(call.arguments), done = std::move(call.done)](reply x) {
+      connection->watched.database = connection->client.database;
+      // A key that is already watched keeps its earlier token.
+      for (size_t i = 0; i < x.items.size(); ++i)
+        connection->watched.tokens.emplace(names[i + 1], x.items[i].text);
+      done(x.is_error() ? std::move(x) : reply::ok());
+    });
+}
+
+void exec_at_leader(redis_call& call, const core::keyspace& ks,
+                    std::vector<redis_request> requests,
+                    const watched_keys& watched) {
+  core::operation operation;
+  auto& list = std::get<core::command_list>(operation);
+  list.mode = core::command_mode::atomic;
+  slot_check keys{ks};
+  for (const auto& [key, token] : watched.tokens) {
+    keys.add(key);
+    list.watched.push_back({key, token});
+  }
+  if (auto error = check_transaction(requests, ks, keys); error.is_error()) {
+    call.done(std::move(error));
+    return;
+  }
+  // The other commands touch no data, and reply at once.
+  std::vector<reply> replies(requests.size());
+  std::vector<size_t> sent;
+  auto writes = false;
+  size_t bytes = 0;
+  for (size_t i = 0; i < requests.size(); ++i) {
+    auto& [arguments, spec] = requests[i];
+    if (!goes_to_leader(requests[i], ks)) {
+      run_command(*spec, {call.host, call.client, std::move(arguments),
+                          [&to = replies[i], &bytes, &call](reply x) {
+                            to = core::within_limit(
+                              std::move(x), bytes,
+                              call.host.max_transaction_reply_bytes());
+                          }});
+      continue;
+    }
+    replies[i] = prepare_for_leader(call.host, *spec, arguments);
+    if (replies[i].is_error())
+      continue;
+    bytes += spec->has(flag::script) ? arguments[1].size() : 0;
+    if (bytes > max_script_bytes_in_transaction) {
+      call.done(discarded("its scripts are too large; split the transaction"));
+      return;
+    }
+    writes = writes || spec->writes;
+    sent.push_back(i);
+    list.commands.push_back(std::move(arguments));
+  }
+  send_update(
+    call.host,
+    call.operations().at_leader(keys.key(), keys.slot(), operation, writes),
+    [replies = std::move(replies), sent = std::move(sent),
+     done = std::move(call.done)](reply x) mutable {
+      if (x.what != reply::kind::array) {
+        done(x.is_error() ? std::move(x) : reply::null_array());
+        return;
+      }
+      for (size_t i = 0; i < sent.size(); ++i)
+        replies[sent[i]] = std::move(x.items.at(i));
+      done(reply::array(std::move(replies)));
+    });
+}
+
+void run_on_all_partitions(redis_host& host, const core::keyspace& ks,
+                           const redis_request& request, reply_to done) {
+  auto result = std::make_shared<reply>(reply::integer(0));
+  key_batch batch;
+  batch.size = ks.partitions;
+  batch.request = [ks, request](size_t i) {
+    auto slot = core::first_slot_of_partition(ks, static_cast<uint32_t>(i));
+    return operation_factory{core::keyspace_id(ks.name), {}}.at_leader(
+      {}, static_cast<uint16_t>(slot),
+      core::command_list{core::command_mode::atomic, {}, {request.arguments}},
+      request.spec->writes);
+  };
+  batch.consume = [result](size_t, client_answer& a) {
+    auto replies = core::decode_reply(a.reply).value_or(reply{});
+    for (auto& x : replies.items) {
+      x.number += result->number;
+      *result = std::move(x);
+    }
+    return size_t{0};
+  };
+  batch.on_success = [result, done] {
+    done(std::move(*result));
+  };
+  batch.on_error = std::move(done);
+  run_batch(host, std::move(batch));
+}
+
+} // namespace covey::redis

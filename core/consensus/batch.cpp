@@ -1,0 +1,107 @@
+#include "covey/core/consensus/batch.hpp"
+
+namespace covey::core {
+
+namespace {
+
+void write_partition(byte_writer& out, const partition_id& x) {
+  out.varint(x.instance);
+  out.varint(x.index);
+}
+
+partition_id read_partition(byte_reader& in) {
+  return {in.varint(), static_cast<uint32_t>(in.varint())};
+}
+
+/// The fields that a batch and its response share.
+template <class Batch>
+void write_address(byte_writer& out, const Batch& x) {
+  write_partition(out, x.partition);
+  out.u8(x.lane);
+  out.varint(x.number.run);
+  out.varint(x.number.sequence);
+}
+
+template <class Batch>
+void read_address(byte_reader& in, Batch& x) {
+  x.partition = read_partition(in);
+  x.lane = in.u8();
+  x.number = {in.varint(), in.varint()};
+}
+
+void write_batch(byte_writer& out, const batch& x) {
+  write_address(out, x);
+  out.u8(x.writes ? 1 : 0);
+  out.varint(x.items.size());
+  for (const auto& item : x.items) {
+    out.varint(item.request.high);
+    out.varint(item.request.low);
+    out.bytes(item.operation.view());
+  }
+}
+
+void read_batch(byte_reader& in, const shared_bytes& buffer, batch& x) {
+  read_address(in, x);
+  x.writes = in.u8() != 0;
+  for (auto n = in.varint(); n > 0 && in.ok(); --n)
+    x.items.push_back({{in.varint(), in.varint()}, buffer.slice(in.bytes())});
+}
+
+void write_response(byte_writer& out, const batch_response& x) {
+  write_address(out, x);
+  out.u8(static_cast<uint8_t>(x.what));
+  out.varint(x.term);
+  out.varint(x.leader ? *x.leader + 1U : 0);
+  out.bytes(x.results.view());
+}
+
+void read_response(byte_reader& in, const shared_bytes& buffer,
+                   batch_response& x) {
+  read_address(in, x);
+  x.what = static_cast<batch_response::kind>(in.u8());
+  x.term = in.varint();
+  if (auto leader = in.varint(); leader != 0 && leader <= max_members)
+    x.leader = static_cast<member_index>(leader - 1);
+  x.results = buffer.slice(in.bytes());
+}
+
+} // namespace
+
+std::string encode(const host_frame& x) {
+  std::string result;
+  byte_writer out{result};
+  out.u64(x.header.life);
+  out.varint(x.header.epoch);
+  out.varint(x.messages.size());
+  for (const auto& item : x.messages) {
+    write_partition(out, item.partition);
+    raft::write_message(out, item.body);
+  }
+  out.varint(x.batches.size());
+  for (const auto& item : x.batches)
+    write_batch(out, item);
+  out.varint(x.responses.size());
+  for (const auto& item : x.responses)
+    write_response(out, item);
+  return result;
+}
+
+std::optional<host_frame> decode_host_frame(const shared_bytes& bytes) {
+  byte_reader in{bytes.view()};
+  host_frame result;
+  result.header = {in.u64(), in.varint()};
+  for (auto n = in.varint(); n > 0; --n) {
+    auto partition = read_partition(in);
+    auto body = raft::read_message(in, bytes);
+    if (!body)
+      return std::nullopt;
+    result.messages.push_back({partition, std::move(*body)});
+  }
+  for (auto n = in.varint(); n > 0 && in.ok(); --n)
+    read_batch(in, bytes, result.batches.emplace_back());
+  for (auto n = in.varint(); n > 0 && in.ok(); --n)
+    read_response(in, bytes, result.responses.emplace_back());
+  return in.done() ? std::optional{std::move(result)} : std::nullopt;
+}
+
+} // namespace covey::core

@@ -1,0 +1,102 @@
+// The frames that partition hosts exchange
+// (docs/internals/format/partitions.md).
+
+#pragma once
+
+#include "covey/core/raft/message.hpp"
+#include "covey/core/ring/epoch.hpp"
+#include "covey/core/versions/request_id.hpp"
+
+namespace covey::core {
+
+struct partition_id {
+  /// The keyspace's instance.
+  uint64_t instance = 0;
+  uint32_t index = 0;
+};
+
+inline bool operator<(const partition_id& x, const partition_id& y) {
+  return std::tie(x.instance, x.index) < std::tie(y.instance, y.index);
+}
+
+/// Orders the batches of one node, across its restarts.
+struct batch_number {
+  /// The boot generation.
+  uint64_t run = 0;
+  uint64_t sequence = 0;
+};
+
+inline bool operator<(const batch_number& x, const batch_number& y) {
+  return std::tie(x.run, x.sequence) < std::tie(y.run, y.sequence);
+}
+inline bool operator==(const batch_number& x, const batch_number& y) {
+  return x.run == y.run && x.sequence == y.sequence;
+}
+
+struct batch_item {
+  /// Set if the client may retry the operation through another node.
+  request_id request;
+  /// An encoded `operation`. Empty: the client has stopped waiting.
+  shared_bytes operation;
+};
+
+/// Operations for one partition. Without any, it asks who leads.
+struct batch {
+  partition_id partition;
+  /// A node has at most one batch in flight per lane and partition.
+  uint8_t lane = 0;
+  batch_number number;
+  /// The leader stores the results, and returns them again for a duplicate.
+  bool writes = false;
+  std::vector<batch_item> items;
+};
+
+struct batch_response {
+  /// DO NOT REORDER: the numbers travel.
+  enum class kind : uint8_t {
+    /// `results` has those of the first items. The others were not executed.
+    executed = 0,
+    /// This copy of the batch was not executed.
+    refused = 1,
+    /// The sender has lost its leadership; the batch may still commit.
+    abandoned = 2,
+    /// The response to an empty batch.
+    leader_report = 3,
+  };
+
+  partition_id partition;
+  uint8_t lane = 0;
+  batch_number number;
+  kind what = kind::refused;
+  uint64_t term = 0;
+  /// The leader, as far as the sender knows.
+  std::optional<member_index> leader;
+  /// Encoded `operation_result`s.
+  shared_bytes results;
+};
+
+struct group_message {
+  partition_id partition;
+  raft::message body;
+};
+
+/// Starts every frame, so that every frame is also a heartbeat.
+struct frame_header {
+  /// Changes when the sender's replicas restart; 0 while they are stopped.
+  uint64_t life = 0;
+  /// The number of the sender's epoch.
+  uint64_t epoch = 0;
+};
+
+struct host_frame {
+  frame_header header;
+  std::vector<group_message> messages;
+  std::vector<batch> batches;
+  std::vector<batch_response> responses;
+};
+
+std::string encode(const host_frame& x);
+/// The result shares `bytes`.
+std::optional<host_frame> decode_host_frame(const shared_bytes& bytes);
+
+} // namespace covey::core

@@ -1,0 +1,121 @@
+// Takes a node's operations to the leaders of their partitions.
+
+#pragma once
+
+#include "covey/core/consensus/batch.hpp"
+#include "covey/core/consensus/operation.hpp"
+
+#include <deque>
+#include <map>
+#include <set>
+#include <utility>
+
+namespace covey::core {
+
+struct routed_request {
+  /// Chosen by the caller, and returned with the completion.
+  uint64_t ticket = 0;
+  bool writes = false;
+  uint64_t deadline_ms = 0;
+  batch_item item;
+};
+
+struct routed_completion {
+  enum class kind : uint8_t { done, no_leader, timed_out, keyspace_replaced };
+
+  uint64_t ticket = 0;
+  kind what = kind::done;
+  /// Unless done: the operation takes effect once or not at all.
+  bool maybe_written = false;
+  operation_result result{};
+};
+
+struct router_options {
+  /// Batches in flight per partition, for writes and again for reads.
+  uint8_t lanes = 2;
+  size_t batch_items = 1024;
+  size_t batch_bytes = 1 << 20;
+  /// After this wait for a response, all replicas are asked who leads.
+  uint64_t probe_after_ms = 150;
+  /// A batch is sent again after this wait, and a silent leader is forgotten.
+  uint64_t resend_ms = 1000;
+  /// Requests fail once the partition has had no leader for this long.
+  uint64_t leaderless_ms = 2000;
+};
+
+/// Operations that wait for the same partition share a batch. A batch is sent
+/// again, with the same number, until a leader responds.
+class batch_router {
+public:
+  /// Returns the members that may lead a partition.
+  using replica_finder
+    = std::function<std::vector<member_index>(const partition_id&)>;
+
+  /// `next_number` returns ever greater numbers, also across restarts.
+  batch_router(const router_options& options, replica_finder replicas,
+               std::function<batch_number()> next_number)
+    : options_(options), replicas_(std::move(replicas)),
+      next_number_(std::move(next_number)) {}
+
+  void submit(const partition_id& partition, routed_request x, uint64_t now_ms);
+  void on_response(member_index from, const batch_response& x, uint64_t now_ms);
+  /// `leader` itself has claimed to lead in `term`.
+  void on_leader(const partition_id& partition, member_index leader,
+                 uint64_t term, uint64_t now_ms);
+  void peer_lost(member_index peer, uint64_t now_ms);
+  /// Fails the requests of every keyspace instance for which `exists` is false.
+  void forget_instances(const std::function<bool(uint64_t)>& exists);
+  void tick(uint64_t now_ms);
+
+  std::vector<std::pair<member_index, batch>> take_batches(uint64_t now_ms);
+  std::vector<routed_completion> take_completions() {
+    return std::exchange(completions_, {});
+  }
+  bool has_batches() const {
+    return !ready_.empty() || !outgoing_.empty();
+  }
+
+private:
+  struct lane {
+    batch_number number;
+    /// Empty: the lane is free. A request without an operation has completed.
+    std::vector<routed_request> requests;
+    /// Copies that were sent and not refused, and so may be executed.
+    uint32_t open_copies = 0;
+    /// 0: the batch must be sent again as soon as there is a leader.
+    uint64_t sent_ms = 0;
+  };
+  struct route {
+    std::optional<member_index> leader;
+    uint64_t term = 0;
+    /// With a leader: its last sign of life. Without: when the search began.
+    uint64_t since_ms = 0;
+    uint64_t last_request_ms = 0;
+    /// Reads, then writes.
+    std::deque<routed_request> queues[2];
+    /// Even lanes carry reads, odd lanes writes.
+    std::vector<lane> lanes;
+  };
+
+  void lose_leader(const partition_id& partition, route& r, uint64_t now_ms);
+  void probe(const partition_id& partition);
+  void finish(route& r, lane& l, std::string_view results);
+  static void requeue(route& r, lane& l, size_t first);
+  /// Fails the requests whose deadline is before `before_ms`.
+  void fail(route& r, routed_completion::kind why, uint64_t before_ms);
+  /// Returns false if the route needs no more ticks.
+  bool supervise(const partition_id& partition, route& r, uint64_t now_ms);
+  void fill(lane& l, std::deque<routed_request>& queue);
+
+  router_options options_;
+  replica_finder replicas_;
+  std::function<batch_number()> next_number_;
+  std::map<partition_id, route> routes_;
+  /// Routes that need ticks, and routes that may have something to send.
+  std::set<partition_id> active_;
+  std::set<partition_id> ready_;
+  std::vector<std::pair<member_index, batch>> outgoing_;
+  std::vector<routed_completion> completions_;
+};
+
+} // namespace covey::core

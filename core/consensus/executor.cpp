@@ -1,0 +1,185 @@
+#include "covey/core/consensus/executor.hpp"
+
+#include "covey/core/consensus/native_operations.hpp"
+
+#include <algorithm>
+
+namespace covey::core {
+
+namespace {
+
+/// Leaves room for the errors that replace further replies.
+constexpr size_t max_transaction_reply_bytes = 28 << 20;
+
+/// Runs `f`, which returns the encoded result.
+template <class F>
+operation_result run_atomically(leader_rows& rows, execution_context& context,
+                                F f) {
+  operation_result result;
+  context.random = hash64({}, context.random);
+  rows.atomically(context, [&](database& db) {
+    auto counter = db.totals().counter;
+    result.bytes = f(db);
+    result.status = db.status();
+    if (result.status != operation_status::ok)
+      result.bytes = db.error();
+    else if (db.totals().counter != counter)
+      result.version = {context.era, db.totals().counter};
+  });
+  return result;
+}
+
+std::string make_token(bool exists, uint64_t first, uint64_t second) {
+  return row_key::numbered(row_key::numbered(exists ? "v" : "a", first),
+                           second);
+}
+
+} // namespace
+
+executor::executor(row_reader& stored, const executor_options& options,
+                   uint64_t term, uint64_t last_index)
+  : options_(options), term_(term), rows_(stored),
+    retries_(rows_, options.request_retention_ms, now_ms(), last_index),
+    sweeper_(rows_) {}
+
+std::string executor::watch_token(database& db, const std::string& key) const {
+  if (auto head = db.find(key))
+    return make_token(true, head->version.era, head->version.counter);
+  db.notes().watches.watch(key, db.totals().counter);
+  return make_token(false, term_, db.totals().counter);
+}
+
+bool executor::is_unchanged(database& db, const watched_key& x) const {
+  if (auto head = db.find(x.key))
+    return x.token
+           == make_token(true, head->version.era, head->version.counter);
+  byte_reader token{x.token};
+  return token.u8() == 'a' && token.u64() == term_
+         && db.notes().watches.is_unchanged_since(x.key, token.u64());
+}
+
+reply executor::run_atomic(database& db, const command_list& x) const {
+  std::vector<reply> replies;
+  for (const auto& watched : x.watched)
+    if (x.mode == command_mode::watch)
+      replies.push_back(reply::bulk(watch_token(db, watched.key)));
+    else if (!is_unchanged(db, watched))
+      return {};
+  auto end_us = options_.now_us() + options_.transaction_us;
+  size_t bytes = 0;
+  for (const auto& line : x.commands) {
+    if (!replies.empty() && options_.now_us() > end_us)
+      db.fail(operation_status::too_large,
+              "the transaction ran for more than "
+                + std::to_string(options_.transaction_us / 1000)
+                + " ms and was not applied; split it");
+    if (db.status() != operation_status::ok)
+      break;
+    replies.push_back(within_limit(options_.run_command(db, line), bytes,
+                                   max_transaction_reply_bytes));
+  }
+  return reply::array(std::move(replies));
+}
+
+bool executor::must_stop(size_t result_bytes) const {
+  return result_bytes >= options_.batch_bytes || is_entry_full()
+         || options_.now_us() >= batch_end_us_;
+}
+
+operation_result executor::run_pipeline(const command_list& x,
+                                        execution_context& context) {
+  std::string replies;
+  size_t count = 0;
+  for (;
+       count < x.commands.size() && (count == 0 || !must_stop(replies.size()));
+       ++count) {
+    auto result = run_atomically(rows_, context, [&](database& db) {
+      return encode(options_.run_command(db, x.commands[count]));
+    });
+    replies += result.status == operation_status::ok
+                 ? result.bytes
+                 : encode(redis_error(result.status, result.bytes));
+  }
+  return {operation_status::ok, {}, encode_array(count, replies)};
+}
+
+operation_result executor::run_operation(operation x,
+                                         execution_context& context) {
+  const auto* list = std::get_if<command_list>(&x);
+  if (list != nullptr && list->mode == command_mode::pipeline)
+    return run_pipeline(*list, context);
+  return run_atomically(rows_, context, [&](database& db) {
+    if (list != nullptr)
+      return encode(run_atomic(db, *list));
+    if (auto* steps = std::get_if<transaction>(&x))
+      return encode(run_transaction(db, std::move(*steps)));
+    return encode(read_page(db, std::get<page_request>(x)));
+  });
+}
+
+void executor::run_item(const batch_item& item, execution_context& context,
+                        std::string& results) {
+  auto is_remembered
+    = item.request && options_.planted != raft::planted_bug::forget_request_ids;
+  if (is_remembered)
+    if (auto known = retries_.find_request(item.request)) {
+      results += *known;
+      return;
+    }
+  auto first = results.size();
+  byte_writer out{results};
+  auto x = decode_operation(item.operation.view());
+  const auto* list = x ? std::get_if<command_list>(&*x) : nullptr;
+  if (!x
+      || (list != nullptr
+          && std::any_of(list->commands.begin(), list->commands.end(),
+                         std::mem_fn(&std::vector<std::string>::empty)))) {
+    write_result(out, {operation_status::invalid, {}, "malformed operation"});
+    return;
+  }
+  auto result = run_operation(std::move(*x), context);
+  write_result(out, result);
+  // A refusal is not stored, so that a retry can succeed once there is space.
+  if (is_remembered && result.status != operation_status::disk_full)
+    retries_.remember_request(item.request, results.substr(first));
+}
+
+std::optional<std::string> executor::run(const uuid& sender, const batch& x,
+                                         execution_context context) {
+  auto is_remembered
+    = x.writes && options_.planted != raft::planted_bug::forget_replies;
+  if (is_remembered) {
+    auto last = retries_.last_batch(sender, x);
+    if (x.number < last.number)
+      return std::nullopt;
+    if (x.number == last.number)
+      return std::move(last.results);
+  }
+  batch_end_us_ = options_.now_us() + options_.batch_us;
+  std::string results;
+  for (const auto& item : x.items) {
+    if (!results.empty() && must_stop(results.size()))
+      break;
+    run_item(item, context, results);
+  }
+  if (is_remembered)
+    retries_.remember_batch(sender, x, results);
+  return results;
+}
+
+bool executor::has_chores(uint64_t date_ms, bool may_expire) const {
+  return sweeper_.has_work(date_ms, may_expire)
+         || retries_.has_expired_requests(now_ms());
+}
+
+size_t executor::do_chores(const execution_context& context, size_t budget) {
+  return sweeper_.sweep(context, budget)
+         + retries_.forget_requests(now_ms(), budget);
+}
+
+std::string executor::seal(uint64_t index) {
+  retries_.close_entry(index, now_ms());
+  return rows_.seal(index);
+}
+
+} // namespace covey::core

@@ -1,0 +1,79 @@
+// Runs batches at the leader of a partition.
+
+#pragma once
+
+#include "covey/core/consensus/operation.hpp"
+#include "covey/core/consensus/retry_memory.hpp"
+#include "covey/core/consensus/row_sweeper.hpp"
+#include "covey/core/raft/group_state.hpp"
+#include "covey/core/types/row_commands.hpp"
+
+namespace covey::core {
+
+struct executor_options {
+  /// Runs one Redis command, whose list of arguments is not empty.
+  std::function<reply(database&, const std::vector<std::string>&)> run_command
+    = on_rows::run_value_command;
+  /// Monotonic time.
+  std::function<uint64_t()> now_us;
+  /// A batch stops early after this time, or with this many bytes of results or
+  /// of effects in the open entry.
+  uint64_t batch_us = 10'000;
+  size_t batch_bytes = 1 << 20;
+  /// A transaction that runs for longer is refused whole.
+  uint64_t transaction_us = 250'000;
+  uint64_t request_retention_ms = 120'000;
+  raft::planted_bug planted = raft::planted_bug::none;
+};
+
+/// Commands run one after the other, and only their effects are replicated, so
+/// they need not be deterministic. One executor lasts for one term.
+class executor {
+public:
+  /// `stored` has all `last_index` entries of the log applied. It and `options`
+  /// outlive the executor.
+  executor(row_reader& stored, const executor_options& options, uint64_t term,
+           uint64_t last_index);
+
+  /// Returns the encoded results of at least the first item, or nothing if the
+  /// sender has moved on to a later batch. The caller must not reveal them
+  /// before the open entry is committed and its leadership is confirmed.
+  std::optional<std::string> run(const uuid& sender, const batch& x,
+                                 execution_context context);
+  bool has_chores(uint64_t date_ms, bool may_expire) const;
+  /// Deletes up to about `budget` expired or unreachable rows; returns how
+  /// many.
+  size_t do_chores(const execution_context& context, size_t budget);
+
+  bool is_entry_full() const {
+    return rows_.open_bytes() >= options_.batch_bytes;
+  }
+  /// The effects of entry `index`; empty if nothing has changed.
+  std::string seal(uint64_t index);
+  void applied(uint64_t index) {
+    rows_.applied(index);
+  }
+
+private:
+  uint64_t now_ms() const {
+    return options_.now_us() / 1000;
+  }
+  bool must_stop(size_t result_bytes) const;
+  void run_item(const batch_item& item, execution_context& context,
+                std::string& results);
+  operation_result run_operation(operation x, execution_context& context);
+  operation_result run_pipeline(const command_list& x,
+                                execution_context& context);
+  reply run_atomic(database& db, const command_list& x) const;
+  std::string watch_token(database& db, const std::string& key) const;
+  bool is_unchanged(database& db, const watched_key& x) const;
+
+  const executor_options& options_;
+  uint64_t term_;
+  leader_rows rows_;
+  retry_memory retries_;
+  row_sweeper sweeper_;
+  uint64_t batch_end_us_ = 0;
+};
+
+} // namespace covey::core

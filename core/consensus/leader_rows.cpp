@@ -1,0 +1,72 @@
+#include "covey/core/consensus/leader_rows.hpp"
+
+#include <utility>
+
+namespace covey::core {
+
+namespace {
+
+/// The entry of a row that has changed since the last `seal`.
+constexpr uint64_t open_entry = UINT64_MAX;
+
+} // namespace
+
+leader_rows::leader_rows(row_reader& stored) : overlay_(stored) {
+  if (auto bytes = stored.get(row_key::totals)) {
+    auto totals = decode_totals(*bytes);
+    damaged_ = !totals;
+    totals_ = totals.value_or(totals_);
+  }
+}
+
+void leader_rows::mark_open(row x) {
+  open_bytes_
+    += x->first.size() + (x->second.value ? x->second.value->size() : 0);
+  if (std::exchange(x->second.entry, open_entry) != open_entry)
+    open_.push_back(x);
+}
+
+void leader_rows::put(std::string key, std::optional<std::string> value) {
+  auto x = overlay_.changes().try_emplace(std::move(key)).first;
+  x->second.value = std::move(value);
+  mark_open(x);
+}
+
+void leader_rows::keep(database& db) {
+  auto& changes = db.changes().changes();
+  if (changes.empty())
+    return;
+  totals_ = db.totals();
+  totals_changed_ = true;
+  while (!changes.empty()) {
+    auto moved = overlay_.changes().insert(changes.extract(changes.begin()));
+    if (!moved.inserted)
+      moved.position->second.value = std::move(moved.node.mapped().value);
+    mark_open(moved.position);
+  }
+}
+
+std::string leader_rows::seal(uint64_t index) {
+  if (std::exchange(totals_changed_, false))
+    put(std::string{row_key::totals}, encode(totals_));
+  std::string effects;
+  if (open_.empty())
+    return effects;
+  for (auto x : open_) {
+    x->second.entry = index;
+    append_effect(effects, x->first, x->second.value);
+  }
+  open_bytes_ = 0;
+  sealed_.emplace_back(index, std::exchange(open_, {}));
+  return effects;
+}
+
+void leader_rows::applied(uint64_t index) {
+  for (; !sealed_.empty() && sealed_.front().first <= index;
+       sealed_.pop_front())
+    for (auto x : sealed_.front().second)
+      if (x->second.entry == sealed_.front().first)
+        overlay_.changes().erase(x);
+}
+
+} // namespace covey::core

@@ -1,0 +1,65 @@
+// The rows of a partition as its leader sees them.
+
+#pragma once
+
+#include "covey/core/types/database.hpp"
+
+#include <deque>
+#include <vector>
+
+namespace covey::core {
+
+/// The stored rows, overlaid with the effects that are not applied yet. It
+/// lasts for one term: the effects of a lost entry are never proposed again.
+class leader_rows {
+public:
+  /// `stored` has every earlier entry applied, and outlives this object.
+  explicit leader_rows(row_reader& stored);
+
+  /// Runs `f(database&)`, and keeps its changes unless the database has failed.
+  template <class F>
+  void atomically(const execution_context& context, F f) {
+    database db{overlay_, totals_, context, notes_};
+    if (damaged_)
+      db.fail_damaged();
+    f(db);
+    if (db.status() == operation_status::ok)
+      keep(db);
+  }
+  /// For bookkeeping rows, which no limit applies to.
+  row_reader& reader() {
+    return overlay_;
+  }
+  void put(std::string key, std::optional<std::string> value);
+
+  leader_notes& notes() {
+    return notes_;
+  }
+  /// Of the changes since the last entry.
+  size_t open_bytes() const {
+    return open_bytes_;
+  }
+  /// Turns those changes into the effects of entry `index`, with the last value
+  /// of each row. Empty if there are none.
+  std::string seal(uint64_t index);
+  /// The stored rows now have the entries up to `index`.
+  void applied(uint64_t index);
+
+private:
+  using row = row_layer::change_map::iterator;
+
+  void keep(database& db);
+  void mark_open(row x);
+
+  row_layer overlay_;
+  partition_totals totals_;
+  bool totals_changed_ = false;
+  bool damaged_ = false;
+  leader_notes notes_;
+  std::vector<row> open_;
+  size_t open_bytes_ = 0;
+  /// The rows of each unapplied entry.
+  std::deque<std::pair<uint64_t, std::vector<row>>> sealed_;
+};
+
+} // namespace covey::core

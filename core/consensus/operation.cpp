@@ -1,0 +1,180 @@
+#include "covey/core/consensus/operation.hpp"
+
+#include <algorithm>
+#include <type_traits>
+
+namespace covey::core {
+
+namespace {
+
+/// Calls `f` with the fields of `x`, in wire order.
+template <class T, class F>
+void with_operation_fields(T& x, F f) {
+  using type = std::remove_const_t<T>;
+  if constexpr (std::is_same_v<type, write_version>)
+    f(x.era, x.counter);
+  else if constexpr (std::is_same_v<type, watched_key>)
+    f(x.key, x.token);
+  else if constexpr (std::is_same_v<type, command_list>)
+    f(x.mode, x.watched, x.commands);
+  else if constexpr (std::is_same_v<type, key_condition>)
+    f(x.what, x.key, x.version, x.value);
+  else if constexpr (std::is_same_v<type, key_step>)
+    f(x.what, x.key, x.value, x.ttl_ms, x.expires_at_ms, x.amount);
+  else if constexpr (std::is_same_v<type, transaction>)
+    f(x.conditions, x.steps);
+  else if constexpr (std::is_same_v<type, page_request>)
+    f(x.slot, x.last_slot, x.after_key, x.prefix, x.max_bytes, x.types_only);
+  else if constexpr (std::is_same_v<type, step_result>)
+    f(x.value, x.version, x.expires_at_ms);
+  else if constexpr (std::is_same_v<type, transaction_result>)
+    f(x.applied, x.steps);
+  else if constexpr (std::is_same_v<type, page_result>)
+    f(x.entries, x.next_slot, x.next_after_key);
+  else if constexpr (std::is_same_v<type, operation_result>)
+    f(x.status, x.version, x.bytes);
+  else
+    f(x.first, x.second);
+}
+
+template <class T>
+constexpr bool is_number = std::is_integral_v<T> || std::is_enum_v<T>;
+
+struct operation_writer {
+  byte_writer& out;
+
+  void put(const std::string& x) const {
+    out.bytes(x);
+  }
+  void put(const std::optional<std::string>& x) const {
+    out.u8(x ? 1 : 0);
+    if (x)
+      out.bytes(*x);
+  }
+  template <class T>
+  void put(const std::vector<T>& xs) const {
+    out.varint(xs.size());
+    for (const auto& x : xs)
+      put(x);
+  }
+  template <class T>
+  void put(const T& x) const {
+    if constexpr (is_number<T>)
+      out.varint(static_cast<uint64_t>(x));
+    else
+      with_operation_fields(x, [this](const auto&... fields) {
+        (put(fields), ...);
+      });
+  }
+};
+
+struct operation_reader {
+  byte_reader& in;
+
+  void get(std::string& x) const {
+    x = in.bytes();
+  }
+  void get(std::optional<std::string>& x) const {
+    if (in.u8() != 0)
+      x = in.bytes();
+  }
+  template <class T>
+  void get(std::vector<T>& xs) const {
+    auto count = in.varint();
+    xs.reserve(std::min<uint64_t>(count, 64));
+    for (; count > 0 && in.ok(); --count)
+      get(xs.emplace_back());
+  }
+  template <class T>
+  void get(T& x) const {
+    if constexpr (is_number<T>)
+      x = static_cast<T>(in.varint());
+    else
+      with_operation_fields(x, [this](auto&... fields) {
+        (get(fields), ...);
+      });
+  }
+};
+
+template <class T>
+std::string encode_fields(const T& x, std::string prefix = {}) {
+  byte_writer out{prefix};
+  operation_writer{out}.put(x);
+  return prefix;
+}
+
+template <class T>
+std::optional<T> decode_fields(std::string_view bytes) {
+  byte_reader in{bytes};
+  T result;
+  operation_reader{in}.get(result);
+  return in.done() ? std::optional{std::move(result)} : std::nullopt;
+}
+
+} // namespace
+
+bool transaction::writes() const {
+  return std::any_of(steps.begin(), steps.end(), [](const key_step& x) {
+    return x.what != key_step::kind::get;
+  });
+}
+
+std::string encode_operation(const operation& x) {
+  return std::visit(
+    [&](const auto& body) {
+      return encode_fields(body, std::string(1, static_cast<char>(x.index())));
+    },
+    x);
+}
+
+std::optional<operation> decode_operation(std::string_view bytes) {
+  if (bytes.empty())
+    return std::nullopt;
+  auto body = bytes.substr(1);
+  switch (bytes.front()) {
+    case 0:
+      return decode_fields<command_list>(body);
+    case 1:
+      return decode_fields<transaction>(body);
+    case 2:
+      return decode_fields<page_request>(body);
+    default:
+      return std::nullopt;
+  }
+}
+
+std::string encode(const transaction_result& x) {
+  return encode_fields(x);
+}
+
+std::optional<transaction_result>
+decode_transaction_result(std::string_view bytes) {
+  return decode_fields<transaction_result>(bytes);
+}
+
+std::string encode(const page_result& x) {
+  return encode_fields(x);
+}
+
+std::optional<page_result> decode_page_result(std::string_view bytes) {
+  return decode_fields<page_result>(bytes);
+}
+
+void write_result(byte_writer& out, const operation_result& x) {
+  operation_writer{out}.put(x);
+}
+
+operation_result read_result(byte_reader& in) {
+  operation_result result;
+  operation_reader{in}.get(result);
+  return result;
+}
+
+reply redis_error(operation_status status, const std::string& text) {
+  if (status == operation_status::key_too_large)
+    return reply::error("ERR the key is too large: " + text);
+  return reply::error(
+    (status == operation_status::disk_full ? "MISCONF " : "ERR ") + text);
+}
+
+} // namespace covey::core

@@ -1,0 +1,80 @@
+// What a gateway asks the leader of a partition to do, and the results
+// (docs/internals/format/partitions.md).
+
+#pragma once
+
+#include "covey/core/consensus/transaction.hpp"
+#include "covey/core/redis/reply.hpp"
+#include "covey/core/types/database.hpp"
+
+#include <variant>
+
+namespace covey::core {
+
+struct watched_key {
+  std::string key;
+  /// What `command_mode::watch` has returned.
+  std::string token;
+};
+
+/// DO NOT REORDER: the numbers travel.
+enum class command_mode : uint8_t {
+  /// Each command is atomic by itself. The result is an array of replies, which
+  /// is shorter than the list, but not empty, if the leader has stopped early.
+  pipeline = 0,
+  /// The result is an array of replies, or nil if a watched key has changed.
+  atomic = 1,
+  /// No commands. The result is an array with a token for each watched key.
+  watch = 2,
+};
+
+/// Redis commands. The result is an encoded `reply`.
+struct command_list {
+  command_mode mode = command_mode::pipeline;
+  std::vector<watched_key> watched;
+  std::vector<std::vector<std::string>> commands;
+};
+
+/// Reads a page of keys in the order of slot and key.
+struct page_request {
+  uint32_t slot = 0;
+  uint32_t last_slot = slot_count - 1;
+  std::string after_key;
+  std::string prefix;
+  uint64_t max_bytes = 0;
+  /// Each value is replaced by an empty one of its type.
+  bool types_only = false;
+};
+
+struct page_result {
+  std::vector<std::pair<std::string, step_result>> entries;
+  uint32_t next_slot = 0;
+  std::string next_after_key;
+};
+
+/// DO NOT REORDER: the index of the alternative travels.
+using operation = std::variant<command_list, transaction, page_request>;
+
+std::string encode_operation(const operation& x);
+std::optional<operation> decode_operation(std::string_view bytes);
+
+std::string encode(const transaction_result& x);
+std::optional<transaction_result> decode_transaction_result(std::string_view);
+std::string encode(const page_result& x);
+std::optional<page_result> decode_page_result(std::string_view bytes);
+
+struct operation_result {
+  operation_status status = operation_status::ok;
+  /// Of the operation's last write; all zero if it has changed nothing.
+  write_version version;
+  /// The encoded result, or the text of the error.
+  std::string bytes;
+};
+
+void write_result(byte_writer& out, const operation_result& x);
+operation_result read_result(byte_reader& in);
+
+/// The error for a Redis client. `status` is not `ok`.
+reply redis_error(operation_status status, const std::string& text);
+
+} // namespace covey::core

@@ -1,0 +1,55 @@
+// Stored results that make retries exactly-once.
+
+#pragma once
+
+#include "covey/core/consensus/batch.hpp"
+#include "covey/core/consensus/leader_rows.hpp"
+
+namespace covey::core {
+
+/// Results are rows, written in the same entry as the effects, so they survive
+/// a change of leader. A gateway's retry is recognized by its lane and batch
+/// number. A client's retry through another gateway is recognized by its
+/// request id, which is kept for `retention_ms` of a leader's monotonic time.
+class retry_memory {
+public:
+  /// `rows` outlives this object. Its log ends at `last_index`.
+  retry_memory(leader_rows& rows, uint64_t retention_ms, uint64_t now_ms,
+               uint64_t last_index);
+
+  struct stored_batch {
+    batch_number number;
+    std::string results;
+  };
+
+  /// The last batch that ran on the lane of `x`.
+  stored_batch last_batch(const uuid& sender, const batch& x);
+  void remember_batch(const uuid& sender, const batch& x,
+                      std::string_view results);
+  /// An encoded `operation_result`, valid until the rows are used again.
+  std::optional<std::string_view> find_request(const request_id& id);
+  void remember_request(const request_id& id, std::string result);
+
+  /// Must be called before the rows are sealed as entry `index`.
+  void close_entry(uint64_t index, uint64_t now_ms);
+  bool has_expired_requests(uint64_t now_ms) const;
+  /// Deletes about `budget` expired request ids; returns how many it deleted.
+  size_t forget_requests(uint64_t now_ms, size_t budget);
+
+private:
+  /// The request ids up to entry `index` may be deleted at `due_ms`.
+  struct deadline {
+    uint64_t due_ms;
+    uint64_t index;
+  };
+
+  leader_rows& rows_;
+  uint64_t retention_ms_;
+  /// The request ids of the open entry.
+  std::string open_ids_;
+  std::deque<deadline> deadlines_;
+  /// Skips the deleted rows, which are slow to seek over.
+  std::string cursor_{row_key::request_lists};
+};
+
+} // namespace covey::core

@@ -1,0 +1,261 @@
+// Transactions on partition nodes under random faults and membership changes.
+// COVEY_SEED runs one seed; COVEY_SEEDS sets how many.
+
+#define CAF_SUITE consensus.cluster_seeds
+
+#include "covey/tests/consensus/partition_cluster.hpp"
+#include "covey/tests/consensus/serial_history.hpp"
+
+#include <caf/test/unit_test.hpp>
+
+#include <cstdlib>
+
+namespace cluster_seeds_test {
+
+using namespace covey;
+using core::raft::planted_bug;
+using test::partition_cluster;
+using test::serial_history;
+using node_index = partition_cluster::index;
+
+namespace {
+
+/// Small limits make snapshots and partial batches frequent.
+partition_node_options options_for(uint64_t seed, planted_bug bug) {
+  partition_node_options result;
+  auto& replicas = result.replicas;
+  replicas.raft.planted = replicas.execution.planted = bug;
+  replicas.retained_bytes = seed % 2 == 0 ? 4'000 : 1'000'000;
+  replicas.snapshot_page_bytes = 500;
+  replicas.execution.batch_bytes = seed % 3 == 0 ? 1 : 1'000'000;
+  replicas.execution.request_retention_ms = 30'000;
+  return result;
+}
+
+class scenario {
+public:
+  scenario(uint64_t seed, planted_bug bug)
+    : cluster_(seed, 3 + seed % 3, 3, seed % 4 == 0 ? 4 : 1,
+               options_for(seed, bug)),
+      histories_{serial_history{"a"}, serial_history{"b"}} {}
+
+  /// Returns the first violation, or nothing.
+  std::string run() {
+    for (int i = 0; i < 4000; ++i) {
+      if (i % 100 == 0)
+        change_faults();
+      // Pauses in the workload let the groups fall asleep.
+      if (i % 1000 < 750 && cluster_.chance(30))
+        begin_transaction();
+      cluster_.step();
+    }
+    heal();
+    for (int i = 0; i < 60 && !is_settled(); ++i)
+      cluster_.run(500);
+    if (!is_settled())
+      return "a membership change does not finish";
+    cluster_.run(4000);
+    for (auto& history : histories_) {
+      auto number = history.begin_final_read();
+      send(history, number, false, {}, 0);
+      cluster_.run(1000);
+      if (!history.has_succeeded(number))
+        return "a read fails after the faults have ended";
+      if (auto violation = history.check(number); !violation.empty())
+        return violation;
+    }
+    return {};
+  }
+  size_t successes() const {
+    return histories_[0].successes() + histories_[1].successes();
+  }
+  size_t epochs() const {
+    return cluster_.views.size();
+  }
+
+private:
+  node_index any() {
+    return static_cast<node_index>(cluster_.random() % cluster_.nodes.size());
+  }
+  bool is_settled() {
+    return cluster_.newest().change() == nullptr && cluster_.is_configured();
+  }
+
+  /// A write with an id is retried through another node, as the library does.
+  void send(serial_history& history, size_t number, bool writes,
+            core::request_id id, int attempt) {
+    auto node = any();
+    for (int i = 0; i < 100 && !cluster_.is_up(node); ++i)
+      node = any();
+    if (!cluster_.is_up(node))
+      return;
+    cluster_.submit(node, history.journal_key(), history.operation(number),
+                    writes, id,
+                    [=, &history](const core::routed_completion& x) {
+                      if (x.what == core::routed_completion::kind::done)
+                        history.succeed(number, x.result.bytes);
+                      else if (id && attempt < 2)
+                        send(history, number, writes, id, attempt + 1);
+                      else if (!id && !x.maybe_written)
+                        history.refuse(number);
+                    });
+  }
+
+  void begin_transaction() {
+    auto& history = histories_[cluster_.random() % 2];
+    auto writes = cluster_.chance(60);
+    core::request_id id;
+    if (writes && cluster_.chance(30))
+      id = {cluster_.random(), 1};
+    send(history, history.begin(writes, cluster_.random), writes, id, 0);
+  }
+
+  void heal() {
+    cluster_.loss_percent = 0;
+    for (node_index i = 0; i < cluster_.nodes.size(); ++i) {
+      cluster_.nodes[i].side = 0;
+      if (!cluster_.is_up(i) && cluster_.is_member(i) && i != lost_)
+        cluster_.start(i);
+    }
+  }
+
+  void change_faults() {
+    if (cluster_.chance(45))
+      heal();
+    auto leader = cluster_.leader_of(histories_[0].journal_key());
+    auto victim = leader && cluster_.chance(60) ? *leader : any();
+    if (!cluster_.is_up(victim))
+      return;
+    auto& node = cluster_.nodes[victim];
+    switch (cluster_.random() % 16) {
+      case 0:
+      case 1:
+        cluster_.crash(victim);
+        break;
+      case 2:
+        node.paused_until_ms = cluster_.now_ms + cluster_.random() % 3000;
+        break;
+      case 3:
+      case 4:
+        node.side = 1;
+        break;
+      case 5:
+        cluster_.loss_percent = 20;
+        break;
+      case 6:
+        cluster_.disconnect(victim, any());
+        break;
+      case 7:
+        node.engine->fail_commits(1);
+        break;
+      case 8:
+        node.engine->fail_reads(1);
+        break;
+      case 9:
+        for (node_index i = 0; i < cluster_.nodes.size(); ++i)
+          cluster_.crash(i);
+        heal();
+        break;
+      case 10:
+        change_members(victim);
+        break;
+      case 11:
+        damage_disk(victim);
+        break;
+      default:
+        break;
+    }
+  }
+
+  core::member newcomer() {
+    return core::test::make_member("new" + std::to_string(epochs()));
+  }
+
+  void change_members(node_index victim) {
+    const auto* change = cluster_.newest().change();
+    auto draw = cluster_.random() % 3;
+    core::alter_keyspace replication;
+    replication.name = "default";
+    replication.replication = {cluster_.chance(50) ? 3U : 5U, {}};
+    if (change != nullptr && change->kind != core::change_kind::replace)
+      cluster_.decide(core::cancel_change{change->member});
+    else if (draw == 0)
+      cluster_.decide(core::add_member{newcomer()});
+    else if (draw == 1)
+      cluster_.decide(core::leave_member{cluster_.newest().at(victim).id});
+    else
+      cluster_.decide(replication);
+  }
+
+  /// One disk at a time is lost, or goes back to an old copy of itself.
+  void damage_disk(node_index victim) {
+    if (!is_settled() || !cluster_.is_member(victim))
+      return;
+    auto id = cluster_.newest().at(victim).id;
+    auto& node = cluster_.nodes[victim];
+    if (cluster_.chance(25)) {
+      cluster_.crash(victim);
+      lost_ = victim;
+      COVEY_CHECK(cluster_.decide(core::replace_member{id, newcomer()}));
+    } else if (auto copy = old_disks_.extract(victim)) {
+      cluster_.crash(victim);
+      *node.disk = copy.mapped();
+      cluster_.decide(core::replace_voter{id, cluster_.random() | 1});
+      node.view = epochs() - 1;
+      cluster_.start(victim);
+    } else {
+      for (node_index i = 0; i < cluster_.nodes.size(); ++i)
+        old_disks_.emplace(i, *cluster_.nodes[i].disk);
+    }
+  }
+
+  partition_cluster cluster_;
+  std::vector<serial_history> histories_;
+  std::optional<node_index> lost_;
+  std::map<node_index, storage::memory_disk> old_disks_;
+};
+
+uint64_t seed_setting(const char* name, uint64_t otherwise) {
+  const auto* text = std::getenv(name);
+  return text != nullptr ? std::strtoull(text, nullptr, 10) : otherwise;
+}
+
+bool is_found(planted_bug bug) {
+  for (uint64_t seed = 1; seed <= 300; ++seed)
+    if (auto violation = scenario{seed, bug}.run(); !violation.empty()) {
+      CAF_MESSAGE("seed " << seed << ": " << violation);
+      return true;
+    }
+  return false;
+}
+
+} // namespace
+
+CAF_TEST(transactions are strictly serializable) {
+  auto first = seed_setting("COVEY_SEED", 1);
+  auto count = seed_setting("COVEY_SEEDS", first == 1 ? 60 : 1);
+  size_t successes = 0;
+  size_t epochs = 0;
+  for (auto seed = first; seed < first + count; ++seed) {
+    scenario x{seed, planted_bug::none};
+    if (auto violation = x.run(); !violation.empty())
+      CAF_ERROR("seed " << seed << ": " << violation);
+    successes += x.successes();
+    epochs += x.epochs();
+  }
+  CAF_MESSAGE(successes << " transactions, " << epochs << " epochs");
+  CAF_CHECK_GREATER(successes, 100 * count);
+}
+
+CAF_TEST(the seeds find planted bugs) {
+  CAF_CHECK(is_found(planted_bug::ack_before_flush));
+  CAF_CHECK(is_found(planted_bug::read_without_quorum));
+  CAF_CHECK(is_found(planted_bug::serve_before_noop));
+  CAF_CHECK(is_found(planted_bug::pages_without_entries));
+  CAF_CHECK(is_found(planted_bug::keep_overlay));
+  CAF_CHECK(is_found(planted_bug::read_uncommitted));
+  CAF_CHECK(is_found(planted_bug::forget_replies));
+  CAF_CHECK(is_found(planted_bug::forget_request_ids));
+}
+
+} // namespace cluster_seeds_test

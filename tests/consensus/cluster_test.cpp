@@ -1,0 +1,129 @@
+// Failover, sleep and failure of partition nodes, in virtual time.
+
+#define CAF_SUITE consensus.cluster
+
+#include "covey/tests/consensus/partition_cluster.hpp"
+
+#include <caf/test/unit_test.hpp>
+
+namespace cluster_test {
+
+using namespace covey;
+using outcome = core::routed_completion::kind;
+using node_index = test::partition_cluster::index;
+
+namespace {
+
+struct timed_result : core::routed_completion {
+  uint64_t elapsed_ms = 0;
+};
+
+struct cluster : test::partition_cluster {
+  explicit cluster(size_t members = 3, uint32_t partitions = 1)
+    : partition_cluster(1, members, 3, partitions, {}) {
+    run(5000);
+  }
+
+  timed_result call(node_index via, std::vector<std::string> line) {
+    std::optional<core::routed_completion> done;
+    auto start_ms = now_ms;
+    submit(via, line[1],
+           core::command_list{core::command_mode::atomic, {}, {line}},
+           line[0] != "get", {}, [&](core::routed_completion x) {
+             done = std::move(x);
+           });
+    while (!done)
+      step();
+    return {std::move(*done), now_ms - start_ms};
+  }
+  std::string get(node_index via) {
+    auto bytes = call(via, {"get", "k"}).result.bytes;
+    return core::decode_reply(bytes).value().items.at(0).text;
+  }
+  node_index leader() {
+    return leader_of("k").value();
+  }
+  node_index follower(size_t offset = 1) {
+    return static_cast<node_index>((leader() + offset) % 3);
+  }
+  size_t stored_rows(node_index i) {
+    nodes[i].engine->sync();
+    return nodes[i].disk->durable[storage::partition_rows_table].size();
+  }
+};
+
+} // namespace
+
+CAF_TEST(a write in flight survives a pause of a sleeping leader) {
+  cluster x;
+  auto via = x.follower();
+  x.call(via, {"incr", "k"});
+  x.run(2000);
+  x.nodes[x.leader()].paused_until_ms = x.now_ms + 3000;
+  auto result = x.call(via, {"incr", "k"});
+  CAF_CHECK(result.what == outcome::done);
+  CAF_CHECK_LESS(result.elapsed_ms, 1500U);
+  x.run(5000);
+  CAF_CHECK_EQUAL(x.get(via), "2");
+}
+
+CAF_TEST(without a majority requests fail and later ones fail at once) {
+  cluster x;
+  auto via = x.leader();
+  auto others = {x.follower(1), x.follower(2)};
+  for (auto i : others)
+    x.crash(i);
+  auto first = x.call(via, {"set", "k", "unknown"});
+  CAF_CHECK(first.what == outcome::no_leader && first.maybe_written);
+  auto second = x.call(via, {"set", "k", "refused"});
+  CAF_CHECK(second.what == outcome::no_leader && !second.maybe_written);
+  CAF_CHECK_LESS(second.elapsed_ms, 100U);
+  x.start(*others.begin());
+  x.run(1500);
+  CAF_CHECK_NOT_EQUAL(x.get(via), "refused");
+}
+
+CAF_TEST(idle traffic does not grow with the number of partitions) {
+  auto idle_bytes = [](uint32_t partitions) {
+    cluster x{3, partitions};
+    x.run(5000);
+    auto before = x.bytes_sent;
+    x.run(5000);
+    return x.bytes_sent - before;
+  };
+  CAF_CHECK_EQUAL(idle_bytes(64), idle_bytes(1));
+}
+
+CAF_TEST(emptying a keyspace deletes its rows and raises its versions) {
+  cluster x;
+  auto before = x.call(0, {"set", "k", "v"}).result.version;
+  x.run(1000);
+  CAF_CHECK_GREATER(x.stored_rows(1), 0U);
+  x.decide(core::empty_keyspace{"default", 1, false});
+  x.run(2000);
+  CAF_CHECK_EQUAL(x.stored_rows(1), 0U);
+  CAF_CHECK(before < x.call(0, {"set", "k", "v"}).result.version);
+}
+
+CAF_TEST(a removal waits for a majority or for accepted loss) {
+  cluster x{5};
+  x.call(0, {"set", "k", "kept"});
+  x.run(1000);
+  auto voters = core::partition_placement{x.newest()}
+                  .members(x.newest().keyspaces().front(), 0)
+                  .voters;
+  std::vector<core::uuid> lost;
+  for (auto i : {voters[0], voters[1]}) {
+    x.crash(i);
+    lost.push_back(x.newest().at(i).id);
+    x.decide(core::remove_member{lost.back()});
+  }
+  x.run(5000);
+  CAF_CHECK_EQUAL(x.newest().epoch().changes.size(), 2U);
+  CAF_REQUIRE(x.decide(core::accept_loss{lost}));
+  x.run(8000);
+  CAF_CHECK(x.newest().epoch().changes.empty());
+  CAF_CHECK_EQUAL(x.get(voters[2]), "kept");
+}
+
+} // namespace cluster_test

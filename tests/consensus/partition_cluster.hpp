@@ -1,0 +1,219 @@
+// Partition nodes on a simulated network, disks and clock.
+
+#pragma once
+
+#include "covey/actors/consensus/partition_node.hpp"
+#include "covey/core/changes/epoch_change.hpp"
+#include "covey/storage/memory_engine.hpp"
+#include "covey/tests/core/epochs.hpp"
+
+namespace covey::test {
+
+/// Epochs are decided at once, and reach each node after a random delay. Each
+/// link delivers frames in order.
+class partition_cluster {
+public:
+  using index = core::member_index;
+  static constexpr uint64_t step_ms = 5;
+
+  struct node {
+    std::shared_ptr<storage::memory_disk> disk
+      = std::make_shared<storage::memory_disk>();
+    std::unique_ptr<storage::memory_engine> engine;
+    std::unique_ptr<partition_node> host;
+    /// Among `views`.
+    size_t view = 0;
+    uint64_t run = 0;
+    uint64_t batches = 0;
+    uint64_t unflushed = 0;
+    uint64_t paused_until_ms = 0;
+    uint64_t next_tick_ms = 0;
+    /// The side of the network partition.
+    int side = 0;
+    bool disk_full = false;
+  };
+
+  partition_cluster(uint64_t seed, size_t members, uint32_t replicas,
+                    uint32_t partitions, partition_node_options options)
+    : random(seed), options_(std::move(options)) {
+    options_.replicas.execution.now_us = [this] {
+      return now_ms * 1000;
+    };
+    core::epoch first;
+    first.id = {1, 1};
+    first.cluster = "test";
+    for (size_t i = 0; i < members; ++i)
+      first.members.push_back(core::test::make_member("n" + std::to_string(i)));
+    auto& ks = first.keyspaces.emplace_back();
+    ks.name = "default";
+    ks.replication.total = replicas;
+    ks.policy = core::conflict_policy::linearizable;
+    ks.partitions = partitions;
+    ks.hash_tags = true;
+    views.push_back(std::make_shared<const core::cluster_view>(
+      std::make_shared<const core::epoch>(
+        *core::make_next(first, core::found_keyspace{}).next)));
+    nodes.resize(members);
+    for (index i = 0; i < members; ++i)
+      start(i);
+  }
+
+  const core::cluster_view& newest() const {
+    return *views.back();
+  }
+  bool is_up(index i) const {
+    return nodes[i].host != nullptr;
+  }
+  bool is_member(index i) const {
+    return newest().at(i).state != core::member_state::removed;
+  }
+  core::partition_id partition_of(std::string_view key) const {
+    const auto& ks = newest().keyspaces().front();
+    return {ks.instance, core::partition_of(ks, core::slot_of(key, true))};
+  }
+  std::optional<index> leader_of(std::string_view key) {
+    for (index i = 0; i < nodes.size(); ++i)
+      if (auto* replicas = is_up(i) ? nodes[i].host->replicas() : nullptr)
+        for (const auto& x : replicas->report())
+          if (x.partition == partition_of(key).index && x.leader == i)
+            return i;
+    return std::nullopt;
+  }
+
+  void start(index i) {
+    auto& x = nodes[i];
+    x.engine = std::make_unique<storage::memory_engine>(x.disk);
+    x.unflushed = x.paused_until_ms = x.batches = 0;
+    ++x.run;
+    x.host = std::make_unique<partition_node>(
+      *x.engine, options_, views[x.view], i,
+      [&x] {
+        return core::batch_number{x.run, ++x.batches};
+      },
+      random());
+    x.host->start_replicas();
+  }
+  /// Loses everything that is not flushed.
+  void crash(index i) {
+    nodes[i].host.reset();
+    nodes[i].engine.reset();
+    for (index other = 0; other < nodes.size(); ++other)
+      disconnect(i, other);
+  }
+  /// Drops the frames in flight, as the end of a link's session does.
+  void disconnect(index x, index y) {
+    for (auto [from, to] : {std::pair{x, y}, std::pair{y, x}}) {
+      links_.erase({from, to});
+      if (from != to && is_up(from))
+        nodes[from].host->disconnected(to);
+    }
+  }
+  /// Returns false if the change is not valid now.
+  bool decide(const core::epoch_change& change) {
+    auto made = core::make_next(newest().epoch(), change);
+    if (!made.next)
+      return false;
+    views.push_back(std::make_shared<const core::cluster_view>(
+      newest(), std::make_shared<const core::epoch>(std::move(*made.next))));
+    while (nodes.size() < newest().members()) {
+      nodes.emplace_back().view = views.size() - 1;
+      start(static_cast<index>(nodes.size() - 1));
+    }
+    return true;
+  }
+  bool is_configured() {
+    return core::partition_placement{newest()}.all_partitions_have(
+      [&](index i) {
+        auto* replicas = is_up(i) ? nodes[i].host->replicas() : nullptr;
+        return nodes[i].view + 1 == views.size() && replicas != nullptr
+               && replicas->is_configured();
+      });
+  }
+
+  using callback = std::function<void(core::routed_completion)>;
+  /// `done` is never called if the node crashes.
+  void submit(index i, std::string_view key, const core::operation& operation,
+              bool writes, core::request_id id, callback done) {
+    waiting_.emplace(++last_ticket_, std::move(done));
+    nodes[i].host->submit(
+      partition_of(key),
+      {last_ticket_, writes, now_ms + 3000, {id, encode_operation(operation)}});
+  }
+
+  void step() {
+    now_ms += step_ms;
+    for (index i = 0; i < nodes.size(); ++i)
+      if (is_up(i) && nodes[i].paused_until_ms <= now_ms)
+        run_node(i);
+    const auto* change = newest().change();
+    if (change != nullptr && now_ms % 100 == 0 && is_configured())
+      decide(core::finish_change{change->member, change->since});
+  }
+  void run(uint64_t ms) {
+    for (auto end = now_ms + ms; now_ms < end;)
+      step();
+  }
+  bool chance(uint64_t percent) {
+    return random() % 100 < percent;
+  }
+
+  std::mt19937_64 random;
+  uint64_t now_ms = 1'000'000;
+  std::deque<node> nodes;
+  std::vector<replica_set::view_handle> views;
+  uint64_t loss_percent = 0;
+  uint64_t bytes_sent = 0;
+
+private:
+  void adopt_next_view(index i) {
+    auto& x = nodes[i];
+    const auto& next = views[++x.view];
+    if (next->at(i).voter != views[x.view - 1]->at(i).voter)
+      x.host->stop_replicas();
+    x.host->adopt(next);
+  }
+
+  void run_node(index i) {
+    auto& x = nodes[i];
+    node_conditions conditions{now_ms, true, x.disk_full};
+    if (x.view + 1 < views.size() && chance(5))
+      adopt_next_view(i);
+    if (views[x.view]->at(i).state == core::member_state::removed) {
+      crash(i);
+      return;
+    }
+    for (index from = 0; from < nodes.size(); ++from)
+      for (auto& queue = links_[{from, i}]; !queue.empty() && chance(80);
+           queue.pop_front())
+        COVEY_CHECK(x.host->receive(from, std::move(queue.front())));
+    if (x.unflushed != 0 && chance(50)) {
+      x.engine->sync();
+      x.host->flushed(std::exchange(x.unflushed, 0));
+    }
+    if (now_ms >= x.next_tick_ms) {
+      x.next_tick_ms = now_ms + 50;
+      if (x.host->replicas() == nullptr && chance(20)) {
+        x.host->start_replicas();
+        x.unflushed = 0;
+      }
+      x.host->tick(conditions);
+    }
+    auto out = x.host->run_turn(conditions);
+    x.unflushed = std::max(x.unflushed, out.flush);
+    for (auto& [to, frame] : out.frames) {
+      bytes_sent += frame.size();
+      if (is_up(to) && nodes[to].side == x.side && !chance(loss_percent))
+        links_[{i, to}].push_back(std::move(frame));
+    }
+    for (auto& done : out.completions)
+      if (auto entry = waiting_.extract(done.ticket))
+        entry.mapped()(std::move(done));
+  }
+
+  partition_node_options options_;
+  std::map<std::pair<index, index>, std::deque<std::string>> links_;
+  std::map<uint64_t, callback> waiting_;
+  uint64_t last_ticket_ = 0;
+};
+
+} // namespace covey::test
