@@ -4,12 +4,15 @@ import unittest
 from dataclasses import replace
 from typing import Any
 
-from history import Error, History, Op, outcome_of
+from history import NO_SUCH_KEY, Command, Error, History, Op, outcome_of
 from linearizability import anomaly
 from verdict import Verdict
 
 UNKNOWN = Error("UNKNOWN the command may have been applied")
 INCREMENT_FROM_NOTHING = ("TXN", None, ("SET", "1"))
+TRANSFER: Command = ("TRANSFER", 0, 5, {})
+WATCHED_TRANSFER = ("TRANSFER", 0, 5, {0: None})
+RENAME = ("RENAME", 0)
 
 
 def in_turn(*steps: tuple[Any, Any]) -> list[Op]:
@@ -34,6 +37,10 @@ LEGAL = {
     "append": in_turn(("APPEND a", 1), ("EXPIRE 9", 1), ("APPEND b", 2), ("GET", "ab")),
     "queue": in_turn(("SADD a", 1), ("SADD b", 1), ("SPOP", "b"), ("SPOP", "a"), ("SPOP", None)),
     "abort": at_once((INCREMENT_FROM_NOTHING, None), (INCREMENT_FROM_NOTHING, "OK")),
+    "transfers": in_turn((TRANSFER, [-5, 5]), (("TRANSFER", 1, 2, {}), [3, -3])),
+    "aborted transfer": at_once((WATCHED_TRANSFER, ["OK", 5]), (WATCHED_TRANSFER, None)),
+    "mset": in_turn(("MGET", [None, None]), ("MSET a", "OK"), ("MGET", ["a", "a"])),
+    "rename": in_turn(("SET a", "OK"), (RENAME, "OK"), (RENAME, Error(NO_SUCH_KEY))),
 }
 ILLEGAL = {
     "lost write": in_turn(("INCR", 1), ("GET", None)),
@@ -48,6 +55,13 @@ ILLEGAL = {
     "reordered appends": in_turn(("APPEND a", 1), ("APPEND b", 2), ("GET", "ba")),
     "popped but present": in_turn(("SADD a", 1), ("SPOP", "a"), ("SMEMBERS", ["a"])),
     "two commits": at_once((INCREMENT_FROM_NOTHING, "OK"), (INCREMENT_FROM_NOTHING, "OK")),
+    "torn read": at_once((TRANSFER, [-5, 5]), ("MGET", ["-5", None])),
+    "unknown, half applied": in_turn((TRANSFER, UNKNOWN), ("MGET", ["-5", None])),
+    "abort without a watch": in_turn((TRANSFER, None)),
+    "spent twice": at_once((WATCHED_TRANSFER, ["OK", 5]), (WATCHED_TRANSFER, ["OK", 10])),
+    "mixed msets": at_once(("MSET a", "OK"), ("MSET b", "OK"), ("MGET", ["a", "b"])),
+    "renamed twice": at_once(("SET a", "OK"), (RENAME, "OK"), (RENAME, "OK")),
+    "rename finds nothing": in_turn(("SET a", "OK"), (RENAME, Error(NO_SUCH_KEY))),
 }
 
 
@@ -81,6 +95,8 @@ class VerdictTest(unittest.TestCase):
 
     def test_reads_and_aborts_are_no_progress(self) -> None:
         ops = in_turn(("WATCH", "OK"), ("GET", None), (INCREMENT_FROM_NOTHING, None))
+        self.assertEqual(self.problems(ops), ["too few writes"])
+        ops = in_turn(("MGET", [None, None]), (RENAME, Error(NO_SUCH_KEY)))
         self.assertEqual(self.problems(ops), ["too few writes"])
 
     def test_final_reads_are_checked(self) -> None:

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Checks the Redis port of real nodes for linearizability while faults are injected.
 
-In each history three clients, each on another node, send a few commands to a fresh key. New
+In each history three clients, each on another node, send a few commands to fresh keys. New
 histories begin at a fixed rate even if older ones are stuck, and each ends with reads after the
 faults have healed. Short histories keep the search exact, and keys that fall idle during a fault
 show damage that further writes would cover up. All workloads and policies share one cluster.
@@ -30,6 +30,8 @@ from workloads import WORKLOADS
 CLIENTS = 3
 MAX_TURNS = 10
 FINAL_READERS = 32
+# For each workload and policy, so that a short or slow run still makes enough writes.
+MIN_HISTORIES = 15
 # Beyond this the machine is too slow for the rate, and new histories wait.
 MAX_OPEN_HISTORIES = 400
 
@@ -39,8 +41,11 @@ class Phase:
 
     def __init__(self, cluster: Testbed, fault: str, options: argparse.Namespace) -> None:
         self.cluster, self.fault, self.options = cluster, fault, options
-        names = [x for x in options.workloads if fault == "none" or WORKLOADS[x].survives_faults]
-        self.cases = list(itertools.product(names, options.policies))
+        self.cases = [
+            (workload, policy)
+            for workload, policy in itertools.product(options.workloads, options.policies)
+            if WORKLOADS[workload].is_guaranteed(policy, with_faults=fault != "none")
+        ]
         self.histories: list[History] = []
         self.room = asyncio.Semaphore(MAX_OPEN_HISTORIES)
         self.over = False
@@ -73,7 +78,7 @@ class Phase:
             due = monotonic()
             for i, (workload, policy) in enumerate(itertools.cycle(self.cases)):
                 await self.room.acquire()
-                if faults.done():
+                if faults.done() and i >= MIN_HISTORIES * len(self.cases):
                     break
                 self.histories.append(History(workload, policy, f"{self.fault}:{i}"))
                 tasks.create_task(self.play(self.histories[-1]))
@@ -89,7 +94,7 @@ class Phase:
         for workload, policy in self.cases:
             own = [x for x in self.histories if (x.workload, x.policy) == (workload, policy)]
             verdict = Verdict(own, with_faults=self.fault != "none")
-            print(f"{self.fault:7}{workload:14}{policy:9}{verdict}")
+            print(f"{self.fault:7}{workload:14}{policy:13}{verdict}")
             passed = passed and not verdict.problems
             for kind, x in verdict.anomalies:
                 title = f"# {kind}: {workload}, {policy}, key {x.key}"

@@ -1,4 +1,4 @@
-"""A history: the commands that a few clients sent to one key, with times and replies."""
+"""A history: the commands that a few clients sent to one or two keys, with times and replies."""
 
 import itertools
 import math
@@ -9,14 +9,21 @@ from typing import Any
 
 # A Redis command without its key. ("TXN", seen, command) is MULTI, command, EXEC after a WATCH
 # and a GET that returned `seen`.
+#
+# These commands use both keys of a history, which they call 0 and 1:
+#   ("MGET",), ("MSET", value), ("RENAME", source), ("WATCH", *keys)
+#   ("TRANSFER", payer, amount, seen): MULTI, two writes, EXEC. `seen` maps each watched key to
+#   the value that was read after WATCH.
 Command = tuple[Any, ...]
 # When something was done to the cluster, and what.
 Event = tuple[float, str]
 
 # In the order of their Redis database numbers.
-POLICIES = "siblings", "lww"
+POLICIES = "siblings", "lww", "linearizable"
 # These errors promise that the command was not applied and never will be.
 REFUSALS = "TRYAGAIN", "CLUSTERDOWN", "EXECABORT"
+# The normal reply to a RENAME whose source is absent.
+NO_SUCH_KEY = "ERR no such key"
 
 
 class Error(str):
@@ -31,7 +38,7 @@ class Outcome(Enum):
 
 
 def outcome_of(reply: Any) -> Outcome:
-    if not isinstance(reply, Error):
+    if not isinstance(reply, Error) or reply == NO_SUCH_KEY:
         return Outcome.DONE
     return Outcome.REFUSED if reply.startswith(REFUSALS) else Outcome.UNKNOWN
 
@@ -52,8 +59,9 @@ class Op:
     @property
     def wrote(self) -> bool:
         """It succeeded, and its condition, if any, held."""
-        reads = "GET", "SMEMBERS", "WATCH", "UNWATCH"
-        return self.done and self.command[0] not in reads and bool(self.reply)
+        reads = "GET", "MGET", "SMEMBERS", "WATCH", "UNWATCH"
+        took_effect = bool(self.reply) and self.reply != NO_SUCH_KEY
+        return self.done and self.command[0] not in reads and took_effect
 
 
 @dataclass
@@ -65,6 +73,11 @@ class History:
     # Checked too, but no sign of progress: expiries, and reads after all faults have healed.
     extra_ops: list[Op] = field(default_factory=list)
     serial: Iterator[int] = field(default_factory=lambda: itertools.count(1))
+
+    @property
+    def keys(self) -> tuple[str, str]:
+        """The names of its two keys, which share a hash tag."""
+        return f"{{{self.key}}}:0", f"{{{self.key}}}:1"
 
     def describe(self, events: list[Event]) -> str:
         """The operations and nearby faults, in milliseconds since the first operation."""

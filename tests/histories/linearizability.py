@@ -4,16 +4,18 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any
 
-from history import Command, Op, Outcome
+from history import NO_SUCH_KEY, Command, Op, Outcome
 
-# The value of the key: None, a string, or a frozenset of strings.
+# The value of a key: None, a string, or a frozenset of strings.
 Value = Any
+# The values of both keys of a history.
+Pair = tuple[Value, Value]
 # States searched for one history.
 SEARCH_LIMIT = 300_000
 
 
 def step(value: Value, command: Command) -> Iterator[tuple[Value, Any]]:
-    """The sequential specification: every next value and reply that Redis allows."""
+    """The sequential specification of one key: every next value and reply that Redis allows."""
     match command:
         case ("GET",):
             yield value, value
@@ -45,7 +47,7 @@ def step(value: Value, command: Command) -> Iterator[tuple[Value, Any]]:
                 yield value - {member} or None, member
         case ("SMEMBERS",):
             yield value, sorted(value or ())
-        case ("WATCH",) | ("UNWATCH",):
+        case ("WATCH", *_) | ("UNWATCH",):
             yield value, "OK"
         case ("TXN", seen, queued):
             yield value, None  # an abort is always allowed
@@ -55,15 +57,39 @@ def step(value: Value, command: Command) -> Iterator[tuple[Value, Any]]:
             raise ValueError(f"no model for {command}")
 
 
+def step_pair(pair: Pair, command: Command) -> Iterator[tuple[Pair, Any]]:
+    """Like `step`, for both keys. A command on one key uses the first."""
+    match command:
+        case ("MGET",):
+            yield pair, list(pair)
+        case ("MSET", new):
+            yield (new, new), "OK"
+        case ("RENAME", source) if pair[source] is None:
+            yield pair, NO_SUCH_KEY
+        case ("RENAME", source):
+            yield (pair[1], None) if source else (None, pair[0]), "OK"
+        case ("TRANSFER", payer, amount, seen):
+            if seen:
+                yield pair, None  # an abort is always allowed
+            if all(pair[key] == value for key, value in seen.items()):
+                totals = [int(value or 0) + amount for value in pair]
+                totals[payer] -= 2 * amount
+                replies = ["OK" if seen else totals[payer], totals[1 - payer]]
+                yield (str(totals[0]), str(totals[1])), replies
+        case _:
+            for after, reply in step(pair[0], command):
+                yield (after, pair[1]), reply
+
+
 def linearizable(history: list[Op], limit: int) -> bool | None:
     """Wing and Gong's search with Lowe's memoization. None if it needs over `limit` states."""
     ops = [op for op in history if op.outcome in (Outcome.DONE, Outcome.UNKNOWN)]
     ops.sort(key=lambda op: op.done)  # the stack then tries acknowledged operations first
-    # A state is the bit set of the operations placed so far, and the resulting value.
-    stack: list[tuple[int, Value]] = [(0, None)]
+    # A state is the bit set of the operations placed so far, and the resulting values.
+    stack: list[tuple[int, Pair]] = [(0, (None, None))]
     seen = set(stack)
     while stack:
-        placed, value = stack.pop()
+        placed, pair = stack.pop()
         left = [(i, op) for i, op in enumerate(ops) if not placed >> i & 1]
         first_end = min((op.end for _, op in left if op.done), default=None)
         if first_end is None:
@@ -73,8 +99,8 @@ def linearizable(history: list[Op], limit: int) -> bool | None:
         for i, op in left:
             if op.start > first_end:
                 continue
-            for after, reply in step(value, op.command):
-                fits = reply == op.reply if op.done else after != value
+            for after, reply in step_pair(pair, op.command):
+                fits = reply == op.reply if op.done else after != pair
                 state = placed | 1 << i, after
                 if fits and state not in seen:
                     seen.add(state)

@@ -12,6 +12,29 @@ from history import POLICIES, Command, Error, History, Op, Outcome, outcome_of
 TIMEOUT_S = 8
 
 
+def on_the_wire(keys: tuple[str, str], command: Command) -> list[tuple[Any, ...]]:
+    """The Redis commands, with their keys, that a command of a history stands for."""
+    match command:
+        case ("TXN", _, queued):
+            return [("MULTI",), *on_the_wire(keys, queued), ("EXEC",)]
+        case ("TRANSFER", payer, amount, seen):
+            debit = ("DECRBY", keys[payer], amount)
+            if seen:  # only WATCH makes this safe
+                debit = ("SET", keys[payer], int(seen[payer] or 0) - amount)
+            return [("MULTI",), debit, ("INCRBY", keys[1 - payer], amount), ("EXEC",)]
+        case ("MGET",):
+            return [("MGET", *keys)]
+        case ("MSET", value):
+            return [("MSET", keys[0], value, keys[1], value)]
+        case ("RENAME", source):
+            return [("RENAME", keys[source], keys[1 - source])]
+        case ("WATCH", *watched):
+            return [("WATCH", *(keys[i] for i in watched))]
+        case ("UNWATCH",):
+            return [command]
+    return [(command[0], keys[0], *command[1:])]
+
+
 @dataclass
 class Connection:
     reader: asyncio.StreamReader
@@ -36,15 +59,11 @@ class Connection:
             return (await self.reader.readexactly(int(text) + 2))[:-2].decode()
         return [await self.reply() for _ in range(int(text))]
 
-    async def execute(self, key: str, command: Command) -> Any:
-        if command[0] == "TXN":
-            verb, *arguments = command[2]
-            reply = await self.call(("MULTI",), (verb, key, *arguments), ("EXEC",))
-            return reply[0] if isinstance(reply, list) else reply
-        if command[0] == "UNWATCH":
-            return await self.call(command)
-        reply = await self.call((command[0], key, *command[1:]))
-        return sorted(reply) if isinstance(reply, list) else reply
+    async def execute(self, keys: tuple[str, str], command: Command) -> Any:
+        reply = await self.call(*on_the_wire(keys, command))
+        if isinstance(reply, list) and command[0] == "TXN":
+            return reply[0]
+        return sorted(reply) if isinstance(reply, list) and command[0] == "SMEMBERS" else reply
 
 
 class Endpoint:
@@ -103,7 +122,7 @@ class Client:
                 if not self.connection:
                     self.connection = await self.endpoint.connect(self.history.policy)
                 op.outcome = Outcome.UNKNOWN
-                op.reply = await self.connection.execute(self.history.key, command)
+                op.reply = await self.connection.execute(self.history.keys, command)
             op.outcome = outcome_of(op.reply)
         except (OSError, EOFError) as error:
             op.reply = Error(type(error).__name__)

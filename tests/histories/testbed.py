@@ -1,6 +1,8 @@
 """A cluster with default settings and Redis ports, optionally on a private network."""
 
 import asyncio
+import itertools
+import json
 import os
 import random
 import subprocess
@@ -13,9 +15,11 @@ from history import POLICIES, Event, History
 from resp_client import Client, Endpoint
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "process"))
-from cluster import PORT_POOL, PROMPT_STOP_SECONDS, Cluster, Node  # noqa: E402
+from cluster import KEYSPACES, PORT_POOL, PROMPT_STOP_SECONDS, Cluster, Node  # noqa: E402
 
 UNSHARE = ["unshare", "--net"] + ([] if os.geteuid() == 0 else ["--map-root-user"])
+# In the order of POLICIES. With several partitions, a fault on any node is likely to hit a leader.
+DATABASES: dict[str, Any] = {**KEYSPACES, "raft": {"policy": "linearizable", "partitions": 8}}
 
 
 def can_isolate() -> bool:
@@ -37,7 +41,7 @@ class RedisNode(Node):
         self.redis = Endpoint(name, "127.0.0.1", PORT_POOL.take())
 
     def command(self, **replaced: Any) -> list[str]:
-        redis = {"redis.port": self.redis.port, "redis.databases": '["default", "lww"]'}
+        redis = {"redis.port": self.redis.port, "redis.databases": json.dumps([*DATABASES])}
         return super().command(**redis, **replaced)
 
 
@@ -80,7 +84,7 @@ class Testbed(Cluster):
             ip("link add name hub address 02:00:00:00:00:fe type bridge")
             ip("addr add 192.0.2.254/24 dev hub", "link set hub up", "link set lo up")
         self.node_type = IsolatedNode if isolated else RedisNode
-        super().__init__(size)
+        super().__init__(size, DATABASES)
         # The nodes that new clients connect to.
         self.members = list(self)
         self.events: list[Event] = []
@@ -92,9 +96,9 @@ class Testbed(Cluster):
         self.events.append((monotonic(), event))
 
     async def serves(self, *nodes: RedisNode) -> None:
-        """Waits until a read-modify-write succeeds through each node."""
-        for node in nodes:
-            await Client(node.redis, History("", POLICIES[0], "ready")).insist("INCR")
+        """Waits until a read-modify-write succeeds through each node, under each policy."""
+        for node, policy in itertools.product(nodes, POLICIES):
+            await Client(node.redis, History("", policy, "ready")).insist("INCR")
 
     async def admin(self, *arguments: str) -> bytes:
         outcome = await asyncio.to_thread(self.covey, *arguments, via=self.members[0].name)

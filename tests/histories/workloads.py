@@ -59,21 +59,62 @@ async def queue(client: Client) -> None:
     await client.do(*choose({("SADD", client.unique()): 1, ("SPOP",): 1}))
 
 
-async def watch(client: Client) -> None:
-    """An optimistic increment."""
-    if (await client.do("WATCH")).done and (read := await client.do("GET")).done:
-        await client.do("TXN", read.reply, ("SET", str(int(read.reply or 0) + 1)))
-    elif client.connection:
+async def watch_and_read(client: Client, keys: list[int], read: str) -> Op | None:
+    """Returns the read, or None after a failure."""
+    if (await client.do("WATCH", *keys)).done and (op := await client.do(read)).done:
+        return op
+    if client.connection:
         await client.send(("UNWATCH",))
         client.failed = True
+    return None
+
+
+async def watch(client: Client) -> None:
+    """An optimistic increment."""
+    if read := await watch_and_read(client, [0], "GET"):
+        await client.do("TXN", read.reply, ("SET", str(int(read.reply or 0) + 1)))
+
+
+async def bank(client: Client) -> None:
+    """Transfers between two accounts, whose sum stays 0."""
+    transfer: Command = "TRANSFER", random.randrange(2), random.randint(1, 99), {}
+    await client.do(*random.choice([("MGET",), transfer]))
+
+
+async def bank_watch(client: Client) -> None:
+    """Optimistic transfers, which watch the payer or both accounts."""
+    payer = random.randrange(2)
+    watched = [payer, 1 - payer][: random.choice([0, 1, 1, 2])]
+    if not watched:
+        await client.do("MGET")
+    elif read := await watch_and_read(client, watched, "MGET"):
+        seen = {key: read.reply[key] for key in watched}
+        await client.do("TRANSFER", payer, random.randint(1, 99), seen)
+
+
+async def mset(client: Client) -> None:
+    await client.do(*choose({("MGET",): 1, ("MSET", client.unique()): 1}))
+
+
+async def rename(client: Client) -> None:
+    """One value moves between two names."""
+    if next(client.history.serial) == 1:
+        await client.do("SET", "job", "NX")
+    await client.do(*choose({("RENAME", 0): 2, ("RENAME", 1): 2, ("MGET",): 1}))
 
 
 @dataclass(frozen=True)
 class Workload:
     turn: Callable[[Client], Awaitable[None]]
     final_read: str = "GET"
-    # A plain SET is linearizable only while nothing fails.
-    survives_faults: bool = True
+    has_plain_set: bool = False
+    has_two_keys: bool = False
+
+    def is_guaranteed(self, policy: str, with_faults: bool) -> bool:
+        """Whether covey promises that its histories are linearizable."""
+        if policy == "linearizable":
+            return True
+        return not self.has_two_keys and not (self.has_plain_set and with_faults)
 
 
 WORKLOADS = {
@@ -83,6 +124,10 @@ WORKLOADS = {
     "lock": Workload(lock),
     "queue": Workload(queue, final_read="SMEMBERS"),
     "watch": Workload(watch),
-    "register": Workload(register, survives_faults=False),
-    "counter-mixed": Workload(counter_mixed, survives_faults=False),
+    "register": Workload(register, has_plain_set=True),
+    "counter-mixed": Workload(counter_mixed, has_plain_set=True),
+    "bank": Workload(bank, final_read="MGET", has_two_keys=True),
+    "bank-watch": Workload(bank_watch, final_read="MGET", has_two_keys=True),
+    "mset": Workload(mset, final_read="MGET", has_two_keys=True),
+    "rename": Workload(rename, final_read="MGET", has_two_keys=True),
 }
