@@ -16,11 +16,6 @@ namespace {
 constexpr auto longest_timeout
   = std::chrono::milliseconds{std::chrono::hours{24}};
 
-/// What has expired already lives no longer than a value can.
-uint64_t ttl_ms(std::chrono::milliseconds x) {
-  return x.count() < 0 ? 1 : static_cast<uint64_t>(x.count());
-}
-
 std::mt19937_64 seeded_rng() {
   std::random_device device;
   std::seed_seq seed{device(), device(), device(), device(),
@@ -37,7 +32,7 @@ wire::PutRequest put_request(std::string&& key,
   request.set_level(static_cast<uint32_t>(options.level.level));
   request.set_level_count(options.level.count);
   request.set_quorum(static_cast<uint32_t>(options.quorum));
-  request.set_ttl_ms(ttl_ms(options.time_to_live));
+  request.set_ttl_ms(wire_ttl_ms(options.time_to_live));
   return request;
 }
 
@@ -53,6 +48,22 @@ void take(const core::reply& x, result& r) {
   r.text = x.text;
 }
 
+key_version version_from_wire(const wire::Version& x) {
+  return {x.era(), x.counter()};
+}
+
+void take_steps(wire::TransactionResult& x, result& r) {
+  r.applied = x.applied();
+  r.steps.reserve(static_cast<size_t>(x.steps_size()));
+  for (auto& step : *x.mutable_steps()) {
+    auto& taken = r.steps.emplace_back();
+    if (step.found())
+      taken.value = std::move(*step.mutable_value());
+    taken.version = version_from_wire(step.version());
+    taken.expires_at_ms = step.expires_at_ms();
+  }
+}
+
 result to_result(outcome& o) {
   result r;
   r.code = o.code;
@@ -66,9 +77,14 @@ result to_result(outcome& o) {
     r.context = std::move(*put->mutable_context());
     if (auto x = core::decode_reply(put->reply()); x && !put->reply().empty())
       take(*x, r);
+    r.version = version_from_wire(put->version());
+    if (put->has_transaction())
+      take_steps(*put->mutable_transaction(), r);
   } else if (auto* get = std::get_if<wire::GetReply>(&o.reply)) {
     r.acked = get->answered();
     r.needed = get->needed();
+    r.version = version_from_wire(get->version());
+    r.linearizable = get->has_version();
     r.context = std::move(*get->mutable_context());
     r.values.reserve(static_cast<size_t>(get->values_size()));
     for (auto& value : *get->mutable_values())

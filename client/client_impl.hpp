@@ -34,6 +34,11 @@ struct client::impl {
   router_actor router;
 };
 
+/// Maps a negative time, which means already expired, to the shortest one.
+inline uint64_t wire_ttl_ms(std::chrono::milliseconds x) {
+  return x.count() < 0 ? 1 : static_cast<uint64_t>(x.count());
+}
+
 /// Makes one value of siblings, if there are any and somebody says how.
 void resolve_siblings(result& r, const resolver& resolve);
 

@@ -1,12 +1,36 @@
 // Requests made of several: multi-get, multi-put, update.
 
 #include "covey/client/client_impl.hpp"
+#include "covey/core/flow/backoff.hpp"
 
 #include <atomic>
+#include <thread>
 
 namespace covey::client {
 
 namespace {
+
+constexpr uint64_t min_conflict_pause_ms = 2;
+constexpr uint64_t max_conflict_pause_ms = 64;
+
+/// The leader remembers the result of each request id, so every compare-and-set
+/// of an update needs its own. Deriving them lets a caller's retry of the whole
+/// update find the attempt that was applied.
+core::request_id id_of_attempt(core::request_id first, uint32_t attempt) {
+  if (first)
+    first.high += attempt * uint64_t{0x9e3779b97f4a7c15};
+  return first;
+}
+
+result too_many_conflicts(uint32_t attempts) {
+  result r;
+  r.code = errc::timed_out;
+  r.text = "other clients changed the key during each of "
+           + std::to_string(attempts)
+           + " attempts; nothing was written, retry with a longer timeout";
+  r.applied = false;
+  return r;
+}
 
 // Results of requests that end in any order; the last one delivers them.
 class gathering {
@@ -83,14 +107,34 @@ std::vector<result> client::multi_put(std::vector<write> writes,
 result client::update(const std::string& key, const change& f,
                       const request_options& options) {
   auto deadline = std::chrono::steady_clock::now() + options.timeout;
-  auto found = get(key, options);
-  if (!found.ok())
-    return found;
+  auto time_left = [deadline] {
+    return std::chrono::duration_cast<std::chrono::milliseconds>(
+      deadline - std::chrono::steady_clock::now());
+  };
   auto how = options;
-  how.context = std::move(found.context);
-  how.timeout = std::chrono::duration_cast<std::chrono::milliseconds>(
-    deadline - std::chrono::steady_clock::now());
-  return put(key, f(std::move(found.values)), how);
+  for (uint32_t attempt = 0;; ++attempt) {
+    auto found = get(key, how);
+    if (!found.ok())
+      return found;
+    auto value = f(std::move(found.values));
+    how.timeout = time_left();
+    if (!found.linearizable) {
+      how.context = std::move(found.context);
+      return put(key, std::move(value), how);
+    }
+    how.request = id_of_attempt(options.request, attempt);
+    auto written = put_if_version(key, found.version, std::move(value), how);
+    if (!written.ok() || written.applied)
+      return written;
+    std::chrono::milliseconds pause{
+      core::backoff_ms(attempt, min_conflict_pause_ms, max_conflict_pause_ms,
+                       new_request_id().low)};
+    // An attempt that runs into the deadline would have an unknown outcome.
+    if (time_left() <= 2 * pause)
+      return too_many_conflicts(attempt + 1);
+    std::this_thread::sleep_for(pause);
+    how.timeout = time_left();
+  }
 }
 
 } // namespace covey::client

@@ -68,4 +68,45 @@ result client::increment(std::string key, int64_t by,
   return r;
 }
 
+result client::put_if_version(std::string key, key_version expected,
+                              std::string value,
+                              const request_options& options) {
+  transaction body;
+  body.if_version(key, expected);
+  body.put(std::move(key), std::move(value));
+  return transact(std::move(body), options);
+}
+
+result client::remove_if_version(std::string key, key_version expected,
+                                 const request_options& options) {
+  transaction body;
+  body.if_version(key, expected);
+  body.remove(std::move(key));
+  return transact(std::move(body), options);
+}
+
+result client::transact(transaction body, const request_options& options) {
+  waiter<result> w;
+  transact(std::move(body), options, w.done());
+  return w.wait();
+}
+
+void client::transact(transaction body, const request_options& options,
+                      callback done) {
+  wire::PutRequest request;
+  auto& message = *request.mutable_transaction() = std::move(body.message_);
+  message.set_keyspace(options.keyspace);
+  for (auto& step : *message.mutable_steps())
+    if (step.kind() == wire::Transaction::Step::PUT && step.ttl_ms() == 0)
+      step.set_ttl_ms(wire_ttl_ms(options.time_to_live));
+  impl_->write(std::move(request), options,
+               [done = std::move(done)](result&& r) {
+                 r.applied = r.applied && r.ok();
+                 // The leader may have deleted an expired key on the way.
+                 if (!r.applied)
+                   r.version = {};
+                 done(std::move(r));
+               });
+}
+
 } // namespace covey::client

@@ -245,7 +245,8 @@ void to_wire(client_answer& a, const core::epoch_id& epoch,
     out.add_values(std::move(value));
   for (auto at : a.expires_at_ms)
     out.add_expires_at_ms(at);
-  if (a.written)
+  // A zero version tells the client that it can compare-and-set an absent key.
+  if (a.outcome)
     write_version(a.written, *out.mutable_version());
   out.set_context(a.context);
   out.set_epoch_generation(epoch.generation);

@@ -144,6 +144,7 @@ bool read_answer(core::operation_result& x, result_form form,
       out.written = result->steps.front().version;
       if (result->steps.front().value)
         add_value(result->steps.front(), out);
+      out.outcome = std::move(result);
       return true;
     }
     case result_form::command: {

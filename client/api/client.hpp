@@ -10,6 +10,7 @@
 #include "covey/messages/client.pb.h"
 #include "covey/messages/error_code.hpp"
 #include "covey/messages/network/tls_files.hpp"
+#include "covey/transaction.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -101,6 +102,13 @@ struct result {
   bool applied = true;
   /// Of an increment.
   int64_t number = 0;
+  /// In a linearizable keyspace: of the value that a get found, or of what a
+  /// write changed. Otherwise zero.
+  key_version version{};
+  /// Gets: whether the keyspace is linearizable, even if the key is absent.
+  bool linearizable = false;
+  /// Of a transaction: one for each step, in order.
+  std::vector<step_result> steps{};
 
   bool ok() const {
     return code == errc{};
@@ -222,6 +230,8 @@ public:
   /// Reads the key and puts what `f` makes of its values in their place, within
   /// one timeout. Of two at the same time both stay, as siblings that the next
   /// update gets. The result is that of the put, or of the get if it failed.
+  /// In a linearizable keyspace the put is a compare-and-set. After a conflict
+  /// the key is read and `f` is called again, so no update is lost.
   result update(const std::string& key, const change& f,
                 const request_options& options);
 
@@ -242,6 +252,20 @@ public:
   /// Adds to the whole number that the key has, or to 0: `number` is the new
   /// one. `bad_message` if it has something else.
   result increment(std::string key, int64_t by, const request_options& options);
+
+  // Only in linearizable keyspaces; others respond with `bad_message`. A
+  // condition that does not hold is not an error: `applied` is false.
+
+  /// Stores the value if the key has the `expected` version. The zero version
+  /// requires that the key does not exist.
+  result put_if_version(std::string key, key_version expected,
+                        std::string value, const request_options& options);
+  result remove_if_version(std::string key, key_version expected,
+                           const request_options& options);
+  /// Applies all writes of the transaction or none.
+  result transact(transaction body, const request_options& options);
+  void transact(transaction body, const request_options& options,
+                callback done);
 
   /// A page from `from` on. client/scanner.hpp goes through all of them.
   scan_page scan(const scan_cursor& from, const scan_options& options);

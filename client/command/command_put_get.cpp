@@ -37,26 +37,44 @@ bool forbids(const result& r) {
              || r.text.compare(0, 10, "WRONGTYPE ") == 0);
 }
 
+/// Linearizable keyspaces have versions instead of contexts.
+void set_version_or_context(nlohmann::ordered_json& object, const result& r) {
+  if (r.version || r.linearizable)
+    object["version"] = to_string(r.version);
+  else
+    object["context"] = base64_encode(r.context);
+}
+
 int finish_write(const options& opts, const std::string& key, const result& r) {
-  if (forbids(r)) {
-    std::fprintf(stderr, "covey: %s: nothing was written: %s.\n",
-                 opts.command.c_str(),
-                 r.text.substr(r.text.find(' ') + 1).c_str());
-    return exits::rejected;
-  }
+  if (forbids(r))
+    return report_not_written(opts.command, r.text.substr(r.text.find(' ') + 1),
+                              exits::rejected);
   if (!r.ok())
     return report(opts.command, {r.code, r.text, true, r.maybe_written});
   if (!opts.json)
     return exits::done;
   nlohmann::ordered_json object;
   set_bytes(object, "key", key);
-  object["context"] = base64_encode(r.context);
+  set_version_or_context(object, r);
   object["acked"] = r.acked;
   object["needed"] = r.needed;
   object["homes"] = r.homes;
   object["data_centre"] = r.data_centre;
   print(json_text(object) + '\n');
   return exits::done;
+}
+
+int finish_compare_and_set(const options& opts, result r) {
+  if (r.code == errc::bad_message)
+    return report_not_written(opts.command, r.text, exits::rejected);
+  if (r.ok() && !r.applied)
+    return report_not_written(opts.command,
+                              *opts.if_version
+                                ? "the key has a different version or no value"
+                                : "the key has a value",
+                              exits::not_found);
+  r.linearizable = true;
+  return finish_write(opts, opts.key, r);
 }
 
 /// What went wrong with one of several keys; `before` it so many were deleted.
@@ -98,6 +116,10 @@ int run_put(const options& opts, client& kv) {
   std::string value;
   if (!read_value(opts, value))
     return exits::usage;
+  if (opts.if_version)
+    return finish_compare_and_set(
+      opts, kv.put_if_version(opts.key, *opts.if_version, std::move(value),
+                              opts.request));
   if (!opts.if_absent && !opts.if_equal)
     return finish_write(opts, opts.key,
                         kv.put(opts.key, std::move(value), opts.request));
@@ -107,17 +129,21 @@ int run_put(const options& opts, client& kv) {
                                opts.request);
   if (!r.ok() || r.applied)
     return finish_write(opts, opts.key, r);
-  std::fprintf(stderr, "covey: put: nothing was written: the key has %s.\n",
-               opts.if_absent ? "a value" : "a different value or no value");
-  return exits::not_found;
+  return report_not_written(opts.command,
+                            opts.if_absent
+                              ? "the key has a value"
+                              : "the key has a different value or no value",
+                            exits::not_found);
 }
 
 int run_increment(const options& opts, client& kv) {
   auto r = kv.increment(opts.key, opts.by, opts.request);
   if (!r.ok())
     return finish_write(opts, opts.key, r);
-  print(opts.json ? json_text({{"value", r.number}}) + '\n'
-                  : std::to_string(r.number) + '\n');
+  nlohmann::ordered_json object{{"value", r.number}};
+  if (r.version)
+    object["version"] = to_string(r.version);
+  print((opts.json ? json_text(object) : std::to_string(r.number)) + '\n');
   return exits::done;
 }
 
@@ -132,20 +158,27 @@ int run_set(const options& opts, client& kv) {
 }
 
 int run_delete(const options& opts, client& kv) {
+  if (opts.if_version)
+    return finish_compare_and_set(
+      opts, kv.remove_if_version(opts.key, *opts.if_version, opts.request));
   auto keys = opts.more_keys;
   keys.insert(keys.begin(), opts.key);
   // A delete replaces only what its context has seen: without one it would
   // leave every value where it is, and still succeed. All are read first, so
   // that one which nodes refuse is found before another is gone.
   std::vector<request_options> how(keys.size(), opts.request);
-  if (opts.request.context.empty())
-    for (size_t i = 0; i < keys.size(); ++i)
-      if (auto seen = look(kv, keys[i], how[i]); !seen.ok())
-        return delete_failed(opts, keys[i], 0, seen);
+  auto linearizable = false;
+  for (size_t i = 0; opts.request.context.empty() && i < keys.size(); ++i) {
+    auto seen = look(kv, keys[i], how[i]);
+    if (!seen.ok())
+      return delete_failed(opts, keys[i], 0, seen);
+    linearizable = seen.linearizable;
+  }
   for (size_t i = 0; i < keys.size(); ++i) {
     auto r = kv.remove(keys[i], how[i]);
     if (!r.ok())
       return delete_failed(opts, keys[i], i, r);
+    r.linearizable = linearizable;
     finish_write(opts, keys[i], r);
   }
   return exits::done;
@@ -175,7 +208,7 @@ int run_get(const options& opts, client& kv) {
       nlohmann::ordered_json object;
       set_bytes(object, "key", opts.key);
       set_bytes(object, "value", value);
-      object["context"] = base64_encode(r.context);
+      set_version_or_context(object, r);
       object["data_centre"] = r.data_centre;
       print(json_text(object) + '\n');
     }

@@ -15,6 +15,7 @@ int run_set(const options& opts, client& kv);
 int run_keys(const options& opts, client& kv);
 int run_get(const options& opts, client& kv);
 int run_delete(const options& opts, client& kv);
+int run_transact(const options& opts, client& kv);
 int run_import(const options& opts, client& kv);
 int run_export(const options& opts, client& kv);
 int run_status(const options& opts, client& kv);

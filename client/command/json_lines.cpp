@@ -35,9 +35,6 @@ std::string record_line(const record_fields& x) {
   return json_text(object);
 }
 
-namespace {
-
-/// Data-frame libraries write null for a field that a row lacks.
 nlohmann::json::const_iterator find_field(const nlohmann::json& object,
                                           const std::string& name) {
   auto found = object.find(name);
@@ -72,6 +69,8 @@ bool take_bytes(const nlohmann::json& object, const std::string& name,
   out = std::move(*decoded);
   return true;
 }
+
+namespace {
 
 std::string why_not_json(std::string_view line) {
   if (!is_utf8(line))

@@ -24,6 +24,15 @@ std::string json_text(const nlohmann::ordered_json& x, int indent = -1);
 void set_bytes(nlohmann::ordered_json& object, const std::string& name,
                std::string_view bytes);
 
+/// Treats null as absent, because data-frame libraries write it for a field
+/// that a row lacks.
+nlohmann::json::const_iterator find_field(const nlohmann::json& object,
+                                          const std::string& name);
+
+/// The inverse of `set_bytes`. On failure, `why` says what is wrong.
+bool take_bytes(const nlohmann::json& object, const std::string& name,
+                std::string& out, std::string& why);
+
 /// One line without its end: {"key":...,"value":...}.
 std::string record_line(std::string_view key, std::string_view value);
 

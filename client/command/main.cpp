@@ -39,6 +39,7 @@ int run(const options& opts) {
     {"count", run_keys},
     {"get", run_get},
     {"delete", run_delete},
+    {"transact", run_transact},
     {"import", run_import},
     {"export", run_export},
     {"status", run_status},

@@ -24,7 +24,7 @@ Put '--' before a key or value that starts with '-'.
 
 Exit codes:
   0  success
-  1  not found
+  1  not found, or a condition does not hold
   2  usage error
   3  unavailable, timed out, overloaded, or only partly completed
   4  the key has siblings
@@ -36,6 +36,7 @@ Examples:
   covey put picture - < picture.png
   covey get cart --json               # siblings: one line each, exit code 4
   covey put cart merged --context TOKEN
+  covey --keyspace accounts transact transfer.json
   covey import records.jsonl --ack-log acked.log
   covey export > records.jsonl
   covey backup /backups/covey         # incremental after the first run
@@ -55,6 +56,7 @@ Run 'covey help COMMAND' for the options of a command.)";
 struct raw_options {
   raw_cluster_options cluster;
   std::optional<std::string> context;
+  std::optional<std::string> if_version;
   std::string slots;
   uint64_t ttl_s = 0;
   raw_keyspace_options keyspace;
@@ -118,12 +120,49 @@ void add_context(CLI::App& cmd, raw_options& raw) {
     ->option_text("TOKEN");
 }
 
+CLI::Option* add_if_version(CLI::App& cmd, raw_options& raw) {
+  return cmd
+    .add_option("--if-version", raw.if_version,
+                "Only if the key has this version, as printed with --json;\n"
+                "otherwise exit with 1. Version 0 means that the key has\n"
+                "no value. Requires a linearizable keyspace")
+    ->excludes("--context")
+    ->option_text("VERSION");
+}
+
+void add_transact(CLI::App& app, options& out) {
+  auto& transact = add_command(
+    app, "transact", "Run a transaction in a linearizable keyspace",
+    R"(Reads a JSON object with "conditions" and "steps", and prints the result as JSON.
+If all conditions hold, the steps run in order as one atomic operation.
+Otherwise only the gets run, and the exit code is 1.
+Conditions:
+  {"key": "k", "exists": true}       or false
+  {"key": "k", "version": "2.17"}    "0" if the key must not exist
+  {"key": "k", "value": "text"}
+Steps:
+  {"op": "get", "key": "k"}
+  {"op": "put", "key": "k", "value": "text", "ttl_ms": 60000}
+  {"op": "delete", "key": "k"}
+  {"op": "increment", "key": "k", "by": -5}
+"ttl_ms" and "by" are optional. Use key64 and value64 for base64-encoded data.
+Example:
+  echo '{"conditions": [{"key": "alice", "value": "100"}],
+         "steps": [{"op": "increment", "key": "alice", "by": -30},
+                   {"op": "increment", "key": "bob", "by": 30}]}' |
+    covey --keyspace accounts transact -)");
+  transact.add_option("FILE", out.file, "Input file; '-' reads stdin")
+    ->required()
+    ->option_text(" ");
+}
+
 void add_repair(CLI::App& app, raw_options& raw) {
   auto& repair = add_command(
     app, "repair", "Synchronise a node's replicas with its peers now",
     "Nodes run anti-entropy repair periodically. This command starts it "
     "immediately\n"
     "between the selected node and every peer that shares slots with it.\n"
+    "It does not apply to linearizable keyspaces, which Raft keeps in sync.\n"
     "Interrupting the command stops the repair. With --json, the last line "
     "counts\n"
     "each slot once per peer.\n"
@@ -141,7 +180,8 @@ void add_commands(CLI::App& app, options& out, raw_options& raw) {
                           "Examples:\n"
                           "  covey put greeting hello\n"
                           "  covey put greeting - < file   # read from stdin\n"
-                          "  covey put greeting hi --context TOKEN --ttl-s 60");
+                          "  covey put greeting hi --context TOKEN --ttl-s 60\n"
+                          "  covey put greeting hi --if-version 2.17 --json");
   add_key(put, out, raw, true);
   put.add_option("VALUE", out.value, "The value; '-' reads it from stdin")
     ->required()
@@ -157,6 +197,7 @@ void add_commands(CLI::App& app, options& out, raw_options& raw) {
                 "Write only if the key has this value; otherwise exit with 1")
     ->excludes(absent)
     ->option_text("VALUE");
+  add_if_version(put, raw)->excludes("--if-absent", "--if-equal");
   auto& increment = add_command(
     app, "increment", "Increment a key's integer value and print the result",
     "Increments are atomic and applied at most once, even when nodes fail. "
@@ -168,29 +209,31 @@ void add_commands(CLI::App& app, options& out, raw_options& raw) {
   add_key(increment, out, raw, true);
   increment.add_option("BY", out.by, "Amount to add (default 1)")
     ->option_text(" ");
-  auto& set
-    = add_command(app, "set", "Write a key, replacing all its current values",
-                  "Reads the key first to get its context. A value written "
-                  "concurrently by another\n"
-                  "client remains as a sibling until the next 'set' or merge.\n"
-                  "Examples:\n"
-                  "  covey set greeting hello\n"
-                  "  covey set session - --ttl-s 12h < file");
+  auto& set = add_command(
+    app, "set", "Write a key, replacing all its current values",
+    "Reads the key first to get its context. A value written "
+    "concurrently by another\n"
+    "client remains as a sibling until the next 'set' or merge.\n"
+    "In a linearizable keyspace, 'set' has the same effect as 'put'.\n"
+    "Examples:\n"
+    "  covey set greeting hello\n"
+    "  covey set session - --ttl-s 12h < file");
   add_key(set, out, raw, true);
   set.add_option("VALUE", out.value, "The value; '-' reads it from stdin")
     ->required()
     ->option_text(" ");
   add_quorum(set, raw);
   add_ttl(set, raw);
-  auto& get = add_command(app, "get", "Print the value of a key",
-                          "Examples:\n  covey get greeting\n"
-                          "  covey get cart --json   # with its context");
+  auto& get
+    = add_command(app, "get", "Print the value of a key",
+                  "Examples:\n  covey get greeting\n"
+                  "  covey get cart --json   # with its context or version");
   add_key(get, out, raw, true);
   auto& remove = add_command(app, "delete",
                              "Delete the current values of one or more keys",
                              "Without --context, the key is read first. Values "
                              "written after that read are\n"
-                             "not deleted.\n"
+                             "not deleted, except in a linearizable keyspace.\n"
                              "Examples:\n"
                              "  covey delete greeting\n"
                              "  covey delete greeting --context TOKEN");
@@ -199,6 +242,8 @@ void add_commands(CLI::App& app, options& out, raw_options& raw) {
     ->option_text("...");
   add_context(remove, raw);
   add_quorum(remove, raw);
+  add_if_version(remove, raw);
+  add_transact(app, out);
   auto& import = add_command(
     app, "import", "Import records from a JSON Lines file",
     "Each line has the form {\"key\":\"...\",\"value\":\"...\"}. Use key64 "
@@ -286,7 +331,9 @@ void add_commands(CLI::App& app, options& out, raw_options& raw) {
     "Check whether a node is safe to stop, for example to upgrade it",
     "Queries all other members. They must be up, able to reach each other, "
     "and\n"
-    "caught up on missed writes.\n"
+    "caught up on missed writes. Each partition of a linearizable keyspace "
+    "must\n"
+    "keep a majority of its voters.\n"
     "Exit codes: 0 safe to stop, 3 not safe yet (reasons are printed to "
     "stderr).\n"
     "Example:\n"
@@ -329,6 +376,18 @@ void check_slots(options& out, const std::string& text) {
   out.last_slot = static_cast<uint16_t>(last);
 }
 
+void check_if_version(options& out, const std::string& text) {
+  out.if_version = parse_key_version(text);
+  if (!out.if_version)
+    throw CLI::ValidationError("--if-version",
+                               "expected a version from 'get --json', such as "
+                               "2.17, or 0 for a key that has no value");
+  if (!out.more_keys.empty())
+    throw CLI::ValidationError("--if-version",
+                               "requires a single key; use 'covey transact' "
+                               "for several");
+}
+
 // Translates what CLI11 filled; throws CLI::ValidationError.
 void check(options& out, const raw_options& raw) {
   check_cluster_options(out, raw.cluster);
@@ -347,6 +406,8 @@ void check(options& out, const raw_options& raw) {
           : "not base64; use the context printed by 'get --json'");
     out.request.context = std::move(*context);
   }
+  if (raw.if_version)
+    check_if_version(out, *raw.if_version);
   if (raw.key64) {
     auto key = base64_decode(out.key);
     if (!key)

@@ -29,8 +29,9 @@ struct options : cluster_options {
   std::string key;
   std::string value;
   bool value_from_stdin = false;
-  // import only.
+  // import and transact only.
   std::string file;
+  // import only.
   size_t in_flight = 512;
   std::string ack_log;
   std::string skip_acked;
@@ -43,6 +44,8 @@ struct options : cluster_options {
   // put only: write only where the key has no value, or this one.
   bool if_absent = false;
   std::optional<std::string> if_equal;
+  // put and delete only.
+  std::optional<key_version> if_version;
   // increment only.
   int64_t by = 1;
   // delete only: beside the first.

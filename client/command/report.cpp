@@ -18,6 +18,12 @@ bool note(bool written) {
   return written;
 }
 
+/// A linearizable keyspace needs a majority at every consistency level.
+bool lacks_majority(const failure& f) {
+  return f.code == errc::unavailable
+         && f.text.find("majority") != std::string::npos;
+}
+
 } // namespace
 
 int exit_code(errc code) {
@@ -76,9 +82,9 @@ std::string advice(errc code) {
       return "Use a consistency level listed by 'covey --help'";
     case errc::deadline_expired:
       return "Increase --timeout-ms";
-    case errc::outdated:
     case errc::read_only:
       return "Allow writes with 'covey keyspace alter NAME --read-only off'";
+    case errc::outdated:
     case errc::changed:
     case errc::leased:
     case errc::ballot_too_low:
@@ -119,7 +125,7 @@ std::string error_line(const std::string& command, const failure& f) {
     line += f.maybe_written
               ? "; the write may have been applied: read the key to check"
               : "; nothing was written";
-  line += ". " + advice(f.code) + '.';
+  line += lacks_majority(f) ? "." : ". " + advice(f.code) + '.';
   for (auto& c : line)
     if (c == '\n' || c == '\r')
       c = ' ';
@@ -158,6 +164,13 @@ int end_output(const std::string& command, int code) {
 int report(const std::string& command, const failure& f) {
   std::fprintf(stderr, "%s\n", error_line(command, f).c_str());
   return exit_code(f.code);
+}
+
+int report_not_written(const std::string& command, const std::string& why,
+                       int code) {
+  std::fprintf(stderr, "covey: %s: nothing was written: %s.\n", command.c_str(),
+               for_terminal(why).c_str());
+  return code;
 }
 
 } // namespace covey::client

@@ -50,4 +50,8 @@ std::string error_line(const std::string& command, const failure& f);
 /// Prints the line to stderr and returns the exit code.
 int report(const std::string& command, const failure& f);
 
+/// Prints "covey: put: nothing was written: WHY." to stderr and returns `code`.
+int report_not_written(const std::string& command, const std::string& why,
+                       int code);
+
 } // namespace covey::client

@@ -58,6 +58,12 @@ inline size_t size_of(const request_body& request) {
     request);
 }
 
+inline bool has_writes(const wire::Transaction& x) {
+  return std::any_of(x.steps().begin(), x.steps().end(), [](const auto& step) {
+    return step.kind() != wire::Transaction::Step::GET;
+  });
+}
+
 struct hedged_get;
 
 /// The router sets `id` and `deadline_us` of the request.
@@ -86,8 +92,11 @@ struct call {
   /// This is one of the copies of a get (client/router/hedge.hpp).
   std::shared_ptr<hedged_get> hedged;
 
+  /// False for a transaction that only reads.
   bool is_write() const {
-    return std::holds_alternative<wire::PutRequest>(request);
+    const auto* put = std::get_if<wire::PutRequest>(&request);
+    return put != nullptr
+           && (!put->has_transaction() || has_writes(put->transaction()));
   }
   bool was_tried(uint32_t session) const {
     return std::find(tried.begin(), tried.end(), session) != tried.end();

@@ -282,7 +282,8 @@ void router_state::take(node_session& s, Reply&& reply) {
   o.text = reply.text();
   o.data_centre = s.data_centre.value_or(std::string{});
   if constexpr (std::is_same_v<std::decay_t<Reply>, wire::PutReply>)
-    o.maybe_written = o.code != errc::none && reply.maybe_written();
+    o.maybe_written
+      = o.code != errc::none && reply.maybe_written() && c.is_write();
   auto epoch = epoch_of(reply);
   o.reply = std::forward<Reply>(reply);
   if (o.reply.index() != c.request.index() + 1) {

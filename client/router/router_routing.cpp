@@ -33,7 +33,17 @@ const std::string& keyspace_of(const Request& x) {
 }
 
 const std::string& keyspace_of(const wire::PutRequest& x) {
+  if (x.has_transaction())
+    return x.transaction().keyspace();
   return x.restored_keyspace().empty() ? x.keyspace() : x.restored_keyspace();
+}
+
+/// A transaction goes where its first key does.
+const std::string& routing_key(const wire::PutRequest& x) {
+  const auto& body = x.transaction();
+  if (!body.steps().empty())
+    return body.steps(0).key();
+  return body.conditions().empty() ? x.key() : body.conditions(0).key();
 }
 
 } // namespace
@@ -88,7 +98,7 @@ std::vector<node_session*> router_state::homes_of(const call& c) {
   std::vector<core::member_index> members;
   const auto& first = data_centre_of(c);
   if (auto* put = std::get_if<wire::PutRequest>(&c.request))
-    members = view_->homes(keyspace_of(*put), put->key(), first);
+    members = view_->homes(keyspace_of(*put), routing_key(*put), first);
   else if (auto* get = std::get_if<wire::GetRequest>(&c.request))
     members = view_->homes(get->keyspace(), get->key(), first);
   else if (auto* scan = std::get_if<wire::ScanRequest>(&c.request))

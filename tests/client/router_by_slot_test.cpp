@@ -46,6 +46,35 @@ CAF_TEST(each request goes to the first home of its key) {
   }
 }
 
+CAF_TEST(a transaction goes to the first home of its first key) {
+  start_connected();
+  wire::PutRequest request;
+  auto& body = *request.mutable_transaction();
+  body.set_keyspace("default");
+  body.add_conditions()->set_key(key_at({2, 1}));
+  submit(request);
+  sched.run();
+  CAF_CHECK_EQUAL(last_put(), 2u);
+  body.add_steps()->set_key(key_at({3, 1}));
+  submit(request);
+  sched.run();
+  CAF_CHECK_EQUAL(last_put(), 3u);
+}
+
+CAF_TEST(only a transaction that writes can have an unknown outcome) {
+  using step = wire::Transaction::Step;
+  start_connected();
+  for (auto kind : {step::GET, step::INCREMENT}) {
+    wire::PutRequest request;
+    request.mutable_transaction()->add_steps()->set_kind(kind);
+    submit(request);
+    pass(milliseconds{1100});
+    CAF_REQUIRE(outcomes.back());
+    CAF_CHECK(outcomes.back()->code == errc::timed_out);
+    CAF_CHECK_EQUAL(outcomes.back()->maybe_written, kind != step::GET);
+  }
+}
+
 CAF_TEST(homes of the own data centre come first) {
   tell_members(3, 2, 1, true);
   CAF_CHECK_EQUAL(homes(key_at({2, 3}), "a"), (ports{3, 2}));

@@ -2,6 +2,8 @@
 
 import os
 import pathlib
+import re
+import signal
 import subprocess
 import tempfile
 import unittest
@@ -10,6 +12,7 @@ from cluster import BIN, ProcessTest, run_program, wait_until
 
 EXAMPLES = pathlib.Path(BIN) / "examples"
 SECONDS = 120
+LINEARIZABLE = {"default": {"policy": "linearizable"}, "lww": {"policy": "lww"}}
 
 
 class ExamplesTest(ProcessTest):
@@ -20,6 +23,48 @@ class ExamplesTest(ProcessTest):
         self.assertIn(b"Items: 40 of 40", cart.out)
         self.assertIn(b"Alice's item 19", cart.out)
         self.assertIn(b"Bob's item 0", cart.out)
+
+    def test_updates_of_a_linearizable_cart_are_not_lost(self):
+        cluster = self.start_cluster(1, LINEARIZABLE)
+        cart = run_program([EXAMPLES / "shopping_cart", cluster.addresses()])
+        self.assertIn(b"Items: 40 of 40", self.done(cart))
+
+    def start_candidate(self, cluster, name):
+        """Returns the process, and a function that waits for a line and returns its token."""
+        log = cluster.home / f"{name}.out"
+        with open(log, "wb") as out:
+            command = [EXAMPLES / "leader_election", name, "default", cluster.addresses()]
+            process = subprocess.Popen(command, stdout=out)
+        self.addCleanup(process.wait)
+        self.addCleanup(process.kill)
+
+        def token_in(words):
+            pattern = re.compile(words + r".* token (\d+)\.(\d+)\s")
+            line = wait_until(lambda: pattern.search(log.read_text()), SECONDS, f"{name} {words}")
+            return tuple(map(int, line.groups()))
+
+        return process, token_in
+
+    def test_a_paused_leader_is_fenced_off(self):
+        cluster = self.start_cluster(1, LINEARIZABLE)
+
+        def work_of(name):
+            return cluster.covey("get", "{election}work:" + name).out
+
+        alice, token_of_alice = self.start_candidate(cluster, "alice")
+        old_token = token_of_alice("leads")
+        wait_until(lambda: work_of("alice"), SECONDS, "the first leader works")
+        alice.send_signal(signal.SIGSTOP)
+        _, token_of_bob = self.start_candidate(cluster, "bob")
+        self.assertGreater(token_of_bob("leads"), old_token)
+        wait_until(lambda: work_of("bob"), SECONDS, "the second leader works")
+        before = work_of("alice")
+        alice.send_signal(signal.SIGCONT)
+        self.assertEqual(token_of_alice("is fenced off"), old_token)
+        self.assertEqual(work_of("alice"), before)
+
+        wrong = run_program([EXAMPLES / "leader_election", "carol", "lww", cluster.addresses()])
+        self.refused(wrong, 1, "policy linearizable")
 
     def test_a_cart_without_a_cluster_says_so(self):
         self.assertEqual(run_program([EXAMPLES / "shopping_cart"]).code, 2)

@@ -1,0 +1,118 @@
+#include "covey/transaction.hpp"
+
+#include "covey/client/client_impl.hpp"
+
+#include <charconv>
+#include <tuple>
+
+namespace covey::client {
+
+namespace {
+
+using wire_condition = wire::Transaction::Condition;
+using wire_step = wire::Transaction::Step;
+
+template <class Item>
+Item& describe(Item* item, typename Item::Kind kind, std::string key) {
+  item->set_kind(kind);
+  item->set_key(std::move(key));
+  return *item;
+}
+
+bool read_version_part(std::string_view digits, uint64_t& out) {
+  const auto* end = digits.data() + digits.size();
+  auto parsed = std::from_chars(digits.data(), end, out);
+  return parsed.ec == std::errc{} && parsed.ptr == end;
+}
+
+} // namespace
+
+bool operator==(const key_version& x, const key_version& y) {
+  return x.era == y.era && x.counter == y.counter;
+}
+
+bool operator!=(const key_version& x, const key_version& y) {
+  return !(x == y);
+}
+
+bool operator<(const key_version& x, const key_version& y) {
+  return std::tie(x.era, x.counter) < std::tie(y.era, y.counter);
+}
+
+bool operator>(const key_version& x, const key_version& y) {
+  return y < x;
+}
+
+bool operator<=(const key_version& x, const key_version& y) {
+  return !(y < x);
+}
+
+bool operator>=(const key_version& x, const key_version& y) {
+  return !(x < y);
+}
+
+std::string to_string(const key_version& x) {
+  return std::to_string(x.era) + '.' + std::to_string(x.counter);
+}
+
+std::optional<key_version> parse_key_version(std::string_view text) {
+  key_version parsed;
+  if (text == "0")
+    return parsed;
+  auto dot = text.find('.');
+  if (dot == std::string_view::npos
+      || !read_version_part(text.substr(0, dot), parsed.era)
+      || !read_version_part(text.substr(dot + 1), parsed.counter)
+      || (parsed.era == 0 && parsed.counter != 0))
+    return std::nullopt;
+  return parsed;
+}
+
+transaction& transaction::if_exists(std::string key) {
+  describe(message_.add_conditions(), wire_condition::EXISTS, std::move(key));
+  return *this;
+}
+
+transaction& transaction::if_absent(std::string key) {
+  return if_version(std::move(key), {});
+}
+
+transaction& transaction::if_version(std::string key, key_version expected) {
+  auto& added = describe(message_.add_conditions(), wire_condition::HAS_VERSION,
+                         std::move(key));
+  added.mutable_version()->set_era(expected.era);
+  added.mutable_version()->set_counter(expected.counter);
+  return *this;
+}
+
+transaction& transaction::if_equal(std::string key, std::string expected) {
+  describe(message_.add_conditions(), wire_condition::HAS_VALUE, std::move(key))
+    .set_value(std::move(expected));
+  return *this;
+}
+
+transaction& transaction::get(std::string key) {
+  describe(message_.add_steps(), wire_step::GET, std::move(key));
+  return *this;
+}
+
+transaction& transaction::put(std::string key, std::string value,
+                              std::chrono::milliseconds time_to_live) {
+  auto& added = describe(message_.add_steps(), wire_step::PUT, std::move(key));
+  added.set_value(std::move(value));
+  added.set_ttl_ms(wire_ttl_ms(time_to_live));
+  return *this;
+}
+
+transaction& transaction::remove(std::string key) {
+  describe(message_.add_steps(), wire_step::REMOVE, std::move(key));
+  return *this;
+}
+
+transaction& transaction::increment(std::string key, int64_t by) {
+  describe(message_.add_steps(), wire_step::INCREMENT, std::move(key))
+    .set_amount(by);
+  return *this;
+}
+
+} // namespace covey::client
