@@ -177,6 +177,22 @@ void nodes(const redis_call& call) {
   call.done(reply::bulk(std::move(result)));
 }
 
+/// Slots of the partitions that have no majority among the members that are up.
+uint32_t slots_without_majority(const redis_host& host,
+                                const core::placed_keyspace& ks) {
+  core::partition_placement placement{host.view()};
+  uint32_t result = 0;
+  for (uint32_t i = 0; i < ks.partitions; ++i) {
+    auto voters = placement.members(ks, i).voters;
+    auto up = std::count_if(voters.begin(), voters.end(), [&host](auto m) {
+      return host.is_up(m);
+    });
+    if (2 * static_cast<size_t>(up) <= voters.size())
+      result += core::slot_count / ks.partitions;
+  }
+  return result;
+}
+
 /// Slots of the client's database that it cannot read, or cannot write.
 uint32_t failed_slots(const redis_call& call) {
   const auto& view = call.host.view();
@@ -184,6 +200,8 @@ uint32_t failed_slots(const redis_call& call) {
     = view.find_keyspace(call.host.databases()[call.client.database]);
   if (ks == nullptr)
     return core::slot_count;
+  if (ks->is_linearizable())
+    return slots_without_majority(call.host, *ks);
   std::vector<bool> up(view.members());
   for (member_index m = 0; m < up.size(); ++m)
     up[m] = call.host.is_up(m);

@@ -336,7 +336,9 @@ void wait(redis_call& call) {
     for (uint8_t i = 0; i < homes.homes; ++i)
       places.push_back(view.at(homes[i]).data_centre);
     auto level = call.client.level;
-    if (level.level == core::consistency_level::keyspace_default)
+    if (ks->is_linearizable())
+      level = {core::consistency_level::quorum};
+    else if (level.level == core::consistency_level::keyspace_default)
       level = ks->default_write;
     if (auto need = core::requirement_of(level, places,
                                          view.at(call.host.self()).data_centre))
