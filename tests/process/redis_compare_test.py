@@ -25,6 +25,13 @@ TEXTS += ["\xff\xff", "\x00\x00", "\xff\xf0\x0f"]
 LATER = ["4102444800000", "4102444800001", "0", "x"]
 # These name their keys in any order.
 UNORDERED = {"SMEMBERS", "SINTER", "SUNION", "SDIFF", "HGETALL", "HKEYS", "HVALS", "HRANDFIELD"}
+UNORDERED |= {"KEYS"}
+SCRIPTS = [
+    "return {redis.call('incr', KEYS[1]), redis.call('decr', KEYS[2])}",
+    "redis.call('rename', KEYS[1], KEYS[2]); return redis.call('mget', KEYS[1], KEYS[2], 'n')",
+    "redis.call('sunionstore', 's1', KEYS[1], KEYS[2]); return redis.call('dbsize')",
+    "return {redis.pcall('hincrby', KEYS[1], 'f', 1), redis.call('del', KEYS[2], 'b')}",
+]
 
 
 class Connection:
@@ -139,10 +146,41 @@ class Author:
         ]
         return one(all_of)()
 
+    def single_command(self) -> list[list[str]]:
+        return [self.command()]
+
+    def command_on_any_keys(self) -> list[str]:
+        """Includes what only a linearizable keyspace allows in scripts and transactions."""
+        script = ["EVAL", self.draw.choice(SCRIPTS), "2", *self.draw.choices(KEYS, k=2)]
+        choices = [self.command(), script, ["DBSIZE"], ["KEYS", "[abs]*"], ["FLUSHDB"]]
+        return self.draw.choices(choices, [180, 14, 2, 2, 1])[0]
+
+    def command_or_transaction(self) -> list[list[str]]:
+        if self.draw.random() < 0.7:
+            return [self.command_on_any_keys()]
+        queued = [self.command_on_any_keys() for _ in range(self.draw.randrange(6))]
+        # covey refuses a transaction that names a database.
+        queued = [words for words in queued if "DB" not in words]
+        watch = [["WATCH", *self.some(KEYS)], ["MSET", self.draw.choice(KEYS), self.number()]]
+        end = self.draw.choices(["EXEC", "DISCARD"], [9, 1])
+        return [*watch[: self.draw.choice([0, 0, 1, 2])], ["MULTI"], *queued, end]
+
 
 def changed_since_7_0(words: list[str], reply: Any) -> bool:
     """covey follows Redis 7.0. Later versions validate these arguments before the key."""
     return words[0] in ("BITCOUNT", "BITPOS") and str(reply).startswith("-ERR")
+
+
+def run_all(connection: Connection, commands: list[list[str]]) -> list[tuple[list[str], Any]]:
+    """Each command with its reply, followed by the queued ones with their parts of EXEC's."""
+    results = [(words, connection.run(words)) for words in commands]
+    if commands[-1] == ["EXEC"] and isinstance(results[-1][1], list):
+        queued = [words for words, reply in results if reply == "+QUEUED"]
+        results += zip(queued, results.pop()[1], strict=True)
+    return [
+        (words, sorted(map(str, x)) if words[0] in UNORDERED and isinstance(x, list) else x)
+        for words, x in results
+    ]
 
 
 @unittest.skipIf(SERVER is None, "redis-tools is not installed")
@@ -165,12 +203,12 @@ class RedisCompareTest(RedisCase):
         wait_until(answers, 20, "redis-server answers")
         return port
 
-    def test_commands_are_answered_as_by_redis(self) -> None:
+    def compare(self, policy: str, write: Callable[[Author], list[list[str]]]) -> None:
         server = self.start_server()
         probe = Connection(server)
         self.addCleanup(probe.close)
         newer = b"redis_version:7.0." not in probe.run(["INFO", "server"])
-        _, ports = self.start_redis(1)
+        _, ports = self.start_redis(1, {"default": {"policy": policy}})
         for protocol in ("2", "3"):
             author = Author(int(protocol))
             both = [Connection(server), Connection(ports["n1"])]
@@ -178,15 +216,20 @@ class RedisCompareTest(RedisCase):
                 self.addCleanup(connection.close)
                 connection.run(["HELLO", protocol])
                 connection.run(["FLUSHALL"])
-            different = []
-            for _ in range(COMMANDS // 2):
-                words = author.command()
-                expected, found = (connection.run(words) for connection in both)
-                if words[0] in UNORDERED and isinstance(expected, list):
-                    expected, found = sorted(map(str, expected)), sorted(map(str, found))
-                if found != expected and not (newer and changed_since_7_0(words, expected)):
-                    different.append((words, found, expected))
-            self.assertEqual(different[:10], [])
+            sent = 0
+            while sent < COMMANDS // 2:
+                commands = write(author)
+                sent += len(commands)
+                results = [run_all(connection, commands) for connection in both]
+                for (words, expected), (_, found) in zip(*results, strict=True):
+                    if not (newer and changed_since_7_0(words, expected)):
+                        self.assertEqual(found, expected, f"{words} in {commands}")
+
+    def test_commands_are_answered_as_by_redis(self) -> None:
+        self.compare("siblings", Author.single_command)
+
+    def test_a_linearizable_keyspace_also_runs_transactions_and_scripts_as_redis(self) -> None:
+        self.compare("linearizable", Author.command_or_transaction)
 
 
 if __name__ == "__main__":

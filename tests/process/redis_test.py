@@ -32,8 +32,10 @@ def with_redis(cluster: Any, **knobs: Any) -> dict[str, int]:
 
 
 class RedisCase(ProcessTest):
-    def start_redis(self, size: int = 3, **knobs: Any) -> tuple[Any, dict[str, int]]:
-        cluster = Cluster(size, KEYSPACES)
+    def start_redis(
+        self, size: int = 3, keyspaces: Any = KEYSPACES, **knobs: Any
+    ) -> tuple[Any, dict[str, int]]:
+        cluster = Cluster(size, keyspaces)
         self.own(cluster)
         ports = with_redis(cluster, **knobs)
         cluster.start()
