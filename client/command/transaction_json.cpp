@@ -144,6 +144,9 @@ void read_step(const json& x, transaction& out) {
             std::chrono::milliseconds{ttl_ms});
   } else if (op == "increment") {
     allow_fields(x, {"op", "key", "key64", "by"});
+    // A script that failed to compute the amount must not add the default.
+    if (x.contains("by") && x.at("by").is_null())
+      throw invalid_transaction{"\"by\" is null; omit it to add 1"};
     auto key = key_field(x);
     out.increment(std::move(key), integer_field(x, "by", 1));
   } else if (op == "get" || op == "delete") {

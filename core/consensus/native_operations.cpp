@@ -61,7 +61,8 @@ step_result run_step(database& db, key_step& x) {
       if (auto sum = on_rows::run_value_command(
             db, {"incrby", x.key, std::to_string(x.amount)});
           sum.is_error())
-        db.fail(operation_status::invalid, sum.text);
+        db.fail(operation_status::invalid,
+                "an increment failed:" + sum.text.substr(sum.text.find(' ')));
       return read_key(db, x.key);
   }
   db.fail(operation_status::invalid, "a step has an unknown type");

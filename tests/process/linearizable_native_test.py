@@ -138,7 +138,7 @@ class SingleNodeTest(NativeCase):
             "too large": [step("put", f"big{i}", value=megabyte) for i in range(33)],
             "value is too large": [step("put", "big", value=megabyte + "x")],
             "100000 rows": [step("put", f"row{i}", value="") for i in range(100_001)],
-            "not an integer": [step("increment", "first")],
+            "increment failed: value is not an integer": [step("increment", "first")],
         }.items():
             outcome = self.transact([step("put", "first", value="text"), *steps])
             self.refused(outcome, REJECTED, "nothing was written", words)
@@ -176,6 +176,7 @@ class SingleNodeTest(NativeCase):
             '{"steps": [{"op": "get", "key": "k"}, {"op": "set", "key": "k"}]}': 'steps[1]: "op"',
             '{"steps": [{"op": "delete", "key": "k", "value": "v"}]}': 'field "value"',
             '{"steps": [{"op": "increment", "key": "k", "by": 1.5}]}': "integer",
+            '{"steps": [{"op": "increment", "key": "k", "by": null}]}': "omit it",
             '{"steps": [{"op": "increment", "key": "k", "by": 9223372036854775808}]}': "integer",
             '{"steps": ' + "[" * 100_000 + "]" * 100_000 + "}": "expected a JSON object",
         }.items():
