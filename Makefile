@@ -25,6 +25,7 @@ test: everything ## Build everything and run the tests
 test-long: everything ## Run the soak tests and seed sweeps that are too slow for make test (needs root)
 	build/release/tests/covey_simulate --seeds 1000
 	build/release/tests/covey_simulate --rounds --seeds 250
+	build/release/tests/covey_simulate --linearizable --seeds 500
 	COVEY_BIN=build/release COVEY_LONG_TESTS=1 python3 -B tests/process/package_test.py
 	COVEY_BIN=build/release python3 -B tests/process/tls_soak.py
 	$(MAKE) -j1 test-sanitizers test-upgrades histories chaos chaos-datacentres
@@ -36,6 +37,7 @@ test-sanitizers: setup-all ## Run unit tests and the simulation under ASan and U
 	@cmake --build --preset asan -j $(JOBS) --target core_test storage_test messages_test covey_simulate
 	@ctest --preset asan -L unit -R '^(core|storage|messages)\.' $(if $(EXCLUDE),-E '$(EXCLUDE)')
 	@build/asan/tests/covey_simulate --seeds $(SANITIZER_SEEDS)
+	@build/asan/tests/covey_simulate --linearizable --seeds 5
 
 .PHONY: update-seeds
 update-seeds: setup-all configure ## Record a seed that finds each planted bug, which speeds up make test

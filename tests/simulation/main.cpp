@@ -154,6 +154,9 @@ int main(int argc, char** argv) {
   app.add_flag(
     "--rounds", scenario.rounds,
     "Run only read-modify-write commands, and check linearizability");
+  app.add_flag("--linearizable", scenario.linearizable,
+               "Also run transactions in a linearizable keyspace, and check "
+               "strict serializability");
   std::string names;
   for (const auto& bug : bugs)
     names += (names.empty() ? "" : ", ") + bug.first;

@@ -14,6 +14,7 @@
 #include "covey/tests/simulation/faults/replacements.hpp"
 #include "covey/tests/simulation/faults/update_scenario.hpp"
 #include "covey/tests/simulation/world/sim_client.hpp"
+#include "covey/tests/simulation/world/transaction_workload.hpp"
 #include "covey/tests/simulation/world/update_workload.hpp"
 
 #include <caf/actor_system.hpp>
@@ -86,18 +87,23 @@ public:
     std::optional<update_workload> updates;
     if (load.update_percent > 0)
       updates.emplace(sys_, net_, cluster, update_mix{});
-    live_through(cluster, storm, log, load, updates);
+    std::optional<transaction_workload> transactions;
+    if (options_.linearizable)
+      transactions.emplace(sys_, net_, cluster, load.answered);
+    live_through(cluster, storm, log, load, updates, transactions);
     if (shape.purges) {
       // What the storm has left is purged, and what it held back comes.
       net_.run_for(milliseconds(30'000));
       clients_begun_ += options_.clients;
-      live_through(cluster, storm, log, load, updates);
+      live_through(cluster, storm, log, load, updates, transactions);
     }
     hand_over(cluster, storm, log, "hints of the storm are not handed over");
     if (out_.violations.empty() && shape.exchanges)
       become_equal(cluster, storm);
     if (out_.violations.empty() && updates)
       out_.violations = updates->check();
+    if (out_.violations.empty() && transactions)
+      out_.violations = transactions->check();
     if (out_.violations.empty())
       read_everything(cluster, log, sim_client::keys());
     if (out_.violations.empty() && shape.wrong_clocks)
@@ -124,6 +130,9 @@ public:
       delete_for_good(cluster, storm, log);
     if (out_.violations.empty() && net_.chance(25))
       be_away(cluster, storm, log);
+    // The steps above have moved replicas and replaced disks.
+    if (out_.violations.empty() && transactions)
+      out_.violations = transactions->check();
     for (size_t i = 0; i < log.puts().size(); ++i)
       log.put(i).stamps = guard.stamps_of(log.puts()[i].value);
     for (auto& line : log.check())
@@ -131,19 +140,26 @@ public:
     for (const auto& line : guard.violations())
       out_.violations.push_back(line);
     account(cluster, storm, log);
+    if (transactions) {
+      out_.puts += transactions->sent();
+      out_.acknowledged += transactions->acknowledged();
+    }
     return std::move(out_);
   }
 
 private:
   void live_through(sim_cluster& cluster, faults& storm, history& log,
                     const workload& load,
-                    std::optional<update_workload>& updates) {
+                    std::optional<update_workload>& updates,
+                    std::optional<transaction_workload>& transactions) {
     if (!net_.run_until(
           [&] {
             return cluster.connected();
           },
           milliseconds(20'000)))
       out_.violations.emplace_back("the nodes do not find each other");
+    if (transactions)
+      transactions->start();
     std::vector<std::unique_ptr<sim_client>> clients;
     for (uint32_t i = 0; i < options_.clients; ++i)
       clients.push_back(std::make_unique<sim_client>(sys_, net_, cluster, log,
@@ -171,6 +187,8 @@ private:
       client->stop();
     if (updates)
       updates->stop();
+    if (transactions)
+      transactions->stop();
     auto quiet = [&] {
       for (auto& client : clients)
         if (!client->idle())
