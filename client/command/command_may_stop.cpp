@@ -2,6 +2,7 @@
 
 #include "covey/client/command/commands.hpp"
 #include "covey/client/command/json_lines.hpp"
+#include "covey/client/command/partition_survey.hpp"
 #include "covey/client/command/report.hpp"
 #include "covey/client/connection/address.hpp"
 
@@ -96,6 +97,9 @@ objections look(const options& opts, client& kv, clients& all) {
     else
       judge(s, opts.key, out);
   }
+  for (const auto& line :
+       survey_partitions(opts, first).objections_to_stopping(opts.key))
+    out[line];
   for (const auto& k : first.keyspaces())
     if (k.replication() == "1" || k.replication() == "2")
       out["keyspace " + k.name()

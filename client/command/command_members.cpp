@@ -5,6 +5,7 @@
 #include "covey/client/command/commands.hpp"
 #include "covey/client/command/data_centres.hpp"
 #include "covey/client/command/json_lines.hpp"
+#include "covey/client/command/partition_survey.hpp"
 #include "covey/client/command/report.hpp"
 #include "covey/client/command/table.hpp"
 #include "covey/messages/member_words.hpp"
@@ -139,6 +140,11 @@ int run_members(const options& opts, client& kv) {
   if (auto code = static_cast<errc>(s.code()); code != errc::none)
     return report("members", {code, s.text(), false, false});
   print(opts.json ? json_text(members_json(s), 2) + '\n' : members_text(s));
+  if (!opts.json && s.changes_size() > 0)
+    for (const auto& line : survey_partitions(opts, s).leaderless())
+      print("the change is blocked: " + line
+            + "; start the members that are down, or see 'covey accept-loss "
+              "--help'\n");
   return exits::done;
 }
 

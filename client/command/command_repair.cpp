@@ -64,6 +64,15 @@ std::string json_line(const wire::RepairReply& r) {
   return json_text(object) + '\n';
 }
 
+void note_skipped_keyspaces(const wire::StatusReply& s) {
+  for (const auto& k : s.keyspaces())
+    if (k.partitions() != 0)
+      std::fprintf(stderr,
+                   "covey: repair: skipped keyspace %s, which is linearizable; "
+                   "Raft keeps its replicas in sync.\n",
+                   k.name().c_str());
+}
+
 } // namespace
 
 int run_repair(const options& opts, client& kv) {
@@ -92,6 +101,7 @@ int run_repair(const options& opts, client& kv) {
   }
   if (interactive)
     std::fputs("\r\033[K", stderr);
+  note_skipped_keyspaces(kv.status(opts.request));
   print(opts.json ? json_line(r) : last_line(r));
   return r.left() == 0 && r.skipped().empty() ? exits::done
                                               : exits::unavailable;

@@ -5,6 +5,7 @@
 #include "covey/client/command/data_centres.hpp"
 #include "covey/client/command/json_lines.hpp"
 #include "covey/client/command/keyspace_list.hpp"
+#include "covey/client/command/partition_survey.hpp"
 #include "covey/client/command/report.hpp"
 #include "covey/client/command/table.hpp"
 
@@ -59,6 +60,7 @@ std::optional<data_centre_lags> ask_for_lags(const options& opts,
 }
 
 std::string status_json(const wire::StatusReply& s,
+                        const partition_survey& partitions,
                         const std::optional<data_centre_lags>& lags) {
   ordered_json object{{"cluster", s.cluster()},
                       {"node", s.node()},
@@ -78,6 +80,8 @@ std::string status_json(const wire::StatusReply& s,
   object["data_centres"] = data_centres_json(data_centres_of(s, is_connected));
   if (lags)
     lags->add_to(object);
+  if (!partitions.empty())
+    object["partitions"] = partitions.json();
   return json_text(object, 2) + '\n';
 }
 
@@ -99,6 +103,7 @@ std::string statistics_text(const wire::StatusReply& s) {
 }
 
 std::string status_text(const wire::StatusReply& s,
+                        const partition_survey& partitions,
                         const std::optional<data_centre_lags>& lags) {
   auto result = "cluster " + s.cluster() + ", seen from " + s.node()
                 + " (covey " + s.version() + ", up "
@@ -119,7 +124,8 @@ std::string status_text(const wire::StatusReply& s,
   result += members.str() + data_centres_text(data_centres_of(s, is_connected));
   if (lags)
     result += '\n' + lags->str();
-  return result + '\n' + keyspaces_text(s) + statistics_text(s);
+  return result + '\n' + keyspaces_text(s) + partitions.text()
+         + statistics_text(s);
 }
 
 // Slots that `m` would own if weights could be met exactly: its share of all
@@ -217,7 +223,9 @@ int run_status(const options& opts, client& kv) {
   if (auto code = static_cast<errc>(s.code()); code != errc::none)
     return report("status", {code, s.text(), false, false});
   auto lags = ask_for_lags(opts, s);
-  print(opts.json ? status_json(s, lags) : status_text(s, lags));
+  auto partitions = survey_partitions(opts, s);
+  print(opts.json ? status_json(s, partitions, lags)
+                  : status_text(s, partitions, lags));
   return exits::done;
 }
 

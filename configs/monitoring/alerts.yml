@@ -134,3 +134,36 @@ groups:
             Start the members that are down. If their disks are permanently lost, follow
             docs/how-to/recover.md#accept-the-loss-of-slots.
           runbook: docs/how-to/troubleshoot.md#rebalancing-is-stuck
+
+      - alert: CoveyPartitionsLeaderless
+        expr: covey_raft_leaderless > 0
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} knows of no leader for {{ $value }} partitions of linearizable keyspaces"
+          action: >-
+            Requests for these partitions fail on this node. Run 'covey status' to see the voters that each one needs,
+            then start those members or fix the network between them.
+          runbook: docs/how-to/troubleshoot.md#a-partition-has-no-leader
+
+      - alert: CoveyPartitionsDegraded
+        expr: covey_raft_degraded > 0 or covey_raft_max_lag_entries > 1000
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} leads partitions with a replica that is missing or far behind"
+          action: >-
+            Another failure could stop these partitions. Run 'covey status' to find the replica. Start or remove its
+            member, or check its disk and network.
+          runbook: docs/how-to/troubleshoot.md#a-partition-is-degraded
+
+      - alert: CoveyElectionsFrequent
+        expr: rate(covey_raft_elections_total[10m]) * 600 > 3 * covey_raft_replicas and covey_raft_replicas > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} starts over 3 elections per partition in 10 minutes"
+          action: >-
+            Each unplanned election delays requests by about a second. Look for nodes that pause, restart or lose
+            connections, and for slow disks.
+          runbook: docs/how-to/troubleshoot.md#elections-are-frequent

@@ -3,6 +3,7 @@
 #include "covey/core/ring/epoch.hpp"
 #include "covey/messages/member_words.hpp"
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 
 namespace covey::runtime {
@@ -58,6 +59,29 @@ json change_json(const wire::MemberChange& x) {
           {"other", x.other()},
           {"weight", x.weight()},
           {"replication", x.replication()}};
+}
+
+/// Sums up this node's replicas of a linearizable keyspace.
+json replicas_json(const wire::StatusReply& status,
+                   const wire::KeyspaceStatus& keyspace) {
+  uint64_t replicas = 0;
+  uint64_t leaderless = 0;
+  uint64_t max_lag = 0;
+  auto leaders = json::object();
+  for (const auto& x : status.partitions()) {
+    if (x.keyspace() != keyspace.name())
+      continue;
+    ++replicas;
+    if (x.leader().empty())
+      ++leaderless;
+    else
+      leaders[x.leader()] = leaders.value(x.leader(), 0) + 1;
+    for (const auto& follower : x.followers())
+      max_lag = std::max(max_lag, follower.lag());
+  }
+  return {{"keyspace", keyspace.name()}, {"partitions", keyspace.partitions()},
+          {"replicas", replicas},        {"leaders", leaders},
+          {"leaderless", leaderless},    {"max_lag", max_lag}};
 }
 
 json histogram_json(const latency_histogram& x) {
@@ -117,6 +141,10 @@ std::string status_json(const wire::StatusReply& status,
   out["changes"] = json::array();
   for (const auto& x : status.changes())
     out["changes"].push_back(change_json(x));
+  out["linearizable"] = json::array();
+  for (const auto& x : status.keyspaces())
+    if (x.partitions() != 0)
+      out["linearizable"].push_back(replicas_json(status, x));
   out["statistics"] = json::object();
   for (const auto& x : status.statistics())
     out["statistics"][x.name()] = x.value();

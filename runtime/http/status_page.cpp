@@ -45,6 +45,11 @@ path { fill: none; stroke-width: 1.5; stroke-linecap: round; stroke-linejoin: ro
 <div class="scroll"><table id="members"></table></div>
 <div class="scroll"><table id="centres"></table></div>
 <div id="changes"></div>
+<section id="linearizable" hidden>
+<h2>Linearizable keyspaces on this node</h2>
+<div class="scroll"><table id="partitions"></table></div>
+<p id="raft" class="soft"></p>
+</section>
 <h2>Requests to this node since it started</h2>
 <div class="scroll"><table id="requests"></table></div>
 <p class="soft">Percentiles are the upper bounds of histogram buckets, measured inside the node.</p>
@@ -208,6 +213,19 @@ function show_changes(s) {
     (i ? "queued" : sum("slots_copied") + " of " + sum("slots_to_copy") + " slots copied, " + bytes(sum("bytes_copied"))))));
 }
 
+function show_partitions(s) {
+  at("linearizable").hidden = !s.linearizable.length;
+  fill(at("partitions"),
+    ["Keyspace", ["Partitions", "number"], ["Replicas here", "number"], ["No leader", "number"],
+     ["Follower lag (entries)", "number"], "Leaders"],
+    s.linearizable.map(k => [k.keyspace, [k.partitions, "number"], [k.replicas, "number"],
+      [k.leaderless, k.leaderless ? "number bad" : "number"], [s.node in k.leaders ? count(k.max_lag) : "", "number"],
+      Object.entries(k.leaders).map(([name, n]) => `${name}: ${n}`).join(", ")]));
+  const x = name => s.statistics["raft." + name];
+  at("raft").textContent = `Partitions led by this node: ${x("leaders")}, of which degraded: ${x("degraded")}. ` +
+    `Elections started: ${count(x("elections"))}. Snapshots sent: ${bytes(x("snapshot_bytes"))}.`;
+}
+
 function show_requests(s) {
   const below = (counts, share) => {
     const total = counts.reduce((a, b) => a + b, 0);
@@ -251,6 +269,7 @@ function show(s) {
   show_members(s);
   show_centres(s);
   show_changes(s);
+  show_partitions(s);
   show_requests(s);
   show_state(s);
 }

@@ -13,6 +13,7 @@ import unittest
 
 from cluster import (
     COMMAND_SECONDS,
+    KEYSPACES,
     PORT_POOL,
     TESTS,
     Cluster,
@@ -72,13 +73,14 @@ class AnswersTest(HttpTest):
 
     @classmethod
     def setUpClass(cls):
-        cluster = Cluster(1)
+        cluster = Cluster(1, KEYSPACES | {"locks": {"policy": "linearizable", "partitions": 4}})
         cls.addClassCleanup(cluster.close)
         cls.shared = [cluster]
         cls.open_ports(cluster)
         cluster.start()
         cls.cluster = cluster
         cls.node = cluster["n1"]
+        wait_until(lambda: cluster.statistic("n1", "raft.leaders") == 4, PATIENCE, "n1 leads")
 
     def metrics(self) -> dict[str, float]:
         """Samples by name and labels."""
@@ -170,7 +172,7 @@ class AnswersTest(HttpTest):
                 check=True,
             ).stdout.decode()
         # What only its script writes.
-        for cell in "n1", self.node.address, "up", "in sync":
+        for cell in "n1", self.node.address, "up", "in sync", "n1: 4":
             self.assertRegex(shown, f"<td[^>]*>{cell}</td>")
 
     def test_requests_are_counted_by_keyspace_verb_and_outcome(self):
@@ -214,6 +216,7 @@ class AnswersTest(HttpTest):
 
         shown = wait_until(status_json, PATIENCE, "there is a history")
         self.assertEqual([x["name"] for x in shown["members"]], ["n1"])
+        self.assertEqual([x["leaders"] for x in shown["linearizable"]], [{"n1": 4}])
         self.assertEqual(
             shown["statistics"].keys(), self.cluster.status("n1")["statistics"].keys()
         )

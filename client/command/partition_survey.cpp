@@ -1,0 +1,263 @@
+#include "covey/client/command/partition_survey.hpp"
+
+#include "covey/client/command/ask_members.hpp"
+#include "covey/client/command/table.hpp"
+
+#include <algorithm>
+#include <tuple>
+
+namespace covey::client {
+
+namespace {
+
+using partition_status = wire::PartitionStatus;
+
+constexpr auto survey_timeout = std::chrono::milliseconds{2000};
+constexpr size_t max_problem_lines = 10;
+/// A follower that lacks more entries would delay commits if they needed it.
+constexpr uint64_t max_voter_lag = 1000;
+
+/// Why the partition is degraded, or nothing.
+std::string replica_problem(const partition_status& x) {
+  for (const auto& follower : x.followers()) {
+    if (!follower.responds())
+      return follower.name() + " does not respond";
+    if (follower.receives_snapshot())
+      return follower.name() + " is receiving a snapshot";
+  }
+  if (x.voter_count() > static_cast<uint32_t>(x.voters_size()))
+    return "a voter was removed or has lost its disk";
+  return {};
+}
+
+std::string partition_state(const partition_status& x) {
+  if (x.leader().empty())
+    return "leaderless";
+  if (!replica_problem(x).empty())
+    return "degraded";
+  return x.reconfiguring() ? "reconfiguring" : "healthy";
+}
+
+std::string leaderless_text(const partition_status& x) {
+  if (x.voter_count() == 0)
+    return "no leader, and no copy on the members that responded";
+  auto result = "no leader; needs " + std::to_string(x.voter_count() / 2 + 1)
+                + " of its " + std::to_string(x.voter_count()) + " voters:";
+  for (const auto& name : x.voters())
+    result += ' ' + name;
+  for (auto i = static_cast<uint32_t>(x.voters_size()); i < x.voter_count();
+       ++i)
+    result += " (lost)";
+  return result;
+}
+
+bool is_ready_to_vote(const partition_status& x, const std::string& name) {
+  return name == x.leader()
+         || std::any_of(x.followers().begin(), x.followers().end(),
+                        [&](const partition_status::Follower& f) {
+                          return f.name() == name && f.responds()
+                                 && !f.receives_snapshot()
+                                 && f.lag() <= max_voter_lag;
+                        });
+}
+
+bool keeps_majority_without(const partition_status& x,
+                            const std::string& member) {
+  auto ready = std::count_if(
+    x.voters().begin(), x.voters().end(), [&](const std::string& name) {
+      return name != member && is_ready_to_vote(x, name);
+    });
+  return 2 * ready > x.voter_count();
+}
+
+/// Appends "keyspace K WHAT in 2 of 8 partitions" if any of them matches.
+template <class Predicate>
+void describe_matches(const std::string& keyspace,
+                      const std::vector<partition_status>& partitions,
+                      const std::string& what, Predicate matches,
+                      std::vector<std::string>& out) {
+  if (auto n = std::count_if(partitions.begin(), partitions.end(), matches))
+    out.push_back("keyspace " + keyspace + ' ' + what + " in "
+                  + std::to_string(n) + " of "
+                  + std::to_string(partitions.size()) + " partitions");
+}
+
+} // namespace
+
+partition_survey::partition_survey(const wire::StatusReply& first) {
+  for (const auto& k : first.keyspaces())
+    if (k.partitions() != 0)
+      keyspaces_[k.name()].resize(k.partitions());
+  add(first);
+}
+
+void partition_survey::add(const wire::StatusReply& reply) {
+  if (reply.code() != 0)
+    return;
+  auto& totals = members_[reply.node()];
+  totals.replicas = static_cast<uint64_t>(reply.partitions_size());
+  for (const auto& x : reply.statistics())
+    if (x.name() == "raft.elections")
+      totals.elections = x.value();
+  auto rank = [](const partition_status& x) {
+    return std::tuple{!x.leader().empty(), x.has_copy(), x.term(), x.applied()};
+  };
+  for (auto x : reply.partitions()) {
+    auto keyspace = keyspaces_.find(x.keyspace());
+    if (keyspace == keyspaces_.end()
+        || x.partition() >= keyspace->second.size())
+      continue;
+    // A follower may not have noticed yet that its leader is gone.
+    if (x.leader() != reply.node())
+      x.clear_leader();
+    if (auto& best = keyspace->second[x.partition()]; rank(best) < rank(x))
+      best = std::move(x);
+  }
+}
+
+std::string partition_survey::keyspace_table() const {
+  table result{{"LINEARIZABLE", "PARTITIONS", "HEALTHY", "RECONFIGURING",
+                "DEGRADED", "NO LEADER"},
+               {1, 2, 3, 4, 5}};
+  for (const auto& [name, partitions] : keyspaces_) {
+    std::map<std::string, size_t> counts;
+    for (const auto& x : partitions)
+      ++counts[partition_state(x)];
+    std::vector row{name, std::to_string(partitions.size())};
+    for (const auto* state :
+         {"healthy", "reconfiguring", "degraded", "leaderless"})
+      row.push_back(std::to_string(counts[state]));
+    result.add(std::move(row));
+  }
+  return result.str();
+}
+
+std::string partition_survey::member_table() const {
+  std::map<std::string, uint64_t> leads;
+  std::map<std::string, uint64_t> lags;
+  for (const auto& [name, partitions] : keyspaces_)
+    for (const auto& x : partitions) {
+      ++leads[x.leader()];
+      for (const auto& follower : x.followers()) {
+        auto& lag = lags[follower.name()];
+        lag = std::max(lag, follower.lag());
+      }
+    }
+  auto rows = members_;
+  for (const auto& [name, lag] : lags)
+    rows[name];
+  table result{{"RAFT ON", "REPLICAS", "LEADS", "MAX LAG", "ELECTIONS"},
+               {1, 2, 3, 4}};
+  for (const auto& [name, totals] : rows) {
+    auto responded = members_.count(name) != 0;
+    result.add({name, responded ? std::to_string(totals.replicas) : "-",
+                std::to_string(leads[name]), std::to_string(lags[name]),
+                responded ? std::to_string(totals.elections) : "-"});
+  }
+  return result.str();
+}
+
+std::string partition_survey::problem_lines() const {
+  std::vector<std::string> lines;
+  // Partitions that serve nothing come first.
+  for (auto has_leader : {false, true})
+    for (const auto& [name, partitions] : keyspaces_)
+      for (size_t i = 0; i < partitions.size(); ++i) {
+        const auto& x = partitions[i];
+        if (x.leader().empty() == has_leader)
+          continue;
+        auto problem = has_leader ? replica_problem(x) : leaderless_text(x);
+        if (!problem.empty())
+          lines.push_back(name + '/' + std::to_string(i) + ": "
+                          + std::move(problem) + '\n');
+      }
+  std::string result = lines.empty() ? "" : "\n";
+  for (size_t i = 0; i < std::min(lines.size(), max_problem_lines); ++i)
+    result += lines[i];
+  if (lines.size() > max_problem_lines)
+    result += '(' + std::to_string(lines.size() - max_problem_lines)
+              + " more with --json)\n";
+  return result;
+}
+
+std::string partition_survey::text() const {
+  if (empty())
+    return {};
+  return '\n' + keyspace_table() + '\n' + member_table() + problem_lines();
+}
+
+nlohmann::ordered_json partition_survey::json() const {
+  auto result = nlohmann::ordered_json::array();
+  for (const auto& [name, partitions] : keyspaces_)
+    for (size_t i = 0; i < partitions.size(); ++i) {
+      const auto& x = partitions[i];
+      auto followers = nlohmann::ordered_json::array();
+      for (const auto& follower : x.followers())
+        followers.push_back(
+          {{"name", follower.name()},
+           {"lag", follower.lag()},
+           {"responds", follower.responds()},
+           {"receives_snapshot", follower.receives_snapshot()}});
+      result.push_back({{"keyspace", name},
+                        {"partition", i},
+                        {"state", partition_state(x)},
+                        {"leader", x.leader()},
+                        {"term", x.term()},
+                        {"applied", x.applied()},
+                        {"voter_count", x.voter_count()},
+                        {"voters", std::vector<std::string>{x.voters().begin(),
+                                                            x.voters().end()}},
+                        {"followers", followers}});
+    }
+  return result;
+}
+
+std::vector<std::string> partition_survey::leaderless() const {
+  std::vector<std::string> result;
+  for (const auto& [name, partitions] : keyspaces_)
+    describe_matches(
+      name, partitions, "has no leader",
+      [](const partition_status& x) {
+        return x.leader().empty();
+      },
+      result);
+  return result;
+}
+
+std::vector<std::string>
+partition_survey::objections_to_stopping(const std::string& member) const {
+  auto result = leaderless();
+  for (const auto& [name, partitions] : keyspaces_) {
+    describe_matches(
+      name, partitions, "is changing voters",
+      [](const partition_status& x) {
+        return !x.leader().empty() && x.reconfiguring();
+      },
+      result);
+    describe_matches(
+      name, partitions, "needs " + member + " for a majority",
+      [&](const partition_status& x) {
+        return !x.leader().empty() && !keeps_majority_without(x, member);
+      },
+      result);
+  }
+  return result;
+}
+
+partition_survey survey_partitions(const options& opts,
+                                   const wire::StatusReply& first) {
+  partition_survey result{first};
+  if (result.empty())
+    return result;
+  std::vector<node_address> others;
+  for (const auto& m : first.members())
+    if (auto address = parse_node_address(m.address());
+        address && m.up() && m.name() != first.node())
+      others.push_back(*address);
+  for (const auto& reply : ask_members(
+         others, opts.tls, std::min(survey_timeout, opts.request.timeout)))
+    result.add(reply);
+  return result;
+}
+
+} // namespace covey::client

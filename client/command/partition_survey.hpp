@@ -1,0 +1,61 @@
+// The state of all partitions of linearizable keyspaces, collected from the
+// members.
+
+#pragma once
+
+#include "covey/client/command/options.hpp"
+#include "covey/messages/client.pb.h"
+
+#include <map>
+#include <nlohmann/json.hpp>
+#include <string>
+#include <vector>
+
+namespace covey::client {
+
+/// A node reports only its own replicas, and only a leader knows its followers.
+class partition_survey {
+public:
+  /// Starts with the keyspaces and the replicas of `first`.
+  explicit partition_survey(const wire::StatusReply& first);
+
+  /// Adds the replicas of another member. A failed reply is ignored.
+  void add(const wire::StatusReply& reply);
+
+  /// Whether the cluster has no linearizable keyspace.
+  bool empty() const {
+    return keyspaces_.empty();
+  }
+  /// A row per keyspace, a row per member, and the first few problems.
+  std::string text() const;
+  /// One object per partition.
+  nlohmann::ordered_json json() const;
+
+  /// A line for each keyspace that has partitions without a leader.
+  std::vector<std::string> leaderless() const;
+  /// Why stopping `member` could interrupt a partition, one line per reason.
+  std::vector<std::string>
+  objections_to_stopping(const std::string& member) const;
+
+private:
+  struct member_totals {
+    uint64_t replicas = 0;
+    uint64_t elections = 0;
+  };
+
+  std::string keyspace_table() const;
+  std::string member_table() const;
+  std::string problem_lines() const;
+
+  /// By keyspace and partition: the leader's report, or else a follower's with
+  /// the leader cleared.
+  std::map<std::string, std::vector<wire::PartitionStatus>> keyspaces_;
+  std::map<std::string, member_totals> members_;
+};
+
+/// Queries the members that `first` is connected to, unless the cluster has no
+/// linearizable keyspace.
+partition_survey survey_partitions(const options& opts,
+                                   const wire::StatusReply& first);
+
+} // namespace covey::client
