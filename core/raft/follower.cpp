@@ -83,7 +83,11 @@ void follower::on_snapshot_step(voter_id from, snapshot_step& x) {
   follow(from, x.stream, 0);
   auto era = x.to.config.era;
   auto same_era = era == group_.era();
-  if (!missing_ && same_era && group_.has_entry(x.to.index, x.to.term)) {
+  auto has_it = group_.has_bug(planted_bug::compare_positions)
+                  ? !(last() < position{era, x.to.term, x.to.index})
+                  : group_.has_entry(x.to.index, x.to.term);
+  if (!missing_ && same_era && has_it
+      && !group_.has_bug(planted_bug::late_snapshot)) {
     verify(x.to.index, x.to.index);
     session_.reply_due = true;
     return;

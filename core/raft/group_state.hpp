@@ -22,11 +22,18 @@ enum class planted_bug : uint8_t {
   pages_without_entries,
   learner_never_votes,
   never_wake,
+  compare_positions,
+  apply_without_index,
+  only_voters_campaign,
+  snapshot_after_noop,
+  late_snapshot,
   // Execution (core/consensus).
   keep_overlay,
   read_uncommitted,
   forget_replies,
   forget_request_ids,
+  // The test itself restores an old disk without replacing its voter id.
+  keep_voter_id,
 };
 
 struct options {

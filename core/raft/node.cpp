@@ -135,6 +135,9 @@ bool node::needs_recovery() const {
 /// A replica campaigns even outside its own configuration, because a learner
 /// with the newest log could otherwise block every election.
 bool node::may_campaign() const {
+  if (group_.has_bug(planted_bug::only_voters_campaign)
+      && !group_.entries.config().has_voter(group_.self))
+    return false;
   return !group_.draining && (!follower_.missing() || needs_recovery());
 }
 
@@ -347,7 +350,8 @@ void node::collect_writes(output& out) {
     out.appended.push_back(log.at(i));
   auto copied = out.copy.discard || !out.copy.steps.empty();
   if (vote_changed_ || copied || base != stored_.base
-      || group_.applied != stored_.applied)
+      || (group_.applied != stored_.applied
+          && !group_.has_bug(planted_bug::apply_without_index)))
     out.state = stored_state{group_.term, vote_, log.base(), group_.applied,
                              follower_.missing()};
   if (vote_changed_ || copied || !held_.empty() || !out.appended.empty()) {

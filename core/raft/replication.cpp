@@ -73,7 +73,8 @@ void replication::on_refusal(const append_refusal& x, group_state& group,
   cursor_ = resumes ? x.cursor : std::string{};
   // The no-op of this leader may need this replica's acknowledgement, so the
   // snapshot cannot wait for that to advance the commit index.
-  group.commit = std::max(group.commit, snapshot_index_);
+  if (!group.has_bug(planted_bug::snapshot_after_noop))
+    group.commit = std::max(group.commit, snapshot_index_);
 }
 
 void replication::tick(const options& settings, uint64_t& streams) {

@@ -19,8 +19,9 @@ struct timed_result : core::routed_completion {
 };
 
 struct cluster : test::partition_cluster {
-  explicit cluster(size_t members = 3, uint32_t partitions = 1)
-    : partition_cluster(1, members, 3, partitions, {}) {
+  explicit cluster(size_t members = 3, uint32_t partitions = 1,
+                   uint32_t replicas = 3)
+    : partition_cluster(1, members, replicas, partitions, {}) {
     run(5000);
   }
 
@@ -52,7 +53,26 @@ struct cluster : test::partition_cluster {
   }
 };
 
+/// The only replica is decommissioned while its successor is paused.
+bool survives_decommission(bool finishes_early) {
+  cluster x{2, 1, 1};
+  x.finishes_early = finishes_early;
+  x.call(0, {"set", "k", "kept"});
+  auto successor = x.leader() == 0 ? node_index{1} : node_index{0};
+  x.nodes[successor].paused_until_ms = x.now_ms + 2000;
+  CAF_REQUIRE(x.decide(core::leave_member{x.newest().at(x.leader()).id}));
+  x.run(10'000);
+  CAF_CHECK(x.newest().change() == nullptr);
+  return x.call(successor, {"get", "k"}).what == outcome::done
+         && x.get(successor) == "kept";
+}
+
 } // namespace
+
+CAF_TEST(a member leaves only after its replicas have moved) {
+  CAF_CHECK(survives_decommission(false));
+  CAF_CHECK(!survives_decommission(true));
+}
 
 CAF_TEST(a write in flight survives a pause of a sleeping leader) {
   cluster x;

@@ -146,7 +146,8 @@ public:
       if (is_up(i) && nodes[i].paused_until_ms <= now_ms)
         run_node(i);
     const auto* change = newest().change();
-    if (change != nullptr && now_ms % 100 == 0 && is_configured())
+    if (change != nullptr && now_ms % 100 == 0
+        && (finishes_early || is_configured()))
       decide(core::finish_change{change->member, change->since});
   }
   void run(uint64_t ms) {
@@ -163,6 +164,8 @@ public:
   std::vector<replica_set::view_handle> views;
   uint64_t loss_percent = 0;
   uint64_t bytes_sent = 0;
+  /// A planted bug: membership changes do not wait for the partitions.
+  bool finishes_early = false;
 
 private:
   void adopt_next_view(index i) {

@@ -94,6 +94,55 @@ void overwrite_old_entry(planted_bug bug) {
   CAF_CHECK_NOT_EQUAL(world.group(2).entries.term_at(index), 1U);
 }
 
+/// Replica 3 has an uncommitted entry of a higher term than the committed entry
+/// at which a snapshot ends.
+void offer_snapshot_of_older_term(planted_bug bug) {
+  raft_world world{1, 3, 3, small_options(bug)};
+  world.run(5);
+  auto index = world.write(1);
+  world.settle(among({1}));
+  world.crash(1);
+  CAF_REQUIRE(elect(world, 3, votes_among({2, 3})));
+  world.crash(3);
+  world.start(1);
+  CAF_REQUIRE(elect(world, 1, among({1, 2})));
+  world.run(5, among({1, 2}));
+  world.start(3);
+  raft::snapshot_step step;
+  step.to = {index, 1, world.group(1).entries.config()};
+  step.has_page = true;
+  auto [key, value] = *world.replicas[1].cached.data.begin();
+  step.page = std::string{key, value};
+  world.deliver({1, 3, world.group(1).term, step});
+  CAF_CHECK_EQUAL(world.group(3).applied, index);
+}
+
+/// Replica 3 has begun a snapshot at an index that replica 2 does not know to
+/// be committed. Replica 2 becomes leader, and needs replica 3 for its no-op.
+bool new_leader_completes_snapshot(planted_bug bug) {
+  auto settings = small_options(bug);
+  settings.retained_bytes = 0;
+  raft_world world{1, 3, 3, settings};
+  world.run(5);
+  for (int i = 0; i < 5; ++i) {
+    world.write(1);
+    world.run(1, among({1, 2}));
+  }
+  auto index = world.write(1);
+  world.settle(among({1, 2}));
+  auto first_page_only = [passes = among({1, 3})](const raft::message& x) {
+    const auto* step = std::get_if<raft::snapshot_step>(&x.body);
+    return passes(x) && (step == nullptr || step->cursor.empty());
+  };
+  world.run(4, first_page_only);
+  CAF_REQUIRE(world.replicas[3].raft->as_follower().is_receiving_snapshot());
+  CAF_REQUIRE_LESS(world.group(2).commit, index);
+  world.crash(1);
+  CAF_REQUIRE(elect(world, 2, among({2, 3})));
+  world.run(60);
+  return world.leader() != 0;
+}
+
 /// Replica 2 has acknowledged a write and then been retired. Replica 3 has
 /// missed both, and asks for its vote.
 bool stale_replica_wins(planted_bug bug) {
@@ -126,6 +175,20 @@ CAF_TEST(an entry of an old term is not committed by counting replicas) {
   CAF_CHECK(is_violated([] {
     overwrite_old_entry(planted_bug::commit_old_term);
   }));
+}
+
+CAF_TEST(a log of a higher term does not replace a snapshot) {
+  CAF_CHECK(!is_violated([] {
+    offer_snapshot_of_older_term(planted_bug::none);
+  }));
+  CAF_CHECK(is_violated([] {
+    offer_snapshot_of_older_term(planted_bug::compare_positions);
+  }));
+}
+
+CAF_TEST(a leader sends a snapshot before its own entry is committed) {
+  CAF_CHECK(new_leader_completes_snapshot(planted_bug::none));
+  CAF_CHECK(!new_leader_completes_snapshot(planted_bug::snapshot_after_noop));
 }
 
 CAF_TEST(a retired replica votes by the log that it has discarded) {

@@ -282,12 +282,12 @@ private:
       check_committed(item);
       apply(item, to.data, "z");
     }
-    if (out.state) {
+    if (out.state)
       to.state = *out.state;
+    if (out.state || !out.committed.empty())
       require(to.state.missing || to.data == history_.at(to.state.applied).after
                 || may_lose_,
               "the rows differ from the log");
-    }
     x.unflushed = std::max(x.unflushed, out.write);
     for (auto& item : out.messages) {
       auto* step = std::get_if<raft::snapshot_step>(&item.body);
