@@ -148,6 +148,9 @@ member_change_result describe_member_change(const wire::MemberRequest& in,
   auto member = concerned(in, *epoch);
   if (in.verb() == wire::MemberRequest::FORCE
       || in.verb() == wire::MemberRequest::ACCEPT_LOSS) {
+    // Partitions can be refounded without a membership change.
+    if (epoch->changes.empty())
+      return result;
     add_losses(*epoch, out);
     member = epoch->changes.front().member;
   }

@@ -10,6 +10,8 @@ namespace {
 
 /// A rate over less than this says nothing.
 constexpr uint64_t least_ms = 2000;
+/// A partition that has no leader for longer is not just holding an election.
+constexpr uint64_t election_allowance_ms = 5000;
 
 const wire::MemberStatus* member_of(const wire::StatusReply& s,
                                     const std::string& id) {
@@ -121,6 +123,12 @@ change_progress::phase change_progress::update(const wire::StatusReply& s,
     other_ = s.changes(0).member();
   if (phase_ == phase::moves)
     measure(copied_in(s), now_ms);
+  const auto& replicas = s.partitions();
+  if (std::all_of(replicas.begin(), replicas.end(), [](const auto& x) {
+        return !x.leader().empty();
+      }))
+    had_leaders_ms_ = now_ms;
+  is_leaderless_ = now_ms >= had_leaders_ms_ + election_allowance_ms;
   return phase_;
 }
 
@@ -147,6 +155,8 @@ std::string change_progress::text() const {
     case phase::moves:
       break;
   }
+  if (is_leaderless_)
+    return "waiting for a partition that has no leader; see 'covey status'";
   // All done and nothing done since we look: that was the change before.
   if (last_.slots == 0
       || (last_.done >= last_.slots && last_.done == first_.done))

@@ -74,6 +74,9 @@ private:
   copied_slots last_;
   uint64_t first_ms_ = 0;
   uint64_t last_ms_ = 0;
+  /// When all Raft replicas of the reporting node last knew a leader.
+  uint64_t had_leaders_ms_ = 0;
+  bool is_leaderless_ = false;
 };
 
 } // namespace covey::client

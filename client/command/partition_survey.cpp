@@ -40,7 +40,7 @@ std::string partition_state(const partition_status& x) {
 
 std::string leaderless_text(const partition_status& x) {
   if (x.voter_count() == 0)
-    return "no leader, and no copy on the members that responded";
+    return "no leader, and no replica with a copy is running";
   auto result = "no leader; needs " + std::to_string(x.voter_count() / 2 + 1)
                 + " of its " + std::to_string(x.voter_count()) + " voters:";
   for (const auto& name : x.voters())

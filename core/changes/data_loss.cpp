@@ -2,6 +2,7 @@
 
 #include "covey/core/changes/given_up.hpp"
 #include "covey/core/changes/move_plan.hpp"
+#include "covey/core/changes/partition_placement.hpp"
 #include "covey/core/changes/replication_change.hpp"
 
 #include <algorithm>
@@ -62,6 +63,42 @@ std::set<member_index> waited_for(const cluster_view& view,
   return result;
 }
 
+/// Whether some partition has not applied the current epoch. Only its replicas
+/// know whether it lacks a majority or is merely slow, and refounding ignores
+/// the slow ones.
+bool has_blocked_partition(const cluster_view& view,
+                           const liveness_view& seen) {
+  return !partition_placement{view}.all_partitions_have([&](member_index m) {
+    return seen.moving(m).configured >= view.id().number;
+  });
+}
+
+/// Refounding needs the vote of every member that is not lost.
+std::set<member_index> missing_voters(const cluster_view& view,
+                                      const liveness_view& seen) {
+  std::set<member_index> result;
+  auto gone = given_up_since(view.epoch(), 0);
+  auto lost = lost_members(view.epoch());
+  for (member_index m = 0; m < view.members(); ++m)
+    if (view.at(m).state != member_state::removed && !lost[m]
+        && (gone.count(m) != 0 || seen.state_of(m) != health::up))
+      result.insert(m);
+  return result;
+}
+
+/// Without a membership change, no member can be recorded as lost.
+std::optional<accept_loss> refounding_only(const cluster_view& view,
+                                           const liveness_view& seen,
+                                           std::string& error) {
+  auto missing = missing_voters(view, seen);
+  if (missing.empty())
+    return accept_loss{};
+  error = "member " + view.at(*missing.begin()).name
+          + " is down and may have newer data; start it, or run 'covey remove' "
+            "first if it is permanently lost";
+  return std::nullopt;
+}
+
 } // namespace
 
 std::vector<slot_loss> losses_of(const epoch& x) {
@@ -79,7 +116,8 @@ std::vector<slot_loss> losses_of(const epoch& x) {
         list.begin(), list.begin() + list.homes, [&](member_index m) {
           return !lost[m];
         }));
-      if (left < list.homes)
+      // A majority has every write of a linearizable keyspace.
+      if (left < list.homes && !(ks.is_linearizable() && 2 * left > list.homes))
         by_left[left].push_back(static_cast<uint16_t>(i));
     }
     for (auto& [left, slots] : by_left)
@@ -93,6 +131,9 @@ std::optional<accept_loss> accepted_loss(const cluster_view& view,
                                          const std::vector<uuid>& named,
                                          std::string& error) {
   const auto& x = view.epoch();
+  auto is_blocked = has_blocked_partition(view, seen);
+  if (x.changes.empty() && is_blocked)
+    return refounding_only(view, seen, error);
   if (x.changes.empty()) {
     error
       = "no membership change is in progress, so no slot is waiting for data";
@@ -100,6 +141,8 @@ std::optional<accept_loss> accepted_loss(const cluster_view& view,
   }
   auto gone = given_up_since(x, 0);
   auto waited = waited_for(view, seen);
+  if (is_blocked)
+    waited.merge(missing_voters(view, seen));
   accept_loss result;
   for (const auto& id : named) {
     auto m = x.find_member(id).value();
@@ -114,7 +157,7 @@ std::optional<accept_loss> accepted_loss(const cluster_view& view,
     }
     result.members.push_back(id);
   }
-  if (waited.empty()) {
+  if (waited.empty() && !is_blocked) {
     error = "no slot is waiting for lost data; run 'covey members' to see the "
             "progress of the change";
     return std::nullopt;

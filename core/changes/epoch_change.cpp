@@ -193,6 +193,16 @@ public:
   }
 
   std::string operator()(const accept_loss& x) {
+    // Voters that were restored from old copies are lost to their partitions,
+    // although they remain members.
+    if (x.members.empty()
+        && std::any_of(next.keyspaces.begin(), next.keyspaces.end(),
+                       [](const keyspace& k) {
+                         return k.instance != 0;
+                       })) {
+      accept_partition_loss(next);
+      return {};
+    }
     if (next.changes.empty())
       return "no membership change is in progress, so no slot is waiting for "
              "data";

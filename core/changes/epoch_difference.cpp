@@ -116,7 +116,8 @@ std::string difference(const epoch& from, const epoch& to) {
     if (fresh || from.members[i].state != m.state)
       add("member " + m.name + " is "
           + (is_given_up(to, m) ? "being removed" : to_string(m.state)));
-    else if (from.members[i].voter != m.voter)
+    else if (from.members[i].voter != m.voter
+             && !std::binary_search(to.lost.begin(), to.lost.end(), m.id))
       add("member " + m.name + " has a new voter ID");
     else if (from.members[i].weight != m.weight)
       add("member " + m.name + " has weight " + std::to_string(m.weight));
@@ -142,6 +143,11 @@ std::string difference(const epoch& from, const epoch& to) {
         i && to.members[*i].state != member_state::removed
         && !std::binary_search(from.lost.begin(), from.lost.end(), id))
       add("the data of member " + to.members[*i].name + " is accepted as lost");
+  if (std::any_of(to.keyspaces.begin(), to.keyspaces.end(),
+                  [&](const keyspace& k) {
+                    return k.recovery_era == to.id.number;
+                  }))
+    add("partitions without a majority continue from their best copy");
   if (auto scales = scaling_difference(from, to); !scales.empty())
     add(scales);
   auto recovered = !from.changes.empty()

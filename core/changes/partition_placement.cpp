@@ -72,8 +72,10 @@ raft::target partition_placement::target(const placed_keyspace& ks,
     result.voters.push_back(voter_of(view_.at(m)));
   for (auto m : wanted.learners)
     result.learners.push_back(voter_of(view_.at(m)));
-  // The operator's consent ends with the change that it was given for.
-  if (now.lost.empty() || ks.recovery_era < view_.change()->since.number)
+  // The operator's consent ends with the change that it was given for, or else
+  // with the next epoch.
+  const auto* change = view_.change();
+  if (ks.recovery_era < (change != nullptr ? change->since : now.id).number)
     return result;
   result.recovery_era = ks.recovery_era;
   for (const auto& m : now.members)
