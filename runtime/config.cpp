@@ -148,6 +148,7 @@ struct command_line {
   bool version = false;
   bool dump = false;
   bool verify = false;
+  bool restored = false;
   std::vector<override_argument> overrides;
   std::vector<std::string> errors;
 };
@@ -164,6 +165,8 @@ command_line parse_arguments(const std::vector<std::string>& arguments) {
       result.dump = true;
     } else if (x == "--verify") {
       result.verify = true;
+    } else if (x == "--restored") {
+      result.restored = true;
     } else if (x.size() < 3 || x.compare(0, 2, "--") != 0) {
       result.errors.push_back("command line: \"" + x
                               + "\" is not a valid option; see coveyd --help");
@@ -237,6 +240,7 @@ parse_result parse_node_config(const std::vector<std::string>& arguments) {
     return printed(dump_text(input.draft));
   parse_result result;
   result.config = std::move(input.draft.config);
+  result.config->restored = line.restored;
   result.verify = line.verify;
   return result;
 }

@@ -72,6 +72,8 @@ struct node_config {
   std::optional<uint64_t> seed_hash;
   /// Of the epoch that the members listed make, as they are listed now.
   uint64_t configured_hash = 0;
+  /// --restored: the data directory is a copy, and may lack recent writes.
+  bool restored = false;
 };
 
 /// Exactly one of the three is there.

@@ -15,6 +15,9 @@ usage: coveyd --config-file=FILE [--SECTION.KEY=VALUE ...]
   --SECTION.KEY=VALUE    Override a setting from the file.
   --dump-config          Validate and print the effective settings, then exit.
   --verify               Check a stopped node's store for damage, then exit.
+  --restored             Start from a copy of the data directory. The node gets
+                         a new Raft voter ID, and serves no reads until it is
+                         repaired. Use it only for the first such start.
   --reference=NAME       Print a reference, then exit. NAME is settings, metrics
                          (Markdown) or annotated-config (a configuration file).
   --version              Print the version, then exit.

@@ -59,7 +59,7 @@ std::string unknown_key(const std::string& section, const std::string& key) {
 }
 
 std::string unknown_flag(const std::string& name) {
-  text_list names{"config-file", "dump-config", "reference",
+  text_list names{"config-file", "dump-config", "reference", "restored",
                   "verify",      "version",     "help"};
   for (auto& k : schema())
     names.push_back(full_name(k));

@@ -5,6 +5,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <unistd.h>
 #include <utility>
 
@@ -22,6 +23,18 @@ void note(const std::string& path, const std::string& why) {
 }
 
 } // namespace
+
+bool mark_restored(const std::string& directory, const core::epoch& epoch,
+                   storage::failure& error) {
+  const auto& members = epoch.members;
+  if (std::count_if(members.begin(), members.end(), core::votes) < 2) {
+    error = std::string{"--restored needs another member to repair this node "
+                        "from; start a single-node cluster without it"};
+    return false;
+  }
+  return storage::replace_file(directory + "/" + storage::doubt_file,
+                               "the node was started with --restored\n", error);
+}
 
 void watch_disk(node_context& node, const std::string& directory,
                 std::function<void(const std::string& why)> lost) {

@@ -4,11 +4,17 @@
 #pragma once
 
 #include "covey/actors/node/node_context.hpp"
+#include "covey/storage/failure.hpp"
 
 #include <functional>
 #include <string>
 
 namespace covey::runtime {
+
+/// Marks a restored `directory` as possibly incomplete. Fails if `epoch` has no
+/// other member to repair it from.
+bool mark_restored(const std::string& directory, const core::epoch& epoch,
+                   storage::failure& error);
 
 /// Takes up what the files `DOUBT` and `LOST` in `directory` say, and keeps
 /// them as the actors of `node` find out more. `lost` is told once a majority

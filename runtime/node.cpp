@@ -313,7 +313,13 @@ std::unique_ptr<node> node::start(const node_config& config, node_events events,
   if (!x->directory)
     return nullptr;
   x->first_epoch = stored_epoch(x->directory->engine(), config, error);
-  if (!x->first_epoch || !x->open_redis(error)) {
+  // The flag outlives a copy that was set aside, because the process executes
+  // itself again.
+  auto is_copy = config.restored && x->directory->previous_run() != 0;
+  if (!x->first_epoch
+      || (is_copy
+          && !mark_restored(config.node.data_directory, *x->first_epoch, error))
+      || !x->open_redis(error)) {
     x->directory->close();
     return nullptr;
   }

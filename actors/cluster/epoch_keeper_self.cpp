@@ -38,9 +38,6 @@ void epoch_keeper_state::take_vote_back() {
     trusted_since_ms_ = now;
     return;
   }
-  if (now < next_address_ms_ || !queue_.empty())
-    return;
-  next_address_ms_ = now + config.word_ms;
   // Too many may have none: by now those who have would have completed what was
   // accepted.
   if (now >= trusted_since_ms_ + 6 * config.complete_ms
@@ -49,6 +46,9 @@ void epoch_keeper_state::take_vote_back() {
     keep_vote();
     return;
   }
+  if (now < next_address_ms_ || !queue_.empty())
+    return;
+  next_address_ms_ = now + config.word_ms;
   self
     ->request(epoch_keeper_actor{self}, caf::infinite,
               epoch_proposal{core::begin_votes_anew{}, false, 0})
