@@ -9,7 +9,7 @@ import tempfile
 import unittest
 from typing import Any
 
-from cluster import BIN, PORT_POOL, ProcessTest, wait_until
+from cluster import BIN, KEYSPACES, PORT_POOL, ProcessTest, wait_until
 
 PROGRAM = pathlib.Path(__file__).resolve().parents[2] / "configs/scaling/local.sh"
 PATIENCE = 90
@@ -41,7 +41,8 @@ class AutoscaleTest(ProcessTest):
         }
         os.environ.update(environment)
         self.addCleanup(self.end_joined, home)
-        return self.start_cluster(3, knobs=KNOBS), home
+        keyspaces = KEYSPACES | {"locks": {"policy": "linearizable", "partitions": 8}}
+        return self.start_cluster(3, keyspaces, KNOBS), home
 
     def start_load(self, cluster: Any) -> Any:
         load = subprocess.Popen(
@@ -73,6 +74,8 @@ class AutoscaleTest(ProcessTest):
         self.addCleanup(watch.wait)
         self.addCleanup(watch.kill)
         wait_until(lambda: self.status(cluster)["member"], PATIENCE, "one of them is named")
+        locks = "--keyspace", "locks"
+        wait_until(lambda: cluster.covey(*locks, "put", "k", "v").code == 0, PATIENCE, "a write")
         load = self.start_load(cluster)
         wait_until(lambda: "s1" in self.members(cluster), PATIENCE, "a node joins")
         wait_until(lambda: self.status(cluster)["order"] == "stay", PATIENCE, "it has joined")
@@ -89,6 +92,7 @@ class AutoscaleTest(ProcessTest):
         wait_until(lambda: not (home / "s1").exists(), PATIENCE, "its machine is free")
         self.assertEqual(self.members(cluster), ["n1", "n2", "n3"])
         wait_until(lambda: self.status(cluster)["order"] == "stay", PATIENCE, "it is done")
+        wait_until(lambda: cluster.covey(*locks, "get", "k").out == b"v", PATIENCE, "a read")
         watch.send_signal(signal.SIGINT)
         events = [json.loads(x) for x in watch.communicate()[0].splitlines()]
         told = " ".join(x["reason"] for x in events if x["event"] == "scaling")

@@ -62,13 +62,13 @@ class Node:
             f"--{knob}={value}" for knob, value in knobs.items()
         ]
 
-    def start(self):
+    def start(self, *flags):
         assert self.process is None, f"{self.name} runs already"
         with open(self.log, "ab") as log:
             self.log_start = log.tell()
             # The nodes go when the test is killed, too.
             self.process = subprocess.Popen(
-                ["setpriv", "--pdeathsig", "KILL", *self.command()],
+                ["setpriv", "--pdeathsig", "KILL", *self.command(), *flags],
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,

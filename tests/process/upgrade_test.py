@@ -147,6 +147,8 @@ class UpgradeTest(unittest.TestCase):
         for client in clients:
             client.start()
             self.addCleanup(client.over.set)
+        add_linearizable = [NEW / "covey", "--node", NODES[0], "keyspace", "add", "locks"]
+        add_linearizable += ["--policy", "linearizable", "--replication", "3"]
         for number, programs in (1, NEW), (2, NEW), (2, self.old), (2, NEW), (3, NEW):
             # As the page for operators says.
             asked = ["may-stop", f"n{number}", "--wait-s", str(START_SECONDS)]
@@ -154,6 +156,8 @@ class UpgradeTest(unittest.TestCase):
                 [NEW / "covey", "--node", ",".join(NODES), *asked], seconds=2 * START_SECONDS
             )
             self.assertEqual(may.code, 0, may.err)
+            refusal = run_program(add_linearizable)
+            self.assertEqual(refusal.code, 5, refusal)
             self.stop(number)
             self.start(number, programs)
             self.wait_until_whole()
@@ -162,6 +166,8 @@ class UpgradeTest(unittest.TestCase):
             client.over.set()
             client.join()
             self.assertEqual(client.failures, [], self.logs())
+        wait_until(lambda: run_program(add_linearizable).code == 0, START_SECONDS, "it is added")
+        self.covey("locks", "put", "key", "value")
 
 
 def load_tests(*_: object) -> unittest.TestSuite:

@@ -1,0 +1,77 @@
+"""Partitions that have lost their majority stop, until an operator accepts the loss."""
+
+import json
+import unittest
+
+from counter_load import KEYSPACES, CounterTest
+
+
+class DisasterTest(CounterTest):
+    def version(self, via: str = "n1") -> tuple[int, ...]:
+        """Writes a key, and returns its new version."""
+        self.succeed("put", "fence", "value", via=via)
+        version = json.loads(self.succeed("get", "fence", "--json", via=via))["version"]
+        return tuple(int(x) for x in version.split("."))
+
+    def check_recovery(self, old_version: tuple[int, ...], via: str = "n1") -> None:
+        self.wait_until_healthy(via)
+        self.assertGreater(self.version(via)[0], old_version[0])
+        self.check_counters(via)
+
+    def wait_for_copies(self) -> None:
+        """Until every follower has every entry, so that any copy can be the last."""
+        self.wait(
+            lambda: not any(f["lag"] for x in self.partitions() for f in x["followers"]),
+            "no follower lags",
+        )
+
+    def test_one_of_three_continues_after_a_forced_removal(self) -> None:
+        cluster = self.start(3)
+        self.start_load("n1")
+        self.stop_load()
+        version = self.version()
+        self.wait_for_copies()
+        cluster["n2"].kill()
+        cluster["n3"].kill()
+        self.wait(lambda: not any(x["leader"] for x in self.partitions()), "the leaders resign")
+        self.assertIn(b"default/0: no leader; needs 2 of its 3 voters", self.succeed("status"))
+        self.refused(cluster.covey("get", "counter"), 3)
+        self.succeed("remove", "n2", "n3", "--force")
+        self.start_load("n1")
+        self.check_recovery(version)
+
+    def test_a_removal_waits_for_partitions_with_two_replicas(self) -> None:
+        cluster = self.start(3, {name: x | {"replication": "2"} for name, x in KEYSPACES.items()})
+        self.refused(cluster.covey("accept-loss"), 5)
+        self.start_load("n1 n2 n3")
+        version = self.version()
+        dead = self.leader()
+        via = next(x.name for x in cluster if x.name != dead)
+        cluster[dead].kill()
+        self.wait_until_down(dead, via)
+        self.done(cluster.covey("remove", dead, "--no-wait", via=via))
+        blocked = b"the change is blocked: keyspace default has no leader in 1 of 1 partitions"
+        self.wait(lambda: blocked in self.succeed("members", via=via), "members reports it")
+        self.done(cluster.covey("accept-loss", via=via))
+        self.check_recovery(version, via)
+
+    def test_a_cluster_continues_from_copies_of_all_its_disks(self) -> None:
+        # Three restored nodes would first wait for half a minute before they vote on epochs.
+        cluster = self.start(2)
+        self.start_load("n1 n2")
+        version = self.version()
+        cluster.terminate_all()
+        for node in cluster:
+            node.start("--restored")
+        cluster.wait_until_whole()
+        self.wait(
+            lambda: all(x["voter_count"] and not x["voters"] for x in self.partitions()),
+            "all voter IDs are replaced",
+        )
+        self.refused(cluster.covey("get", "counter"), 3)
+        self.succeed("accept-loss")
+        self.check_recovery(version)
+
+
+if __name__ == "__main__":
+    unittest.main()
