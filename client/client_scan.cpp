@@ -1,6 +1,7 @@
-// Scans: pages of keys in the order of the ring.
+// Scans: pages of keys in the order of the ring, snapshots and parts.
 
 #include "covey/client/client_impl.hpp"
+#include "covey/core/consensus/operation.hpp"
 #include "covey/core/ring/slot.hpp"
 #include "covey/scanner.hpp"
 
@@ -24,8 +25,12 @@ scan_page to_page(outcome& o, const scan_cursor& from,
     return page;
   page.next.slot = reply->next_slot();
   page.next.after_key = std::move(*reply->mutable_next_after_key());
+  if (options.collections == large_collections::in_parts)
+    page.next.element_cursor = reply->next_element_cursor();
   auto onward
     = page.next.slot > from.slot
+      || (from.element_cursor != 0
+          && page.next.element_cursor != from.element_cursor)
       || (page.next.slot == from.slot && page.next.after_key > from.after_key);
   if (!onward) {
     page.code = errc::bad_message;
@@ -48,6 +53,26 @@ scan_page to_page(outcome& o, const scan_cursor& from,
   return page;
 }
 
+wire::ScanRequest snapshot_request(core::snapshot_action action,
+                                   uint64_t snapshot, uint16_t slot,
+                                   const request_options& options) {
+  wire::ScanRequest request;
+  request.set_keyspace(options.keyspace);
+  request.set_slot(slot);
+  request.set_snapshot(snapshot);
+  request.set_snapshot_action(static_cast<uint32_t>(action));
+  return request;
+}
+
+std::function<void(outcome&)> report_status_to(waiter<result>& w) {
+  return [done = w.done()](outcome& o) {
+    result r;
+    r.code = o.code;
+    r.text = std::move(o.text);
+    done(std::move(r));
+  };
+}
+
 } // namespace
 
 bool scan_cursor::at_end() const {
@@ -67,6 +92,9 @@ void client::scan(const scan_cursor& from, const scan_options& options,
   request.set_level(static_cast<uint32_t>(options.request.level.level));
   request.set_level_count(options.request.level.count);
   request.set_records(options.records);
+  request.set_snapshot(options.snapshot);
+  request.set_in_parts(options.collections != large_collections::whole);
+  request.set_element_cursor(from.element_cursor);
   impl_->submit(std::move(request), options.request,
                 [from, options, done = std::move(done)](outcome& o) {
                   done(to_page(o, from, options));
@@ -76,6 +104,36 @@ void client::scan(const scan_cursor& from, const scan_options& options,
 scan_page client::scan(const scan_cursor& from, const scan_options& options) {
   waiter<scan_page> w;
   scan(from, options, w.done());
+  return w.wait();
+}
+
+result client::pin_snapshot(uint64_t snapshot, uint16_t slot,
+                            const request_options& options) {
+  waiter<result> w;
+  impl_->submit(
+    snapshot_request(core::snapshot_action::pin, snapshot, slot, options),
+    options, report_status_to(w));
+  return w.wait();
+}
+
+result client::release_snapshot(uint64_t snapshot, uint16_t slot,
+                                const request_options& options) {
+  waiter<result> w;
+  impl_->submit(
+    snapshot_request(core::snapshot_action::release, snapshot, slot, options),
+    options, report_status_to(w));
+  return w.wait();
+}
+
+result client::restore_part(std::string key, std::string record,
+                            const request_options& options) {
+  wire::PutRequest request;
+  request.set_restored_keyspace(options.keyspace);
+  request.set_key(std::move(key));
+  request.set_value(std::move(record));
+  request.set_is_part(true);
+  waiter<result> w;
+  impl_->write(std::move(request), options, w.done());
   return w.wait();
 }
 

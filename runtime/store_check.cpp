@@ -1,9 +1,11 @@
 #include "covey/runtime/store_check.hpp"
 
+#include "covey/actors/consensus/partition_store.hpp"
 #include "covey/actors/storage/system_rows.hpp"
 #include "covey/core/repair/merkle_tree.hpp"
 #include "covey/core/ring/group_slot.hpp"
 #include "covey/core/ring/slot.hpp"
+#include "covey/core/types/row_format.hpp"
 #include "covey/core/versions/record.hpp"
 #include "covey/storage/directory_lock.hpp"
 #include "covey/storage/layout.hpp"
@@ -135,6 +137,38 @@ void print(uint32_t shard, const findings& x) {
   std::fflush(stdout);
 }
 
+/// Reads the Raft logs and the rows of linearizable keyspaces, and prints a
+/// line if there are any. Returns false if they are damaged.
+bool check_partitions(storage::engine& engine) {
+  // Opening the tables would create them, so look for their first commit.
+  std::string_view sequence;
+  if (engine.open_session()->get(storage::system_table,
+                                 storage::partition_sequence_row(), sequence)
+      == storage::status::not_found)
+    return true;
+  partition_store store{engine};
+  auto replicas = store.load().size();
+  size_t rows = 0;
+  size_t damaged = 0;
+  auto take_row = [&](std::string_view key, std::string_view value) {
+    ++rows;
+    key.remove_prefix(std::min(key.size(), sizeof(uint32_t)));
+    damaged += core::is_valid_row(key, value) ? 0 : 1;
+  };
+  auto session = engine.open_session();
+  auto is_readable
+    = !store.failed()
+      && visit_rows(*session, storage::partition_log_table, {}, {},
+                    [](std::string_view, std::string_view) {})
+      && visit_rows(*session, storage::partition_rows_table, {}, {}, take_row);
+  std::printf("partitions: %zu replicas, %zu rows, %zu damaged%s\n", replicas,
+              rows, damaged,
+              is_readable
+                ? ""
+                : "; a Raft log is damaged, or could not be read from disk");
+  return is_readable && damaged == 0;
+}
+
 /// In a process of its own, which the engine ends at a damaged page.
 int check_here(const node_config& config) {
   const auto& directory = config.node.data_directory;
@@ -158,7 +192,7 @@ int check_here(const node_config& config) {
     print(shard, found);
     sound = sound && found.sound();
   }
-  return sound ? 0 : exit_damaged;
+  return check_partitions(*store) && sound ? 0 : exit_damaged;
 }
 
 } // namespace

@@ -27,23 +27,45 @@ uint64_t ttl_of(const value_write& x, uint64_t date_ms) {
            : std::max(x.expires_at_ms, date_ms + 1) - date_ms;
 }
 
-/// A restore leaves a key alone that has a value.
-std::variant<core::transaction, client_answer>
-restore_transaction(const client_op& op, uint64_t date_ms) {
+std::variant<core::operation, client_answer>
+restore_operation(const client_op& op, uint64_t date_ms) {
   auto record = core::decode_record(op.payload());
   if (!record)
     return translation_error(errc::bad_message, "the record is damaged");
-  core::transaction result;
-  result.conditions.push_back({core::key_condition::kind::has_version, op.key});
-  for (const auto& x : record->siblings)
-    if (!x.tombstone && (x.expires_at_ms == 0 || x.expires_at_ms > date_ms))
-      result.steps.push_back(
-        {step_kind::put, op.key, std::string{x.value}, 0, x.expires_at_ms});
-  if (result.steps.size() > 1)
-    return translation_error(errc::too_many_siblings,
-                             "a linearizable keyspace holds one value per key; "
-                             "merge the key's siblings first");
-  return result;
+  std::optional<core::restore_request> result;
+  for (const auto& x : record->siblings) {
+    if (x.tombstone || (x.expires_at_ms != 0 && x.expires_at_ms <= date_ms))
+      continue;
+    if (result)
+      return translation_error(errc::too_many_siblings,
+                               "a linearizable keyspace holds one value per "
+                               "key; merge the key's siblings first");
+    result = {op.key, std::string{x.value}, x.expires_at_ms,
+              op.as<client_restore>().is_part,
+              core::row_key::numbered(core::row_key::numbered({}, x.id.inc),
+                                      x.id.counter)};
+  }
+  // Without a live value, the restore succeeds and has nothing to do.
+  if (!result)
+    return client_answer{};
+  return std::move(*result);
+}
+
+std::variant<core::operation, client_answer>
+scan_operation(const client_op& op) {
+  const auto& scan = op.as<client_scan>();
+  if (scan.snapshot_action == 0)
+    return core::page_request{
+      scan.slot,         scan.last_slot, op.key,
+      scan.prefix.str(), scan.max_bytes, op.latest_only,
+      scan.snapshot,     scan.in_parts,  scan.element_cursor};
+  if (scan.snapshot == 0
+      || scan.snapshot_action
+           > static_cast<uint32_t>(core::snapshot_action::release))
+    return translation_error(errc::bad_message,
+                             "the snapshot or its action is invalid");
+  return core::pin_request{
+    scan.snapshot, static_cast<core::snapshot_action>(scan.snapshot_action)};
 }
 
 std::variant<core::operation, client_answer>
@@ -52,10 +74,10 @@ operation_of(client_op& op, uint64_t date_ms, result_form& form) {
   form = result_form::write;
   if (const auto* scan = op.find<client_scan>()) {
     form = scan->records ? result_form::page_of_records : result_form::page;
-    return core::page_request{scan->slot,      scan->last_slot,
-                              op.key,          scan->prefix.str(),
-                              scan->max_bytes, op.latest_only};
+    return scan_operation(op);
   }
+  if (op.is<client_restore>())
+    return restore_operation(op, date_ms);
   if (const auto* mutate = op.find<client_mutate>()) {
     form = result_form::command;
     auto line = core::decode_arguments(mutate->command.view());
@@ -70,11 +92,6 @@ operation_of(client_op& op, uint64_t date_ms, result_form& form) {
   } else if (const auto* put = op.find<client_put>()) {
     steps.steps.push_back({put->tombstone ? step_kind::remove : step_kind::put,
                            op.key, put->value.str(), ttl_of(*put, date_ms)});
-  } else if (op.is<client_restore>()) {
-    auto restore = restore_transaction(op, date_ms);
-    if (auto* error = std::get_if<client_answer>(&restore))
-      return std::move(*error);
-    steps = std::get<core::transaction>(std::move(restore));
   } else {
     form = result_form::value;
     steps.steps.push_back({step_kind::get, op.key});
@@ -119,6 +136,7 @@ bool read_page_answer(std::string_view bytes, bool records,
     return false;
   out.next_slot = page->next_slot;
   out.next_after_key = std::move(page->next_after_key);
+  out.next_element_cursor = page->next_element_cursor;
   for (auto& [key, state] : page->entries) {
     if (!state.value)
       return false;
@@ -236,6 +254,11 @@ translate(client_op& op, const core::keyspace& ks, uint64_t date_ms) {
   // Repeating a restore is harmless, so its id need not be remembered.
   if (result.request.writes && !op.is<client_restore>())
     result.request.item.request = write->request;
+  if (scan != nullptr && scan->snapshot_action != 0) {
+    result.request.writes = true;
+    // A late copy must not pin a later instant under the same number.
+    result.request.item.request = {scan->snapshot, scan->snapshot_action};
+  }
   result.request.item.operation
     = core::encode_operation(std::get<core::operation>(operation));
   return result;

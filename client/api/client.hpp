@@ -130,13 +130,27 @@ struct write {
 struct scan_cursor {
   uint32_t slot = 0;
   std::string after_key;
+  /// Not 0: with the next part of the hash or set `after_key`.
+  uint64_t element_cursor = 0;
 
   bool at_end() const;
 };
 
 inline bool operator==(const scan_cursor& x, const scan_cursor& y) {
-  return x.slot == y.slot && x.after_key == y.after_key;
+  return x.slot == y.slot && x.after_key == y.after_key
+         && x.element_cursor == y.element_cursor;
 }
+
+/// How a scan of a linearizable keyspace returns a large hash or set.
+enum class large_collections : uint8_t {
+  /// As one value, or as `value_too_large` if one put could not store it.
+  whole,
+  /// As one entry per page, each with some of the elements, until the cursor's
+  /// `element_cursor` is 0.
+  in_parts,
+  /// As one entry with some of the elements.
+  truncated,
+};
 
 struct scan_options {
   /// Keyspace, level and timeout, of each page.
@@ -152,6 +166,9 @@ struct scan_options {
   std::optional<uint16_t> last_slot;
   /// Whole records instead of values, for `restore`.
   bool records = false;
+  large_collections collections = large_collections::whole;
+  /// Not 0: reads the instant that `pin_snapshot` has pinned under this number.
+  uint64_t snapshot = 0;
 };
 
 struct scan_entry {
@@ -271,6 +288,21 @@ public:
   scan_page scan(const scan_cursor& from, const scan_options& options);
   void scan(const scan_cursor& from, const scan_options& options,
             std::function<void(scan_page&&)> done);
+
+  // For backups of linearizable keyspaces. All three calls may be repeated.
+
+  /// Keeps the current state of the partition with `slot` readable for scans,
+  /// until it is released or has not been read for 5 minutes. `snapshot` is a
+  /// random number other than 0, and is not used again after its release.
+  result pin_snapshot(uint64_t snapshot, uint16_t slot,
+                      const request_options& options);
+  result release_snapshot(uint64_t snapshot, uint16_t slot,
+                          const request_options& options);
+  /// Like `restore`, for a record with some of the elements of a hash or set. A
+  /// part without elements completes the key; parts for a complete key are
+  /// ignored.
+  result restore_part(std::string key, std::string record,
+                      const request_options& options);
 
   /// Of the node that answers; errors are in the reply.
   wire::StatusReply status(const request_options& options);

@@ -53,7 +53,7 @@ bool chain_reader::next(backup_row& row) {
     row = std::move(first->head);
     first->advance();
     for (auto& x : sources_)
-      if (!x.at_end && x.head.slot == row.slot && x.head.key == row.key)
+      if (!x.at_end && !comes_before(row, x.head))
         x.advance();
     if (!row.record.empty())
       return true;

@@ -18,7 +18,7 @@ namespace {
 namespace fs = std::filesystem;
 using nlohmann::ordered_json;
 
-constexpr uint32_t manifest_format = 1;
+constexpr uint32_t newest_manifest_format = 2;
 constexpr auto manifest_name = "manifest.json";
 
 ordered_json to_json(const backup_keyspace& x) {
@@ -27,16 +27,19 @@ ordered_json to_json(const backup_keyspace& x) {
     files.push_back(
       {{"name", part.file}, {"rows", part.rows}, {"bytes", part.bytes}});
   const auto& s = x.settings;
-  return {{"name", s.name()},
-          {"replication", s.replication()},
-          {"policy", s.policy()},
-          {"default_read", s.default_read()},
-          {"default_write", s.default_write()},
-          {"default_ttl_s", s.default_ttl_s()},
-          {"hash_tags", s.hash_tags()},
-          {"write_quorum", s.write_quorum()},
-          {"keys", x.keys},
-          {"files", std::move(files)}};
+  ordered_json result{{"name", s.name()},
+                      {"replication", s.replication()},
+                      {"policy", s.policy()},
+                      {"default_read", s.default_read()},
+                      {"default_write", s.default_write()},
+                      {"default_ttl_s", s.default_ttl_s()},
+                      {"hash_tags", s.hash_tags()},
+                      {"write_quorum", s.write_quorum()},
+                      {"keys", x.keys},
+                      {"files", std::move(files)}};
+  if (is_linearizable(s))
+    result["partitions"] = s.partitions();
+  return result;
 }
 
 backup_keyspace keyspace_of(const nlohmann::json& x) {
@@ -50,6 +53,8 @@ backup_keyspace keyspace_of(const nlohmann::json& x) {
   s.set_default_ttl_s(x.at("default_ttl_s").get<uint64_t>());
   s.set_hash_tags(x.at("hash_tags").get<bool>());
   s.set_write_quorum(x.at("write_quorum").get<std::string>());
+  if (is_linearizable(s))
+    s.set_partitions(x.at("partitions").get<uint32_t>());
   if (!core::parse_replication(s.replication())
       || !core::parse_consistency(s.default_read())
       || !core::parse_consistency(s.default_write())
@@ -113,11 +118,26 @@ backup_manifest::find(const std::string& keyspace) const {
   return nullptr;
 }
 
+uint32_t backup_manifest::format() const {
+  for (const auto& x : keyspaces)
+    if (is_linearizable(x.settings))
+      return newest_manifest_format;
+  return 1;
+}
+
+const wire::KeyspaceStatus* find_keyspace(const wire::StatusReply& status,
+                                          const std::string& name) {
+  for (const auto& x : status.keyspaces())
+    if (x.name() == name)
+      return &x;
+  return nullptr;
+}
+
 std::string to_json(const backup_manifest& x) {
   auto keyspaces = ordered_json::array();
   for (const auto& ks : x.keyspaces)
     keyspaces.push_back(to_json(ks));
-  ordered_json result{{"format", manifest_format}, {"id", x.id}};
+  ordered_json result{{"format", x.format()}, {"id", x.id}};
   if (!x.base.empty())
     result["base"] = x.base;
   result["cluster"] = x.cluster;
@@ -139,7 +159,7 @@ std::optional<backup_manifest> read_manifest(const std::string& folder,
   }
   try {
     auto x = nlohmann::json::parse(in);
-    if (x.at("format").get<uint32_t>() > manifest_format) {
+    if (x.at("format").get<uint32_t>() > newest_manifest_format) {
       why = "'" + path.string()
             + "' was written by a newer version of covey; upgrade to read it";
       return std::nullopt;

@@ -39,7 +39,18 @@ struct backup_manifest {
   std::vector<backup_keyspace> keyspaces;
 
   const backup_keyspace* find(const std::string& keyspace) const;
+  /// 1 unless it has a linearizable keyspace, so that older releases can read
+  /// it.
+  uint32_t format() const;
 };
+
+inline bool is_linearizable(const wire::KeyspaceStatus& x) {
+  return x.policy() == "linearizable";
+}
+
+/// Null if the cluster has no such keyspace.
+const wire::KeyspaceStatus* find_keyspace(const wire::StatusReply& status,
+                                          const std::string& name);
 
 /// Whether `x` has the form 2026-12-31T23-59-59Z.
 bool is_backup_id(const std::string& x);

@@ -4,6 +4,7 @@
 
 #include "covey/client.hpp"
 #include "covey/client/backup/chain_reader.hpp"
+#include "covey/client/backup/record_scan.hpp"
 
 #include <atomic>
 #include <chrono>
@@ -48,10 +49,10 @@ struct part_outcome {
   errc code = errc::none;
 };
 
-/// Writes to `path` in what the slots of `part` differ from `before`, which may
-/// be of no backup at all. `how` names the keyspace.
-part_outcome copy_part(client& kv, const request_options& how, bool hash_tags,
-                       uint32_t part, chain_reader before,
-                       const std::string& path, backup_progress& progress);
+/// Writes to `path` how the slots of `from` differ from `before`, which may be
+/// of no backup at all.
+part_outcome copy_part(client& kv, const record_scan::source& from,
+                       chain_reader before, const std::string& path,
+                       backup_progress& progress);
 
 } // namespace covey::client

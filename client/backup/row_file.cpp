@@ -14,6 +14,7 @@ namespace covey::client {
 namespace {
 
 constexpr std::string_view magic = "covey-b1";
+constexpr std::string_view magic_with_parts = "covey-b2";
 constexpr size_t block_bytes = 1 << 20;
 /// Of a block: the largest record of a key, and then some.
 constexpr size_t max_block_bytes = 1 << 30;
@@ -21,14 +22,15 @@ constexpr size_t header_bytes = 12;
 
 } // namespace
 
-row_writer::row_writer(const std::string& path)
-  : path_(path), file_(std::fopen(path.c_str(), "wbxe")) {
+row_writer::row_writer(const std::string& path, bool with_parts)
+  : path_(path), file_(std::fopen(path.c_str(), "wbxe")),
+    with_parts_(with_parts) {
   if (file_ == nullptr) {
     fail();
     return;
   }
   ::fchmod(::fileno(file_.get()), S_IRUSR | S_IWUSR);
-  write(magic);
+  write(with_parts ? magic_with_parts : magic);
 }
 
 void row_writer::fail() {
@@ -54,12 +56,13 @@ void row_writer::write_block() {
   block_.clear();
 }
 
-void row_writer::add(uint32_t slot, std::string_view key,
-                     std::string_view record) {
+void row_writer::add(const backup_row& row) {
   core::byte_writer out{block_};
-  out.varint(slot);
-  out.bytes(key);
-  out.bytes(record);
+  out.varint(row.slot);
+  out.bytes(row.key);
+  if (with_parts_)
+    out.varint(row.part);
+  out.bytes(row.record);
   ++rows_;
   if (block_.size() >= block_bytes)
     write_block();
@@ -84,7 +87,8 @@ row_reader::row_reader(const std::string& path, bool skips_damage)
   }
   std::string begin(magic.size(), '\0');
   bytes_ = std::fread(begin.data(), 1, begin.size(), file_.get());
-  if (begin != magic)
+  with_parts_ = begin == magic_with_parts;
+  if (begin != magic && !with_parts_)
     fail("not a covey backup file");
 }
 
@@ -130,6 +134,7 @@ bool row_reader::next(backup_row& row) {
   core::byte_reader in{std::string_view{block_}.substr(at_)};
   row.slot = static_cast<uint32_t>(in.varint());
   row.key.assign(in.bytes());
+  row.part = with_parts_ ? static_cast<uint32_t>(in.varint()) : 0;
   row.record.assign(in.bytes());
   at_ = block_.size() - in.remaining();
   if (!in.ok() || row.key.empty() || row.slot >= core::slot_count
@@ -140,6 +145,7 @@ bool row_reader::next(backup_row& row) {
   ++rows_;
   last_.slot = row.slot;
   last_.key = row.key;
+  last_.part = row.part;
   return true;
 }
 

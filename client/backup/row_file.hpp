@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <tuple>
 
 namespace covey::client {
 
@@ -17,11 +18,18 @@ struct backup_row {
   std::string key;
   /// Empty: the key has gone since the backup before.
   std::string record;
+  /// 0: the record has the whole value. The parts of a large hash or set count
+  /// from 1, and the last one has no elements.
+  uint32_t part = 0;
+
+  bool begins_key() const {
+    return part <= 1;
+  }
 };
 
 /// In the order of scans.
 inline bool comes_before(const backup_row& x, const backup_row& y) {
-  return x.slot != y.slot ? x.slot < y.slot : x.key < y.key;
+  return std::tie(x.slot, x.key, x.part) < std::tie(y.slot, y.key, y.part);
 }
 
 struct close_file {
@@ -34,9 +42,10 @@ using file_ptr = std::unique_ptr<std::FILE, close_file>;
 /// Writes a new file. After a failure, which `why` tells, it does nothing.
 class row_writer {
 public:
-  explicit row_writer(const std::string& path);
+  /// Only a file `with_parts`, which has format 2, can hold parts.
+  row_writer(const std::string& path, bool with_parts);
 
-  void add(uint32_t slot, std::string_view key, std::string_view record);
+  void add(const backup_row& row);
   /// Returns once all is on disk; false if it is not.
   bool finish();
 
@@ -58,6 +67,7 @@ private:
 
   std::string path_;
   file_ptr file_;
+  bool with_parts_;
   std::string block_;
   uint64_t rows_ = 0;
   uint64_t bytes_ = 0;
@@ -95,6 +105,7 @@ private:
   file_ptr file_;
   std::string block_;
   size_t at_ = 0;
+  bool with_parts_ = false;
   backup_row last_;
   uint64_t rows_ = 0;
   uint64_t bytes_ = 0;

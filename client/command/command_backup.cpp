@@ -15,6 +15,7 @@
 #include <ctime>
 #include <fcntl.h>
 #include <filesystem>
+#include <list>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <thread>
@@ -54,6 +55,22 @@ bool sync_folder(const std::string& path) {
   return done;
 }
 
+/// An incremental backup must be able to delete the parts in its base, and an
+/// older release must be able to read the whole chain of a backup in format 1.
+bool can_extend(const std::vector<backup_manifest>& chain,
+                const backup_manifest& next) {
+  for (const auto& base : chain) {
+    if (base.format() > next.format())
+      return false;
+    for (const auto& ks : next.keyspaces)
+      if (const auto* old = base.find(ks.settings.name());
+          old != nullptr
+          && is_linearizable(old->settings) != is_linearizable(ks.settings))
+        return false;
+  }
+  return true;
+}
+
 class backup_run {
 public:
   backup_run(const options& opts, client& kv)
@@ -73,6 +90,8 @@ private:
   struct task {
     backup_keyspace* keyspace;
     uint32_t part;
+    /// Null unless the keyspace is linearizable.
+    partition_snapshots* snapshots;
   };
 
   /// Each is false, and `problem_` tells, if it could not be done.
@@ -190,7 +209,7 @@ bool backup_run::find_base() {
   if (before_.empty())
     return fail(why + "; use --full to take a full backup");
   // Each takes longer to read, and one that is damaged spoils those after it.
-  if (before_.size() >= max_chain) {
+  if (before_.size() >= max_chain || !can_extend(before_, manifest_)) {
     before_.clear();
     return true;
   }
@@ -204,12 +223,20 @@ void backup_run::copy(const task& x) {
   // What was acknowledged before the backup began is in it.
   if (opts_.consistency.empty())
     how.level = {core::consistency_level::quorum, 0};
+  constexpr uint32_t slots_each = core::slot_count / parts_of_keyspace;
   auto& part = x.keyspace->parts[x.part];
   auto done
-    = copy_part(kv_, how, x.keyspace->settings.hash_tags(), x.part,
+    = copy_part(kv_,
+                {how, x.keyspace->settings.hash_tags(), x.part * slots_each,
+                 (x.part + 1) * slots_each, x.snapshots},
                 chain_reader{opts_.directory, before_, how.keyspace, x.part},
                 folder() + unfinished + "/" + part.file, progress_);
   if (!done.why.empty() || done.code != errc::none) {
+    // A leader's refusal of a snapshot says itself what to do.
+    if (x.snapshots != nullptr && done.code == errc::bad_message) {
+      fail("keyspace " + how.keyspace + ": " + done.why);
+      return;
+    }
     auto is_base = done.code == errc::none && !manifest_.base.empty();
     fail(done.why + (is_base ? "; use --full to take a full backup" : ""),
          done.code);
@@ -239,11 +266,18 @@ void backup_run::show_progress() {
 bool backup_run::copy_all() {
   if (::mkdir((folder() + unfinished).c_str(), S_IRWXU) != 0)
     return fail(failure_of("create", folder() + unfinished));
+  std::list<partition_snapshots> all_snapshots;
   for (auto& ks : manifest_.keyspaces) {
+    auto how = opts_.request;
+    how.keyspace = ks.settings.name();
+    auto* snapshots
+      = is_linearizable(ks.settings)
+          ? &all_snapshots.emplace_back(kv_, how, ks.settings.partitions())
+          : nullptr;
     ks.parts.resize(parts_of_keyspace);
     for (uint32_t i = 0; i < parts_of_keyspace; ++i) {
       ks.parts[i].file = ks.settings.name() + "-" + std::to_string(i) + ".rows";
-      tasks_.push_back({&ks, i});
+      tasks_.push_back({&ks, i, snapshots});
     }
   }
   std::atomic<size_t> at_work{workers};

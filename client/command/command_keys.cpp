@@ -26,6 +26,7 @@ int run_keys(const options& opts, client& kv) {
   scan_options what;
   what.request = opts.request;
   what.prefix = opts.prefix;
+  what.collections = large_collections::truncated;
   scanner pages{kv, what};
   auto lists = opts.command == "keys";
   uint64_t count = 0;

@@ -25,6 +25,8 @@ int list_keyspaces(const options& opts, client& kv) {
 } // namespace
 
 int run_keyspace(const options& opts, client& kv) {
+  if (!opts.source.empty())
+    return run_convert(opts, kv);
   // Only a change names one.
   if (opts.change.name().empty())
     return list_keyspaces(opts, kv);

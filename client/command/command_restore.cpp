@@ -3,8 +3,8 @@
 #include "covey/client/backup/chain_reader.hpp"
 #include "covey/client/backup/restore_note.hpp"
 #include "covey/client/command/commands.hpp"
-#include "covey/client/command/importer.hpp"
 #include "covey/client/command/interrupt.hpp"
+#include "covey/client/command/record_loader.hpp"
 #include "covey/client/command/report.hpp"
 #include "covey/scanner.hpp"
 
@@ -15,12 +15,6 @@
 namespace covey::client {
 
 namespace {
-
-constexpr int poll_ms = 200;
-
-/// A new keyspace takes a moment to be known everywhere, and nodes may be
-/// restarted: a record has so long.
-constexpr auto least_timeout = std::chrono::milliseconds{30'000};
 
 std::string text(uint64_t n) {
   return std::to_string(n);
@@ -50,8 +44,10 @@ private:
   /// An exit code, if it is not clear what --continue goes on with.
   int check_begun(const backup_keyspace& ks);
   void note_begin(const backup_keyspace& ks);
-  int fill(const backup_keyspace& ks);
-  void show_progress(const backup_keyspace& ks, importer& to);
+  import_mode mode_for(const backup_keyspace& ks,
+                       const wire::StatusReply& status) const;
+  int fill(const backup_keyspace& ks, import_mode mode);
+  void show_progress(const backup_keyspace& ks, record_loader& to);
   /// What is to be known of the keyspace in the end, and the exit code.
   int tell(const backup_keyspace& ks, const import_counts& counts) const;
   static int stop(const std::string& why, int code);
@@ -81,6 +77,7 @@ int restore_run::make(const backup_keyspace& ks) {
   request.set_replication(opts_.replication.empty() ? s.replication()
                                                     : opts_.replication);
   request.set_policy(s.policy());
+  request.set_partitions(s.partitions());
   auto read = core::parse_consistency(s.default_read());
   auto write = core::parse_consistency(s.default_write());
   if (read && write) {
@@ -110,6 +107,7 @@ int restore_run::check_empty(const std::string& name) {
   scan_options what;
   what.request = opts_.request;
   what.request.keyspace = name;
+  what.collections = large_collections::truncated;
   scanner pages{kv_, what};
   for (scan_page page; pages.next(page);) {
     if (!page.ok())
@@ -127,19 +125,21 @@ int restore_run::check_empty(const std::string& name) {
 int restore_run::make_ready(const backup_keyspace& ks,
                             const wire::StatusReply& status) {
   auto name = name_of(ks);
-  const auto& there = status.keyspaces();
-  auto found = std::find_if(there.begin(), there.end(), [&](const auto& x) {
-    return x.name() == name;
-  });
-  if (found == there.end())
+  const auto* found = find_keyspace(status, name);
+  if (found == nullptr)
     return make(ks);
   // Several values of a key would stay where the last write wins.
-  if (found->policy() != ks.settings.policy())
+  if (found->policy() != ks.settings.policy() && !is_linearizable(*found)
+      && !is_linearizable(ks.settings))
     return stop(
       "keyspace " + name + " has policy " + found->policy()
         + " in the cluster but " + ks.settings.policy()
         + " in the backup: use --as NAME to restore into a new keyspace",
       exits::rejected);
+  if (found->read_only())
+    return stop("keyspace " + name + " is read-only: run 'covey keyspace alter "
+                  + name + " --read-only off', or use --as NAME",
+                exits::rejected);
   return opts_.go_on ? exits::done : check_empty(name);
 }
 
@@ -158,9 +158,11 @@ void restore_run::warn_of_settings(const backup_keyspace& ks,
     flags += " --" + name + " " + then;
   };
   compare("ttl-s", text(here.default_ttl_s()), text(saved.default_ttl_s()));
-  compare("read", here.default_read(), saved.default_read());
-  compare("write", here.default_write(), saved.default_write());
-  compare("write-quorum", here.write_quorum(), saved.write_quorum());
+  if (!is_linearizable(here) && !is_linearizable(saved)) {
+    compare("read", here.default_read(), saved.default_read());
+    compare("write", here.default_write(), saved.default_write());
+    compare("write-quorum", here.write_quorum(), saved.write_quorum());
+  }
   const auto* name = here.name().c_str();
   if (!flags.empty())
     std::fprintf(stderr,
@@ -180,11 +182,11 @@ void restore_run::warn_of_settings(const backup_keyspace& ks,
                  name, here.hash_tags() ? "on" : "off");
 }
 
-void restore_run::show_progress(const backup_keyspace& ks, importer& to) {
+void restore_run::show_progress(const backup_keyspace& ks, record_loader& to) {
   if (::isatty(STDERR_FILENO) != 1 || clock::now() < next_second_)
     return;
   next_second_ = clock::now() + std::chrono::seconds{1};
-  auto done = to.counts().acknowledged + expired_;
+  auto done = to.counts().acknowledged + to.expired();
   std::fprintf(stderr, "\r\033[K%s: %llu of %llu keys", name_of(ks).c_str(),
                static_cast<unsigned long long>(done),
                static_cast<unsigned long long>(ks.keys));
@@ -213,17 +215,22 @@ void restore_run::note_begin(const backup_keyspace& ks) {
                  why.c_str());
 }
 
-int restore_run::fill(const backup_keyspace& ks) {
+import_mode restore_run::mode_for(const backup_keyspace& ks,
+                                  const wire::StatusReply& status) const {
+  const auto* here = find_keyspace(status, name_of(ks));
+  if (is_linearizable(here != nullptr ? *here : ks.settings))
+    return import_mode::insert;
+  if (!opts_.go_on)
+    return import_mode::restore;
+  return note_of(ks).backup() == chain_.back().id ? import_mode::revive
+                                                  : import_mode::complete;
+}
+
+int restore_run::fill(const backup_keyspace& ks, import_mode mode) {
   auto how = opts_.request;
   how.keyspace = name_of(ks);
-  how.timeout = std::max(how.timeout, least_timeout);
-  ack_log none;
-  auto mode = import_mode::restore;
-  if (opts_.go_on)
-    mode = note_of(ks).backup() == chain_.back().id ? import_mode::revive
-                                                    : import_mode::complete;
-  importer to{kv_, how, mode, opts_.in_flight, none};
-  expired_ = damaged_blocks_ = 0;
+  record_loader to{kv_, how, mode, opts_.in_flight};
+  damaged_blocks_ = 0;
   damage_.clear();
   if (!broken_chain_.empty())
     damage_.push_back(broken_chain_);
@@ -231,14 +238,7 @@ int restore_run::fill(const backup_keyspace& ks) {
     chain_reader rows{opts_.directory, chain_, ks.settings.name(), part,
                       opts_.skips_damage};
     for (backup_row row; !was_interrupted() && rows.next(row);) {
-      if (has_expired(row.record)) {
-        ++expired_;
-        continue;
-      }
-      while (!to.wait_for_room(poll_ms))
-        to.work();
-      to.work();
-      to.put(std::move(row.key), std::move(row.record));
+      to.add(std::move(row));
       show_progress(ks, to);
     }
     for (auto& x : rows.damage())
@@ -247,14 +247,10 @@ int restore_run::fill(const backup_keyspace& ks) {
     if (was_interrupted() || !rows.why().empty())
       break;
   }
-  while (!to.idle()) {
-    to.wait_for_change(poll_ms);
-    to.work();
-  }
   if (::isatty(STDERR_FILENO) == 1)
     std::fputs("\r\033[K", stderr);
-  for (const auto& line : to.take_news())
-    std::fprintf(stderr, "%s\n", line.c_str());
+  to.finish();
+  expired_ = to.expired();
   auto code = tell(ks, to.counts());
   if (code == exits::done)
     note_of(ks).remove();
@@ -335,15 +331,14 @@ int restore_run::run() {
     if (auto code = make_ready(*ks, status); code != exits::done)
       return code;
   for (const auto* ks : wanted) {
-    for (const auto& here : status.keyspaces())
-      if (here.name() == name_of(*ks))
-        warn_of_settings(*ks, here);
+    if (const auto* here = find_keyspace(status, name_of(*ks)))
+      warn_of_settings(*ks, *here);
     note_begin(*ks);
   }
   catch_interrupt();
   auto result = exits::done;
   for (const auto* ks : wanted)
-    result = std::max(result, fill(*ks));
+    result = std::max(result, fill(*ks, mode_for(*ks, status)));
   return result;
 }
 

@@ -1,6 +1,7 @@
 // covey verify: whether backups can be restored.
 
 #include "covey/client/backup/chain_reader.hpp"
+#include "covey/client/backup/record_parts.hpp"
 #include "covey/client/command/commands.hpp"
 #include "covey/client/command/json_lines.hpp"
 #include "covey/client/command/report.hpp"
@@ -65,6 +66,20 @@ private:
   std::map<std::pair<std::string, std::string>, std::string> problems_;
 };
 
+/// Adds to `keys`. False if a part of a hash or set is missing.
+bool count_keys(chain_reader& rows, uint64_t& keys) {
+  // 0 between two keys.
+  uint32_t expected_part = 0;
+  for (backup_row row; rows.next(row);) {
+    if (expected_part != 0 ? row.part != expected_part : !row.begins_key())
+      return false;
+    keys += row.begins_key() ? 1 : 0;
+    expected_part
+      = row.part == 0 || is_last_part(row.record) ? 0 : row.part + 1;
+  }
+  return expected_part == 0;
+}
+
 /// Counts what a restore of the newest backup in `chain` would bring back.
 std::string look_at_keys(const std::string& directory,
                          const std::vector<backup_manifest>& chain) {
@@ -73,10 +88,11 @@ std::string look_at_keys(const std::string& directory,
     uint64_t keys = 0;
     for (uint32_t part = 0; part < parts_of_keyspace; ++part) {
       chain_reader rows{directory, chain, name, part};
-      for (backup_row row; rows.next(row);)
-        ++keys;
+      auto is_complete = count_keys(rows, keys);
       if (auto why = rows.why(); !why.empty())
         return why;
+      if (!is_complete)
+        return "a hash or set in keyspace " + name + " is incomplete";
     }
     if (keys != ks.keys)
       return "keyspace " + name + " has " + std::to_string(keys)

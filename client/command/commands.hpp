@@ -21,6 +21,7 @@ int run_export(const options& opts, client& kv);
 int run_status(const options& opts, client& kv);
 int run_members(const options& opts, client& kv);
 int run_keyspace(const options& opts, client& kv);
+int run_convert(const options& opts, client& kv);
 /// decommission, remove, weight, cancel and accept-loss.
 int run_member_change(const options& opts, client& kv);
 int run_ring(const options& opts, client& kv);

@@ -51,6 +51,11 @@ bool has_expired(const std::string& record) {
                         });
 }
 
+std::string refusal_line(const std::string& key, const result& answer) {
+  return for_terminal("covey: key '" + key + "' was not stored: "
+                      + to_string(answer.code) + ": " + answer.text + '.');
+}
+
 importer::importer(client& kv, request_options options, import_mode mode,
                    size_t in_flight, ack_log& log)
   : kv_(kv), options_(std::move(options)), mode_(mode), limit_(in_flight),
@@ -149,7 +154,8 @@ void importer::send(record_ptr r) {
   auto looks = mode_ == import_mode::resume || fills_gaps()
                || (mode_ == import_mode::overwrite && !r->what.sibling)
                || r->what.value.size() > compared_by_nodes;
-  if (looks && !r->looked && mode_ != import_mode::restore) {
+  if (looks && !r->looked && mode_ != import_mode::restore
+      && mode_ != import_mode::insert) {
     look(std::move(r));
     return;
   }
@@ -191,7 +197,13 @@ bool importer::may_pass(errc code) const {
 }
 
 void importer::refused(record& r, const result& answer) {
-  if (++counts_.failed[answer.code] == 1) {
+  auto count = ++counts_.failed[answer.code];
+  if (restores()
+      && (answer.code == errc::too_many_siblings
+          || answer.code == errc::value_too_large)) {
+    if (count <= max_named_keys)
+      news_.push_back(refusal_line(r.what.key, answer));
+  } else if (count == 1) {
     auto where = r.line != 0 ? "line " + std::to_string(r.line) + ": " : "";
     news_.push_back(error_line(
       "import", {answer.code, where + answer.text, true, r.maybe_written}));

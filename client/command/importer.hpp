@@ -43,6 +43,11 @@ bool has_expired(uint64_t expires_at_ms);
 /// Whether an encoded record has no readable value left.
 bool has_expired(const std::string& record);
 
+/// The line about a key that a restore or conversion could not store.
+std::string refusal_line(const std::string& key, const result& answer);
+/// How many keys are named for each kind of error in their own data.
+inline constexpr uint64_t max_named_keys = 10;
+
 /// What to do about values that a key has already.
 enum class import_mode : uint8_t {
   /// Nothing: the record becomes their sibling.
@@ -58,6 +63,8 @@ enum class import_mode : uint8_t {
   complete,
   /// The same, where the key has none, deleted or not.
   revive,
+  /// The same in a linearizable keyspace, whose leader checks that itself.
+  insert,
 };
 
 /// Puts records, at most `in_flight` at once, those of one key one after the
@@ -119,7 +126,8 @@ private:
   void begin(record_ptr r);
   void send(record_ptr r);
   bool restores() const {
-    return mode_ == import_mode::restore || fills_gaps();
+    return mode_ == import_mode::restore || mode_ == import_mode::insert
+           || fills_gaps();
   }
   bool revives() const {
     return mode_ == import_mode::restore || mode_ == import_mode::revive;

@@ -8,13 +8,15 @@ namespace covey::client {
 
 std::string keyspaces_text(const wire::StatusReply& s) {
   table result{{"KEYSPACE", "REPLICAS", "CONFLICTS", "READ", "WRITE", "QUORUM",
-                "TTL", "HASH TAGS"}};
+                "TTL", "HASH TAGS", "PARTITIONS", "READ-ONLY"}};
   for (const auto& k : s.keyspaces())
     result.add(
       {k.name(), k.replication(), k.policy(), k.default_read(),
        k.default_write(), k.write_quorum(),
        k.default_ttl_s() == 0 ? "none" : show_seconds(k.default_ttl_s()),
-       k.hash_tags() ? "on" : "off"});
+       k.hash_tags() ? "on" : "off",
+       k.partitions() == 0 ? "-" : std::to_string(k.partitions()),
+       k.read_only() ? "on" : "off"});
   return result.str();
 }
 
@@ -28,7 +30,9 @@ nlohmann::ordered_json keyspaces_json(const wire::StatusReply& s) {
                       {"default_write", k.default_write()},
                       {"write_quorum", k.write_quorum()},
                       {"default_ttl_s", k.default_ttl_s()},
-                      {"hash_tags", k.hash_tags()}});
+                      {"hash_tags", k.hash_tags()},
+                      {"partitions", k.partitions()},
+                      {"read_only", k.read_only()}});
   return result;
 }
 

@@ -71,7 +71,7 @@ int run(const options& opts) {
     = opts.command == "import" || opts.command == "export"
       || opts.command == "keys" || opts.command == "count"
       || opts.command == "backup" || opts.command == "restore"
-      || opts.chooses_data_centre()
+      || !opts.source.empty() || opts.chooses_data_centre()
       || opts.member_change.verb() != covey::wire::MemberRequest::NONE;
   client kv{std::move(config)};
   end(opts, commands.at(opts.command)(opts, kv));

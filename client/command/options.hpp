@@ -52,6 +52,8 @@ struct options : cluster_options {
   std::vector<std::string> more_keys;
   // keyspace only.
   wire::KeyspaceRequest change;
+  /// convert: the keyspace to copy; `change` names the new one.
+  std::string source;
   /// empty and remove: --yes was given.
   bool is_sure = false;
   // decommission, remove, weight, cancel and accept-loss only.
@@ -83,7 +85,7 @@ struct options : cluster_options {
   /// that it adds.
   std::string as;
   std::string replication;
-  /// restore: into a keyspace that has keys.
+  /// restore and convert: into a keyspace that has keys.
   bool go_on = false;
   /// restore: damaged parts of the backup are left out.
   bool skips_damage = false;

@@ -60,7 +60,9 @@ void add_backups(CLI::App& app, options& out) {
                              "acknowledged before the backup\n"
                              "started. If DIR already contains a backup, the "
                              "new backup is incremental: it\n"
-                             "stores only the changes.\n"
+                             "stores only the changes. Each partition of a "
+                             "linearizable keyspace is saved as of\n"
+                             "one instant.\n"
                              "Examples:\n"
                              "  covey backup /backups/covey\n"
                              "  covey backup /backups/covey --full --rate 100");

@@ -58,6 +58,39 @@ void add_keyspace_options(CLI::App& cmd, options& out,
     ->option_text(" ");
 }
 
+void add_partitions_option(CLI::App& cmd, options& out, const char* help) {
+  cmd
+    .add_option_function<uint32_t>(
+      "--partitions",
+      [&out](uint32_t n) {
+        out.change.set_partitions(n);
+      },
+      help)
+    ->check(CLI::Range(1, 1024))
+    ->option_text("N");
+}
+
+void add_conversion(CLI::App& keyspace, options& out) {
+  auto& cmd = *keyspace.add_subcommand(
+    "convert", "Make a keyspace read-only and copy it into a linearizable one");
+  cmd.fallthrough();
+  cmd.add_option("SOURCE", out.source, "Keyspace to copy; it stays read-only")
+    ->required()
+    ->check([](const std::string& x) {
+      return x.empty() ? "must not be empty" : "";
+    })
+    ->option_text(" ");
+  cmd
+    .add_option("TARGET", *out.change.mutable_name(),
+                "A new keyspace, or an empty linearizable one")
+    ->required()
+    ->option_text(" ");
+  add_partitions_option(cmd, out,
+                        "Raft groups of the new keyspace, a power of two; by "
+                        "default as in a linearizable SOURCE, or 1");
+  cmd.add_flag("--continue", out.go_on, "Resume an interrupted conversion");
+}
+
 /// A keyspace is emptied, or removed as well.
 void add_deletion(CLI::App& keyspace, options& out, const char* name,
                   const char* help, bool removes) {
@@ -90,7 +123,7 @@ core::consistency parse_level(const char* option, const std::string& text) {
 void add_keyspace_command(CLI::App& app, options& out,
                           raw_keyspace_options& raw) {
   auto& cmd = add_command(
-    app, "keyspace", "Add, alter, empty, remove and list keyspaces",
+    app, "keyspace", "Add, alter, convert, empty, remove and list keyspaces",
     "A majority of members must agree to a change; the command waits up to\n"
     "--timeout-ms for that. A new replication setting takes effect once the "
     "data has\n"
@@ -103,21 +136,16 @@ void add_keyspace_command(CLI::App& app, options& out,
     "  covey keyspace add accounts --policy linearizable\n"
     "  covey keyspace alter photos --read ONE --ttl-s 86400\n"
     "  covey keyspace alter photos --replication dc1:3,dc2:3\n"
+    "  covey keyspace convert photos albums --partitions 16\n"
     "  covey keyspace remove photos --yes");
   cmd.require_subcommand(1);
   auto& add = *cmd.add_subcommand("add", "Add a keyspace");
   add.fallthrough();
   add_keyspace_options(add, out, raw);
-  add
-    .add_option_function<uint32_t>(
-      "--partitions",
-      [&out](uint32_t n) {
-        out.change.set_partitions(n);
-      },
-      "Raft groups of a linearizable keyspace, a power of two. With the "
-      "default, 1, a transaction can use any keys")
-    ->check(CLI::Range(1, 1024))
-    ->option_text("N");
+  add_partitions_option(
+    add, out,
+    "Raft groups of a linearizable keyspace, a power of two. With the default, "
+    "1, a transaction can use any keys");
   add.callback([&out] {
     if (out.change.replication().empty()
         && out.change.policy() != "linearizable")
@@ -138,6 +166,15 @@ void add_keyspace_command(CLI::App& app, options& out,
       },
       "Also change the replication of keyspaces stored with this one")
     ->option_text(" ");
+  alter
+    .add_option_function<std::string>(
+      "--read-only",
+      [&out](const std::string& x) {
+        out.change.set_read_only(x == "on" ? 2 : 1);
+      },
+      "Refuse all writes from clients")
+    ->check(CLI::IsMember({"on", "off"}))
+    ->option_text("on|off");
   alter.add_flag("--no-wait", out.no_wait,
                  "Exit once the change is committed, before rebalancing ends");
   alter.callback([&out] {
@@ -153,6 +190,7 @@ void add_keyspace_command(CLI::App& app, options& out,
     out.change.set_alter(true);
     out.change.set_cancel(true);
   });
+  add_conversion(cmd, out);
   add_deletion(cmd, out, "empty",
                "Delete all keys; reads reflect this within a second", false);
   add_deletion(cmd, out, "remove", "Delete a keyspace and all its keys", true);

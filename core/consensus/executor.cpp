@@ -1,6 +1,7 @@
 #include "covey/core/consensus/executor.hpp"
 
 #include "covey/core/consensus/native_operations.hpp"
+#include "covey/core/consensus/page_reader.hpp"
 
 #include <algorithm>
 
@@ -38,7 +39,7 @@ std::string make_token(bool exists, uint64_t first, uint64_t second) {
 
 executor::executor(row_reader& stored, const executor_options& options,
                    uint64_t term, uint64_t last_index)
-  : options_(options), term_(term), rows_(stored),
+  : options_(options), term_(term), rows_(stored, now_ms()),
     retries_(rows_, options.request_retention_ms, now_ms(), last_index),
     sweeper_(rows_) {}
 
@@ -103,17 +104,62 @@ operation_result executor::run_pipeline(const command_list& x,
   return {operation_status::ok, {}, encode_array(count, replies)};
 }
 
+operation_result executor::run_page(const page_request& x,
+                                    execution_context context) {
+  // Keys that a node with a higher limit has stored must be read, too.
+  context.limits.key_bytes = SIZE_MAX;
+  if (x.snapshot == 0)
+    return run_atomically(rows_, context, [&](database& db) {
+      return encode(read_page(db, x));
+    });
+  auto totals = rows_.pins().use(x.snapshot, now_ms());
+  if (!totals)
+    return {operation_status::invalid,
+            {},
+            "the partition no longer has the snapshot: it was not read for "
+              + std::to_string(snapshot_pins::idle_limit_ms / 60'000)
+              + " minutes, one write replaced too much data, or the keyspace "
+                "was emptied; start again"};
+  context.may_expire = false;
+  pinned_rows rows{rows_.reader(), x.snapshot};
+  database db{rows, *totals, context, rows_.notes()};
+  auto page = encode(read_page(db, x));
+  if (db.status() != operation_status::ok)
+    return {db.status(), {}, db.error()};
+  return {operation_status::ok, {}, std::move(page)};
+}
+
+std::string executor::run_pin(database& db, const pin_request& x) {
+  if (db.status() != operation_status::ok)
+    return {};
+  if (x.action == snapshot_action::release)
+    rows_.pins().release(x.snapshot);
+  else if (!rows_.pins().take(x.snapshot, db.totals(), now_ms()))
+    db.fail(operation_status::invalid,
+            "a partition can have at most "
+              + std::to_string(snapshot_pins::max_pins)
+              + " snapshots; wait for another backup to finish, or "
+              + std::to_string(snapshot_pins::idle_limit_ms / 60'000)
+              + " minutes if one was killed");
+  return encode(page_result{{}, db.context().end_slot, {}});
+}
+
 operation_result executor::run_operation(operation x,
                                          execution_context& context) {
   const auto* list = std::get_if<command_list>(&x);
   if (list != nullptr && list->mode == command_mode::pipeline)
     return run_pipeline(*list, context);
+  if (const auto* page = std::get_if<page_request>(&x))
+    return run_page(*page, context);
   return run_atomically(rows_, context, [&](database& db) {
     if (list != nullptr)
       return encode(run_atomic(db, *list));
     if (auto* steps = std::get_if<transaction>(&x))
       return encode(run_transaction(db, std::move(*steps)));
-    return encode(read_page(db, std::get<page_request>(x)));
+    if (const auto* pin = std::get_if<pin_request>(&x))
+      return run_pin(db, *pin);
+    restore_key(db, std::get<restore_request>(std::move(x)));
+    return std::string{};
   });
 }
 
@@ -169,10 +215,13 @@ std::optional<std::string> executor::run(const uuid& sender, const batch& x,
 
 bool executor::has_chores(uint64_t date_ms, bool may_expire) const {
   return sweeper_.has_work(date_ms, may_expire)
-         || retries_.has_expired_requests(now_ms());
+         || retries_.has_expired_requests(now_ms())
+         || rows_.pins().find_idle(now_ms());
 }
 
 size_t executor::do_chores(const execution_context& context, size_t budget) {
+  if (auto id = rows_.pins().find_idle(now_ms()))
+    rows_.pins().release(*id);
   return sweeper_.sweep(context, budget)
          + retries_.forget_requests(now_ms(), budget);
 }

@@ -64,6 +64,8 @@ private:
   operation_result run_operation(operation x, execution_context& context);
   operation_result run_pipeline(const command_list& x,
                                 execution_context& context);
+  operation_result run_page(const page_request& x, execution_context context);
+  std::string run_pin(database& db, const pin_request& x);
   reply run_atomic(database& db, const command_list& x) const;
   std::string watch_token(database& db, const std::string& key) const;
   bool is_unchanged(database& db, const watched_key& x) const;

@@ -11,7 +11,14 @@ constexpr uint64_t open_entry = UINT64_MAX;
 
 } // namespace
 
-leader_rows::leader_rows(row_reader& stored) : overlay_(stored) {
+leader_rows::leader_rows(row_reader& stored, uint64_t now_ms)
+  : overlay_(stored),
+    pins_(
+      overlay_,
+      [this](std::string key, std::optional<std::string> value) {
+        put(std::move(key), std::move(value));
+      },
+      notes_, now_ms) {
   if (auto bytes = stored.get(row_key::totals)) {
     auto totals = decode_totals(*bytes);
     damaged_ = !totals;
@@ -32,10 +39,25 @@ void leader_rows::put(std::string key, std::optional<std::string> value) {
   mark_open(x);
 }
 
+void leader_rows::preserve_for_pins(database& db) {
+  auto limit = open_bytes_ + db.context().limits.bytes_written;
+  size_t own_bytes = 0;
+  for (const auto& [key, change] : db.changes().changes()) {
+    own_bytes += change.value ? change.value->size() : 0;
+    pins_.preserve(key);
+    // The entry must stay small enough to replicate, and the write must not
+    // fail because of a backup.
+    if (open_bytes_ + own_bytes > limit)
+      return pins_.release_all();
+  }
+}
+
 void leader_rows::keep(database& db) {
   auto& changes = db.changes().changes();
   if (changes.empty())
     return;
+  if (!pins_.empty())
+    preserve_for_pins(db);
   totals_ = db.totals();
   totals_changed_ = true;
   while (!changes.empty()) {

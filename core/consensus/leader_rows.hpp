@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/core/types/database.hpp"
+#include "covey/core/consensus/snapshot_pins.hpp"
 
 #include <deque>
 #include <vector>
@@ -14,7 +14,10 @@ namespace covey::core {
 class leader_rows {
 public:
   /// `stored` has every earlier entry applied, and outlives this object.
-  explicit leader_rows(row_reader& stored);
+  /// `now_ms` is monotonic.
+  leader_rows(row_reader& stored, uint64_t now_ms);
+  leader_rows(const leader_rows&) = delete;
+  leader_rows& operator=(const leader_rows&) = delete;
 
   /// Runs `f(database&)`, and keeps its changes unless the database has failed.
   template <class F>
@@ -35,6 +38,12 @@ public:
   leader_notes& notes() {
     return notes_;
   }
+  snapshot_pins& pins() {
+    return pins_;
+  }
+  const snapshot_pins& pins() const {
+    return pins_;
+  }
   /// Of the changes since the last entry.
   size_t open_bytes() const {
     return open_bytes_;
@@ -49,6 +58,7 @@ private:
   using row = row_layer::change_map::iterator;
 
   void keep(database& db);
+  void preserve_for_pins(database& db);
   void mark_open(row x);
 
   row_layer overlay_;
@@ -56,6 +66,7 @@ private:
   bool totals_changed_ = false;
   bool damaged_ = false;
   leader_notes notes_;
+  snapshot_pins pins_;
   std::vector<row> open_;
   size_t open_bytes_ = 0;
   /// The rows of each unapplied entry.

@@ -33,17 +33,22 @@ bool condition_holds(database& db, const key_condition& x) {
   return false;
 }
 
+void store_value(database& db, const std::string& key, std::string value,
+                 uint64_t expires_at_ms) {
+  auto kind = kind_of(value);
+  auto items
+    = kind != value_kind::string ? decode_items(value, kind) : std::nullopt;
+  if (items && !items->empty())
+    store_collection(db, key, kind, *items, expires_at_ms);
+  else
+    on_rows::store_string(db, key, std::move(value), expires_at_ms);
+}
+
 step_result put_key(database& db, key_step& x) {
   auto expires_at_ms = x.expires_at_ms != 0 ? x.expires_at_ms
                        : x.ttl_ms != 0      ? db.context().now_ms + x.ttl_ms
                                             : db.default_expiry_ms();
-  auto kind = kind_of(x.value);
-  auto items
-    = kind != value_kind::string ? decode_items(x.value, kind) : std::nullopt;
-  if (items && !items->empty())
-    store_collection(db, x.key, kind, *items, expires_at_ms);
-  else
-    on_rows::store_string(db, x.key, std::move(x.value), expires_at_ms);
+  store_value(db, x.key, std::move(x.value), expires_at_ms);
   return {std::nullopt, {db.context().era, db.totals().counter}, expires_at_ms};
 }
 
@@ -69,59 +74,37 @@ step_result run_step(database& db, key_step& x) {
   return {};
 }
 
-/// Collects the heads of one page.
-class page_builder {
-public:
-  page_builder(database& db, const page_request& request)
-    : db_(db), request_(request) {}
+/// Exists while a collection is being restored, and holds its origin. It lies
+/// beyond the last bucket, so it is deleted with the elements.
+std::string unfinished_row(database& db, const key_head& head) {
+  return row_key::numbered(
+    row_key::elements(db.totals().generation, head.collection), UINT64_MAX);
+}
 
-  /// Returns false once the page is full.
-  bool visit(std::string_view row, std::string_view value) {
-    auto slot = byte_reader{row.substr(row_key::kind_prefix_bytes)}.u16();
-    auto key = row.substr(row_key::kind_prefix_bytes + 2);
-    auto factor = slot == last_slot ? 2U : 1U;
-    if (rows_ > 0
-        && (bytes_ >= factor * request_.max_bytes
-            || rows_ >= factor * max_rows)) {
-      is_full = true;
-      if (slot != last_slot)
-        last_key.clear();
-      last_slot = slot;
-      return false;
-    }
-    ++rows_;
-    last_slot = slot;
-    last_key = key;
-    auto head = decode_head(value);
-    if (!head)
-      db_.fail_damaged();
-    else if (key.substr(0, request_.prefix.size()) == request_.prefix)
-      add(key, std::move(*head));
-    return true;
+void restore_part(database& db, const restore_request& x,
+                  const std::optional<key_head>& old) {
+  auto kind = kind_of(x.value);
+  auto items = decode_items(x.value, kind);
+  if (kind == value_kind::string || !items)
+    return db.fail(operation_status::invalid, "the part is not a hash or set");
+  auto origin = old ? db.get_row(unfinished_row(db, *old)) : std::nullopt;
+  if (old && !origin)
+    return;
+  auto continues = old && old->kind == kind && origin == x.origin;
+  if (items->empty()) {
+    if (continues)
+      db.put_row(unfinished_row(db, *old), std::nullopt);
+    return;
   }
-
-  std::vector<std::pair<std::string, key_head>> heads;
-  bool is_full = false;
-  uint32_t last_slot = 0;
-  std::string last_key;
-
-private:
-  static constexpr size_t max_rows = 2048;
-
-  void add(std::string_view key, key_head head) {
-    if (request_.types_only)
-      head.value.clear();
-    else
-      rows_ += head.size;
-    bytes_ += key.size() + head.value.size();
-    heads.emplace_back(key, std::move(head));
-  }
-
-  database& db_;
-  const page_request& request_;
-  size_t rows_ = 0;
-  size_t bytes_ = 0;
-};
+  row_collection rows{db, kind, continues ? old : std::nullopt};
+  for (const auto& [field, value] : *items)
+    rows.put(field, value);
+  auto head = rows.head();
+  head.expires_at_ms = x.expires_at_ms;
+  if (!continues)
+    db.put_row(unfinished_row(db, head), x.origin);
+  db.store(x.key, std::move(head), old);
+}
 
 } // namespace
 
@@ -138,28 +121,12 @@ transaction_result run_transaction(database& db, transaction x) {
   return result;
 }
 
-page_result read_page(database& db, const page_request& x) {
-  auto generation = db.totals().generation;
-  auto end_slot = std::min(x.last_slot + 1, db.context().end_slot);
-  page_builder page{db, x};
-  db.scan_rows(row_key::head(generation, x.slot, x.after_key + '\0'),
-               row_key::head(generation, end_slot, {}),
-               [&](std::string_view row, std::string_view value) {
-                 return page.visit(row, value);
-               });
-  page_result result;
-  result.next_slot = page.is_full ? page.last_slot : end_slot;
-  result.next_after_key = page.is_full ? page.last_key : std::string{};
-  for (auto& [key, head] : page.heads) {
-    // The delete is logged, so that a slower clock cannot bring the key back.
-    if (db.has_expired(head))
-      db.remove(key, head);
-    else if (x.types_only && head.kind != value_kind::string)
-      result.entries.push_back({key, {encode_items({}, head.kind), {}, 0}});
-    else
-      result.entries.emplace_back(key, state_of_head(db, std::move(head)));
-  }
-  return result;
+void restore_key(database& db, restore_request x) {
+  auto old = db.find(x.key);
+  if (x.is_part)
+    restore_part(db, x, old);
+  else if (!old)
+    store_value(db, x.key, std::move(x.value), x.expires_at_ms);
 }
 
 } // namespace covey::core

@@ -24,13 +24,18 @@ void with_operation_fields(T& x, F f) {
   else if constexpr (std::is_same_v<type, transaction>)
     f(x.conditions, x.steps);
   else if constexpr (std::is_same_v<type, page_request>)
-    f(x.slot, x.last_slot, x.after_key, x.prefix, x.max_bytes, x.types_only);
+    f(x.slot, x.last_slot, x.after_key, x.prefix, x.max_bytes, x.types_only,
+      x.snapshot, x.in_parts, x.element_cursor);
+  else if constexpr (std::is_same_v<type, restore_request>)
+    f(x.key, x.value, x.expires_at_ms, x.is_part, x.origin);
+  else if constexpr (std::is_same_v<type, pin_request>)
+    f(x.snapshot, x.action);
   else if constexpr (std::is_same_v<type, step_result>)
     f(x.value, x.version, x.expires_at_ms);
   else if constexpr (std::is_same_v<type, transaction_result>)
     f(x.applied, x.steps);
   else if constexpr (std::is_same_v<type, page_result>)
-    f(x.entries, x.next_slot, x.next_after_key);
+    f(x.entries, x.next_slot, x.next_after_key, x.next_element_cursor);
   else if constexpr (std::is_same_v<type, operation_result>)
     f(x.status, x.version, x.bytes);
   else
@@ -138,6 +143,10 @@ std::optional<operation> decode_operation(std::string_view bytes) {
       return decode_fields<transaction>(body);
     case 2:
       return decode_fields<page_request>(body);
+    case 3:
+      return decode_fields<restore_request>(body);
+    case 4:
+      return decode_fields<pin_request>(body);
     default:
       return std::nullopt;
   }

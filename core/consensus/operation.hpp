@@ -44,16 +44,48 @@ struct page_request {
   uint64_t max_bytes = 0;
   /// Each value is replaced by an empty one of its type.
   bool types_only = false;
+  /// Not 0: reads the rows as they were when this pin was taken.
+  uint64_t snapshot = 0;
+  /// A large hash or set ends the page with its first part, instead of failing.
+  bool in_parts = false;
+  /// Not 0: the page is the next part of `after_key`.
+  uint64_t element_cursor = 0;
 };
 
 struct page_result {
   std::vector<std::pair<std::string, step_result>> entries;
   uint32_t next_slot = 0;
   std::string next_after_key;
+  /// Not 0: the last entry has further parts.
+  uint64_t next_element_cursor = 0;
+};
+
+/// Stores a value from a backup, unless the key exists. The result is empty.
+struct restore_request {
+  std::string key;
+  std::string value;
+  /// 0: never, whatever the keyspace's default.
+  uint64_t expires_at_ms = 0;
+  /// `value` has some of the elements of a hash or set. Further parts are added
+  /// to it until one has no elements.
+  bool is_part = false;
+  /// The same for all parts of one value.
+  std::string origin;
+};
+
+/// DO NOT REORDER: the numbers travel.
+enum class snapshot_action : uint8_t { read = 0, pin = 1, release = 2 };
+
+/// Takes or releases a pin. The result is an empty page that ends the
+/// partition.
+struct pin_request {
+  uint64_t snapshot = 0;
+  snapshot_action action = snapshot_action::pin;
 };
 
 /// DO NOT REORDER: the index of the alternative travels.
-using operation = std::variant<command_list, transaction, page_request>;
+using operation = std::variant<command_list, transaction, page_request,
+                               restore_request, pin_request>;
 
 std::string encode_operation(const operation& x);
 std::optional<operation> decode_operation(std::string_view bytes);

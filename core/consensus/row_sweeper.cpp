@@ -42,8 +42,10 @@ size_t row_sweeper::expire(database& db, size_t budget) {
 size_t row_sweeper::collect(size_t budget) {
   auto& reader = rows_.reader();
   const std::string list{row_key::garbage};
+  // A pin may still read the data that became garbage after it was taken.
+  auto wanted = rows_.pins().empty() ? list : list + std::string{row_key::undo};
   if (prefix_.empty())
-    reader.scan(list, prefix_end(list),
+    reader.scan(wanted, prefix_end(wanted),
                 [&](std::string_view key, std::string_view) {
                   prefix_ = cursor_ = key.substr(list.size());
                   return false;

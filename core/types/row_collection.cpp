@@ -12,6 +12,10 @@ uint64_t bucket_of(std::string_view field) {
   return hash64(field) % bucket_count;
 }
 
+uint64_t bucket_in(std::string_view row) {
+  return byte_reader{row.substr(row.size() - sizeof(uint64_t))}.u64();
+}
+
 auto find_field(collection_items& items, std::string_view field) {
   return std::find_if(items.begin(), items.end(), [field](const auto& x) {
     return x.first == field;
@@ -107,11 +111,29 @@ uint64_t row_collection::read_range(uint64_t first, uint64_t end, size_t count,
   db_.scan_rows(key_of(first), key_of(end),
                 [&](std::string_view key, std::string_view value) {
                   if (out.size() >= count) {
-                    next = byte_reader{key.substr(key.size() - 8)}.u64();
+                    next = bucket_in(key);
                     return false;
                   }
                   decode_bucket(value, out);
                   return true;
+                });
+  return next;
+}
+
+uint64_t row_collection::read_part(uint64_t cursor, size_t max_rows,
+                                   size_t max_bytes, collection_items& out) {
+  uint64_t next = 0;
+  size_t rows = 0;
+  size_t bytes = 0;
+  db_.scan_rows(key_of(std::min(cursor, bucket_count - 1)),
+                key_of(bucket_count),
+                [&](std::string_view key, std::string_view value) {
+                  bytes += value.size();
+                  if (++rows > 1 && (rows > max_rows || bytes > max_bytes))
+                    next = bucket_in(key);
+                  else
+                    decode_bucket(value, out);
+                  return next == 0;
                 });
   return next;
 }

@@ -26,6 +26,10 @@ public:
   collection_items all() override;
   collection_items sample(size_t count, uint64_t random) override;
   uint64_t page(uint64_t cursor, size_t count, collection_items& out) override;
+  /// Reads from `cursor` on, in no order: at least one row, and otherwise at
+  /// most `max_rows` and `max_bytes`. Returns the next cursor, or 0 at the end.
+  uint64_t read_part(uint64_t cursor, size_t max_rows, size_t max_bytes,
+                     collection_items& out);
 
   bool changed() const {
     return changed_;

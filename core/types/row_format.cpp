@@ -55,6 +55,26 @@ std::optional<partition_totals> decode_totals(std::string_view bytes) {
   return in.done() ? std::optional{result} : std::nullopt;
 }
 
+bool is_valid_row(std::string_view key, std::string_view value) {
+  if (key == row_key::totals)
+    return decode_totals(value).has_value();
+  if (key.size() <= row_key::kind_prefix_bytes || key.front() != 'd')
+    return !key.empty();
+  auto kind = key[row_key::kind_prefix_bytes - 1];
+  if (kind == 'h')
+    return decode_head(value).has_value();
+  byte_reader name{key.substr(row_key::kind_prefix_bytes)};
+  name.u64();
+  if (kind != 'e' || name.u64() == UINT64_MAX)
+    return true;
+  byte_reader in{value};
+  do {
+    in.bytes();
+    in.bytes();
+  } while (in.ok() && in.remaining() > 0);
+  return in.ok();
+}
+
 namespace row_key {
 
 std::string data(uint32_t generation) {

@@ -40,6 +40,9 @@ struct partition_totals {
 std::string encode(const partition_totals& x);
 std::optional<partition_totals> decode_totals(std::string_view bytes);
 
+/// False if the row is a head, a bucket or the totals, and cannot be decoded.
+bool is_valid_row(std::string_view key, std::string_view value);
+
 namespace row_key {
 
 // DO NOT CHANGE: the first byte of each kind of row is stored.
@@ -49,6 +52,8 @@ inline constexpr std::string_view requests = "q";
 inline constexpr std::string_view request_lists = "r";
 /// Followed by a prefix whose rows are to be deleted.
 inline constexpr std::string_view garbage = "g";
+inline constexpr std::string_view pins = "p";
+inline constexpr std::string_view undo = "u";
 
 /// The prefix of all user data.
 std::string data(uint32_t generation);

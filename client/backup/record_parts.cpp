@@ -1,0 +1,55 @@
+#include "covey/client/backup/record_parts.hpp"
+
+#include "covey/core/base/check.hpp"
+#include "covey/core/versions/record.hpp"
+
+#include <algorithm>
+
+namespace covey::client {
+
+namespace {
+
+core::sibling* only_value(std::optional<core::record>& x) {
+  if (!x)
+    return nullptr;
+  auto& all = x->siblings;
+  auto is_value = [](const core::sibling& s) {
+    return !s.tombstone;
+  };
+  return std::count_if(all.begin(), all.end(), is_value) == 1
+           ? &*std::find_if(all.begin(), all.end(), is_value)
+           : nullptr;
+}
+
+} // namespace
+
+std::optional<record_elements> elements_of(std::string_view record) {
+  auto decoded = core::decode_record(record);
+  const auto* x = only_value(decoded);
+  auto kind = x != nullptr ? core::kind_of(x->value) : core::value_kind::string;
+  if (kind == core::value_kind::string)
+    return std::nullopt;
+  auto items = core::decode_items(x->value, kind);
+  if (!items)
+    return std::nullopt;
+  return record_elements{kind, std::move(*items)};
+}
+
+std::string with_elements(std::string_view record,
+                          const core::collection_items& items) {
+  auto decoded = core::decode_record(record);
+  auto* x = only_value(decoded);
+  COVEY_CHECK(x != nullptr);
+  auto value = core::encode_items(items, core::kind_of(x->value));
+  x->value = value;
+  std::string result;
+  core::encode(*decoded, result);
+  return result;
+}
+
+bool is_last_part(std::string_view record) {
+  auto elements = elements_of(record);
+  return elements && elements->items.empty();
+}
+
+} // namespace covey::client

@@ -1,0 +1,52 @@
+// Reads a range of slots as the rows of a backup.
+
+#pragma once
+
+#include "covey/client/backup/partition_snapshots.hpp"
+#include "covey/client/backup/row_file.hpp"
+
+namespace covey::client {
+
+/// Retries a page while nodes restart, and numbers the parts of large hashes
+/// and sets.
+class record_scan {
+public:
+  struct source {
+    /// Names the keyspace.
+    request_options how;
+    bool hash_tags = false;
+    uint32_t first_slot = 0;
+    uint32_t end_slot = core::slot_count;
+    /// Null: the scan is not a snapshot.
+    partition_snapshots* snapshots = nullptr;
+  };
+
+  /// `is_stopped` ends retries. `kv` and the snapshots outlive the scan.
+  record_scan(client& kv, source from, std::function<bool()> is_stopped);
+
+  /// Replaces `rows` with the next page, which may be empty. False at the end,
+  /// and after an error.
+  bool next(std::vector<backup_row>& rows);
+  /// All earlier slots have been read.
+  uint32_t slot() const {
+    return cursor_.slot;
+  }
+  const result& error() const {
+    return error_;
+  }
+
+private:
+  scan_page read_page();
+  void add_part(backup_row row, bool is_last, std::vector<backup_row>& rows);
+  bool fail(errc code, std::string text);
+
+  client& kv_;
+  source source_;
+  std::function<bool()> is_stopped_;
+  scan_cursor cursor_;
+  /// Of the collection that the cursor is in.
+  uint32_t parts_ = 0;
+  result error_;
+};
+
+} // namespace covey::client

@@ -1,0 +1,347 @@
+// covey keyspace convert: copies a keyspace into a linearizable one.
+
+#include "covey/client/backup/content_digest.hpp"
+#include "covey/client/backup/manifest.hpp"
+#include "covey/client/backup/record_scan.hpp"
+#include "covey/client/command/ask_members.hpp"
+#include "covey/client/command/commands.hpp"
+#include "covey/client/command/interrupt.hpp"
+#include "covey/client/command/record_loader.hpp"
+#include "covey/client/command/report.hpp"
+#include "covey/core/versions/record.hpp"
+
+#include <algorithm>
+#include <cstdio>
+#include <thread>
+#include <unistd.h>
+
+namespace covey::client {
+
+namespace {
+
+/// Lets admitted writes finish, and the nodes update their counts of hints.
+constexpr auto settle_time = std::chrono::milliseconds{1500};
+constexpr auto survey_interval = std::chrono::milliseconds{250};
+
+uint64_t wall_clock_ms() {
+  return static_cast<uint64_t>(
+    std::chrono::duration_cast<std::chrono::milliseconds>(
+      std::chrono::system_clock::now().time_since_epoch())
+      .count());
+}
+
+bool has_several_values(const backup_row& row) {
+  auto record = core::decode_record(row.record);
+  return record
+         && std::count_if(record->siblings.begin(), record->siblings.end(),
+                          [](const core::sibling& x) {
+                            return !x.tombstone
+                                   && !has_expired(x.expires_at_ms);
+                          })
+              > 1;
+}
+
+bool has_no_hints(const wire::StatusReply& x) {
+  return std::none_of(x.statistics().begin(), x.statistics().end(),
+                      [](const wire::Statistic& s) {
+                        return s.name() == "hints.pending" && s.value() > 0;
+                      });
+}
+
+/// Each step returns false after it has reported why the conversion stops.
+class conversion {
+public:
+  conversion(const options& opts, client& kv)
+    : opts_(opts), kv_(kv), target_name_(opts.change.name()) {}
+
+  int run();
+
+private:
+  using member_test = std::function<bool(const wire::StatusReply&)>;
+  /// Returns false to end the scan.
+  using row_consumer = std::function<bool(backup_row&)>;
+
+  bool check_source();
+  bool check_target();
+  bool pause_writes();
+  bool check_siblings();
+  bool create_target();
+  bool copy();
+  bool compare();
+  void summarize() const;
+
+  bool change(const wire::KeyspaceRequest& request);
+  /// Until each member has passed the test once. All must respond.
+  bool wait_for_members(const member_test& test);
+  bool scan(const wire::KeyspaceStatus& keyspace, const row_consumer& consume);
+  static void announce(const std::string& step);
+  bool stop(const std::string& why, int code);
+  std::string unlock_command() const {
+    return "'covey keyspace alter " + opts_.source + " --read-only off'";
+  }
+
+  const options& opts_;
+  client& kv_;
+  std::string target_name_;
+  wire::StatusReply status_;
+  wire::KeyspaceStatus source_;
+  /// Without a name until the keyspace exists.
+  wire::KeyspaceStatus target_;
+  wire::KeyspaceRequest creation_;
+  uint64_t keys_ = 0;
+  int exit_code_ = exits::done;
+};
+
+void conversion::announce(const std::string& step) {
+  std::fprintf(stderr, "%s\n", step.c_str());
+}
+
+bool conversion::stop(const std::string& why, int code) {
+  std::fprintf(stderr, "covey: convert: %s.\n", for_terminal(why).c_str());
+  exit_code_ = code;
+  return false;
+}
+
+bool conversion::change(const wire::KeyspaceRequest& request) {
+  auto reply = kv_.change_keyspace(request, opts_.request);
+  auto code = static_cast<errc>(reply.code());
+  return code == errc::none || stop(reply.text(), exit_code(code));
+}
+
+bool conversion::wait_for_members(const member_test& test) {
+  std::vector<node_address> waiting;
+  for (const auto& member : status_.members())
+    waiting.push_back(
+      parse_node_address(member.address()).value_or(node_address{}));
+  for (; !was_interrupted(); std::this_thread::sleep_for(survey_interval)) {
+    auto replies = ask_members(waiting, opts_.tls, opts_.request.timeout);
+    std::vector<node_address> rest;
+    for (size_t i = 0; i < replies.size(); ++i) {
+      if (replies[i].code() != 0)
+        return stop("all members must be up, but " + to_string(waiting[i])
+                      + " does not respond: " + replies[i].text(),
+                    exits::unavailable);
+      if (!test(replies[i]))
+        rest.push_back(waiting[i]);
+    }
+    waiting = std::move(rest);
+    if (waiting.empty())
+      return true;
+  }
+  return stop("interrupted", exits::unavailable);
+}
+
+bool conversion::scan(const wire::KeyspaceStatus& keyspace,
+                      const row_consumer& consume) {
+  auto how = opts_.request;
+  how.keyspace = keyspace.name();
+  how.level = {core::consistency_level::all, 0};
+  record_scan pages{kv_, {how, keyspace.hash_tags()}, was_interrupted};
+  auto is_terminal = ::isatty(STDERR_FILENO) == 1;
+  auto goes_on = true;
+  for (std::vector<backup_row> rows;
+       goes_on && !was_interrupted() && pages.next(rows);) {
+    goes_on = std::all_of(rows.begin(), rows.end(), consume);
+    if (is_terminal)
+      std::fprintf(stderr, "\r\033[K%u%%",
+                   100 * pages.slot() / core::slot_count);
+  }
+  if (is_terminal)
+    std::fputs("\r\033[K", stderr);
+  if (was_interrupted())
+    return stop("interrupted", exits::unavailable);
+  return pages.error().ok()
+         || stop("cannot read keyspace " + how.keyspace + ": "
+                   + pages.error().text,
+                 exit_code(pages.error().code));
+}
+
+bool conversion::check_source() {
+  status_ = kv_.status(opts_.request);
+  if (auto code = static_cast<errc>(status_.code()); code != errc::none) {
+    exit_code_ = report("convert", {code, status_.text(), false, false});
+    return false;
+  }
+  if (opts_.source == target_name_)
+    return stop("the target must have another name than the source",
+                exits::usage);
+  const auto* found = find_keyspace(status_, opts_.source);
+  if (found == nullptr)
+    return stop("there is no keyspace " + opts_.source, exits::rejected);
+  source_ = *found;
+  return wait_for_members([](const wire::StatusReply&) {
+    return true;
+  });
+}
+
+bool conversion::check_target() {
+  auto partitions = opts_.change.partitions();
+  const auto* found = find_keyspace(status_, target_name_);
+  if (found == nullptr) {
+    creation_.set_name(target_name_);
+    creation_.set_policy("linearizable");
+    creation_.set_partitions(
+      partitions != 0 ? partitions : std::max(source_.partitions(), 1U));
+    creation_.set_replication(source_.replication());
+    creation_.set_has_ttl(true);
+    creation_.set_default_ttl_s(source_.default_ttl_s());
+    creation_.set_hash_tags(
+      source_.hash_tags() || creation_.partitions() > 1 ? 2 : 1);
+    // Invalid settings must show before writes are paused.
+    auto trial = creation_;
+    trial.set_dry_run(true);
+    return change(trial);
+  }
+  if (!is_linearizable(*found) || found->read_only()
+      || (partitions != 0 && partitions != found->partitions()))
+    return stop("keyspace " + target_name_
+                  + " exists, but is not linearizable, is read-only or has "
+                    "another number of partitions; use another name",
+                exits::rejected);
+  auto is_empty = true;
+  if (!opts_.go_on && !scan(*found, [&](backup_row&) {
+        return is_empty = false;
+      }))
+    return false;
+  if (!is_empty)
+    return stop("keyspace " + target_name_
+                  + " is not empty; use another name, or --continue to resume "
+                    "an interrupted conversion",
+                exits::rejected);
+  target_ = *found;
+  return true;
+}
+
+bool conversion::pause_writes() {
+  announce("making " + opts_.source + " read-only on all members");
+  if (!source_.read_only()) {
+    wire::KeyspaceRequest request;
+    request.set_name(opts_.source);
+    request.set_alter(true);
+    request.set_read_only(2);
+    if (!change(request))
+      return false;
+  }
+  if (!wait_for_members([&](const wire::StatusReply& x) {
+        const auto* ks = find_keyspace(x, opts_.source);
+        return ks != nullptr && ks->read_only();
+      }))
+    return false;
+  std::this_thread::sleep_for(settle_time);
+  if (is_linearizable(source_))
+    return true;
+  announce("waiting for hints to be replayed");
+  return wait_for_members(has_no_hints);
+}
+
+bool conversion::check_siblings() {
+  if (source_.policy() != "siblings")
+    return true;
+  announce("looking for siblings");
+  uint64_t count = 0;
+  std::string names;
+  if (!scan(source_, [&](backup_row& row) {
+        if (has_several_values(row) && ++count <= max_named_keys)
+          names += (count > 1 ? ", '" : "'") + row.key + "'";
+        return true;
+      }))
+    return false;
+  return count == 0
+         || stop(
+           std::to_string(count) + (count == 1 ? " key has" : " keys have")
+             + " siblings: " + names
+             + (count > max_named_keys ? " and others" : "")
+             + ". Allow writes, and give each key one value with 'covey set'",
+           exits::siblings);
+}
+
+bool conversion::create_target() {
+  if (!target_.name().empty())
+    return true;
+  announce("creating " + target_name_);
+  return change(creation_) && wait_for_members([&](const wire::StatusReply& x) {
+           const auto* ks = find_keyspace(x, target_name_);
+           if (ks != nullptr)
+             target_ = *ks;
+           return ks != nullptr;
+         });
+}
+
+bool conversion::copy() {
+  announce("copying " + opts_.source + " to " + target_name_);
+  auto how = opts_.request;
+  how.keyspace = target_name_;
+  record_loader loader{kv_, how, import_mode::insert, opts_.in_flight};
+  auto is_read = scan(source_, [&](backup_row& row) {
+    loader.add(std::move(row));
+    return loader.counts().failed.empty();
+  });
+  loader.finish();
+  auto counts = loader.counts();
+  keys_ = counts.acknowledged;
+  return is_read
+         && (counts.failed.empty()
+             || stop("some keys could not be copied",
+                     exit_code(counts.failed.begin()->first)));
+}
+
+bool conversion::compare() {
+  announce("comparing " + opts_.source + " with " + target_name_);
+  // The source is read again, in case a slow write arrived during the copy.
+  content_digest expected{wall_clock_ms()};
+  auto actual = expected;
+  auto add_to = [](content_digest& digest) {
+    return [&digest](backup_row& row) {
+      digest.add(row);
+      return true;
+    };
+  };
+  return scan(source_, add_to(expected)) && scan(target_, add_to(actual))
+         && (expected.matches(actual, wall_clock_ms())
+             || stop(target_name_ + " differs from " + opts_.source
+                       + ", because one of them was written to after the copy "
+                         "began. To start again, run 'covey keyspace empty "
+                       + target_name_ + " --yes'",
+                     exits::unavailable));
+}
+
+void conversion::summarize() const {
+  if (opts_.json) {
+    print(json_text({{"source", opts_.source},
+                     {"target", target_name_},
+                     {"partitions", target_.partitions()},
+                     {"keys", keys_}})
+          + '\n');
+    return;
+  }
+  print(target_name_ + ": " + std::to_string(keys_) + " keys copied from "
+        + opts_.source
+        + " and verified\nNext, switch the clients and redis.databases to "
+        + target_name_ + ". Then run 'covey keyspace remove " + opts_.source
+        + " --yes'.\nTo keep using " + opts_.source + " instead, run "
+        + unlock_command() + ".\n");
+}
+
+int conversion::run() {
+  catch_interrupt();
+  if (!check_source() || !check_target())
+    return exit_code_;
+  if (pause_writes() && check_siblings() && create_target() && copy()
+      && compare()) {
+    summarize();
+    return exits::done;
+  }
+  std::fprintf(stderr,
+               "To resume, repeat the command with --continue. To allow writes "
+               "to %s again, run %s.\n",
+               opts_.source.c_str(), unlock_command().c_str());
+  return exit_code_;
+}
+
+} // namespace
+
+int run_convert(const options& opts, client& kv) {
+  return conversion{opts, kv}.run();
+}
+
+} // namespace covey::client

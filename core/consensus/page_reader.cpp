@@ -1,0 +1,144 @@
+#include "covey/core/consensus/page_reader.hpp"
+
+#include "covey/core/types/row_collection.hpp"
+
+#include <algorithm>
+
+namespace covey::core {
+
+namespace {
+
+/// Parts do not depend on the page size, so that an incremental backup finds
+/// those of an unchanged collection unchanged.
+constexpr size_t max_part_rows = 4096;
+constexpr size_t max_part_bytes = 512 << 10;
+/// What a put writes besides the elements: head, expiry and garbage rows.
+constexpr size_t rows_besides_elements = 4;
+
+/// Collects the heads of one page.
+class page_builder {
+public:
+  page_builder(database& db, const page_request& request)
+    : db_(db), request_(request) {}
+
+  /// Returns false once the page is full.
+  bool visit(std::string_view row, std::string_view value) {
+    auto slot = byte_reader{row.substr(row_key::kind_prefix_bytes)}.u16();
+    auto key = row.substr(row_key::kind_prefix_bytes + 2);
+    auto factor = slot == last_slot ? 2U : 1U;
+    if (rows_ > 0
+        && (bytes_ >= factor * request_.max_bytes
+            || rows_ >= factor * max_rows)) {
+      is_full = true;
+      if (slot != last_slot)
+        last_key.clear();
+      last_slot = slot;
+      return false;
+    }
+    ++rows_;
+    last_slot = slot;
+    last_key = key;
+    // The key was created after the pin.
+    if (value.empty())
+      return true;
+    auto head = decode_head(value);
+    if (!head)
+      db_.fail_damaged();
+    else if (key.substr(0, request_.prefix.size()) == request_.prefix)
+      add(key, std::move(*head));
+    return true;
+  }
+
+  std::vector<std::pair<std::string, key_head>> heads;
+  bool is_full = false;
+  uint32_t last_slot = 0;
+  std::string last_key;
+
+private:
+  static constexpr size_t max_rows = 2048;
+
+  void add(std::string_view key, key_head head) {
+    if (request_.types_only)
+      head.value.clear();
+    else
+      rows_ += head.size;
+    bytes_ += key.size() + head.value.size();
+    heads.emplace_back(key, std::move(head));
+  }
+
+  database& db_;
+  const page_request& request_;
+  size_t rows_ = 0;
+  size_t bytes_ = 0;
+};
+
+/// Adds the collection or its next part to the page, and sets the page's
+/// element cursor if more follows.
+void add_collection(database& db, const page_request& x, const std::string& key,
+                    const key_head& head, page_result& page) {
+  const auto& limits = db.context().limits;
+  auto max_rows
+    = x.in_parts ? max_part_rows : limits.rows_written - rows_besides_elements;
+  auto max_bytes = x.in_parts ? max_part_bytes : limits.bytes_written / 2;
+  row_collection rows{db, head.kind, head};
+  collection_items items;
+  page.next_element_cursor
+    = rows.read_part(x.element_cursor, max_rows, max_bytes, items);
+  if (page.next_element_cursor != 0 && !x.in_parts)
+    return db.fail(operation_status::too_large,
+                   "key '" + key + "' is a " + to_string(head.kind) + " of "
+                     + std::to_string(head.size)
+                     + " elements, too large for one value; use 'covey "
+                       "backup', HSCAN or SSCAN");
+  std::sort(items.begin(), items.end());
+  page.entries.push_back(
+    {key, {encode_items(items, head.kind), head.version, head.expires_at_ms}});
+}
+
+page_result read_next_part(database& db, const page_request& x) {
+  page_result result{{}, x.slot, x.after_key};
+  if (auto head = db.find(x.after_key);
+      head && head->kind != value_kind::string)
+    add_collection(db, x, x.after_key, *head, result);
+  return result;
+}
+
+} // namespace
+
+page_result read_page(database& db, const page_request& x) {
+  if (x.element_cursor != 0)
+    return read_next_part(db, x);
+  auto generation = db.totals().generation;
+  auto end_slot = std::min(x.last_slot + 1, db.context().end_slot);
+  page_builder page{db, x};
+  db.scan_rows(row_key::head(generation, x.slot, x.after_key + '\0'),
+               row_key::head(generation, end_slot, {}),
+               [&](std::string_view row, std::string_view value) {
+                 return page.visit(row, value);
+               });
+  page_result result;
+  result.next_slot = page.is_full ? page.last_slot : end_slot;
+  result.next_after_key = page.is_full ? page.last_key : std::string{};
+  auto max_bytes_read
+    = db.bytes_read() + std::max<size_t>(x.max_bytes, max_part_bytes);
+  for (auto& [key, head] : page.heads) {
+    // The delete is logged, so that a slower clock cannot bring the key back.
+    if (db.has_expired(head))
+      db.remove(key, head);
+    else if (head.kind == value_kind::string)
+      result.entries.push_back(
+        {key, {std::move(head.value), head.version, head.expires_at_ms}});
+    else if (x.types_only)
+      result.entries.push_back({key, {encode_items({}, head.kind), {}, 0}});
+    else
+      add_collection(db, x, key, head, result);
+    if (result.next_element_cursor != 0 || db.bytes_read() > max_bytes_read) {
+      result.next_slot = slot_of(key, db.context().hash_tags);
+      result.next_after_key = key;
+      break;
+    }
+  }
+  return result;
+}
+
+} // namespace covey::core
