@@ -290,6 +290,22 @@ class CommandsTest(LinearizableCase):
         for node in self.ports:
             self.assertEqual(self.client(node).mget("a", "b"), ["-1", "1"])
 
+    def test_a_read_only_keyspace_refuses_writes_and_serves_reads(self) -> None:
+        client = self.client()
+        client.set("a", 1)
+        alter = "keyspace", "alter", "default", "--read-only"
+        self.done(self.cluster.covey(*alter, "on"))
+        try:
+            wait_until(lambda: reply_or_error(client, "SET", "a", 1) is not True, 20, "it applies")
+            self.assertRaises(redis.ReadOnlyError, client.incr, "a")
+            self.assertRaises(redis.ReadOnlyError, client.pipeline().incr("a").execute)
+            self.assertEqual(client.get("a"), "1")
+        finally:
+            self.done(self.cluster.covey(*alter, "off"))
+        for node in self.ports:
+            other = self.client(node)
+            wait_until(lambda: reply_or_error(other, "SET", "a", 2) is True, 20, "writes resume")
+
 
 class LeadersTest(LinearizableCase):
     def setUp(self) -> None:
