@@ -233,15 +233,15 @@ private:
         && history_[x.index].term != x.term)
       history_.resize(x.index);
     if (x.index == history_.size()) {
-      auto next = history_.back();
-      next.term = x.term;
-      apply(x, next.after, "z");
+      auto added = history_.back();
+      added.term = x.term;
+      apply(x, added.after, "z");
       if (x.config) {
-        require(may_lose_ || x.config->epoch >= next.epoch,
+        require(may_lose_ || x.config->epoch >= added.epoch,
                 "the configuration went back to an older epoch");
-        next.epoch = x.config->epoch;
+        added.epoch = x.config->epoch;
       }
-      history_.push_back(std::move(next));
+      history_.push_back(std::move(added));
     }
     require(history_.at(x.index).term == x.term, "a committed entry was lost");
   }
