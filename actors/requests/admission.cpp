@@ -76,7 +76,10 @@ errc admission::validate(client_op& op, const core::cluster_view& view,
                          const std::string& keyspace, std::string& text) {
   const auto* ks = view.find_keyspace(keyspace);
   if (ks == nullptr || ks->removed) {
-    text = "there is no keyspace " + keyspace.substr(0, 64);
+    // The Redis port passes an id, so an unknown keyspace has no name here.
+    text = keyspace.empty() ? "the keyspace does not exist; create it, or "
+                              "check the name (for Redis: redis.databases)"
+                            : "there is no keyspace " + keyspace.substr(0, 64);
     return errc::unknown_keyspace;
   }
   op.keyspace = ks->id;

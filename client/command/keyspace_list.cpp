@@ -9,14 +9,18 @@ namespace covey::client {
 std::string keyspaces_text(const wire::StatusReply& s) {
   table result{{"KEYSPACE", "REPLICAS", "CONFLICTS", "READ", "WRITE", "QUORUM",
                 "TTL", "HASH TAGS", "PARTITIONS", "READ-ONLY"}};
-  for (const auto& k : s.keyspaces())
+  for (const auto& k : s.keyspaces()) {
+    auto if_leaderless = [&k](const std::string& setting) {
+      return k.partitions() == 0 ? setting : "-";
+    };
     result.add(
-      {k.name(), k.replication(), k.policy(), k.default_read(),
-       k.default_write(), k.write_quorum(),
+      {k.name(), k.replication(), k.policy(), if_leaderless(k.default_read()),
+       if_leaderless(k.default_write()), if_leaderless(k.write_quorum()),
        k.default_ttl_s() == 0 ? "none" : show_seconds(k.default_ttl_s()),
        k.hash_tags() ? "on" : "off",
        k.partitions() == 0 ? "-" : std::to_string(k.partitions()),
        k.read_only() ? "on" : "off"});
+  }
   return result.str();
 }
 
