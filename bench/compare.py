@@ -3,7 +3,7 @@
 
 usage: bench/compare.py [--peers redis,redis-wait,dynomite,etcd] [--over redis]
                         [--connections 64] [--rounds 3] [--seconds 1]
-                        [--bin build/release]
+                        [--policy linearizable] [--bin build/release]
 
 Starts three covey nodes with default settings and each of the following stores. If a
 store is not installed, prints the package that provides it.
@@ -29,11 +29,11 @@ number of connections. Three differences remain:
   always has its own. `--connections 64` does the same for every store.
 - The guarantees differ. redis keeps one copy. redis-wait may lose an acknowledged write
   in a failover. A dynomite replica that misses a write stays stale unless read repair
-  is enabled. etcd orders all writes, which covey does not.
+  is enabled. etcd orders all writes; covey does so only with `--policy linearizable`.
 
 With `--over redis`, peer_load also drives covey, through the Redis ports of all three
 nodes. Each client has its own connection unless `--connections` is set. This removes
-the first two differences.
+the first two differences, and adds a comparison with Redis for INCR on one key.
 """
 
 import argparse
@@ -64,13 +64,18 @@ PATIENCE_SECONDS = 60
 class Cell:
     clients: int
     reads: int
+    # Every request increments the same key.
+    counter: bool = False
 
     def __str__(self) -> str:
+        if self.counter:
+            return f"{self.clients} clients, INCR on one key"
         what = {0: "puts", 100: "gets"}.get(self.reads, "half gets, half puts")
         return f"{self.clients} client{'s' if self.clients > 1 else ''}, {what}"
 
 
 CELLS = [Cell(64, 0), Cell(64, 100), Cell(64, 50), Cell(1, 0), Cell(1, 100)]
+COUNTER_CELL = Cell(64, 0, counter=True)
 WORKLOADS = {0: "W", 50: "A", 100: "C"}
 
 
@@ -95,8 +100,8 @@ class Contestant(Protocol):
     def stop(self) -> None: ...
 
 
-def covey_cluster(nodes: Any) -> Any:
-    return nodes.Cluster(NODES, {"default": {"policy": "lww"}})
+def covey_cluster(asked: argparse.Namespace, nodes: Any) -> Any:
+    return nodes.Cluster(NODES, {"default": {"policy": asked.policy}})
 
 
 def stop_cluster(cluster: Any) -> None:
@@ -115,7 +120,7 @@ class Covey:
     def __init__(self, asked: argparse.Namespace, nodes: Any) -> None:
         self.asked = asked
         self.program = nodes.BIN / "covey-bench"
-        self.cluster = covey_cluster(nodes)
+        self.cluster = covey_cluster(asked, nodes)
 
     def start(self) -> None:
         self.cluster.start()
@@ -158,9 +163,9 @@ class CoveyOverRedis(peers.Peer):
     name = Covey.name
     promise = f"{Covey.promise}; accessed through its Redis ports"
 
-    def __init__(self, home: pathlib.Path, ports: Iterator[int], nodes: Any) -> None:
+    def __init__(self, home: pathlib.Path, ports: Iterator[int], cluster: Any) -> None:
         super().__init__(home, ports)
-        self.cluster = covey_cluster(nodes)
+        self.cluster = cluster
 
     def start(self) -> None:
         for node in self.cluster:
@@ -194,6 +199,7 @@ class LoadedPeer:
             "connections": cell.clients if self.peer.replicas else connections,
             "replicas": self.peer.replicas,
             "reads": cell.reads,
+            "counter": int(cell.counter),
             "warm-up-s": WARM_UP_SECONDS,
             "seconds": seconds,
         }
@@ -311,6 +317,7 @@ def arguments() -> argparse.Namespace:
         default="library",
         help="access covey through its client library or its Redis ports",
     )
+    parser.add_argument("--policy", choices=["lww", "linearizable"], default="lww")
     parser.add_argument("--bin", help="folder of coveyd and covey-bench (or COVEY_BIN)")
     parser.add_argument("--keys", type=int, default=100_000)
     parser.add_argument("--value-size", type=int, default=100, help="bytes")
@@ -355,7 +362,8 @@ def run(asked: argparse.Namespace, ending: contextlib.ExitStack) -> None:
 
     def covey() -> Contestant:
         if over_redis:
-            return LoadedPeer(asked, CoveyOverRedis(home, ports, nodes), load)
+            cluster = covey_cluster(asked, nodes)
+            return LoadedPeer(asked, CoveyOverRedis(home, ports, cluster), load)
         return Covey(asked, nodes)
 
     starters: list[Callable[[], Contestant]] = [covey]
@@ -374,6 +382,9 @@ def run(asked: argparse.Namespace, ending: contextlib.ExitStack) -> None:
     how = ", over Redis" if over_redis else ""
     print_ratios(f"operations/s{how}", results, "per_s", 0)
     print_ratios(f"CPU time of the servers, us{how}", results, "servers_us", 1)
+    counting = [x for x in contestants if x.name in (Covey.name, peers.Redis.name)]
+    if over_redis and len(counting) > 1:
+        print_ratios("operations/s", compare(counting, [COUNTER_CELL], asked.rounds), "per_s", 0)
 
 
 def main() -> None:

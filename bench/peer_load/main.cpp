@@ -46,6 +46,8 @@ struct load_options {
   int replicas = 0;
   /// Percentage of gets. Less than 0: put each key once.
   int reads = 0;
+  /// Every request increments the same key.
+  bool counter = false;
   double warm_up_s = 0;
   double seconds = 0;
 };
@@ -76,6 +78,7 @@ load_options parse(int argc, char** argv) {
   result.connections = std::stoul(given.at("connections"));
   result.replicas = std::stoi(given.at("replicas"));
   result.reads = std::stoi(given.at("reads"));
+  result.counter = given.at("counter") == "1";
   result.warm_up_s = std::stod(given.at("warm-up-s"));
   result.seconds = std::stod(given.at("seconds"));
   return result;
@@ -187,6 +190,9 @@ private:
     if (what.put)
       what.value = std::string_view{values_}.substr(random_() >> 44,
                                                     options_.value_size);
+    what.increment = options_.counter;
+    if (what.increment)
+      what.key = "counter";
     auto& x = connections_[client % connections_.size()];
     x.protocol->write(what, x.out);
     started_[client] = now_;

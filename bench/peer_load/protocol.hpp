@@ -16,6 +16,8 @@ struct peer_request {
   /// Of a put; a get has none.
   std::string_view value;
   bool put = false;
+  /// INCR instead of a get or put; Redis only.
+  bool increment = false;
 };
 
 /// Writes requests and reads answers; knows no sockets.

@@ -21,9 +21,12 @@ public:
   void write(const peer_request& what, std::string& out) override {
     auto waits = what.put && replicas_ > 0;
     waiting_.push_back({what.client, waits, {}});
-    out += what.put ? "*3\r\n$3\r\nSET\r\n" : "*2\r\n$3\r\nGET\r\n";
+    if (what.increment)
+      out += "*2\r\n$4\r\nINCR\r\n";
+    else
+      out += what.put ? "*3\r\n$3\r\nSET\r\n" : "*2\r\n$3\r\nGET\r\n";
     write_part(what.key, out);
-    if (what.put)
+    if (what.put && !what.increment)
       write_part(what.value, out);
     if (waits) {
       out += "*3\r\n$4\r\nWAIT\r\n";

@@ -1,0 +1,126 @@
+#!/usr/bin/env python3
+"""Measures failover and idle cost of a linearizable keyspace on three local nodes.
+
+Failover: a client increments a counter through a follower's Redis port, one request at a
+time, while the leader is killed, paused or stopped. The report shows the longest wait
+between two successful replies, and the number of failed requests.
+
+Idle cost: the CPU time and memory of the largest node, before and after a keyspace with
+many partitions is added and has elected its leaders.
+"""
+
+import argparse
+import json
+import os
+import pathlib
+import signal
+import socket
+import statistics
+import threading
+import time
+from typing import Any
+
+from nodes import PORT_POOL, Cluster, wait_until
+
+FAULTS = {"kill -9": signal.SIGKILL, "pause": signal.SIGSTOP, "SIGTERM": signal.SIGTERM}
+WAIT_SECONDS = 120
+LOAD_SECONDS = 4
+SETTLE_SECONDS = 10
+
+
+def partitions(cluster: Any) -> Any:
+    status = cluster.covey("status", "--json")
+    return json.loads(status.out)["partitions"] if status.out else []
+
+
+def wait_until_healthy(cluster: Any, count: int) -> None:
+    def is_healthy() -> bool:
+        return [x["state"] for x in partitions(cluster)] == ["healthy"] * count
+
+    wait_until(is_healthy, WAIT_SECONDS, f"{count} partitions are healthy")
+
+
+def fail_over(cluster: Any, fault: signal.Signals) -> tuple[float, int]:
+    """Returns the longest wait in milliseconds and the number of failed requests."""
+    wait_until_healthy(cluster, 1)
+    leader = cluster[partitions(cluster)[0]["leader"]]
+    follower = next(x for x in cluster if x is not leader)
+    longest, failures = 0.0, 0
+    address = "127.0.0.1", follower.knobs["redis.port"]
+    with socket.create_connection(address, WAIT_SECONDS) as link, link.makefile("rb") as lines:
+        threading.Timer(1, leader.signal, [fault]).start()
+        start = last = time.monotonic()
+        while last < start + LOAD_SECONDS and time.monotonic() < start + WAIT_SECONDS:
+            link.sendall(b"INCR counter\r\n")
+            if lines.readline().startswith(b":"):
+                longest = max(longest, time.monotonic() - last)
+                last = time.monotonic()
+            else:
+                failures += 1
+    if fault == signal.SIGSTOP:
+        leader.thaw()
+    else:
+        leader.wait()
+        leader.start()
+    cluster.wait_until_whole()
+    # The preferred replica takes the leadership back after a delay.
+    time.sleep(SETTLE_SECONDS)
+    return longest * 1000, failures
+
+
+def process_fields(node: Any) -> list[str]:
+    """The fields of /proc/PID/stat that follow the program's name."""
+    return pathlib.Path(f"/proc/{node.process.pid}/stat").read_text().rsplit(")", 1)[1].split()
+
+
+def cpu_seconds(node: Any) -> float:
+    return sum(map(int, process_fields(node)[11:13])) / os.sysconf("SC_CLK_TCK")
+
+
+def print_idle_cost(cluster: Any, count: int, seconds: int) -> None:
+    wait_until_healthy(cluster, count)
+    time.sleep(SETTLE_SECONDS)
+    before = [cpu_seconds(x) for x in cluster]
+    time.sleep(seconds)
+    used = max(cpu_seconds(x) - start for x, start in zip(cluster, before))
+    memory = max(int(process_fields(x)[21]) for x in cluster) * os.sysconf("SC_PAGE_SIZE")
+    print(f"| {count:,} | {100 * used / seconds:.2f} | {memory >> 20} |", flush=True)
+
+
+def measure(cluster: Any, asked: argparse.Namespace) -> None:
+    print("| Leader | Median wait, ms | Longest wait, ms | Failed requests |")
+    print("| --- | --- | --- | --- |", flush=True)
+    for name, fault in FAULTS.items():
+        waits, failures = zip(*(fail_over(cluster, fault) for _ in range(asked.rounds)))
+        median = statistics.median(waits)
+        print(f"| {name} | {median:,.0f} | {max(waits):,.0f} | {sum(failures)} |", flush=True)
+    print("\n| Idle partitions | CPU, % of a core | Memory, MB |\n| --- | --- | --- |")
+    print_idle_cost(cluster, 1, asked.idle_seconds)
+    options = "--policy", "linearizable", "--partitions", asked.partitions
+    added = cluster.covey("keyspace", "add", "idle", *options)
+    if added.code != 0:
+        raise SystemExit(f"partitions: {added.err}")
+    print_idle_cost(cluster, 1 + asked.partitions, asked.idle_seconds)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(
+        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
+    parser.add_argument("--rounds", type=int, default=3, help="failovers of each kind")
+    parser.add_argument("--partitions", type=int, default=1024)
+    parser.add_argument("--idle-seconds", type=int, default=20)
+    asked = parser.parse_args()
+    cluster = Cluster(3, {"default": {"policy": "linearizable"}})
+    try:
+        for node in cluster:
+            node.knobs = node.knobs | {"redis.port": PORT_POOL.take()}
+        cluster.start()
+        measure(cluster, asked)
+    finally:
+        cluster.kill_all()
+        cluster.close()
+
+
+if __name__ == "__main__":
+    main()
