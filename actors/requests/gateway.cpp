@@ -159,8 +159,7 @@ void gateway_state::submit(client_op&& op, const std::string& keyspace,
     respond(request, refusal, session);
     return;
   }
-  const auto* scan = op.find<client_scan>();
-  if (scan == nullptr && !op.key.empty())
+  if (op.find<client_scan>() == nullptr && !op.key.empty())
     hot_keys_.note(op.keyspace, op.key);
   const auto* ks = view_->find_keyspace(op.keyspace);
   request.reservation = admission_->reserve(op, session);
@@ -173,11 +172,7 @@ void gateway_state::submit(client_op&& op, const std::string& keyspace,
   ticket id;
   *requests_.add(id) = std::move(request);
   op.id = id.pack();
-  auto last = executors_.size() - 1;
-  auto slot
-    = scan != nullptr ? scan->slot : core::slot_of(op.key, ks->hash_tags);
-  to_executors_[ks->is_linearizable() ? last : slot % last].push_back(
-    std::move(op));
+  executors_->add(std::move(op), *ks);
   node_->worker.counters.inflight = requests_.size();
 }
 
@@ -256,10 +251,9 @@ void gateway_state::schedule_flush() {
 
 void gateway_state::flush() {
   auto me = caf::actor_cast<client_asker_actor>(self_);
-  for (size_t i = 0; i < executors_.size(); ++i)
-    if (!to_executors_[i].empty())
-      self_->send(executors_[i],
-                  client_ops{me, std::exchange(to_executors_[i], {})});
+  executors_->take_all([&](const auto& to, auto ops) {
+    self_->send(to, client_ops{me, std::move(ops)});
+  });
   to_local_.take_all([this](const auto& to, auto responses) {
     self_->send(to, client_answers{std::move(responses)});
   });
@@ -350,9 +344,7 @@ gateway_state::start(const gateway_config& config, const node_context_ptr& node,
   config_ = config;
   node_ = node;
   view_ = node->newest_view();
-  executors_.assign(coordinators.begin(), coordinators.end());
-  executors_.push_back(config.partitions);
-  to_executors_.resize(executors_.size());
+  executors_.emplace(coordinators, config.partitions);
   admission_.emplace(config, node);
   sessions_.emplace(config, node);
   // A crashed gateway leaves its last value behind.

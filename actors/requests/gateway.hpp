@@ -6,6 +6,7 @@
 #include "covey/actors/node/grouped.hpp"
 #include "covey/actors/requests/admission.hpp"
 #include "covey/actors/requests/client_sessions.hpp"
+#include "covey/actors/requests/executor_queues.hpp"
 #include "covey/actors/requests/request_decoder.hpp"
 #include "covey/actors/requests/request_table.hpp"
 #include "covey/core/flow/hot_keys.hpp"
@@ -63,7 +64,7 @@ private:
   void on_local_requests(client_ops& batch);
   void on_responses(client_answers& batch);
 
-  /// Queues `op` for a coordinator, or responds with an error.
+  /// Queues `op` for its executor, or responds with an error.
   void submit(client_op&& op, const std::string& keyspace, in_flight&& request,
               client_session* session);
   void respond(in_flight& request, client_answer& response,
@@ -77,14 +78,12 @@ private:
   gateway_config config_;
   node_context_ptr node_;
   view_ptr view_;
-  /// The coordinators, then the partition host.
-  std::vector<request_executor_actor> executors_;
   // Constructed by `start`.
   std::optional<admission> admission_;
   std::optional<client_sessions> sessions_;
+  std::optional<executor_queues> executors_;
   request_table<in_flight> requests_;
   core::hot_keys hot_keys_;
-  std::vector<std::vector<client_op>> to_executors_;
   grouped<client_asker_actor, client_answer> to_local_;
   bool flush_scheduled_ = false;
   caf::typed_response_promise<bool> drained_;

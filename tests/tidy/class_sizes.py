@@ -23,7 +23,7 @@ class Size(NamedTuple):
 LIMITS = {
     "coordinator_state": Size(1, 600, 18, 13),
     "shard_dispatcher": Size(1, 469, 15, 21),
-    "gateway_state": Size(1, 474, 15, 16),
+    "gateway_state": Size(1, 469, 15, 15),
     "node_context": Size(0, 160, 11, 11),
 }
 
