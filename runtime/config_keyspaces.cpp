@@ -92,8 +92,8 @@ void add_keyspace_knobs(std::vector<knob>& out) {
     out, "partitions", knob_type::number,
     "Number of Raft groups of a linearizable keyspace: a power of two that "
     "cannot be changed later. With 1, a transaction can use any keys, but one "
-    "node executes all requests. More partitions spread the load; they turn on "
-    "`hash-tags`, and the keys of a transaction must then share a hash tag.",
+    "node executes all requests. Higher values spread the load, but turn on "
+    "`hash-tags`: the keys of a transaction must then share a hash tag.",
     [](keyspace& k, const knob_value& x) -> problem {
       k.partitions = static_cast<uint32_t>(std::get<int64_t>(x));
       return {};

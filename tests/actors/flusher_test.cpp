@@ -92,8 +92,9 @@ CAF_TEST(after each flush it is noted how far each shard is on disk) {
   wish(second, 1, 8);
   sched.run();
   CAF_REQUIRE_EQUAL(noted.size(), 2u);
-  CAF_CHECK_EQUAL(noted[0], (sequences{5, 0}));
-  CAF_CHECK_EQUAL(noted[1], (sequences{5, 8}));
+  // The partition host follows the shards.
+  CAF_CHECK_EQUAL(noted[0], (sequences{5, 0, 0}));
+  CAF_CHECK_EQUAL(noted[1], (sequences{5, 8, 0}));
 }
 
 CAF_TEST(what is only in the log is acknowledged and not noted as on disk) {
