@@ -19,6 +19,7 @@
 #include "covey/runtime/wiring.hpp"
 #include "covey/storage/data_directory.hpp"
 #include "covey/storage/keyspace_guard.hpp"
+#include "covey/storage/layout.hpp"
 #include "covey/storage/set_aside.hpp"
 
 #include <caf/io/middleman.hpp>

@@ -107,9 +107,7 @@ void print(const campaign_result& r, double seconds) {
               static_cast<double>(r.sum.puts + r.sum.gets) / r.cpu_seconds);
 }
 
-} // namespace
-
-int main(int argc, char** argv) {
+int simulate(int argc, char** argv) {
   CLI::App app{
     "Simulates a cluster on virtual time: crashes, loss, reordering, frozen "
     "nodes, failing disks. A failing seed replays exactly."};
@@ -185,4 +183,15 @@ int main(int argc, char** argv) {
   if (at_least > 0)
     return result.failed.size() >= at_least ? 0 : 1;
   return result.failed.empty() ? 0 : 1;
+}
+
+} // namespace
+
+int main(int argc, char** argv) {
+  try {
+    return simulate(argc, argv);
+  } catch (const std::exception& failure) {
+    std::fprintf(stderr, "covey_simulate: %s\n", failure.what());
+    return 1;
+  }
 }
