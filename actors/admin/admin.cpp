@@ -2,6 +2,7 @@
 
 #include "covey/actors/admin/keyspace_changes.hpp"
 #include "covey/core/changes/copy_pace.hpp"
+#include "covey/core/changes/partition_placement.hpp"
 #include "covey/messages/epoch_frames.hpp"
 #include "covey/messages/member_changes.hpp"
 
@@ -61,7 +62,7 @@ wire::RingReply locate_key(const wire::RingRequest& in,
   if (in.key().empty())
     return admin_error<wire::RingReply>(in.id(), errc::empty_key);
   auto slot = core::slot_of(in.key(), ks->hash_tags);
-  auto list = ks->at(slot);
+  auto list = ks->at(core::placing_slot(*ks, slot));
   wire::RingReply out;
   out.set_id(in.id());
   out.set_slot(slot);
@@ -69,7 +70,7 @@ wire::RingReply locate_key(const wire::RingRequest& in,
     const auto& member = view.at(list[i]);
     if (i < list.homes)
       out.add_homes(member.name);
-    else
+    else if (!ks->is_linearizable())
       out.add_fallbacks(member.name);
   }
   return out;

@@ -111,7 +111,7 @@ std::vector<slot_loss> losses_of(const epoch& x) {
     ring whole{members, ks.replication};
     std::map<uint32_t, std::vector<uint16_t>> by_left;
     for (uint32_t i = 0; i < slot_count; ++i) {
-      auto list = whole.at(static_cast<uint16_t>(i));
+      auto list = whole.at(placing_slot(ks, i));
       auto left = static_cast<uint32_t>(std::count_if(
         list.begin(), list.begin() + list.homes, [&](member_index m) {
           return !lost[m];

@@ -7,9 +7,10 @@ namespace covey::core {
 
 namespace {
 
-uint16_t placement_slot(const placed_keyspace& ks, uint32_t index) {
+uint16_t placement_slot(const keyspace& ks, uint32_t keyspace_id,
+                        uint32_t index) {
   return static_cast<uint16_t>(first_slot_of_partition(ks, index)
-                               + ks.id % (slot_count / ks.partitions));
+                               + keyspace_id % (slot_count / ks.partitions));
 }
 
 void add_member_once(std::vector<member_index>& members, member_index m) {
@@ -18,6 +19,12 @@ void add_member_once(std::vector<member_index>& members, member_index m) {
 }
 
 } // namespace
+
+uint16_t placing_slot(const keyspace& ks, uint32_t slot) {
+  return ks.is_linearizable()
+           ? placement_slot(ks, keyspace_id(ks.name), partition_of(ks, slot))
+           : static_cast<uint16_t>(slot);
+}
 
 raft::voter_id voter_of(const member& x) {
   return x.voter != 0 ? x.voter
@@ -32,7 +39,7 @@ partition_placement::partition_placement(const cluster_view& view)
 
 partition_members partition_placement::members(const placed_keyspace& ks,
                                                uint32_t index) const {
-  auto slot = placement_slot(ks, index);
+  auto slot = placement_slot(ks, ks.id, index);
   auto joins
     = view_.change() != nullptr && view_.change()->kind == change_kind::join;
   auto after = ks.slots->after->at(slot);
@@ -56,7 +63,7 @@ partition_members partition_placement::members(const placed_keyspace& ks,
 std::vector<member_index>
 partition_placement::holders(const placed_keyspace& ks, uint32_t index) const {
   auto result = members(ks, index).voters;
-  auto homes = ks.at(placement_slot(ks, index));
+  auto homes = ks.at(placement_slot(ks, ks.id, index));
   for (uint32_t i = 0; i < homes.homes; ++i)
     add_member_once(result, homes[i]);
   return result;

@@ -22,6 +22,10 @@ inline uint32_t first_slot_of_partition(const keyspace& ks, uint32_t index) {
   return index * slot_count / ks.partitions;
 }
 
+/// The slot on whose replicas the keys of `slot` are stored. In a leaderless
+/// keyspace, that is `slot` itself.
+uint16_t placing_slot(const keyspace& ks, uint32_t slot);
+
 struct partition_members {
   /// The first is the preferred leader.
   std::vector<member_index> voters;

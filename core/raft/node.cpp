@@ -190,9 +190,10 @@ void node::start_campaign(bool pre_vote) {
 void node::on_vote_request(const message& from, const vote_request& x) {
   auto complete = !follower_.missing();
   auto up_to_date = !(x.last < follower_.last());
-  // A refounded group continues from the best copy that has rows.
-  if (x.recovery && x.complete != complete)
-    up_to_date = x.complete;
+  // A refounded group continues from the best copy that has rows. The position
+  // of a discarded copy counts for nothing.
+  if (x.recovery && !(x.complete && complete))
+    up_to_date = !complete;
   auto granted = up_to_date && from.term >= group_.term;
   if (group_.has_bug(planted_bug::learner_never_votes))
     granted = granted && group_.entries.config().has_voter(group_.self);

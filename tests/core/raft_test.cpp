@@ -275,6 +275,19 @@ CAF_TEST(a group that has lost every copy is refounded empty) {
   CAF_CHECK(world.replicas[world.leader()].cached.data.empty());
 }
 
+CAF_TEST(a former replica does not block the refounding of an empty group) {
+  raft_world world{1, 3, 1, small_options()};
+  world.run(5);
+  set_targets(world, {2, {2}, {}, 0, {}});
+  world.run(100);
+  CAF_REQUIRE(world.replicas[1].raft->as_follower().missing().has_value());
+  world.crash(2);
+  world.accept_loss();
+  set_targets(world, {3, {3}, {}, 3, {1, 3}});
+  world.run(100);
+  CAF_CHECK_EQUAL(world.leader(), 3U);
+}
+
 CAF_TEST(consent does not refound a group that still has a majority) {
   raft_world world{1, 4, 3, small_options()};
   world.run(5);

@@ -1,6 +1,7 @@
 """Partitions that have lost their majority stop, until an operator accepts the loss."""
 
 import json
+import shutil
 import unittest
 
 from counter_load import KEYSPACES, CounterTest
@@ -54,6 +55,30 @@ class DisasterTest(CounterTest):
         self.wait(lambda: blocked in self.succeed("members", via=via), "members reports it")
         self.done(cluster.covey("accept-loss", via=via))
         self.check_recovery(version, via)
+
+    def test_partitions_without_a_copy_start_empty_as_reported(self) -> None:
+        cluster = self.start(3, {name: x | {"replication": "1"} for name, x in KEYSPACES.items()})
+
+        def is_placed() -> bool:
+            return len({x["leader"] for x in self.wait_until_healthy()[1:]}) == 3
+
+        self.wait(is_placed, "each node leads a partition")
+        places = {}
+        for key in (f"key{i}" for i in range(24)):
+            self.succeed("--keyspace", "wide", "put", key, "value")
+            places[key] = json.loads(self.succeed("--keyspace", "wide", "ring", key, "--json"))
+        cluster["n3"].kill()
+        shutil.rmtree(cluster["n3"].data)
+        cluster["n3"].start()
+        report = json.loads(self.succeed("accept-loss", "--dry-run", "--json"))
+        ranges = next(x["ranges"] for x in report["losses"] if x["keyspace"] == "wide")
+        lost_slots = {slot for first, last in ranges for slot in range(first, last + 1)}
+        self.succeed("accept-loss")
+        self.wait_until_healthy()
+        kept = {key for key in places if cluster.covey("--keyspace", "wide", "get", key).code == 0}
+        self.assertTrue(0 < len(kept) < len(places))
+        self.assertEqual(kept, {k for k, x in places.items() if x["homes"] != ["n3"]})
+        self.assertEqual(kept, {k for k, x in places.items() if x["slot"] not in lost_slots})
 
     def test_a_cluster_continues_from_copies_of_all_its_disks(self) -> None:
         # Three restored nodes would first wait for half a minute before they vote on epochs.
