@@ -68,7 +68,7 @@ struct operation_writer {
       out.varint(static_cast<uint64_t>(x));
     else
       with_operation_fields(x, [this](const auto&... fields) {
-        (put(fields), ...);
+        (this->put(fields), ...);
       });
   }
 };
@@ -96,7 +96,7 @@ struct operation_reader {
       x = static_cast<T>(in.varint());
     else
       with_operation_fields(x, [this](auto&... fields) {
-        (get(fields), ...);
+        (this->get(fields), ...);
       });
   }
 };
