@@ -160,10 +160,14 @@ class ThreeNodesTest(BackupCase):
     def setUp(self) -> None:
         self.start(3)
 
+    def reported_leader(self) -> str:
+        """Empty until the status, which is refreshed periodically, has caught up."""
+        partitions = self.cluster.status("n1")["partitions"]
+        return next((x["leader"] for x in partitions if x["keyspace"] == "default"), "")
+
     def test_a_backup_during_transfers_and_a_failover_has_the_exact_total(self) -> None:
         accounts = [f"account{i}" for i in range(400)]
-        partitions = self.cluster.status("n1")["partitions"]
-        leader = next(x["leader"] for x in partitions if x["keyspace"] == "default")
+        leader = wait_until(self.reported_leader, WAIT_SECONDS, "the status names a leader")
         via = next(name for name in self.ports if name != leader)
         client = self.connect("default", via)
         # The ballast makes the backup take four seconds.

@@ -1,10 +1,12 @@
 """Linearizable keyspaces survive stops, crashes, lost disks and old disks."""
 
+import re
 import shutil
+import time
 import unittest
 
-from cluster import run_program
-from counter_load import CounterTest
+from cluster import run_program, wait_until
+from counter_load import NOTICE_SECONDS, CounterTest
 from node import Node
 
 
@@ -12,7 +14,14 @@ def copy_data(node: Node) -> None:
     shutil.copytree(node.data, node.data.with_suffix(".copy"))
 
 
+def wait_for_new_boot_generation(node: Node) -> None:
+    """Two copies of a disk that start within one second get the same boot generation."""
+    last = max(map(int, re.findall(r" is ready at .*, run (\d+)", node.log_text())))
+    wait_until(lambda: time.time() >= last + 1, NOTICE_SECONDS, "the next second")
+
+
 def restore_data(node: Node) -> None:
+    wait_for_new_boot_generation(node)
     shutil.rmtree(node.data)
     node.data.with_suffix(".copy").rename(node.data)
 
@@ -48,6 +57,7 @@ class RecoveryTest(CounterTest):
         via, other = (x.name for x in cluster if x is not leader)
         self.start_load(f"{via} {other}")
         leader.kill()
+        wait_for_new_boot_generation(leader)
         shutil.rmtree(leader.data)
         leader.start()
         cluster.wait_until_whole()
