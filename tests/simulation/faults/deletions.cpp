@@ -20,6 +20,15 @@ workload calm() {
   return result;
 }
 
+/// A partition with two voters stops after the loss of a disk, until an
+/// operator accepts the loss.
+bool survives_lost_disk(const core::cluster_view& view) {
+  const auto& all = view.keyspaces();
+  return std::none_of(all.begin(), all.end(), [](const auto& ks) {
+    return ks.is_linearizable() && ks.replication.replicas() < 3;
+  });
+}
+
 } // namespace
 
 deletions::deletions(caf::actor_system& sys, sim_net& net, sim_cluster& cluster,
@@ -70,7 +79,7 @@ void deletions::make() {
   auto missed = [&] {
     return cluster_.missed(away);
   };
-  if (net_.chance(25)) {
+  if (net_.chance(25) && survives_lost_disk(*view)) {
     write_all();
     remove_all();
     // All homes have what was written before.
