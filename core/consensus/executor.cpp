@@ -185,6 +185,9 @@ void executor::run_item(const batch_item& item, execution_context& context,
   }
   auto result = run_operation(std::move(*x), context);
   write_result(out, result);
+  if (options_.planted == raft::planted_bug::forget_failed_cas
+      && !result.version)
+    return;
   // A refusal is not stored, so that a retry can succeed once there is space.
   if (is_remembered && result.status != operation_status::disk_full)
     retries_.remember_request(item.request, results.substr(first));

@@ -32,6 +32,8 @@ enum class planted_bug : uint8_t {
   read_uncommitted,
   forget_replies,
   forget_request_ids,
+  forget_failed_cas,
+  expire_unlogged,
   // The test itself restores an old disk without replacing its voter id.
   keep_voter_id,
 };

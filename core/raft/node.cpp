@@ -212,6 +212,9 @@ void node::on_vote_request(const message& from, const vote_request& x) {
     vote_changed_ = true;
     campaign_.reset();
     restart_timer(group_.settings.election_ticks);
+  } else if (campaign_ && !campaign_->pre_vote && from.term == group_.term) {
+    // The vote is probably split, so a full timeout would be wasted.
+    restart_timer(group_.settings.heartbeat_ticks);
   }
   held_.push_back({group_.self, from.from, group_.term,
                    vote_reply{false, x.recovery, granted, from.term}});

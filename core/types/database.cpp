@@ -91,7 +91,8 @@ std::optional<key_head> database::find(std::string_view key) {
   if (!head) {
     fail_damaged();
   } else if (has_expired(*head)) {
-    remove(key, *head);
+    if (context_.logs_expiry)
+      remove(key, *head);
     head.reset();
   }
   return head;

@@ -39,6 +39,8 @@ struct execution_context {
   uint64_t now_ms = 0;
   /// False while the clock cannot be trusted; nothing expires then.
   bool may_expire = true;
+  /// False only as a planted bug: an expired key is hidden, not deleted.
+  bool logs_expiry = true;
   bool disk_full = false;
   uint64_t random = 0;
   uint64_t default_ttl_ms = 0;

@@ -3,6 +3,7 @@
 
 #define CAF_SUITE consensus.cluster_seeds
 
+#include "covey/tests/consensus/lock_history.hpp"
 #include "covey/tests/consensus/partition_cluster.hpp"
 #include "covey/tests/consensus/serial_history.hpp"
 
@@ -14,6 +15,7 @@ namespace cluster_seeds_test {
 
 using namespace covey;
 using core::raft::planted_bug;
+using test::lock_history;
 using test::partition_cluster;
 using test::serial_history;
 using node_index = partition_cluster::index;
@@ -47,6 +49,8 @@ public:
       // Pauses in the workload let the groups fall asleep.
       if (i % 1000 < 750 && cluster_.chance(30))
         begin_transaction();
+      if (i % 1000 < 750 && cluster_.chance(10))
+        use_lock();
       cluster_.step();
     }
     heal();
@@ -64,7 +68,7 @@ public:
       if (auto violation = history.check(number); !violation.empty())
         return violation;
     }
-    return {};
+    return lock_.check();
   }
   size_t successes() const {
     return histories_[0].successes() + histories_[1].successes();
@@ -108,6 +112,36 @@ private:
     if (writes && cluster_.chance(30))
       id = {cluster_.random(), 1};
     send(history, history.begin(writes, cluster_.random), writes, id, 0);
+  }
+
+  /// A late copy of the request follows its reply, through any node.
+  void acquire_lock(core::request_id id, bool is_copy) {
+    auto node = any();
+    auto owner = std::to_string(id.high);
+    if (cluster_.is_up(node))
+      cluster_.submit(node, lock_history::key, lock_history::acquire(owner),
+                      true, id, [=](const core::routed_completion& x) {
+                        if (x.what != core::routed_completion::kind::done)
+                          return;
+                        lock_.on_acquire(owner, x.result.bytes);
+                        if (!is_copy)
+                          late_copy_ = id;
+                      });
+  }
+
+  void use_lock() {
+    auto node = any();
+    if (auto id = std::exchange(late_copy_, {}))
+      acquire_lock(id, true);
+    else if (cluster_.chance(10))
+      acquire_lock({cluster_.random(), 2}, false);
+    else if (cluster_.is_up(node))
+      cluster_.submit(
+        node, lock_history::key, lock_history::read(), false, {},
+        [this, began = lock_.now()](const core::routed_completion& x) {
+          if (x.what == core::routed_completion::kind::done)
+            lock_.on_read(began, x.result.bytes);
+        });
   }
 
   void heal() {
@@ -162,6 +196,9 @@ private:
       case 11:
         damage_disk(victim);
         break;
+      case 12:
+        node.clock_ahead_ms = cluster_.random() % 2 * 2000;
+        break;
       default:
         break;
     }
@@ -213,6 +250,8 @@ private:
   partition_cluster cluster_;
   planted_bug bug_;
   std::vector<serial_history> histories_;
+  lock_history lock_;
+  core::request_id late_copy_;
   std::optional<node_index> lost_;
   std::map<node_index, storage::memory_disk> old_disks_;
 };
@@ -258,6 +297,8 @@ CAF_TEST(the seeds find planted bugs) {
   CAF_CHECK(is_found(planted_bug::read_uncommitted));
   CAF_CHECK(is_found(planted_bug::forget_replies));
   CAF_CHECK(is_found(planted_bug::forget_request_ids));
+  CAF_CHECK(is_found(planted_bug::expire_unlogged));
+  CAF_CHECK(is_found(planted_bug::forget_failed_cas));
   // About one seed in a hundred finds it, so the search starts at such a seed.
   CAF_CHECK(is_found(planted_bug::keep_voter_id, 112));
 }

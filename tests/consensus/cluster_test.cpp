@@ -20,8 +20,8 @@ struct timed_result : core::routed_completion {
 
 struct cluster : test::partition_cluster {
   explicit cluster(size_t members = 3, uint32_t partitions = 1,
-                   uint32_t replicas = 3)
-    : partition_cluster(1, members, replicas, partitions, {}) {
+                   uint32_t replicas = 3, uint64_t seed = 1)
+    : partition_cluster(seed, members, replicas, partitions, {}) {
     run(5000);
   }
 
@@ -85,6 +85,18 @@ CAF_TEST(a write in flight survives a pause of a sleeping leader) {
   CAF_CHECK_LESS(result.elapsed_ms, 1500U);
   x.run(5000);
   CAF_CHECK_EQUAL(x.get(via), "2");
+}
+
+CAF_TEST(a split vote does not double the time of a failover) {
+  uint64_t longest_ms = 0;
+  for (uint64_t seed = 1; seed <= 100; ++seed) {
+    cluster x{3, 1, 3, seed};
+    auto via = x.follower();
+    x.call(via, {"incr", "k"});
+    x.nodes[x.leader()].paused_until_ms = x.now_ms + 5000;
+    longest_ms = std::max(longest_ms, x.call(via, {"incr", "k"}).elapsed_ms);
+  }
+  CAF_CHECK_LESS(longest_ms, 1500U);
 }
 
 CAF_TEST(without a majority requests fail and later ones fail at once) {

@@ -28,6 +28,7 @@ public:
     uint64_t unflushed = 0;
     uint64_t paused_until_ms = 0;
     uint64_t next_tick_ms = 0;
+    uint64_t clock_ahead_ms = 0;
     /// The side of the network partition.
     int side = 0;
     bool disk_full = false;
@@ -178,7 +179,7 @@ private:
 
   void run_node(index i) {
     auto& x = nodes[i];
-    node_conditions conditions{now_ms, true, x.disk_full};
+    node_conditions conditions{now_ms + x.clock_ahead_ms, true, x.disk_full};
     if (x.view + 1 < views.size() && chance(5))
       adopt_next_view(i);
     if (views[x.view]->at(i).state == core::member_state::removed) {
