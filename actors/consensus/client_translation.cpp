@@ -181,6 +181,8 @@ bool read_answer(core::operation_result& x, result_form form,
                               out);
     case result_form::encoded:
       out.reply = std::move(x.bytes);
+      if (!x.events.empty())
+        out.values.push_back(std::move(x.events));
       break;
     case result_form::write:
       break;

@@ -37,6 +37,8 @@ struct connection_state : std::enable_shared_from_this<connection_state> {
     = std::make_shared<partition_pipeline>();
   /// No more commands start; the connection closes after the last reply.
   bool closing = false;
+  /// The client has disconnected, so its remaining commands do not block.
+  bool has_left = false;
 };
 
 } // namespace covey::redis

@@ -30,6 +30,7 @@ void push(lua_State* lua, const reply& x) {
     case reply::kind::integer:
       lua_pushnumber(lua, static_cast<lua_Number>(x.number));
       return;
+    case reply::kind::real:
     case reply::kind::bulk:
       push(lua, x.text);
       return;

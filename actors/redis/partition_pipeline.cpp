@@ -123,6 +123,7 @@ void partition_pipeline::send_next(redis_host& host, uint32_t partition) {
 
 void partition_pipeline::complete(redis_host& host, uint32_t partition,
                                   size_t sent, client_answer& response) {
+  dispatch_events(host, lanes_.at(partition).keyspace, response);
   auto& commands = lanes_.at(partition).commands;
   auto replies = core::decode_reply(response.reply).value_or(reply{}).items;
   auto maybe_written = response.maybe_written;

@@ -1,7 +1,9 @@
 #include "covey/actors/redis/redis_commands.hpp"
 
+#include "covey/actors/redis/blocked_clients.hpp"
 #include "covey/actors/redis/connection_state.hpp"
 #include "covey/core/redis/arguments.hpp"
+#include "covey/core/types/row_commands.hpp"
 #include "covey/core/updates/update_command.hpp"
 
 #include <algorithm>
@@ -28,6 +30,10 @@ void blind_write(redis_call& call) {
 
 void send_to_partition(redis_call call, const core::keyspace& ks) {
   auto& host = call.host;
+  if (call.spec->has(flag::blocking)) {
+    host.blocked().run(std::move(call), ks);
+    return;
+  }
   // A session flushes its pipeline after the last command that has arrived.
   if (auto* connection = call.connection) {
     connection->partitions->add(std::move(call), ks);
@@ -66,6 +72,8 @@ bool redis_request::is_valid() const {
 const core::command_table& redis_commands() {
   static const auto result = [] {
     auto all = core::value_commands();
+    const auto& on_rows = core::on_rows::linearizable_commands().rows();
+    all.insert(all.end(), on_rows.begin(), on_rows.end());
     add_transaction_commands(all);
     add_connection_commands(all);
     add_key_commands(all);
@@ -119,6 +127,8 @@ void run_command(const core::command_spec& spec, redis_call call) {
     call.done(core::wrong_arity(spec.name));
   } else if (ks != nullptr && runs_at_leader(spec, call.arguments)) {
     send_to_partition(std::move(call), *ks);
+  } else if (spec.needs_linearizable()) {
+    call.done(needs_linearizable(spec));
   } else if (spec.handler != nullptr) {
     spec.handler(call);
   } else if (!spec.is_value_command()) {
@@ -148,11 +158,33 @@ void update(redis_call call, std::string key) {
               std::move(call.done));
 }
 
+std::vector<core::block_request>
+dispatch_events(redis_host& host, uint32_t keyspace, const client_answer& a) {
+  auto events
+    = a.values.empty() ? std::nullopt : core::decode_events(a.values.front());
+  if (!events)
+    return {};
+  auto blocks = std::exchange(events->blocks, {});
+  host.dispatch(keyspace, std::move(*events));
+  return blocks;
+}
+
+reply needs_linearizable(const core::command_spec& spec) {
+  return reply::error("ERR the command '" + std::string{spec.name}
+                      + "' needs a keyspace with the policy 'linearizable': "
+                        "create one, and list it in redis.databases");
+}
+
 void send_update(redis_host& host, client_op op, reply_to done) {
+  auto keyspace = op.keyspace;
+  auto at_leader = op.is<partition_operation>();
   std::vector<client_op> ops;
   ops.push_back(std::move(op));
-  host.ask(std::move(ops), [done = std::move(done)](auto& answers) {
+  host.ask(std::move(ops), [&host, keyspace, at_leader,
+                            done = std::move(done)](auto& answers) {
     const auto& a = answers.front();
+    if (at_leader)
+      dispatch_events(host, keyspace, a);
     auto answer = core::decode_reply(a.reply);
     done(a.code == errc::none && answer ? std::move(*answer) : error_of(a));
   });

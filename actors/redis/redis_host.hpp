@@ -9,6 +9,7 @@
 #include "covey/core/redis/script_cache.hpp"
 #include "covey/core/redis/value_command.hpp"
 #include "covey/core/ring/cluster_view.hpp"
+#include "covey/core/types/operation_events.hpp"
 #include "covey/messages/client_operations.hpp"
 
 #include <cstdint>
@@ -19,6 +20,8 @@
 #include <vector>
 
 namespace covey::redis {
+
+class blocked_clients;
 
 /// Called once, or never if the client has gone.
 using reply_to = std::function<void(core::reply)>;
@@ -48,6 +51,10 @@ public:
   virtual void ask(std::vector<client_op> ops, answers_to done) = 0;
   /// Deletes all that a keyspace has.
   virtual void empty_keyspace(const std::string& name, reply_to done) = 0;
+
+  /// Delivers the messages and wake notices of a committed operation.
+  virtual void dispatch(uint32_t keyspace, core::operation_events events) = 0;
+  virtual blocked_clients& blocked() = 0;
 
   virtual const core::cluster_view& view() const = 0;
   virtual core::member_index self() const = 0;

@@ -1,5 +1,6 @@
 #include "covey/actors/redis/redis_session.hpp"
 
+#include "covey/actors/redis/blocked_clients.hpp"
 #include "covey/core/base/hash.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/resp_writer.hpp"
@@ -112,8 +113,14 @@ void redis_session::sent(size_t n) {
   pump();
 }
 
+void redis_session::client_left() {
+  state_->has_left = true;
+  host_.blocked().unblock(state_->client.id);
+}
+
 void redis_session::abandon() {
   state_->closing = true;
+  client_left();
   in_.consume(in_.size());
   output_.consume(output_.size());
   // No other client should be disconnected for memory that is about to be
@@ -136,7 +143,7 @@ bool redis_session::is_ordered_by_leader(const redis_request& request) const {
 
 bool redis_session::is_exclusive(const redis_request& request) const {
   const auto& spec = *request.spec;
-  return spec.has(flag::exclusive)
+  return spec.has(flag::exclusive | flag::blocking)
          || (spec.keys.first != 0 && !runs_at_leader(spec, request.arguments)
              && linearizable_keyspace(host_, state_->client.database)
                   != nullptr);
@@ -197,7 +204,8 @@ void redis_session::run(redis_request request, reply_to done) {
     done(reply::error("NOAUTH Authentication required."));
     return;
   }
-  if (!request.is_valid()) {
+  if (!request.is_valid()
+      || (spec.needs_linearizable() && !is_ordered_by_leader(request))) {
     // run_command replies with the error.
     state_->multi.abort();
   } else if (state_->multi.is_open() && !spec.has(flag::no_queue)) {

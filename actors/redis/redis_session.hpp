@@ -54,6 +54,8 @@ public:
   const client_activity& activity() const {
     return activity_;
   }
+  /// Ends a blocking command, so that it takes no element that would be lost.
+  void client_left();
   /// Drops the buffers, and the commands that have not started.
   void abandon();
   /// To be closed: all that it has said was taken.

@@ -91,6 +91,8 @@ reply call_command(one_value& x, std::vector<std::string> arguments) {
       found = reply{};
     return found.is_error() ? found : reply::array({std::move(found)});
   }
+  if (command != nullptr && command->needs_linearizable())
+    return needs_linearizable(*command);
   if (command == nullptr || command->run == nullptr)
     return reply::error(unknown_in_script);
   if (!command->is_value_command())

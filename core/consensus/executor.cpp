@@ -30,6 +30,35 @@ operation_result run_atomically(leader_rows& rows, execution_context& context,
   return result;
 }
 
+/// Moves the events of a successful operation of `x` to `out`. Returns the size
+/// of its messages.
+size_t take_events(database& db, const command_list& x, operation_events& out) {
+  auto& events = db.events();
+  auto& awaited = db.notes().awaited;
+  if (db.status() != operation_status::ok)
+    return 0;
+  // An attempt that finds nothing wakes no one, or two would wake each other.
+  if (x.mode == command_mode::blocking && !events.blocks.empty()) {
+    for (const auto& key : events.blocks.front().keys)
+      awaited.add(key, x.waiter);
+    out.blocks = std::move(events.blocks);
+    return 0;
+  }
+  for (const auto& change : events.wakes)
+    for (auto member : awaited.take(change.key))
+      out.wakes.push_back({member, change.key});
+  size_t bytes = 0;
+  for (auto& message : events.messages) {
+    bytes += message.channel.size() + message.payload.size();
+    out.messages.push_back(std::move(message));
+  }
+  return bytes;
+}
+
+std::string encode_if_any(const operation_events& x) {
+  return x.empty() ? std::string{} : encode(x);
+}
+
 std::string make_token(bool exists, uint64_t first, uint64_t second) {
   return row_key::numbered(row_key::numbered(exists ? "v" : "a", first),
                            second);
@@ -90,18 +119,25 @@ bool executor::must_stop(size_t result_bytes) const {
 operation_result executor::run_pipeline(const command_list& x,
                                         execution_context& context) {
   std::string replies;
+  operation_events events;
+  size_t event_bytes = 0;
   size_t count = 0;
-  for (;
-       count < x.commands.size() && (count == 0 || !must_stop(replies.size()));
+  for (; count < x.commands.size()
+         && (count == 0 || !must_stop(replies.size() + event_bytes));
        ++count) {
     auto result = run_atomically(rows_, context, [&](database& db) {
-      return encode(options_.run_command(db, x.commands[count]));
+      auto bytes = encode(options_.run_command(db, x.commands[count]));
+      event_bytes += take_events(db, x, events);
+      return bytes;
     });
     replies += result.status == operation_status::ok
                  ? result.bytes
                  : encode(redis_error(result.status, result.bytes));
   }
-  return {operation_status::ok, {}, encode_array(count, replies)};
+  return {operation_status::ok,
+          {},
+          encode_array(count, replies),
+          encode_if_any(events)};
 }
 
 operation_result executor::run_page(const page_request& x,
@@ -151,9 +187,17 @@ operation_result executor::run_operation(operation x,
     return run_pipeline(*list, context);
   if (const auto* page = std::get_if<page_request>(&x))
     return run_page(*page, context);
+  if (list != nullptr) {
+    operation_events events;
+    auto result = run_atomically(rows_, context, [&](database& db) {
+      auto bytes = encode(run_atomic(db, *list));
+      take_events(db, *list, events);
+      return bytes;
+    });
+    result.events = encode_if_any(events);
+    return result;
+  }
   return run_atomically(rows_, context, [&](database& db) {
-    if (list != nullptr)
-      return encode(run_atomic(db, *list));
     if (auto* steps = std::get_if<transaction>(&x))
       return encode(run_transaction(db, std::move(*steps)));
     if (const auto* pin = std::get_if<pin_request>(&x))

@@ -1,6 +1,6 @@
 #include "covey/core/consensus/native_operations.hpp"
 
-#include "covey/core/types/row_collection.hpp"
+#include "covey/core/types/collection_parts.hpp"
 #include "covey/core/types/row_commands.hpp"
 
 #include <algorithm>
@@ -86,7 +86,7 @@ void restore_part(database& db, const restore_request& x,
   auto kind = kind_of(x.value);
   auto items = decode_items(x.value, kind);
   if (kind == value_kind::string || !items)
-    return db.fail(operation_status::invalid, "the part is not a hash or set");
+    return db.fail(operation_status::invalid, "the part is not a collection");
   auto origin = old ? db.get_row(unfinished_row(db, *old)) : std::nullopt;
   if (old && !origin)
     return;
@@ -96,10 +96,8 @@ void restore_part(database& db, const restore_request& x,
       db.put_row(unfinished_row(db, *old), std::nullopt);
     return;
   }
-  row_collection rows{db, kind, continues ? old : std::nullopt};
-  for (const auto& [field, value] : *items)
-    rows.put(field, value);
-  auto head = rows.head();
+  auto head = continues ? *old : db.new_collection(kind);
+  add_part(db, head, *items);
   head.expires_at_ms = x.expires_at_ms;
   if (!continues)
     db.put_row(unfinished_row(db, head), x.origin);

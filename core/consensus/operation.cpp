@@ -16,7 +16,15 @@ void with_operation_fields(T& x, F f) {
   else if constexpr (std::is_same_v<type, watched_key>)
     f(x.key, x.token);
   else if constexpr (std::is_same_v<type, command_list>)
-    f(x.mode, x.watched, x.commands);
+    f(x.mode, x.watched, x.commands, x.waiter);
+  else if constexpr (std::is_same_v<type, published_message>)
+    f(x.channel, x.payload, x.is_sharded);
+  else if constexpr (std::is_same_v<type, wake_notice>)
+    f(x.member, x.key);
+  else if constexpr (std::is_same_v<type, block_request>)
+    f(x.keys, x.timeout_ms, x.queue, x.retry);
+  else if constexpr (std::is_same_v<type, operation_events>)
+    f(x.messages, x.wakes, x.blocks);
   else if constexpr (std::is_same_v<type, key_condition>)
     f(x.what, x.key, x.version, x.value);
   else if constexpr (std::is_same_v<type, key_step>)
@@ -37,7 +45,7 @@ void with_operation_fields(T& x, F f) {
   else if constexpr (std::is_same_v<type, page_result>)
     f(x.entries, x.next_slot, x.next_after_key, x.next_element_cursor);
   else if constexpr (std::is_same_v<type, operation_result>)
-    f(x.status, x.version, x.bytes);
+    f(x.status, x.version, x.bytes, x.events);
   else
     f(x.first, x.second);
 }
@@ -167,6 +175,14 @@ std::string encode(const page_result& x) {
 
 std::optional<page_result> decode_page_result(std::string_view bytes) {
   return decode_fields<page_result>(bytes);
+}
+
+std::string encode(const operation_events& x) {
+  return encode_fields(x);
+}
+
+std::optional<operation_events> decode_events(std::string_view bytes) {
+  return decode_fields<operation_events>(bytes);
 }
 
 void write_result(byte_writer& out, const operation_result& x) {

@@ -26,6 +26,8 @@ enum class command_mode : uint8_t {
   atomic = 1,
   /// No commands. The result is an array with a token for each watched key.
   watch = 2,
+  /// As `atomic`, for one command that may block.
+  blocking = 3,
 };
 
 /// Redis commands. The result is an encoded `reply`.
@@ -33,6 +35,8 @@ struct command_list {
   command_mode mode = command_mode::pipeline;
   std::vector<watched_key> watched;
   std::vector<std::vector<std::string>> commands;
+  /// For `blocking`: the member to wake.
+  uint32_t waiter = 0;
 };
 
 /// Reads a page of keys in the order of slot and key.
@@ -46,7 +50,7 @@ struct page_request {
   bool types_only = false;
   /// Not 0: reads the rows as they were when this pin was taken.
   uint64_t snapshot = 0;
-  /// A large hash or set ends the page with its first part, instead of failing.
+  /// A large collection ends the page with its first part, instead of failing.
   bool in_parts = false;
   /// Not 0: the page is the next part of `after_key`.
   uint64_t element_cursor = 0;
@@ -66,7 +70,7 @@ struct restore_request {
   std::string value;
   /// 0: never, whatever the keyspace's default.
   uint64_t expires_at_ms = 0;
-  /// `value` has some of the elements of a hash or set. Further parts are added
+  /// `value` has some of the elements of a collection. Further parts are added
   /// to it until one has no elements.
   bool is_part = false;
   /// The same for all parts of one value.
@@ -101,7 +105,12 @@ struct operation_result {
   write_version version;
   /// The encoded result, or the text of the error.
   std::string bytes;
+  /// Encoded `operation_events`; empty if there are none.
+  std::string events{};
 };
+
+std::string encode(const operation_events& x);
+std::optional<operation_events> decode_events(std::string_view bytes);
 
 void write_result(byte_writer& out, const operation_result& x);
 operation_result read_result(byte_reader& in);

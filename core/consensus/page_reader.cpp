@@ -1,6 +1,6 @@
 #include "covey/core/consensus/page_reader.hpp"
 
-#include "covey/core/types/row_collection.hpp"
+#include "covey/core/types/collection_parts.hpp"
 
 #include <algorithm>
 
@@ -80,19 +80,17 @@ void add_collection(database& db, const page_request& x, const std::string& key,
   auto max_rows
     = x.in_parts ? max_part_rows : limits.rows_written - rows_besides_elements;
   auto max_bytes = x.in_parts ? max_part_bytes : limits.bytes_written / 2;
-  row_collection rows{db, head.kind, head};
-  collection_items items;
-  page.next_element_cursor
-    = rows.read_part(x.element_cursor, max_rows, max_bytes, items);
+  collection_part part{max_rows, max_bytes};
+  page.next_element_cursor = read_part(db, head, x.element_cursor, part);
   if (page.next_element_cursor != 0 && !x.in_parts)
     return db.fail(operation_status::too_large,
                    "key '" + key + "' is a " + to_string(head.kind) + " of "
                      + std::to_string(head.size)
                      + " elements, too large for one value; use 'covey "
-                       "backup', HSCAN or SSCAN");
-  std::sort(items.begin(), items.end());
-  page.entries.push_back(
-    {key, {encode_items(items, head.kind), head.version, head.expires_at_ms}});
+                       "backup', or read it in ranges");
+  page.entries.push_back({key,
+                          {encode_items(part.sorted_items(), head.kind),
+                           head.version, head.expires_at_ms}});
 }
 
 page_result read_next_part(database& db, const page_request& x) {

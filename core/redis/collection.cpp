@@ -3,6 +3,7 @@
 #include "covey/core/base/bytes.hpp"
 
 #include <algorithm>
+#include <array>
 
 namespace covey::core {
 
@@ -18,18 +19,15 @@ bool before(const collection_items::value_type& x, std::string_view field) {
 } // namespace
 
 const char* to_string(value_kind x) {
-  return x == value_kind::hash  ? "hash"
-         : x == value_kind::set ? "set"
-                                : "string";
+  constexpr std::array names{"string", "hash", "set", "list", "zset", "stream"};
+  return names.at(static_cast<size_t>(x));
 }
 
 value_kind kind_of(std::string_view value) {
   if (value.size() <= magic.size() || value.substr(0, magic.size()) != magic)
     return value_kind::string;
   auto kind = static_cast<value_kind>(value[magic.size()]);
-  return kind == value_kind::hash || kind == value_kind::set
-           ? kind
-           : value_kind::string;
+  return kind <= value_kind::stream ? kind : value_kind::string;
 }
 
 std::optional<collection_items>
@@ -46,7 +44,7 @@ decode_items(std::optional<std::string_view> value, value_kind kind) {
   result.reserve(n);
   for (; n > 0 && in.ok(); --n) {
     auto field = in.bytes();
-    auto held = kind == value_kind::hash ? in.bytes() : std::string_view{};
+    auto held = kind != value_kind::set ? in.bytes() : std::string_view{};
     if (!result.empty() && !(result.back().first < field))
       return std::nullopt;
     result.emplace_back(field, held);
@@ -61,7 +59,7 @@ std::string encode_items(const collection_items& items, value_kind kind) {
   out.varint(items.size());
   for (const auto& [field, held] : items) {
     out.bytes(field);
-    if (kind == value_kind::hash)
+    if (kind != value_kind::set)
       out.bytes(held);
   }
   return result;

@@ -18,6 +18,10 @@ enum class value_kind : uint8_t {
   string = 0,
   hash = 1,
   set = 2,
+  // Only linearizable keyspaces have commands for these.
+  list = 3,
+  sorted_set = 4,
+  stream = 5,
 };
 
 const char* to_string(value_kind x);

@@ -13,6 +13,8 @@ bool command_spec::accepts_count(size_t arguments) const {
 
 std::vector<std::string_view>
 command_spec::keys_in(const std::vector<std::string>& arguments) const {
+  if (find_keys != nullptr)
+    return find_keys(arguments);
   std::vector<std::string_view> result;
   if (keys.first < 0) {
     auto first = static_cast<size_t>(-keys.first);

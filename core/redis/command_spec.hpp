@@ -57,6 +57,10 @@ enum : uint32_t {
   hidden = 1 << 14,
   /// The option DB after the keys names another database.
   db_option = 1 << 15,
+  /// May call `database::block`.
+  blocking = 1 << 16,
+  /// Stays blocked while a key has the wrong type.
+  outwaits_type = 1 << 17,
 };
 
 } // namespace command_flag
@@ -75,11 +79,14 @@ inline constexpr key_positions no_keys{};
 inline constexpr key_positions one_key{1, 1, 1};
 inline constexpr key_positions all_keys{1, -1, 1};
 
-/// Exactly one of `run` and `handler` is set.
+/// At most one of `run` and `handler` is set.
 struct command_spec {
   using pure_function = reply(const command_call&);
   using port_function = void(redis::redis_call&);
   using row_function = reply(database&, const std::vector<std::string>&);
+  /// Gets command lines of any arity, and returns views into them.
+  using key_function
+    = std::vector<std::string_view>(const std::vector<std::string>&);
 
   /// A pure function of the arguments and at most one value.
   command_spec(std::string_view lowercase_name, int argument_count,
@@ -95,6 +102,13 @@ struct command_spec {
                std::string_view equivalent = {})
     : name(lowercase_name), arity(argument_count), flags(flag_set),
       keys(positions), handler(function), single_key_form(equivalent) {}
+  /// A command that only linearizable keyspaces have.
+  command_spec(std::string_view lowercase_name, int argument_count,
+               uint32_t flag_set, row_function* function,
+               key_positions positions = one_key,
+               key_function* movable_keys = nullptr)
+    : name(lowercase_name), arity(argument_count), flags(flag_set),
+      keys(positions), find_keys(movable_keys), on_rows(function) {}
 
   /// This row, with the handler for linearizable keyspaces.
   command_spec with(row_function* function) const {
@@ -105,6 +119,9 @@ struct command_spec {
   /// Whether a linearizable keyspace runs the command at a partition's leader.
   bool runs_on_rows() const {
     return on_rows != nullptr || is_value_command();
+  }
+  bool needs_linearizable() const {
+    return run == nullptr && handler == nullptr;
   }
   /// Whether any flag in `mask` is set.
   bool has(uint32_t mask) const {
@@ -126,6 +143,9 @@ struct command_spec {
   uint32_t flags;
   bool writes = has(command_flag::write);
   key_positions keys;
+  /// Replaces `keys` if their positions depend on the arguments. `keys.first`
+  /// must still not be 0.
+  key_function* find_keys = nullptr;
   pure_function* run = nullptr;
   /// The type of value that `run` requires; empty for any type.
   std::optional<value_kind> of;

@@ -2,6 +2,9 @@
 
 #include "covey/core/base/bytes.hpp"
 
+#include <array>
+#include <charconv>
+
 namespace covey::core {
 
 namespace {
@@ -10,11 +13,18 @@ namespace {
 /// A transaction adds one level.
 constexpr int max_depth = 17;
 
+bool has_number(const reply& x) {
+  return x.what == reply::kind::integer || x.what == reply::kind::boolean;
+}
+
 void append(const reply& x, byte_writer& out) {
   out.u8(static_cast<uint8_t>(x.what));
-  if (x.what == reply::kind::integer) {
+  if (has_number(x)) {
     out.u64(static_cast<uint64_t>(x.number));
-  } else if (x.what >= reply::kind::array) {
+  } else if (x.what == reply::kind::nil) {
+    // A null array has one byte of text, which releases ignore.
+    out.bytes(x.number != 0 ? "*" : "");
+  } else if (x.has_items()) {
     out.varint(x.items.size());
     for (const auto& item : x.items)
       append(item, out);
@@ -25,11 +35,13 @@ void append(const reply& x, byte_writer& out) {
 
 bool read(byte_reader& in, reply& out, int depth) {
   out.what = static_cast<reply::kind>(in.u8());
-  if (out.what > reply::kind::pairs || depth > max_depth)
+  if (out.what > reply::kind::boolean || depth > max_depth)
     return false;
-  if (out.what == reply::kind::integer) {
+  if (has_number(out)) {
     out.number = static_cast<int64_t>(in.u64());
-  } else if (out.what >= reply::kind::array) {
+  } else if (out.what == reply::kind::nil) {
+    out.number = in.bytes().empty() ? 0 : 1;
+  } else if (out.has_items()) {
     for (auto n = in.varint(); n > 0 && in.ok(); --n)
       if (!read(in, out.items.emplace_back(), depth + 1))
         return false;
@@ -47,6 +59,14 @@ size_t approximate_size(const reply& x) {
 }
 
 } // namespace
+
+reply reply::real(double x) {
+  std::array<char, 32> text{};
+  auto* end = std::to_chars(text.data(), text.data() + text.size(), x,
+                            std::chars_format::general, 17)
+                .ptr;
+  return {kind::real, 0, {text.data(), end}, {}};
+}
 
 reply within_limit(reply x, size_t& used, size_t limit) {
   auto size = approximate_size(x);

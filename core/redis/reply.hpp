@@ -28,6 +28,18 @@ struct reply {
     set = 7,
     /// Names and values by turns; an array of pairs for clients of RESP3.
     pairs = 8,
+    /// Names and values by turns; a map in RESP3, an array of pairs in RESP2.
+    keyed = 9,
+    /// Out of band; an array for clients of RESP2.
+    push = 10,
+    /// The text of a floating-point number. This kind and the next two are bulk
+    /// strings for clients of RESP2.
+    real = 11,
+    big_number = 12,
+    /// A format of three letters, a colon, and the text.
+    verbatim = 13,
+    /// 0 or 1; an integer for clients of RESP2.
+    boolean = 14,
   };
 
   kind what = kind::nil;
@@ -65,6 +77,17 @@ struct reply {
   }
   static reply pairs(std::vector<reply> xs) {
     return {kind::pairs, 0, {}, std::move(xs)};
+  }
+  static reply keyed(std::vector<reply> xs) {
+    return {kind::keyed, 0, {}, std::move(xs)};
+  }
+  static reply push(std::vector<reply> xs) {
+    return {kind::push, 0, {}, std::move(xs)};
+  }
+  /// With 17 significant digits, as in Redis 7.0.
+  static reply real(double x);
+  bool has_items() const {
+    return what >= kind::array && what <= kind::push;
   }
   bool is_error() const {
     return what == kind::error;

@@ -20,6 +20,21 @@ void write_size(char sign, size_t n, std::string& out) {
   out += "\r\n";
 }
 
+void write_string(char sign, std::string_view text, std::string& out) {
+  write_size(sign, text.size(), out);
+  out += text;
+  out += "\r\n";
+}
+
+void write_pairs(const reply& x, int protocol, std::string& out) {
+  write_size('*', x.items.size() / 2, out);
+  for (size_t i = 0; i < x.items.size(); ++i) {
+    if (i % 2 == 0)
+      write_size('*', 2, out);
+    write_reply(x.items[i], protocol, out);
+  }
+}
+
 } // namespace
 
 size_t min_reply_bytes(const reply& x) {
@@ -40,16 +55,30 @@ void write_reply(const reply& x, int protocol, std::string& out) {
     case reply::kind::error:
       write_line('-', x.text, out);
       return;
+    case reply::kind::boolean:
+      if (protocol == 3)
+        return write_line('#', x.number != 0 ? "t" : "f", out);
+      [[fallthrough]];
     case reply::kind::integer:
       out += ':';
       out += std::to_string(x.number);
       out += "\r\n";
       return;
+    case reply::kind::real:
+    case reply::kind::big_number:
+      if (protocol == 3)
+        return write_line(x.what == reply::kind::real ? ',' : '(', x.text, out);
+      [[fallthrough]];
     case reply::kind::bulk:
-      write_size('$', x.text.size(), out);
-      out += x.text;
-      out += "\r\n";
-      return;
+      return write_string('$', x.text, out);
+    case reply::kind::verbatim:
+      if (protocol == 3)
+        return write_string('=', x.text, out);
+      return write_string('$', x.text.substr(x.text.find(':') + 1), out);
+    case reply::kind::keyed:
+      if (protocol != 3)
+        return write_pairs(x, protocol, out);
+      [[fallthrough]];
     case reply::kind::map:
       if (protocol == 3)
         write_size('%', x.items.size() / 2, out);
@@ -62,14 +91,14 @@ void write_reply(const reply& x, int protocol, std::string& out) {
     case reply::kind::array:
       write_size('*', x.items.size(), out);
       break;
+    case reply::kind::push:
+      write_size(protocol == 3 ? '>' : '*', x.items.size(), out);
+      break;
     case reply::kind::pairs:
-      write_size('*', protocol == 3 ? x.items.size() / 2 : x.items.size(), out);
-      for (size_t i = 0; i < x.items.size(); ++i) {
-        if (protocol == 3 && i % 2 == 0)
-          write_size('*', 2, out);
-        write_reply(x.items[i], protocol, out);
-      }
-      return;
+      if (protocol == 3)
+        return write_pairs(x, protocol, out);
+      write_size('*', x.items.size(), out);
+      break;
   }
   for (const auto& item : x.items)
     write_reply(item, protocol, out);

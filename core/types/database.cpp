@@ -32,7 +32,8 @@ bool database::count_read(size_t bytes) {
     fail(operation_status::too_large,
          "the operation reads more than " + std::to_string(limits.rows_read)
            + " rows or " + std::to_string(limits.bytes_read >> 20)
-           + " MB and was not applied; split it, or use HSCAN, SSCAN or SCAN");
+           + " MB and was not applied; split it, or read in ranges or with a "
+             "SCAN command");
   return status_ == operation_status::ok;
 }
 
@@ -53,15 +54,45 @@ void database::scan_rows(std::string_view from, std::string_view to,
 
 void database::put_row(std::string key, std::optional<std::string> value) {
   const auto& limits = context_.limits;
-  written_.bytes += key.size() + (value ? value->size() : 0);
-  if (++written_.rows > limits.rows_written
+  if (status_ != operation_status::ok)
+    return;
+  // A row that is written again is replicated only once.
+  auto [row, is_new] = layer_.changes().try_emplace(std::move(key));
+  auto& stored = row->second.value;
+  written_.rows += is_new ? 1 : 0;
+  written_.bytes
+    += (is_new ? row->first.size() : 0) + (value ? value->size() : 0);
+  written_.bytes -= stored ? stored->size() : 0;
+  stored = std::move(value);
+  if (written_.rows > limits.rows_written
       || written_.bytes > limits.bytes_written)
     fail(operation_status::too_large,
          "the operation writes more than " + std::to_string(limits.rows_written)
            + " rows or " + std::to_string(limits.bytes_written >> 20)
            + " MB and was not applied; split it");
-  if (status_ == operation_status::ok)
-    layer_.put(std::move(key), std::move(value));
+}
+
+std::string database::rows_of(const key_head& head, uint8_t tag) const {
+  return row_key::elements(totals_.generation, head.collection)
+         + static_cast<char>(tag);
+}
+
+void database::publish(published_message x) {
+  bytes_published_ += x.channel.size() + x.payload.size() + sizeof(x);
+  if (bytes_published_ > context_.limits.bytes_published)
+    fail(operation_status::too_large,
+         "the operation publishes more than "
+           + std::to_string(context_.limits.bytes_published >> 20)
+           + " MB and was not applied; split it");
+  else
+    events_.messages.push_back(std::move(x));
+}
+
+void database::note_change(std::string_view key) {
+  auto& wakes = events_.wakes;
+  if (notes_.awaited.contains(key)
+      && (wakes.empty() || wakes.back().key != key))
+    wakes.push_back({0, std::string{key}});
 }
 
 std::string database::head_key(std::string_view key) {
@@ -133,6 +164,7 @@ void database::store(std::string_view key, key_head head,
     notes_.next_expiry_ms = std::min(notes_.next_expiry_ms, head.expires_at_ms);
   }
   head.version = next_version();
+  note_change(key);
   put_row(head_key(key), encode(head));
 }
 
@@ -142,6 +174,7 @@ void database::remove(std::string_view key, const key_head& old,
   next.collection = keeps_elements ? old.collection : 0;
   unlink(key, old, next);
   --totals_.keys;
+  note_change(key);
   notes_.watches.deleted(key, next_version().counter);
   put_row(head_key(key), {});
 }

@@ -5,6 +5,8 @@
 #include "covey/core/redis/value_state.hpp"
 #include "covey/core/ring/slot.hpp"
 #include "covey/core/types/absent_watches.hpp"
+#include "covey/core/types/awaited_keys.hpp"
+#include "covey/core/types/operation_events.hpp"
 #include "covey/core/types/row_format.hpp"
 #include "covey/core/types/row_layer.hpp"
 
@@ -30,6 +32,7 @@ struct operation_limits {
   size_t rows_written = 100'000;
   size_t bytes_read = 64 << 20;
   size_t bytes_written = 32 << 20;
+  size_t bytes_published = 4 << 20;
 };
 
 /// Everything outside the rows that an operation depends on.
@@ -57,6 +60,7 @@ struct leader_notes {
   uint64_t next_expiry_ms = 0;
   bool has_garbage = true;
   absent_watches watches;
+  awaited_keys awaited;
 };
 
 /// Collects changes in a layer of its own, which the caller keeps only if
@@ -79,13 +83,29 @@ public:
               bool keeps_elements = false);
   /// Deletes every key.
   void clear();
-  /// A head without elements for a new hash or set.
+  /// A head without elements for a new collection.
   key_head new_collection(value_kind kind);
   /// Fails the operation unless a new value of this size may be stored.
   void admit_value(size_t bytes);
   /// The expiry of a new value for which the client has set none.
   uint64_t default_expiry_ms() const;
   bool has_expired(const key_head& head) const;
+
+  /// The prefix of the rows that a collection's type names with `tag`, which is
+  /// from 0x80 to 0xfe.
+  std::string rows_of(const key_head& head, uint8_t tag) const;
+
+  /// The message is delivered once the operation has been committed.
+  void publish(published_message x);
+  /// A blocking command calls this when it has found nothing, and then replies
+  /// as it does inside MULTI. Elsewhere its client waits instead.
+  void block(block_request x) {
+    events_.blocks = {std::move(x)};
+  }
+  /// Its wake notices name no member yet.
+  operation_events& events() {
+    return events_;
+  }
 
   // Raw rows, counted against the limits.
   std::optional<std::string_view> get_row(std::string_view key);
@@ -124,6 +144,7 @@ private:
   std::string head_key(std::string_view key);
   write_version next_version();
   void unlink(std::string_view key, const key_head& old, const key_head& next);
+  void note_change(std::string_view key);
   void add_garbage(const std::string& prefix);
   bool count_read(size_t bytes);
 
@@ -137,6 +158,8 @@ private:
     size_t rows = 0;
     size_t bytes = 0;
   } read_, written_;
+  operation_events events_;
+  size_t bytes_published_ = 0;
   operation_status status_ = operation_status::ok;
   std::string error_;
 };

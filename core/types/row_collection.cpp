@@ -120,19 +120,19 @@ uint64_t row_collection::read_range(uint64_t first, uint64_t end, size_t count,
   return next;
 }
 
-uint64_t row_collection::read_part(uint64_t cursor, size_t max_rows,
-                                   size_t max_bytes, collection_items& out) {
+uint64_t row_collection::read_part(uint64_t cursor, collection_part& out) {
   uint64_t next = 0;
-  size_t rows = 0;
-  size_t bytes = 0;
   db_.scan_rows(key_of(std::min(cursor, bucket_count - 1)),
                 key_of(bucket_count),
                 [&](std::string_view key, std::string_view value) {
-                  bytes += value.size();
-                  if (++rows > 1 && (rows > max_rows || bytes > max_bytes))
-                    next = bucket_in(key);
-                  else
-                    decode_bucket(value, out);
+                  collection_items items;
+                  decode_bucket(value, items);
+                  // The items of a bucket share a cursor.
+                  for (size_t i = 0; i < items.size() && next == 0; ++i)
+                    if (!out.add(std::string{items[i].first},
+                                 std::string{items[i].second}, i > 0))
+                      next = bucket_in(key);
+                  rows_.pop_front();
                   return next == 0;
                 });
   return next;
@@ -166,24 +166,6 @@ uint64_t row_collection::page(uint64_t cursor, size_t count,
     return read_range(cursor, bucket_count, count, out);
   out = all();
   return 0;
-}
-
-std::string pack_collection(database& db, const key_head& head) {
-  return encode_items(row_collection{db, head.kind, head}.all(), head.kind);
-}
-
-void store_collection(database& db, std::string_view key, value_kind kind,
-                      const collection_items& items, uint64_t expires_at_ms) {
-  auto old = db.find(key);
-  row_collection rows{db, kind, std::nullopt};
-  for (const auto& [field, value] : items)
-    rows.put(field, value);
-  auto head = rows.head();
-  head.expires_at_ms = expires_at_ms;
-  if (head.size > 0)
-    db.store(key, std::move(head), old);
-  else if (old)
-    db.remove(key, *old);
 }
 
 } // namespace covey::core

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/core/types/database.hpp"
+#include "covey/core/types/collection_parts.hpp"
 
 #include <forward_list>
 
@@ -26,10 +26,8 @@ public:
   collection_items all() override;
   collection_items sample(size_t count, uint64_t random) override;
   uint64_t page(uint64_t cursor, size_t count, collection_items& out) override;
-  /// Reads from `cursor` on, in no order: at least one row, and otherwise at
-  /// most `max_rows` and `max_bytes`. Returns the next cursor, or 0 at the end.
-  uint64_t read_part(uint64_t cursor, size_t max_rows, size_t max_bytes,
-                     collection_items& out);
+  /// See `core::read_part`.
+  uint64_t read_part(uint64_t cursor, collection_part& out);
 
   bool changed() const {
     return changed_;
@@ -55,13 +53,5 @@ private:
   /// Owns the rows that returned views point into.
   std::forward_list<std::string> rows_;
 };
-
-/// The key's hash or set in the one-value format of the other policies.
-std::string pack_collection(database& db, const key_head& head);
-
-/// Replaces the key with a collection of `items`, or removes it if there are
-/// none. An `expires_at_ms` of 0 means never.
-void store_collection(database& db, std::string_view key, value_kind kind,
-                      const collection_items& items, uint64_t expires_at_ms);
 
 } // namespace covey::core

@@ -6,6 +6,8 @@
 #include "covey/core/redis/glob.hpp"
 #include "covey/core/types/row_collection.hpp"
 
+#include <cmath>
+
 namespace covey::core::on_rows {
 
 namespace {
@@ -99,9 +101,22 @@ reply run(const command_spec& spec, database& db, const command_line& line) {
 
 reply run_value_command(database& db, const command_line& line) {
   const auto* spec = find_value_command(line.front());
+  if (spec == nullptr)
+    spec = linearizable_commands().find(line.front());
   return spec != nullptr
            ? run(*spec, db, line)
            : reply::error("ERR unknown command '" + line.front() + "'");
+}
+
+reply parse_timeout(const std::string& text, uint64_t& timeout_ms) {
+  auto seconds = to_real(text);
+  if (!seconds)
+    return reply::error("ERR timeout is not a float or out of range");
+  auto ms = std::ceil(*seconds * 1000);
+  if (ms < 0 || ms > INT64_MAX)
+    return reply::error("ERR timeout is negative");
+  timeout_ms = static_cast<uint64_t>(ms);
+  return {};
 }
 
 void store_string(database& db, std::string_view key, std::string value,
@@ -156,12 +171,14 @@ reply copy(database& db, const command_line& line) {
   auto source = db.find(line[1]);
   if (!source || (line.size() == 3 && db.find(line[2])))
     return reply::integer(0);
-  if (source->kind == value_kind::string)
+  if (source->kind == value_kind::string) {
     store_string(db, line[2], std::move(source->value), source->expires_at_ms);
-  else
-    store_collection(db, line[2], source->kind,
-                     row_collection{db, source->kind, source}.all(),
-                     source->expires_at_ms);
+    return reply::integer(1);
+  }
+  collection_part all;
+  read_part(db, *source, 0, all);
+  store_collection(db, line[2], source->kind, all.sorted_items(),
+                   source->expires_at_ms);
   return reply::integer(1);
 }
 
@@ -179,6 +196,10 @@ reply object(database& db, const command_line& line) {
     return {};
   if (part != "encoding")
     return reply::integer(part == "refcount" ? 1 : 0);
+  if (head->kind == value_kind::list || head->kind == value_kind::stream)
+    return reply::bulk(head->kind == value_kind::list ? "quicklist" : "stream");
+  if (head->kind == value_kind::sorted_set)
+    return reply::bulk(head->size <= 128 ? "listpack" : "skiplist");
   if (head->size >= sampled)
     return reply::bulk("hashtable");
   auto state = state_of(head);

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/core/redis/combination.hpp"
-#include "covey/core/redis/command_spec.hpp"
+#include "covey/core/redis/command_table.hpp"
 #include "covey/core/types/database.hpp"
 
 /// The handlers take a command line whose arity has been checked.
@@ -13,8 +13,14 @@ using command_line = std::vector<std::string>;
 
 /// Runs a command for which `runs_on_rows` is true, after checking its arity.
 reply run(const command_spec& spec, database& db, const command_line& line);
-/// Looks up and runs a command of core/redis.
+/// The commands that only linearizable keyspaces have.
+const command_table& linearizable_commands();
+/// Looks up and runs one of those, or a command of core/redis.
 reply run_value_command(database& db, const command_line& line);
+
+/// Reads the timeout of BLPOP and similar commands, which is in seconds.
+/// Returns an error, or nil.
+reply parse_timeout(const std::string& text, uint64_t& timeout_ms);
 
 /// An `expires_at_ms` of 0 means never.
 void store_string(database& db, std::string_view key, std::string value,

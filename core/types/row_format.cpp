@@ -12,12 +12,11 @@ std::string encode(const key_head& x) {
   out.varint(x.version.era);
   out.varint(x.version.counter);
   out.varint(x.expires_at_ms);
-  if (x.kind == value_kind::string) {
-    out.raw(x.value);
-  } else {
+  if (x.kind != value_kind::string) {
     out.varint(x.collection);
     out.varint(x.size);
   }
+  out.raw(x.value);
   return result;
 }
 
@@ -27,13 +26,12 @@ std::optional<key_head> decode_head(std::string_view bytes) {
   result.kind = static_cast<value_kind>(in.u8());
   result.version = {in.varint(), in.varint()};
   result.expires_at_ms = in.varint();
-  if (result.kind == value_kind::string) {
-    result.value = in.raw(in.remaining());
-  } else {
+  if (result.kind != value_kind::string) {
     result.collection = in.varint();
     result.size = in.varint();
   }
-  if (!in.done() || result.kind > value_kind::set)
+  result.value = in.raw(in.remaining());
+  if (!in.done() || result.kind > value_kind::stream)
     return std::nullopt;
   return result;
 }
@@ -65,7 +63,7 @@ bool is_valid_row(std::string_view key, std::string_view value) {
     return decode_head(value).has_value();
   byte_reader name{key.substr(row_key::kind_prefix_bytes)};
   name.u64();
-  if (kind != 'e' || name.u64() == UINT64_MAX)
+  if (kind != 'e' || name.u8() >= 0x80)
     return true;
   byte_reader in{value};
   do {

@@ -17,9 +17,9 @@ struct key_head {
   write_version version;
   /// Milliseconds since 1970; 0: never.
   uint64_t expires_at_ms = 0;
-  /// Of a string.
+  /// A string's bytes, or what a list or stream keeps about itself.
   std::string value;
-  /// Of a hash or set: the id in the keys of its elements, and their number.
+  /// Of a collection: the id in the keys of its elements, and their number.
   uint64_t collection = 0;
   uint64_t size = 0;
 };
@@ -58,7 +58,9 @@ inline constexpr std::string_view undo = "u";
 /// The prefix of all user data.
 std::string data(uint32_t generation);
 std::string head(uint32_t generation, uint32_t slot, std::string_view key);
-/// The prefix of a collection's elements. A bucket number (u64) follows.
+/// The prefix of a collection's rows. A bucket number (u64) below 2^63 follows,
+/// or a tag from 0x80 to 0xfe that the type defines. The values of these rows
+/// must not be empty, because an empty undo row means that a row did not exist.
 std::string elements(uint32_t generation, uint64_t collection);
 std::string expiry(uint32_t generation, uint64_t at_ms, std::string_view key);
 /// `prefix`, followed by a big-endian number.

@@ -38,8 +38,12 @@ void request_slice(caf::io::broker* broker) {
 } // namespace
 
 redis_gateway_state::redis_gateway_state(caf::io::broker* self)
-  : self_(self), slicer_(uptime_us, [self] {
-      request_slice(self);
+  : self_(self), slicer_(uptime_us,
+                         [self] {
+                           request_slice(self);
+                         }),
+    blocked_(*this, [] {
+      return uptime_us() / 1000;
     }) {}
 
 caf::behavior
@@ -78,6 +82,7 @@ redis_gateway_state::start(const std::shared_ptr<redis_gateway_config>& config,
         return;
       leaving_.push_back(std::move(i->second.session));
       connections_.erase(i);
+      leaving_.back()->client_left();
       flush();
     },
     [this](const caf::io::data_transferred_msg& x) {
@@ -272,9 +277,10 @@ void redis_gateway_state::disconnect(handle x) {
 }
 
 void redis_gateway_state::tick() {
+  blocked_.tick();
   auto now = now_ms();
   if (now < next_sweep_ms_)
-    return;
+    return flush();
   next_sweep_ms_ = now + sweep_period_ms;
   board_.expire(now - std::min(now, longest_answer_ms));
   for (auto i = connections_.begin(); i != connections_.end();) {
@@ -300,6 +306,13 @@ void redis_gateway_state::tick() {
 
 void redis_gateway_state::ask(std::vector<client_op> ops, answers_to done) {
   board_.add(std::move(ops), std::move(done), now_ms());
+}
+
+void redis_gateway_state::dispatch(uint32_t keyspace,
+                                   core::operation_events events) {
+  for (const auto& x : events.wakes)
+    if (x.member == self())
+      blocked_.wake(keyspace, x.key);
 }
 
 void redis_gateway_state::empty_keyspace(const std::string& keyspace,

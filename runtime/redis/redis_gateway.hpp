@@ -5,6 +5,7 @@
 #include "covey/actors/frontend/client_registry.hpp"
 #include "covey/actors/frontend/request_board.hpp"
 #include "covey/actors/node/node_context.hpp"
+#include "covey/actors/redis/blocked_clients.hpp"
 #include "covey/actors/redis/redis_session.hpp"
 #include "covey/messages/handles.hpp"
 #include "covey/messages/network/tls_context.hpp"
@@ -59,6 +60,10 @@ public:
 
   void ask(std::vector<client_op> ops, answers_to done) override;
   void empty_keyspace(const std::string& name, redis::reply_to done) override;
+  void dispatch(uint32_t keyspace, core::operation_events events) override;
+  redis::blocked_clients& blocked() override {
+    return blocked_;
+  }
   const core::cluster_view& view() const override {
     return *view_;
   }
@@ -149,6 +154,7 @@ private:
   core::script_cache scripts_;
   std::optional<core::client_memory> memory_;
   core::time_slicer slicer_;
+  redis::blocked_clients blocked_;
   std::mt19937_64 random_;
   uint64_t last_client_ = 0;
   uint64_t commands_ = 0;

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/actors/redis/blocked_clients.hpp"
 #include "covey/actors/redis/redis_session.hpp"
 #include "covey/actors/redis/scripts.hpp"
 #include "covey/tests/core/epochs.hpp"
@@ -43,6 +44,10 @@ public:
   void empty_keyspace(const std::string&, redis::reply_to done) override {
     values_.clear();
     done(core::reply::ok());
+  }
+  void dispatch(uint32_t, core::operation_events) override {}
+  redis::blocked_clients& blocked() override {
+    return blocked_;
   }
   const core::cluster_view& view() const override {
     static const core::cluster_view result{
@@ -139,6 +144,9 @@ private:
   std::map<std::string, uint64_t> versions_;
   std::vector<std::string> databases_{"carts"};
   core::script_cache scripts_;
+  redis::blocked_clients blocked_{*this, [] {
+                                    return uint64_t{0};
+                                  }};
   core::client_memory memory_{256 << 20, 16 << 20};
   core::time_slicer slicer_{[] {
                               return uint64_t{0};

@@ -1,0 +1,48 @@
+// What an operation asks its gateway to do once it has been committed.
+
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace covey::core {
+
+struct published_message {
+  std::string channel;
+  std::string payload;
+  /// Sent by SPUBLISH.
+  bool is_sharded = false;
+};
+
+/// A key has changed for which clients of that member wait.
+struct wake_notice {
+  uint32_t member = 0;
+  std::string key;
+};
+
+/// A blocking command has found nothing.
+struct block_request {
+  std::vector<std::string> keys;
+  /// 0: forever.
+  uint64_t timeout_ms = 0;
+  /// Clients with the same queue compete for the same elements of a key, and
+  /// retry one at a time. Empty: the client retries after every change.
+  std::string queue;
+  /// The command line of later attempts; empty if it stays the same.
+  std::vector<std::string> retry{};
+};
+
+/// Travels with the operation's result, so a retry does not repeat it.
+struct operation_events {
+  std::vector<published_message> messages;
+  std::vector<wake_notice> wakes;
+  /// At most one, and only for `command_mode::blocking`.
+  std::vector<block_request> blocks;
+
+  bool empty() const {
+    return messages.empty() && wakes.empty() && blocks.empty();
+  }
+};
+
+} // namespace covey::core
