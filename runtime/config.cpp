@@ -1,5 +1,6 @@
 #include "covey/runtime/config.hpp"
 
+#include "covey/actors/redis/commands_reference.hpp"
 #include "covey/runtime/config_cluster.hpp"
 #include "covey/runtime/config_file.hpp"
 #include "covey/runtime/config_help.hpp"
@@ -207,6 +208,8 @@ parse_result print_reference(const std::string& name) {
     return printed(settings_reference());
   if (name == "metrics")
     return printed(metrics_reference());
+  if (name == "redis-commands")
+    return printed(redis::commands_reference());
   if (name == "annotated-config")
     return printed(annotated_config());
   return failed(

@@ -18,8 +18,9 @@ usage: coveyd --config-file=FILE [--SECTION.KEY=VALUE ...]
   --restored             Start from a copy of the data directory. The node gets
                          a new Raft voter ID, and serves no reads until it is
                          repaired. Use it only for the first such start.
-  --reference=NAME       Print a reference, then exit. NAME is settings, metrics
-                         (Markdown) or annotated-config (a configuration file).
+  --reference=NAME       Print a reference, then exit. NAME is settings,
+                         metrics or redis-commands (Markdown), or
+                         annotated-config (a configuration file).
   --version              Print the version, then exit.
   --help                 Print this help, then exit.
 

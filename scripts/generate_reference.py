@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Generates the CLI, settings and metrics pages in docs/reference from the built programs."""
+"""Generates the CLI, settings, metrics and Redis command pages in docs/reference from the built programs."""
 
 import argparse
 import difflib
@@ -70,7 +70,7 @@ def cli_page(programs: Path) -> str:
 def pages(programs: Path) -> Iterator[tuple[Path, str]]:
     """Yields the path and the expected text of each generated page."""
     yield REFERENCE / "cli.md", cli_page(programs)
-    for name in "settings", "metrics":
+    for name in "settings", "metrics", "redis-commands":
         yield REFERENCE / f"{name}.md", output_of(programs / "coveyd", f"--reference={name}")
 
 
