@@ -12,7 +12,7 @@ import unittest
 from typing import Any
 
 import redis_commands_basic
-from redis_differential import SERVER, DifferentialCase
+from redis_differential import SERVER, Author, DifferentialCase, draw_lines
 
 COMMANDS = int(os.environ.get("COVEY_COMMANDS", 4_000))
 SEED = int(os.environ.get("COVEY_SEED", 0))
@@ -42,6 +42,18 @@ class RedisCompareTest(DifferentialCase):
                 normalize = getattr(generator, "normalize", lambda words, reply: reply)
                 self.compare(generator.command, normalize, COMMANDS, seed=SEED)
                 self.doCleanups()
+
+    def test_the_generators_send_every_command_that_redis_has_too(self) -> None:
+        _, ports = self.start_redis(1)
+        ours, theirs = (
+            {name.decode() for name in self.connect(port).run(["COMMAND", "LIST"])}
+            for port in (ports["n1"], self.start_server())
+        )
+        sent: set[str] = set()
+        for generator in generators():
+            lines = draw_lines(generator.command, Author(2), COMMANDS // 2)
+            sent |= {words[0].lower() for group in lines for words in group}
+        self.assertEqual(ours & theirs - sent, set())
 
 
 if __name__ == "__main__":

@@ -10,7 +10,7 @@ import shutil
 import socket
 import subprocess
 import tempfile
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from cluster import PORT_POOL, wait_until
@@ -22,6 +22,7 @@ NUMBERS = ["0", "1", "-1", "2", "5", "7", "8", "15", "16", "63", "64", "-3", "-8
 NUMBERS += ["-129", "1099511627776", "-9223372036854775808", "9223372036854775807", "", "1.5", "x"]
 
 Line = list[str]
+Generator = Callable[["Author"], Any]
 Normalizer = Callable[[Line, Any], Any]
 
 
@@ -85,8 +86,13 @@ class Author:
         return self.draw.choice(NUMBERS)
 
 
-def as_lines(drawn: Any) -> list[Line]:
-    return list(drawn) if isinstance(drawn[0], list) else [drawn]
+def draw_lines(command: Generator, author: Author, count: int) -> Iterator[list[Line]]:
+    """Yields groups of lines until there are `count` lines."""
+    while count > 0:
+        drawn = command(author)
+        lines = list(drawn) if isinstance(drawn[0], list) else [drawn]
+        count -= len(lines)
+        yield lines
 
 
 def run_all(connection: Connection, lines: list[Line], normalize: Normalizer) -> list[Any]:
@@ -134,7 +140,7 @@ class DifferentialCase(RedisCase):
 
     def compare(
         self,
-        command: Callable[[Author], Any],
+        command: Generator,
         normalize: Normalizer,
         count: int,
         policy: str = "linearizable",
@@ -147,10 +153,8 @@ class DifferentialCase(RedisCase):
             both = [self.connect(server), self.connect(ports["n1"])]
             for connection in both:
                 connection.run(["HELLO", str(protocol)])
-            author = Author(seed * 2 + protocol)
             recent: list[Line] = []
-            while len(recent) < count // 2:
-                lines = as_lines(command(author))
+            for lines in draw_lines(command, Author(seed * 2 + protocol), count // 2):
                 recent += lines
                 expected, found = (run_all(x, lines, normalize) for x in both)
                 for theirs, ours in zip(expected, found, strict=True):
