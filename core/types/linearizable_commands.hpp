@@ -4,4 +4,11 @@
 
 #include "covey/core/redis/command_spec.hpp"
 
-namespace covey::core {} // namespace covey::core
+namespace covey::core {
+
+namespace lists {
+void add_list_commands(std::vector<command_spec>& out);
+void add_list_pops(std::vector<command_spec>& out);
+} // namespace lists
+
+} // namespace covey::core
