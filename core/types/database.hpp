@@ -112,6 +112,9 @@ public:
   void scan_rows(std::string_view from, std::string_view to,
                  const row_visitor& visit);
   void put_row(std::string key, std::optional<std::string> value);
+  /// The rows that begin with `prefix` are deleted in the background, so the
+  /// prefix must never be used again.
+  void add_garbage(const std::string& prefix);
 
   /// Only the first failure is kept.
   void fail(operation_status status, std::string text);
@@ -145,7 +148,6 @@ private:
   write_version next_version();
   void unlink(std::string_view key, const key_head& old, const key_head& next);
   void note_change(std::string_view key);
-  void add_garbage(const std::string& prefix);
   bool count_read(size_t bytes);
 
   row_layer layer_;
