@@ -1,0 +1,65 @@
+// The IDs of stream entries, and how commands spell them.
+
+#pragma once
+
+#include "covey/core/base/bytes.hpp"
+#include "covey/core/redis/reply.hpp"
+
+#include <tuple>
+
+namespace covey::core::streams {
+
+inline constexpr const char* invalid_id
+  = "ERR Invalid stream ID specified as stream command argument";
+
+struct entry_id {
+  uint64_t ms = 0;
+  uint64_t sequence = 0;
+};
+
+inline constexpr entry_id min_id{};
+inline constexpr entry_id max_id{UINT64_MAX, UINT64_MAX};
+
+inline bool operator==(entry_id x, entry_id y) {
+  return x.ms == y.ms && x.sequence == y.sequence;
+}
+inline bool operator!=(entry_id x, entry_id y) {
+  return !(x == y);
+}
+inline bool operator<(entry_id x, entry_id y) {
+  return std::tie(x.ms, x.sequence) < std::tie(y.ms, y.sequence);
+}
+
+/// Includes both ends.
+struct id_interval {
+  entry_id first = min_id;
+  entry_id last = max_id;
+};
+
+/// Nothing after `max_id`.
+std::optional<entry_id> successor(entry_id x);
+/// All greater IDs.
+id_interval ids_after(entry_id x);
+
+/// 16 bytes that sort as the IDs do.
+std::string to_key(entry_id x);
+void write_id(byte_writer& out, entry_id x);
+entry_id read_id(byte_reader& in);
+
+std::string to_text(entry_id x);
+reply to_reply(entry_id x);
+
+/// Reads "5-1", or "5" with the default sequence.
+std::optional<entry_id> parse_id(std::string_view text,
+                                 uint64_t default_sequence = 0);
+/// Also reads "-" and "+".
+std::optional<entry_id> parse_bound(std::string_view text,
+                                    uint64_t default_sequence = 0);
+/// Reads the words from index `first` on. Nothing if one of them is no ID.
+std::optional<std::vector<entry_id>>
+parse_ids(const std::vector<std::string>& line, size_t first);
+/// Reads two bounds, each exclusive after "(". Returns an error, or nil.
+reply parse_interval(std::string_view first, std::string_view last,
+                     id_interval& out);
+
+} // namespace covey::core::streams
