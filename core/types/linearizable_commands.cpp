@@ -9,6 +9,11 @@ const command_table& on_rows::linearizable_commands() {
     std::vector<command_spec> all;
     lists::add_list_commands(all);
     lists::add_list_pops(all);
+    sorted_sets::add_member_commands(all);
+    sorted_sets::add_range_commands(all);
+    sorted_sets::add_pop_commands(all);
+    sorted_sets::add_combining_commands(all);
+    streams::add_stream_commands(all);
     return command_table{std::move(all)};
   }();
   return result;

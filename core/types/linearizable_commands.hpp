@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/redis/command_spec.hpp"
+#include "covey/core/types/sorted_sets/commands.hpp"
 
 namespace covey::core {
 
@@ -10,5 +11,9 @@ namespace lists {
 void add_list_commands(std::vector<command_spec>& out);
 void add_list_pops(std::vector<command_spec>& out);
 } // namespace lists
+
+namespace streams {
+void add_stream_commands(std::vector<command_spec>& out);
+} // namespace streams
 
 } // namespace covey::core

@@ -68,16 +68,19 @@ ranked_index::node& ranked_index::child_of(const node& parent, size_t index) {
   return result;
 }
 
-std::string ranked_index::full_key(const entry& x) {
-  std::string result{x.key};
+std::string_view ranked_index::full_key(const entry& x) {
   if (x.overflow == 0)
+    return x.key;
+  auto [position, is_new] = long_keys_.try_emplace(x.overflow, x.key);
+  auto& result = position->second;
+  if (!is_new)
     return result;
   auto rest = db_.get_row(row_of(x.overflow));
-  if (!rest || rest->empty()) {
+  if (rest && !rest->empty())
+    result.append(rest->substr(1));
+  else
     db_.fail_damaged();
-    return result;
-  }
-  return result.append(rest->substr(1));
+  return result;
 }
 
 int ranked_index::compare(const entry& x, std::string_view key) {
@@ -89,6 +92,7 @@ ranked_index::entry ranked_index::make_entry(std::string_view key) {
   entry result{bytes_.emplace_front(key.substr(0, inline_key_bytes))};
   if (key.size() >= inline_key_bytes) {
     result.overflow = ++last_id_;
+    long_keys_[result.overflow] = key;
     // Rows of elements are never empty, so the last inline byte is repeated.
     db_.put_row(row_of(result.overflow),
                 std::string{key.substr(inline_key_bytes - 1)});
@@ -194,6 +198,31 @@ bool ranked_index::erase(std::string_view key) {
   auto path = find(key);
   if (!is_at(path.back(), key))
     return false;
+  erase_at(path);
+  return true;
+}
+
+std::string_view ranked_index::take(uint64_t rank) {
+  std::vector<step> path{{0, &load(0), 0}};
+  for (;;) {
+    auto& here = path.back();
+    const auto& xs = here.at->entries;
+    for (; here.index < xs.size() && rank >= xs[here.index].count; ++here.index)
+      rank -= xs[here.index].count;
+    if (here.index == xs.size()) {
+      db_.fail_damaged();
+      return {};
+    }
+    if (here.at->level == 0) {
+      auto result = full_key(xs[here.index]);
+      erase_at(path);
+      return result;
+    }
+    path.push_back({xs[here.index].child, &child_of(*here.at, here.index), 0});
+  }
+}
+
+void ranked_index::erase_at(const std::vector<step>& path) {
   for (const auto& x : path) {
     auto& xs = x.at->entries;
     x.at->changed = true;
@@ -213,25 +242,31 @@ bool ranked_index::erase(std::string_view key) {
   }
   if (root.entries.empty())
     root.level = 0;
-  return true;
 }
 
-void ranked_index::collect(const node& from, uint64_t first, uint64_t count,
-                           std::vector<std::string>& out) {
-  for (size_t i = 0; i < from.entries.size() && out.size() < count; ++i) {
+void ranked_index::visit_below(const node& from, uint64_t first,
+                               uint64_t& count, const visitor& f) {
+  for (size_t i = 0; i < from.entries.size() && count > 0; ++i) {
     const auto& x = from.entries[i];
     if (first >= x.count)
       first -= x.count;
     else if (from.level == 0)
-      out.push_back(full_key(x));
+      count = f(full_key(x)) ? count - 1 : 0;
     else
-      collect(child_of(from, i), std::exchange(first, 0), count, out);
+      visit_below(child_of(from, i), std::exchange(first, 0), count, f);
   }
+}
+
+void ranked_index::visit(uint64_t first, uint64_t count, const visitor& f) {
+  visit_below(load(0), first, count, f);
 }
 
 std::vector<std::string> ranked_index::range(uint64_t first, uint64_t count) {
   std::vector<std::string> result;
-  collect(load(0), first, count, result);
+  visit(first, count, [&result](std::string_view key) {
+    result.emplace_back(key);
+    return true;
+  });
   return result;
 }
 

@@ -19,6 +19,9 @@ namespace covey::core {
 /// database, results are meaningless.
 class ranked_index {
 public:
+  /// Returns false to stop. It must not use the index that calls it.
+  using visitor = std::function<bool(std::string_view key)>;
+
   /// The index owns all rows that begin with `prefix`. An empty one has none.
   ranked_index(database& db, std::string prefix)
     : db_(db), prefix_(std::move(prefix)) {}
@@ -28,9 +31,14 @@ public:
   bool insert(std::string_view key);
   /// Returns false if the key was absent.
   bool erase(std::string_view key);
+  /// Erases and returns the key with this rank, which is less than `size()`.
+  /// The view is valid as long as this object.
+  std::string_view take(uint64_t rank);
   /// The number of keys that are less than `key`.
   uint64_t rank(std::string_view key);
-  /// Up to `count` keys in ascending order, from rank `first` on.
+  /// Visits up to `count` keys in ascending order, from rank `first` on.
+  void visit(uint64_t first, uint64_t count, const visitor& f);
+  /// The keys that `visit` would visit.
   std::vector<std::string> range(uint64_t first, uint64_t count);
   /// Writes the changes to the database.
   void save();
@@ -61,7 +69,7 @@ private:
   std::string row_of(uint64_t id) const;
   node& load(uint64_t id, std::optional<uint8_t> level = std::nullopt);
   node& child_of(const node& parent, size_t index);
-  std::string full_key(const entry& x);
+  std::string_view full_key(const entry& x);
   int compare(const entry& x, std::string_view key);
   entry make_entry(std::string_view key);
   void release_key(entry& x);
@@ -70,14 +78,18 @@ private:
   bool is_at(const step& leaf, std::string_view key);
   /// Moves the entries from `first` on to a new node, and returns its entry.
   entry split(node& left, size_t first);
-  void collect(const node& from, uint64_t first, uint64_t count,
-               std::vector<std::string>& out);
+  void erase_at(const std::vector<step>& path);
+  /// Decrements `count` for each key, and sets it to 0 if `f` stops.
+  void visit_below(const node& from, uint64_t first, uint64_t& count,
+                   const visitor& f);
 
   database& db_;
   std::string prefix_;
   /// The last ID of a node or overflow row. The root has ID 0 and stores it.
   uint64_t last_id_ = 0;
   std::unordered_map<uint64_t, node> nodes_;
+  /// Whole keys by the ID of their overflow row, so that each is read once.
+  std::unordered_map<uint64_t, std::string> long_keys_;
   /// Owns the bytes of the entries' keys.
   std::forward_list<std::string> bytes_;
 };

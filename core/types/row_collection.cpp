@@ -48,57 +48,60 @@ void row_collection::decode_bucket(std::string_view bytes,
     db_.fail_damaged();
 }
 
-collection_items row_collection::read_bucket(std::string_view field) {
-  collection_items result;
+collection_items& row_collection::read_bucket(std::string_view field) {
+  auto bucket = bucket_of(field);
+  if (std::exchange(last_bucket_, bucket) == bucket)
+    return last_items_;
+  last_items_.clear();
   if (head_.size > 0)
-    if (auto row = db_.get_row(key_of(bucket_of(field))))
-      decode_bucket(*row, result);
-  return result;
+    if (auto row = db_.get_row(key_of(bucket)))
+      decode_bucket(*row, last_items_);
+  return last_items_;
 }
 
-void row_collection::write_bucket(std::string_view field,
-                                  const collection_items& items) {
+void row_collection::write_bucket() {
   if (head_.collection == 0)
     head_ = db_.new_collection(head_.kind);
   changed_ = true;
   std::optional<std::string> row;
-  if (!items.empty()) {
+  if (!last_items_.empty()) {
     byte_writer out{row.emplace()};
-    for (const auto& [name, value] : items) {
+    for (const auto& [name, value] : last_items_) {
       out.bytes(name);
       out.bytes(value);
     }
   }
-  db_.put_row(key_of(bucket_of(field)), std::move(row));
+  db_.put_row(key_of(*last_bucket_), std::move(row));
+  last_bucket_.reset();
 }
 
 std::optional<std::string_view> row_collection::find(std::string_view field) {
-  auto items = read_bucket(field);
+  auto& items = read_bucket(field);
   auto i = find_field(items, field);
   return i != items.end() ? std::optional{i->second} : std::nullopt;
 }
 
 bool row_collection::put(std::string_view field, std::string_view value) {
   db_.admit_value(std::max(field.size(), value.size()));
-  auto items = read_bucket(field);
+  auto& items = read_bucket(field);
   auto i = find_field(items, field);
   auto is_new = i == items.end();
   if (is_new)
     items.emplace_back(field, value);
   else
     i->second = value;
-  write_bucket(field, items);
+  write_bucket();
   head_.size += is_new ? 1 : 0;
   return is_new;
 }
 
 bool row_collection::erase(std::string_view field) {
-  auto items = read_bucket(field);
+  auto& items = read_bucket(field);
   auto i = find_field(items, field);
   if (i == items.end())
     return false;
   items.erase(i);
-  write_bucket(field, items);
+  write_bucket();
   --head_.size;
   return true;
 }

@@ -39,8 +39,10 @@ public:
 
 private:
   std::string key_of(uint64_t bucket) const;
-  collection_items read_bucket(std::string_view field);
-  void write_bucket(std::string_view field, const collection_items& items);
+  /// Returns `last_items_`.
+  collection_items& read_bucket(std::string_view field);
+  /// Writes `last_items_` back.
+  void write_bucket();
   void decode_bucket(std::string_view bytes, collection_items& out);
   /// Reads buckets in [first, end) until `out` has `count` elements. Returns
   /// the first unread bucket, or 0 if there is none.
@@ -50,6 +52,10 @@ private:
   database& db_;
   key_head head_;
   bool changed_ = false;
+  /// The bucket that was read last, unless there has been a write since. A
+  /// change usually follows a lookup of the same field.
+  std::optional<uint64_t> last_bucket_;
+  collection_items last_items_;
   /// Owns the rows that returned views point into.
   std::forward_list<std::string> rows_;
 };
