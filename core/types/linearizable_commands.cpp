@@ -13,6 +13,8 @@ const command_table& on_rows::linearizable_commands() {
     sorted_sets::add_range_commands(all);
     sorted_sets::add_pop_commands(all);
     sorted_sets::add_combining_commands(all);
+    geo::add_position_commands(all);
+    geo::add_search_commands(all);
     streams::add_stream_commands(all);
     return command_table{std::move(all)};
   }();

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/redis/command_spec.hpp"
+#include "covey/core/types/geo/commands.hpp"
 #include "covey/core/types/sorted_sets/commands.hpp"
 
 namespace covey::core {
