@@ -1,14 +1,15 @@
 #!/usr/bin/env bash
 # Installs the Debian 12 or 13 packages that are missing: what the programs are built
 # with; with the argument `all` what tests, benchmarks and checks need too; with
-# `ci` also what some tests of the HTTP and the Redis port do without if it is missing.
+# `ci` also what some tests of the HTTP and the Redis port do without if it is missing;
+# with `apps` the Redis libraries of `make test-apps`.
 set -euo pipefail
 
 packages=(
   g++ cmake ninja-build ccache mold make git python3 openssl
   libcaf-dev libwiredtiger-dev libspdlog-dev libfmt-dev protobuf-compiler libprotobuf-dev
   libcli11-dev nlohmann-json3-dev zlib1g-dev libzstd-dev libxxhash-dev libmimalloc-dev libssl-dev
-  libboost-dev liblua5.1-0-dev
+  libboost-dev liblua5.1-0-dev lua-cjson-dev lua-bitop-dev
 )
 if [[ ${1:-} == @(all|ci) ]]; then
   packages+=(libbenchmark-dev clang clang-format clang-tidy shellcheck flake8 mypy faketime vde2
@@ -16,6 +17,13 @@ if [[ ${1:-} == @(all|ci) ]]; then
 fi
 if [ "${1:-}" = ci ]; then
   packages+=(prometheus chromium)
+fi
+if [ "${1:-}" = apps ]; then
+  packages+=(python3-redis python3-celery python3-rq python3-django-redis python3-django-cacheops
+             python3-channels-redis ruby-redis ruby-actioncable ruby-activesupport)
+fi
+if [[ ${1:-} == @(ci|apps) ]]; then
+  packages+=(ruby-sidekiq)
   # Others than Debian's may be there: they hold both.
   command -v npm >/dev/null || packages+=(nodejs npm)
 fi

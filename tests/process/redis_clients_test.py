@@ -1,67 +1,39 @@
 """The Redis port: clients and frameworks of Node.js do their jobs while a node is killed."""
 
-import os
 import shutil
 import subprocess
 import unittest
-from pathlib import Path
 
+from apps import App, node_home, url
+from cluster import wait_until
 from redis_test import RedisCase
 
-SOURCES = Path(__file__).resolve().parent.parent / "clients"
+
+def require_node_packages() -> None:
+    if not shutil.which("npm"):
+        raise unittest.SkipTest("npm is not installed")
+    try:
+        node_home()
+    except subprocess.SubprocessError as error:
+        raise unittest.SkipTest(f"npm does not reach its registry: {error}") from error
 
 
-def installed() -> Path:
-    """Where the packages are, as package-lock.json names them."""
-    home = Path(os.environ["COVEY_BIN"]) / "redis-clients"
-    home.mkdir(exist_ok=True)
-    for source in SOURCES.iterdir():
-        if source.is_file():
-            shutil.copy(source, home)
-    lock, done = home / "package-lock.json", home / "installed.json"
-    if not done.exists() or done.read_bytes() != lock.read_bytes():
-        command = ["npm", "ci", "--no-audit", "--no-fund", "--ignore-scripts"]
-        try:
-            subprocess.run(command, cwd=home, timeout=150, check=True)
-        except (subprocess.CalledProcessError, subprocess.TimeoutExpired) as error:
-            raise unittest.SkipTest(f"npm does not reach its registry: {error}") from error
-        shutil.copy(lock, done)
-    return home
-
-
-@unittest.skipUnless(shutil.which("npm"), "npm is not installed")
 class RedisClientsTest(RedisCase):
-    home: Path
-
     @classmethod
     def setUpClass(cls) -> None:
-        super().setUpClass()
-        cls.home = installed()
-
-    def run_jobs(self, job: str, *ports: int) -> "subprocess.Popen[str]":
-        process = subprocess.Popen(
-            ["node", "jobs.js", job, *map(str, ports)],
-            cwd=self.home,
-            stdout=subprocess.PIPE,
-            text=True,
-        )
-        self.addCleanup(process.kill)
-        return process
+        require_node_packages()
 
     def test_clients_find_what_they_know(self) -> None:
         _, ports = self.start_redis()
-        jobs = self.run_jobs("clients", ports["n1"])
-        self.assertEqual(jobs.communicate(timeout=60)[0], "done\n")
-        self.assertEqual(jobs.returncode, 0)
+        with App("clients.js", "scenario", url(ports["n1"])) as app:
+            app.finish(60)
 
     def test_sessions_limits_and_locks_hold_while_a_node_is_killed(self) -> None:
         cluster, ports = self.start_redis()
-        jobs = self.run_jobs("frameworks", ports["n1"], ports["n2"])
-        assert jobs.stdout
-        self.assertEqual(jobs.stdout.readline(), "half\n")
-        cluster["n3"].kill()
-        self.assertEqual(jobs.communicate(timeout=120)[0], "done\n")
-        self.assertEqual(jobs.returncode, 0)
+        with App("frameworks.js", "scenario", url(ports["n1"]), url(ports["n2"])) as app:
+            wait_until(lambda: "half" in app.output() or app.process.poll(), 120, "half is done")
+            cluster["n3"].kill()
+            app.finish(120)
 
 
 if __name__ == "__main__":
