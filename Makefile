@@ -53,6 +53,11 @@ test-upgrades: setup-all build ## Test a rolling upgrade from every release
 	@COVEY_RELEASES=all tests/process/releases.py
 	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B tests/process/upgrade_test.py
 
+.PHONY: test-apps
+test-apps: build ## Test 17 Redis libraries, and four job queues during a failover [ONLY=sidekiq]
+	@scripts/setup-debian.sh apps
+	@COVEY_BIN=build/release COVEY_ALL_APPS=1 python3 -B tests/process/redis_apps_test.py -v $(if $(ONLY),-k $(ONLY))
+
 .PHONY: histories
 histories: setup-all build ## Check Redis commands for linearizability under faults [SECONDS=60 per fault]
 	@COVEY_BIN=build/release tests/histories/histories.py --seconds $(or $(SECONDS),60) --out build/histories
@@ -76,6 +81,15 @@ setup: ## Install the Debian packages needed to build coveyd and covey
 .PHONY: setup-all
 setup-all: ## Also install the packages needed for tests, benchmarks and linters
 	@scripts/setup-debian.sh all
+
+.PHONY: redis
+redis: build ## Run three local nodes for Redis applications until Ctrl-C [DETACH=1 for background]
+	@COVEY_CERTS= scripts/cluster.sh $(if $(DETACH),start,foreground) redis
+	@$(if $(DETACH),echo "Stop the nodes with: make redis-stop")
+
+.PHONY: redis-stop
+redis-stop: ## Stop the nodes started by make redis DETACH=1
+	@scripts/cluster.sh stop redis
 
 .PHONY: cluster
 cluster: build ## Run three local nodes until Ctrl-C [DETACH=1 for background, CERTS=data/certs for TLS]
@@ -139,7 +153,7 @@ lint: setup-all ## Check C++ formatting, shell scripts and Python code
 	@clang-format --dry-run -Werror $(sources)
 	@shellcheck .ci/run $$(git ls-files '*.sh')
 	@flake8 $$(git ls-files '*.py')
-	@for folder in tests/process tests/chaos tests/histories tests/storage/faults tests/simulation tests/tidy bench; do \
+	@for folder in tests/process tests/apps tests/chaos tests/histories tests/storage/faults tests/simulation tests/tidy bench; do \
 	  MYPYPATH=tests/process:tests/chaos mypy $$folder/*.py || exit 1; done
 	@mypy --disallow-untyped-defs scripts/*.py
 

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Starts and stops three nodes on this machine, from configs/three-nodes/.
+# Starts and stops three nodes on this machine, from configs/three-nodes/ or configs/redis/.
 #
-# usage: scripts/cluster.sh start|stop|foreground
+# usage: scripts/cluster.sh start|stop|foreground [redis]
 #
-# Data goes to $COVEY_DATA/n1 to n3 (./data if unset), process ids and logs to
+# Data goes to $COVEY_DATA/n1 to n3 (./data or ./data/redis if unset), process ids and logs to
 # $COVEY_DATA/run. With $COVEY_CERTS, a folder of scripts/make-certs.sh, they speak
 # TLS. foreground stops the nodes at Ctrl-C. A node that does not stop
 # within $COVEY_STOP_SECONDS (60 if unset) is killed.
@@ -11,10 +11,18 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 
 bin=${COVEY_BIN:-build/release}
-data=${COVEY_DATA:-data}
-run=$data/run
 nodes=(n1 n2 n3)
-declare -A port=([n1]=7101 [n2]=7102 [n3]=7103)
+if [ "${2:-}" = redis ]; then
+  configs=configs/redis target=redis data=${COVEY_DATA:-data/redis}
+else
+  configs=configs/three-nodes target=cluster data=${COVEY_DATA:-data}
+fi
+run=$data/run
+declare -A port redis_port
+for node in "${nodes[@]}"; do
+  # The first port of a file is in [node], and the second in [redis].
+  { read -r "port[$node]"; read -r "redis_port[$node]"; } < <(sed -n 's/^port = //p' "$configs/$node.conf")
+done
 start_seconds=60
 certs=${COVEY_CERTS:-}
 unset COVEY_TLS_CERT COVEY_TLS_KEY COVEY_TLS_CA
@@ -69,6 +77,17 @@ answers() {
 # True if node $1 answers or is dead, so that waiting for it is over.
 settled() { ! alive "$1" || answers "$1"; }
 
+# True if node $1 reaches the leaders of all 16 databases. A leader serves reads only
+# after it has committed a write, so this leaves no key behind.
+serves_redis() {
+  local database selected reply
+  for database in {0..15}; do
+    printf 'SELECT %s\r\nEXISTS key\r\n' "$database" >&3
+    read -r -t 10 selected <&3 && read -r -t 10 reply <&3 || return 1
+    [[ $selected == +OK* && $reply == :* ]] || return 1
+  done 2>/dev/null 3<>"/dev/tcp/127.0.0.1/${redis_port[$1]}"
+}
+
 # Asks all at once, so that they drain side by side; then waits for each.
 stop_all() {
   local node pid
@@ -96,20 +115,22 @@ start_failed() { # start_failed NODE WHY
 }
 
 start_all() {
-  local node program security=()
+  local node program number security=()
   for program in coveyd covey; do
     [ -x "$bin/$program" ] || fail "$bin/$program does not exist: run make build"
   done
   for node in "${nodes[@]}"; do
-    ! alive "$node" || fail "$node is already running (process $(cat "$run/$node.pid")): run make cluster-stop"
-    ! port_taken "${port[$node]}" || fail "port ${port[$node]} for $node is in use: stop the program that is using it"
+    ! alive "$node" || fail "$node is already running (process $(cat "$run/$node.pid")): run make $target-stop"
+    for number in "${port[$node]}" "${redis_port[$node]}"; do
+      ! port_taken "$number" || fail "port $number for $node is in use: stop the program that is using it"
+    done
   done
   mkdir -p "$run"
   for node in "${nodes[@]}"; do
     [ -z "$certs" ] || security=(--security.certificate="$certs/$node.crt"
       --security.key="$certs/$node.key" --security.ca-file="$certs/ca.crt")
     # A session of its own keeps Ctrl-C from a node, so that we stop it in order.
-    setsid "$bin/coveyd" --config-file="configs/three-nodes/$node.conf" \
+    setsid "$bin/coveyd" --config-file="$configs/$node.conf" \
       --node.data-directory="$data/$node" "${security[@]}" >>"$run/$node.log" 2>&1 </dev/null &
     echo $! >"$run/$node.pid"
     poll 10 launched "$node" $! || true
@@ -123,15 +144,22 @@ start_all() {
       start_failed "$node" "exited"
     fi
   done
-  say "n1, n2 and n3 are listening on ports 7101 to 7103; data and logs are in $data"
+  say "n1, n2 and n3 are listening on ports ${port[n1]} to ${port[n3]}; data and logs are in $data"
+  [ "$target" = redis ] || return 0
+  for node in "${nodes[@]}"; do
+    poll "$start_seconds" serves_redis "$node" ||
+      start_failed "$node" "did not serve all Redis databases within $start_seconds seconds"
+  done
+  say "Redis clients can use redis://127.0.0.1:${redis_port[n1]}, or port ${redis_port[n2]} or ${redis_port[n3]}"
 }
 
 foreground() {
   trap 'echo; say "stopping"; stop_all; exit 0' INT TERM
   trap stop_all EXIT
   start_all
-  say "try: $bin/covey put greeting hello; stop with Ctrl-C"
-  local node
+  local node example="$bin/covey put greeting hello"
+  [ "$target" != redis ] || example="redis-cli -p ${redis_port[n1]} SET greeting hello"
+  say "try: $example; stop with Ctrl-C"
   declare -A told=()
   while [ ${#told[@]} -lt ${#nodes[@]} ]; do
     sleep 0.5
@@ -155,5 +183,5 @@ case "${1:-}" in
     say "stopped"
     ;;
   foreground) foreground ;;
-  *) fail "usage: scripts/cluster.sh start|stop|foreground" ;;
+  *) fail "usage: scripts/cluster.sh start|stop|foreground [redis]" ;;
 esac

@@ -20,6 +20,7 @@ from programs import BIN, COVEYD, run_program
 
 ROOT = Path(__file__).resolve().parents[2]
 DOCUMENTED_PORTS = "7101", "7102", "7103", "7201", "7202", "7203"
+MAKE_REDIS_PORTS = "7111", "7112", "7113", "7379", "7380", "7381"
 SESSION_SECONDS = 120
 
 # The programs are already built, and redis-cli should format replies as on a terminal.
@@ -47,17 +48,17 @@ def output_matches(shown, actual):
 
 
 class Checkout:
-    """A temporary copy of what `make cluster` needs, on ports that no other test uses."""
+    """A temporary copy of what `make cluster` and `make redis` need, on free ports."""
 
     def __init__(self):
         self.home = Path(tempfile.mkdtemp(prefix="covey-manual-"))
-        self.ports = {port: str(PORT_POOL.take()) for port in DOCUMENTED_PORTS}
+        self.ports = {port: str(PORT_POOL.take()) for port in DOCUMENTED_PORTS + MAKE_REDIS_PORTS}
         self.environment = {
             name: value
             for name, value in os.environ.items()
             if not name.startswith(("COVEY_", "MAKE"))
         } | {"COVEY_NODES": self.with_free_ports("127.0.0.1:7101")}
-        for pattern in "Makefile", "scripts/cluster.sh", "configs/three-nodes/*":
+        for pattern in "Makefile", "scripts/cluster.sh", "configs/*/n?.conf":
             for source in ROOT.glob(pattern):
                 copy = self.home / source.relative_to(ROOT)
                 copy.parent.mkdir(parents=True, exist_ok=True)
@@ -86,7 +87,7 @@ class Checkout:
         return list(zip(fields[::2], map(int, fields[1::2])))
 
     def close(self):
-        self.run(["scripts/cluster.sh stop"])
+        self.run(["scripts/cluster.sh stop", "scripts/cluster.sh stop redis"])
         shutil.rmtree(self.home)
 
 
