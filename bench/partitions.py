@@ -10,6 +10,7 @@ many partitions is added and has elected its leaders.
 """
 
 import argparse
+import contextlib
 import json
 import os
 import pathlib
@@ -18,6 +19,7 @@ import socket
 import statistics
 import threading
 import time
+from collections.abc import Iterator
 from typing import Any
 
 from nodes import PORT_POOL, Cluster, wait_until
@@ -38,6 +40,20 @@ def wait_until_healthy(cluster: Any, count: int) -> None:
         return [x["state"] for x in partitions(cluster)] == ["healthy"] * count
 
     wait_until(is_healthy, WAIT_SECONDS, f"{count} partitions are healthy")
+
+
+@contextlib.contextmanager
+def linearizable_cluster() -> Iterator[Any]:
+    cluster = Cluster(3, {"default": {"policy": "linearizable"}})
+    try:
+        for node in cluster:
+            node.knobs = node.knobs | {"redis.port": PORT_POOL.take()}
+        cluster.start()
+        wait_until_healthy(cluster, 1)
+        yield cluster
+    finally:
+        cluster.kill_all()
+        cluster.close()
 
 
 def fail_over(cluster: Any, fault: signal.Signals) -> tuple[float, int]:
@@ -77,14 +93,18 @@ def cpu_seconds(node: Any) -> float:
     return sum(map(int, process_fields(node)[11:13])) / os.sysconf("SC_CLK_TCK")
 
 
+def memory_mb(node: Any) -> int:
+    return int(process_fields(node)[21]) * os.sysconf("SC_PAGE_SIZE") >> 20
+
+
 def print_idle_cost(cluster: Any, count: int, seconds: int) -> None:
     wait_until_healthy(cluster, count)
     time.sleep(SETTLE_SECONDS)
     before = [cpu_seconds(x) for x in cluster]
     time.sleep(seconds)
     used = max(cpu_seconds(x) - start for x, start in zip(cluster, before))
-    memory = max(int(process_fields(x)[21]) for x in cluster) * os.sysconf("SC_PAGE_SIZE")
-    print(f"| {count:,} | {100 * used / seconds:.2f} | {memory >> 20} |", flush=True)
+    memory = max(map(memory_mb, cluster))
+    print(f"| {count:,} | {100 * used / seconds:.2f} | {memory} |", flush=True)
 
 
 def measure(cluster: Any, asked: argparse.Namespace) -> None:
@@ -111,15 +131,8 @@ def main() -> None:
     parser.add_argument("--partitions", type=int, default=1024)
     parser.add_argument("--idle-seconds", type=int, default=20)
     asked = parser.parse_args()
-    cluster = Cluster(3, {"default": {"policy": "linearizable"}})
-    try:
-        for node in cluster:
-            node.knobs = node.knobs | {"redis.port": PORT_POOL.take()}
-        cluster.start()
+    with linearizable_cluster() as cluster:
         measure(cluster, asked)
-    finally:
-        cluster.kill_all()
-        cluster.close()
 
 
 if __name__ == "__main__":
