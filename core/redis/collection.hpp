@@ -1,4 +1,6 @@
-// Values that hold several: the fields of a hash, the members of a set.
+// Packed values: a Redis value of any type as the bytes that leaderless
+// keyspaces, native clients and backups have
+// (docs/internals/format/collections.md).
 
 #pragma once
 
@@ -26,16 +28,25 @@ enum class value_kind : uint8_t {
 
 const char* to_string(value_kind x);
 
-/// By its first bytes: a value that looks like a collection is one.
+/// A packed value is a string unless it is a well-formed collection.
 value_kind kind_of(std::string_view value);
+
+/// Escapes a string that would be taken for a collection or an escaped string.
+std::string pack_string(std::string text);
+/// The inverse of `pack_string`. Leaves collections as they are.
+std::string unpack_string(std::string value);
+bool is_escaped_string(std::string_view value);
+
+/// Why a leaderless keyspace cannot hold this type; empty if it can.
+std::string leaderless_refusal(value_kind kind);
 
 /// Fields and what they hold, sorted; members of a set hold nothing. Views
 /// point into what they were made of.
 using collection_items
   = std::vector<std::pair<std::string_view, std::string_view>>;
 
-/// Nothing if `value` is no sound collection of this kind; nothing in it if
-/// there is no value.
+/// Nothing if `value` is not a valid collection of this kind; no items if there
+/// is no value.
 std::optional<collection_items>
 decode_items(std::optional<std::string_view> value, value_kind kind);
 std::string encode_items(const collection_items& items, value_kind kind);

@@ -55,6 +55,31 @@ CAF_TEST(bytes are those of the format) {
   }
 }
 
+CAF_TEST(any string can be packed) {
+  auto hash = encode_items({{"a", "1"}}, value_kind::hash);
+  auto list = encode_items({{"a", "1"}}, value_kind::list);
+  CAF_CHECK(kind_of(list) == value_kind::list);
+  for (auto text : {hash, list, encode_items({}, value_kind::hash)})
+    for (int depth = 0; depth < 3; ++depth) {
+      auto packed = pack_string(text);
+      CAF_CHECK(kind_of(packed) == value_kind::string);
+      CAF_CHECK_EQUAL(unpack_string(packed), text);
+      text = packed;
+    }
+}
+
+CAF_TEST(values of earlier releases are read as before) {
+  auto hash = encode_items({{"a", "1"}}, value_kind::hash);
+  CAF_CHECK_EQUAL(unpack_string(hash), hash);
+  for (auto kind : {'\0', '\3', '\4', '\5', '\6'}) {
+    auto text = hash;
+    text[6] = kind;
+    CAF_CHECK(kind_of(text) == value_kind::string);
+    CAF_CHECK_EQUAL(pack_string(text), text);
+    CAF_CHECK_EQUAL(unpack_string(text), text);
+  }
+}
+
 CAF_TEST(changes are those that were asked for) {
   std::mt19937 random{7};
   std::map<std::string, std::string> expected;

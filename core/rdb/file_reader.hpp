@@ -1,0 +1,33 @@
+// The keys of an RDB file.
+
+#pragma once
+
+#include "covey/core/rdb/parts.hpp"
+
+namespace covey::core::rdb {
+
+struct file_key {
+  uint64_t database = 0;
+  std::string name;
+  /// Milliseconds since 1970; 0: never.
+  uint64_t expires_at_ms = 0;
+};
+
+class file_visitor {
+public:
+  virtual ~file_visitor() = default;
+
+  /// The parts of a key are consecutive.
+  virtual void on_part(const file_key& key, value_part& part) = 0;
+  /// The key cannot be read. This may follow some of its parts, but not the
+  /// last.
+  virtual void on_skipped_key(const file_key& key, const std::string& why) = 0;
+  /// The file has data that belongs to no key, such as "function library 'x'".
+  virtual void on_skipped_data(const std::string& what) = 0;
+};
+
+/// Reads until the end of the file or a failure of `in`, which the visitor may
+/// cause. The checksum is verified last. Returns the error, or an empty string.
+std::string read_file(input& in, file_visitor& visitor);
+
+} // namespace covey::core::rdb
