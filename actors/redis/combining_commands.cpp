@@ -38,7 +38,7 @@ void read_all(redis_call& call, std::vector<std::string> keys,
     if (value && core::kind_of(*value) != kind)
       found->wrong_kind = true;
     else if (value)
-      found->values[i] = std::move(*value);
+      found->values[i] = core::unpack_string(std::move(*value));
     return found->values[i].size();
   };
   batch.on_success = [found, done = call.done, then = std::move(then)] {
@@ -141,6 +141,7 @@ void bitop(redis_call& call) {
             done = call.done](const std::vector<std::string>& values) {
              auto value = core::combined(how, {values.begin(), values.end()});
              auto size = static_cast<int64_t>(value.size());
+             value = core::pack_string(std::move(value));
              send_put(host, store_result(operations, to, std::move(value)),
                       reply::integer(size), done);
            });

@@ -42,12 +42,16 @@ void copy_to(redis_call call, const core::value_state& from,
     write_if(call, std::move(body), reply::ok());
     return;
   }
-  auto& set = call.arguments;
-  set = {"set", to, *from.value};
+  if (auto why = leaderless_refusal(from.kind()); !why.empty()) {
+    call.done(reply::error("ERR " + why + " as its destination"));
+    return;
+  }
+  std::vector<std::string> set{"set", to, *from.value};
   if (from.expires_at_ms != 0)
     set.insert(set.end(), {"pxat", std::to_string(from.expires_at_ms)});
   set.insert(set.end(), condition.begin(), condition.end());
-  update(std::move(call), to);
+  send_update(call.host, call.operations().mutate(to, set),
+              std::move(call.done));
 }
 
 /// COPY, RENAME and MOVE: others may write to the first key meanwhile, and lose

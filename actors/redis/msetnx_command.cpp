@@ -25,7 +25,8 @@ public:
     : client_(call.client), host_(call.host), done_(std::move(call.done)) {
     auto& xs = call.arguments;
     for (size_t i = 1; i + 1 < xs.size(); i += 2)
-      pairs_.emplace_back(std::move(xs[i]), std::move(xs[i + 1]));
+      pairs_.emplace_back(std::move(xs[i]),
+                          core::pack_string(std::move(xs[i + 1])));
     // Of a key that is there twice the last value counts.
     std::reverse(pairs_.begin(), pairs_.end());
     std::stable_sort(pairs_.begin(), pairs_.end(),

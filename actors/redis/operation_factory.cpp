@@ -1,5 +1,7 @@
 #include "covey/actors/redis/operation_factory.hpp"
 
+#include "covey/core/redis/pack_arguments.hpp"
+
 #include <memory>
 #include <utility>
 
@@ -52,6 +54,8 @@ operation_factory::mutate(std::string key,
 
 client_op operation_factory::transact(std::string key,
                                       core::key_transaction transaction) const {
+  for (auto& step : transaction.steps)
+    core::pack_arguments(step);
   client_mutate body;
   body.replaces = true;
   body.transaction

@@ -1,7 +1,7 @@
 #include "covey/core/consensus/native_operations.hpp"
 
 #include "covey/core/types/collection_parts.hpp"
-#include "covey/core/types/row_commands.hpp"
+#include "covey/core/types/dump_commands.hpp"
 
 #include <algorithm>
 
@@ -10,7 +10,7 @@ namespace covey::core {
 namespace {
 
 step_result state_of_head(database& db, key_head head) {
-  return {head.kind == value_kind::string ? std::move(head.value)
+  return {head.kind == value_kind::string ? pack_string(std::move(head.value))
                                           : pack_collection(db, head),
           head.version, head.expires_at_ms};
 }
@@ -33,22 +33,11 @@ bool condition_holds(database& db, const key_condition& x) {
   return false;
 }
 
-void store_value(database& db, const std::string& key, std::string value,
-                 uint64_t expires_at_ms) {
-  auto kind = kind_of(value);
-  auto items
-    = kind != value_kind::string ? decode_items(value, kind) : std::nullopt;
-  if (items && !items->empty())
-    store_collection(db, key, kind, *items, expires_at_ms);
-  else
-    on_rows::store_string(db, key, std::move(value), expires_at_ms);
-}
-
 step_result put_key(database& db, key_step& x) {
   auto expires_at_ms = x.expires_at_ms != 0 ? x.expires_at_ms
                        : x.ttl_ms != 0      ? db.context().now_ms + x.ttl_ms
                                             : db.default_expiry_ms();
-  store_value(db, x.key, std::move(x.value), expires_at_ms);
+  on_rows::store_packed(db, x.key, std::move(x.value), expires_at_ms);
   return {std::nullopt, {db.context().era, db.totals().counter}, expires_at_ms};
 }
 
@@ -124,7 +113,7 @@ void restore_key(database& db, restore_request x) {
   if (x.is_part)
     restore_part(db, x, old);
   else if (!old)
-    store_value(db, x.key, std::move(x.value), x.expires_at_ms);
+    on_rows::store_packed(db, x.key, std::move(x.value), x.expires_at_ms);
 }
 
 } // namespace covey::core

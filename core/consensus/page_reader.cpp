@@ -124,8 +124,9 @@ page_result read_page(database& db, const page_request& x) {
     if (db.has_expired(head))
       db.remove(key, head);
     else if (head.kind == value_kind::string)
-      result.entries.push_back(
-        {key, {std::move(head.value), head.version, head.expires_at_ms}});
+      result.entries.push_back({key,
+                                {pack_string(std::move(head.value)),
+                                 head.version, head.expires_at_ms}});
     else if (x.types_only)
       result.entries.push_back({key, {encode_items({}, head.kind), {}, 0}});
     else

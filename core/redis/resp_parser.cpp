@@ -1,5 +1,7 @@
 #include "covey/core/redis/resp_parser.hpp"
 
+#include "covey/core/redis/arguments.hpp"
+
 #include <algorithm>
 #include <charconv>
 #include <utility>
@@ -59,6 +61,17 @@ bool read_quoted(std::string_view text, size_t& i, char quote,
   }
   ++i;
   return i <= text.size() && (i == text.size() || text[i] == ' ');
+}
+
+/// The payload of RESTORE holds a whole collection, so it may exceed the limit
+/// of one value.
+size_t next_argument_limit(const std::vector<std::string>& arguments,
+                           size_t usual) {
+  constexpr size_t max_payload_bytes = 32 << 20;
+  auto name = arguments.size() == 3 ? lower(arguments.front()) : "";
+  return name == "restore" || name == "restore-asking"
+           ? std::max(usual, max_payload_bytes)
+           : usual;
 }
 
 } // namespace
@@ -165,10 +178,10 @@ resp_parser::outcome resp_parser::next(std::string_view& in) {
       if (found == line::wrong || size_ < 0
           || size_ > static_cast<int64_t>(most))
         return fail("invalid bulk length");
-      if (size_ > static_cast<int64_t>(limits_.argument_bytes)) {
+      auto limit = next_argument_limit(arguments, limits_.argument_bytes);
+      if (size_ > static_cast<int64_t>(limit)) {
         error = "ERR an argument is too large: " + std::to_string(size_)
-                + " bytes, the limit is "
-                + std::to_string(limits_.argument_bytes);
+                + " bytes, the limit is " + std::to_string(limit);
         skipped_ = static_cast<size_t>(std::exchange(size_, -1)) + 2;
         continue;
       }

@@ -85,6 +85,8 @@ reply set(const command_call& x) {
       && state.kind() != value_kind::string)
     return reply::error(wrong_kind);
   auto before = value_of(state);
+  if (!state.is_string)
+    before.text = unpack_string(std::move(before.text));
   auto fits = (!how.absent || !state.value) && (!how.present || state.value)
               && (!how.equal || state.value == how.equal);
   if (!fits)

@@ -2,6 +2,7 @@
 
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/command_list.hpp"
+#include "covey/core/redis/pack_arguments.hpp"
 
 namespace covey::core {
 
@@ -19,6 +20,19 @@ const command_table& value_rows() {
     add_replace_command(all);
     return command_table{std::move(all)};
   }();
+  return result;
+}
+
+reply run_on_packed_string(const command_spec& command,
+                           const command_call& call) {
+  auto& state = call.state;
+  if (state.value)
+    state.value = unpack_string(std::move(*state.value));
+  state.is_string = true;
+  auto result = command.run(call);
+  state.is_string = false;
+  if (state.value)
+    state.value = pack_string(std::move(*state.value));
   return result;
 }
 
@@ -56,7 +70,19 @@ reply execute_command(const command_spec& command, const command_call& call) {
     auto answer = command.run({call.arguments, none, call.context});
     return answer.is_error() ? answer : reply::error(wrong_kind);
   }
-  return command.run(call);
+  if (command.of != value_kind::string || call.state.is_string)
+    return command.run(call);
+  return run_on_packed_string(command, call);
+}
+
+void pack_arguments(std::vector<std::string>& line) {
+  auto name = lower(line.front());
+  size_t value = name == "set" || name == "setnx"      ? 2
+                 : name == "setex" || name == "psetex" ? 3
+                                                       : line.size();
+  // Options are left as they are, but the operand of IFEQ is packed too.
+  for (auto i = value; i < line.size(); ++i)
+    line[i] = pack_string(std::move(line[i]));
 }
 
 } // namespace covey::core

@@ -8,20 +8,17 @@ namespace covey::core::streams {
 
 namespace {
 
-/// A cursor is a section and the rank of an item in it. Section 0 holds the
-/// stream's state and its entries, and each further section one group.
-constexpr unsigned item_rank_bits = 36;
+/// A cursor is a section and a position in it. The sections are the stream's
+/// state, its entries, and each of its groups.
+constexpr unsigned position_bits = 36;
+constexpr uint64_t position_mask = (uint64_t{1} << position_bits) - 1;
+constexpr uint64_t entries_section = 1;
+constexpr uint64_t first_group_section = 2;
 
 using stream_item = std::pair<std::string, std::string>;
 
-stream_item stream_item_at(stream& entries, uint64_t rank) {
-  if (rank == 0) {
-    stream_item result{"a", {}};
-    byte_writer out{result.second};
-    write_state(out, entries.state);
-    return result;
-  }
-  auto id = entries.id_at(rank - 1);
+stream_item entry_item_at(stream& entries, uint64_t rank) {
+  auto id = entries.id_at(rank);
   auto row = entries.find(id);
   if (!row)
     entries.db().fail_damaged();
@@ -58,13 +55,36 @@ public:
   item_reader(stream& entries, collection_part& out)
     : entries_(entries), out_(out) {}
 
-  /// Returns the rank of the first item that does not fit, if there is one.
-  std::optional<uint64_t> read_section(uint64_t section, uint64_t rank) {
-    if (section == 0)
-      return read(rank, 1 + entries_.length(), [this](uint64_t i) {
-        return stream_item_at(entries_, i);
-      });
-    auto x = entries_.groups().at(section - 1);
+  /// Returns the position of the first item that does not fit, if there is one.
+  std::optional<uint64_t> read_section(uint64_t section,
+                                       std::optional<uint64_t> position) {
+    if (section >= first_group_section)
+      return read_group(section - first_group_section, position.value_or(0));
+    if (section == entries_section)
+      return read_entries(position);
+    std::string state;
+    byte_writer value{state};
+    write_state(value, entries_.state);
+    out_.add("a", std::move(state), true);
+    return std::nullopt;
+  }
+
+private:
+  /// A position also counts the deleted entries, so a scan without a snapshot
+  /// skips nothing if the stream is trimmed between two parts.
+  std::optional<uint64_t> read_entries(std::optional<uint64_t> position) {
+    auto deleted = entries_.state.entries_added - entries_.length();
+    auto rank = (position.value_or(deleted) - deleted) & position_mask;
+    auto was_trimmed = rank > position_mask / 2;
+    auto next
+      = read(was_trimmed ? 0 : rank, entries_.length(), [this](uint64_t i) {
+          return entry_item_at(entries_, i);
+        });
+    return next ? std::optional{(*next + deleted) & position_mask} : next;
+  }
+
+  std::optional<uint64_t> read_group(uint64_t index, uint64_t rank) {
+    auto x = entries_.groups().at(index);
     consumer_group group{entries_, x.number};
     auto end
       = 1 + group.consumers().size() + group.pending_count(all_consumers);
@@ -73,7 +93,6 @@ public:
     });
   }
 
-private:
   template <class F>
   std::optional<uint64_t> read(uint64_t rank, uint64_t end, F item_at) {
     auto& db = entries_.db();
@@ -95,11 +114,13 @@ private:
   size_t bytes_ = 0;
 };
 
-/// Adds items to a stream. What exists already is left as it is.
+/// Adds items to a stream. What exists already is left as it is. A later part
+/// may be newer than the first, if a scan has read them without a snapshot.
 class item_writer {
 public:
   item_writer(database& db, const key_head& head)
-    : has_state_(!head.value.empty()), entries_(db, head) {}
+    : is_later_part_(!head.value.empty()), has_state_(is_later_part_),
+      entries_(db, head) {}
 
   /// Returns false if the item is malformed.
   bool add(std::string_view field, std::string_view value) {
@@ -130,16 +151,26 @@ public:
 private:
   bool add_state(byte_reader& in) {
     auto state = read_state(in);
-    if (!std::exchange(has_state_, true))
-      entries_.state = state;
+    // The parts of an RDB file advance the state. A repeated one is behind it.
+    auto& old = entries_.state;
+    if (!std::exchange(has_state_, true)
+        || !(state.last_id < old.last_id
+             || state.max_deleted_id < old.max_deleted_id
+             || state.entries_added < old.entries_added))
+      old = state;
     return in.done();
   }
 
   bool add_entry(byte_reader& name, std::string_view row) {
     auto id = read_id(name);
-    if (!name.done() || id == min_id || entries_.state.last_id < id
-        || !is_valid_entry(row))
+    if (!name.done() || id == min_id || !is_valid_entry(row))
       return false;
+    if (auto& state = entries_.state; state.last_id < id) {
+      if (!is_later_part_)
+        return false;
+      state.last_id = id;
+      ++state.entries_added;
+    }
     entries_.db().admit_value(row.size());
     entries_.insert(id, std::string{row});
     return true;
@@ -174,7 +205,10 @@ private:
     auto id = read_id(name);
     auto delivered_ms = in.varint();
     auto deliveries = in.varint();
-    auto consumer = group_->consumers().find(in.raw(in.remaining()));
+    auto owner = in.raw(in.remaining());
+    auto consumer = group_->consumers().find(owner);
+    if (!consumer && is_later_part_)
+      consumer = group_->see_consumer(owner, delivered_ms);
     if (!name.done() || !in.done() || !consumer)
       return false;
     if (!group_->find_pending(id))
@@ -182,6 +216,7 @@ private:
     return true;
   }
 
+  bool is_later_part_;
   bool has_state_;
   stream entries_;
   std::optional<consumer_group> group_;
@@ -194,13 +229,12 @@ uint64_t read_items(database& db, const key_head& head, uint64_t cursor,
                     collection_part& out) {
   stream entries{db, head};
   item_reader reader{entries, out};
-  auto rank = cursor & ((uint64_t{1} << item_rank_bits) - 1);
-  for (auto section = cursor >> item_rank_bits;
-       section <= entries.groups().size()
-       && db.status() == operation_status::ok;
-       ++section)
-    if (auto next = reader.read_section(section, std::exchange(rank, 0)))
-      return section << item_rank_bits | *next;
+  std::optional position = cursor & position_mask;
+  auto end = first_group_section + entries.groups().size();
+  for (auto section = cursor >> position_bits;
+       section < end && db.status() == operation_status::ok; ++section)
+    if (auto next = reader.read_section(section, std::exchange(position, {})))
+      return section << position_bits | *next;
   return 0;
 }
 
