@@ -71,9 +71,9 @@ bool read_body(wire::ReplicaRequest& in, replica_op& out) {
         out.emplace<replica_release>();
       break;
     case replica_verb::scan:
-      out.body
-        = replica_scan{std::move(*in.mutable_record()),
-                       static_cast<uint16_t>(in.last_slot()), in.max_bytes()};
+      out.body = replica_scan{std::move(*in.mutable_record()),
+                              static_cast<uint16_t>(in.last_slot()),
+                              in.max_bytes(), in.types_only()};
       break;
     case replica_verb::hint:
       out.body = replica_hint{{{in.hint_for_high(), in.hint_for_low()}},
@@ -356,6 +356,7 @@ void to_wire(const replica_op& op, wire::ReplicaRequest& out) {
   } else if (const auto* scan = op.find<replica_scan>()) {
     out.set_last_slot(scan->last_slot);
     out.set_max_bytes(scan->max_bytes);
+    out.set_types_only(scan->types_only);
   } else if (const auto* hint = op.find<replica_hint>()) {
     out.set_hint_for_high(hint->hint_for.high);
     out.set_hint_for_low(hint->hint_for.low);

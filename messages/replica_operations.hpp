@@ -50,6 +50,8 @@ struct replica_scan {
   core::shared_bytes prefix;
   uint16_t last_slot = 0;
   uint32_t max_bytes = 0;
+  /// Each value may be replaced by an empty one of its Redis type.
+  bool types_only = false;
 };
 
 /// A client's write, which the coordinator's own shard commits first.

@@ -15,6 +15,8 @@ namespace {
 using core::reply;
 
 constexpr uint32_t page_bytes = 64 << 10;
+/// A typical key and its record without the value.
+constexpr uint32_t bytes_per_key = 128;
 constexpr size_t scanned_pages = 16;
 /// Of one answer: more are to be asked for by SCAN.
 constexpr size_t most_keys = 1'000'000;
@@ -27,11 +29,15 @@ struct walk {
       kept(host.memory().charge()) {
     page.prefix = std::string{core::fixed_prefix(pattern)};
     page.max_bytes = page_bytes;
+    const auto* ks
+      = host.view().find_keyspace(host.databases()[call.client.database]);
+    hash_tags = ks != nullptr && ks->hash_tags;
   }
 
   redis_host& host;
   operation_factory operations;
   client_scan page;
+  bool hash_tags = false;
   std::string after_key;
   std::string pattern;
   /// Only values of this kind; empty: all.
@@ -39,6 +45,8 @@ struct walk {
   /// Stops after a slot once there are so many.
   size_t wanted = SIZE_MAX;
   size_t count = 0;
+  /// Of the key with which `count` has reached `wanted`.
+  uint32_t last_slot = core::slot_count;
   /// Also after so many answers: few keys may match.
   size_t pages = SIZE_MAX;
   std::shared_ptr<bool> is_wanted;
@@ -65,12 +73,21 @@ void go_on(const std::shared_ptr<walk>& x) {
       return;
     }
     core::bounded_glob glob;
+    auto next_slot = a.next_slot;
+    x->after_key = a.next_after_key;
     for (const auto& entry : a.entries) {
+      if (auto slot = core::slot_of(entry.key, x->hash_tags);
+          slot > x->last_slot) {
+        next_slot = slot;
+        x->after_key.clear();
+        break;
+      }
       if (entry.values.empty() || !glob.matches(x->pattern, entry.key)
           || (!x->kind.empty()
               && x->kind != to_string(core::kind_of(entry.values.front()))))
         continue;
-      ++x->count;
+      if (++x->count == x->wanted)
+        x->last_slot = core::slot_of(entry.key, x->hash_tags);
       if (x->counts_only)
         continue;
       x->keys.push_back(reply::bulk(entry.key));
@@ -88,9 +105,9 @@ void go_on(const std::shared_ptr<walk>& x) {
       return;
     }
     x->pages -= x->pages > 0 ? 1 : 0;
-    x->page.slot = static_cast<uint16_t>(a.next_slot);
-    x->after_key = a.next_after_key;
-    auto ends = a.next_slot >= core::slot_count;
+    x->page.slot = static_cast<uint16_t>(next_slot);
+    x->page.max_bytes = std::min(x->page.max_bytes * 2, page_bytes);
+    auto ends = next_slot >= core::slot_count;
     // Within a slot there is no number that says where to go on.
     auto enough = x->count >= x->wanted || x->pages == 0;
     if (ends || (enough && x->after_key.empty())
@@ -140,6 +157,9 @@ void scan(redis_call& call) {
   x->kind = std::move(kind);
   x->wanted = static_cast<size_t>(wanted);
   x->pages = scanned_pages;
+  // The pages double in size if the first has too few keys.
+  x->page.max_bytes = static_cast<uint32_t>(
+    std::min<size_t>(x->wanted, page_bytes / bytes_per_key) * bytes_per_key);
   x->done = [done = std::move(call.done)](walk& w, const reply* error) {
     done(error != nullptr
            ? *error
@@ -182,6 +202,7 @@ void randomkey(redis_call& call) {
   auto x = std::make_shared<walk>(call, "*");
   x->page.slot = static_cast<uint16_t>(call.host.random() % core::slot_count);
   x->wanted = 1;
+  x->page.max_bytes = 8 * bytes_per_key;
   auto draw = call.host.random();
   auto wraps = std::make_shared<bool>(x->page.slot != 0);
   std::weak_ptr<walk> weak = x;

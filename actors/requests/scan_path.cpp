@@ -29,7 +29,8 @@ next_step scan_path::act(pending_request& r,
   for (uint8_t i = 0; i < r.home_count(); ++i)
     if (core::contains(action.read, i))
       cx_.send(r, i, op_purpose::request,
-               replica_scan{scan.prefix, scan.last_slot, scan.max_bytes});
+               replica_scan{scan.prefix, scan.last_slot, scan.max_bytes,
+                            r.latest_only});
   if (!action.answer)
     return action.fail ? fail(r, read_error_code(r, errc::unavailable))
                        : next_step::wait;

@@ -1,6 +1,7 @@
 #include "covey/actors/storage/read_queue.hpp"
 
 #include "covey/core/base/hash.hpp"
+#include "covey/core/redis/collection.hpp"
 #include "covey/core/requests/scan_page.hpp"
 #include "covey/core/ring/slot.hpp"
 #include "covey/storage/layout.hpp"
@@ -18,6 +19,26 @@ constexpr uint32_t max_slots_per_page = 128;
 constexpr uint32_t max_scanned_rows = 4096;
 /// Even a slot without matches costs the read of one page of the store.
 constexpr size_t bytes_per_slot = 32 << 10;
+/// Of the stored records, which a page of types does not return in full.
+constexpr size_t max_scanned_bytes = 4 << 20;
+
+/// Replaces each value by an empty one of its Redis type.
+std::string with_types_only(std::string_view bytes) {
+  auto record = core::decode_record(bytes);
+  if (!record)
+    return std::string{bytes};
+  std::vector<std::string> values;
+  values.reserve(record->siblings.size());
+  for (auto& x : record->siblings) {
+    auto kind = core::kind_of(x.value);
+    x.value = values.emplace_back(
+      kind == core::value_kind::string ? "" : core::encode_items({}, kind));
+    x.lineage = {};
+  }
+  std::string result;
+  core::encode(*record, result);
+  return result;
+}
 
 } // namespace
 
@@ -28,6 +49,7 @@ struct read_queue::scan_cursor {
   /// The last key returned from the slot.
   std::string after;
   std::string rows;
+  size_t scanned_bytes = 0;
   uint32_t visited_rows = 0;
   bool full = false;
 };
@@ -131,7 +153,7 @@ void read_queue::scan(const shard_request& request, const replica_scan& body,
     answer.bytes = core::encode_page(cursor.slot, cursor.after, cursor.rows);
     answer.charge = {node->worker.answers, answer.bytes.size()};
   }
-  served_bytes_ += cursor.rows.size() + visited_slots * bytes_per_slot;
+  served_bytes_ += cursor.scanned_bytes + visited_slots * bytes_per_slot;
   if (op.background) {
     node->cluster.moves.carried += answer.bytes.size();
     answer.asked = node->cluster.moves.asked;
@@ -153,8 +175,10 @@ status read_queue::scan_slot(const replica_scan& body, scan_cursor& cursor) {
         ? storage::slot_begin(cursor.group, cursor.slot + 1)
         : storage::record_key(cursor.group, slot, cursor.keyspace + 1, {});
   auto visit = [&](std::string_view key, std::string_view value) {
-    cursor.full = cursor.rows.size() >= body.max_bytes
-                  || cursor.visited_rows >= max_scanned_rows;
+    cursor.full
+      = cursor.rows.size() >= body.max_bytes
+        || cursor.visited_rows >= max_scanned_rows
+        || (body.types_only && cursor.scanned_bytes >= max_scanned_bytes);
     if (cursor.full)
       return false;
     ++cursor.visited_rows;
@@ -162,7 +186,11 @@ status read_queue::scan_slot(const replica_scan& body, scan_cursor& cursor) {
     storage::parse_record_key(key, position);
     if (position.key.substr(0, prefix.size()) != prefix)
       return false;
-    core::append_row(cursor.rows, position.key, value);
+    cursor.scanned_bytes += position.key.size() + value.size();
+    if (body.types_only)
+      core::append_row(cursor.rows, position.key, with_types_only(value));
+    else
+      core::append_row(cursor.rows, position.key, value);
     cursor.after.assign(position.key);
     return true;
   };
