@@ -47,6 +47,21 @@ std::string with_elements(std::string_view record,
   return result;
 }
 
+std::string part_record(std::string_view value, uint64_t expires_at_ms,
+                        core::request_id origin) {
+  core::record record;
+  auto& part = record.siblings.emplace_back();
+  // The leader tells the parts of different values apart by their dots.
+  part.id = {origin.high, 1};
+  part.stamp = 1;
+  part.expires_at_ms = expires_at_ms;
+  part.value = value;
+  record.seen.advance(part.id);
+  std::string result;
+  core::encode(record, result);
+  return result;
+}
+
 bool is_last_part(std::string_view record) {
   auto elements = elements_of(record);
   return elements && elements->items.empty();

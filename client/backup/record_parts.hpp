@@ -1,8 +1,9 @@
-// The elements of a hash or set in the records of a backup.
+// The elements of a collection in the records of a backup.
 
 #pragma once
 
 #include "covey/core/redis/collection.hpp"
+#include "covey/core/versions/request_id.hpp"
 
 namespace covey::client {
 
@@ -11,13 +12,18 @@ struct record_elements {
   core::collection_items items;
 };
 
-/// Nothing unless the record has one value, which is a hash or set. The views
+/// Nothing unless the record has one value, which is a collection. The views
 /// point into `record`.
 std::optional<record_elements> elements_of(std::string_view record);
 
 /// A copy of a record for which `elements_of` succeeds, with these elements.
 std::string with_elements(std::string_view record,
                           const core::collection_items& items);
+
+/// A record for `client::restore_part`. All parts of a key have the same
+/// `origin`, a random number.
+std::string part_record(std::string_view value, uint64_t expires_at_ms,
+                        core::request_id origin);
 
 /// Whether a part is the one that completes its key.
 bool is_last_part(std::string_view record);

@@ -1,13 +1,16 @@
 // covey import: reads lines, hands them to the importer, tells how it goes.
 
+#include "covey/client/backup/manifest.hpp"
 #include "covey/client/command/commands.hpp"
 #include "covey/client/command/import_files.hpp"
 #include "covey/client/command/importer.hpp"
 #include "covey/client/command/interrupt.hpp"
 #include "covey/client/command/json_lines.hpp"
 #include "covey/client/command/line_reader.hpp"
+#include "covey/client/command/rdb_import.hpp"
 #include "covey/client/command/record_splitter.hpp"
 #include "covey/client/command/report.hpp"
+#include "covey/core/redis/collection.hpp"
 
 #include <atomic>
 #include <cerrno>
@@ -35,7 +38,7 @@ import_mode mode_of(const options& opts) {
 class import_run {
 public:
   import_run(const options& opts, client& kv)
-    : opts_(opts),
+    : opts_(opts), kv_(kv),
       importer_(kv, opts.request, mode_of(opts), opts.in_flight, files_.log) {}
 
   int run();
@@ -44,7 +47,9 @@ private:
   using clock = std::chrono::steady_clock;
 
   bool open();
-  void read_all();
+  void read_all(std::string_view head);
+  /// Why the keyspace cannot hold this value; empty if it can.
+  std::string type_refusal(std::string_view value);
   void take_line(std::string_view line);
   void take(std::string_view record);
   void reject(const std::string& why, std::string_view record);
@@ -59,6 +64,9 @@ private:
   double seconds() const;
 
   const options& opts_;
+  client& kv_;
+  /// Of the keyspace. Looked up when a value first depends on it.
+  std::optional<bool> is_leaderless_;
   import_files files_;
   importer importer_;
   /// Of a file that has not a record in each line.
@@ -129,12 +137,26 @@ void import_run::take_line(std::string_view line) {
               + " is longer than 64 MiB";
 }
 
+std::string import_run::type_refusal(std::string_view value) {
+  auto why = leaderless_refusal(core::kind_of(value));
+  if (!why.empty() && !is_leaderless_) {
+    auto status = kv_.status(opts_.request);
+    const auto* keyspace = find_keyspace(status, opts_.request.keyspace);
+    if (keyspace == nullptr)
+      return "cannot look up the policy of keyspace " + opts_.request.keyspace;
+    is_leaderless_ = !is_linearizable(*keyspace);
+  }
+  return is_leaderless_ == true ? why : std::string{};
+}
+
 void import_run::take(std::string_view record) {
   if (record.find_first_not_of(" \t\r") == std::string_view::npos)
     return;
   std::string why;
   auto fields = parse_record(record, why);
-  if (!fields) {
+  if (fields)
+    why = type_refusal(fields->value);
+  if (!fields || !why.empty()) {
     reject(why, record);
     return;
   }
@@ -163,8 +185,8 @@ bool import_run::keep_refused() {
          && std::ferror(files_.rejects.get()) == 0;
 }
 
-void import_run::read_all() {
-  line_reader reader{files_.input, max_line_bytes};
+void import_run::read_all(std::string_view head) {
+  line_reader reader{files_.input, max_line_bytes, head};
   std::string_view line;
   while (!was_interrupted() && broken_.empty()) {
     breathe();
@@ -325,7 +347,15 @@ int import_run::run() {
     return exits::usage;
   terminal_ = ::isatty(STDERR_FILENO) == 1;
   catch_interrupt();
-  read_all();
+  rdb_source source{files_.input};
+  if (source.is_rdb())
+    return import_rdb(opts_, kv_, source, files_.input_bytes);
+  if (!opts_.databases.empty() || !opts_.skipped_databases.empty())
+    return report_not_written("import",
+                              "--database and --skip-database need an RDB "
+                              "file, which begins with 'REDIS'",
+                              exits::usage);
+  read_all(source.head());
   drain();
   if (!keep_refused() && broken_.empty())
     broken_ = "cannot write '" + opts_.rejects + "': " + std::strerror(errno);

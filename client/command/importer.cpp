@@ -27,6 +27,17 @@ uint64_t import_counts::failures() const {
   return sum;
 }
 
+void import_counts::add(const import_counts& other) {
+  acknowledged += other.acknowledged;
+  for (const auto& [code, count] : other.failed)
+    failed[code] += count;
+}
+
+request_options with_long_timeout(request_options how) {
+  how.timeout = std::max(how.timeout, std::chrono::milliseconds{30'000});
+  return how;
+}
+
 uint64_t mark_of(const record_fields& x) {
   std::string rest;
   core::byte_writer out{rest};
@@ -198,9 +209,11 @@ bool importer::may_pass(errc code) const {
 
 void importer::refused(record& r, const result& answer) {
   auto count = ++counts_.failed[answer.code];
-  if (restores()
-      && (answer.code == errc::too_many_siblings
-          || answer.code == errc::value_too_large)) {
+  if (names_keys_) {
+    news_.push_back(refusal_line(r.what.key, answer));
+  } else if (restores()
+             && (answer.code == errc::too_many_siblings
+                 || answer.code == errc::value_too_large)) {
     if (count <= max_named_keys)
       news_.push_back(refusal_line(r.what.key, answer));
   } else if (count == 1) {

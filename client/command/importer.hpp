@@ -32,6 +32,8 @@ struct import_counts {
   uint64_t maybe_written = 0;
 
   uint64_t failures() const;
+  /// Adds the acknowledged and the failed writes of `other`.
+  void add(const import_counts& other);
 };
 
 /// What the log of acknowledgements tells records of one key apart by: the same
@@ -47,6 +49,15 @@ bool has_expired(const std::string& record);
 std::string refusal_line(const std::string& key, const result& answer);
 /// How many keys are named for each kind of error in their own data.
 inline constexpr uint64_t max_named_keys = 10;
+
+/// A new keyspace takes a moment to be known everywhere, and nodes may be
+/// restarted.
+request_options with_long_timeout(request_options how);
+
+/// The highest `limits.value-bytes`. Nodes apply their own limit to the rest.
+inline constexpr size_t highest_value_limit = 16 << 20;
+inline constexpr const char* too_large_for_leaderless
+  = "only a linearizable keyspace can hold a hash or set of this size";
 
 /// What to do about values that a key has already.
 enum class import_mode : uint8_t {
@@ -90,6 +101,10 @@ public:
   /// false if that failed.
   bool work();
   import_counts counts();
+  /// Makes `take_news` name every key that is not stored. Call it before `put`.
+  void name_all_refused_keys() {
+    names_keys_ = true;
+  }
   /// Lines about errors of a kind that had not happened before.
   std::vector<std::string> take_news();
   /// Records that were not acknowledged, from the first call on.
@@ -165,6 +180,7 @@ private:
   /// a resumed import begins again there.
   std::unordered_set<std::string> failed_;
   bool keeps_refused_ = false;
+  bool names_keys_ = false;
   std::vector<record_fields> refused_;
   std::vector<std::pair<std::string, uint64_t>> acked_;
   import_counts counts_;

@@ -27,9 +27,12 @@ public:
     unreadable,
   };
 
-  /// Does not own `fd`.
-  line_reader(int fd, size_t max_line_bytes)
-    : fd_(fd), max_line_bytes_(max_line_bytes) {}
+  /// Does not own `fd`. `head` has up to 5 bytes that were read from it
+  /// already.
+  line_reader(int fd, size_t max_line_bytes, std::string_view head = {})
+    : fd_(fd), max_line_bytes_(max_line_bytes), bytes_read_(head.size()) {
+    decoder_.take(head, buffer_);
+  }
 
   /// Waits up to `timeout_ms`, or until a signal comes. `line` is valid until
   /// the next call.

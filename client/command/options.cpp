@@ -175,6 +175,54 @@ void add_repair(CLI::App& app, raw_options& raw) {
     ->option_text("A-B");
 }
 
+void add_import(CLI::App& app, options& out, raw_options& raw) {
+  auto& import = add_command(
+    app, "import", "Import records from a JSON Lines file or a Redis RDB file",
+    "Each line has the form {\"key\":\"...\",\"value\":\"...\"}. Use key64 "
+    "and\n"
+    "value64 for base64-encoded binary data, and expires_at_ms for an expiry "
+    "time in\n"
+    "milliseconds since 1970. Lines with the same key are applied in order. "
+    "JSON\n"
+    "arrays, gzip and UTF-16 are also accepted.\n"
+    "An RDB file of Redis 6 to 7.2 is recognized by its content. Database 0 "
+    "goes to\n"
+    "the keyspace and, without --keyspace, database N to keyspace dbN.\n"
+    "Examples:\n"
+    "  covey import dump.rdb --database 0=jobs --skip-database 1\n"
+    "  covey import records.jsonl\n"
+    "  covey import records.jsonl --ack-log acked.log --skip-acked acked.log");
+  import.add_option("FILE", out.file, "Input file; '-' reads stdin")
+    ->required()
+    ->option_text(" ");
+  import
+    .add_option("--in-flight", out.in_flight,
+                "Maximum number of concurrent writes")
+    ->check(CLI::Range(1u, 10'000u))
+    ->option_text("1..10000 (default 512)");
+  import
+    .add_option("--ack-log", out.ack_log,
+                "Append the base64 key of each acknowledged write to FILE,\n"
+                "and a hash of each record to FILE.marks")
+    ->option_text("FILE");
+  import
+    .add_option("--skip-acked", out.skip_acked,
+                "Resume an import: skip records listed in this --ack-log file\n"
+                "and records written without an acknowledgement. May be the\n"
+                "same file as --ack-log, even if it does not exist yet")
+    ->option_text("FILE");
+  import
+    .add_option("--rejects", out.rejects,
+                "Save rejected records to this file, so that you can fix\n"
+                "and import them later")
+    ->option_text("FILE");
+  add_quorum(import, raw);
+  import.add_flag("--overwrite", out.overwrite,
+                  "Read each key first and replace its values; by default,\n"
+                  "imported records become siblings of existing values");
+  add_database_options(import, out);
+}
+
 void add_commands(CLI::App& app, options& out, raw_options& raw) {
   auto& put = add_command(app, "put", "Write a key",
                           "Examples:\n"
@@ -244,46 +292,7 @@ void add_commands(CLI::App& app, options& out, raw_options& raw) {
   add_quorum(remove, raw);
   add_if_version(remove, raw);
   add_transact(app, out);
-  auto& import = add_command(
-    app, "import", "Import records from a JSON Lines file",
-    "Each line has the form {\"key\":\"...\",\"value\":\"...\"}. Use key64 "
-    "and\n"
-    "value64 for base64-encoded binary data, and expires_at_ms for an expiry "
-    "time in\n"
-    "milliseconds since 1970. Lines with the same key are applied in order. "
-    "JSON\n"
-    "arrays, gzip and UTF-16 are also accepted.\n"
-    "Examples:\n"
-    "  covey import records.jsonl\n"
-    "  covey import records.jsonl --ack-log acked.log --skip-acked acked.log");
-  import.add_option("FILE", out.file, "Input file; '-' reads stdin")
-    ->required()
-    ->option_text(" ");
-  import
-    .add_option("--in-flight", out.in_flight,
-                "Maximum number of concurrent writes")
-    ->check(CLI::Range(1u, 10'000u))
-    ->option_text("1..10000 (default 512)");
-  import
-    .add_option("--ack-log", out.ack_log,
-                "Append the base64 key of each acknowledged write to FILE,\n"
-                "and a hash of each record to FILE.marks")
-    ->option_text("FILE");
-  import
-    .add_option("--skip-acked", out.skip_acked,
-                "Resume an import: skip records listed in this --ack-log file\n"
-                "and records written without an acknowledgement. May be the\n"
-                "same file as --ack-log, even if it does not exist yet")
-    ->option_text("FILE");
-  import
-    .add_option("--rejects", out.rejects,
-                "Save rejected records to this file, so that you can fix\n"
-                "and import them later")
-    ->option_text("FILE");
-  add_quorum(import, raw);
-  import.add_flag("--overwrite", out.overwrite,
-                  "Read each key first and replace its values; by default,\n"
-                  "imported records become siblings of existing values");
+  add_import(app, out, raw);
   auto& dump
     = add_command(app, "export", "Export the keyspace to stdout as JSON Lines",
                   "Example:\n  covey --keyspace users export > users.jsonl");

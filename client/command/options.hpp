@@ -7,6 +7,7 @@
 #include "covey/core/ring/slot.hpp"
 #include "covey/core/scaling/scaling_advice.hpp"
 
+#include <map>
 #include <optional>
 #include <string>
 #include <variant>
@@ -37,6 +38,9 @@ struct options : cluster_options {
   std::string skip_acked;
   std::string rejects;
   bool overwrite = false;
+  /// Of an RDB file: the keyspace of each Redis database.
+  std::map<uint64_t, std::string> databases;
+  std::vector<uint64_t> skipped_databases;
   // export, keys and count only.
   std::string prefix;
   // keys only; nothing: all.

@@ -14,15 +14,6 @@ namespace {
 
 constexpr int loader_poll_ms = 200;
 constexpr size_t max_elements_per_part = 4096;
-/// The highest `limits.value-bytes`. Nodes apply their own limit to the rest.
-constexpr size_t max_joined_bytes = 16 << 20;
-
-/// A new keyspace takes a moment to be known everywhere, and nodes may be
-/// restarted.
-request_options with_long_timeout(request_options how) {
-  how.timeout = std::max(how.timeout, std::chrono::milliseconds{30'000});
-  return how;
-}
 
 } // namespace
 
@@ -51,8 +42,14 @@ void record_loader::put(std::string key, std::string record) {
 }
 
 void record_loader::add_whole(std::string key, std::string record) {
-  auto elements = takes_parts_ ? elements_of(record) : std::nullopt;
-  if (!elements || elements->items.size() <= max_elements_per_part)
+  auto elements = elements_of(record);
+  if (elements && !takes_parts_
+      && !leaderless_refusal(elements->kind).empty()) {
+    open_ = {std::move(key)};
+    return close_key(record);
+  }
+  if (!elements || !takes_parts_
+      || elements->items.size() <= max_elements_per_part)
     return put(std::move(key), std::move(record));
   open_ = {std::move(key)};
   core::collection_items part;
@@ -94,12 +91,16 @@ void record_loader::take_part(std::string record) {
       });
     return;
   }
+  auto why
+    = leaderless_refusal(elements_of(record).value_or(record_elements{}).kind);
   open_.bytes += record.size();
   open_.records.push_back(std::move(record));
-  if (open_.bytes > max_joined_bytes) {
+  if (!why.empty()) {
+    open_.outcome.code = errc::bad_message;
+    open_.outcome.text = std::move(why);
+  } else if (open_.bytes > highest_value_limit) {
     open_.outcome.code = errc::value_too_large;
-    open_.outcome.text = "only a linearizable keyspace can hold a hash or set "
-                         "of this size";
+    open_.outcome.text = too_large_for_leaderless;
   }
 }
 
@@ -138,9 +139,7 @@ void record_loader::finish() {
 
 import_counts record_loader::counts() {
   auto result = importer_.counts();
-  result.acknowledged += own_counts_.acknowledged;
-  for (const auto& [code, count] : own_counts_.failed)
-    result.failed[code] += count;
+  result.add(own_counts_);
   return result;
 }
 

@@ -7,9 +7,9 @@
 
 namespace covey::client {
 
-/// A linearizable keyspace takes a large hash or set in parts, and the other
-/// policies take it as one value. This class splits and joins records to suit
-/// the target, and passes whole ones to an importer.
+/// A linearizable keyspace takes a large collection in parts, and the other
+/// policies take a hash or set as one value. This class splits and joins
+/// records to suit the target, and passes whole ones to an importer.
 class record_loader {
 public:
   /// `how` names the keyspace. `mode` is `insert` if that is linearizable.

@@ -1,0 +1,72 @@
+// The options that map the databases of an RDB file to keyspaces.
+
+#include "covey/client/command/option_groups.hpp"
+#include "covey/core/redis/arguments.hpp"
+
+#include <algorithm>
+
+namespace covey::client {
+
+namespace {
+
+/// Each database may be named once.
+uint64_t new_database(const options& out, const char* option,
+                      const std::string& text) {
+  auto parsed = core::to_integer(text);
+  if (!parsed || *parsed < 0)
+    throw CLI::ValidationError(option,
+                               "'" + text + "' is not a database number");
+  auto number = static_cast<uint64_t>(*parsed);
+  const auto& skipped = out.skipped_databases;
+  if (out.databases.count(number) > 0
+      || std::count(skipped.begin(), skipped.end(), number) > 0)
+    throw CLI::ValidationError(option, "database " + text + " is named twice");
+  return number;
+}
+
+void map_database(options& out, const std::string& text) {
+  auto sign = text.find('=');
+  if (sign == std::string::npos || sign + 1 == text.size())
+    throw CLI::ValidationError("--database",
+                               "expected N=KEYSPACE, such as 1=cache");
+  auto keyspace = text.substr(sign + 1);
+  for (const auto& [number, other] : out.databases)
+    if (other == keyspace)
+      throw CLI::ValidationError(
+        "--database", "two databases cannot share keyspace " + keyspace
+                        + ", because their keys may collide");
+  auto number = new_database(out, "--database", text.substr(0, sign));
+  out.databases[number] = std::move(keyspace);
+}
+
+} // namespace
+
+void add_database_options(CLI::App& import, options& out) {
+  using texts = std::vector<std::string>;
+  import
+    .add_option_function<texts>(
+      "--database",
+      [&out](const texts& all) {
+        for (const auto& text : all)
+          map_database(out, text);
+},
+      "RDB: import Redis database N into KEYSPACE; may be repeated")
+    ->allow_extra_args(false)
+    ->delimiter(',')
+    ->option_text("N=KEYSPACE");
+  import
+    .add_option_function<texts>(
+      "--skip-database",
+      [&out](const texts& all) {
+        for (const auto& text : all)
+          out.skipped_databases.push_back(
+            new_database(out, "--skip-database", text));
+  } // namespace covey::client
+,
+      "RDB: leave out Redis database N; may be repeated")
+    ->allow_extra_args(false)
+    ->delimiter(',')
+    ->option_text("N");
+}
+
+} // namespace covey::client
