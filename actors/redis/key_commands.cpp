@@ -2,6 +2,7 @@
 
 #include "covey/actors/redis/key_batch.hpp"
 #include "covey/core/redis/arguments.hpp"
+#include "covey/core/redis/object_command.hpp"
 #include "covey/core/types/row_commands.hpp"
 
 #include <string_view>
@@ -18,7 +19,9 @@ reply youngest(client_answer& a) {
   auto is_string
     = !a.values.empty()
       && core::kind_of(a.values.front()) == core::value_kind::string;
-  return is_string ? reply::bulk(std::move(a.values.front())) : reply{};
+  return is_string
+           ? reply::bulk(core::unpack_string(std::move(a.values.front())))
+           : reply{};
 }
 
 /// The arguments without the name of the command.
@@ -66,7 +69,8 @@ void mset(redis_call& call) {
   batch.request = [operations = call.operations(), xs = std::move(xs),
                    places = std::move(places)](size_t i) mutable {
     auto place = places[places.size() - 1 - i];
-    return operations.put(std::move(xs[place]), std::move(xs[place + 1]));
+    return operations.put(std::move(xs[place]),
+                          core::pack_string(std::move(xs[place + 1])));
   };
   batch.consume = [](size_t, client_answer&) {
     return size_t{0};
@@ -78,28 +82,19 @@ void mset(redis_call& call) {
   run_batch(call.host, std::move(batch));
 }
 
-/// OBJECT ENCODING, REFCOUNT and IDLETIME of a key: the last two are known of
-/// none.
 void object(redis_call& call) {
-  auto part = core::lower(call.arguments[1]);
-  auto fits = call.arguments.size() == 3;
-  if (fits && (part == "refcount" || part == "idletime")) {
+  if (auto early = core::object_reply_without_key(call.arguments))
+    return call.done(std::move(*early));
+  if (auto part = core::lower(call.arguments[1]); part != "encoding") {
     auto op = call.operations().get(call.arguments[2]);
     call.host.ask({std::move(op)},
-                  [n = part == "refcount" ? 1 : 0,
+                  [usage = core::object_usage(part),
                    done = std::move(call.done)](auto& answers) {
                     const auto& a = answers.front();
                     done(a.code != errc::none ? error_of(a)
                          : a.values.empty()   ? reply{}
-                                              : reply::integer(n));
+                                              : usage);
                   });
-    return;
-  }
-  if (!fits || part != "encoding") {
-    call.done(reply::error("ERR Unknown subcommand or wrong number of "
-                           "arguments for '"
-                           + call.arguments[1].substr(0, 128)
-                           + "'. Try OBJECT HELP."));
     return;
   }
   call.arguments = {"object|encoding", std::move(call.arguments[2])};

@@ -16,6 +16,9 @@ const command_table& on_rows::linearizable_commands() {
     geo::add_position_commands(all);
     geo::add_search_commands(all);
     streams::add_stream_commands(all);
+    sorting::add_sort_commands(all);
+    two_keys::add_two_key_commands(all);
+    sketches::add_hyperloglog_commands(all);
     return command_table{std::move(all)};
   }();
   return result;

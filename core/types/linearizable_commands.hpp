@@ -17,4 +17,16 @@ namespace streams {
 void add_stream_commands(std::vector<command_spec>& out);
 } // namespace streams
 
+namespace sorting {
+void add_sort_commands(std::vector<command_spec>& out);
+} // namespace sorting
+
+namespace two_keys {
+void add_two_key_commands(std::vector<command_spec>& out);
+} // namespace two_keys
+
+namespace sketches {
+void add_hyperloglog_commands(std::vector<command_spec>& out);
+} // namespace sketches
+
 } // namespace covey::core

@@ -4,6 +4,7 @@
 
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/glob.hpp"
+#include "covey/core/redis/object_command.hpp"
 #include "covey/core/types/row_collection.hpp"
 
 #include <cmath>
@@ -15,9 +16,9 @@ namespace {
 /// Takes the string out of `head`. A collection appears as an empty one.
 value_state state_of(std::optional<key_head>& head) {
   value_state result;
+  result.is_string = !head || head->kind == value_kind::string;
   if (!head)
     return result;
-  result.is_string = head->kind == value_kind::string;
   result.value
     = result.is_string ? std::move(head->value) : encode_items({}, head->kind);
   result.expires_at_ms = head->expires_at_ms;
@@ -185,17 +186,14 @@ reply copy(database& db, const command_line& line) {
 reply object(database& db, const command_line& line) {
   // More elements than Redis keeps in any compact encoding.
   constexpr size_t sampled = 513;
+  if (auto early = object_reply_without_key(line))
+    return std::move(*early);
   auto part = lower(line[1]);
-  if (line.size() != 3
-      || (part != "encoding" && part != "refcount" && part != "idletime"))
-    return reply::error(
-      "ERR Unknown subcommand or wrong number of arguments for '"
-      + line[1].substr(0, 128) + "'. Try OBJECT HELP.");
   auto head = db.find(line[2]);
   if (!head)
     return {};
   if (part != "encoding")
-    return reply::integer(part == "refcount" ? 1 : 0);
+    return object_usage(part);
   if (head->kind == value_kind::list || head->kind == value_kind::stream)
     return reply::bulk(head->kind == value_kind::list ? "quicklist" : "stream");
   if (head->kind == value_kind::sorted_set)

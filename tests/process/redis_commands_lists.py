@@ -29,7 +29,8 @@ def search_options(a: Author) -> Line:
     numbers = [index(a).replace("5808", "5807"), "0", "2", "-1"]
     options = [[a.one("RANK", "count", "MAXLEN"), a.one(*numbers)] for _ in range(3)]
     chosen = [word for option in options[: a.draw.randrange(4)] for word in option]
-    return chosen + a.draw.choices([[], ["RANK"], ["no", "1"]], [18, 1, 1])[0]
+    wrong: list[Line] = [[], ["RANK"], ["no", "1"]]
+    return chosen + a.draw.choices(wrong, [18, 1, 1])[0]
 
 
 def plain_command(a: Author) -> Line:

@@ -120,7 +120,11 @@ class DifferentialCase(RedisCase):
         self.addCleanup(home.cleanup)
         options = ["--port", str(port), "--bind", "127.0.0.1", "--dir", home.name, "--save", ""]
         process = subprocess.Popen(
-            ["redis-server", *options], executable=SERVER, stdout=subprocess.DEVNULL
+            ["redis-server", *options],
+            executable=SERVER,
+            stdout=subprocess.DEVNULL,
+            # SORT ALPHA follows the locale.
+            env={"LC_ALL": "C"},
         )
         self.addCleanup(process.wait, 20)
         self.addCleanup(process.terminate)
