@@ -60,6 +60,8 @@ if(NOT COVEY_CLIENT_ONLY)
   find_path(BOOST_INCLUDE_DIR boost/beast.hpp REQUIRED)
   find_path(LUA_INCLUDE_DIR lua.hpp PATH_SUFFIXES lua5.1 REQUIRED)
   find_library(LUA lua5.1 REQUIRED)
+  find_library(LUA_CJSON lua5.1-cjson REQUIRED)
+  find_library(LUA_BITOP lua5.1-bitop REQUIRED)
   find_path(ZSTD_INCLUDE_DIR zstd.h REQUIRED)
   find_library(ZSTD zstd REQUIRED)
 endif()
@@ -163,7 +165,8 @@ if(NOT COVEY_FUZZ AND NOT COVEY_CLIENT_ONLY)
   covey_library(frontend ${sources} LINKS covey_messages)
 
   file(GLOB sources CONFIGURE_DEPENDS actors/redis/*.cpp)
-  covey_library(redis ${sources} LINKS covey_frontend covey_network ${LUA})
+  covey_library(redis ${sources}
+                LINKS covey_frontend covey_network ${LUA_CJSON} ${LUA_BITOP} ${LUA})
   target_include_directories(covey_redis SYSTEM PRIVATE ${LUA_INCLUDE_DIR})
 
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS actors/*.cpp)

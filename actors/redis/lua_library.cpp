@@ -1,9 +1,14 @@
 #include "covey/actors/redis/lua_library.hpp"
 
+#include "covey/actors/redis/lua_patterns.hpp"
+
+#include <cmath>
 #include <cstddef>
-#include <cstdint>
-#include <cstring>
 #include <initializer_list>
+
+extern "C" {
+#include <lua-bitop.h>
+}
 
 namespace covey::redis {
 
@@ -19,35 +24,14 @@ int repeat(lua_State* lua) {
   const auto* text = luaL_checklstring(lua, 1, &size);
   auto n = luaL_checkint(lua, 2);
   if (n > 0 && size > longest_repeat / static_cast<size_t>(n))
-    return luaL_error(lua, "the resulting string is too long");
+    return luaL_error(lua, "the resulting string is too long: string.rep "
+                           "returns at most 1 MB");
   luaL_Buffer out;
   luaL_buffinit(lua, &out);
   for (; n > 0 && size > 0; --n)
     luaL_addlstring(&out, text, size);
   luaL_pushresult(&out);
   return 1;
-}
-
-/// string.find without patterns, which can take exponential time.
-int find_plain(lua_State* lua) {
-  size_t size = 0;
-  size_t part_size = 0;
-  const auto* text = luaL_checklstring(lua, 1, &size);
-  const auto* part = luaL_checklstring(lua, 2, &part_size);
-  auto from = luaL_optinteger(lua, 3, 1);
-  auto begin = from < 1 ? size_t{0} : static_cast<size_t>(from) - 1;
-  // Unlike std::string_view::find, memmem takes linear time.
-  const auto* match = begin > size
-                        ? nullptr
-                        : ::memmem(text + begin, size - begin, part, part_size);
-  if (match == nullptr) {
-    lua_pushnil(lua);
-    return 1;
-  }
-  auto found = static_cast<size_t>(static_cast<const char*>(match) - text);
-  lua_pushinteger(lua, static_cast<lua_Integer>(found) + 1);
-  lua_pushinteger(lua, static_cast<lua_Integer>(found + part_size));
-  return 2;
 }
 
 /// pcall, but that an error of redis.call is its text, as in Redis.
@@ -78,18 +62,6 @@ int call_with_handler(lua_State* lua) {
   lua_pushvalue(lua, 4);
   lua_pcall(lua, 1, 1, 0);
   return 2;
-}
-
-/// Replaces the function `name` of the table on top of the stack. `wrapper`
-/// checks the arguments and ends with `call_wrapped`.
-void wrap_function(lua_State* lua, const char* name, lua_CFunction wrapper) {
-  lua_getfield(lua, -1, name);
-  lua_pushcclosure(lua, wrapper, 1);
-  lua_setfield(lua, -2, name);
-}
-
-int call_wrapped(lua_State* lua) {
-  return lua_tocfunction(lua, lua_upvalueindex(1))(lua);
 }
 
 int table_length(lua_State* lua) {
@@ -132,13 +104,62 @@ int interruptible_sort(lua_State* lua) {
   return call_wrapped(lua);
 }
 
+/// bit.tohex overruns its buffer if the width is -2^31.
+int checked_tohex(lua_State* lua) {
+  if (lua_isnumber(lua, 2) != 0 && !(std::abs(lua_tonumber(lua, 2)) <= 8)) {
+    lua_pushinteger(lua, lua_tonumber(lua, 2) < 0 ? -8 : 8);
+    lua_replace(lua, 2);
+  }
+  return call_wrapped(lua);
+}
+
+uint64_t& random_state(lua_State* lua) {
+  return *static_cast<uint64_t*>(lua_touserdata(lua, lua_upvalueindex(1)));
+}
+
+/// math.random, with the generator of POSIX's lrand48, as in Redis.
+int draw_random(lua_State* lua) {
+  auto& state = random_state(lua);
+  state = (state * 0x5deece66d + 0xb) & ((uint64_t{1} << 48) - 1);
+  auto fraction = static_cast<double>((state >> 17) % INT32_MAX) / INT32_MAX;
+  auto count = lua_gettop(lua);
+  if (count > 2)
+    return luaL_error(lua, "wrong number of arguments");
+  if (count == 0) {
+    lua_pushnumber(lua, fraction);
+    return 1;
+  }
+  double low = count == 2 ? luaL_checkint(lua, 1) : 1;
+  double high = luaL_checkint(lua, count);
+  luaL_argcheck(lua, low <= high, count, "interval is empty");
+  lua_pushnumber(lua, low + std::floor(fraction * (high - low + 1)));
+  return 1;
+}
+
+int seed_random(lua_State* lua) {
+  auto seed = static_cast<uint32_t>(luaL_checkinteger(lua, 1));
+  random_state(lua) = uint64_t{seed} << 16 | 0x330e;
+  return 0;
+}
+
 } // namespace
 
-void open_bounded_library(lua_State* lua) {
+void wrap_function(lua_State* lua, const char* name, lua_CFunction wrapper) {
+  lua_getfield(lua, -1, name);
+  lua_pushcclosure(lua, wrapper, 1);
+  lua_setfield(lua, -2, name);
+}
+
+int call_wrapped(lua_State* lua) {
+  return lua_tocfunction(lua, lua_upvalueindex(1))(lua);
+}
+
+void open_bounded_library(lua_State* lua, uint64_t& random) {
   const luaL_Reg libraries[] = {{"", luaopen_base},
                                 {LUA_TABLIBNAME, luaopen_table},
                                 {LUA_STRLIBNAME, luaopen_string},
-                                {LUA_MATHLIBNAME, luaopen_math}};
+                                {LUA_MATHLIBNAME, luaopen_math},
+                                {"bit", luaopen_bit}};
   for (const auto& x : libraries) {
     lua_pushcfunction(lua, x.func);
     lua_pushstring(lua, x.name);
@@ -151,21 +172,27 @@ void open_bounded_library(lua_State* lua) {
     lua_setglobal(lua, name);
   }
   lua_getglobal(lua, LUA_STRLIBNAME);
-  for (const auto* name : {"match", "gmatch", "gsub", "gfind", "dump"}) {
-    lua_pushnil(lua);
-    lua_setfield(lua, -2, name);
-  }
+  lua_pushnil(lua);
+  lua_setfield(lua, -2, "dump");
   lua_pushcfunction(lua, repeat);
   lua_setfield(lua, -2, "rep");
-  lua_pushcfunction(lua, find_plain);
-  lua_setfield(lua, -2, "find");
+  add_pattern_functions(lua);
+  lua_getglobal(lua, LUA_MATHLIBNAME);
+  for (auto x :
+       {luaL_Reg{"random", draw_random}, {"randomseed", seed_random}}) {
+    lua_pushlightuserdata(lua, &random);
+    lua_pushcclosure(lua, x.func, 1);
+    lua_setfield(lua, -2, x.name);
+  }
+  lua_getglobal(lua, "bit");
+  wrap_function(lua, "tohex", checked_tohex);
   lua_getglobal(lua, LUA_TABLIBNAME);
   wrap_function(lua, "insert", checked_shift<3>);
   wrap_function(lua, "remove", checked_shift<2>);
   wrap_function(lua, "sort", interruptible_sort);
   lua_pushvalue(lua, LUA_GLOBALSINDEX);
   wrap_function(lua, "unpack", checked_unpack);
-  lua_pop(lua, 3);
+  lua_pop(lua, 5);
   lua_register(lua, "pcall", protected_call);
   lua_register(lua, "xpcall", call_with_handler);
 }

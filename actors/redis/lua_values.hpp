@@ -1,4 +1,4 @@
-// Values of Redis as Lua has them, and back.
+// Conversions between Redis replies and Lua values.
 
 #pragma once
 
@@ -7,19 +7,28 @@
 #include <cstddef>
 #include <lua.hpp>
 #include <string>
+#include <string_view>
 
 namespace covey::redis {
 
-void push(lua_State* lua, const std::string& x);
-/// As Redis converts them: a missing value is false.
-void push(lua_State* lua, const core::reply& x);
+void push(lua_State* lua, std::string_view x);
+/// As Redis converts a reply for a script that uses RESP `protocol`.
+void push(lua_State* lua, const core::reply& x, int protocol);
+/// Pushes a table with one field.
+void push_field(lua_State* lua, const char* name, std::string_view text);
 
+/// Like luaL_checklstring. A zero byte follows the result.
+std::string_view string_argument(lua_State* lua, int index);
+/// Empty unless the value is a string or a number.
 std::string text_at(lua_State* lua, int index);
-/// True if the table at the top has that field, which is taken into `out`. Not
-/// by what the script may have put in the way: an error here ends the process.
+
+// These run no metamethods, so they are safe outside protected mode.
+
+/// If the table on top of the stack has a string in that field, copies it to
+/// `out` and returns true.
 bool read_field(lua_State* lua, const char* name, std::string& out);
-/// The value at the top, as an answer: without what is beyond `most_bytes`, or
-/// too many values.
-core::reply reply_at_top(lua_State* lua, size_t most_bytes);
+/// The value on top of the stack as the reply of a script that uses RESP
+/// `protocol`, or an error if it is too large.
+core::reply reply_at_top(lua_State* lua, int protocol);
 
 } // namespace covey::redis

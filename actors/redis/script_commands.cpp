@@ -1,5 +1,6 @@
 // EVAL, EVALSHA and SCRIPT.
 
+#include "covey/actors/redis/lua_interpreter.hpp"
 #include "covey/actors/redis/redis_commands.hpp"
 #include "covey/actors/redis/scripts.hpp"
 #include "covey/core/redis/arguments.hpp"
@@ -12,7 +13,7 @@ namespace {
 using core::reply;
 
 reply load_script(redis_host& host, const std::string& source) {
-  if (auto why = why_no_script(source); !why.empty())
+  if (auto why = compile_error(source); !why.empty())
     return reply::error(std::move(why));
   auto sha = network::sha1(source);
   if (!host.scripts().load(sha, source))
@@ -57,29 +58,44 @@ void eval(redis_call& call) {
   read(std::move(call), std::move(key), run_script);
 }
 
+reply find_scripts(core::script_cache& known,
+                   const std::vector<std::string>& arguments) {
+  std::vector<reply> result;
+  for (size_t i = 2; i < arguments.size(); ++i)
+    result.push_back(
+      reply::integer(known.find(core::lower(arguments[i])) != nullptr ? 1 : 0));
+  return reply::array(std::move(result));
+}
+
+reply flush_scripts(core::script_cache& known,
+                    const std::vector<std::string>& arguments) {
+  auto mode = arguments.size() == 2 ? "sync" : core::lower(arguments[2]);
+  if (arguments.size() > 3 || (mode != "sync" && mode != "async"))
+    return reply::error("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
+  known.clear();
+  return reply::ok();
+}
+
+reply script_subcommand(redis_host& host,
+                        const std::vector<std::string>& arguments) {
+  auto name = core::lower(arguments[1]);
+  auto count = arguments.size();
+  if (name == "flush")
+    return flush_scripts(host.scripts(), arguments);
+  if (name == "load" && count == 3)
+    return load_script(host, arguments[2]);
+  if (name == "exists" && count >= 3)
+    return find_scripts(host.scripts(), arguments);
+  if (name == "kill" && count == 2)
+    return reply::error("NOTBUSY No scripts in execution right now.");
+  if (name == "load" || name == "exists" || name == "kill")
+    return core::wrong_arity("script|" + name);
+  return reply::error("ERR unknown subcommand '" + arguments[1].substr(0, 128)
+                      + "'. Try SCRIPT HELP.");
+}
+
 void script(redis_call& call) {
-  auto part = core::lower(call.arguments[1]);
-  auto& known = call.host.scripts();
-  if (part == "load" && call.arguments.size() == 3) {
-    call.done(load_script(call.host, call.arguments[2]));
-  } else if (part == "exists") {
-    std::vector<reply> result;
-    for (size_t i = 2; i < call.arguments.size(); ++i)
-      result.push_back(reply::integer(
-        known.find(core::lower(call.arguments[i])) != nullptr ? 1 : 0));
-    call.done(reply::array(std::move(result)));
-  } else if (part == "flush"
-             && (call.arguments.size() == 2
-                 || (call.arguments.size() == 3
-                     && (core::lower(call.arguments[2]) == "sync"
-                         || core::lower(call.arguments[2]) == "async")))) {
-    known.clear();
-    call.done(reply::ok());
-  } else {
-    call.done(reply::error("ERR unknown subcommand '"
-                           + call.arguments[1].substr(0, 128)
-                           + "'. Try SCRIPT HELP."));
-  }
+  call.done(script_subcommand(call.host, call.arguments));
 }
 
 } // namespace

@@ -10,9 +10,8 @@
 
 namespace covey::redis {
 
-/// Runs "eval" or "eval_ro", the script, the number of keys, these, and its
-/// arguments: as core::execute runs a command. It may call commands on its key
-/// alone, and runs for some milliseconds at most. For one thread.
+/// Runs "eval" or "eval_ro" in a leaderless keyspace. The script may use only
+/// its one declared key. If it exceeds a limit, the value stays unchanged.
 core::reply run_script(const core::command_spec& spec,
                        const core::command_call& call);
 
@@ -37,9 +36,6 @@ core::reply execute_on_rows(core::database& db,
 bool resolve_script(const core::command_spec& spec,
                     std::vector<std::string>& arguments,
                     core::script_cache& cache);
-
-/// Why Lua does not take it, as an error; empty if it does.
-std::string why_no_script(const std::string& script);
 
 /// The executor for coordinator_config::execute: value commands and scripts.
 core::reply execute_with_scripts(const std::vector<std::string>& arguments,

@@ -270,8 +270,8 @@ class RedisPyTest(RedisCase):
             ("local t = {} for i = 1, 1e9 do t[i] = ('x'):rep(1e6) .. i end", "memory|too long"),
             ("return setmetatable({}, {__index = function() error('no') end})", None),
             ("return redis.call('get', 'other')", "not declared"),
-            ("return redis.call('incr', KEYS[1], 'x')", "wrong number"),
-            ("return os.time()", "nil value"),
+            ("return redis.call('incr', KEYS[1], 'x')", "Wrong number"),
+            ("return os.time()", "nonexistent global"),
             ("\x1bLua", "precompiled Lua"),
             ("this is no script", "compiling"),
         ):
@@ -290,7 +290,7 @@ class RedisPyTest(RedisCase):
             + (b"1700000000123456",),
             ("return redis.call('incrby', KEYS[1], 100000000000000)", 1800000000123456),
             ("local ok, e = pcall(redis.call, 'incr', KEYS[1], 1) return 'x ' .. e",)
-            + (b"x ERR wrong number of arguments for 'incr' command",),
+            + (b"x ERR Wrong number of args calling Redis command from script",),
             ("#!lua\nreturn redis.sha1hex('')", b"da39a3ee5e6b4b0d3255bfef95601890afd80709"),
         ):
             self.assertEqual(client.eval(script, 1, "k"), expected)

@@ -1,0 +1,52 @@
+#include "covey/core/redis/script_header.hpp"
+
+#include <algorithm>
+
+namespace covey::core {
+
+namespace {
+
+/// Removes the text up to the first of `separators` from `rest`, and that too.
+std::string_view take_header_part(std::string_view& rest,
+                                  std::string_view separators) {
+  auto part = rest.substr(0, rest.find_first_of(separators));
+  rest.remove_prefix(std::min(part.size() + 1, rest.size()));
+  return part;
+}
+
+script_header invalid_header(const char* problem, std::string_view part) {
+  return {0, false, problem + std::string{part.substr(0, 128)}};
+}
+
+} // namespace
+
+script_header read_script_header(std::string_view source) {
+  constexpr std::string_view spaces = " \t\r";
+  constexpr std::string_view flags_option = "flags=";
+  if (source.substr(0, 2) != "#!")
+    return {};
+  script_header result{source.find('\n'), false, {}};
+  if (result.size == std::string_view::npos)
+    return invalid_header("ERR Invalid script shebang", {});
+  auto rest = source.substr(0, result.size);
+  if (auto engine = take_header_part(rest, spaces); engine != "#!lua")
+    return invalid_header("ERR Unexpected engine in script shebang: ", engine);
+  while (!rest.empty()) {
+    auto option = take_header_part(rest, spaces);
+    if (option.empty())
+      continue;
+    if (option.substr(0, flags_option.size()) != flags_option)
+      return invalid_header("ERR Unknown lua shebang option: ", option);
+    for (option.remove_prefix(flags_option.size()); !option.empty();) {
+      auto name = take_header_part(option, ",");
+      if (name == "no-writes")
+        result.no_writes = true;
+      else if (name != "allow-oom" && name != "allow-stale"
+               && name != "no-cluster" && name != "allow-cross-slot-keys")
+        return invalid_header("ERR Unexpected flag in script shebang: ", name);
+    }
+  }
+  return result;
+}
+
+} // namespace covey::core
