@@ -50,7 +50,7 @@ def rarely(a: Author, *choices: Line) -> Line:
 
 
 def key_for(a: Author, kind: str) -> str:
-    return a.draw.choice(["lex", "lex", "lex", "steps", "text"] if kind == "LEX" else KEYS)
+    return a.draw.choice(["lex", "lex", "lex", "steps", "word"] if kind == "LEX" else KEYS)
 
 
 def add(a: Author) -> Line:
@@ -67,7 +67,7 @@ def fill(a: Author) -> Line:
             ["ZADD", "lex", *(x for name in names for x in ("0", name))],
             ["ZADD", "steps", "1", "1", "2", "a", "2", "b", "3", "c", "4", "p" * 60],
             ["SADD", "set", *names[:20]],
-            ["SET", "text", "x"],
+            ["MSET", "text", "x", "word", "x"],
         ]
     )
 
