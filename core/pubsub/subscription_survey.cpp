@@ -1,0 +1,96 @@
+#include "covey/core/pubsub/subscription_survey.hpp"
+
+#include "covey/core/redis/arguments.hpp"
+#include "covey/core/redis/glob.hpp"
+#include "covey/core/redis/subcommands.hpp"
+
+namespace covey::core {
+
+subscription_survey::subscription_survey(std::vector<std::string> line)
+  : line_(std::move(line)) {
+  line_.resize(std::max<size_t>(line_.size(), 2));
+  auto part = lower(line_[1]);
+  size_t bytes = 0;
+  for (const auto& argument : line_)
+    bytes += argument.size() + 1;
+  if (part == "shardchannels" || part == "shardnumsub")
+    kind_ = channel_kind::shard;
+  if (part == "numsub" || part == "shardnumsub") {
+    question_ = question::subscribers;
+  } else if (part == "numpat") {
+    question_ = question::patterns;
+    kind_ = channel_kind::pattern;
+    if (line_.size() != 2)
+      error_ = wrong_arity("pubsub|numpat");
+  } else if (part != "channels" && part != "shardchannels") {
+    error_ = unknown_subcommand(line_);
+  } else if (line_.size() > 3) {
+    error_ = misused_subcommand(line_);
+  }
+  if (bytes > max_query_bytes)
+    error_ = reply::error("ERR the arguments exceed 1 MB: split the request");
+}
+
+reply subscription_survey::report(const subscription_table& table) const {
+  if (error_.is_error())
+    return error_;
+  const auto& all = table.all(kind_);
+  auto result = reply::array();
+  size_t bytes = 0;
+  auto collect = [&](const auto& entry) {
+    result.items.push_back(reply::bulk(entry.first));
+    result.items.push_back(
+      reply::integer(static_cast<int64_t>(entry.second.size())));
+    bytes += entry.first.size() + 8;
+  };
+  if (question_ == question::subscribers) {
+    for (auto name : std::set<std::string_view>{line_.begin() + 2, line_.end()})
+      if (auto i = all.find(name); i != all.end())
+        collect(*i);
+    return result;
+  }
+  auto pattern = line_.size() == 3 ? std::string_view{line_[2]} : "*";
+  auto prefix = fixed_prefix(pattern);
+  bounded_glob glob;
+  for (auto i = all.lower_bound(prefix);
+       i != all.end() && i->first.compare(0, prefix.size(), prefix) == 0; ++i) {
+    if (glob.matches(pattern, i->first))
+      collect(*i);
+    if (glob.exhausted())
+      return reply::error(bounded_glob::too_complex);
+    if (bytes > max_report_bytes)
+      return reply::error(
+        "ERR too many channels for one reply: use a narrower pattern");
+  }
+  return result;
+}
+
+void subscription_survey::add(reply report) {
+  auto& items = report.items;
+  for (size_t i = 0; i + 1 < items.size(); i += 2)
+    counts_[std::move(items[i].text)] += items[i + 1].number;
+  if (report.is_error())
+    error_ = std::move(report);
+}
+
+reply subscription_survey::result() const {
+  if (error_.is_error())
+    return error_;
+  if (question_ == question::patterns)
+    return reply::integer(static_cast<int64_t>(counts_.size()));
+  auto list = reply::array();
+  if (question_ == question::channels) {
+    for (const auto& entry : counts_)
+      list.items.push_back(reply::bulk(entry.first));
+    return list;
+  }
+  for (size_t i = 2; i < line_.size(); ++i) {
+    auto found = counts_.find(line_[i]);
+    list.items.push_back(reply::bulk(line_[i]));
+    list.items.push_back(
+      reply::integer(found == counts_.end() ? 0 : found->second));
+  }
+  return list;
+}
+
+} // namespace covey::core

@@ -1,0 +1,34 @@
+// The PUBSUB command, from the reports of several nodes.
+
+#pragma once
+
+#include "covey/core/pubsub/subscription_table.hpp"
+#include "covey/core/redis/reply.hpp"
+
+namespace covey::core {
+
+class subscription_survey {
+public:
+  static constexpr size_t max_query_bytes = 1 << 20;
+  static constexpr size_t max_report_bytes = 8 << 20;
+
+  /// `line` is a PUBSUB command, which need not be valid.
+  explicit subscription_survey(std::vector<std::string> line);
+
+  /// One node's part: names and subscriber counts by turns, or an error.
+  reply report(const subscription_table& table) const;
+  void add(reply report);
+  /// The reply to the client. An error in any report replaces it.
+  reply result() const;
+
+private:
+  enum class question : uint8_t { channels, subscribers, patterns };
+
+  std::vector<std::string> line_;
+  question question_ = question::channels;
+  channel_kind kind_ = channel_kind::plain;
+  std::map<std::string, int64_t> counts_;
+  reply error_;
+};
+
+} // namespace covey::core

@@ -1,0 +1,67 @@
+// The pub/sub subscriptions of one node's clients.
+
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <vector>
+
+namespace covey::core {
+
+enum class channel_kind : uint8_t { plain, pattern, shard };
+
+class subscription_table {
+public:
+  using client_id = uint64_t;
+  using channel_map = std::map<std::string, std::set<client_id>, std::less<>>;
+  /// A channel or pattern with its subscribers; valid until the next change.
+  struct match {
+    channel_kind kind{};
+    const channel_map::value_type* entry = nullptr;
+  };
+
+  /// The caller checks this for channels and patterns.
+  static constexpr size_t max_name_bytes = 1'024;
+  static constexpr size_t max_bytes = 128 << 20;
+  /// Of all distinct patterns, from their first wildcard on. With the length of
+  /// a name, this bounds the work of `matches`.
+  static constexpr size_t max_wildcard_bytes = 32 << 10;
+
+  /// Returns false if a limit has been reached.
+  bool add(client_id client, channel_kind kind, std::string_view name);
+  void remove(client_id client, channel_kind kind, std::string_view name);
+  void remove_client(client_id client);
+
+  /// The channel first, and then the patterns.
+  std::vector<match> matches(std::string_view channel, bool is_sharded) const;
+  const channel_map& all(channel_kind kind) const {
+    return channels_[static_cast<size_t>(kind)];
+  }
+  bool contains(client_id client) const {
+    return clients_.count(client) != 0;
+  }
+  size_t count_of(client_id client, channel_kind kind) const;
+  std::vector<std::string> names_of(client_id client, channel_kind kind) const;
+
+private:
+  /// Views into the keys of `channels_`.
+  using name_set = std::set<std::string_view>;
+
+  void index_pattern(std::string_view pattern);
+  void unindex_pattern(std::string_view pattern);
+
+  std::array<channel_map, 3> channels_;
+  std::unordered_map<client_id, std::array<name_set, 3>> clients_;
+  /// By the length of their fixed prefix, so that the patterns with a given
+  /// prefix are adjacent.
+  std::map<size_t, name_set> patterns_;
+  size_t bytes_ = 0;
+  size_t wildcard_bytes_ = 0;
+};
+
+} // namespace covey::core

@@ -1,0 +1,59 @@
+#include "covey/core/redis/slow_log.hpp"
+
+#include "covey/core/base/bytes.hpp"
+
+#include <algorithm>
+
+namespace covey::core {
+
+namespace {
+
+constexpr size_t max_logged_arguments = 32;
+constexpr size_t max_logged_bytes = 128;
+
+} // namespace
+
+std::string slow_log::summarize(const std::vector<std::string>& line) {
+  std::string result;
+  result.reserve(max_logged_bytes);
+  byte_writer out{result};
+  auto count = line.size() > max_logged_arguments ? max_logged_arguments - 1
+                                                  : line.size();
+  for (size_t i = 0; i < count; ++i)
+    if (line[i].size() <= max_logged_bytes)
+      out.bytes(line[i]);
+    else
+      out.bytes(line[i].substr(0, max_logged_bytes) + "... ("
+                + std::to_string(line[i].size() - max_logged_bytes)
+                + " more bytes)");
+  if (count < line.size())
+    out.bytes("... (" + std::to_string(line.size() - count)
+              + " more arguments)");
+  return result;
+}
+
+void slow_log::add(entry x) {
+  x.client_name = x.client_name.substr(0, max_logged_bytes);
+  entries_.push_front(std::move(x));
+  entries_.resize(std::min(entries_.size(), static_cast<size_t>(max_length)));
+  ++next_id_;
+}
+
+reply slow_log::newest(size_t count) const {
+  auto result = reply::array();
+  auto id = next_id_;
+  for (size_t i = 0; i < std::min(count, entries_.size()); ++i) {
+    const auto& x = entries_[i];
+    auto line = reply::array();
+    for (byte_reader in{x.summary}; in.ok() && !in.done();)
+      line.items.push_back(reply::bulk(std::string{in.bytes()}));
+    result.items.push_back(reply::array(
+      {reply::integer(--id),
+       reply::integer(static_cast<int64_t>(x.date_ms / 1000)),
+       reply::integer(static_cast<int64_t>(x.duration_us)), std::move(line),
+       reply::bulk(x.client_address), reply::bulk(x.client_name)}));
+  }
+  return result;
+}
+
+} // namespace covey::core

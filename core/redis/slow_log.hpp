@@ -1,0 +1,51 @@
+// The most recent slow commands, for SLOWLOG.
+
+#pragma once
+
+#include "covey/core/redis/reply.hpp"
+
+#include <deque>
+
+namespace covey::core {
+
+class slow_log {
+public:
+  struct entry {
+    uint64_t date_ms = 0;
+    uint64_t duration_us = 0;
+    /// From `summarize`.
+    std::string summary;
+    std::string client_address;
+    std::string client_name;
+  };
+
+  static constexpr int64_t length_limit = 10'000;
+
+  /// Keeps up to 32 arguments of up to 128 bytes, as Redis does.
+  static std::string summarize(const std::vector<std::string>& line);
+
+  bool is_slow(uint64_t duration_us) const {
+    return threshold_us >= 0
+           && duration_us >= static_cast<uint64_t>(threshold_us);
+  }
+  void add(entry x);
+  /// The reply to SLOWLOG GET, newest first.
+  reply newest(size_t count) const;
+  size_t size() const {
+    return entries_.size();
+  }
+  void clear() {
+    entries_.clear();
+  }
+
+  /// Negative: nothing is logged.
+  int64_t threshold_us = 10'000;
+  /// From 0 to `length_limit`; takes effect with the next entry.
+  int64_t max_length = 128;
+
+private:
+  std::deque<entry> entries_;
+  int64_t next_id_ = 0;
+};
+
+} // namespace covey::core
