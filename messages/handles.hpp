@@ -146,6 +146,14 @@ using gossiper_actor = caf::typed_actor<
   caf::reacts_to<refused_atom, uint16_t, bool>,
   caf::reacts_to<view_atom, view_ptr>, caf::reacts_to<tick_atom>>;
 
+/// The Redis gateway as a link sees it. It limits its own frames in flight.
+using bus_actor = caf::typed_actor<
+  // From the peer's Redis gateway.
+  caf::reacts_to<gossip_frame>,
+  // Only for a peer that reads bus frames.
+  caf::reacts_to<peer_up_atom, uint16_t, gossip_link_actor>,
+  caf::reacts_to<peer_down_atom, uint16_t>>;
+
 /// Tells whether nothing listens at an address: true if its machine refuses
 /// connections there. One per node.
 using knocker_actor = caf::typed_actor<

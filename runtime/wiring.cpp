@@ -116,7 +116,9 @@ public:
   }
 
   ticked_actor start_redis_port() {
-    return options_.redis_port(gateway_);
+    auto result = options_.redis_port(gateway_);
+    bus_ = caf::actor_cast<bus_actor>(result);
+    return result;
   }
 
   local_peer_link_actor start_link(core::member_index peer) {
@@ -134,6 +136,7 @@ public:
     with.mover = mover_;
     with.keeper = keeper_;
     with.partitions = partitions_;
+    with.bus = bus_;
     return sys_.spawn(peer_link, config, node_, with);
   }
 
@@ -181,6 +184,7 @@ private:
   anti_entropy_actor repairs_;
   slot_mover_actor mover_;
   gossiper_actor gossiper_;
+  bus_actor bus_;
 };
 
 /// A child that is started by calling `start` with `args`. It receives new

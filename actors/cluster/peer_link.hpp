@@ -58,6 +58,8 @@ struct peer_link_collaborators {
   anti_entropy_actor repairs;
   slot_mover_actor mover;
   partition_host_actor partitions;
+  /// Null without a Redis port.
+  bus_actor bus;
 };
 
 /// Exactly one of two nodes dials: the one whose name sorts first. Two TCP
@@ -179,6 +181,8 @@ private:
   uint64_t told_ = 0;
   /// The line is long, and the peer reads packed bursts.
   bool packs_ = false;
+  /// The peer reads bus frames.
+  bool has_bus_ = false;
   uint64_t last_heard_ms_ = 0;
   uint64_t last_tick_ms_ = 0;
   uint64_t next_attempt_ms_ = 0;

@@ -104,6 +104,11 @@ void peer_link_state::take_frame(uint8_t kind, std::string_view message) {
       self->send(with.partitions,
                  partition_frame{config.peer, std::string{message}});
       return;
+    case frame_kind::bus:
+      if (with.bus)
+        self->send(with.bus, gossip_frame{config.peer, frame_kind::bus,
+                                          std::string{message}});
+      return;
     case frame_kind::ping:
       if (wire::Ping ping; parse(message, ping)) {
         wire::Pong pong;

@@ -34,6 +34,7 @@ void put_identity(Message& out, const node_context& node,
   out.set_history(core::encode(*node.cluster.history()));
   out.set_configured_hash(node.configured_hash);
   out.set_unpacks(true);
+  out.set_has_bus(node.redis_port != 0);
   for (const auto& inc : node.disk.incarnations)
     out.add_incarnations(inc);
 }
@@ -177,6 +178,7 @@ void peer_link_state::hello(const wire::PeerHello& in) {
     go_down("the peer started a new session");
   self->send(from, std::move(out));
   packs_ = is_far() && in.unpacks();
+  has_bus_ = in.has_bus();
   go_up(from, in.session(), in.run());
   clock_.assume(node->wall_us(), in.clock_us());
   compare_memories(in);
@@ -236,6 +238,7 @@ void peer_link_state::welcome(const wire::PeerWelcome& in) {
   if (!from)
     return;
   packs_ = is_far() && in.unpacks();
+  has_bus_ = in.has_bus();
   go_up(from, session_, in.run());
   clock_.assume(node->wall_us(), in.clock_us());
   compare_memories(in);

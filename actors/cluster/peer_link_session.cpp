@@ -84,6 +84,8 @@ void peer_link_state::tell_down() {
   };
   tell(with.coordinator, with.gossiper, with.hints, with.keeper, with.repairs,
        with.mover, with.partitions);
+  if (with.bus)
+    tell(with.bus);
 }
 
 void peer_link_state::go_up(const peer_link_actor& remote, uint64_t session,
@@ -118,6 +120,9 @@ void peer_link_state::go_up(const peer_link_actor& remote, uint64_t session,
   self->send(with.mover, peer_up_atom::value, config.peer, me);
   self->send(with.partitions, peer_up_atom::value, config.peer,
              caf::actor_cast<partition_link_actor>(self));
+  if (with.bus && has_bus_)
+    self->send(with.bus, peer_up_atom::value, config.peer,
+               caf::actor_cast<gossip_link_actor>(self));
   add_ping();
   flush_when_idle(self, armed, [this] {
     flush();

@@ -1,13 +1,11 @@
-// Commands about the connection, and about the server.
+// Commands that set up, test or end a connection.
 
+#include "covey/actors/redis/client_command.hpp"
 #include "covey/actors/redis/connection_state.hpp"
-#include "covey/actors/redis/redis_commands.hpp"
-#include "covey/core/base/build.hpp"
+#include "covey/actors/redis/port_monitor.hpp"
+#include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/core/redis/arguments.hpp"
-#include "covey/core/redis/glob.hpp"
 #include "covey/core/requests/consistency.hpp"
-
-#include <algorithm>
 
 namespace covey::redis {
 
@@ -16,21 +14,8 @@ namespace {
 using core::lower;
 using core::reply;
 
-/// The version whose commands these are: clients refuse older ones.
-constexpr const char* redis_version = "7.0.15";
-
 constexpr const char* wrong_password
   = "WRONGPASS invalid username-password pair or user is disabled.";
-
-/// "ERR unknown subcommand 'x'. Try CLIENT HELP."
-reply unknown_part(const redis_call& call) {
-  auto name = call.arguments.front();
-  for (auto& c : name)
-    c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
-  return reply::error("ERR unknown subcommand '"
-                      + call.arguments[1].substr(0, 128) + "'. Try " + name
-                      + " HELP.");
-}
 
 reply ping(const core::command_call& call) {
   if (call.arguments.size() > 2)
@@ -88,28 +73,9 @@ void auth(redis_call& call) {
     call.done(reply::error(wrong_password));
   } else {
     call.client.is_known = true;
+    call.client.user = xs.size() == 3 ? xs[1] : "default";
     call.done(reply::ok());
   }
-}
-
-constexpr const char* bad_name
-  = "ERR Client names cannot contain spaces, newlines or special characters.";
-
-bool is_name(const std::string& x) {
-  return std::all_of(x.begin(), x.end(), [](char c) {
-    return c > ' ' && c <= '~';
-  });
-}
-
-/// A line of CLIENT LIST: clients look for all of these.
-std::string described(const redis_client& x) {
-  return "id=" + std::to_string(x.id) + " addr=" + x.address
-         + " laddr= fd=0 name=" + x.name
-         + " age=0 idle=0 flags=N db=" + std::to_string(x.database)
-         + " sub=0 psub=0 ssub=0 multi=-1 qbuf=0 qbuf-free=0 argv-mem=0 "
-           "multi-mem=0 rbs=0 rbp=0 obl=0 oll=0 omem=0 tot-mem=0 events=r "
-           "cmd=client user=default redir=-1 resp="
-         + std::to_string(x.protocol) + "\n";
 }
 
 void hello(redis_call& call) {
@@ -138,11 +104,13 @@ void hello(redis_call& call) {
         return;
       }
       client.is_known = true;
+      if (call.host.has_users())
+        client.user = xs[i + 1];
       i += 2;
     } else if (option == "setname" && i + 1 < xs.size()) {
       name = xs[++i];
-      if (!is_name(name)) {
-        call.done(reply::error(bad_name));
+      if (auto error = check_client_name(name); error.is_error()) {
+        call.done(std::move(error));
         return;
       }
     } else {
@@ -167,145 +135,6 @@ void hello(redis_call& call) {
      reply::bulk("id"), reply::integer(static_cast<int64_t>(client.id)),
      reply::bulk("mode"), reply::bulk("standalone"), reply::bulk("role"),
      reply::bulk("master"), reply::bulk("modules"), reply::array()}));
-}
-
-void client(redis_call& call) {
-  auto& x = call.client;
-  auto part = lower(call.arguments[1]);
-  auto n = call.arguments.size();
-  if (part == "id" && n == 2) {
-    call.done(reply::integer(static_cast<int64_t>(x.id)));
-  } else if (part == "getname" && n == 2) {
-    call.done(x.name.empty() ? reply{} : reply::bulk(x.name));
-  } else if (part == "setname" && n == 3) {
-    auto fits = is_name(call.arguments[2]);
-    if (fits)
-      x.name = call.arguments[2];
-    call.done(fits ? reply::ok() : reply::error(bad_name));
-  } else if (part == "info" || part == "list") {
-    call.done(reply::bulk(described(x)));
-  } else if (part == "setinfo" || part == "no-evict" || part == "no-touch"
-             || (part == "tracking" && n == 3
-                 && lower(call.arguments[2]) == "off")) {
-    call.done(reply::ok());
-  } else if (part == "getredir" && n == 2) {
-    // There is no tracking.
-    call.done(reply::integer(-1));
-  } else {
-    call.done(unknown_part(call));
-  }
-}
-
-reply described(const core::command_spec& spec) {
-  auto [first, last, step] = spec.keys;
-  std::vector<reply> flags{reply::status(spec.writes ? "write" : "readonly"),
-                           reply::status("fast")};
-  // Clients ask where those keys are.
-  if (first < 0)
-    flags.push_back(reply::status("movablekeys"));
-  return reply::array(
-    {reply::bulk(std::string{spec.name}), reply::integer(spec.arity),
-     reply::array(std::move(flags)), reply::integer(std::max(first, 0)),
-     reply::integer(last), reply::integer(step), reply::array(), reply::array(),
-     reply::array(), reply::array()});
-}
-
-std::vector<reply> all_commands() {
-  std::vector<reply> result;
-  for (const auto& spec : redis_commands().rows())
-    if (!spec.has(flag::hidden))
-      result.push_back(described(spec));
-  return result;
-}
-
-void command(redis_call& call) {
-  constexpr size_t max_described = 10'000;
-  if (call.arguments.size() == 1) {
-    call.done(reply::array(all_commands()));
-    return;
-  }
-  auto part = lower(call.arguments[1]);
-  if (part == "count") {
-    call.done(reply::integer(static_cast<int64_t>(all_commands().size())));
-  } else if (part == "docs") {
-    call.done(reply::map({}));
-  } else if (part == "list") {
-    std::vector<reply> names;
-    for (auto& x : all_commands())
-      names.push_back(std::move(x.items.front()));
-    call.done(reply::array(std::move(names)));
-  } else if (part == "info" && call.arguments.size() > max_described) {
-    call.done(reply::error("ERR too many command names: split the request"));
-  } else if (part == "info") {
-    std::vector<reply> found;
-    if (call.arguments.size() == 2)
-      found = all_commands();
-    for (size_t i = 2; i < call.arguments.size(); ++i) {
-      const auto* spec = redis_commands().find(call.arguments[i]);
-      auto listed = spec != nullptr && !spec->has(flag::hidden);
-      found.push_back(listed ? described(*spec) : reply{});
-    }
-    call.done(reply::array(std::move(found)));
-  } else if (part == "getkeys" && call.arguments.size() > 2) {
-    redis_request asked{{call.arguments.begin() + 2, call.arguments.end()}};
-    std::vector<reply> keys;
-    for (auto key : asked.keys())
-      keys.push_back(reply::bulk(std::string{key}));
-    call.done(keys.empty() ? reply::error("ERR The command has no key "
-                                          "arguments")
-                           : reply::array(std::move(keys)));
-  } else {
-    call.done(unknown_part(call));
-  }
-}
-
-void config(redis_call& call) {
-  if (lower(call.arguments[1]) != "get" || call.arguments.size() < 3) {
-    call.done(reply::error("ERR only CONFIG GET <pattern> is supported: change "
-                           "settings in the node's configuration file"));
-    return;
-  }
-  const std::map<std::string, std::string> all{
-    {"appendonly", "yes"},
-    {"databases", std::to_string(call.host.databases().size())},
-    {"maxmemory", "0"},
-    {"maxmemory-policy", "noeviction"},
-    {"save", ""}};
-  std::vector<reply> found;
-  core::bounded_glob glob;
-  for (const auto& [name, value] : all)
-    for (size_t i = 2; i < call.arguments.size() && !glob.exhausted(); ++i)
-      if (glob.matches(lower(call.arguments[i]), name)) {
-        found.push_back(reply::bulk(name));
-        found.push_back(reply::bulk(value));
-        break;
-      }
-  call.done(glob.exhausted() ? reply::error(core::bounded_glob::too_complex)
-                             : reply::map(std::move(found)));
-}
-
-void info(redis_call& call) {
-  auto wants = [&](const std::string& section) {
-    auto begin = call.arguments.begin() + 1;
-    return begin == call.arguments.end()
-           || std::any_of(begin, call.arguments.end(), [&](const auto& x) {
-                auto name = lower(x);
-                return name == section || name == "all" || name == "default"
-                       || name == "everything";
-              });
-  };
-  std::string text;
-  for (const auto& [section, lines] : call.host.figures()) {
-    if (!wants(lower(section)))
-      continue;
-    text += (text.empty() ? "# " : "\r\n# ") + section + "\r\n";
-    if (section == "Server")
-      text += std::string{"redis_version:"} + redis_version
-              + "\r\nredis_mode:standalone\r\ncovey_version:"
-              + core::build_version + "\r\n";
-    text += lines;
-  }
-  call.done(reply::bulk(std::move(text)));
 }
 
 reply time(const core::command_call& call) {
@@ -361,7 +190,9 @@ void consistency(redis_call& call) {
 void reset(redis_call& call) {
   call.connection->discard_transaction();
   auto& x = call.client;
+  call.host.pubsub().subscriptions().remove_client(x.id);
   x.protocol = 2;
+  x.user = "default";
   x.database = 0;
   x.name.clear();
   x.level = {};
@@ -379,10 +210,6 @@ void add_connection_commands(command_rows& out) {
      {"select", 2, flag::exclusive | flag::no_watch, select},
      {"auth", -2, flag::exclusive | flag::no_auth, auth},
      {"hello", -1, flag::exclusive | flag::no_auth, hello},
-     {"client", -2, flag::read, client},
-     {"command", -1, flag::read, command},
-     {"config", -2, flag::read, config},
-     {"info", -1, flag::read, info},
      {"time", 1, flag::read, time, std::nullopt, core::no_keys},
      {"wait", 3, flag::exclusive, wait},
      {"reset", 1, flag::exclusive | flag::no_auth | flag::no_queue, reset},

@@ -35,6 +35,10 @@ struct connection_state : std::enable_shared_from_this<connection_state> {
   watched_keys watched;
   std::shared_ptr<partition_pipeline> partitions
     = std::make_shared<partition_pipeline>();
+  /// By redis_host::now_us: the connection's start, and its last command's.
+  uint64_t opened_us = 0;
+  uint64_t active_us = 0;
+  std::string_view last_command;
   /// No more commands start; the connection closes after the last reply.
   bool closing = false;
   /// The client has disconnected, so its remaining commands do not block.

@@ -21,6 +21,9 @@ public:
   bool is_open() const {
     return open_;
   }
+  size_t size() const {
+    return requests_.size();
+  }
   size_t bytes() const {
     return bytes_;
   }

@@ -1,6 +1,7 @@
 #include "covey/actors/redis/partition_commands.hpp"
 
 #include "covey/actors/redis/key_batch.hpp"
+#include "covey/actors/redis/pubsub_commands.hpp"
 #include "covey/core/changes/partition_placement.hpp"
 
 namespace covey::redis {
@@ -17,7 +18,7 @@ reply discarded(const std::string& why) {
 }
 
 bool goes_to_leader(const redis_request& x, const core::keyspace& ks) {
-  return runs_at_leader(*x.spec, x.arguments)
+  return runs_at_leader(*x.spec, x.arguments) || x.spec->has(flag::publishes)
          || (x.spec->runs_on_rows() && x.spec->keys.first == 0
              && ks.partitions == 1);
 }
@@ -95,7 +96,9 @@ void exec_at_leader(redis_call& call, const core::keyspace& ks,
                           }});
       continue;
     }
-    replies[i] = prepare_for_leader(call.host, *spec, arguments);
+    replies[i] = spec->has(flag::publishes)
+                   ? count_receivers(call.host, requests[i])
+                   : prepare_for_leader(call.host, *spec, arguments);
     if (replies[i].is_error())
       continue;
     bytes += spec->has(flag::script) ? arguments[1].size() : 0;
@@ -117,7 +120,8 @@ void exec_at_leader(redis_call& call, const core::keyspace& ks,
         return;
       }
       for (size_t i = 0; i < sent.size(); ++i)
-        replies[sent[i]] = std::move(x.items.at(i));
+        if (replies[sent[i]].what == reply::kind::nil)
+          replies[sent[i]] = std::move(x.items.at(i));
       done(reply::array(std::move(replies)));
     });
 }

@@ -32,7 +32,7 @@ const core::keyspace* linearizable_keyspace(const redis_host& host,
 
 bool runs_at_leader(const core::command_spec& spec,
                     const std::vector<std::string>& arguments) {
-  if (!spec.runs_on_rows() || spec.has(flag::exclusive))
+  if (!spec.runs_on_rows() || spec.has(flag::exclusive | flag::publishes))
     return false;
   for (size_t i = 3; spec.has(flag::db_option) && i < arguments.size(); ++i)
     if (core::lower(arguments[i]) == "db")

@@ -3,6 +3,7 @@
 #include "covey/actors/redis/blocked_clients.hpp"
 #include "covey/actors/redis/connection_state.hpp"
 #include "covey/core/redis/arguments.hpp"
+#include "covey/core/redis/pack_arguments.hpp"
 #include "covey/core/types/row_commands.hpp"
 #include "covey/core/updates/update_command.hpp"
 
@@ -16,6 +17,7 @@ namespace {
 using core::reply;
 
 void blind_write(redis_call& call) {
+  core::pack_arguments(call.arguments);
   core::value_state state;
   auto answer = call.spec->run({call.arguments, state, context_of(call.host)});
   if (!state.changed) {
@@ -62,7 +64,11 @@ const core::command_spec& row_of(std::string_view name) {
 } // namespace
 
 redis_request::redis_request(std::vector<std::string> line)
-  : arguments(std::move(line)), spec(&row_of(arguments.front())) {}
+  : arguments(std::move(line)), spec(&row_of(arguments.front())) {
+  // Hidden value commands are steps of other commands.
+  if (spec->has(flag::hidden) && spec->is_value_command())
+    spec = &row_of({});
+}
 
 bool redis_request::is_valid() const {
   return spec->handler != reject_unknown
@@ -76,9 +82,14 @@ const core::command_table& redis_commands() {
     all.insert(all.end(), on_rows.begin(), on_rows.end());
     add_transaction_commands(all);
     add_connection_commands(all);
+    add_client_command(all);
+    add_introspection_command(all);
+    add_monitoring_commands(all);
+    add_pubsub_commands(all);
     add_key_commands(all);
     add_msetnx_command(all);
     add_move_commands(all);
+    add_dump_commands(all);
     add_keyspace_commands(all);
     add_cluster_commands(all);
     add_script_commands(all);
@@ -153,6 +164,7 @@ void run_rewritten(redis_call call) {
 }
 
 void update(redis_call call, std::string key) {
+  core::pack_arguments(call.arguments);
   send_update(call.host,
               call.operations().mutate(std::move(key), call.arguments),
               std::move(call.done));

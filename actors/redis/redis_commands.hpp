@@ -23,10 +23,15 @@ using row = core::command_spec;
 using command_rows = std::vector<row>;
 
 void add_connection_commands(command_rows& out);
+void add_client_command(command_rows& out);
+void add_introspection_command(command_rows& out);
+void add_monitoring_commands(command_rows& out);
+void add_pubsub_commands(command_rows& out);
 void add_transaction_commands(command_rows& out);
 void add_key_commands(command_rows& out);
 void add_msetnx_command(command_rows& out);
 void add_move_commands(command_rows& out);
+void add_dump_commands(command_rows& out);
 void add_keyspace_commands(command_rows& out);
 void add_cluster_commands(command_rows& out);
 void add_script_commands(command_rows& out);

@@ -17,11 +17,15 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <unordered_map>
 #include <vector>
 
 namespace covey::redis {
 
 class blocked_clients;
+class port_monitor;
+class pubsub_hub;
+class redis_session;
 
 /// Called once, or never if the client has gone.
 using reply_to = std::function<void(core::reply)>;
@@ -35,6 +39,7 @@ struct redis_client {
   size_t database = 0;
   std::string name;
   bool is_known = true;
+  std::string user = "default";
   /// The keyspace's, unless the client has chosen another one.
   core::consistency level;
   /// False once it has gone: what takes long is to end then.
@@ -55,6 +60,10 @@ public:
   /// Delivers the messages and wake notices of a committed operation.
   virtual void dispatch(uint32_t keyspace, core::operation_events events) = 0;
   virtual blocked_clients& blocked() = 0;
+  virtual pubsub_hub& pubsub() = 0;
+  virtual port_monitor& monitor() = 0;
+  /// By client ID. A session is listed for as long as it exists.
+  virtual std::unordered_map<uint64_t, redis_session*>& sessions() = 0;
 
   virtual const core::cluster_view& view() const = 0;
   virtual core::member_index self() const = 0;
@@ -73,6 +82,8 @@ public:
     return true;
   }
   virtual uint64_t date_ms() const = 0;
+  /// Monotonic.
+  virtual uint64_t now_us() const = 0;
   virtual uint64_t random() = 0;
   /// Keyspaces by the numbers of SELECT.
   virtual const std::vector<std::string>& databases() const = 0;
@@ -90,8 +101,12 @@ public:
                        const std::string& password) const = 0;
   /// Scripts that clients have sent, by the SHA-1 of their text.
   virtual core::script_cache& scripts() = 0;
-  /// Names and figures for INFO, by section.
+  /// The lines of INFO about the process, by section.
   virtual std::map<std::string, std::string> figures() const = 0;
+  /// For CONFIG GET, under the names that Redis uses.
+  virtual std::map<std::string, std::string> settings() const {
+    return {};
+  }
   virtual const core::client_memory& memory() const = 0;
   /// All work for clients runs through it.
   virtual core::time_slicer& slicer() = 0;

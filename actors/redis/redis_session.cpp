@@ -1,6 +1,8 @@
 #include "covey/actors/redis/redis_session.hpp"
 
 #include "covey/actors/redis/blocked_clients.hpp"
+#include "covey/actors/redis/pubsub_commands.hpp"
+#include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/core/base/hash.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/resp_writer.hpp"
@@ -31,10 +33,28 @@ size_t argument_bytes(const std::vector<std::string>& xs, size_t first = 0) {
 
 } // namespace
 
+redis_session::redis_session(redis_host& host, redis_client client,
+                             const core::resp_parser::limits& limits,
+                             std::function<void()> on_output)
+  : host_(host), state_(std::make_shared<connection_state>(std::move(client))),
+    limits_(limits), parser_(state_->client.is_known ? limits : stranger()),
+    on_output_(std::move(on_output)), charge_(host.memory().charge()),
+    output_(host.pubsub().charge()) {
+  state_->opened_us = state_->active_us = host.now_us();
+  host.sessions()[state_->client.id] = this;
+  ++host.monitor().statistics.connections;
+}
+
+redis_session::~redis_session() {
+  host_.pubsub().subscriptions().remove_client(state_->client.id);
+  host_.sessions().erase(state_->client.id);
+}
+
 void redis_session::feed(std::string_view bytes) {
   if (state_->closing)
     return;
   activity_.bytes_in += bytes.size();
+  host_.monitor().statistics.bytes_in += bytes.size();
   in_.append(bytes);
   pump();
 }
@@ -88,6 +108,9 @@ void redis_session::start_commands() {
     has_time = host_.slicer().has_time();
   }
   state_->partitions->flush(host_);
+  if (held_ && held_->spec->has(flag::publishes)
+      && host_.pubsub().is_congested())
+    wait_to_publish();
   pumping_ = false;
   if (has_time)
     update_charge();
@@ -96,10 +119,20 @@ void redis_session::start_commands() {
   on_output_();
 }
 
+void redis_session::wait_to_publish() {
+  if (!std::exchange(waits_to_publish_, true))
+    host_.pubsub().when_ready([weak = weak_from_this()] {
+      if (auto self = weak.lock()) {
+        self->waits_to_publish_ = false;
+        self->pump();
+      }
+    });
+}
+
 void redis_session::update_charge() {
   constexpr size_t watched_key_bytes = 1 << 10;
   charge_.resize(in_.size() + parsed_bytes_ + slot_bytes_
-                 + state_->multi.bytes() + output_.size()
+                 + state_->multi.bytes() + output().size()
                  + state_->client.name.size()
                  + state_->watched.size() * watched_key_bytes);
   activity_.in_flight.store(static_cast<uint32_t>(slots_.size()),
@@ -108,13 +141,39 @@ void redis_session::update_charge() {
 
 void redis_session::sent(size_t n) {
   activity_.bytes_out += n;
+  host_.monitor().statistics.bytes_out += state_->has_left ? 0 : n;
   output_.consume(n);
   // Commands may have waited for that.
   pump();
 }
 
+void redis_session::deliver(core::shared_message_ptr message) {
+  if (state_->closing)
+    return;
+  output_.append(std::move(message));
+  on_output_();
+}
+
+void redis_session::send_ahead(const reply& x) {
+  std::string bytes;
+  write_reply(x, state_->client.protocol, bytes);
+  output_.append(bytes);
+}
+
+void redis_session::kill(std::string_view why) {
+  kill_reason_ = why;
+  abandon();
+  on_output_();
+}
+
+void redis_session::close_after_replies() {
+  state_->closing = true;
+}
+
 void redis_session::client_left() {
   state_->has_left = true;
+  output_.clear();
+  host_.pubsub().subscriptions().remove_client(state_->client.id);
   host_.blocked().unblock(state_->client.id);
 }
 
@@ -122,7 +181,6 @@ void redis_session::abandon() {
   state_->closing = true;
   client_left();
   in_.consume(in_.size());
-  output_.consume(output_.size());
   // No other client should be disconnected for memory that is about to be
   // released.
   charge_ = {};
@@ -157,6 +215,9 @@ bool redis_session::may_start(const redis_request& request) const {
     return true;
   if (is_exclusive(request))
     return slots_.empty();
+  // A subscriber must be able to read the writes that precede the message.
+  if (spec.has(flag::publishes))
+    return slots_.empty() && !host_.pubsub().is_congested();
   if (spec.has(flag::script) && scripts_in_flight_ >= max_scripts_in_flight)
     return false;
   if (holds_.empty())
@@ -174,6 +235,9 @@ void redis_session::start(redis_request request) {
   const auto& spec = *request.spec;
   count_request(spec, activity_);
   auto& entry = slots_.emplace_back();
+  entry.trace = host_.monitor().begin(spec, request.arguments);
+  state_->active_us = entry.trace.started_us;
+  state_->last_command = spec.name;
   entry.argument_bytes
     = std::exchange(parsed_bytes_, 0)
       + (spec.has(flag::runs_queue) ? state_->multi.bytes() : 0);
@@ -198,15 +262,28 @@ void redis_session::start(redis_request request) {
   });
 }
 
+std::optional<reply>
+redis_session::intercept(const redis_request& request) const {
+  const auto& client = state_->client;
+  if (!client.is_known && !request.spec->has(flag::no_auth))
+    return reply::error("NOAUTH Authentication required.");
+  if (client.protocol == 2 && host_.pubsub().subscriptions().contains(client.id)
+      && request.is_valid())
+    return reply_to_subscriber(request);
+  return std::nullopt;
+}
+
 void redis_session::run(redis_request request, reply_to done) {
   const auto& spec = *request.spec;
-  if (!state_->client.is_known && !spec.has(flag::no_auth)) {
-    done(reply::error("NOAUTH Authentication required."));
+  if (auto result = intercept(request)) {
+    slots_.back().trace.is_rejected = result->is_error();
+    done(std::move(*result));
     return;
   }
   if (!request.is_valid()
       || (spec.needs_linearizable() && !is_ordered_by_leader(request))) {
     // run_command replies with the error.
+    slots_.back().trace.is_rejected = true;
     state_->multi.abort();
   } else if (state_->multi.is_open() && !spec.has(flag::no_queue)) {
     auto bytes = argument_bytes(request.arguments);
@@ -227,6 +304,7 @@ void redis_session::run(redis_request request, reply_to done) {
 
 void redis_session::finish(uint64_t number, const reply& x) {
   auto& done = slots_[number - first_slot_];
+  host_.monitor().end(std::move(done.trace), state_->client, x);
   if (auto size = min_reply_bytes(x); size > host_.most_answer_bytes())
     write_reply(reply::error("ERR the reply is too large ("
                              + std::to_string(size >> 20)

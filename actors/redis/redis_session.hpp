@@ -4,9 +4,10 @@
 
 #include "covey/actors/frontend/client_activity.hpp"
 #include "covey/actors/redis/connection_state.hpp"
+#include "covey/actors/redis/port_monitor.hpp"
 #include "covey/actors/redis/redis_commands.hpp"
 #include "covey/actors/redis/update_pipeline.hpp"
-#include "covey/core/flow/byte_queue.hpp"
+#include "covey/core/flow/output_queue.hpp"
 #include "covey/core/redis/resp_parser.hpp"
 
 #include <deque>
@@ -26,25 +27,38 @@ public:
   /// `on_output` is called when there is something to send, or room for input.
   redis_session(redis_host& host, redis_client client,
                 const core::resp_parser::limits& limits,
-                std::function<void()> on_output)
-    : host_(host),
-      state_(std::make_shared<connection_state>(std::move(client))),
-      limits_(limits), parser_(state_->client.is_known ? limits : stranger()),
-      on_output_(std::move(on_output)), charge_(host.memory().charge()) {}
+                std::function<void()> on_output);
+  ~redis_session();
 
   redis_session(const redis_session&) = delete;
   redis_session& operator=(const redis_session&) = delete;
 
   /// Takes what has come.
   void feed(std::string_view bytes);
-  /// Unsent replies; valid until the next call.
+  /// What is ready to be sent; valid until the next call.
   std::string_view output() const {
-    return output_.view();
+    return output_.ready();
   }
   /// The first `n` bytes of the output have been sent.
   void sent(size_t n);
   bool has_output() const {
-    return output_.size() > 0;
+    return !output().empty();
+  }
+  const core::output_queue& unsent() const {
+    return output_;
+  }
+  /// Moves up to `max_bytes` of waiting messages to the output.
+  void prepare_output(size_t max_bytes) {
+    output_.prepare(max_bytes);
+  }
+  void deliver(core::shared_message_ptr message);
+  /// Sends a reply before the last one of the running exclusive command.
+  void send_ahead(const core::reply& x);
+  const connection_state& state() const {
+    return *state_;
+  }
+  size_t input_bytes() const {
+    return in_.size();
   }
   /// What this client holds of the node's budget.
   uint64_t memory_bytes() const {
@@ -58,9 +72,16 @@ public:
   void client_left();
   /// Drops the buffers, and the commands that have not started.
   void abandon();
+  /// Abandons the session and asks the host to close the connection now. The
+  /// host logs `why`, a literal, unless it is empty.
+  void kill(std::string_view why = {});
+  std::optional<std::string_view> kill_reason() const {
+    return kill_reason_;
+  }
+  void close_after_replies();
   /// To be closed: all that it has said was taken.
   bool ends() const {
-    return state_->closing && slots_.empty() && !has_output();
+    return state_->closing && slots_.empty() && output_.size() == 0;
   }
   /// Too much is unanswered: nothing more is to be read.
   bool is_full() const {
@@ -93,6 +114,7 @@ private:
     bool writes = false;
     bool is_script = false;
     size_t argument_bytes = 0;
+    command_trace trace;
   };
   /// How many commands under way name a key, and how many of them change it.
   struct hold {
@@ -116,7 +138,11 @@ private:
   bool is_ordered_by_leader(const redis_request& request) const;
   bool is_exclusive(const redis_request& request) const;
   bool may_start(const redis_request& request) const;
+  /// Continues once the node can take another published message.
+  void wait_to_publish();
   void start(redis_request request);
+  /// The reply to a command that this connection cannot run as usual.
+  std::optional<core::reply> intercept(const redis_request& request) const;
   void run(redis_request request, reply_to done);
   void finish(uint64_t slot, const core::reply& x);
 
@@ -128,7 +154,7 @@ private:
   core::answer_charge charge_;
   client_activity activity_;
   core::byte_queue in_;
-  core::byte_queue output_;
+  core::output_queue output_;
   /// Of the command that is being parsed, or is in `held_`.
   size_t parsed_bytes_ = 0;
   /// Held by `slots_`.
@@ -145,6 +171,8 @@ private:
   std::optional<uint64_t> alone_;
   /// `start_commands` is running, or waiting for a time slice.
   bool pumping_ = false;
+  bool waits_to_publish_ = false;
+  std::optional<std::string_view> kill_reason_;
   std::shared_ptr<update_pipeline> updates_
     = std::make_shared<update_pipeline>();
 };

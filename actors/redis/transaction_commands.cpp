@@ -91,8 +91,7 @@ void discard(redis_call& call) {
 void watch_keys(redis_call& call) {
   auto& connection = *call.connection;
   if (connection.multi.is_open()) {
-    connection.multi.abort();
-    call.done(reply::error("ERR Command not allowed inside a transaction"));
+    call.done(reply::error("ERR WATCH inside MULTI is not allowed"));
     return;
   }
   auto& watched = connection.watched;

@@ -61,6 +61,10 @@ enum : uint32_t {
   blocking = 1 << 16,
   /// Stays blocked while a key has the wrong type.
   outwaits_type = 1 << 17,
+  /// Changes the subscriptions of the connection.
+  subscribes = 1 << 18,
+  /// Sends a message. Runs at a leader only in a transaction or script.
+  publishes = 1 << 19,
 };
 
 } // namespace command_flag

@@ -4,6 +4,8 @@
 #include "covey/core/redis/collection_command.hpp"
 #include "covey/core/redis/command_list.hpp"
 
+#include <cmath>
+
 namespace covey::core {
 
 namespace {
@@ -139,6 +141,8 @@ reply hincrbyfloat(const command_call& x, collection_access& items) {
   auto by = to_real(x.arguments[3]);
   if (!by)
     return reply::error("ERR value is not a valid float");
+  if (std::isinf(*by))
+    return reply::error("ERR value is NaN or Infinity");
   if (!now)
     return reply::error("ERR hash value is not a float");
   auto next = sum_of(*now, *by);

@@ -2,19 +2,19 @@
 
 #include "covey/core/redis/resp_writer.hpp"
 #include "covey/messages/network/doorman.hpp"
-#include "covey/runtime/node_clocks.hpp"
+#include "covey/runtime/redis/process_figures.hpp"
 
 #include <caf/io/middleman.hpp>
 #include <caf/io/network/default_multiplexer.hpp>
 
 #include <algorithm>
-#include <unistd.h>
 
 namespace covey::runtime {
 
 namespace {
 
 using slice_atom = caf::atom_constant<caf::atom("slice")>;
+using fan_out_atom = caf::atom_constant<caf::atom("fan_out")>;
 using resend_atom = caf::atom_constant<caf::atom("resend")>;
 
 constexpr auto resend_period = std::chrono::milliseconds{4};
@@ -29,20 +29,21 @@ constexpr auto emptying_patience = std::chrono::seconds{10};
 
 /// A message that an actor sends to itself is handled before the loop polls its
 /// sockets or runs other actors, so this one takes a detour through the loop.
-void request_slice(caf::io::broker* broker) {
-  broker->system().middleman().backend().post([to = caf::actor{broker}] {
-    caf::anon_send(to, slice_atom::value);
-  });
+template <class Atom>
+core::time_slicer make_slicer(caf::io::broker* broker) {
+  auto yield = [broker] {
+    broker->system().middleman().backend().post([to = caf::actor{broker}] {
+      caf::anon_send(to, Atom::value);
+    });
+  };
+  return {uptime_us, yield};
 }
 
 } // namespace
 
 redis_gateway_state::redis_gateway_state(caf::io::broker* self)
-  : self_(self), slicer_(uptime_us,
-                         [self] {
-                           request_slice(self);
-                         }),
-    blocked_(*this, [] {
+  : self_(self), slicer_(make_slicer<slice_atom>(self)),
+    fan_out_(make_slicer<fan_out_atom>(self)), blocked_(*this, [] {
       return uptime_us() / 1000;
     }) {}
 
@@ -54,6 +55,10 @@ redis_gateway_state::start(const std::shared_ptr<redis_gateway_config>& config,
   view_ = config_->node->newest_view();
   memory_.emplace(config_->node->worker.answers->limit(),
                   config_->client_answer_bytes);
+  pubsub_.emplace(*this, config_->node->worker.answers->limit(), [this] {
+    return !fan_out_.has_time();
+  });
+  links_.emplace(pubsub_->bus(), config_->node);
   random_.seed(std::random_device{}());
   network::middleman_config doors;
   doors.tls = config_->tls;
@@ -116,6 +121,21 @@ redis_gateway_state::start(const std::shared_ptr<redis_gateway_config>& config,
       armed_ = false;
       flush();
     },
+    [this](fan_out_atom) {
+      fan_out_.next_slice();
+      flush();
+    },
+    [this](gossip_frame& frame) {
+      pubsub_->bus().receive(frame.peer, std::move(frame.message));
+      flush();
+    },
+    [this](peer_up_atom, uint16_t peer, gossip_link_actor& link) {
+      links_->up(peer, std::move(link));
+    },
+    [this](peer_down_atom, uint16_t peer) {
+      links_->down(peer);
+      flush();
+    },
     [this](tick_atom) {
       tick();
     },
@@ -132,6 +152,7 @@ void redis_gateway_state::welcome(handle x) {
     out.insert(out.end(), text.begin(), text.end());
     self_->flush(x);
     self_->close(x);
+    ++monitor_.statistics.rejected_connections;
     return;
   }
   redis::redis_client client;
@@ -142,6 +163,7 @@ void redis_gateway_state::welcome(handle x) {
   client_identity identity{
     "redis", config_->node->wall_us(), client.address, {}};
   auto& c = connections_[x];
+  config_->node->worker.counters.redis_clients = connections_.size();
   c.heard_ms = now_ms();
   c.session = std::make_shared<redis::redis_session>(
     *this, std::move(client), config_->limits, [this, x] {
@@ -182,7 +204,9 @@ void redis_gateway_state::flush() {
           send(x, i->second);
     evict();
     send_requests();
-  } while (!dirty_.empty());
+    links_->flush();
+  } while (pubsub_->resume() || !dirty_.empty());
+  config_->node->worker.counters.redis_clients = connections_.size();
 }
 
 void redis_gateway_state::send_requests() {
@@ -194,7 +218,6 @@ void redis_gateway_state::send_requests() {
     self_->delayed_send(self_, resend_period, resend_atom::value);
   if (ops.empty())
     return;
-  commands_ += ops.size();
   auto me = caf::actor_cast<client_asker_actor>(caf::actor{self_});
   self_->send(caf::actor_cast<caf::actor>(gateway_),
               client_ops{me, std::move(ops)});
@@ -212,6 +235,8 @@ void redis_gateway_state::finish_leaving() {
 
 void redis_gateway_state::send(handle x, connection& to) {
   to.dirty = false;
+  if (auto why = to.session->kill_reason())
+    return close_killed(x, *why);
   // What the socket does not take stays in its buffer.
   while (!to.congested && to.session->has_output()) {
     // A halted connection cannot start a write.
@@ -228,9 +253,24 @@ void redis_gateway_state::send(handle x, connection& to) {
   }
   release_write_buffer(x);
   if (to.session->ends())
-    disconnect(x);
-  else
-    set_halted(x, to, to.session->is_full());
+    return disconnect(x);
+  set_halted(x, to, to.session->is_full());
+  send_messages(x, to);
+}
+
+void redis_gateway_state::send_messages(handle x, connection& to) {
+  if (to.congested || to.session->unsent().backlog() == 0
+      || std::exchange(to.awaits_fan_out, true))
+    return;
+  fan_out_.run([this, x] {
+    auto i = connections_.find(x);
+    if (i == connections_.end())
+      return;
+    i->second.awaits_fan_out = false;
+    if (!i->second.congested)
+      i->second.session->prepare_output(most_sent / 2);
+    send(x, i->second);
+  });
 }
 
 void redis_gateway_state::set_halted(handle x, connection& c, bool halted) {
@@ -270,6 +310,16 @@ void redis_gateway_state::drop(handle x, const char* why) {
   disconnect(x);
 }
 
+void redis_gateway_state::close_killed(handle x, std::string_view why) {
+  if (!why.empty()) {
+    config_->node->log->warn("redis-gateway: disconnecting {}: {}",
+                             connections_.at(x).session->state().client.address,
+                             why);
+    ++config_->node->worker.counters.clients_dropped;
+  }
+  disconnect(x);
+}
+
 void redis_gateway_state::disconnect(handle x) {
   connections_.at(x).session->abandon();
   connections_.erase(x);
@@ -278,10 +328,14 @@ void redis_gateway_state::disconnect(handle x) {
 
 void redis_gateway_state::tick() {
   blocked_.tick();
+  pubsub_->tick();
+  monitor_.keys.tick();
   auto now = now_ms();
   if (now < next_sweep_ms_)
     return flush();
   next_sweep_ms_ = now + sweep_period_ms;
+  links_->drop_removed(*config_->node->newest_view());
+  monitor_.statistics.sample(now);
   board_.expire(now - std::min(now, longest_answer_ms));
   for (auto i = connections_.begin(); i != connections_.end();) {
     auto x = i->first;
@@ -291,9 +345,11 @@ void redis_gateway_state::tick() {
                        ? now - std::min(now, c.heard_ms)
                        : 0;
     if (memory_->is_stalled(c.session->memory_bytes(),
-                            c.session->output().size(), silent_ms)) {
+                            c.session->unsent().size(), silent_ms)) {
       drop(x, "the client has stopped reading or sending");
-    } else if (config_->idle_ms != 0 && silent_ms > config_->idle_ms) {
+    } else if (config_->idle_ms != 0 && silent_ms > config_->idle_ms
+               && !pubsub_->subscriptions().contains(
+                 c.session->state().client.id)) {
       disconnect(x);
     } else {
       // The client's limits rise when other clients release memory.
@@ -306,13 +362,6 @@ void redis_gateway_state::tick() {
 
 void redis_gateway_state::ask(std::vector<client_op> ops, answers_to done) {
   board_.add(std::move(ops), std::move(done), now_ms());
-}
-
-void redis_gateway_state::dispatch(uint32_t keyspace,
-                                   core::operation_events events) {
-  for (const auto& x : events.wakes)
-    if (x.member == self())
-      blocked_.wake(keyspace, x.key);
 }
 
 void redis_gateway_state::empty_keyspace(const std::string& keyspace,
@@ -356,23 +405,18 @@ uint16_t redis_gateway_state::redis_port(core::member_index m) const {
 }
 
 std::map<std::string, std::string> redis_gateway_state::figures() const {
-  const auto& c = config_->node->worker.counters;
-  auto line = [](const char* what, uint64_t value) {
-    return std::string{what} + ":" + std::to_string(value) + "\r\n";
-  };
-  return {{"Server", line("tcp_port", config_->node->redis_port)
-                       + line("process_id", static_cast<uint64_t>(::getpid()))},
-          {"Clients", line("connected_clients", connections_.size())},
-          {"Memory", line("used_memory", config_->node->worker.answers->held())
-                       + line("mem_clients_normal", memory_->held())
-                       + line("maxmemory", 0)},
-          {"Persistence", "loading:0\r\naof_enabled:1\r\n"},
-          {"Stats", line("total_connections_received", last_client_)
-                      + line("total_commands_processed", commands_)
-                      + line("node_puts", c.puts) + line("node_gets", c.gets)},
-          {"Replication", "role:master\r\nconnected_slaves:0\r\n"},
-          {"Cluster", line("cluster_enabled", config_->cluster ? 1 : 0)},
-          {"Keyspace", ""}};
+  auto result = process_figures(*config_->node,
+                                (now_us() - config_->started_us) / 1'000'000);
+  result["Clients"] += core::info_line("maxclients", config_->max_clients);
+  return result;
+}
+
+std::map<std::string, std::string> redis_gateway_state::settings() const {
+  return {
+    {"maxclients", std::to_string(config_->max_clients)},
+    {"port", std::to_string(config_->node->redis_port)},
+    {"proto-max-bulk-len", std::to_string(config_->limits.argument_bytes)},
+    {"timeout", std::to_string((config_->idle_ms + 999) / 1000)}};
 }
 
 caf::behavior redis_gateway(redis_gateway_state::pointer self,

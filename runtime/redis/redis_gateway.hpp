@@ -6,9 +6,12 @@
 #include "covey/actors/frontend/request_board.hpp"
 #include "covey/actors/node/node_context.hpp"
 #include "covey/actors/redis/blocked_clients.hpp"
+#include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/actors/redis/redis_session.hpp"
 #include "covey/messages/handles.hpp"
 #include "covey/messages/network/tls_context.hpp"
+#include "covey/runtime/node_clocks.hpp"
+#include "covey/runtime/redis/bus_links.hpp"
 #include "covey/runtime/redis/redis_users.hpp"
 
 #include <caf/detail/socket_guard.hpp>
@@ -43,6 +46,7 @@ struct redis_gateway_config {
   redis_users users;
   node_context_ptr node;
   std::shared_ptr<client_registry> clients;
+  uint64_t started_us = uptime_us();
 };
 
 /// A broker of CAF's: its connections are handled by the thread that runs the
@@ -60,7 +64,18 @@ public:
 
   void ask(std::vector<client_op> ops, answers_to done) override;
   void empty_keyspace(const std::string& name, redis::reply_to done) override;
-  void dispatch(uint32_t keyspace, core::operation_events events) override;
+  void dispatch(uint32_t keyspace, core::operation_events events) override {
+    pubsub_->dispatch(keyspace, events);
+  }
+  redis::pubsub_hub& pubsub() override {
+    return *pubsub_;
+  }
+  redis::port_monitor& monitor() override {
+    return monitor_;
+  }
+  std::unordered_map<uint64_t, redis::redis_session*>& sessions() override {
+    return sessions_;
+  }
   redis::blocked_clients& blocked() override {
     return blocked_;
   }
@@ -82,6 +97,9 @@ public:
   uint64_t date_ms() const override {
     return config_->node->date_us() / 1000;
   }
+  uint64_t now_us() const override {
+    return uptime_us();
+  }
   uint64_t random() override {
     return random_();
   }
@@ -102,6 +120,7 @@ public:
     return scripts_;
   }
   std::map<std::string, std::string> figures() const override;
+  std::map<std::string, std::string> settings() const override;
   const core::client_memory& memory() const override {
     return *memory_;
   }
@@ -120,6 +139,8 @@ private:
     bool halted = false;
     /// Its client has not taken yet what was sent.
     bool congested = false;
+    /// Its messages wait in `fan_out_`.
+    bool awaits_fan_out = false;
   };
 
   uint64_t now_ms() const {
@@ -130,6 +151,8 @@ private:
   /// Sends what sessions have for their clients, and requests to the gateway.
   void flush();
   void send(handle x, connection& to);
+  /// May close the connection.
+  void send_messages(handle x, connection& to);
   void send_requests();
   void set_halted(handle x, connection& c, bool halted);
   void release_write_buffer(handle x);
@@ -137,6 +160,7 @@ private:
   void evict();
   /// Closes a connection for the memory it holds.
   void drop(handle x, const char* why);
+  void close_killed(handle x, std::string_view why);
   void disconnect(handle x);
   /// Those who have gone were answered by nobody: what they have sent is done.
   void finish_leaving();
@@ -145,6 +169,11 @@ private:
   caf::io::broker* self_;
   std::shared_ptr<redis_gateway_config> config_;
   view_ptr view_;
+  // A session's destructor uses these two.
+  std::unordered_map<uint64_t, redis::redis_session*> sessions_;
+  std::optional<redis::pubsub_hub> pubsub_;
+  std::optional<bus_links> links_;
+  redis::port_monitor monitor_{*this};
   std::unordered_map<handle, connection> connections_;
   std::vector<handle> dirty_;
   std::vector<std::shared_ptr<redis::redis_session>> leaving_;
@@ -154,10 +183,11 @@ private:
   core::script_cache scripts_;
   std::optional<core::client_memory> memory_;
   core::time_slicer slicer_;
+  /// Writes to subscribers, so that commands do not queue behind that.
+  core::time_slicer fan_out_;
   redis::blocked_clients blocked_;
   std::mt19937_64 random_;
   uint64_t last_client_ = 0;
-  uint64_t commands_ = 0;
   bool armed_ = false;
   bool retry_armed_ = false;
 };

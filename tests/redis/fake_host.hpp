@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/actors/redis/blocked_clients.hpp"
+#include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/actors/redis/redis_session.hpp"
 #include "covey/actors/redis/scripts.hpp"
 #include "covey/tests/core/epochs.hpp"
@@ -49,6 +50,15 @@ public:
   redis::blocked_clients& blocked() override {
     return blocked_;
   }
+  redis::pubsub_hub& pubsub() override {
+    return pubsub_;
+  }
+  redis::port_monitor& monitor() override {
+    return monitor_;
+  }
+  std::unordered_map<uint64_t, redis::redis_session*>& sessions() override {
+    return sessions_;
+  }
   const core::cluster_view& view() const override {
     static const core::cluster_view result{
       std::make_shared<core::epoch>(core::test::make_epoch())};
@@ -65,6 +75,9 @@ public:
   }
   uint64_t date_ms() const override {
     return 5'000;
+  }
+  uint64_t now_us() const override {
+    return clock_us;
   }
   uint64_t random() override {
     return 0;
@@ -95,6 +108,9 @@ public:
   /// Requests for these keys fail.
   std::map<std::string, errc> failures;
   std::string password;
+  uint64_t clock_us = 0;
+  uint64_t last_client = 0;
+  bool is_fan_out_busy = false;
 
 private:
   client_answer execute(const client_op& op) {
@@ -147,6 +163,11 @@ private:
   redis::blocked_clients blocked_{*this, [] {
                                     return uint64_t{0};
                                   }};
+  std::unordered_map<uint64_t, redis::redis_session*> sessions_;
+  redis::pubsub_hub pubsub_{*this, 48 << 20, [this] {
+                              return is_fan_out_busy;
+                            }};
+  redis::port_monitor monitor_{*this};
   core::client_memory memory_{256 << 20, 16 << 20};
   core::time_slicer slicer_{[] {
                               return uint64_t{0};
@@ -157,6 +178,7 @@ private:
 struct session_fixture {
   std::shared_ptr<redis::redis_session> connect() {
     redis::redis_client client;
+    client.id = ++host.last_client;
     client.is_known = !host.has_users();
     return std::make_shared<redis::redis_session>(
       host, client, core::resp_parser::limits{}, [] {});
@@ -164,6 +186,7 @@ struct session_fixture {
   /// Completes all requests. Returns the replies with spaces between lines.
   std::string replies() {
     host.respond_to_all();
+    session->prepare_output(SIZE_MAX);
     std::string result;
     for (auto c : session->output())
       if (c != '\r')

@@ -1,0 +1,273 @@
+#include "covey/actors/redis/client_command.hpp"
+
+#include "covey/actors/redis/blocked_clients.hpp"
+#include "covey/actors/redis/pubsub_hub.hpp"
+#include "covey/actors/redis/redis_session.hpp"
+#include "covey/core/redis/arguments.hpp"
+#include "covey/core/redis/subcommands.hpp"
+
+#include <algorithm>
+
+namespace covey::redis {
+
+namespace {
+
+using core::lower;
+using core::reply;
+
+/// An empty field matches every connection.
+struct client_filter {
+  std::set<uint64_t> ids;
+  std::optional<std::string> type;
+  std::optional<std::string> user;
+  std::optional<std::string> address;
+  bool skips_caller = false;
+
+  /// Returns an error, or nil.
+  reply set_type(const std::string& name) {
+    type = lower(name);
+    return type == "normal" || type == "pubsub" || type == "master"
+               || type == "replica" || type == "slave"
+             ? reply{}
+             : reply::error("ERR Unknown client type '" + name.substr(0, 128)
+                            + "'");
+  }
+};
+
+/// In the order of their IDs.
+std::map<uint64_t, redis_session*> find_sessions(const redis_call& call,
+                                                 const client_filter& filter) {
+  std::map<uint64_t, redis_session*> result;
+  for (const auto& [id, session] : call.host.sessions()) {
+    const auto& x = session->state().client;
+    const auto* type
+      = call.host.pubsub().subscriptions().contains(id) ? "pubsub" : "normal";
+    if (!session->state().has_left
+        && (filter.ids.empty() || filter.ids.count(id) != 0)
+        && (!filter.type || filter.type == type)
+        && (!filter.user || filter.user == x.user)
+        && (!filter.address || filter.address == x.address)
+        && !(filter.skips_caller && id == call.client.id))
+      result.emplace(id, session);
+  }
+  return result;
+}
+
+/// Client libraries require all of these fields, even those that are constant.
+std::string describe_session(redis_host& host, const redis_session& session) {
+  using core::channel_kind;
+  using std::to_string;
+  const auto& state = session.state();
+  const auto& x = state.client;
+  const auto& table = host.pubsub().subscriptions();
+  auto seconds_since = [now_us = host.now_us()](uint64_t then_us) {
+    return to_string((now_us - then_us) / 1'000'000);
+  };
+  auto flags = std::string{table.contains(x.id) ? "P" : ""}
+               + (state.multi.is_open() ? "x" : "")
+               + (host.blocked().contains(x.id) ? "b" : "");
+  const auto& output = session.unsent();
+  return "id=" + to_string(x.id) + " addr=" + x.address + " laddr= fd=0 name="
+         + x.name + " age=" + seconds_since(state.opened_us)
+         + " idle=" + seconds_since(state.active_us) + " flags="
+         + (flags.empty() ? "N" : flags) + " db=" + to_string(x.database)
+         + " sub=" + to_string(table.count_of(x.id, channel_kind::plain))
+         + " psub=" + to_string(table.count_of(x.id, channel_kind::pattern))
+         + " ssub=" + to_string(table.count_of(x.id, channel_kind::shard))
+         + " multi="
+         + (state.multi.is_open() ? to_string(state.multi.size()) : "-1")
+         + " qbuf=" + to_string(session.input_bytes())
+         + " qbuf-free=0 argv-mem=0 multi-mem=" + to_string(state.multi.bytes())
+         + " rbs=0 rbp=0 obl=0 oll=0 omem=" + to_string(output.size())
+         + " tot-mem=" + to_string(session.memory_bytes() + output.backlog())
+         + " events=r cmd="
+         + (state.last_command.empty() ? "NULL"
+                                       : std::string{state.last_command})
+         + " user=" + x.user + " redir=-1 resp=" + to_string(x.protocol) + "\n";
+}
+
+reply describe_sessions(const redis_call& call, const client_filter& filter) {
+  reply result{reply::kind::verbatim, 0, "txt:", {}};
+  for (const auto& entry : find_sessions(call, filter)) {
+    result.text += describe_session(call.host, *entry.second);
+    if (result.text.size() > call.host.most_answer_bytes())
+      return reply::error("ERR the reply is too large: use CLIENT LIST ID");
+  }
+  return result;
+}
+
+reply client_info(redis_call& call) {
+  client_filter filter;
+  filter.ids = {call.client.id};
+  return describe_sessions(call, filter);
+}
+
+reply client_list(redis_call& call) {
+  const auto& xs = call.arguments;
+  client_filter filter;
+  if (xs.size() == 4 && lower(xs[2]) == "type") {
+    if (auto error = filter.set_type(xs[3]); error.is_error())
+      return error;
+  } else if (xs.size() > 3 && lower(xs[2]) == "id") {
+    for (size_t i = 3; i < xs.size(); ++i) {
+      auto id = core::to_integer(xs[i]);
+      if (!id)
+        return reply::error("ERR Invalid client ID");
+      filter.ids.insert(static_cast<uint64_t>(*id));
+    }
+  } else if (xs.size() != 2) {
+    return reply::error(core::syntax_error);
+  }
+  return describe_sessions(call, filter);
+}
+
+/// Returns an error, or nil.
+reply add_kill_filter(client_filter& filter, const std::string& name,
+                      const std::string& value) {
+  if (name == "type")
+    return filter.set_type(value);
+  if (name == "id") {
+    auto id = core::to_integer(value).value_or(0);
+    if (id < 1)
+      return reply::error("ERR client-id should be greater than 0");
+    filter.ids = {static_cast<uint64_t>(id)};
+  } else if (name == "addr") {
+    filter.address = value;
+  } else if (name == "user") {
+    filter.user = value;
+  } else if (name == "skipme"
+             && (lower(value) == "yes" || lower(value) == "no")) {
+    filter.skips_caller = lower(value) == "yes";
+  } else {
+    return reply::error(core::syntax_error);
+  }
+  return {};
+}
+
+reply client_kill(redis_call& call) {
+  const auto& xs = call.arguments;
+  auto has_filters = xs.size() != 3;
+  if (has_filters && xs.size() % 2 != 0)
+    return reply::error(core::syntax_error);
+  client_filter filter;
+  filter.skips_caller = has_filters;
+  if (!has_filters)
+    filter.address = xs[2];
+  for (size_t i = 2; i + 1 < xs.size(); i += 2)
+    if (auto error = add_kill_filter(filter, lower(xs[i]), xs[i + 1]);
+        error.is_error())
+      return error;
+  auto found = find_sessions(call, filter);
+  for (const auto& [id, session] : found)
+    if (id == call.client.id)
+      session->close_after_replies();
+    else
+      session->kill();
+  if (has_filters)
+    return reply::integer(static_cast<int64_t>(found.size()));
+  return found.empty() ? reply::error("ERR No such client") : reply::ok();
+}
+
+reply client_unblock(redis_call& call) {
+  const auto& xs = call.arguments;
+  if (xs.size() > 4)
+    return core::misused_subcommand(xs);
+  auto reason = xs.size() == 4 ? lower(xs[3]) : "timeout";
+  if (reason != "timeout" && reason != "error")
+    return reply::error("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
+  auto id = core::to_integer(xs[2]);
+  if (!id)
+    return reply::error(core::not_an_integer);
+  auto was_blocked = call.host.blocked().unblock(
+    static_cast<uint64_t>(*id),
+    reason == "error"
+      ? reply::error("UNBLOCKED client unblocked via CLIENT UNBLOCK")
+      : reply::null_array());
+  return reply::integer(was_blocked ? 1 : 0);
+}
+
+reply client_id(redis_call& call) {
+  return reply::integer(static_cast<int64_t>(call.client.id));
+}
+
+reply client_getname(redis_call& call) {
+  return call.client.name.empty() ? reply{} : reply::bulk(call.client.name);
+}
+
+reply client_setname(redis_call& call) {
+  if (auto error = check_client_name(call.arguments[2]); error.is_error())
+    return error;
+  call.client.name = call.arguments[2];
+  return reply::ok();
+}
+
+reply client_tracking(redis_call& call) {
+  return lower(call.arguments[2]) == "off"
+           ? reply::ok()
+           : reply::error("ERR CLIENT TRACKING is not supported: turn off "
+                          "client-side caching");
+}
+
+reply client_getredir(redis_call&) {
+  return reply::integer(-1);
+}
+
+reply ignore_client_option(redis_call&) {
+  return reply::ok();
+}
+
+reply client_help(redis_call&) {
+  return core::list_subcommands(
+    {"GETNAME", "ID", "INFO", "KILL address",
+     "KILL [ID id] [ADDR address] [TYPE type] [USER user] [SKIPME yes|no]",
+     "LIST [TYPE type | ID id ...]", "SETNAME name",
+     "UNBLOCK id [TIMEOUT|ERROR]"});
+}
+
+void client(redis_call& call) {
+  struct subcommand {
+    size_t min_arguments;
+    size_t max_arguments;
+    reply (*run)(redis_call&);
+  };
+  static const std::map<std::string, subcommand> all{
+    {"getname", {2, 2, client_getname}},
+    {"getredir", {2, 2, client_getredir}},
+    {"help", {2, 2, client_help}},
+    {"id", {2, 2, client_id}},
+    {"info", {2, 2, client_info}},
+    {"kill", {3, SIZE_MAX, client_kill}},
+    {"list", {2, SIZE_MAX, client_list}},
+    {"no-evict", {3, 3, ignore_client_option}},
+    {"no-touch", {3, 3, ignore_client_option}},
+    {"setinfo", {4, 4, ignore_client_option}},
+    {"setname", {3, 3, client_setname}},
+    {"tracking", {3, SIZE_MAX, client_tracking}},
+    {"unblock", {3, SIZE_MAX, client_unblock}}};
+  auto i = all.find(lower(call.arguments[1]));
+  auto count = call.arguments.size();
+  if (i == all.end())
+    call.done(core::unknown_subcommand(call.arguments));
+  else if (count < i->second.min_arguments || count > i->second.max_arguments)
+    call.done(core::wrong_arity("client|" + i->first));
+  else
+    call.done(i->second.run(call));
+}
+
+} // namespace
+
+reply check_client_name(const std::string& name) {
+  auto is_printable = [](char c) {
+    return c > ' ' && c <= '~';
+  };
+  return std::all_of(name.begin(), name.end(), is_printable)
+           ? reply{}
+           : reply::error("ERR Client names cannot contain spaces, newlines or "
+                          "special characters.");
+}
+
+void add_client_command(command_rows& out) {
+  out.emplace_back("client", -2, flag::read, client);
+}
+
+} // namespace covey::redis

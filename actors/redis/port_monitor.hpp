@@ -1,0 +1,41 @@
+// What a Redis port records for INFO and SLOWLOG.
+
+#pragma once
+
+#include "covey/actors/redis/key_counts.hpp"
+#include "covey/core/redis/command_spec.hpp"
+#include "covey/core/redis/port_statistics.hpp"
+#include "covey/core/redis/slow_log.hpp"
+
+namespace covey::redis {
+
+/// The version whose commands these are: clients refuse older ones.
+inline constexpr const char* redis_version = "7.0.15";
+
+/// A command between its start and its reply.
+struct command_trace {
+  /// Null for a request that could not be parsed.
+  const core::command_spec* spec = nullptr;
+  uint64_t started_us = 0;
+  std::string summary;
+  bool is_rejected = false;
+};
+
+class port_monitor {
+public:
+  explicit port_monitor(redis_host& host) : keys(host), host_(host) {}
+
+  command_trace begin(const core::command_spec& spec,
+                      const std::vector<std::string>& line) const;
+  void end(command_trace trace, const redis_client& client,
+           const core::reply& result);
+
+  core::port_statistics statistics;
+  core::slow_log slow_commands;
+  key_counts keys;
+
+private:
+  redis_host& host_;
+};
+
+} // namespace covey::redis

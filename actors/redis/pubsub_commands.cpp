@@ -1,0 +1,163 @@
+#include "covey/actors/redis/pubsub_commands.hpp"
+
+#include "covey/actors/redis/pubsub_hub.hpp"
+#include "covey/actors/redis/redis_session.hpp"
+#include "covey/core/redis/arguments.hpp"
+#include "covey/core/redis/subcommands.hpp"
+#include "covey/core/types/database.hpp"
+
+namespace covey::redis {
+
+namespace {
+
+using core::channel_kind;
+using core::reply;
+
+constexpr const char* long_channel
+  = "ERR the channel or pattern exceeds 1,024 bytes: use a shorter name";
+
+bool is_long_channel(const std::string& name) {
+  return name.size() > core::subscription_table::max_name_bytes;
+}
+
+reply confirm_subscription(const redis_call& call, channel_kind kind,
+                           reply name) {
+  auto count = [&](channel_kind x) {
+    return static_cast<int64_t>(
+      call.host.pubsub().subscriptions().count_of(call.client.id, x));
+  };
+  return reply::push({reply::bulk(std::string{call.spec->name}),
+                      std::move(name),
+                      reply::integer(kind == channel_kind::shard
+                                       ? count(kind)
+                                       : count(channel_kind::plain)
+                                           + count(channel_kind::pattern))});
+}
+
+/// Sends one reply for each name, and stops at the first error.
+template <class Change>
+void change_subscriptions(redis_call& call,
+                          const std::vector<std::string>& names,
+                          Change change) {
+  for (const auto& name : names) {
+    auto result = change(name);
+    if (&name == &names.back() || result.is_error())
+      return call.done(std::move(result));
+    call.host.sessions().at(call.client.id)->send_ahead(result);
+  }
+}
+
+bool refuses_in_transaction(redis_call& call) {
+  if (call.connection == nullptr)
+    call.done(reply::error("ERR " + std::string{call.spec->name}
+                           + " cannot be part of a transaction; send it "
+                             "separately"));
+  return call.connection == nullptr;
+}
+
+template <channel_kind Kind>
+void subscribe(redis_call& call) {
+  if (refuses_in_transaction(call))
+    return;
+  if (call.connection->has_left)
+    return call.done(reply::ok());
+  auto& table = call.host.pubsub().subscriptions();
+  change_subscriptions(
+    call, {call.arguments.begin() + 1, call.arguments.end()},
+    [&](const std::string& name) {
+      if (is_long_channel(name))
+        return reply::error(long_channel);
+      if (!table.add(call.client.id, Kind, name))
+        return reply::error("OOM this node has too many subscriptions or "
+                            "patterns: remove some, or use another node");
+      return confirm_subscription(call, Kind, reply::bulk(name));
+    });
+}
+
+template <channel_kind Kind>
+void unsubscribe(redis_call& call) {
+  if (refuses_in_transaction(call))
+    return;
+  auto& table = call.host.pubsub().subscriptions();
+  std::vector<std::string> names{call.arguments.begin() + 1,
+                                 call.arguments.end()};
+  if (names.empty())
+    names = table.names_of(call.client.id, Kind);
+  if (names.empty())
+    return call.done(confirm_subscription(call, Kind, {}));
+  change_subscriptions(call, names, [&](const std::string& name) {
+    table.remove(call.client.id, Kind, name);
+    return confirm_subscription(call, Kind, reply::bulk(name));
+  });
+}
+
+template <bool IsSharded>
+void publish(redis_call& call) {
+  const auto& xs = call.arguments;
+  call.done(is_long_channel(xs[1]) ? reply::error(long_channel)
+                                   : reply::integer(call.host.pubsub().publish(
+                                     xs[1], xs[2], IsSharded)));
+}
+
+/// The leader does not know the subscribers.
+template <bool IsSharded>
+reply publish_after_commit(core::database& db,
+                           const std::vector<std::string>& line) {
+  if (is_long_channel(line[1]))
+    return reply::error(long_channel);
+  db.publish({line[1], line[2], IsSharded});
+  return reply::integer(0);
+}
+
+void pubsub(redis_call& call) {
+  if (core::lower(call.arguments[1]) == "help")
+    return call.done(core::list_subcommands(
+      {"CHANNELS [pattern]", "NUMPAT", "NUMSUB [channel ...]",
+       "SHARDCHANNELS [pattern]", "SHARDNUMSUB [channel ...]"}));
+  // A transaction cannot wait for other nodes.
+  call.host.pubsub().survey(std::move(call.arguments),
+                            call.connection != nullptr, std::move(call.done));
+}
+
+} // namespace
+
+std::optional<reply> reply_to_subscriber(const redis_request& request) {
+  const auto& [arguments, spec] = request;
+  if (spec->has(flag::subscribes) || spec->name == "quit"
+      || spec->name == "reset")
+    return std::nullopt;
+  if (spec->name != "ping")
+    return reply::error("ERR Can't execute '" + std::string{spec->name}
+                        + "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / "
+                          "QUIT / RESET are allowed in this context");
+  if (arguments.size() > 2)
+    return std::nullopt;
+  return reply::array({reply::bulk("pong"),
+                       reply::bulk(arguments.size() == 2 ? arguments[1] : "")});
+}
+
+reply count_receivers(redis_host& host, const redis_request& request) {
+  const auto& channel = request.arguments[1];
+  return is_long_channel(channel)
+           ? reply::error(long_channel)
+           : reply::integer(host.pubsub().count_receivers(
+             channel, request.spec->name == "spublish"));
+}
+
+void add_pubsub_commands(command_rows& out) {
+  constexpr auto changes = flag::subscribes | flag::exclusive;
+  out.insert(out.end(),
+             {{"subscribe", -2, changes, subscribe<channel_kind::plain>},
+              {"psubscribe", -2, changes, subscribe<channel_kind::pattern>},
+              {"ssubscribe", -2, changes, subscribe<channel_kind::shard>},
+              {"unsubscribe", -1, changes, unsubscribe<channel_kind::plain>},
+              {"punsubscribe", -1, changes, unsubscribe<channel_kind::pattern>},
+              {"sunsubscribe", -1, changes, unsubscribe<channel_kind::shard>},
+              row{"publish", 3, flag::publishes, publish<false>}.with(
+                publish_after_commit<false>),
+              row{"spublish", 3, flag::publishes, publish<true>}.with(
+                publish_after_commit<true>),
+              {"pubsub", -2, flag::read, pubsub}});
+}
+
+} // namespace covey::redis

@@ -1,0 +1,201 @@
+#include "covey/actors/redis/pubsub_hub.hpp"
+
+#include "covey/actors/redis/blocked_clients.hpp"
+#include "covey/actors/redis/redis_session.hpp"
+#include "covey/core/redis/resp_writer.hpp"
+
+#include <algorithm>
+
+namespace covey::redis {
+
+namespace {
+
+using core::bus_kind;
+using core::channel_kind;
+using core::reply;
+
+constexpr uint64_t survey_timeout_us = 1'000'000;
+
+reply message_for(const core::subscription_table::match& match,
+                  std::string_view channel, std::string_view payload) {
+  auto result = reply::push(
+    {reply::bulk(match.kind == channel_kind::plain     ? "message"
+                 : match.kind == channel_kind::pattern ? "pmessage"
+                                                       : "smessage")});
+  if (match.kind == channel_kind::pattern)
+    result.items.push_back(reply::bulk(match.entry->first));
+  result.items.push_back(reply::bulk(std::string{channel}));
+  result.items.push_back(reply::bulk(std::string{payload}));
+  return result;
+}
+
+core::shared_message_ptr share_message(const reply& message, int protocol,
+                                       core::answer_charge charge) {
+  auto result = std::make_shared<core::shared_message>();
+  core::write_reply(message, protocol, result->bytes);
+  result->bytes.shrink_to_fit();
+  result->charge = std::move(charge);
+  result->charge.resize(result->bytes.size() + sizeof(*result));
+  return result;
+}
+
+} // namespace
+
+int64_t pubsub_hub::publish(std::string_view channel, std::string_view payload,
+                            bool is_sharded) {
+  bus_.broadcast({is_sharded ? bus_kind::shard_message : bus_kind::message, 0,
+                  channel, payload});
+  return deliver(channel, payload, is_sharded);
+}
+
+int64_t pubsub_hub::count_receivers(std::string_view channel,
+                                    bool is_sharded) const {
+  size_t result = 0;
+  for (const auto& match : subscriptions_.matches(channel, is_sharded))
+    result += match.entry->second.size();
+  return static_cast<int64_t>(result);
+}
+
+int64_t pubsub_hub::deliver(std::string_view channel, std::string_view payload,
+                            bool is_sharded) {
+  int64_t count = 0;
+  // Closing a session changes the table, so that has to wait.
+  std::set<redis_session*> slow;
+  auto max_backlog = host_.most_answer_bytes();
+  for (const auto& match : subscriptions_.matches(channel, is_sharded)) {
+    std::array<core::shared_message_ptr, 2> by_protocol;
+    for (auto id : match.entry->second) {
+      auto* session = host_.sessions().at(id);
+      auto protocol = session->state().client.protocol;
+      auto& message = by_protocol[protocol == 3 ? 1 : 0];
+      // Each pattern needs its own copy of the message.
+      if (session->unsent().backlog() >= max_backlog
+          || (!message && budget_->held() > 2 * budget_->limit())) {
+        slow.insert(session);
+        continue;
+      }
+      if (!message)
+        message = share_message(message_for(match, channel, payload), protocol,
+                                charge());
+      session->deliver(message);
+      ++count;
+    }
+  }
+  for (auto* session : slow)
+    session->kill("the subscriber has too many unread messages");
+  if (budget_->held() > budget_->limit())
+    drop_slowest();
+  return count;
+}
+
+void pubsub_hub::drop_slowest() {
+  std::vector<std::pair<size_t, uint64_t>> backlogs;
+  for (const auto& [id, session] : host_.sessions())
+    if (session->unsent().backlog() > 0)
+      backlogs.emplace_back(session->unsent().backlog(), id);
+  std::sort(backlogs.rbegin(), backlogs.rend());
+  for (const auto& [bytes, id] : backlogs)
+    if (budget_->held() > budget_->limit() / 4 * 3)
+      host_.sessions().at(id)->kill("unsent messages exceed limits.answers-mb");
+}
+
+void pubsub_hub::dispatch(uint32_t keyspace,
+                          const core::operation_events& events) {
+  for (const auto& x : events.wakes)
+    if (x.member == host_.self())
+      host_.blocked().wake(keyspace, x.key);
+    else
+      bus_.send(static_cast<peer_id>(x.member),
+                {bus_kind::wake, keyspace, x.key, {}});
+  for (const auto& x : events.messages)
+    publish(x.channel, x.payload, x.is_sharded);
+}
+
+void pubsub_hub::survey(std::vector<std::string> line, bool asks_peers,
+                        reply_to done) {
+  auto query = core::encode(line);
+  open_survey x{core::subscription_survey{std::move(line)},
+                {},
+                host_.now_us() + survey_timeout_us,
+                std::move(done)};
+  auto own = x.survey.report(subscriptions_);
+  // Random, so that a response from before a restart matches nothing.
+  auto id = host_.random();
+  if (asks_peers && !own.is_error() && surveys_.count(id) == 0)
+    for (auto peer : bus_.peers())
+      if (bus_.send(peer, {bus_kind::query, id, {}, query}))
+        x.awaited.insert(peer);
+  x.survey.add(std::move(own));
+  if (x.awaited.empty())
+    x.done(x.survey.result());
+  else
+    surveys_.emplace(id, std::move(x));
+}
+
+void pubsub_hub::finish_survey(uint64_t id) {
+  auto ended = std::move(surveys_.extract(id).mapped());
+  ended.done(ended.survey.result());
+}
+
+void pubsub_hub::tick() {
+  std::vector<uint64_t> due;
+  for (const auto& [id, x] : surveys_)
+    if (x.deadline_us <= host_.now_us())
+      due.push_back(id);
+  for (auto id : due)
+    finish_survey(id);
+}
+
+bool pubsub_hub::resume() {
+  auto reads = bus_.has_input() && !is_reading_ && !is_busy_();
+  if (reads) {
+    is_reading_ = true;
+    host_.slicer().run([this] {
+      read_bus();
+    });
+  }
+  if (waiting_.empty() || is_congested())
+    return reads;
+  for (const auto& f : std::exchange(waiting_, {}))
+    f();
+  return true;
+}
+
+void pubsub_hub::read_bus() {
+  do
+    bus_.consume([this](peer_id from, const core::bus_record& x) {
+      handle(from, x);
+    });
+  while (bus_.has_input() && host_.slicer().has_time());
+  is_reading_ = false;
+}
+
+void pubsub_hub::handle(peer_id from, const core::bus_record& x) {
+  switch (x.kind) {
+    case bus_kind::message:
+    case bus_kind::shard_message:
+      deliver(x.name, x.body, x.kind == bus_kind::shard_message);
+      return;
+    case bus_kind::wake:
+      host_.blocked().wake(static_cast<uint32_t>(x.number), x.name);
+      return;
+    case bus_kind::query:
+      if (auto line = core::decode_arguments(x.body)) {
+        auto report
+          = core::subscription_survey{std::move(*line)}.report(subscriptions_);
+        bus_.send(from,
+                  {bus_kind::response, x.number, {}, core::encode(report)});
+      }
+      return;
+    case bus_kind::response:
+      if (auto i = surveys_.find(x.number);
+          i != surveys_.end() && i->second.awaited.erase(from) != 0) {
+        i->second.survey.add(core::decode_reply(x.body).value_or(reply{}));
+        if (i->second.awaited.empty())
+          finish_survey(x.number);
+      }
+      return;
+  }
+}
+
+} // namespace covey::redis

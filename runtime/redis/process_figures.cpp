@@ -1,0 +1,56 @@
+#include "covey/runtime/redis/process_figures.hpp"
+
+#include "covey/core/redis/port_statistics.hpp"
+
+#include <algorithm>
+#include <climits>
+#include <fstream>
+#include <sys/resource.h>
+#include <unistd.h>
+
+namespace covey::runtime {
+
+namespace {
+
+using core::info_bytes;
+using core::info_line;
+
+std::string memory_lines(const rusage& usage) {
+  uint64_t mapped_pages = 0;
+  uint64_t resident_pages = 0;
+  if (!(std::ifstream{"/proc/self/statm"} >> mapped_pages >> resident_pages))
+    return {};
+  auto bytes = resident_pages * static_cast<uint64_t>(::sysconf(_SC_PAGESIZE));
+  auto peak = std::max(bytes, static_cast<uint64_t>(usage.ru_maxrss) << 10);
+  return info_bytes("used_memory", bytes) + info_bytes("used_memory_rss", bytes)
+         + info_bytes("used_memory_peak", peak);
+}
+
+std::string format_seconds(const timeval& x) {
+  return fmt::format("{}.{:06}", x.tv_sec, x.tv_usec);
+}
+
+} // namespace
+
+std::map<std::string, std::string> process_figures(const node_context& node,
+                                                   uint64_t uptime_s) {
+  rusage usage{};
+  ::getrusage(RUSAGE_SELF, &usage);
+  const auto& counters = node.worker.counters;
+  auto run_id = fmt::format("{:016x}{:024x}", node.me().id.high, node.run);
+  return {
+    {"Server", info_line("arch_bits", sizeof(void*) * CHAR_BIT)
+                 + info_line("process_id", static_cast<uint64_t>(::getpid()))
+                 + info_line("run_id", run_id)
+                 + info_line("tcp_port", node.redis_port)
+                 + info_line("uptime_in_seconds", uptime_s)
+                 + info_line("uptime_in_days", uptime_s / 86'400)},
+    {"Clients", info_line("connected_clients", counters.redis_clients)},
+    {"Memory", memory_lines(usage)},
+    {"Stats", info_line("node_puts", counters.puts)
+                + info_line("node_gets", counters.gets)},
+    {"CPU", info_line("used_cpu_sys", format_seconds(usage.ru_stime))
+              + info_line("used_cpu_user", format_seconds(usage.ru_utime))}};
+}
+
+} // namespace covey::runtime
