@@ -41,6 +41,9 @@ LEGAL = {
     "aborted transfer": at_once((WATCHED_TRANSFER, ["OK", 5]), (WATCHED_TRANSFER, None)),
     "mset": in_turn(("MGET", [None, None]), ("MSET a", "OK"), ("MGET", ["a", "a"])),
     "rename": in_turn(("SET a", "OK"), (RENAME, "OK"), (RENAME, Error(NO_SUCH_KEY))),
+    "lists": in_turn(("BLPOP", None), ("RPUSH a", 1), ("BLMOVE", "a"), ("LISTS", [[], ["a"]])),
+    "sorted set": in_turn(("ZADD 1 a", 1), ("ZINCRBY 2 b", "2"), ("ZRANK b", 1), ("BZPOPMIN", "a")),
+    "group": in_turn(("XADD a", "OK"), ("XREADGROUP", "a"), ("STREAM", [["a"], ["a"]])),
 }
 ILLEGAL = {
     "lost write": in_turn(("INCR", 1), ("GET", None)),
@@ -62,6 +65,11 @@ ILLEGAL = {
     "mixed msets": at_once(("MSET a", "OK"), ("MSET b", "OK"), ("MGET", ["a", "b"])),
     "renamed twice": at_once(("SET a", "OK"), (RENAME, "OK"), (RENAME, "OK")),
     "rename finds nothing": in_turn(("SET a", "OK"), (RENAME, Error(NO_SUCH_KEY))),
+    "lost by a timeout": at_once(("RPUSH a", 1), ("BLPOP", None), ("RPUSH b", 1)),
+    "popped twice": at_once(("RPUSH a", 1), ("BLPOP", "a"), ("BLPOP", "a")),
+    "not the minimum": in_turn(("ZADD 1 a", 1), ("ZADD 2 b", 1), ("BZPOPMIN", "b")),
+    "delivered twice": at_once(("XADD a", "OK"), ("XREADGROUP", "a"), ("XREADGROUP", "a")),
+    "not pending": in_turn(("XADD a", "OK"), ("XREADGROUP", "a"), ("STREAM", [["a"], []])),
 }
 
 

@@ -94,7 +94,7 @@ class Phase:
         for workload, policy in self.cases:
             own = [x for x in self.histories if (x.workload, x.policy) == (workload, policy)]
             verdict = Verdict(own, with_faults=self.fault != "none")
-            print(f"{self.fault:7}{workload:14}{policy:13}{verdict}")
+            print(f"{self.fault:7}{workload:16}{policy:13}{verdict}")
             passed = passed and not verdict.problems
             for kind, x in verdict.anomalies:
                 title = f"# {kind}: {workload}, {policy}, key {x.key}"

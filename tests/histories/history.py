@@ -14,6 +14,11 @@ from typing import Any
 #   ("MGET",), ("MSET", value), ("RENAME", source), ("WATCH", *keys)
 #   ("TRANSFER", payer, amount, seen): MULTI, two writes, EXEC. `seen` maps each watched key to
 #   the value that was read after WATCH.
+#   ("BLPOP",) pops from the first that has an element, ("BLMOVE",) moves one from 0 to 1, and
+#   ("LISTS",) reads both.
+#
+# Stream entries are named by their values, since an XADD with an unknown outcome has no known ID.
+# ("XACK", value, id) acknowledges one, and ("STREAM",) reads all values and the pending ones.
 Command = tuple[Any, ...]
 # When something was done to the cluster, and what.
 Event = tuple[float, str]
@@ -59,7 +64,7 @@ class Op:
     @property
     def wrote(self) -> bool:
         """It succeeded, and its condition, if any, held."""
-        reads = "GET", "MGET", "SMEMBERS", "WATCH", "UNWATCH"
+        reads = "GET", "MGET", "SMEMBERS", "WATCH", "UNWATCH", "LISTS", "ZRANK", "ZRANGE", "STREAM"
         took_effect = bool(self.reply) and self.reply != NO_SUCH_KEY
         return self.done and self.command[0] not in reads and took_effect
 

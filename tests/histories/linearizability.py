@@ -53,8 +53,68 @@ def step(value: Value, command: Command) -> Iterator[tuple[Value, Any]]:
             yield value, None  # an abort is always allowed
             if value == seen:
                 yield from step(value, queued)
+        case (name, *_) if name.startswith(("Z", "BZ")):
+            yield step_sorted_set(value or (), command)
         case _:
-            raise ValueError(f"no model for {command}")
+            yield step_stream(value or ((), 0, ()), command)
+
+
+def step_sorted_set(ranked: Value, command: Command) -> tuple[Value, Any]:
+    """A sorted set is a tuple of (score, member) in order."""
+    scores = {member: score for score, member in ranked}
+
+    def with_score(member: str, score: int) -> Value:
+        return tuple(sorted((y, x) for x, y in (scores | {member: score}).items()))
+
+    match command:
+        case ("ZADD", score, member):
+            return with_score(member, int(score)), int(member not in scores)
+        case ("ZINCRBY", amount, member):
+            total = scores.get(member, 0) + int(amount)
+            return with_score(member, total), str(total)
+        case ("BZPOPMIN",):
+            return ranked[1:] or None, ranked[0][1] if ranked else None
+        case ("ZRANK", member):
+            return ranked or None, [*scores].index(member) if member in scores else None
+        case ("ZRANGE",):
+            return ranked or None, [str(x) for item in scores.items() for x in item]
+    raise ValueError(f"no model for {command}")
+
+
+def step_stream(stream: Value, command: Command) -> tuple[Value, Any]:
+    """A stream is its values, the number delivered to its group, and the pending values."""
+    values, delivered, pending = stream
+    match command:
+        case ("XADD", value):
+            return ((*values, value), delivered, pending), "OK"
+        case ("XREADGROUP",) if delivered < len(values):
+            return (values, delivered + 1, (*pending, values[delivered])), values[delivered]
+        case ("XREADGROUP",):
+            return stream, None
+        case ("XACK", value, _):
+            left = tuple(x for x in pending if x != value)
+            return (values, delivered, left), int(value in pending)
+        case ("STREAM",):
+            return stream, [list(values), list(pending)]
+    raise ValueError(f"no model for {command}")
+
+
+def step_lists(pair: Pair, command: Command) -> tuple[Pair, Any]:
+    """A blocking pop may time out only if its lists were empty at some instant."""
+    first, second = (x or () for x in pair)
+    reply: Any = None
+    match command:
+        case ("RPUSH", value):
+            first, reply = (*first, value), len(first) + 1
+        case ("BLPOP",) if first:
+            first, reply = first[1:], first[0]
+        case ("BLPOP",) if second:
+            second, reply = second[1:], second[0]
+        case ("BLMOVE",) if first:
+            first, second, reply = first[1:], (*second, first[0]), first[0]
+        case ("LISTS",):
+            reply = [list(first), list(second)]
+    return (first or None, second or None), reply
 
 
 def step_pair(pair: Pair, command: Command) -> Iterator[tuple[Pair, Any]]:
@@ -76,6 +136,8 @@ def step_pair(pair: Pair, command: Command) -> Iterator[tuple[Pair, Any]]:
                 totals[payer] -= 2 * amount
                 replies = ["OK" if seen else totals[payer], totals[1 - payer]]
                 yield (str(totals[0]), str(totals[1])), replies
+        case ("RPUSH" | "BLPOP" | "BLMOVE" | "LISTS", *_):
+            yield step_lists(pair, command)
         case _:
             for after, reply in step(pair[0], command):
                 yield (after, pair[1]), reply

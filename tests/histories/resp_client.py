@@ -10,6 +10,69 @@ from history import POLICIES, Command, Error, History, Op, Outcome, outcome_of
 
 # Above the server's own 5 s, so that its error is seen.
 TIMEOUT_S = 8
+BLOCK_MS = 200
+
+
+class Entry(str):
+    """The value of a stream entry."""
+
+    id: str
+
+
+def entries_of(reply: list[Any]) -> list[Entry]:
+    result = []
+    for entry_id, (_, value) in reply:
+        result.append(Entry(value))
+        result[-1].id = entry_id
+    return result
+
+
+def on_collection(keys: tuple[str, str], command: Command) -> list[tuple[Any, ...]]:
+    """The rest of `on_the_wire`. A stream's group is created before each use."""
+    key = keys[0]
+    group = "XGROUP", "CREATE", key, "group", 0, "MKSTREAM"
+    match command:
+        case ("BLPOP",):
+            return [("BLPOP", *keys, BLOCK_MS / 1000)]
+        case ("BLMOVE",):
+            return [("BLMOVE", *keys, "LEFT", "RIGHT", BLOCK_MS / 1000)]
+        case ("LISTS",):
+            return [("MULTI",), *(("LRANGE", x, 0, -1) for x in keys), ("EXEC",)]
+        case ("BZPOPMIN",):
+            return [("BZPOPMIN", key, BLOCK_MS / 1000)]
+        case ("ZRANGE",):
+            return [("ZRANGE", key, 0, -1, "WITHSCORES")]
+        case ("XADD", value):
+            return [("XADD", key, "*", "value", value)]
+        case ("XREADGROUP",):
+            options = "COUNT", 1, "BLOCK", BLOCK_MS, "STREAMS", key, ">"
+            return [group, ("XREADGROUP", "GROUP", "group", "reader", *options)]
+        case ("XACK", _, entry_id):
+            return [("XACK", key, "group", entry_id)]
+        case ("STREAM",):
+            claim = "XAUTOCLAIM", key, "group", "auditor", 0, 0
+            return [("MULTI",), group, ("XRANGE", key, "-", "+"), claim, ("EXEC",)]
+    return [(command[0], key, *command[1:])]
+
+
+def in_model_terms(name: str, reply: Any) -> Any:
+    """Leaves out the names of keys and the IDs of entries."""
+    if reply is None or isinstance(reply, Error):
+        return reply
+    match name:
+        case "TXN":
+            return reply[0]
+        case "SMEMBERS":
+            return sorted(reply)
+        case "BLPOP" | "BZPOPMIN":
+            return reply[1]
+        case "XADD":
+            return "OK"
+        case "XREADGROUP":
+            return entries_of(reply[0][1])[0]
+        case "STREAM":
+            return [entries_of(reply[1]), entries_of(reply[2][1])]
+    return reply
 
 
 def on_the_wire(keys: tuple[str, str], command: Command) -> list[tuple[Any, ...]]:
@@ -32,7 +95,7 @@ def on_the_wire(keys: tuple[str, str], command: Command) -> list[tuple[Any, ...]
             return [("WATCH", *(keys[i] for i in watched))]
         case ("UNWATCH",):
             return [command]
-    return [(command[0], keys[0], *command[1:])]
+    return on_collection(keys, command)
 
 
 @dataclass
@@ -60,10 +123,7 @@ class Connection:
         return [await self.reply() for _ in range(int(text))]
 
     async def execute(self, keys: tuple[str, str], command: Command) -> Any:
-        reply = await self.call(*on_the_wire(keys, command))
-        if isinstance(reply, list) and command[0] == "TXN":
-            return reply[0]
-        return sorted(reply) if isinstance(reply, list) and command[0] == "SMEMBERS" else reply
+        return in_model_terms(command[0], await self.call(*on_the_wire(keys, command)))
 
 
 class Endpoint:

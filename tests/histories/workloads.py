@@ -103,18 +103,38 @@ async def rename(client: Client) -> None:
     await client.do(*choose({("RENAME", 0): 2, ("RENAME", 1): 2, ("MGET",): 1}))
 
 
+async def blocking_list(client: Client) -> None:
+    push: Command = "RPUSH", client.unique()
+    await client.do(*choose({push: 4, ("BLPOP",): 3, ("BLMOVE",): 2, ("LISTS",): 1}))
+
+
+async def sorted_set(client: Client) -> None:
+    member = random.choice("abc")
+    add, raise_score = ("ZADD", random.randrange(5), member), ("ZINCRBY", 2, member)
+    weights = {add: 3, raise_score: 2, ("BZPOPMIN",): 2, ("ZRANK", member): 1, ("ZRANGE",): 1}
+    await client.do(*choose(weights))
+
+
+async def consumer_group(client: Client) -> None:
+    """Some entries stay pending."""
+    add: Command = "XADD", client.unique()
+    op = await client.do(*choose({add: 3, ("XREADGROUP",): 3, ("STREAM",): 1}))
+    if op.wrote and op.command == ("XREADGROUP",) and random.random() < 0.7:
+        await client.do("XACK", op.reply, op.reply.id)
+
+
 @dataclass(frozen=True)
 class Workload:
     turn: Callable[[Client], Awaitable[None]]
     final_read: str = "GET"
     has_plain_set: bool = False
-    has_two_keys: bool = False
+    needs_linearizable: bool = False
 
     def is_guaranteed(self, policy: str, with_faults: bool) -> bool:
         """Whether covey promises that its histories are linearizable."""
         if policy == "linearizable":
             return True
-        return not self.has_two_keys and not (self.has_plain_set and with_faults)
+        return not self.needs_linearizable and not (self.has_plain_set and with_faults)
 
 
 WORKLOADS = {
@@ -126,8 +146,11 @@ WORKLOADS = {
     "watch": Workload(watch),
     "register": Workload(register, has_plain_set=True),
     "counter-mixed": Workload(counter_mixed, has_plain_set=True),
-    "bank": Workload(bank, final_read="MGET", has_two_keys=True),
-    "bank-watch": Workload(bank_watch, final_read="MGET", has_two_keys=True),
-    "mset": Workload(mset, final_read="MGET", has_two_keys=True),
-    "rename": Workload(rename, final_read="MGET", has_two_keys=True),
+    "bank": Workload(bank, final_read="MGET", needs_linearizable=True),
+    "bank-watch": Workload(bank_watch, final_read="MGET", needs_linearizable=True),
+    "mset": Workload(mset, final_read="MGET", needs_linearizable=True),
+    "rename": Workload(rename, final_read="MGET", needs_linearizable=True),
+    "blocking-list": Workload(blocking_list, final_read="LISTS", needs_linearizable=True),
+    "sorted-set": Workload(sorted_set, final_read="ZRANGE", needs_linearizable=True),
+    "consumer-group": Workload(consumer_group, final_read="STREAM", needs_linearizable=True),
 }
