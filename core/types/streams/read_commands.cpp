@@ -12,6 +12,8 @@ namespace {
 /// limits of an operation it would fail instead, and never catch up.
 constexpr uint64_t max_entries_per_read = 10'000;
 constexpr size_t max_bytes_per_read = 4 << 20;
+/// More streams than this share the limits of so many.
+constexpr size_t max_full_reads = 4;
 /// Without COUNT, as in Redis.
 constexpr uint64_t max_entries_after_waiting = 1000;
 
@@ -25,6 +27,8 @@ struct read_options {
   std::optional<uint64_t> timeout_ms;
   /// 0: any number.
   uint64_t count = 0;
+  /// For each stream, as is `count`. The last entry may exceed it.
+  size_t max_bytes = 0;
   std::optional<std::string_view> group;
   std::string_view consumer;
   bool tracks_pending = true;
@@ -90,7 +94,11 @@ reply parse_read_options(const command_line& line, read_options& out) {
     return reply::error("ERR Missing GROUP option for XREADGROUP");
   if (out.count == 0)
     out.count = out.has_waited ? max_entries_after_waiting : UINT64_MAX;
-  out.count = std::min(out.count, max_entries_per_read);
+  auto share = [shares = std::max(out.key_count, max_full_reads)](size_t x) {
+    return std::max<size_t>(x * max_full_reads / shares, 1);
+  };
+  out.count = std::min<uint64_t>(out.count, share(max_entries_per_read));
+  out.max_bytes = share(max_bytes_per_read);
   return {};
 }
 
@@ -144,9 +152,10 @@ reply check_group(stream_key& key, const std::string& name,
 }
 
 /// Shortens `ids` to the entries that the reply holds.
-reply read_entries(stream& entries, std::vector<entry_id>& ids) {
+reply read_entries(stream& entries, std::vector<entry_id>& ids,
+                   const read_options& options) {
   auto result = reply::array();
-  auto max_bytes = entries.db().bytes_read() + max_bytes_per_read;
+  auto max_bytes = entries.db().bytes_read() + options.max_bytes;
   for (size_t i = 0; i < ids.size() && entries.db().bytes_read() < max_bytes;
        ++i)
     result.items.push_back(entries.entry_reply(ids[i]));
@@ -155,9 +164,10 @@ reply read_entries(stream& entries, std::vector<entry_id>& ids) {
 }
 
 /// Nil if there are no entries.
-reply read_after(stream_key& key, entry_id position, uint64_t count) {
-  auto ids = key->ids_in(ids_after(position), count);
-  return ids.empty() ? reply{} : read_entries(*key, ids);
+reply read_after(stream_key& key, entry_id position,
+                 const read_options& options) {
+  auto ids = key->ids_in(ids_after(position), options.count);
+  return ids.empty() ? reply{} : read_entries(*key, ids, options);
 }
 
 /// Nil if there are no entries.
@@ -167,7 +177,7 @@ reply deliver_new(stream_key& key, consumer_group& group,
     = key->ids_in(ids_after(group.state.last_delivered_id), options.count);
   if (ids.empty())
     return {};
-  auto result = read_entries(*key, ids);
+  auto result = read_entries(*key, ids, options);
   auto now_ms = key->db().context().now_ms;
   auto consumer = group.see_consumer(options.consumer, now_ms);
   for (auto id : ids) {
@@ -184,8 +194,8 @@ reply deliver_again(stream_key& key, consumer_group& group, entry_id position,
   auto& db = key->db();
   auto consumer = group.see_consumer(options.consumer, db.context().now_ms);
   auto result = reply::array();
-  auto max_bytes = db.bytes_read() + max_bytes_per_read;
-  group.visit_pending(consumer, ids_after(position), [&](pending_entry x) {
+  auto max_bytes = db.bytes_read() + options.max_bytes;
+  group.visit_pending(consumer, ids_after(position), [&](const auto& x) {
     auto& entry = result.items.emplace_back(key->entry_reply(x.id));
     if (entry.items.back().has_items())
       group.put_pending(
@@ -202,7 +212,7 @@ reply read_key(stream_key& key, entry_id position,
   if (!key.has_stream())
     return {};
   if (!options.group)
-    return read_after(key, position, options.count);
+    return read_after(key, position, options);
   auto* group = key.open_group(*options.group);
   if (group == nullptr)
     return {};
