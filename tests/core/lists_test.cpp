@@ -78,6 +78,21 @@ CAF_TEST(commands near either end touch few rows of a large list) {
   CAF_CHECK(fits({"linsert", "l", "before", "4996", "x"}, 5000, 4));
 }
 
+CAF_TEST(a long range includes pending elements and detects a missing row) {
+  fill(1000);
+  call({"lpush", "l", "first"});
+  call({"lset", "l", "500", "x"});
+  auto range = call({"lrange", "l", "0", "-2"}).items;
+  CAF_REQUIRE_EQUAL(range.size(), 1000u);
+  CAF_CHECK_EQUAL(range[0].text + range[500].text + range[999].text,
+                  "firstx998");
+  CAF_CHECK_EQUAL(call({"lpos", "l", "700"}).number, 701);
+  commit();
+  stored.rows.erase(std::next(stored.rows.lower_bound("d"), 300));
+  elect();
+  CAF_CHECK(fails_with({"lpos", "l", "700"}, "cannot read its data"));
+}
+
 CAF_TEST(the longest run stays in place when several elements are removed) {
   fill(5000);
   call({"lset", "l", "1", "x"});
@@ -143,6 +158,14 @@ CAF_TEST(a full disk refuses pushes but lets consumers drain a list) {
   CAF_CHECK(fails_with({"lpush", "l", "x"}, "full"));
   CAF_CHECK_EQUAL(call({"rpoplpush", "l", "active"}).text, "1");
   CAF_CHECK_EQUAL(call({"lrem", "active", "1", "1"}).number, 1);
+}
+
+CAF_TEST(SORT orders bytewise where Redis may choose) {
+  call({"sadd", "s", "b", "c", "B", "a"});
+  std::string order;
+  for (const auto& x : call({"sort", "s", "by", "nosort"}).items)
+    order += x.text;
+  CAF_CHECK_EQUAL(order, "Babc");
 }
 
 CAF_TEST(the patterns of SORT are bounded) {

@@ -101,8 +101,10 @@ reply lrange(database& db, const command_line& line) {
   return with_list(db, line[1], reply::array(), [&](row_list& list, auto&) {
     auto [first, count] = range_in(list, *start, *stop);
     auto result = reply::array();
-    for (uint64_t i = 0; i < count && db.status() == operation_status::ok; ++i)
-      result.items.push_back(reply::bulk(std::string{list.at(first + i)}));
+    list.read(first, count, [&result](uint64_t, std::string_view element) {
+      result.items.push_back(reply::bulk(std::string{element}));
+      return true;
+    });
     return result;
   });
 }

@@ -8,11 +8,14 @@ namespace covey::core::lists {
 uint64_t read_items(database& db, const key_head& head, uint64_t cursor,
                     collection_part& out) {
   row_list list{db, head};
-  for (auto i = cursor; i < list.size() && db.status() == operation_status::ok;
-       ++i)
-    if (!out.add(row_key::numbered({}, i), std::string{list.at(i)}))
-      return i;
-  return 0;
+  uint64_t next = 0;
+  list.read(cursor, list.size() - std::min(cursor, list.size()),
+            [&](uint64_t index, std::string_view element) {
+              if (!out.add(row_key::numbered({}, index), std::string{element}))
+                next = index;
+              return next == 0;
+            });
+  return next;
 }
 
 void add_items(database& db, key_head& head, const collection_items& items) {

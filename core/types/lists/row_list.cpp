@@ -27,23 +27,56 @@ std::string row_list::row_at(uint64_t index) const {
   return row_key::numbered(db_.rows_of(head_, element_tag), first_ + index);
 }
 
-std::string_view row_list::at(uint64_t index) {
-  auto row = db_.get_row(row_at(index));
-  if (row && !row->empty() && row->front() == element_format)
-    return row->substr(1);
+std::string_view row_list::element_in(std::string_view row) {
+  if (!row.empty() && row.front() == element_format)
+    return row.substr(1);
   db_.fail_damaged();
   return {};
+}
+
+std::string_view row_list::at(uint64_t index) {
+  return element_in(db_.get_row(row_at(index)).value_or(""));
+}
+
+void row_list::read(
+  uint64_t first, uint64_t count,
+  const std::function<bool(uint64_t, std::string_view)>& visit) {
+  // A scan is cheaper per row, but may have to skip recently deleted rows.
+  constexpr uint64_t min_scanned = 256;
+  auto next = first;
+  auto goes_on = count > 0;
+  auto step = [&](std::string_view element) {
+    goes_on = visit(next, element) && ++next < first + count;
+    return goes_on;
+  };
+  if (count >= min_scanned)
+    db_.scan_rows(row_at(first), row_at(first + count),
+                  [&](std::string_view key, std::string_view row) {
+                    byte_reader position{key.substr(key.size() - 8)};
+                    return position.u64() == first_ + next
+                           && step(element_in(row));
+                  });
+  // After a scan, this only reports a missing row.
+  while (goes_on && ok())
+    step(at(next));
 }
 
 std::vector<uint64_t> row_list::find(std::string_view value, side from,
                                      uint64_t wanted, uint64_t searched) {
   std::vector<uint64_t> result;
-  auto end = std::min(searched, size());
-  for (uint64_t i = 0; i < end && result.size() < wanted && ok(); ++i) {
-    auto index = from == side::left ? i : size() - 1 - i;
-    if (at(index) == value)
+  auto compare = [&](uint64_t index, std::string_view element) {
+    if (element == value)
       result.push_back(index);
+    return result.size() < wanted;
+  };
+  auto count = std::min(searched, size());
+  if (from == side::left) {
+    read(0, count, compare);
+    return result;
   }
+  for (auto end = size(); end > size() - count && ok(); --end)
+    if (!compare(end - 1, at(end - 1)))
+      break;
   return result;
 }
 

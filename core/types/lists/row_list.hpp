@@ -4,6 +4,7 @@
 
 #include "covey/core/types/database.hpp"
 
+#include <functional>
 #include <vector>
 
 namespace covey::core::lists {
@@ -23,6 +24,10 @@ public:
   }
   /// Valid until the next use of the database.
   std::string_view at(uint64_t index);
+  /// Visits `count` elements from `first` on, until `visit` returns false.
+  /// `visit` must not use the database.
+  void read(uint64_t first, uint64_t count,
+            const std::function<bool(uint64_t, std::string_view)>& visit);
   /// The indexes of up to `wanted` elements that equal `value`, among the
   /// `searched` elements nearest to `from`, in the order found.
   std::vector<uint64_t> find(std::string_view value, side from, uint64_t wanted,
@@ -45,6 +50,7 @@ public:
 
 private:
   std::string row_at(uint64_t index) const;
+  std::string_view element_in(std::string_view row);
   void move(uint64_t from, uint64_t to);
   void drop(side from, uint64_t count);
   bool is_cheaper_to_copy(uint64_t first, uint64_t count);
