@@ -124,10 +124,15 @@ uint64_t row_collection::read_range(uint64_t first, uint64_t end, size_t count,
 }
 
 uint64_t row_collection::read_part(uint64_t cursor, collection_part& out) {
+  // Under a pin, the rows that were created later appear as empty ones.
+  constexpr size_t max_empty_rows = 4096;
+  size_t empty_rows = 0;
   uint64_t next = 0;
   db_.scan_rows(key_of(std::min(cursor, bucket_count - 1)),
                 key_of(bucket_count),
                 [&](std::string_view key, std::string_view value) {
+                  if (value.empty() && ++empty_rows > max_empty_rows)
+                    next = bucket_in(key);
                   collection_items items;
                   decode_bucket(value, items);
                   // The items of a bucket share a cursor.
