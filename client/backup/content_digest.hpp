@@ -9,7 +9,7 @@
 namespace covey::client {
 
 /// A checksum of keys, values and expiry times that does not depend on
-/// versions, on the order of rows, or on how a hash or set is split into parts.
+/// versions, on the order of rows, or on how a collection is split into parts.
 class content_digest {
 public:
   /// Digests are comparable if they have the same `start_ms`, since 1970.

@@ -18,7 +18,7 @@ struct backup_row {
   std::string key;
   /// Empty: the key has gone since the backup before.
   std::string record;
-  /// 0: the record has the whole value. The parts of a large hash or set count
+  /// 0: the record has the whole value. The parts of a large collection count
   /// from 1, and the last one has no elements.
   uint32_t part = 0;
 

@@ -10,6 +10,7 @@
 #include "covey/client/command/rdb_import.hpp"
 #include "covey/client/command/record_splitter.hpp"
 #include "covey/client/command/report.hpp"
+#include "covey/core/rdb/encoding.hpp"
 #include "covey/core/redis/collection.hpp"
 
 #include <atomic>
@@ -119,6 +120,11 @@ void import_run::reject(const std::string& why, std::string_view record) {
 void import_run::take_line(std::string_view line) {
   if (!begun_ && line.find_first_not_of(" \t\r") != std::string_view::npos) {
     begun_ = true;
+    if (line.substr(0, core::rdb::signature.size()) == core::rdb::signature) {
+      broken_ = "the file is an RDB file that was compressed or converted as "
+                "text; unpack it with 'gzip -d', or copy it again as binary";
+      return;
+    }
     if (record_splitter::is_for(line))
       splitter_.emplace();
   }

@@ -66,7 +66,7 @@ private:
   std::map<std::pair<std::string, std::string>, std::string> problems_;
 };
 
-/// Adds to `keys`. False if a part of a hash or set is missing.
+/// Adds to `keys`. False if a part of a collection is missing.
 bool count_keys(chain_reader& rows, uint64_t& keys) {
   // 0 between two keys.
   uint32_t expected_part = 0;
@@ -92,7 +92,7 @@ std::string look_at_keys(const std::string& directory,
       if (auto why = rows.why(); !why.empty())
         return why;
       if (!is_complete)
-        return "a hash or set in keyspace " + name + " is incomplete";
+        return "a collection in keyspace " + name + " is incomplete";
     }
     if (keys != ks.keys)
       return "keyspace " + name + " has " + std::to_string(keys)

@@ -1,7 +1,5 @@
 #include "covey/client/command/text_decoder.hpp"
 
-#include "covey/core/rdb/encoding.hpp"
-
 #include <array>
 #include <cerrno>
 #include <iconv.h>
@@ -166,9 +164,6 @@ bool text_decoder::convert(std::string_view bytes, std::string& out) {
     text_begun_ = true;
     begin = std::exchange(text_head_, {});
     bytes = begin;
-    if (gzip_ != nullptr && begins_with(bytes, core::rdb::signature))
-      return fail("the file is a compressed RDB file: unpack it with 'gzip -d "
-                  "FILE' first");
     // The first character of what can be imported is of ASCII.
     if (begins_with(bytes, "\xef\xbb\xbf"sv))
       bytes.remove_prefix(3);

@@ -3,6 +3,7 @@
 #include "covey/core/rdb/value_reader.hpp"
 
 #include <algorithm>
+#include <cctype>
 
 namespace covey::core::rdb {
 
@@ -44,9 +45,14 @@ void read_footer(input& in) {
   // With `rdbchecksum no`, Redis writes zero.
   if (auto found = little_endian(in.raw(8)); found != 0 && found != expected)
     in.fail("the file is damaged: its checksum does not match");
-  if (in.ok() && !in.at_end())
-    in.fail("other data follows the snapshot, from byte "
-            + std::to_string(in.offset())
+  // `redis-cli --rdb -` passes on the mark that ends a diskless transfer.
+  constexpr int mark_digits = 40;
+  auto end = in.offset();
+  auto is_mark = true;
+  for (int i = 0; i < mark_digits && is_mark && in.ok() && !in.at_end(); ++i)
+    is_mark = std::isxdigit(in.u8()) != 0;
+  if (in.ok() && (!is_mark || !in.at_end()))
+    in.fail("other data follows the snapshot, from byte " + std::to_string(end)
             + " on; if this is an append-only file, load it into Redis and "
               "run SAVE");
 }

@@ -188,6 +188,7 @@ CAF_TEST(every truncation and every changed byte of a file is noticed) {
   auto file = file_of_samples();
   CAF_REQUIRE_EQUAL(file_log{file}.error, "");
   CAF_CHECK_NOT_EQUAL(file_log{file + "*1"}.error, "");
+  CAF_CHECK_EQUAL(file_log{file + std::string(40, 'e')}.error, "");
   size_t unnoticed = 0;
   for (size_t i = 0; i < file.size(); ++i) {
     unnoticed += file_log{file.substr(0, i)}.error.empty() ? 1 : 0;

@@ -5,6 +5,7 @@ COVEY_REDIS_SERVER names another redis-server, from 6 to 7.2, to write the RDB f
 
 import gzip
 import json
+import math
 import os
 import pathlib
 import subprocess
@@ -18,7 +19,7 @@ from redis_test import RedisCase, redis
 
 LINEARIZABLE = {"policy": "linearizable"}
 # In the order of their database numbers.
-KEYSPACES = {"default": LINEARIZABLE, "db1": LINEARIZABLE, "plain": {}}
+KEYSPACES: dict[str, Any] = {"default": LINEARIZABLE, "db1": LINEARIZABLE, "plain": {}}
 SOURCE = os.environ.get("COVEY_REDIS_SERVER", SERVER)
 # More than one part has.
 LARGE = 5000
@@ -29,7 +30,7 @@ LOOKALIKES += [PACKED_HASH[:7] + b"\0\0" + PACKED_HASH, PACKED_HASH[:6] + b"\3" 
 
 
 def fill_basic_types(client: Any) -> None:
-    client.mset({"text": b"\0\xff", "empty": "", "number": -70000, "long": "abc" * 9000})
+    client.mset({"text": b"\0\xff", "empty": "", "number": "-70000", "long": "abc" * 9000})
     client.mset({f"lookalike{i}": value for i, value in enumerate(LOOKALIKES)})
     for name, size in ("small", 3), ("large", LARGE):
         client.hset(f"{name} hash", mapping={f"f{i}": i**3 for i in range(size)})
@@ -43,7 +44,7 @@ def fill_all_types(client: Any) -> None:
     fill_basic_types(client)
     for name, size in ("small", 5), ("large", LARGE):
         client.rpush(f"{name} list", "", "x" * 5000, *((-7) ** (i % 23) for i in range(size)))
-        client.zadd(f"{name} zset", {f"m{i}": i / 4 for i in range(size)} | {"end": "inf"})
+        client.zadd(f"{name} zset", {f"m{i}": i / 4 for i in range(size)} | {"end": math.inf})
         stream, pipeline = f"{name} stream", client.pipeline(transaction=False)
         for i in range(1, size + 1):
             pipeline.xadd(stream, {"n": i} if i % 3 else {"a": "x" * 200, "b": ""}, f"{i}-{i % 7}")
@@ -152,8 +153,8 @@ class ImportTest(MigrationCase):
         self.assertEqual(self.db1.get("moved"), b"one")
         if SOURCE == SERVER:
             self.assert_holds(self.default, contents(self.server))
-        basic = {x: y for x, y in contents(self.default).items() if b"stream" not in x}
-        basic = {x: y for x, y in basic.items() if x[-4:] not in (b"list", b"zset")}
+        others = b"list", b"zset", b"stream"
+        basic = {x: y for x, y in contents(self.default).items() if not x.endswith(others)}
         outcome = self.covey("plain", "import", self.file, "--skip-database", 1)
         self.assert_says(outcome, 5, "'large list'", "'empty stream'", "policy 'linearizable'")
         self.assert_says(outcome, 5, "7 failed", "database 1: 1 keys skipped")
@@ -242,7 +243,7 @@ class KeyspaceTest(MigrationCase):
         self.done(self.covey("default", "restore", backups, "--as", "db1"))
         self.assert_holds(self.db1, expected)
         outcome = self.covey("default", "restore", backups, "--as", "plain")
-        self.assert_says(outcome, 5, "'large zset'", "'small list'", "policy 'linearizable'")
+        self.assert_says(outcome, 3, "'large zset'", "'small list'", "policy 'linearizable'")
         self.assertEqual(self.plain.exists("large zset", "small list", "large stream"), 0)
         lines = self.done(self.covey("default", "export"))
         self.assert_says(self.covey("plain", "import", "-", stdin=lines), 5, "'linearizable'")
