@@ -80,11 +80,13 @@ std::vector<message_bus::frame> message_bus::take_frames(uint64_t now_ms) {
       to.progress_ms = now_ms;
       to.is_stalled = false;
     }
-    // An empty frame reopens a window whose frames were all lost.
+    // An empty frame that skips ahead makes the peer acknowledge, even if
+    // earlier frames or acknowledgements were lost.
     auto probes = !to.batches.empty() && now_ms >= to.progress_ms + stall_ms;
     if (probes) {
       to.progress_ms = now_ms;
       to.is_stalled = true;
+      to.sent += bus_batch_bytes;
     }
     if (probes || to.consumed - to.reported >= bus_batch_bytes)
       result.push_back({id, make_frame(to, {})});

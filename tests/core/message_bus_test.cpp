@@ -110,6 +110,7 @@ CAF_TEST(a new session starts without the old queue) {
   for (auto i = 0; i < 3; ++i)
     send(message_bus::window_bytes);
   drain();
+  drain(message_bus::stall_ms);
   CAF_CHECK(received == (std::vector<uint64_t>{0, 4, 5, 6}));
 }
 
