@@ -144,7 +144,7 @@ class RedisAnswersTest(RedisCase):
         self.assertEqual(
             client.execute_command(keys, "SINTERCARD", 2, "a", "b", "LIMIT", 0), ["a", "b"]
         )
-        with self.assertRaisesRegex(redis.ResponseError, "no key arguments"):
+        with self.assertRaisesRegex(redis.ResponseError, "Invalid number of arguments"):
             client.execute_command(keys, "EVAL", "return 1")
         with self.assertRaisesRegex(redis.ResponseError, "executed, but its reply is too large"):
             client.eval("local t = {} for i = 1, 150000 do t[i] = 1 end return t", 0)

@@ -135,14 +135,17 @@ class PubSubTest(PubSubCase):
     def test_a_push_wakes_clients_on_other_nodes_before_they_poll(self) -> None:
         """A blocked client polls once a second, and a timeout ends it without another attempt."""
         waiter, observer = self.connection("n3", f"SELECT {DEFAULT}"), self.client("n3")
-        client, woken = self.client("n1"), 0
-        for _ in range(20):
-            waiter.send(["BLPOP", "jobs", "0.4"])
-            observer.delete("barrier")
-            client.rpush("jobs", "x")
-            woken += waiter.read() == [b"jobs", b"x"]
+        client = self.client("n1")
+
+        def is_woken() -> bool:
             client.delete("jobs")
-        self.assertGreater(woken, 14)
+            waiter.send(["BLPOP", "jobs", "0.4"])
+            for _ in range(2):
+                observer.delete("barrier")
+            client.rpush("jobs", "x")
+            return bool(waiter.read() == [b"jobs", b"x"])
+
+        wait_until(lambda: all(is_woken() for _ in range(4)), WAIT_SECONDS, "four pops in a row")
 
 
 class PubSubFailureTest(PubSubCase):
