@@ -53,6 +53,37 @@ void with_operation_fields(T& x, F f) {
 template <class T>
 constexpr bool is_number = std::is_integral_v<T> || std::is_enum_v<T>;
 
+using command_lines = std::vector<std::vector<std::string>>;
+
+// A long first argument, such as a script, travels once per operation. Later
+// commands refer to the first command that has it.
+constexpr size_t min_shared_argument_bytes = 256;
+constexpr size_t max_shared_arguments = 16;
+/// The most that the references of one operation may expand to.
+constexpr size_t max_expanded_bytes = 32 << 20;
+
+/// For each line, 1 plus the index of the line that it refers to, or 0.
+std::vector<size_t> find_shared_arguments(const command_lines& lines) {
+  std::vector<size_t> result(lines.size());
+  std::vector<size_t> originals;
+  auto room = max_expanded_bytes;
+  for (size_t i = 0; i < lines.size(); ++i) {
+    auto size = lines[i].size() > 1 ? lines[i][1].size() : 0;
+    if (size < min_shared_argument_bytes || size > room)
+      continue;
+    auto same = std::find_if(originals.begin(), originals.end(), [&](size_t j) {
+      return lines[j][1] == lines[i][1];
+    });
+    if (same != originals.end()) {
+      result[i] = *same + 1;
+      room -= size;
+    } else if (originals.size() < max_shared_arguments) {
+      originals.push_back(i);
+    }
+  }
+  return result;
+}
+
 struct operation_writer {
   byte_writer& out;
 
@@ -63,6 +94,17 @@ struct operation_writer {
     out.u8(x ? 1 : 0);
     if (x)
       out.bytes(*x);
+  }
+  void put(const command_lines& lines) const {
+    auto references = find_shared_arguments(lines);
+    out.varint(lines.size());
+    for (size_t i = 0; i < lines.size(); ++i) {
+      out.varint(references[i]);
+      out.varint(lines[i].size());
+      for (size_t j = 0; j < lines[i].size(); ++j)
+        out.bytes(j == 1 && references[i] != 0 ? std::string_view{}
+                                               : lines[i][j]);
+    }
   }
   template <class T>
   void put(const std::vector<T>& xs) const {
@@ -90,6 +132,25 @@ struct operation_reader {
   void get(std::optional<std::string>& x) const {
     if (in.u8() != 0)
       x = in.bytes();
+  }
+  void get(command_lines& lines) const {
+    auto room = max_expanded_bytes;
+    for (auto count = in.varint(); count > 0 && in.ok(); --count) {
+      auto reference = in.varint();
+      auto& line = lines.emplace_back();
+      get(line);
+      if (reference == 0)
+        continue;
+      if (reference >= lines.size() || line.size() < 2
+          || lines[reference - 1].size() < 2
+          || lines[reference - 1][1].size() > room) {
+        // Fails the reader.
+        in.raw(in.remaining() + 1);
+        return;
+      }
+      line[1] = lines[reference - 1][1];
+      room -= line[1].size();
+    }
   }
   template <class T>
   void get(std::vector<T>& xs) const {

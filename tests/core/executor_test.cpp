@@ -270,8 +270,25 @@ CAF_TEST(a key of another partition and a malformed operation are refused) {
   context.end_slot = slot_of("k", false);
   CAF_CHECK(call({"set", "k", "v"}).is_error());
   auto x = batch_of(transaction{});
-  x.items[0].operation = std::string{"\x00\x01\x00\x01\x00", 5};
+  x.items[0].operation = std::string{"\x00\x01\x00\x01\x00\x00\x00", 7};
   CAF_CHECK(run_batch(x).status == operation_status::invalid);
+}
+
+CAF_TEST(a repeated script travels once per operation) {
+  std::string script(1 << 20, 'x');
+  command_list list;
+  list.commands
+    = {{"eval", script, "0"}, {"time"}, {"eval", script + "y", "0"}};
+  list.commands.resize(10, {"eval_ro", script, "1", "k"});
+  CAF_CHECK_LESS(encode_operation(list).size(), 3 * script.size());
+  // More than references may expand to.
+  list.commands.resize(40, {"eval", script, "0"});
+  auto decoded = decode_operation(encode_operation(list));
+  CAF_REQUIRE(decoded);
+  CAF_CHECK(std::get<command_list>(*decoded).commands == list.commands);
+  // One command, which refers to itself.
+  CAF_CHECK(!decode_operation({"\0\0\0\1\1\2\0\0\0", 9}));
+  CAF_CHECK(decode_operation({"\0\0\0\1\0\2\0\0\0", 9}));
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
