@@ -131,7 +131,7 @@ int decode_json(lua_State* lua) {
 /// cjson.encode_keep_buffer, which has no effect.
 int ignore_keep_buffer(lua_State* lua) {
   if (!lua_isboolean(lua, 1))
-    lua_pushboolean(lua, std::strcmp(luaL_optstring(lua, 1, "on"), "off"));
+    lua_pushboolean(lua, std::strcmp(luaL_optstring(lua, 1, "on"), "on") == 0);
   return 1;
 }
 

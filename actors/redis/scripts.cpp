@@ -96,9 +96,9 @@ reply call_on_rows(core::database& db, const std::vector<std::string>& line,
     return reply::error("ERR a script can use this command only in a keyspace "
                         "with one partition");
   auto result = core::on_rows::run(*command, db, line);
-  return db.status() == core::operation_status::ok
-           ? result
-           : reply::error("ERR " + db.error());
+  if (db.status() != core::operation_status::ok)
+    return reply::error("ERR " + db.error());
+  return result;
 }
 
 /// Turns the kinds that release 056316c cannot decode into their RESP2 forms.

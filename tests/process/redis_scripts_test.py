@@ -11,6 +11,7 @@ from linearizable_redis_test import DEFAULT, LWW, WAIT_SECONDS, LinearizableCase
 from redis_differential import Connection
 
 LIMIT = "ran for too long|too much memory"
+MAX_PEAK_MB = 400
 LARGE = "local s = ('x'):rep(1e6) "
 SHARED = "local t = {1} for i = 1, 15 do t = {t, t, t, t, t, t, t, t} end "
 # Each of these needs minutes or gigabytes unless a limit stops it.
@@ -86,10 +87,10 @@ class ScriptsTest(LinearizableCase):
         fields = (self.process / "stat").read_text().rpartition(")")[2].split()
         return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
-    def check_peak_memory(self) -> None:
-        """AddressSanitizer keeps freed memory."""
-        peak_kb = int((self.process / "status").read_text().split("VmHWM:")[1].split()[0])
-        self.assertTrue(self.is_sanitized or peak_kb < 400 << 10, f"{peak_kb} KB")
+    def memory_mb(self, field: str) -> int:
+        """0 under AddressSanitizer, which keeps freed memory."""
+        status = (self.process / "status").read_text()
+        return 0 if self.is_sanitized else int(status.split(field + ":")[1].split()[0]) >> 10
 
     def test_library_calls_stop_at_a_limit_and_the_script_is_rolled_back(self) -> None:
         for database in DEFAULT, LWW:
@@ -101,7 +102,7 @@ class ScriptsTest(LinearizableCase):
                         client.eval("redis.call('set', KEYS[1], 1); " + script, 1, "undone")
                     self.assertLess(self.cpu_seconds() - before, 5)
                     self.assertIsNone(client.get("undone"))
-        self.check_peak_memory()
+        self.assertLess(self.memory_mb("VmHWM"), MAX_PEAK_MB)
 
     def test_libraries_refuse_extreme_arguments(self) -> None:
         client = self.client()
@@ -112,24 +113,24 @@ class ScriptsTest(LinearizableCase):
 
     def test_cjson_frees_its_buffers_when_it_fails(self) -> None:
         client = self.client()
-        # Fills the heap, so that decoding runs out of memory after a string of 8 MB.
-        fill = """local s = ('x'):rep(1e6) s = s .. s .. s .. s
-            local text, t = '["' .. s .. s .. '"]', {}
-            pcall(function() for i = 1, 100 do t[i] = s:sub(i) if i == ARGV[1] + 0 then break end
-            end end) cjson.decode(text) error('decoded', 0)"""
-        for count in list(range(6, 14)) * 4:
-            with self.fails(LIMIT + "|decoded"):
-                client.eval(fill, 0, count)
-        keep = LARGE + "local c = cjson.new() c.encode_keep_buffer(true) pcall(c.encode, {s, type})"
-        for _ in range(400):
-            client.eval(keep, 0)
-        self.check_peak_memory()
+        # The limit is reached inside the parser, after it has buffered the string of 12 MB.
+        decode = LARGE + "local t = ('{},'):rep(3e5) "
+        decode += """pcall(cjson.decode, '["' .. """ + "s .. " * 12 + """'",' .. t .. t .. '1]')"""
+        encode = LARGE + "local c = cjson.new() c.encode_keep_buffer(true) c.encode({s, type})"
+        before_mb = self.memory_mb("VmRSS")
+        for _ in range(25):
+            with self.fails(LIMIT):
+                client.eval(decode, 0)
+        for _ in range(300):
+            with self.fails("type not supported"):
+                client.eval(encode, 0)
+        self.assertLess(self.memory_mb("VmRSS") - before_mb, 200)
 
     def test_distinct_scripts_do_not_accumulate(self) -> None:
         client = self.client()
         for i in range(300):
             self.assertEqual(client.eval(f"return #'{i:01000000}'", 0), 1_000_000)
-        self.check_peak_memory()
+        self.assertLess(self.memory_mb("VmHWM"), MAX_PEAK_MB)
 
     def test_scripts_cannot_affect_each_other(self) -> None:
         client = self.client()
@@ -195,7 +196,10 @@ class ScriptsTest(LinearizableCase):
 
 class FailoverTest(LinearizableCase):
     def test_evalsha_works_after_a_change_of_leader(self) -> None:
-        leader = self.partitions("default")[0]["leader"]
+        def known_leader() -> str:
+            return "".join(x["leader"] for x in self.partitions("default"))
+
+        leader = wait_until(known_leader, WAIT_SECONDS, "n1 knows the leader")
         client = self.client(next(x for x in self.ports if x != leader))
         sha = client.script_load("return redis.call('set', KEYS[1], 1)")
         self.assertEqual(client.evalsha(sha, 1, "k"), "OK")
