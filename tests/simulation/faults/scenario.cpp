@@ -105,7 +105,7 @@ public:
     if (out_.violations.empty() && transactions)
       out_.violations = transactions->check();
     if (out_.violations.empty())
-      read_everything(cluster, log, sim_client::keys());
+      read_everything(cluster, storm, log, sim_client::keys());
     if (out_.violations.empty() && shape.wrong_clocks)
       out_.violations = refused_writes(sys_, net_, cluster, log);
     auto must_move = options_.moves || breaks_moves(options_.planted);
@@ -288,7 +288,7 @@ private:
     moved.act();
     hand_over(cluster, storm, log, "slots that moved do not settle");
     if (out_.violations.empty())
-      read_everything(cluster, log, moved.keys());
+      read_everything(cluster, storm, log, moved.keys());
   }
 
   void lose_disk(sim_cluster& cluster, faults& storm, history& log) {
@@ -296,7 +296,7 @@ private:
     lost.act();
     hand_over(cluster, storm, log, "the lost disk is not made up for");
     if (out_.violations.empty())
-      read_everything(cluster, log, lost.keys());
+      read_everything(cluster, storm, log, lost.keys());
   }
 
   void put_far(sim_cluster& cluster, faults& storm, history& log) {
@@ -306,7 +306,7 @@ private:
     hand_over(cluster, storm, log, "puts to another data centre do not settle");
     far.read_alone();
     if (out_.violations.empty())
-      read_everything(cluster, log, far.keys());
+      read_everything(cluster, storm, log, far.keys());
   }
 
   void mistake_identities(sim_cluster& cluster, faults& storm, history& log) {
@@ -317,7 +317,7 @@ private:
       out_.violations.push_back(std::move(line));
     hand_over(cluster, storm, log, "nodes do not find each other again");
     if (out_.violations.empty())
-      read_everything(cluster, log, who.keys());
+      read_everything(cluster, storm, log, who.keys());
   }
 
   void delete_for_good(sim_cluster& cluster, faults& storm, history& log) {
@@ -347,14 +347,14 @@ private:
 
   /// Every node must serve every key at ALL once the faults are over; then all
   /// homes of a key have the same.
-  void read_everything(sim_cluster& cluster, history& log,
+  void read_everything(sim_cluster& cluster, faults& storm, history& log,
                        const std::vector<key_name>& keys) {
     sim_client reader{sys_, net_, cluster, log, 99, {}};
     reader.stop();
     for (const auto& key : keys)
       for (host n = 0; n < cluster.size(); ++n)
         if (cluster.fate_of(n) == sim_cluster::fate::stays
-            && !served(reader, key, n))
+            && !served(cluster, storm, reader, key, n))
           out_.violations.push_back("node " + std::to_string(n)
                                     + " cannot serve " + key.full()
                                     + " at ALL after the faults");
@@ -369,7 +369,8 @@ private:
                                 + " differ after all were read");
   }
 
-  bool served(sim_client& reader, const key_name& key, host n) {
+  bool served(sim_cluster& cluster, faults& storm, sim_client& reader,
+              const key_name& key, host n) {
     for (int attempt = 0; attempt < 5; ++attempt) {
       reader.read(key, n, core::consistency_level::all);
       net_.run_until(
@@ -379,6 +380,9 @@ private:
         milliseconds(5'000));
       if (reader.last_read_ok())
         return true;
+      // A node may exit only now, for a fault from before the end of the storm.
+      cluster.bury();
+      storm.calm();
       // Not yet all is well: a shard looks at its disk now and then only.
       net_.run_for(milliseconds(500));
     }
