@@ -153,7 +153,8 @@ reply scan_items(const command_call& x, collection_access& from,
     return reply::error("ERR invalid cursor");
   std::string_view pattern = "*";
   int64_t count = 10;
-  for (size_t i = 3; i < xs.size(); i += 2) {
+  // Redis reads the options only if the key exists.
+  for (size_t i = 3; i < xs.size() && from.size() > 0; i += 2) {
     auto option = lower(xs[i]);
     if (i + 1 == xs.size() || (option != "match" && option != "count"))
       return reply::error(syntax_error);

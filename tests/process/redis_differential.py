@@ -5,6 +5,7 @@ of lines that run in order. It may define `normalize(words, reply)`, for replies
 choose the order or the elements, or which depend on the time.
 """
 
+import json
 import random
 import shutil
 import socket
@@ -119,6 +120,7 @@ class DifferentialCase(RedisCase):
         home = tempfile.TemporaryDirectory(prefix="covey-redis-")
         self.addCleanup(home.cleanup)
         options = ["--port", str(port), "--bind", "127.0.0.1", "--dir", home.name, "--save", ""]
+        options += ["--databases", "2"]
         process = subprocess.Popen(
             ["redis-server", *options],
             executable=SERVER,
@@ -152,14 +154,21 @@ class DifferentialCase(RedisCase):
     ) -> None:
         """Sends about `count` commands to both servers, half of them in RESP3."""
         server = self.start_server()
-        _, ports = self.start_redis(1, {"default": {"policy": policy}})
+        keyspaces = {name: {"policy": policy} for name in ("default", "other")}
+        settings = {"redis.databases": json.dumps([*keyspaces]), "redis.cluster": "false"}
+        _, ports = self.start_redis(1, keyspaces, **settings)
         for protocol in 2, 3:
             both = [self.connect(server), self.connect(ports["n1"])]
+            hello = ["HELLO", str(protocol)]
             for connection in both:
-                connection.run(["HELLO", str(protocol)])
+                connection.run(hello)
             recent: list[Line] = []
             for lines in draw_lines(command, Author(seed * 2 + protocol), count // 2):
                 recent += lines
                 expected, found = (run_all(x, lines, normalize) for x in both)
                 for theirs, ours in zip(expected, found, strict=True):
                     self.assertEqual(ours, theirs, f"RESP{protocol}, after {recent[-8:]}")
+                if lines[0][0] in ("HELLO", "RESET"):
+                    for connection in both:
+                        connection.run(hello)
+            self.assertEqual(*(x.run(["QUIT"]) for x in both))
