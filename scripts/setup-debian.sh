@@ -16,7 +16,7 @@ if [[ ${1:-} == @(all|ci) ]]; then
              redis-tools python3-redis libhiredis-dev libclang-rt-dev iproute2 procps xz-utils mount)
 fi
 if [ "${1:-}" = ci ]; then
-  packages+=(prometheus chromium)
+  packages+=(prometheus prometheus-redis-exporter chromium)
 fi
 if [ "${1:-}" = apps ]; then
   packages+=(python3-redis python3-celery python3-rq python3-django-redis python3-django-cacheops
