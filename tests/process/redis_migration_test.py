@@ -47,7 +47,8 @@ def fill_all_types(client: Any) -> None:
         client.zadd(f"{name} zset", {f"m{i}": i / 4 for i in range(size)} | {"end": math.inf})
         stream, pipeline = f"{name} stream", client.pipeline(transaction=False)
         for i in range(1, size + 1):
-            pipeline.xadd(stream, {"n": i} if i % 3 else {"a": "x" * 200, "b": ""}, f"{i}-{i % 7}")
+            fields = {"n": str(i)} if i % 3 else {"a": "x" * 200, "b": ""}
+            pipeline.xadd(stream, fields, f"{i}-{i % 7}")
         pipeline.execute()
         for group in "workers", "idle":
             client.xgroup_create(stream, group, 0)
