@@ -269,6 +269,9 @@ void history::check_stamps(const std::vector<size_t>& order,
   const auto& key = gets_[order.front()].key;
   const auto stamped = by_stamp(key);
   uint64_t may_be_gone = UINT64_MAX;
+  // A timestamp alone proves no value: an update that changes nothing records
+  // the absence of a key with a tombstone.
+  uint64_t has_value_us = UINT64_MAX;
   for (size_t p = 0; p < puts_.size(); ++p) {
     const auto& put = puts_[p];
     if (put.key != key || put.result == outcome::refused)
@@ -276,14 +279,19 @@ void history::check_stamps(const std::vector<size_t>& order,
     if (put.tombstone || put.ttl_us > 0)
       may_be_gone = std::min(may_be_gone, put.invoked_us);
     if (put.result == outcome::acknowledged
-        && rules_.overlaps[put.access][access])
+        && rules_.overlaps[put.access][access]) {
       due.all.push_back({due_us(put), {p}, put.stamp, 0});
+      has_value_us = std::min(has_value_us, due_us(put));
+    }
   }
   for (auto g : order)
     if (const auto& get = gets_[g]; !get.scanned
                                     && rules_.overlaps[get.access][get.access]
-                                    && rules_.overlaps[get.access][access])
+                                    && rules_.overlaps[get.access][access]) {
       due.all.push_back({get.answered_us, {}, get.stamp, get.answered_us});
+      if (!seen[g].empty())
+        has_value_us = std::min(has_value_us, get.answered_us);
+    }
   due.sort();
   size_t next = 0;
   demands::entry newest;
@@ -324,7 +332,8 @@ void history::check_stamps(const std::vector<size_t>& order,
                      ? demands::because(puts_[newest.puts.front()], 0)
                      : "goes backwards: it misses what was read at "
                          + std::to_string(newest.read_us / 1000) + " ms");
-    if (seen[g].empty() && newest.stamp != 0 && may_be_gone > get.answered_us)
+    if (seen[g].empty() && has_value_us <= get.invoked_us
+        && may_be_gone > get.answered_us)
       out.add(get, "finds nothing, though nobody deleted it");
     if (get.scanned)
       continue;

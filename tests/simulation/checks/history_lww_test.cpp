@@ -97,6 +97,16 @@ CAF_TEST(nothing is found only where something may have been deleted) {
   CAF_CHECK(sound() || complains("misses d"));
 }
 
+CAF_TEST(a key without a known value may be absent at any timestamp) {
+  log.put(put("a", 0, 10)).result = outcome::unknown;
+  get({}, 20, 30, 7);
+  get({}, 40, 50, 7);
+  CAF_CHECK(sound());
+  get({"a"}, 60, 70, 8);
+  get({}, 80, 90, 9);
+  CAF_CHECK(complains("nobody deleted it"));
+}
+
 CAF_TEST(a delete of unknown outcome may have the stamp of a value) {
   stamped("a", 0, 10, 7);
   auto d = put("d", 20, 30);
