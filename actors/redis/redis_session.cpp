@@ -56,7 +56,19 @@ void redis_session::feed(std::string_view bytes) {
   activity_.bytes_in += bytes.size();
   host_.monitor().statistics.bytes_in += bytes.size();
   in_.append(bytes);
+  if (in_.size() > host_.memory().blocked_input_limit())
+    host_.blocked().unblock(
+      state_->client.id,
+      reply::error("ERR too many commands wait behind this blocking command; "
+                   "read its reply before sending more"));
   pump();
+}
+
+bool redis_session::is_full() const {
+  // Only reading reveals that a blocked client has disconnected.
+  return (held_ || pumping_)
+         && in_.size() > host_.memory().input_limit(output_.size())
+         && !host_.blocked().contains(state_->client.id);
 }
 
 bool redis_session::next_command() {

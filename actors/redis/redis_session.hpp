@@ -84,10 +84,7 @@ public:
     return state_->closing && slots_.empty() && output_.size() == 0;
   }
   /// Too much is unanswered: nothing more is to be read.
-  bool is_full() const {
-    return (held_ || pumping_)
-           && in_.size() > host_.memory().input_limit(output_.size());
-  }
+  bool is_full() const;
   /// All that has come is answered, or is no whole command.
   bool is_idle() const {
     return slots_.empty() && (!held_ || state_->closing) && !pumping_

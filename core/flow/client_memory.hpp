@@ -43,6 +43,10 @@ public:
     return !is_tight() && unsent_bytes >= client_bytes_ ? 4 * client_bytes_
                                                         : small_bytes;
   }
+  /// Bytes of commands that may wait behind a blocking command.
+  uint64_t blocked_input_limit() const {
+    return client_bytes_;
+  }
   /// Bytes of requests and expected responses in flight, for all clients.
   uint64_t request_window() const {
     return budget_->limit() / (is_tight() ? 256 : 4);

@@ -53,6 +53,21 @@ class BlockingTest(BlockingCase):
         self.assertEqual(waiting.read(), [b"jobs", b"first"])
         self.assertEqual(self.client().lrange("jobs", 0, -1), ["second"])
 
+    def test_a_long_pipeline_does_not_hide_a_disconnection(self) -> None:
+        gone = self.block("n1", "BLPOP hidden 0")
+        gone.socket.sendall(b"PING\r\n" * 50_000)
+        gone.close()
+        self.wait_for_blocked("n1", 0)
+        self.client().rpush("hidden", "job")
+        self.assertEqual(self.client().lrange("hidden", 0, -1), ["job"])
+
+    def test_too_much_input_ends_a_wait_and_loses_no_command(self) -> None:
+        waiter = self.block("n1", "BLPOP flooded 0")
+        for _ in range(20):
+            waiter.send(["EXISTS", *["k" * 1000] * 1000])
+        self.assertIn("too many commands wait", waiter.read())
+        self.assertEqual([waiter.read() for _ in range(20)], [":0"] * 20)
+
     def test_waiters_see_only_the_end_of_a_transaction(self) -> None:
         waiter, client = self.block("n3", "BLPOP txn 0"), self.client()
         client.pipeline().rpush("txn", "undone").delete("txn").set("txn", "string").execute()
