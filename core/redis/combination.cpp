@@ -11,23 +11,29 @@ collection_items combined(set_operation how,
                           const std::vector<collection_items>& sets) {
   if (sets.empty())
     return {};
-  auto result = sets.front();
-  for (size_t i = 1; i < sets.size(); ++i) {
-    const auto& other = sets[i];
-    collection_items next;
-    auto out = std::back_inserter(next);
-    if (how == set_operation::intersection)
-      std::set_intersection(result.begin(), result.end(), other.begin(),
-                            other.end(), out);
-    else if (how == set_operation::union_of)
-      std::set_union(result.begin(), result.end(), other.begin(), other.end(),
-                     out);
-    else
-      std::set_difference(result.begin(), result.end(), other.begin(),
-                          other.end(), out);
-    result = std::move(next);
+  // The work is proportional to the sizes of the sets, whatever their number.
+  if (how == set_operation::intersection) {
+    auto result = sets.front();
+    for (size_t i = 1; i < sets.size(); ++i) {
+      collection_items next;
+      std::set_intersection(result.begin(), result.end(), sets[i].begin(),
+                            sets[i].end(), std::back_inserter(next));
+      result = std::move(next);
+    }
+    return result;
   }
-  return result;
+  auto unites = how == set_operation::union_of;
+  collection_items all;
+  for (size_t i = unites ? 0 : 1; i < sets.size(); ++i)
+    all.insert(all.end(), sets[i].begin(), sets[i].end());
+  std::sort(all.begin(), all.end());
+  all.erase(std::unique(all.begin(), all.end()), all.end());
+  if (unites)
+    return all;
+  collection_items rest;
+  std::set_difference(sets.front().begin(), sets.front().end(), all.begin(),
+                      all.end(), std::back_inserter(rest));
+  return rest;
 }
 
 std::string combined(bit_operation how,
@@ -40,17 +46,23 @@ std::string combined(bit_operation how,
       c = static_cast<char>(~c);
     return result;
   }
+  // A short value is padded with zeros, but only its own bytes are visited.
+  auto longest = result.size();
   for (size_t i = 1; i < values.size(); ++i) {
     auto other = values[i];
-    result.resize(std::max(result.size(), other.size()));
-    for (size_t at = 0; at < result.size(); ++at) {
-      auto x = at < other.size() ? other[at] : '\0';
-      auto& c = result[at];
-      c = static_cast<char>(how == bit_operation::and_of  ? c & x
-                            : how == bit_operation::or_of ? c | x
-                                                          : c ^ x);
-    }
+    longest = std::max(longest, other.size());
+    result.resize(how == bit_operation::and_of
+                    ? std::min(result.size(), other.size())
+                    : longest);
+    std::transform(
+      other.begin(), other.begin() + std::min(other.size(), result.size()),
+      result.begin(), result.begin(), [how](char x, char y) {
+        return static_cast<char>(how == bit_operation::and_of  ? x & y
+                                 : how == bit_operation::or_of ? x | y
+                                                               : x ^ y);
+      });
   }
+  result.resize(longest);
   return result;
 }
 

@@ -111,6 +111,8 @@ public:
   std::optional<std::string_view> get_row(std::string_view key);
   void scan_rows(std::string_view from, std::string_view to,
                  const row_visitor& visit);
+  /// Counts work that reads no row as one read. False after a failure.
+  bool count_read(size_t bytes);
   void put_row(std::string key, std::optional<std::string> value);
   /// The rows that begin with `prefix` are deleted in the background, so the
   /// prefix must never be used again.
@@ -148,7 +150,6 @@ private:
   write_version next_version();
   void unlink(std::string_view key, const key_head& old, const key_head& next);
   void note_change(std::string_view key);
-  bool count_read(size_t bytes);
 
   row_layer layer_;
   partition_totals totals_;

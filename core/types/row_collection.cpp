@@ -49,6 +49,10 @@ void row_collection::decode_bucket(std::string_view bytes,
 }
 
 collection_items& row_collection::read_bucket(std::string_view field) {
+  // Hashing a long field costs as much as reading it.
+  constexpr size_t long_field_bytes = 1024;
+  if (field.size() > long_field_bytes && !db_.count_read(field.size()))
+    field = {};
   auto bucket = bucket_of(field);
   if (std::exchange(last_bucket_, bucket) == bucket)
     return last_items_;

@@ -41,11 +41,12 @@ reply with_combination(database& db, set_operation how,
                                                 return x.size() < y.size();
                                               });
   auto members = start->all();
-  for (auto set = sets.begin(); set != sets.end(); ++set) {
+  for (auto set = sets.begin();
+       set != sets.end() && db.status() == operation_status::ok; ++set) {
     auto drops = [&](const auto& member) {
       return set->find(member.first).has_value() != intersects;
     };
-    if (set != start)
+    if (set != start && set->size() > 0)
       members.erase(std::remove_if(members.begin(), members.end(), drops),
                     members.end());
   }

@@ -118,6 +118,22 @@ CAF_TEST(one element of a large set costs one row) {
   CAF_CHECK_EQUAL(stored.count("d"), 0U);
 }
 
+CAF_TEST(many keys do not multiply the work of a combination) {
+  fill_set("s", 20'000);
+  call({"set", "bits", std::string(1 << 20, '1')});
+  call({"sadd", "long", std::string(1 << 20, '1')});
+  // These would take hours if each key cost a pass over the first one.
+  auto with_keys = [this](line command, const char* key) {
+    command.resize(200'000, key);
+    return call(std::move(command));
+  };
+  CAF_CHECK_EQUAL(with_keys({"sdiff", "s"}, "none").items.size(), 20'000U);
+  CAF_CHECK_EQUAL(with_keys({"bitop", "or", "to", "bits"}, "none").number,
+                  1 << 20);
+  CAF_CHECK(with_keys({"sdiff", "long"}, "s").is_error());
+  CAF_CHECK(with_keys({"sinter"}, "s").is_error());
+}
+
 CAF_TEST(a command error keeps earlier writes but a limit discards them) {
   auto replies
     = run_list({command_mode::atomic, {}, {{"set", "a", "x"}, {"incr", "a"}}});
