@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Generates the CLI, settings, metrics and Redis command pages in docs/reference from the built programs."""
+"""Generates the CLI, settings, metrics and Redis command pages from the built programs."""
 
 import argparse
 import difflib

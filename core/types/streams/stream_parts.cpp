@@ -229,11 +229,14 @@ uint64_t read_items(database& db, const key_head& head, uint64_t cursor,
                     collection_part& out) {
   stream entries{db, head};
   item_reader reader{entries, out};
-  std::optional position = cursor & position_mask;
+  auto first_section = cursor >> position_bits;
   auto end = first_group_section + entries.groups().size();
-  for (auto section = cursor >> position_bits;
+  for (auto section = first_section;
        section < end && db.status() == operation_status::ok; ++section)
-    if (auto next = reader.read_section(section, std::exchange(position, {})))
+    if (auto next
+        = reader.read_section(section, section == first_section
+                                         ? std::optional{cursor & position_mask}
+                                         : std::nullopt))
       return section << position_bits | *next;
   return 0;
 }
