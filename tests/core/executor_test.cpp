@@ -122,7 +122,13 @@ CAF_TEST(many keys do not multiply the work of a combination) {
   fill_set("s", 20'000);
   call({"set", "bits", std::string(1 << 20, '1')});
   call({"sadd", "long", std::string(1 << 20, '1')});
-  // These would take hours if each key cost a pass over the first one.
+  options.run_command = [](database& db, const line& x) {
+    auto how = x[0] == "sdiff" ? set_operation::difference
+                               : set_operation::intersection;
+    return x[0] == "bitop" ? on_rows::bitop(db, x)
+                           : on_rows::combine(how, db, x);
+  };
+  // These would take minutes if each key cost a pass over the first one.
   auto with_keys = [this](line command, const char* key) {
     command.resize(200'000, key);
     return call(std::move(command));
@@ -130,8 +136,9 @@ CAF_TEST(many keys do not multiply the work of a combination) {
   CAF_CHECK_EQUAL(with_keys({"sdiff", "s"}, "none").items.size(), 20'000U);
   CAF_CHECK_EQUAL(with_keys({"bitop", "or", "to", "bits"}, "none").number,
                   1 << 20);
-  CAF_CHECK(with_keys({"sdiff", "long"}, "s").is_error());
-  CAF_CHECK(with_keys({"sinter"}, "s").is_error());
+  for (const auto& command : {line{"sdiff", "long"}, line{"sinter"}})
+    CAF_CHECK_EQUAL(with_keys(command, "s").text.substr(0, 23),
+                    "ERR the operation reads");
 }
 
 CAF_TEST(a command error keeps earlier writes but a limit discards them) {
