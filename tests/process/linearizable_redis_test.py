@@ -198,7 +198,7 @@ class CommandsTest(LinearizableCase):
         self.assertFalse(any(client.smismember("set", popped)))
         add(200_000, 260_000)
         self.assertEqual(client.scard("set"), 259_000)
-        with self.fails("reads more than 250000 rows.*SSCAN"):
+        with self.fails("reads more than 250000 rows.*SCAN command"):
             client.smembers("set")
         self.assertEqual(client.delete("set"), 1)
         client.sadd("set", "new")
