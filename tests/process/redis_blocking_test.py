@@ -97,7 +97,8 @@ class BlockingTest(BlockingCase):
 
     def test_short_timeouts_lose_and_repeat_no_element(self) -> None:
         def consume(node: str) -> list[str]:
-            client, taken = self.client(node), []
+            client = self.client(node)
+            taken: list[str] = []
             while not taken or taken[-1] != "end":
                 if found := client.blpop("busy", 0.001):
                     taken.append(found[1])
