@@ -50,6 +50,13 @@ public:
     }
     return known.has_value();
   }
+  bool needs_disk(table_id table, std::string_view key) override {
+    return !(table == table_ && rows_.find(key))
+           && inner_->needs_disk(table, key);
+  }
+  write_pace pace(table_id table) override {
+    return inner_->pace(table);
+  }
   status put(table_id table, std::string_view key,
              std::string_view value) override {
     auto result = inner_->put(table, key, value);

@@ -42,6 +42,15 @@ inline bool holds_records(table_id table) {
 /// Named numbers for people and dashboards, in a stable order.
 using statistics = std::vector<std::pair<std::string, uint64_t>>;
 
+/// How fast a table should be written, so that compaction keeps up.
+struct write_pace {
+  /// Zero: no limit.
+  uint64_t bytes_per_second = 0;
+  /// The memtables are full. Write nothing, and ask again soon. A writer that
+  /// ignores this is eventually blocked in `put`.
+  bool stopped = false;
+};
+
 /// One user of the engine: used by one actor at a time, never shared.
 /// A session outlives no engine. Keys are not empty. A transaction in which a
 /// call failed must be rolled back: its commit does so, and returns the
@@ -69,6 +78,16 @@ public:
   virtual bool recall(table_id, std::string_view /*key*/,
                       std::string_view& /*value*/) {
     return false;
+  }
+  /// Whether `get` would read a file. If so, an event loop has another thread
+  /// `get` the key first: for a short time afterwards, the `get` of any session
+  /// is served from memory. The answer may still be true then.
+  virtual bool needs_disk(table_id, std::string_view /*key*/) {
+    return false;
+  }
+  /// Cheap enough to call for every transaction.
+  virtual write_pace pace(table_id) {
+    return {};
   }
   /// Writes `value`, over an old one if there is one. Only in a transaction.
   /// Rows of the system table are taken also when the disk is nearly full.
@@ -108,6 +127,13 @@ public:
   /// Creates the tables of linearizable keyspaces unless they exist.
   virtual status add_partition_tables() {
     return status::ok;
+  }
+
+  /// Whether the record tables are sorted runs. They have Bloom filters of
+  /// their own, and every scan reads files, so an event loop has another thread
+  /// scan the range first.
+  virtual bool has_sorted_runs() const {
+    return false;
   }
 
   /// Number of record tables, fixed at creation.
