@@ -1,6 +1,7 @@
 #include "covey/actors/redis/blocked_clients.hpp"
 
 #include "covey/actors/redis/connection_state.hpp"
+#include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/core/redis/arguments.hpp"
 
 namespace covey::redis {
@@ -54,7 +55,10 @@ void blocked_clients::attempt(const core::wait_queues::attempts& ids) {
 
 void blocked_clients::complete(waiter_id id, client_answer& response) {
   auto& x = waiters_.at(id);
-  auto blocks = dispatch_events(host_, x.keyspace, response);
+  auto events = take_events(response);
+  auto blocks = std::exchange(events.blocks, {});
+  // A blocking command publishes nothing that its reply would have to wait for.
+  host_.pubsub().dispatch(x.keyspace, std::move(events), [] {});
   auto replies = core::decode_reply(response.reply).value_or(core::reply{});
   auto result = replies.items.empty() ? error_of(response)
                                       : std::move(replies.items.front());

@@ -39,6 +39,43 @@ reply check_transaction(const std::vector<redis_request>& requests,
   return keys.error();
 }
 
+/// An EXEC that is ready for the leader, except for its PUBLISH replies.
+struct prepared_exec {
+  struct publish {
+    size_t position = 0;
+    std::string channel;
+    bool is_sharded = false;
+  };
+
+  client_op op;
+  /// Nil where the leader provides the reply.
+  std::vector<reply> replies;
+  /// The positions of the commands in `op`.
+  std::vector<size_t> sent;
+  std::vector<publish> uncounted;
+  reply_to done;
+};
+
+/// Counts receivers in time slices, because matching patterns can be slow.
+void send_exec(redis_host& host, const std::shared_ptr<prepared_exec>& exec) {
+  for (; !exec->uncounted.empty(); exec->uncounted.pop_back()) {
+    if (!host.slicer().has_time())
+      return host.slicer().run([&host, exec] {
+        send_exec(host, exec);
+      });
+    const auto& x = exec->uncounted.back();
+    exec->replies[x.position] = count_receivers(host, x.channel, x.is_sharded);
+  }
+  send_update(host, std::move(exec->op), [exec](reply x) {
+    if (x.what != reply::kind::array)
+      return exec->done(x.is_error() ? std::move(x) : reply::null_array());
+    for (size_t i = 0; i < exec->sent.size(); ++i)
+      if (auto& to = exec->replies[exec->sent[i]]; to.what == reply::kind::nil)
+        to = std::move(x.items.at(i));
+    exec->done(reply::array(std::move(exec->replies)));
+  });
+}
+
 } // namespace
 
 void watch_at_leader(redis_call& call, const core::keyspace& ks) {
@@ -81,8 +118,9 @@ void exec_at_leader(redis_call& call, const core::keyspace& ks,
     return;
   }
   // The other commands touch no data, and reply at once.
-  std::vector<reply> replies(requests.size());
-  std::vector<size_t> sent;
+  auto exec = std::make_shared<prepared_exec>();
+  auto& replies = exec->replies;
+  replies.resize(requests.size());
   auto writes = false;
   size_t bytes = 0;
   for (size_t i = 0; i < requests.size(); ++i) {
@@ -96,9 +134,9 @@ void exec_at_leader(redis_call& call, const core::keyspace& ks,
                           }});
       continue;
     }
-    replies[i] = spec->has(flag::publishes)
-                   ? count_receivers(call.host, requests[i])
-                   : prepare_for_leader(call.host, *spec, arguments);
+    if (spec->has(flag::publishes))
+      exec->uncounted.push_back({i, arguments[1], spec->name == "spublish"});
+    replies[i] = prepare_for_leader(call.host, *spec, arguments);
     if (replies[i].is_error())
       continue;
     bytes += spec->has(flag::script) ? arguments[1].size() : 0;
@@ -107,23 +145,13 @@ void exec_at_leader(redis_call& call, const core::keyspace& ks,
       return;
     }
     writes = writes || spec->writes;
-    sent.push_back(i);
+    exec->sent.push_back(i);
     list.commands.push_back(std::move(arguments));
   }
-  send_update(
-    call.host,
-    call.operations().at_leader(keys.key(), keys.slot(), operation, writes),
-    [replies = std::move(replies), sent = std::move(sent),
-     done = std::move(call.done)](reply x) mutable {
-      if (x.what != reply::kind::array) {
-        done(x.is_error() ? std::move(x) : reply::null_array());
-        return;
-      }
-      for (size_t i = 0; i < sent.size(); ++i)
-        if (replies[sent[i]].what == reply::kind::nil)
-          replies[sent[i]] = std::move(x.items.at(i));
-      done(reply::array(std::move(replies)));
-    });
+  exec->op
+    = call.operations().at_leader(keys.key(), keys.slot(), operation, writes);
+  exec->done = std::move(call.done);
+  send_exec(call.host, exec);
 }
 
 void run_on_all_partitions(redis_host& host, const core::keyspace& ks,

@@ -1,5 +1,6 @@
 #include "covey/actors/redis/partition_pipeline.hpp"
 
+#include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/actors/redis/scripts.hpp"
 #include "covey/core/changes/partition_placement.hpp"
 #include "covey/core/redis/arguments.hpp"
@@ -117,13 +118,18 @@ void partition_pipeline::send_next(redis_host& host, uint32_t partition) {
     from.commands[i].line = std::move(lines[i]);
   host.ask(std::move(ops), [self = shared_from_this(), &host, partition,
                             sent = lines.size()](auto& answers) {
-    self->complete(host, partition, sent, answers.front());
+    auto events = take_events(answers.front());
+    host.pubsub().dispatch(self->lanes_.at(partition).keyspace,
+                           std::move(events),
+                           [self, &host, partition, sent,
+                            response = std::move(answers.front())]() mutable {
+                             self->complete(host, partition, sent, response);
+                           });
   });
 }
 
 void partition_pipeline::complete(redis_host& host, uint32_t partition,
                                   size_t sent, client_answer& response) {
-  dispatch_events(host, lanes_.at(partition).keyspace, response);
   auto& commands = lanes_.at(partition).commands;
   auto replies = core::decode_reply(response.reply).value_or(reply{}).items;
   auto maybe_written = response.maybe_written;

@@ -136,12 +136,11 @@ std::optional<reply> reply_to_subscriber(const redis_request& request) {
                        reply::bulk(arguments.size() == 2 ? arguments[1] : "")});
 }
 
-reply count_receivers(redis_host& host, const redis_request& request) {
-  const auto& channel = request.arguments[1];
+reply count_receivers(redis_host& host, const std::string& channel,
+                      bool is_sharded) {
   return is_long_channel(channel)
            ? reply::error(long_channel)
-           : reply::integer(host.pubsub().count_receivers(
-             channel, request.spec->name == "spublish"));
+           : reply::integer(host.pubsub().count_receivers(channel, is_sharded));
 }
 
 void add_pubsub_commands(command_rows& out) {

@@ -99,16 +99,44 @@ void pubsub_hub::drop_slowest() {
       host_.sessions().at(id)->kill("unsent messages exceed limits.answers-mb");
 }
 
-void pubsub_hub::dispatch(uint32_t keyspace,
-                          const core::operation_events& events) {
+void pubsub_hub::dispatch(uint32_t keyspace, core::operation_events events,
+                          std::function<void()> then) {
   for (const auto& x : events.wakes)
     if (x.member == host_.self())
       host_.blocked().wake(keyspace, x.key);
     else
       bus_.send(static_cast<peer_id>(x.member),
                 {bus_kind::wake, keyspace, x.key, {}});
+  if (events.messages.empty())
+    return then();
+  size_t bytes = 0;
   for (const auto& x : events.messages)
+    bytes += x.channel.size() + x.payload.size() + sizeof(x);
+  committed_.push_back(
+    {std::move(events.messages), 0, host_.memory().charge(), std::move(then)});
+  committed_.back().charge.resize(bytes);
+  if (!std::exchange(is_publishing_, true))
+    host_.slicer().run([this] {
+      publish_committed();
+    });
+}
+
+void pubsub_hub::publish_committed() {
+  do {
+    auto& first = committed_.front();
+    const auto& x = first.messages[first.next++];
     publish(x.channel, x.payload, x.is_sharded);
+    if (first.next == first.messages.size()) {
+      auto then = std::move(first.then);
+      committed_.pop_front();
+      then();
+    }
+  } while (!committed_.empty() && host_.slicer().has_time());
+  is_publishing_ = !committed_.empty();
+  if (is_publishing_)
+    host_.slicer().run([this] {
+      publish_committed();
+    });
 }
 
 void pubsub_hub::survey(std::vector<std::string> line, bool asks_peers,

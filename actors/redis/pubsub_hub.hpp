@@ -7,6 +7,8 @@
 #include "covey/core/pubsub/message_bus.hpp"
 #include "covey/core/pubsub/subscription_survey.hpp"
 
+#include <deque>
+
 namespace covey::redis {
 
 /// Every message goes to every connected node, so subscriptions are local.
@@ -41,7 +43,11 @@ public:
                   bool is_sharded);
   /// What `publish` would return.
   int64_t count_receivers(std::string_view channel, bool is_sharded) const;
-  void dispatch(uint32_t keyspace, const core::operation_events& events);
+  /// Delivers the wake notices of a committed operation, and publishes its
+  /// messages in time slices, after those of earlier operations. Calls `then`
+  /// after the last message, or immediately if there is none.
+  void dispatch(uint32_t keyspace, core::operation_events events,
+                std::function<void()> then);
   /// Runs PUBSUB. Replies immediately unless it `asks_peers`.
   void survey(std::vector<std::string> line, bool asks_peers, reply_to done);
 
@@ -65,7 +71,14 @@ private:
     uint64_t deadline_us = 0;
     reply_to done;
   };
+  struct committed_messages {
+    std::vector<core::published_message> messages;
+    size_t next = 0;
+    core::answer_charge charge;
+    std::function<void()> then;
+  };
 
+  void publish_committed();
   int64_t deliver(std::string_view channel, std::string_view payload,
                   bool is_sharded);
   void drop_slowest();
@@ -79,6 +92,11 @@ private:
   core::subscription_table subscriptions_;
   core::message_bus bus_;
   std::vector<std::function<void()>> waiting_;
+  /// Replies wait for these, so a connection has at most one per partition.
+  /// They count against the memory budget of clients.
+  std::deque<committed_messages> committed_;
+  /// `publish_committed` is running, or waiting for a time slice.
+  bool is_publishing_ = false;
   std::unordered_map<uint64_t, open_survey> surveys_;
   /// `read_bus` is running, or waiting for a time slice.
   bool is_reading_ = false;

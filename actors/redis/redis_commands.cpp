@@ -2,6 +2,7 @@
 
 #include "covey/actors/redis/blocked_clients.hpp"
 #include "covey/actors/redis/connection_state.hpp"
+#include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/pack_arguments.hpp"
 #include "covey/core/types/row_commands.hpp"
@@ -170,15 +171,11 @@ void update(redis_call call, std::string key) {
               std::move(call.done));
 }
 
-std::vector<core::block_request>
-dispatch_events(redis_host& host, uint32_t keyspace, const client_answer& a) {
+core::operation_events take_events(client_answer& a) {
+  auto values = std::exchange(a.values, {});
   auto events
-    = a.values.empty() ? std::nullopt : core::decode_events(a.values.front());
-  if (!events)
-    return {};
-  auto blocks = std::exchange(events->blocks, {});
-  host.dispatch(keyspace, std::move(*events));
-  return blocks;
+    = values.empty() ? std::nullopt : core::decode_events(values.front());
+  return events ? std::move(*events) : core::operation_events{};
 }
 
 reply needs_linearizable(const core::command_spec& spec) {
@@ -193,12 +190,18 @@ void send_update(redis_host& host, client_op op, reply_to done) {
   std::vector<client_op> ops;
   ops.push_back(std::move(op));
   host.ask(std::move(ops), [&host, keyspace, at_leader,
-                            done = std::move(done)](auto& answers) {
-    const auto& a = answers.front();
-    if (at_leader)
-      dispatch_events(host, keyspace, a);
+                            done = std::move(done)](auto& answers) mutable {
+    auto& a = answers.front();
     auto answer = core::decode_reply(a.reply);
-    done(a.code == errc::none && answer ? std::move(*answer) : error_of(a));
+    auto result
+      = a.code == errc::none && answer ? std::move(*answer) : error_of(a);
+    if (!at_leader)
+      return done(std::move(result));
+    host.pubsub().dispatch(
+      keyspace, take_events(a),
+      [done = std::move(done), result = std::move(result)]() mutable {
+        done(std::move(result));
+      });
   });
 }
 

@@ -93,10 +93,8 @@ void update(redis_call call, std::string key);
 /// array of replies, an error, or nil if the key does not have the expected
 /// version.
 void send_update(redis_host& host, client_op op, reply_to done);
-/// Dispatches the events in the response of a partition's leader, and returns
-/// the block requests among them.
-std::vector<core::block_request>
-dispatch_events(redis_host& host, uint32_t keyspace, const client_answer& a);
+/// Removes the events from the response of a partition's leader.
+core::operation_events take_events(client_answer& a);
 /// The error for a command that the selected keyspace's policy does not have.
 core::reply needs_linearizable(const core::command_spec& spec);
 /// Sends a put and replies with `on_success` or an error.

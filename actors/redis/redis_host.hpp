@@ -57,8 +57,6 @@ public:
   /// Deletes all that a keyspace has.
   virtual void empty_keyspace(const std::string& name, reply_to done) = 0;
 
-  /// Delivers the messages and wake notices of a committed operation.
-  virtual void dispatch(uint32_t keyspace, core::operation_events events) = 0;
   virtual blocked_clients& blocked() = 0;
   virtual pubsub_hub& pubsub() = 0;
   virtual port_monitor& monitor() = 0;

@@ -64,9 +64,6 @@ public:
 
   void ask(std::vector<client_op> ops, answers_to done) override;
   void empty_keyspace(const std::string& name, redis::reply_to done) override;
-  void dispatch(uint32_t keyspace, core::operation_events events) override {
-    pubsub_->dispatch(keyspace, events);
-  }
   redis::pubsub_hub& pubsub() override {
     return *pubsub_;
   }

@@ -119,6 +119,21 @@ class PubSubTest(PubSubCase):
         with self.fails("linearizable"):
             self.client("n1", LWW).eval(script, 0, "x")
 
+    def test_messages_that_take_many_time_slices_stay_in_order(self) -> None:
+        channel, count = "a" * 1000, 100
+        subscriber = self.connection("n2", f"SUBSCRIBE {channel}")
+        for n in range(4):
+            self.connection("n2", f"PSUBSCRIBE *{'a' * 200}{n}")
+        client = self.client("n2", DEFAULT)
+        script = "for n = 0, ARGV[2] - 1 do redis.call('publish', ARGV[1], n) end"
+        pipeline = client.pipeline(transaction=False).eval(script, 0, channel, count)
+        self.assertEqual(pipeline.publish(channel, count).execute(), [None, 1])
+        block = client.pipeline()
+        for n in range(count + 1, 2 * count):
+            block.publish(channel, n)
+        self.assertEqual(block.publish(channel, "end").execute(), [1] * count)
+        self.assertEqual(list(map(int, self.read_until_end(subscriber))), list(range(2 * count)))
+
     def test_a_slow_subscriber_loses_only_its_own_connection(self) -> None:
         slow, fast = (self.connection("n2", "SUBSCRIBE large") for _ in range(2))
         slow.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 16)

@@ -46,7 +46,6 @@ public:
     values_.clear();
     done(core::reply::ok());
   }
-  void dispatch(uint32_t, core::operation_events) override {}
   redis::blocked_clients& blocked() override {
     return blocked_;
   }
@@ -111,6 +110,8 @@ public:
   uint64_t clock_us = 0;
   uint64_t last_client = 0;
   bool is_fan_out_busy = false;
+  /// How far the slicer's clock advances each time it is read.
+  uint64_t slicer_step_us = 0;
 
 private:
   client_answer execute(const client_op& op) {
@@ -169,8 +170,9 @@ private:
                             }};
   redis::port_monitor monitor_{*this};
   core::client_memory memory_{256 << 20, 16 << 20};
-  core::time_slicer slicer_{[] {
-                              return uint64_t{0};
+  uint64_t slicer_clock_us_ = 0;
+  core::time_slicer slicer_{[this] {
+                              return slicer_clock_us_ += slicer_step_us;
                             },
                             [] {}};
 };

@@ -60,6 +60,30 @@ CAF_TEST(PUBLISH waits while the node is busy with earlier messages) {
   CAF_CHECK_EQUAL(replies(), ":0");
 }
 
+CAF_TEST(committed messages are published in time slices and in order) {
+  run("SUBSCRIBE a");
+  host.slicer_step_us = core::time_slicer::slice_us;
+  std::string completed;
+  auto dispatch = [&](char name, const std::string& payloads) {
+    core::operation_events events;
+    for (auto c : payloads)
+      events.messages.push_back({"a", {c}});
+    host.pubsub().dispatch(0, std::move(events), [&completed, name] {
+      completed += name;
+    });
+  };
+  dispatch('A', "xy");
+  dispatch('B', "z");
+  dispatch('C', "");
+  for (auto [payload, expected] :
+       {std::pair{"x", "C"}, {"y", "CA"}, {"z", "CAB"}}) {
+    CAF_CHECK_EQUAL(replies(), std::string{"*3 $7 message $1 a $1 "} + payload);
+    CAF_CHECK_EQUAL(completed, expected);
+    CAF_CHECK_EQUAL(host.memory().held() > 0, completed.size() < 3);
+    host.slicer().next_slice();
+  }
+}
+
 CAF_TEST(subscribers share one copy of a message) {
   std::vector<std::shared_ptr<redis::redis_session>> all(1'000);
   for (auto& x : all)
