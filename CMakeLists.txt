@@ -127,7 +127,7 @@ add_dependencies(covey_core covey_commit)
 target_include_directories(covey_core SYSTEM PRIVATE ${XXHASH_INCLUDE_DIR})
 
 if(NOT COVEY_CLIENT_ONLY)
-  file(GLOB sources CONFIGURE_DEPENDS storage/*.cpp)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS storage/*.cpp)
   covey_library(storage ${sources} LINKS covey_core ${WIREDTIGER})
   target_include_directories(covey_storage SYSTEM PRIVATE ${WIREDTIGER_INCLUDE_DIR})
 endif()

@@ -179,8 +179,9 @@ int check_here(const node_config& config) {
              + ": check node.data-directory, and that its disk is mounted"};
   auto lock = error.empty() ? storage::directory_lock::acquire(directory, error)
                             : nullptr;
-  auto store = lock ? storage::open_wiredtiger(engine_options_of(config), error)
-                    : nullptr;
+  auto options = engine_options_of(config);
+  options.compacts = false;
+  auto store = lock ? storage::open_wiredtiger(options, error) : nullptr;
   if (!store) {
     std::fprintf(stderr, "coveyd: %s\n", storage::advise(error).c_str());
     return 1;
@@ -218,7 +219,7 @@ storage::wiredtiger_options engine_options_of(const node_config& config) {
     if (alarm)
       spdlog::error("engine: {}", line);
     else
-      spdlog::debug("engine: {}", line);
+      spdlog::info("engine: {}", line);
   };
   return engine;
 }

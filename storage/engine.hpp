@@ -54,7 +54,7 @@ struct write_pace {
 /// One user of the engine: used by one actor at a time, never shared.
 /// A session outlives no engine. Keys are not empty. A transaction in which a
 /// call failed must be rolled back: its commit does so, and returns the
-/// failure.
+/// failure. Only one transaction at a time may write to a record table.
 class session {
 public:
   virtual ~session() = default;

@@ -88,6 +88,10 @@ std::string partition_sequence_row() {
   return "sequence/raft";
 }
 
+std::string manifest_row(uint32_t shard) {
+  return "manifest/" + std::to_string(shard);
+}
+
 std::string voter_row() {
   return "voter";
 }

@@ -49,6 +49,8 @@ std::string met_name(const core::uuid& member);
 std::string sequence_row(uint32_t shard);
 /// Sequence of the last commit of the Raft replicas that needed a flush.
 std::string partition_sequence_row();
+/// The list of a shard's sorted runs.
+std::string manifest_row(uint32_t shard);
 /// This disk's Raft voter id, once the member's first one has been replaced.
 std::string voter_row();
 /// Incarnation, counter and clean-stop mark of a shard.

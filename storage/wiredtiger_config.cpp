@@ -2,6 +2,7 @@
 
 #include <wiredtiger.h>
 
+#include <algorithm>
 #include <dlfcn.h>
 #include <filesystem>
 
@@ -20,10 +21,36 @@ std::string extension_path(compression x) {
     .string();
 }
 
+/// The part of `cache_mb` for the memtables of all shards.
+uint64_t memtables_mb(const wiredtiger_options& options) {
+  // A larger memtable would lengthen recovery.
+  constexpr uint64_t max_mb_per_shard = 128;
+  return std::min(options.cache_mb / 6, max_mb_per_shard * options.shards);
+}
+
+uint64_t wiredtiger_cache_mb(const wiredtiger_options& options) {
+  // An LSM table that is being converted does not open with less.
+  constexpr uint64_t lsm_needs_mb = 34;
+  if (options.type != table_type::runs)
+    return options.cache_mb;
+  return std::max(options.cache_mb - memtables_mb(options),
+                  std::min(options.cache_mb, lsm_needs_mb));
+}
+
 } // namespace
 
 const char* to_string(table_type x) {
-  return x == table_type::lsm ? "lsm" : "btree";
+  switch (x) {
+    case table_type::btree:
+      return "btree";
+    case table_type::lsm:
+      return "lsm";
+    case table_type::runs:
+      return "runs";
+    case table_type::automatic:
+      return "auto";
+  }
+  return "invalid";
 }
 
 const char* to_string(compression x) {
@@ -55,26 +82,35 @@ std::string table_uri(table_id table) {
   return "table:" + table_name(table);
 }
 
+uint64_t memtable_limit(const wiredtiger_options& options) {
+  constexpr uint64_t smallest = 1 << 20;
+  if (options.memtable_kb != 0)
+    return options.memtable_kb << 10;
+  return std::max((memtables_mb(options) << 20) / options.shards, smallest);
+}
+
 std::string connection_config(const wiredtiger_options& options) {
   // recover=on and log=(enabled=true) are the defaults we cannot live without:
   // one open without the log loses what was not checkpointed, for good.
-  auto result
-    = "create,session_max=256,cache_size=" + std::to_string(options.cache_mb)
-      + "MB,eviction=(threads_min=1,threads_max=2)"
-        // Mapped pages are read without verifying their checksums.
-        ",mmap=false"
-        // A page is reconciled once for many writes to it:
-        // docs/internals/adr/0012.
-        ",eviction_dirty_target=60,eviction_dirty_trigger=80"
-        // fsync then has no metadata of the log file to write.
-        ",log=(enabled=true,archive=true,prealloc=true,zero_fill=true"
-        ",recover=on,file_max="
-      + std::to_string(options.log_file_mb)
-      + "MB),transaction_sync=(enabled=false,method=fsync)"
-        ",checkpoint=(wait="
-      + std::to_string(options.checkpoint_interval_s)
-      + ",log_size=" + std::to_string(options.checkpoint_log_mb)
-      + "MB),statistics=(fast),file_manager=(close_idle_time=600)";
+  auto result = "create,session_max=256,cache_size="
+                + std::to_string(wiredtiger_cache_mb(options))
+                + "MB,eviction=(threads_min=1,threads_max=2)"
+                  // Mapped pages are read without verifying their checksums.
+                  ",mmap=false"
+                  // A page is reconciled once for many writes to it:
+                  // docs/internals/adr/0012.
+                  ",eviction_dirty_target=60,eviction_dirty_trigger=80"
+                  // fsync then has no metadata of the log file to write.
+                  ",log=(enabled=true,archive=true,prealloc=true,zero_fill=true"
+                  ",recover=on,file_max="
+                + std::to_string(options.log_file_mb)
+                + "MB),transaction_sync=(enabled=false,method=fsync)"
+                  ",checkpoint=(wait="
+                + std::to_string(options.checkpoint_interval_s)
+                + ",log_size=" + std::to_string(options.checkpoint_log_mb)
+                + "MB),statistics=(fast),file_manager=(close_idle_time=600"
+                  // The sweep frees the cached pages of dropped commit logs.
+                  ",close_scan_interval=2)";
   if (options.compressor != compression::none)
     result += ",extensions=[\"" + extension_path(options.compressor) + "\"]";
   return result;

@@ -18,6 +18,9 @@ std::string table_name(table_id table);
 /// "table:data.3".
 std::string table_uri(table_id table);
 
+/// The size at which a shard's memtable is flushed, in bytes.
+uint64_t memtable_limit(const wiredtiger_options& options);
+
 /// For wiredtiger_open. The same string must be given at every open.
 std::string connection_config(const wiredtiger_options& options);
 /// For WT_SESSION::create.

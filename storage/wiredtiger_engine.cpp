@@ -3,8 +3,10 @@
 #include "covey/core/base/check.hpp"
 #include "covey/storage/file_system.hpp"
 #include "covey/storage/marker_file.hpp"
+#include "covey/storage/runs/run_store.hpp"
 #include "covey/storage/wiredtiger_config.hpp"
 #include "covey/storage/wiredtiger_connection.hpp"
+#include "covey/storage/wiredtiger_cursor.hpp"
 #include "covey/storage/wiredtiger_files.hpp"
 #include "covey/storage/wiredtiger_session.hpp"
 #include "covey/storage/wiredtiger_statistics.hpp"
@@ -44,6 +46,7 @@ public:
   }
 
   ~wiredtiger_engine() override {
+    runs_.reset();
     {
       std::lock_guard<std::mutex> lock{flush_mutex_};
       stopping_ = true;
@@ -67,13 +70,19 @@ public:
   /// what is wrong.
   failure start(store_state state) {
     if (state == store_state::created) {
-      for (uint32_t shard = 0; shard < options_.shards; ++shard)
-        create_table(shard);
+      for (auto table : record_trees())
+        create_table(table);
       create_table(system_table);
     }
     auto error = find_missing_file();
     if (error.empty())
       error = open_tables();
+    if (error.empty() && has_sorted_runs()) {
+      runs_ = std::make_unique<run_store>(options_, *connection_, [this] {
+        sync();
+      });
+      error = runs_->recover(state);
+    }
     if (!error.empty())
       return error;
     if (state == store_state::created)
@@ -86,10 +95,18 @@ public:
       save_when_asked();
     }};
     connection_->start_serving();
+    if (options_.type == table_type::lsm)
+      connection_->log("storage.table-type lsm is deprecated: set it to runs "
+                       "and restart the node to convert the store",
+                       false);
+    if (runs_ && options_.compacts)
+      runs_->start_threads();
     return {};
   }
 
   std::unique_ptr<session> open_session() override {
+    if (runs_)
+      return runs_->open_session();
     auto* handle = connection_->open_session();
     COVEY_CHECK(handle != nullptr);
     return std::make_unique<wiredtiger_session>(*connection_, handle,
@@ -115,6 +132,10 @@ public:
         return connection_->translate(code);
     has_partition_tables_ = true;
     return status::ok;
+  }
+
+  bool has_sorted_runs() const override {
+    return options_.type == table_type::runs;
   }
 
   uint32_t shards() const override {
@@ -146,13 +167,15 @@ public:
   statistics read_statistics() override {
     std::lock_guard<std::mutex> lock{upkeep_mutex_};
     auto result = read_wiredtiger_statistics(upkeep_session_);
-    uint64_t bytes = 0;
+    uint64_t bytes = runs_ ? runs_->disk_bytes() : 0;
     for (auto table : data_tables())
       bytes += read_table_bytes(upkeep_session_, table_uri(table));
     result.emplace_back("table_bytes", bytes);
     result.emplace_back("reusable_bytes", reusable_bytes_locked());
     result.emplace_back("disk_free_bytes",
                         free_bytes(options_.directory).value_or(0));
+    if (runs_)
+      runs_->add_statistics(result);
     return result;
   }
 
@@ -163,7 +186,8 @@ private:
   /// room for them panics.
   bool has_room(uint64_t free) {
     auto floor = options_.min_free_mb << 20;
-    connection_->disk_exhausted = free < floor / 2;
+    // A deletion in a B-tree rewrites a page; with runs it only appends.
+    connection_->disk_exhausted = free < floor / (runs_ ? 6 : 2);
     if (floor == 0)
       return true;
     uint64_t changed = 0;
@@ -179,7 +203,9 @@ private:
     }
     // Not back and forth with every megabyte.
     auto margin = connection_->disk_full ? floor / 16 : 0;
-    auto needed = floor + margin + changed;
+    // Compaction may use half of the floor.
+    auto working = runs_ ? runs_->working_space() : 0;
+    auto needed = std::max(floor, floor / 2 + working) + margin + changed;
     return free >= needed
            || (free >= floor / 2 && free + reusable_bytes() >= needed);
   }
@@ -198,10 +224,16 @@ private:
     return result;
   }
 
-  /// The tables that hold users' data. Requires `upkeep_mutex_`.
-  std::vector<table_id> data_tables() const {
-    std::vector<table_id> result(options_.shards);
+  /// The record tables that are WiredTiger's own trees.
+  std::vector<table_id> record_trees() const {
+    std::vector<table_id> result(has_sorted_runs() ? 0 : options_.shards);
     std::iota(result.begin(), result.end(), 0);
+    return result;
+  }
+
+  /// The trees that hold users' data. Requires `upkeep_mutex_`.
+  std::vector<table_id> data_tables() const {
+    auto result = record_trees();
     if (has_partition_tables_)
       result.insert(result.end(), {partition_log_table, partition_rows_table});
     return result;
@@ -232,24 +264,15 @@ private:
   /// compare WiredTiger's list with the directory before.
   failure find_missing_file() {
     constexpr std::string_view scheme = "file:";
-    WT_CURSOR* cursor = nullptr;
     failure error;
-    int code = upkeep_session_->open_cursor(
-      upkeep_session_, "metadata:", nullptr, nullptr, &cursor);
-    while (code == 0 && error.empty() && (code = cursor->next(cursor)) == 0) {
-      const char* text = nullptr;
-      code = cursor->get_key(cursor, &text);
-      std::string_view uri{code == 0 ? text : ""};
-      if (uri.substr(0, scheme.size()) != scheme)
-        continue;
-      auto path = options_.directory + "/";
-      path += uri.substr(scheme.size());
+    int code = visit_metadata(upkeep_session_, [&](const std::string& uri) {
+      if (!error.empty() || uri.rfind(scheme, 0) != 0)
+        return;
+      auto path = options_.directory + "/" + uri.substr(scheme.size());
       if (!file_exists(path))
         error = {failure_kind::damage, path + " is missing"};
-    }
-    if (cursor != nullptr)
-      cursor->close(cursor);
-    if (code != 0 && code != WT_NOTFOUND)
+    });
+    if (code != 0)
       error = connection_->explain(
         "the list of files in " + options_.directory + " cannot be read", code);
     return error;
@@ -258,8 +281,9 @@ private:
   failure open_tables() {
     wiredtiger_session probe{*connection_, connection_->open_session(),
                              options_.shards};
-    for (uint32_t i = 0; i <= options_.shards; ++i) {
-      auto table = i < options_.shards ? i : system_table;
+    auto tables = record_trees();
+    tables.push_back(system_table);
+    for (auto table : tables) {
       int code = probe.open_table(table);
       if (code != 0)
         return connection_->explain("table " + table_name(table) + " in "
@@ -313,12 +337,15 @@ private:
   bool saver_stops_ = false;
   /// Writes checkpoints that make room.
   std::thread saver_;
+  /// The record tables, unless they are trees.
+  std::unique_ptr<run_store> runs_;
 };
 
 } // namespace
 
-std::unique_ptr<engine> open_wiredtiger(const wiredtiger_options& options,
+std::unique_ptr<engine> open_wiredtiger(const wiredtiger_options& requested,
                                         failure& error) {
+  auto options = requested;
   if (options.shards == 0 || options.shards > max_marked_shards) {
     error = "storage.shards is " + std::to_string(options.shards)
             + ": it must be between 1 and " + std::to_string(max_marked_shards);

@@ -1,4 +1,4 @@
-// The engine on WiredTiger: the only file pair that knows its API.
+// Opens the engine on WiredTiger.
 
 #pragma once
 
@@ -11,14 +11,22 @@
 
 namespace covey::storage {
 
-enum class table_type : uint8_t { btree, lsm };
+/// The structure of the record tables. `automatic` is that of an existing
+/// store, and `runs` for a new one. `runs` converts an existing store.
+enum class table_type : uint8_t { btree, lsm, runs, automatic };
 enum class compression : uint8_t { none, snappy, zlib };
 
 struct wiredtiger_options {
   std::string directory;
   uint32_t shards = 1;
+  /// Includes the memtables.
   uint64_t cache_mb = 256;
-  table_type type = table_type::btree;
+  /// Per shard. Zero derives it from `cache_mb`.
+  uint64_t memtable_kb = 0;
+  /// False leaves the files as they are: no flushes, merges or conversion. For
+  /// reading only, because the memtables would fill up.
+  bool compacts = true;
+  table_type type = table_type::automatic;
   compression compressor = compression::none;
   /// Page size of leaves; `compression` needs 8 or more to gain anything.
   uint32_t leaf_page_kb = 8;

@@ -17,6 +17,8 @@ namespace {
 /// With the number of the format.
 constexpr std::string_view layout_name = "covey store ";
 constexpr std::string_view layout_title = "covey store 1";
+/// Releases without sorted runs would serve stale data, and refuse this title.
+constexpr std::string_view runs_layout_title = "covey store 2";
 
 /// What is fixed at creation, by the names of its knobs.
 std::vector<std::pair<std::string, std::string>>
@@ -27,11 +29,22 @@ fixed_knobs(const wiredtiger_options& options) {
 }
 
 std::string layout_text(const wiredtiger_options& options) {
-  std::string result{layout_title};
+  std::string result{options.type == table_type::runs ? runs_layout_title
+                                                      : layout_title};
   result += '\n';
   for (const auto& [knob, value] : fixed_knobs(options))
     result.append(knob).append(" ").append(value).append("\n");
   return result;
+}
+
+/// The table type that a LAYOUT file names, or `runs` if it names none.
+table_type stored_type(const std::string& text) {
+  std::istringstream in{text};
+  for (std::string word; in >> word;)
+    for (auto type : {table_type::btree, table_type::lsm})
+      if (word == to_string(type))
+        return type;
+  return table_type::runs;
 }
 
 bool check_layout(const wiredtiger_options& options, const std::string& path,
@@ -39,16 +52,18 @@ bool check_layout(const wiredtiger_options& options, const std::string& path,
   std::istringstream in{text};
   std::string title;
   std::getline(in, title);
-  if (title != layout_title
-      && title.compare(0, layout_name.size(), layout_name) == 0) {
+  auto known = title == layout_title || title == runs_layout_title;
+  if (!known && title.compare(0, layout_name.size(), layout_name) == 0) {
     error = path + " specifies the unsupported format \"" + title
             + "\": run the coveyd version that wrote it";
     return false;
   }
+  auto has_runs = stored_type(text) == table_type::runs;
   for (const auto& [knob, value] : fixed_knobs(options)) {
     std::string name;
     std::string created;
-    if (title != layout_title || !(in >> name >> created) || name != knob) {
+    if (!known || has_runs != (title == runs_layout_title)
+        || !(in >> name >> created) || name != knob) {
       error = path
               + " is damaged: recreate it with the store's original settings, "
                 "as described in docs/internals/format/keys.md";
@@ -60,6 +75,44 @@ bool check_layout(const wiredtiger_options& options, const std::string& path,
     }
   }
   return true;
+}
+
+/// The old tables are removed only when all their rows have been copied.
+bool has_room_to_convert(const wiredtiger_options& options, failure& error) {
+  auto needed = options.min_free_mb << 20;
+  std::error_code code;
+  for (const auto& entry :
+       std::filesystem::directory_iterator{options.directory, code})
+    if (entry.path().filename().string().rfind("data.", 0) == 0) {
+      auto size = entry.file_size(code);
+      needed += code ? 0 : size;
+    }
+  auto free = free_bytes(options.directory).value_or(needed);
+  if (free < needed)
+    error = "converting the store in " + options.directory
+            + " to sorted runs needs " + std::to_string((needed >> 20) + 1)
+            + " MB of free disk space, but " + std::to_string(free >> 20)
+            + " MB are free: free some space, or set storage.table-type to "
+              "auto; the store is unchanged";
+  return free >= needed;
+}
+
+/// Checks the LAYOUT file of an existing store, and settles its table type.
+bool adopt_layout(wiredtiger_options& options, const std::string& path,
+                  const std::string& text, failure& error) {
+  auto stored = stored_type(text);
+  auto wants_runs = options.type == table_type::runs;
+  if (wants_runs || options.type == table_type::automatic)
+    options.type = stored;
+  return check_layout(options, path, text, error);
+}
+
+/// From here on the store cannot go back to a release without sorted runs.
+bool start_conversion(wiredtiger_options& options, const std::string& path,
+                      failure& error) {
+  options.type = table_type::runs;
+  return has_room_to_convert(options, error)
+         && replace_file(path, layout_text(options), error);
 }
 
 bool has_log(const std::string& directory) {
@@ -78,7 +131,7 @@ std::string missing_file(const wiredtiger_options& options, bool used) {
                                  "WiredTiger.wt"};
   if (used)
     names.push_back(table_name(system_table) + ".wt");
-  // The files of an LSM tree are numbered: opening the table checks them.
+  // The files of LSM trees and runs are numbered, and are checked later.
   if (used && options.type == table_type::btree)
     for (uint32_t shard = 0; shard < options.shards; ++shard)
       names.push_back(table_name(shard) + ".wt");
@@ -122,7 +175,7 @@ failure other_layout(const wiredtiger_options& options, const std::string& knob,
          + ", or use a different data directory";
 }
 
-std::optional<store_state> prepare_store(const wiredtiger_options& options,
+std::optional<store_state> prepare_store(wiredtiger_options& options,
                                          failure& error) {
   const auto& directory = options.directory;
   auto layout_path = directory + "/LAYOUT";
@@ -133,8 +186,11 @@ std::optional<store_state> prepare_store(const wiredtiger_options& options,
   auto layout = read_file(layout_path, error);
   if (!error.empty())
     return std::nullopt;
+  auto wants_runs = options.type == table_type::runs && options.compacts;
+  if (!layout && options.type == table_type::automatic)
+    options.type = table_type::runs;
   if (layout) {
-    if (!check_layout(options, layout_path, *layout, error))
+    if (!adopt_layout(options, layout_path, *layout, error))
       return std::nullopt;
   } else if (used) {
     error = {failure_kind::damage, layout_path + " is missing"};
@@ -158,6 +214,9 @@ std::optional<store_state> prepare_store(const wiredtiger_options& options,
     error = {failure_kind::damage, directory + "/" + missing + " is missing"};
     return std::nullopt;
   }
+  if (wants_runs && options.type != table_type::runs
+      && !start_conversion(options, layout_path, error))
+    return std::nullopt;
   return used ? store_state::used : store_state::created;
 }
 

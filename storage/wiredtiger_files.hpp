@@ -19,7 +19,9 @@ enum class store_state : uint8_t {
 /// Checks the directory, or makes it ready for creation. WiredTiger itself
 /// makes an empty database of one whose files are missing, so this must come
 /// first. Nothing, and `error`, if the directory must not be opened.
-std::optional<store_state> prepare_store(const wiredtiger_options& options,
+/// Replaces `table_type::automatic` in `options`, and records the start of a
+/// conversion.
+std::optional<store_state> prepare_store(wiredtiger_options& options,
                                          failure& error);
 
 /// The store was created with `created`, and `knob` says `value`.

@@ -2,6 +2,7 @@
 
 #include "covey/core/base/check.hpp"
 #include "covey/storage/wiredtiger_config.hpp"
+#include "covey/storage/wiredtiger_cursor.hpp"
 
 namespace covey::storage {
 
@@ -9,17 +10,6 @@ namespace {
 
 /// Besides those of the shards.
 constexpr size_t other_tables = system_table - partition_rows_table + 1;
-
-WT_ITEM item(std::string_view bytes) {
-  WT_ITEM result{};
-  result.data = bytes.data();
-  result.size = bytes.size();
-  return result;
-}
-
-std::string_view view(const WT_ITEM& x) {
-  return {static_cast<const char*>(x.data), x.size};
-}
 
 /// Takes the cursor's position away, whatever happens.
 class position_guard {
@@ -34,18 +24,6 @@ public:
 private:
   WT_CURSOR* cursor_;
 };
-
-/// Puts the cursor on the first key that is not less than `from`.
-int seek(WT_CURSOR* cursor, std::string_view from) {
-  // WiredTiger refuses an empty key.
-  if (from.empty())
-    return cursor->next(cursor);
-  auto key = item(from);
-  cursor->set_key(cursor, &key);
-  int order = 0;
-  int code = cursor->search_near(cursor, &order);
-  return code == 0 && order < 0 ? cursor->next(cursor) : code;
-}
 
 } // namespace
 
@@ -148,16 +126,44 @@ status wiredtiger_session::remove(table_id table, std::string_view key) {
   return end_write(cursor, code == WT_NOTFOUND ? 0 : code);
 }
 
-WT_CURSOR* wiredtiger_session::begin_write(table_id table,
-                                           std::string_view key) {
+status wiredtiger_session::append(const std::string& uri, std::string_view key,
+                                  std::string_view value) {
   COVEY_CHECK(active_);
-  COVEY_CHECK(!key.empty());
+  if (outcome_ != status::ok)
+    return outcome_;
+  throttle_.count(value.size());
+  wiredtiger_cursor cursor{handle_, uri};
+  cursor.insert(key, value);
+  return outcome_ = connection_.translate(cursor.close());
+}
+
+WT_SESSION* wiredtiger_session::handle() {
+  if (!active_)
+    throttle_.admit();
+  throttle_.count_page();
+  return handle_;
+}
+
+status wiredtiger_session::fail(status reason) {
+  if (outcome_ == status::ok)
+    outcome_ = reason;
+  return reason;
+}
+
+status wiredtiger_session::admit_write(table_id table) {
+  COVEY_CHECK(active_);
   // Rows of our own are few, and keep what is there safe.
   auto refuses = makes_room_ ? connection_.disk_exhausted.load()
                              : connection_.disk_full.load();
   if (outcome_ == status::ok && table != system_table && refuses)
     outcome_ = status::disk_full;
-  if (outcome_ != status::ok)
+  return outcome_;
+}
+
+WT_CURSOR* wiredtiger_session::begin_write(table_id table,
+                                           std::string_view key) {
+  COVEY_CHECK(!key.empty());
+  if (admit_write(table) != status::ok)
     return nullptr;
   auto* cursor = cursor_of(table);
   if (cursor == nullptr) {

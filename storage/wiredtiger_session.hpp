@@ -40,6 +40,18 @@ public:
   /// WiredTiger's code.
   int open_table(table_id table);
 
+  // For tables that are kept outside this class, but share its transaction.
+
+  /// Whether the transaction may write to `table`; if not, it has failed.
+  status admit_write(table_id table);
+  /// Inserts a row into a file, without keeping a cursor on it.
+  status append(const std::string& uri, std::string_view key,
+                std::string_view value);
+  /// Makes the commit fail, and returns `reason`.
+  status fail(status reason);
+  /// For one read or schema operation. No cursor may be positioned.
+  WT_SESSION* handle();
+
 private:
   WT_CURSOR*& cursor_slot(table_id table);
   /// The table's cursor, or nullptr if it cannot be opened.

@@ -17,7 +17,7 @@ using namespace covey::bench;
 
 struct settings {
   trial_plan plan;
-  std::vector<std::string> tables{"btree-4", "btree-8", "btree-32", "lsm-8"};
+  std::vector<std::string> tables{"runs-8", "btree-8", "btree-32", "lsm-8"};
   std::vector<std::string> compressors{"none", "snappy"};
   uint32_t rounds = 3;
   uint64_t print_values = 0;
@@ -53,9 +53,9 @@ void add_sizes(CLI::App& app, trial_plan& out) {
 
 void add_options(CLI::App& app, settings& out) {
   app
-    .add_option(
-      "--tables", out.tables,
-      "Table layouts as btree-KB or lsm-KB, where KB is storage.leaf-page-kb")
+    .add_option("--tables", out.tables,
+                "Table layouts as runs-KB, btree-KB or lsm-KB, where KB is "
+                "storage.leaf-page-kb")
     ->delimiter(',')
     ->capture_default_str();
   app

@@ -12,7 +12,8 @@ namespace {
 constexpr uint32_t largest_leaf_kb = 64;
 
 setting parse_table(const std::string& text) {
-  for (auto type : {storage::table_type::btree, storage::table_type::lsm})
+  for (auto type : {storage::table_type::btree, storage::table_type::lsm,
+                    storage::table_type::runs})
     for (uint32_t kb = 4; kb <= largest_leaf_kb; kb += 4) {
       setting result{type, kb, storage::compression::none};
       if (text
@@ -21,8 +22,8 @@ setting parse_table(const std::string& text) {
     }
   throw std::invalid_argument(
     text
-    + " is not a valid table layout: use btree-KB or lsm-KB, with a leaf page "
-      "size from 4 to 64 KB in steps of 4");
+    + " is not a valid table layout: use btree-KB, lsm-KB or runs-KB, with a "
+      "leaf page size from 4 to 64 KB in steps of 4");
 }
 
 storage::compression parse_compressor(const std::string& text) {

@@ -182,7 +182,7 @@ CAF_TEST(another number of shards or type or compression names the knob) {
   options.engine.shards = 2;
   options.engine.type = table_type::lsm;
   must_refuse("storage.table-type is lsm, but");
-  options.engine.type = table_type::btree;
+  options.engine.type = table_type::runs;
   options.engine.compressor = compression::snappy;
   must_refuse("storage.compression is snappy, but");
   options.engine.compressor = compression::none;
@@ -281,9 +281,9 @@ CAF_TEST(files of a newer version are refused and not damaged) {
           bytes.replace(at, from.size(), to);
         CAF_REQUIRE(replace_file(*this / name, bytes, error));
       };
-  overwrite("LAYOUT", "covey store 1", "covey store 2");
+  overwrite("LAYOUT", "covey store 2", "covey store 3");
   must_refuse("run the coveyd version that wrote it");
-  overwrite("LAYOUT", "covey store 2", "covey store 1");
+  overwrite("LAYOUT", "covey store 3", "covey store 2");
   overwrite("MARKERS", "coveymk1", "coveymk2");
   must_refuse("written by a newer version");
   overwrite("MARKERS", "coveymk2", "coveymk1");
@@ -304,7 +304,9 @@ CAF_TEST(a layout written by hand makes no files missing) {
 CAF_TEST(missing files of the engine are refused and nothing is created) {
   for (const auto* name :
        {"WiredTiger.turtle", "WiredTiger.wt", "WiredTiger", "data.1.wt",
-        "system.wt", "LAYOUT", "WiredTigerLog.0000000001"}) {
+        "log.1.1.wt", "system.wt", "LAYOUT", "WiredTigerLog.0000000001"}) {
+    options.engine.type = name == std::string{"data.1.wt"} ? table_type::btree
+                                                           : table_type::runs;
     must_open();
     CAF_REQUIRE(fs::remove(*this / name));
     must_refuse(name == std::string{"WiredTigerLog.0000000001"}

@@ -103,7 +103,7 @@ CAF_TEST(the second of two transactions that write a row fails) {
     auto two = x.store->open_session();
     CAF_REQUIRE(one->begin() == status::ok);
     CAF_REQUIRE(two->begin() == status::ok);
-    CAF_REQUIRE(two->put(0, "other", "2") == status::ok);
+    CAF_REQUIRE(two->put(1, "other", "2") == status::ok);
     CAF_REQUIRE(one->put(0, "k", "1") == status::ok);
     CAF_CHECK(two->put(0, "k", "2") == status::failed);
     CAF_CHECK(two->put(0, "third", "2") == status::failed);
@@ -114,6 +114,7 @@ CAF_TEST(the second of two transactions that write a row fails) {
     CAF_CHECK(two->commit() == status::failed);
     CAF_CHECK(one->commit() == status::ok);
     CAF_CHECK_EQUAL(scan(*two, 0, "", ""), (rows{{"k", "1"}}));
+    CAF_CHECK_EQUAL(read(*one, 1, "other"), "<not_found>");
     write(*two, 0, "k", "later");
     CAF_CHECK_EQUAL(read(*one, 0, "k"), "later");
   });

@@ -18,6 +18,7 @@ struct fixture {
     wiredtiger_options options;
     options.directory = directory / "store";
     options.cache_mb = 2;
+    options.type = table_type::btree;
     options.min_free_mb = 0;
     failure error;
     store = open_wiredtiger(options, error);

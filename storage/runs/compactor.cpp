@@ -1,0 +1,179 @@
+#include "covey/storage/runs/compactor.hpp"
+
+#include "covey/storage/file_system.hpp"
+#include "covey/storage/runs/merged_rows.hpp"
+#include "covey/storage/runs/run_recovery.hpp"
+#include "covey/storage/runs/segment_writer.hpp"
+
+#include <algorithm>
+#include <cerrno>
+
+namespace covey::storage {
+
+namespace {
+
+/// Flushes may use the reserve of the disk down to a sixth, and merges down to
+/// a quarter, so that a full disk can still take deletions and flush them.
+constexpr uint64_t flush_reserve_divisor = 6;
+constexpr uint64_t merge_reserve_divisor = 4;
+constexpr uint64_t smallest_segment = 64 << 10;
+/// A step that finds mostly garbage ends after reading this many segments'
+/// worth, so that space comes back while a long merge runs.
+constexpr uint64_t input_per_output = 8;
+
+} // namespace
+
+compactor::compactor(compaction_context& context,
+                     std::unique_ptr<wiredtiger_session> session,
+                     const std::atomic<bool>& stopping)
+  : context_(context), session_(std::move(session)), stopping_(stopping),
+    retired_(context.options) {}
+
+status compactor::create_next_log(run_table& table) {
+  auto uri = log_uri(table.id(), table.active_log() + 1);
+  int code = create_log(session_->handle(), uri);
+  if (code == 0)
+    table.next_log_created();
+  return report(code);
+}
+
+status compactor::flush(run_table& table) {
+  auto frozen = table.view()->frozen;
+  // No other memtable can be frozen before this one is flushed.
+  auto next_log = table.active_log();
+  if (usable_bytes(flush_reserve_divisor)
+      < frozen->written_bytes() - frozen->replaced_bytes())
+    return report(ENOSPC);
+  merged_rows rows{session_->handle(), {}, {}};
+  rows.add(*frozen);
+  segment_job job;
+  job.drops_markers = table.view()->runs->manifest.runs.empty();
+  auto result
+    = produce(table, rows, job, [&job, next_log](core::runs::manifest& x) {
+        x.first_log = next_log;
+        if (job.output)
+          x.runs.emplace(x.runs.begin())->segments.push_back(*job.output);
+      });
+  if (result == status::ok) {
+    ++context_.flushes;
+    context_.flushed_bytes += job.output ? job.output->file_bytes : 0;
+  }
+  return result;
+}
+
+status compactor::merge_step(run_table& table,
+                             const core::runs::merge_plan& plan) {
+  auto runs = table.view()->runs;
+  auto usable = usable_bytes(merge_reserve_divisor) / 2;
+  if (usable < smallest_segment)
+    return report(ENOSPC);
+  segment_job job;
+  job.drops_markers = plan.drops_markers();
+  job.byte_limit = std::min(
+    usable, core::runs::segment_limit(runs->manifest, table.memtable_limit()));
+  merged_rows rows{session_->handle(), {}, {}};
+  auto first = plan.first_input(runs->manifest);
+  for (auto i = first; i < first + plan.inputs; ++i)
+    rows.add(*runs, runs->manifest.runs[i]);
+  auto result
+    = produce(table, rows, job, [&job, &plan](core::runs::manifest& x) {
+        core::runs::advance_merge(x, plan, job.output, job.next_key);
+      });
+  if (result == status::ok) {
+    context_.merges += job.next_key ? 0 : 1;
+    context_.merged_bytes += job.output ? job.output->file_bytes : 0;
+  }
+  return result;
+}
+
+void compactor::remove_retired_files() {
+  if (!retired_.empty())
+    retired_.remove_unread(session_->handle());
+}
+
+status compactor::produce(run_table& table, merged_rows& rows, segment_job& job,
+                          const manifest_change& change) {
+  auto id = context_.next_segment++;
+  int code = write_segment(table.id(), id, rows, job);
+  if (code == 0)
+    code = install(table, job, change);
+  if (code != 0)
+    retired_.add(segment_uri(table.id(), id));
+  return report(code);
+}
+
+int compactor::write_segment(table_id table, uint64_t id, merged_rows& rows,
+                             segment_job& job) {
+  segment_writer writer{session_->handle(), context_.options, table, id};
+  bool first = true;
+  for (packed_row row; rows.next(row); first = false) {
+    if (stopping_.load(std::memory_order_relaxed))
+      return ECANCELED;
+    auto progress
+      = std::max(writer.bytes(), rows.bytes_read() / input_per_output);
+    if (!first && progress >= job.byte_limit) {
+      job.next_key = row.key;
+      break;
+    }
+    if (row.deleted && job.drops_markers)
+      continue;
+    if (int code = writer.add(row); code != 0)
+      return code;
+  }
+  return rows.error() != 0 ? rows.error() : writer.finish(job.output);
+}
+
+int compactor::install(run_table& table, const segment_job& job,
+                       const manifest_change& change) {
+  auto next = std::make_shared<run_set>();
+  if (job.output)
+    if (int code = segment::open(session_->handle(), table.id(), *job.output,
+                                 next->files[job.output->id]);
+        code != 0)
+      return code;
+  std::lock_guard<std::mutex> lock{context_.manifest_mutex};
+  auto old = table.view()->runs;
+  next->manifest = old->manifest;
+  change(next->manifest);
+  if (auto saved = save_manifest(*session_, table.id(), next->manifest);
+      saved != status::ok)
+    return saved == status::disk_full ? ENOSPC : EIO;
+  // The replaced files may be removed only once no recovery can need them.
+  context_.sync();
+  for (const auto& run : next->manifest.runs)
+    for (const auto& info : run.segments)
+      if (auto kept = old->files.find(info.id); kept != old->files.end())
+        next->files.insert(*kept);
+  for (const auto& [id, file] : old->files)
+    if (next->files.count(id) == 0)
+      retired_.add(file->uri(), file);
+  auto first_log = next->manifest.first_log;
+  for (auto log = old->manifest.first_log; log < first_log; ++log)
+    retired_.add(log_uri(table.id(), log));
+  table.publish(std::move(next), first_log > old->manifest.first_log);
+  return 0;
+}
+
+uint64_t compactor::usable_bytes(uint64_t reserve_divisor) const {
+  auto reserve = (context_.options.min_free_mb << 20) / reserve_divisor;
+  auto free = free_bytes(context_.options.directory).value_or(UINT64_MAX);
+  return free - std::min(free, reserve);
+}
+
+status compactor::report(int code) {
+  auto failed = code != 0 && code != ECANCELED;
+  auto no_space = code == ENOSPC || code == EDQUOT;
+  if (failed && !failing_)
+    context_.connection.log(
+      "compaction in " + context_.options.directory + " is paused ("
+        + wiredtiger_strerror(code) + ") and is retried every second: "
+        + (no_space ? "free some disk space" : "check the disk"),
+      true);
+  failing_ = failed;
+  context_.failures += failed ? 1 : 0;
+  if (code == 0)
+    return status::ok;
+  return no_space ? status::disk_full : status::failed;
+}
+
+} // namespace covey::storage

@@ -1,0 +1,125 @@
+#include "covey/storage/runs/merged_rows.hpp"
+
+#include <algorithm>
+
+namespace covey::storage {
+
+class merged_rows::source {
+public:
+  virtual ~source() = default;
+  /// Returns WT_NOTFOUND at the end. `out` is valid until the next call.
+  virtual int next(packed_row& out) = 0;
+};
+
+namespace {
+
+class memtable_source final : public merged_rows::source {
+public:
+  memtable_source(const memtable& rows, std::string_view from)
+    : reader_(rows, from) {}
+
+  int next(packed_row& out) override {
+    return reader_.next(out) ? 0 : WT_NOTFOUND;
+  }
+
+private:
+  memtable::reader reader_;
+};
+
+/// Reads one block first and then ever larger chunks, which suits both short
+/// scans and merges.
+class run_source final : public merged_rows::source {
+public:
+  run_source(WT_SESSION* session, const run_set& set,
+             const core::runs::run_info& run, const std::string& from,
+             std::string_view to)
+    : session_(session), set_(set), run_(run), to_(to),
+      position_(std::max(from, run.from)), segment_(run.seek(position_)) {}
+
+  int next(packed_row& out) override {
+    if (rest_.empty())
+      if (int code = read_chunk(); code != 0)
+        return code;
+    if (!core::runs::take_row(rest_, out))
+      return WT_TRY_SALVAGE;
+    if (rest_.empty())
+      position_.assign(out.key).push_back('\0');
+    return 0;
+  }
+
+private:
+  static constexpr size_t max_chunk_bytes = 256 << 10;
+
+  int read_chunk() {
+    for (; segment_ < run_.segments.size(); ++segment_) {
+      const auto& info = run_.segments[segment_];
+      if (info.ends_before(position_))
+        continue;
+      position_ = std::max(position_, info.first_key);
+      if (!to_.empty() && position_ >= to_)
+        break;
+      int code = set_.files.at(info.id)->read(session_, position_, chunk_bytes_,
+                                              chunk_);
+      chunk_bytes_ = std::min(4 * chunk_bytes_ + 8192, max_chunk_bytes);
+      rest_ = chunk_;
+      if (code != 0 || !rest_.empty())
+        return code;
+    }
+    return WT_NOTFOUND;
+  }
+
+  WT_SESSION* session_;
+  const run_set& set_;
+  const core::runs::run_info& run_;
+  std::string_view to_;
+  /// Where the next chunk starts.
+  std::string position_;
+  size_t segment_;
+  size_t chunk_bytes_ = 0;
+  std::string chunk_;
+  std::string_view rest_;
+};
+
+} // namespace
+
+merged_rows::merged_rows(WT_SESSION* session, std::string_view from,
+                         std::string_view to)
+  : session_(session), from_(from), to_(to) {}
+
+merged_rows::~merged_rows() = default;
+
+void merged_rows::add(const memtable& rows) {
+  inputs_.emplace_back().rows = std::make_unique<memtable_source>(rows, from_);
+}
+
+void merged_rows::add(const run_set& set, const core::runs::run_info& run) {
+  inputs_.emplace_back().rows
+    = std::make_unique<run_source>(session_, set, run, from_, to_);
+}
+
+bool merged_rows::next(packed_row& out) {
+  for (auto i = inputs_.begin(); i != inputs_.end() && error_ == 0;) {
+    int code = i->consumed ? i->rows->next(i->row) : 0;
+    if (code == WT_NOTFOUND) {
+      i = inputs_.erase(i);
+    } else {
+      error_ = code;
+      ++i;
+    }
+  }
+  if (inputs_.empty() || error_ != 0)
+    return false;
+  // Of equal keys this finds the first, which is the newest.
+  out = std::min_element(inputs_.begin(), inputs_.end(),
+                         [](const input& x, const input& y) {
+                           return x.row.key < y.row.key;
+                         })
+          ->row;
+  for (auto& x : inputs_) {
+    x.consumed = x.row.key == out.key;
+    bytes_read_ += x.consumed ? x.row.size() : 0;
+  }
+  return to_.empty() || out.key < to_;
+}
+
+} // namespace covey::storage

@@ -1,0 +1,53 @@
+// Reads memtables and runs as one sorted sequence.
+
+#pragma once
+
+#include "covey/storage/runs/table_view.hpp"
+
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace covey::storage {
+
+/// Gives the newest row or deletion marker of each key in a range. Sources are
+/// added newest first and must outlive this object. No cursor stays positioned
+/// between calls.
+class merged_rows {
+public:
+  class source;
+
+  /// An empty `to` means no upper bound.
+  merged_rows(WT_SESSION* session, std::string_view from, std::string_view to);
+  ~merged_rows();
+
+  void add(const memtable& rows);
+  void add(const run_set& set, const core::runs::run_info& run);
+
+  /// `out` is valid until the next call. False at the end or after an error.
+  bool next(packed_row& out);
+  /// WiredTiger's error code.
+  int error() const {
+    return error_;
+  }
+  /// Of all rows passed so far, including hidden ones.
+  uint64_t bytes_read() const {
+    return bytes_read_;
+  }
+
+private:
+  struct input {
+    std::unique_ptr<source> rows;
+    packed_row row;
+    bool consumed = true;
+  };
+
+  WT_SESSION* session_;
+  std::string from_;
+  std::string to_;
+  std::vector<input> inputs_;
+  int error_ = 0;
+  uint64_t bytes_read_ = 0;
+};
+
+} // namespace covey::storage

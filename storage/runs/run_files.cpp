@@ -1,0 +1,147 @@
+#include "covey/storage/runs/run_files.hpp"
+
+#include "covey/storage/wiredtiger_config.hpp"
+#include "covey/storage/wiredtiger_cursor.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <fcntl.h>
+#include <filesystem>
+#include <sys/stat.h>
+#include <thread>
+#include <unistd.h>
+
+namespace covey::storage {
+
+namespace {
+
+constexpr std::string_view file_scheme = "file:";
+
+std::string uri_prefix(const char* kind, table_id table) {
+  return std::string{file_scheme} + kind + "." + std::to_string(table) + ".";
+}
+
+/// Whether `uri` is exactly what `segment_uri` or `log_uri` gives for `table`.
+bool is_run_file(const std::string& uri, table_id table) {
+  for (const auto* kind : {"run", "log"}) {
+    auto prefix = uri_prefix(kind, table);
+    auto end = uri.find_first_not_of("0123456789", prefix.size());
+    if (uri.rfind(prefix, 0) == 0 && end != std::string::npos
+        && end > prefix.size() && uri.substr(end) == ".wt")
+      return true;
+  }
+  return uri == segment_uri(table, 0);
+}
+
+/// Frees an unlinked file in steps, because freeing a large one at once delays
+/// log syncs. A file that has another hard link is left intact.
+void shrink_unlinked(int file) {
+  constexpr off_t step = 2 << 20;
+  struct stat info {};
+  if (::fstat(file, &info) != 0 || info.st_nlink != 0)
+    return;
+  for (auto size = info.st_size - step;
+       size > 0 && ::ftruncate(file, size) == 0; size -= step)
+    std::this_thread::sleep_for(std::chrono::milliseconds{1});
+}
+
+int drop_file(WT_SESSION* session, const wiredtiger_options& options,
+              const std::string& uri) {
+  auto path
+    = uri.rfind(file_scheme, 0) == 0
+        ? path_of(options, uri)
+        : options.directory + "/" + uri.substr(uri.find(':') + 1) + ".wt";
+  int file = ::open(path.c_str(), O_WRONLY | O_CLOEXEC);
+  // Without force, the dirty pages of a commit log would be written first.
+  int code = session->drop(session, uri.c_str(), "force");
+  if (file >= 0) {
+    shrink_unlinked(file);
+    ::close(file);
+  }
+  return code;
+}
+
+} // namespace
+
+std::string segment_uri(table_id table, uint64_t id) {
+  return id == 0 ? table_uri(table)
+                 : uri_prefix("run", table) + std::to_string(id) + ".wt";
+}
+
+std::string log_uri(table_id table, uint64_t number) {
+  return uri_prefix("log", table) + std::to_string(number) + ".wt";
+}
+
+std::string path_of(const wiredtiger_options& options, const std::string& uri) {
+  return options.directory + "/" + uri.substr(file_scheme.size());
+}
+
+int create_log(WT_SESSION* session, const std::string& uri) {
+  int code = session->create(
+    session, uri.c_str(),
+    "key_format=u,value_format=u,leaf_page_max=64KB,leaf_value_max=64MB"
+    ",memory_page_max=4MB,checksum=on");
+  // The first cursor opens the file, which can wait for a checkpoint.
+  return code != 0 ? code : wiredtiger_cursor{session, uri}.close();
+}
+
+int create_segment(WT_SESSION* session, const wiredtiger_options& options,
+                   const std::string& uri) {
+  // Blocks exceed leaf_value_max, so WiredTiger reads each with one checksummed
+  // pread and caches only the leaf pages, which are the index of the blocks.
+  // Untruncated keys lead a search directly to the right leaf.
+  std::string config
+    = "key_format=u,value_format=u,log=(enabled=false),split_pct=100"
+      ",leaf_page_max=4KB,internal_page_max=16KB,leaf_key_max=4KB"
+      ",leaf_value_max=1KB,internal_key_truncate=false,checksum=on";
+  if (options.compressor != compression::none)
+    config += std::string{",allocation_size=512B,block_compressor="}
+              + to_string(options.compressor);
+  return session->create(session, uri.c_str(), config.c_str());
+}
+
+int list_run_files(WT_SESSION* session, table_id table,
+                   std::set<std::string>& out) {
+  return visit_metadata(session, [&out, table](const std::string& uri) {
+    if (is_run_file(uri, table))
+      out.insert(uri);
+  });
+}
+
+int remove_unused_files(WT_SESSION* session, const wiredtiger_options& options,
+                        table_id table, const std::set<std::string>& used) {
+  std::set<std::string> known;
+  int code = list_run_files(session, table, known);
+  for (const auto& uri : known)
+    if (code == 0 && used.count(uri) == 0)
+      code = drop_file(session, options, uri);
+  if (code != 0)
+    return code;
+  std::error_code error;
+  for (const auto& entry :
+       std::filesystem::directory_iterator{options.directory, error}) {
+    auto name = entry.path().filename().string();
+    auto uri = std::string{file_scheme} + name;
+    auto is_old_table = name == table_name(table) + ".wt"
+                        || name.rfind(table_name(table) + "-", 0) == 0;
+    if (is_old_table)
+      uri = segment_uri(table, 0);
+    if (!error && is_run_file(uri, table) && used.count(uri) == 0)
+      std::filesystem::remove(entry.path(), error);
+  }
+  return error.value();
+}
+
+void retired_files::add(std::string uri, std::weak_ptr<const void> readers) {
+  files_.push_back({std::move(uri), std::move(readers)});
+}
+
+void retired_files::remove_unread(WT_SESSION* session) {
+  auto removed = [this, session](const file& x) {
+    return x.readers.expired() && drop_file(session, options_, x.uri) == 0;
+  };
+  files_.erase(std::remove_if(files_.begin(), files_.end(), removed),
+               files_.end());
+}
+
+} // namespace covey::storage

@@ -1,0 +1,29 @@
+// Rebuilds the state of a table of sorted runs when a store is opened.
+
+#pragma once
+
+#include "covey/storage/runs/table_view.hpp"
+#include "covey/storage/wiredtiger_files.hpp"
+#include "covey/storage/wiredtiger_session.hpp"
+
+namespace covey::storage {
+
+struct recovered_table {
+  table_view view;
+  /// The commit log that takes new writes.
+  uint64_t log = 0;
+};
+
+/// Reads the manifest, opens the segments, replays the commit logs, and removes
+/// what unfinished flushes and merges left. Without a manifest, the table is
+/// new, or its B-tree or LSM table becomes the only run.
+failure recover_table(wiredtiger_session& session,
+                      const wiredtiger_connection& connection,
+                      const wiredtiger_options& options, store_state state,
+                      table_id table, recovered_table& out);
+
+/// Commits the manifest. It is durable after the next sync of the log.
+status save_manifest(session& to, table_id table,
+                     const core::runs::manifest& manifest);
+
+} // namespace covey::storage

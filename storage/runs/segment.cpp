@@ -1,0 +1,97 @@
+#include "covey/storage/runs/segment.hpp"
+
+#include "covey/storage/runs/run_files.hpp"
+#include "covey/storage/wiredtiger_cursor.hpp"
+
+namespace covey::storage {
+
+namespace {
+
+using core::runs::packed_row;
+
+/// Moves to the only block that can hold `key`.
+bool seek_block(wiredtiger_cursor& cursor, std::string_view key) {
+  std::string wanted;
+  wanted.reserve(key.size() + 1);
+  wanted.append(1, block_key_prefix).append(key);
+  return cursor.seek_floor(wanted);
+}
+
+/// Removes the rows before `key` from a block. False if it is malformed.
+bool skip_to(std::string_view& block, std::string_view key) {
+  packed_row row;
+  for (auto rest = block; core::runs::take_row(rest, row); block = rest)
+    if (row.key >= key)
+      return true;
+  return block.empty();
+}
+
+} // namespace
+
+int segment::open(WT_SESSION* session, table_id table,
+                  const core::runs::segment_info& info,
+                  std::shared_ptr<const segment>& out) {
+  auto result = std::make_shared<segment>();
+  result->uri_ = segment_uri(table, info.id);
+  wiredtiger_cursor cursor{session, result->uri_};
+  if (!info.is_unconverted() && cursor.find(summary_key))
+    result->summary_ = core::runs::segment_summary::decode(cursor.value());
+  if (cursor.error() != 0)
+    return cursor.error();
+  if (!info.is_unconverted() && !result->summary_)
+    return WT_TRY_SALVAGE;
+  out = std::move(result);
+  return 0;
+}
+
+int segment::get(WT_SESSION* session, std::string_view key, presence& found,
+                 std::string& value) const {
+  found = presence::absent;
+  wiredtiger_cursor cursor{session, uri_};
+  if (!summary_) {
+    if (cursor.find(key)) {
+      found = presence::present;
+      value.assign(cursor.value());
+    }
+    return cursor.error();
+  }
+  if (!seek_block(cursor, key))
+    return cursor.error();
+  auto block = cursor.value();
+  if (!skip_to(block, key))
+    return WT_TRY_SALVAGE;
+  if (packed_row row; core::runs::take_row(block, row) && row.key == key) {
+    found = row.deleted ? presence::deleted : presence::present;
+    value.assign(row.value);
+  }
+  return 0;
+}
+
+int segment::read(WT_SESSION* session, std::string_view from, size_t bytes,
+                  std::string& rows) const {
+  rows.clear();
+  if (!summary_)
+    return read_unconverted(session, from, bytes, rows);
+  wiredtiger_cursor cursor{session, uri_};
+  if (!seek_block(cursor, from))
+    return cursor.error() != 0 ? cursor.error() : WT_TRY_SALVAGE;
+  auto block = cursor.value();
+  if (!skip_to(block, from))
+    return WT_TRY_SALVAGE;
+  rows.append(block);
+  while (rows.size() <= bytes && cursor.next()
+         && cursor.key() != end_of_blocks_key)
+    rows.append(cursor.value());
+  return cursor.error();
+}
+
+int segment::read_unconverted(WT_SESSION* session, std::string_view from,
+                              size_t bytes, std::string& rows) const {
+  wiredtiger_cursor cursor{session, uri_, "read_once=true"};
+  for (auto found = cursor.seek_ceiling(from); found;
+       found = rows.size() <= bytes && cursor.next())
+    core::runs::append_row(rows, {cursor.key(), cursor.value()});
+  return cursor.error();
+}
+
+} // namespace covey::storage

@@ -1,0 +1,65 @@
+// Reads one immutable file of a sorted run (docs/internals/format/runs.md).
+
+#pragma once
+
+#include "covey/core/runs/manifest.hpp"
+#include "covey/core/runs/segment_summary.hpp"
+#include "covey/storage/engine.hpp"
+
+#include <wiredtiger.h>
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace covey::storage {
+
+/// Keys of the WiredTiger rows in a segment. DO NOT CHANGE.
+inline constexpr char block_key_prefix = 'b';
+/// An empty row, so that stepping past the last block does not load the
+/// summary.
+inline constexpr std::string_view end_of_blocks_key = "e";
+inline constexpr std::string_view summary_key = "s";
+
+/// What one segment says about a key.
+enum class presence : uint8_t { absent, deleted, present };
+
+/// Shared between threads, each with its own session. Functions that return an
+/// int return WiredTiger's error code.
+class segment {
+public:
+  /// Opens the file and loads its summary.
+  static int open(WT_SESSION* session, table_id table,
+                  const core::runs::segment_info& info,
+                  std::shared_ptr<const segment>& out);
+
+  const std::string& uri() const {
+    return uri_;
+  }
+  /// Nothing for the table of a store that is being converted.
+  const std::optional<core::runs::segment_summary>& summary() const {
+    return summary_;
+  }
+  bool may_contain(uint64_t key_hash) const {
+    return !summary_ || summary_->may_contain(key_hash);
+  }
+
+  /// Sets `value` if the key is present.
+  int get(WT_SESSION* session, std::string_view key, presence& found,
+          std::string& value) const;
+  /// Replaces `rows` with the packed rows from `from` on, until they exceed
+  /// `bytes`. `from` must not precede the segment's first key. No rows means
+  /// that the segment has ended.
+  int read(WT_SESSION* session, std::string_view from, size_t bytes,
+           std::string& rows) const;
+
+private:
+  int read_unconverted(WT_SESSION* session, std::string_view from, size_t bytes,
+                       std::string& rows) const;
+
+  std::string uri_;
+  std::optional<core::runs::segment_summary> summary_;
+};
+
+} // namespace covey::storage

@@ -1,0 +1,64 @@
+#include "covey/storage/runs/table_view.hpp"
+
+#include "covey/core/base/hash.hpp"
+
+namespace covey::storage {
+
+namespace {
+
+/// Bounds the time of an estimate in a table of many segments.
+constexpr size_t segments_fully_sampled = 32;
+
+bool is_in_newer_run(const run_set& set, size_t run, std::string_view key) {
+  auto hash = core::hash64(key);
+  for (size_t newer = 0; newer < run; ++newer) {
+    const auto* found = set.candidate(set.manifest.runs[newer], key, hash);
+    if (found != nullptr && !found->is_unconverted())
+      return true;
+  }
+  return false;
+}
+
+} // namespace
+
+const core::runs::segment_info*
+run_set::candidate(const core::runs::run_info& run, std::string_view key,
+                   uint64_t key_hash) const {
+  auto index = run.seek(key);
+  if (index == run.segments.size() || key < run.from)
+    return nullptr;
+  const auto& info = run.segments[index];
+  return key >= info.first_key && files.at(info.id)->may_contain(key_hash)
+           ? &info
+           : nullptr;
+}
+
+std::optional<packed_row> table_view::find_in_memory(std::string_view key,
+                                                     uint64_t snapshot) const {
+  auto row = active->find(key, snapshot);
+  return row || !frozen ? row : frozen->find(key, memtable::uncommitted);
+}
+
+core::runs::garbage_estimate table_view::estimate_garbage() const {
+  core::runs::garbage_estimate result;
+  result.after_flush = active->replaced_bytes();
+  auto stride = runs->files.size() / segments_fully_sampled + 1;
+  for (size_t run = 0; run < runs->manifest.runs.size(); ++run)
+    for (const auto& info : runs->manifest.runs[run].segments) {
+      result.in_runs += info.marker_bytes;
+      const auto& summary = runs->files.at(info.id)->summary();
+      if (!summary || summary->samples().empty())
+        continue;
+      const auto& keys = summary->samples();
+      auto tested = (keys.size() + stride - 1) / stride;
+      auto weight = (info.bytes - info.marker_bytes) / tested;
+      for (size_t i = 0; i < keys.size(); i += stride)
+        if (is_in_newer_run(*runs, run, keys[i]))
+          result.in_runs += weight;
+        else if (active->find(keys[i], active->commits()))
+          result.after_flush += weight;
+    }
+  return result;
+}
+
+} // namespace covey::storage

@@ -1,0 +1,41 @@
+// An immutable picture of the memtables and runs of one table.
+
+#pragma once
+
+#include "covey/core/runs/compaction_policy.hpp"
+#include "covey/storage/runs/memtable.hpp"
+#include "covey/storage/runs/segment.hpp"
+
+#include <map>
+#include <memory>
+#include <vector>
+
+namespace covey::storage {
+
+/// A manifest with its files open. They are not removed while it exists.
+struct run_set {
+  core::runs::manifest manifest;
+  /// By segment id.
+  std::map<uint64_t, std::shared_ptr<const segment>> files;
+
+  /// The segment of `run` that may have the key, or nullptr. Reads no file.
+  const core::runs::segment_info* candidate(const core::runs::run_info& run,
+                                            std::string_view key,
+                                            uint64_t key_hash) const;
+};
+
+struct table_view {
+  /// Takes new writes.
+  std::shared_ptr<memtable> active;
+  /// Being flushed; may be nullptr.
+  std::shared_ptr<const memtable> frozen;
+  std::shared_ptr<const run_set> runs;
+
+  /// The newest row or deletion marker of the key in the memtables.
+  std::optional<packed_row> find_in_memory(std::string_view key,
+                                           uint64_t snapshot) const;
+  /// Tests sampled keys against newer runs' filters. Reads no file.
+  core::runs::garbage_estimate estimate_garbage() const;
+};
+
+} // namespace covey::storage

@@ -1,0 +1,38 @@
+// Observes a table over time for the compaction policy.
+
+#pragma once
+
+#include "covey/storage/runs/table_view.hpp"
+
+#include <atomic>
+#include <chrono>
+#include <memory>
+
+namespace covey::storage {
+
+/// Used by one thread, except for `garbage_bytes`.
+class table_watch {
+public:
+  using clock = std::chrono::steady_clock;
+
+  /// Estimates the garbage again if the view has changed.
+  core::runs::table_condition observe(const table_view& view,
+                                      clock::time_point now);
+  /// Limits early flushes to one every few seconds.
+  bool may_flush_early(clock::time_point now) const;
+
+  uint64_t garbage_bytes() const {
+    return garbage_bytes_;
+  }
+
+private:
+  std::weak_ptr<const run_set> runs_;
+  std::weak_ptr<const memtable> active_;
+  uint64_t commits_ = 0;
+  clock::time_point active_since_{};
+  clock::time_point last_write_{};
+  core::runs::garbage_estimate garbage_;
+  std::atomic<uint64_t> garbage_bytes_{0};
+};
+
+} // namespace covey::storage

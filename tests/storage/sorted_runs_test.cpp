@@ -1,0 +1,310 @@
+// Sorted runs on real files, while flushes and merges are running.
+
+#define CAF_SUITE storage.sorted_runs
+
+#include "covey/tests/storage/every_engine.hpp"
+
+#include <atomic>
+#include <chrono>
+#include <filesystem>
+#include <fstream>
+#include <map>
+#include <random>
+#include <thread>
+
+namespace sorted_runs_test {
+
+using namespace covey::storage;
+using namespace covey::storage::test;
+
+namespace {
+
+using model = std::map<std::string, std::string>;
+
+struct fixture {
+  fixture() {
+    options.directory = directory.path() + "/store";
+    options.min_free_mb = 0;
+    options.memtable_kb = 256;
+  }
+
+  void open() {
+    writer.reset();
+    store.reset();
+    failure error;
+    store = open_wiredtiger(options, error);
+    CAF_REQUIRE_EQUAL(error.text, "");
+    writer = store->open_session();
+  }
+
+  uint64_t figure(const std::string& name) {
+    for (const auto& entry : store->read_statistics())
+      if (entry.first == name)
+        return entry.second;
+    CAF_FAIL("no statistic " << name);
+  }
+
+  template <class Condition>
+  void wait_until(const Condition& holds) {
+    for (int i = 0; i < 6000 && !holds(); ++i)
+      std::this_thread::sleep_for(std::chrono::milliseconds{10});
+    CAF_REQUIRE(holds());
+  }
+
+  /// Of the files whose names begin with `prefix`.
+  uint64_t file_bytes(const std::string& prefix) const {
+    uint64_t result = 0;
+    std::error_code gone;
+    for (const auto& entry :
+         std::filesystem::directory_iterator{options.directory})
+      if (entry.path().filename().string().rfind(prefix, 0) == 0) {
+        auto size = entry.file_size(gone);
+        result += gone ? 0 : size;
+      }
+    return result;
+  }
+
+  static std::string key(uint64_t number) {
+    return "key" + std::to_string(number);
+  }
+
+  /// Writes keys `first` to `last` - 1, or removes them if `size` is zero.
+  void fill(uint64_t first, uint64_t last, size_t size) {
+    for (auto i = first; i < last;) {
+      writer->begin();
+      for (auto end = std::min(last, i + 20); i < end; ++i)
+        if (size == 0) {
+          writer->remove(0, key(i));
+          expected.erase(key(i));
+        } else {
+          writer->put(0, key(i), expected[key(i)] = std::string(size, 'v'));
+        }
+      CAF_REQUIRE(writer->commit() == status::ok);
+    }
+  }
+
+  void random_transaction(std::mt19937_64& random) {
+    std::map<std::string, std::optional<std::string>> changes;
+    writer->begin();
+    for (auto count = random() % 20; count > 0; --count) {
+      auto name = key(random() % 5000);
+      auto& change = changes[name];
+      change.reset();
+      if (random() % 4 != 0)
+        change = std::to_string(random())
+                 + std::string(random() % (random() % 50 ? 300 : 9000), 'v');
+      change ? writer->put(0, name, *change) : writer->remove(0, name);
+      CAF_REQUIRE(read(*writer, 0, name) == change.value_or("<not_found>"));
+    }
+    if (random() % 10 == 0)
+      return writer->rollback();
+    CAF_REQUIRE(writer->commit() == status::ok);
+    for (const auto& [name, value] : changes)
+      if (value)
+        expected[name] = *value;
+      else
+        expected.erase(name);
+  }
+
+  void check_random_reads(std::mt19937_64& random) {
+    auto name = key(random() % 5000);
+    auto found = expected.lower_bound(name);
+    auto present = found != expected.end() && found->first == name;
+    CAF_REQUIRE(read(*writer, 0, name)
+                == (present ? found->second : "<not_found>"));
+    auto end = name + "5";
+    CAF_REQUIRE(scan(*writer, 0, name, end)
+                == rows(found, expected.lower_bound(end)));
+  }
+
+  void check_everything() {
+    CAF_REQUIRE(scan(*writer, 0, "", "")
+                == rows(expected.begin(), expected.end()));
+  }
+
+  std::string layout() const {
+    std::string title;
+    std::getline(std::ifstream{options.directory + "/LAYOUT"}, title);
+    return title;
+  }
+
+  temporary_directory directory;
+  wiredtiger_options options;
+  std::unique_ptr<engine> store;
+  std::unique_ptr<session> writer;
+  model expected;
+};
+
+} // namespace
+
+CAF_TEST_FIXTURE_SCOPE(sorted_runs_tests, fixture)
+
+CAF_TEST(random transactions agree with a map across merges and restarts) {
+  std::mt19937_64 random{1};
+  uint64_t merges = 0;
+  for (int round = 0; round < 6; ++round) {
+    open();
+    check_everything();
+    for (int i = 0; i < 1000; ++i) {
+      random_transaction(random);
+      check_random_reads(random);
+    }
+    check_everything();
+    merges += figure("merges");
+  }
+  CAF_CHECK(merges > 0);
+}
+
+CAF_TEST(a scan sees one commit however many flushes pass meanwhile) {
+  open();
+  fill(0, 500, 100);
+  auto reader = store->open_session();
+  auto before = expected;
+  model seen;
+  auto visit = [&](std::string_view name, std::string_view value) {
+    if (seen.empty())
+      for (size_t size = 200; size < 1000; size += 50)
+        fill(0, 600, size);
+    seen.emplace(name, value);
+    return true;
+  };
+  CAF_CHECK(reader->scan(0, "", "", visit) == status::ok);
+  CAF_CHECK(figure("memtable_flushes") > 4);
+  CAF_CHECK(seen == before);
+}
+
+CAF_TEST(another thread never misses a row during flushes and merges) {
+  open();
+  fill(0, 1000, 100);
+  std::atomic<bool> stop{false};
+  std::atomic<int> wrong{0};
+  std::thread thread{[&] {
+    auto reader = store->open_session();
+    for (uint64_t i = 0; !stop; ++i) {
+      wrong += read(*reader, 0, key(i % 1000)).front() != 'v';
+      size_t count = 0;
+      reader->scan(0, "key10", "key11", [&count](auto, auto) {
+        return ++count > 0;
+      });
+      wrong += count != 11;
+    }
+  }};
+  for (size_t size = 100; size < 1000; size += 50)
+    fill(0, 1000, size);
+  stop = true;
+  thread.join();
+  CAF_CHECK_EQUAL(wrong.load(), 0);
+}
+
+CAF_TEST(a read by another session brings a row into memory) {
+  open();
+  fill(0, 5000, 200);
+  wait_until([this] {
+    return figure("memtable_bytes") < options.memtable_kb << 10;
+  });
+  options.compacts = false;
+  open();
+  CAF_CHECK(writer->needs_disk(0, key(0)));
+  CAF_CHECK_EQUAL(read(*store->open_session(), 0, key(0)), expected[key(0)]);
+  CAF_CHECK(!writer->needs_disk(0, key(0)));
+  write(*writer, 0, key(1), "new");
+  CAF_CHECK(!writer->needs_disk(0, key(1)));
+  int absent_but_read = 0;
+  for (uint64_t i = 5000; i < 6000; ++i)
+    absent_but_read += writer->needs_disk(0, key(i));
+  CAF_CHECK_LESS(absent_but_read, 60);
+}
+
+CAF_TEST(writes are stopped when the memtable cannot be flushed) {
+  options.compacts = false;
+  open();
+  CAF_CHECK(!writer->pace(0).stopped && writer->pace(0).bytes_per_second == 0);
+  fill(0, 180, 1000);
+  CAF_CHECK(!writer->pace(0).stopped && writer->pace(0).bytes_per_second > 0);
+  fill(180, 300, 1000);
+  CAF_CHECK(writer->pace(0).stopped);
+  options.compacts = true;
+  open();
+  wait_until([this] {
+    return !writer->pace(0).stopped;
+  });
+  check_everything();
+}
+
+CAF_TEST(rolled back deletions do not prevent a flush) {
+  open();
+  fill(0, 1, 100'000);
+  for (int i = 0; i < 10; ++i) {
+    writer->begin();
+    writer->remove(0, key(0));
+    writer->rollback();
+  }
+  fill(1, 200, 1000);
+  wait_until([this] {
+    return figure("memtable_flushes") + figure("compaction_failures") > 0;
+  });
+  CAF_CHECK_EQUAL(figure("compaction_failures"), 0u);
+}
+
+CAF_TEST(disk space comes back after deletions that do not fill a memtable) {
+  open();
+  fill(0, 1000, 10'000);
+  wait_until([this] {
+    return file_bytes("run.") > 9'000'000;
+  });
+  fill(50, 1000, 0);
+  wait_until([this] {
+    return file_bytes("run.") < 2'000'000;
+  });
+  CAF_CHECK_LESS(figure("table_bytes"), 2'000'000u);
+  open();
+  check_everything();
+}
+
+CAF_TEST(an old store stays as it is until it is converted while in use) {
+  for (auto type : {table_type::btree, table_type::lsm}) {
+    expected.clear();
+    options.directory += "x";
+    options.type = type;
+    open();
+    fill(0, 5000, 400);
+    options.type = table_type::automatic;
+    open();
+    CAF_CHECK(!store->has_sorted_runs());
+    CAF_CHECK_EQUAL(layout(), "covey store 1");
+    options.type = table_type::runs;
+    std::mt19937_64 random{2};
+    for (int restart = 0; restart < 3; ++restart) {
+      open();
+      for (int i = 0; i < 100; ++i) {
+        random_transaction(random);
+        check_random_reads(random);
+      }
+      options.type = table_type::automatic;
+    }
+    CAF_CHECK_EQUAL(layout(), "covey store 2");
+    wait_until([this] {
+      return figure("unconverted_shards") == 0 && file_bytes("data.") == 0;
+    });
+    open();
+    check_everything();
+  }
+}
+
+CAF_TEST(a conversion without room for a copy is refused and changes nothing) {
+  options.type = table_type::btree;
+  open();
+  writer.reset();
+  store.reset();
+  options.type = table_type::runs;
+  options.min_free_mb
+    = 2 * (std::filesystem::space(options.directory).available >> 20);
+  failure error;
+  CAF_CHECK(open_wiredtiger(options, error) == nullptr);
+  CAF_CHECK(error.text.find("to sorted runs needs") != std::string::npos);
+  CAF_CHECK_EQUAL(layout(), "covey store 1");
+}
+
+CAF_TEST_FIXTURE_SCOPE_END()
+
+} // namespace sorted_runs_test
