@@ -29,7 +29,7 @@ from typing import Any
 
 import peers
 from nodes import PORT_POOL, process_tests
-from partitions import linearizable_cluster, memory_mb
+from partitions import cpu_seconds, linearizable_cluster, memory_mb
 
 apps = process_tests("apps")
 
@@ -37,6 +37,8 @@ CONNECTIONS = 17, 17, 16
 TIMEOUT_SECONDS = 120
 SMALL = 1000
 PIPELINE = 200
+# Enough random operations to bring the pages of a large key back into the cache.
+WARM_UP_PIPELINES = 200
 VALUE = "v" * 100
 COMMANDS = [
     f"LPUSH list {VALUE}",
@@ -204,11 +206,14 @@ def measure_sizes(servers: Servers, asked: argparse.Namespace) -> None:
     sizes = [SMALL, asked.elements]
     for ports, size in itertools.product(servers, sizes):
         load(ports[0], size)
-    columns = [f"covey, µs among {size:,}" for size in sizes]
-    print_header("Operation", *columns, "covey, large / small", "Redis, large / small")
+    columns = [f"µs among {size:,}" for size in sizes]
+    print_header("Operation", *columns, "Large / small", "Before warm-up", "Redis, large / small")
+    rounds = 15 * asked.rounds
     for operation in OPERATIONS:
-        ours, theirs = (microseconds(x[0], operation, sizes, 15 * asked.rounds) for x in servers)
-        ratios = [f"{large / small:.2f}" for small, large in (ours, theirs)]
+        cold = microseconds(servers[0][0], operation, sizes, rounds)
+        microseconds(servers[0][0], operation, [asked.elements], WARM_UP_PIPELINES)
+        ours, theirs = (microseconds(x[0], operation, sizes, rounds) for x in servers)
+        ratios = [f"{large / small:.2f}" for small, large in (ours, cold, theirs)]
         print_row(operation.split()[0], *(f"{x:.1f}" for x in ours), *ratios)
 
 
@@ -242,7 +247,10 @@ def disk_mb(node: Any) -> int:
 
 
 def measure_endurance(cluster: Any, jobs: int) -> None:
-    """A job is an LPUSH and an RPOP. Each row covers a tenth of the jobs."""
+    """A job is an LPUSH and an RPOP. Each row covers a tenth of the jobs.
+
+    CPU time is the sum over the nodes. Memory and disk are those of the largest node.
+    """
     pipeline = encode([f"LPUSH queue {VALUE}"] * PIPELINE + ["RPOP queue"] * PIPELINE)
     ports = redis_ports(cluster)
     batches = -(-jobs // (10 * len(ports) * PIPELINE))
@@ -256,14 +264,15 @@ def measure_endurance(cluster: Any, jobs: int) -> None:
     def footprint() -> list[int]:
         return [max(map(measure, cluster)) for measure in (memory_mb, disk_mb)]
 
-    print_header("Jobs", "Jobs/s", "Memory of a node, MB", "Disk of a node, MB")
-    print_row("0", "", *map(str, footprint()))
+    print_header("Jobs", "Jobs/s", "Jobs per CPU second", "Memory, MB", "Disk, MB")
+    print_row("0", "", "", *map(str, footprint()))
     rows = []
     for tenth in range(1, 11):
-        start = time.perf_counter()
+        start, cpu_before = time.perf_counter(), sum(map(cpu_seconds, cluster))
         with ThreadPoolExecutor(len(ports)) as threads:
             list(threads.map(run, ports))
-        rows.append([step / (time.perf_counter() - start), *footprint()])
+        seconds, cpu = time.perf_counter() - start, sum(map(cpu_seconds, cluster)) - cpu_before
+        rows.append([step / seconds, step / cpu, *footprint()])
         print_row(f"{tenth * step:,}", *(f"{x:,.0f}" for x in rows[-1]))
     print_row("Last / first tenth", *(f"{b / a:.2f}" for a, b in zip(rows[0], rows[-1])))
 
