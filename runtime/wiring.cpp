@@ -33,8 +33,19 @@ public:
   table_reader_actor start_reader(uint32_t shard) {
     auto config = options_.reader;
     config.engine = options_.shard.engine;
-    return readers_[shard]
+    return readers_[shard].table
            = spawn(options_.detached_readers, table_reader, config);
+  }
+
+  disk_reader_actor start_range_reader(uint32_t shard) {
+    return readers_[shard].ranges = spawn_disk_reader();
+  }
+
+  disk_reader_actor start_key_reader() {
+    auto reader = spawn_disk_reader();
+    for (auto& of_shard : readers_)
+      of_shard.keys.push_back(reader);
+    return reader;
   }
 
   storage_shard_actor start_shard(uint32_t shard) {
@@ -167,12 +178,18 @@ private:
                     : sys_.spawn(actor, args...);
   }
 
+  disk_reader_actor spawn_disk_reader() {
+    disk_reader_config config;
+    config.engine = options_.shard.engine;
+    return spawn(options_.detached_readers, disk_reader, config, node_);
+  }
+
   caf::actor_system& sys_;
   node_context_ptr node_;
   wiring_options options_;
   std::mt19937_64 seeds_;
   flusher_actor flusher_;
-  std::vector<table_reader_actor> readers_;
+  std::vector<shard_readers> readers_;
   std::vector<storage_shard_actor> shards_;
   std::vector<replica_actor> replicas_;
   coordinator_actor coordinator_;
@@ -231,6 +248,13 @@ supervisor_config wire_node(caf::actor_system& sys,
   add("flusher", &node_actors::start_flusher);
   for (uint32_t i = 0; i < node->shards; ++i)
     add("table-reader/" + std::to_string(i), &node_actors::start_reader, i);
+  if (options.shard.engine->has_sorted_runs()) {
+    for (uint32_t i = 0; i < node->shards; ++i)
+      add("range-reader/" + std::to_string(i), &node_actors::start_range_reader,
+          i);
+    for (uint32_t i = 0; i < options.key_readers; ++i)
+      add("key-reader/" + std::to_string(i), &node_actors::start_key_reader);
+  }
   for (uint32_t i = 0; i < node->shards; ++i)
     add("storage-shard/" + std::to_string(i), &node_actors::start_shard, i).role
       = role::shard;

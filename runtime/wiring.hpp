@@ -29,6 +29,9 @@ namespace covey::runtime {
 struct wiring_options {
   flusher_config flusher;
   table_reader_config reader;
+  /// With sorted runs: how many point reads of a node can wait for the disk at
+  /// the same time.
+  uint32_t key_readers = 8;
   storage_shard_config shard;
   replica_config replica;
   coordinator_config coordinator;

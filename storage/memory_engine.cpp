@@ -36,6 +36,7 @@ struct shared_state {
   std::deque<change_set> unflushed;
   /// Rows written by an open transaction, and whose it is.
   std::map<row_id, const session*> locked;
+  std::optional<simulated_runs> runs;
   uint32_t failing_commits = 0;
   uint32_t failing_reads = 0;
   bool disk_full = false;
@@ -114,6 +115,16 @@ public:
     const auto& rows = state_->committed[table];
     auto row = rows.find(std::string{key});
     return found(row != rows.end() ? change{row->second} : change{}, value);
+  }
+
+  bool needs_disk(table_id table, std::string_view key) override {
+    return state_->runs && holds_records(table)
+           && state_->runs->needs_disk(key);
+  }
+
+  write_pace pace(table_id table) override {
+    return state_->runs && holds_records(table) ? state_->runs->pace()
+                                                : write_pace{};
   }
 
   status put(table_id table, std::string_view key,
@@ -223,6 +234,10 @@ void memory_engine::sync() {
   flush();
 }
 
+bool memory_engine::has_sorted_runs() const {
+  return impl_->state->runs.has_value();
+}
+
 uint32_t memory_engine::shards() const {
   return impl_->state->disk->shards;
 }
@@ -252,6 +267,10 @@ statistics memory_engine::read_statistics() {
           {"rows", rows},
           {"table_bytes", bytes},
           {"unflushed_commits", impl_->state->unflushed.size()}};
+}
+
+void memory_engine::simulate(simulated_runs runs) {
+  impl_->state->runs = std::move(runs);
 }
 
 void memory_engine::fail_commits(uint32_t n) {

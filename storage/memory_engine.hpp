@@ -4,6 +4,7 @@
 
 #include "covey/storage/engine.hpp"
 
+#include <functional>
 #include <map>
 #include <memory>
 
@@ -19,6 +20,13 @@ struct memory_disk {
   std::map<table_id, table> durable;
 };
 
+/// Answers for a memory_engine that poses as one with sorted runs. The
+/// functions concern the record tables, and must not call the engine.
+struct simulated_runs {
+  std::function<bool(std::string_view key)> needs_disk;
+  std::function<write_pace()> pace;
+};
+
 /// Keeps committed rows in maps. Committed rows become durable in commit order
 /// at `flush`; destruction forgets the rest, as a power loss does.
 class memory_engine : public engine {
@@ -29,11 +37,14 @@ public:
   std::unique_ptr<session> open_session() override;
   bool flush() override;
   void sync() override;
+  bool has_sorted_runs() const override;
   uint32_t shards() const override;
   bool disk_is_full() override;
   void checkpoint() override;
   statistics read_statistics() override;
 
+  /// Call before the first session is opened.
+  void simulate(simulated_runs runs);
   /// Makes the next `n` commits fail, as an I/O error would.
   void fail_commits(uint32_t n);
   /// Makes the next `n` reads of records fail, as a damaged page would.

@@ -1,5 +1,7 @@
 #include "covey/actors/requests/replica.hpp"
 
+#include "covey/actors/node/stale_operation.hpp"
+
 #include <algorithm>
 
 namespace covey {
@@ -14,7 +16,7 @@ errc replica_state::check(const replica_op& op, uint64_t now_us) const {
     return errc::bad_message;
   if (op.deadline_us < now_us)
     return errc::deadline_expired;
-  if (is_stale(op, *ks))
+  if (is_stale(op, *view, *ks))
     return errc::stale_epoch;
   // An empty answer of a disk that has forgotten would be taken for the truth.
   // A repair asks for what is there, and goes by what both have.
@@ -37,20 +39,6 @@ errc replica_state::check(const replica_op& op, uint64_t now_us) const {
       || core::shard_of(op.slot, node->shards) != config.shard)
     return errc::bad_message;
   return check_ownership(op, ks->at(op.slot));
-}
-
-bool replica_state::is_stale(const replica_op& op,
-                             const core::placed_keyspace& ks) const {
-  if (op.epoch == view->id())
-    return false;
-  if (op.verb() != replica_verb::scan)
-    return op.epoch < ks.changed_in(op.slot);
-  auto last
-    = std::min<uint32_t>(op.as<replica_scan>().last_slot, core::slot_count - 1);
-  for (uint32_t slot = op.slot; slot <= last; ++slot)
-    if (op.epoch < ks.changed_in(static_cast<uint16_t>(slot)))
-      return true;
-  return false;
 }
 
 void replica_state::take(replica_ops& ops) {

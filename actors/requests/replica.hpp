@@ -28,9 +28,6 @@ struct replica_state {
   errc check_ownership(const replica_op& op,
                        const core::preference_list& list) const;
 
-  /// True if the homes of a slot of `op` are others since its epoch.
-  bool is_stale(const replica_op& op, const core::placed_keyspace& ks) const;
-
   replica_actor::pointer self;
   replica_config config;
   node_context_ptr node;

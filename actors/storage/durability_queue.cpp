@@ -67,23 +67,30 @@ void durability_queue::release_responses(uint64_t sequence,
   auto now_us = responses_.empty() ? 0 : context_.node->wall_us();
   // The queue is not sorted: a read may wait for an older commit than the
   // responses in front of it.
-  std::deque<held_response> remaining;
+  auto is_released = [sequence](const held_response& x) {
+    return x.sequence <= sequence;
+  };
   for (auto& held : responses_) {
+    if (!is_released(held))
+      continue;
     auto is_read = held.answer.kind == answer_kind::record
                    || held.answer.kind == answer_kind::digest;
-    if (held.sequence > sequence)
-      remaining.push_back(std::move(held));
-    else if (is_read && held.deadline_us < now_us)
+    if (is_read && held.deadline_us < now_us)
       ready.add(held.to, refusal(held.answer.id, errc::deadline_expired));
     else
       ready.add(held.to, std::move(held.answer));
   }
-  responses_.swap(remaining);
+  responses_.erase(
+    std::remove_if(responses_.begin(), responses_.end(), is_released),
+    responses_.end());
+  // A slow flush must not leave its memory behind.
+  if (responses_.empty() && responses_.capacity() > context_.config.max_batch)
+    responses_.shrink_to_fit();
 }
 
 void durability_queue::publish_oldest_flush() const {
   context_.node->disk.unflushed_since_us[context_.config.shard]
-    = flushes_.empty() ? 0 : flushes_.front().requested_us;
+    = oldest_flush_us();
 }
 
 } // namespace covey

@@ -10,6 +10,7 @@
 #include <deque>
 #include <functional>
 #include <unordered_map>
+#include <vector>
 
 namespace covey {
 
@@ -45,6 +46,13 @@ public:
   }
   uint64_t unflushed_bytes() const {
     return unflushed_bytes_;
+  }
+  size_t unflushed_writes() const {
+    return writes_.size();
+  }
+  /// When the oldest unfinished flush was requested; 0 if there is none.
+  uint64_t oldest_flush_us() const {
+    return flushes_.empty() ? 0 : flushes_.front().requested_us;
   }
   /// While true, further callbacks must not hold data.
   bool is_congested() const {
@@ -84,7 +92,7 @@ private:
   std::deque<unflushed_write> writes_;
   /// The last unflushed commit of each key, by key hash.
   std::unordered_map<uint64_t, uint64_t> last_commit_;
-  std::deque<held_response> responses_;
+  std::vector<held_response> responses_;
   std::deque<held_callback> callbacks_;
 };
 

@@ -199,15 +199,34 @@ status hint_table::keep(storage::session& session, const hint_key& at,
   return result;
 }
 
-bool hint_table::look(storage::session& session, const hint_query& query,
-                      std::vector<found_row>& rows,
-                      std::vector<std::string>& old, std::string& next) const {
+key_range hint_table::range_of(const hint_query& query) const {
   auto prefix = storage::hint_prefix(config_.shard, query.target);
   auto start = query.after;
   if (!start.empty())
     start.push_back('\0');
   if (auto i = first_rows_.find(query.target); i != first_rows_.end())
     start = std::max(start, i->second);
+  return {prefix + start, storage::end_of_prefix(prefix)};
+}
+
+range_query hint_table::reads_of(const hint_query& query) const {
+  range_query result;
+  result.table = storage::system_table;
+  result.ranges.push_back(range_of(query));
+  result.max_rows = max_rows_per_page;
+  if (query.max_bytes > 0) {
+    result.max_bytes = query.max_bytes;
+    result.records = range_query::named_records{
+      config_.shard, storage::hint_prefix(config_.shard, query.target).size()};
+  }
+  return result;
+}
+
+bool hint_table::look(storage::session& session, const hint_query& query,
+                      std::vector<found_row>& rows,
+                      std::vector<std::string>& old, std::string& next) const {
+  auto prefix = storage::hint_prefix(config_.shard, query.target);
+  auto [from, to] = range_of(query);
   auto now_ms = node_->date_us() / 1000;
   // Without records there is nothing to stop early for.
   auto limit = query.max_bytes > 0 ? max_rows_per_look : max_rows_per_page;
@@ -215,7 +234,7 @@ bool hint_table::look(storage::session& session, const hint_query& query,
   std::string last;
   auto more = false;
   auto result = session.scan(
-    storage::system_table, prefix + start, storage::end_of_prefix(prefix),
+    storage::system_table, from, to,
     [&](std::string_view key, std::string_view value) {
       if (visited++ == limit) {
         more = true;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/actors/node/node_context.hpp"
+#include "covey/actors/storage/range_query.hpp"
 #include "covey/actors/storage/shard_transaction.hpp"
 #include "covey/core/base/uuid.hpp"
 #include "covey/core/repair/hint.hpp"
@@ -76,6 +77,8 @@ public:
   using record_source
     = std::function<std::optional<std::string>(const hint_row&)>;
 
+  /// What `page` will read.
+  range_query reads_of(const hint_query& query) const;
   /// A page of rows, of about `max_bytes` with their records. Not in a
   /// transaction: drops what is too old in one of its own.
   hint_page page(shard_transaction& transaction, const hint_query& query,
@@ -109,6 +112,8 @@ private:
   /// Goes on to the first row that is left, after some were removed: the store
   /// passes over those one by one, each time.
   void find_first(storage::session& session, const core::uuid& target);
+  /// The hints that `query` asks for, as keys of the system table.
+  key_range range_of(const hint_query& query) const;
   /// The next few rows, without the records that they stand for.
   bool look(storage::session& session, const hint_query& query,
             std::vector<found_row>& rows, std::vector<std::string>& old,

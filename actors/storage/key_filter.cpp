@@ -22,13 +22,15 @@ constexpr uint64_t min_stale_filter_keys = 10'000;
 void key_filter::load(shard_transaction& transaction, bool clean_shutdown) {
   auto& session = transaction.session();
   auto shard = context_.config.shard;
+  auto is_redundant = context_.config.engine->has_sorted_runs();
   std::string bytes;
   std::string_view part;
   uint32_t parts = 0;
   while (
     session.get(storage::system_table, storage::filter_row(shard, parts), part)
     == status::ok) {
-    bytes.append(part);
+    if (!is_redundant)
+      bytes.append(part);
     ++parts;
   }
   auto remove_parts = [&] {
@@ -41,6 +43,8 @@ void key_filter::load(shard_transaction& transaction, bool clean_shutdown) {
   auto removed = parts > 0 && transaction.run(remove_parts) == status::ok;
   if (removed)
     context_.config.engine->sync();
+  if (is_redundant)
+    return;
   auto saved = core::bloom_filter::decode(bytes);
   // A filter that was saved before a crash may lack keys.
   complete_ = saved && removed && clean_shutdown;
@@ -71,6 +75,8 @@ status key_filter::save(shard_transaction& transaction) const {
 }
 
 void key_filter::add(std::string_view key) {
+  if (!complete_ && !rebuild_from_)
+    return;
   auto hash = core::hash64(key);
   if (complete_)
     filter_.add_hash(hash);

@@ -16,7 +16,8 @@
 namespace covey {
 
 /// Lets reads of absent keys skip the disk. The filter is saved at a clean
-/// shutdown, and rebuilt from a table scan otherwise.
+/// shutdown, and rebuilt from a table scan otherwise. Sorted runs have filters
+/// of their own, so with them this one stays empty and excludes nothing.
 class key_filter {
 public:
   explicit key_filter(const shard_context& context) : context_(context) {}

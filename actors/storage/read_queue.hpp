@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/actors/storage/durability_queue.hpp"
+#include "covey/actors/storage/page_scan.hpp"
 #include "covey/actors/storage/record_store.hpp"
 #include "covey/actors/storage/shard_request.hpp"
 
@@ -31,15 +32,21 @@ public:
   void serve(answer_groups& ready);
   void reject_all(errc code, answer_groups& ready);
 
-private:
-  struct scan_cursor;
+  // The steps of a scan, for a caller that has another thread read the page.
+  /// Rejects the scan and returns false if the node has no memory for its page.
+  bool has_memory_for_scan(const shard_request& request,
+                           answer_groups& ready) const {
+    return check_memory(request, request.op.as<replica_scan>().max_bytes,
+                        ready);
+  }
+  page_query plan_scan(const replica_op& op) const;
+  void answer_scan(const shard_request& request, page_result result,
+                   answer_groups& ready) const;
 
+private:
   void read(const shard_request& request, const replica_read& body,
             answer_groups& ready);
-  void scan(const shard_request& request, const replica_scan& body,
-            answer_groups& ready);
-  /// Appends rows of the cursor's slot until the slot ends or the page is full.
-  storage::status scan_slot(const replica_scan& body, scan_cursor& cursor);
+  void scan(const shard_request& request, answer_groups& ready);
   /// Rejects the request and returns false if the node has no memory for a
   /// response of `bytes`.
   bool check_memory(const shard_request& request, size_t bytes,

@@ -62,11 +62,15 @@ status record_store::store(const std::string& key,
 }
 
 status record_store::rewrite(const std::string& key, std::string_view bytes) {
+  ++cleanup_rows_;
+  cleanup_bytes_ += key.size() + bytes.size();
   return transaction_.session().put(context_.config.shard, key, bytes);
 }
 
 status record_store::remove(const std::string& key, uint64_t version) {
   auto& session = transaction_.session();
+  ++cleanup_rows_;
+  cleanup_bytes_ += key.size();
   auto result = session.remove(context_.config.shard, key);
   if (result != status::ok)
     return result;

@@ -7,10 +7,12 @@
 #include "covey/actors/storage/shard_transaction.hpp"
 #include "covey/core/versions/record.hpp"
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 namespace covey {
 
@@ -47,11 +49,13 @@ public:
   storage::status find(const std::string& key, std::string_view& bytes);
   /// Copies and decodes a record. An absent key is not an error.
   storage::status load(const std::string& key, loaded_record& out);
-  /// As storage::session::scan.
-  template <class Visit>
-  storage::status scan(std::string_view from, std::string_view to,
-                       const Visit& visit) {
-    return transaction_.session().scan(context_.config.shard, from, to, visit);
+  /// False if the slot may have records. Does not read the disk.
+  bool is_empty(const core::group_slot& at) const {
+    return metadata_.trees.is_empty(at.group, at.slot);
+  }
+  /// For scans.
+  storage::session& session() {
+    return transaction_.session();
   }
 
   /// The `old_version` for replacing `record`, which was decoded from `bytes`.
@@ -65,6 +69,12 @@ public:
   storage::status rewrite(const std::string& key, std::string_view bytes);
   /// Deletes a record whose core::version_hash is `version`.
   storage::status remove(const std::string& key, uint64_t version);
+
+  /// The rows and bytes that `rewrite` and `remove` have written since the last
+  /// call.
+  std::pair<size_t, size_t> take_cleanup_size() {
+    return {std::exchange(cleanup_rows_, 0), std::exchange(cleanup_bytes_, 0)};
+  }
 
   /// Encodes a record into a reused buffer, without storing it.
   const std::string& encode(const core::record& record);
@@ -82,6 +92,8 @@ private:
   shard_transaction& transaction_;
   shard_metadata& metadata_;
   std::string buffer_;
+  size_t cleanup_rows_ = 0;
+  size_t cleanup_bytes_ = 0;
 };
 
 } // namespace covey

@@ -10,6 +10,7 @@
 #include "covey/storage/engine.hpp"
 #include "covey/storage/layout.hpp"
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <utility>
@@ -20,6 +21,16 @@ struct shard_request {
   replica_asker_actor from;
   replica_op op;
 };
+
+/// Everything but reads and scans runs in a transaction.
+inline bool is_write(const replica_op& op) {
+  return !op.is<replica_read>() && !op.is<replica_scan>();
+}
+
+/// The size of the key and of the value or record.
+inline size_t data_bytes(const replica_op& op) {
+  return op.key.size() + op.payload().size();
+}
 
 /// Responses that are ready to send, grouped by receiver.
 using answer_groups = grouped<replica_asker_actor, replica_answer>;

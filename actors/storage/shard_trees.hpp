@@ -4,6 +4,7 @@
 #pragma once
 
 #include "covey/actors/node/node_context.hpp"
+#include "covey/actors/storage/range_query.hpp"
 #include "covey/actors/storage/shard_transaction.hpp"
 #include "covey/actors/storage/table_reader.hpp"
 #include "covey/core/repair/merkle_tree.hpp"
@@ -32,10 +33,6 @@ struct shard_trees_config {
   /// Saved in one transaction, about.
   size_t bytes_per_save = 1 << 20;
 };
-
-/// Of a shard's table: from the first key to the second, which is not part of
-/// it (empty: to the end).
-using key_range = std::pair<std::string, std::string>;
 
 /// A slot has a row in the store: its tree as a clean stop saved it, or that
 /// the slot is dirty. The first write to a slot after a save puts the dirty row

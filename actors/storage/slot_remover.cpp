@@ -11,10 +11,33 @@ namespace covey {
 
 using storage::status;
 
+bool slot_remover::may_remove(const slot_removal& slot) const {
+  return core::shard_of(slot.slot, context_.node->shards)
+           == context_.config.shard
+         && !context_.replicates(slot.group, slot.slot);
+}
+
+key_range slot_remover::unread(const core::group_slot& at) const {
+  auto resume = resume_at_.find(at);
+  return {resume != resume_at_.end() ? resume->second
+                                     : storage::slot_begin(at.group, at.slot),
+          storage::slot_begin(at.group, at.slot + 1u)};
+}
+
+range_query slot_remover::reads_of(const slot_removal& slot) const {
+  core::group_slot at{slot.group, slot.slot};
+  range_query query;
+  query.table = context_.config.shard;
+  query.max_rows = rows_per_step;
+  if (may_remove(slot) && !records_.is_empty(at))
+    query.ranges.push_back(unread(at));
+  return query;
+}
+
 bool slot_remover::step(const slot_removal& slot) {
-  if (core::shard_of(slot.slot, context_.node->shards) != context_.config.shard
-      || context_.replicates(slot.group, slot.slot))
+  if (!may_remove(slot))
     return false;
+  core::group_slot at{slot.group, slot.slot};
   std::vector<std::pair<std::string, uint64_t>> versions;
   auto more = false;
   auto collect = [&](std::string_view key, std::string_view bytes) {
@@ -25,14 +48,20 @@ bool slot_remover::step(const slot_removal& slot) {
       versions.emplace_back(key, core::version_hash(*record));
     return !more;
   };
-  if (records_.scan(storage::slot_begin(slot.group, slot.slot),
-                    storage::slot_begin(slot.group, slot.slot + 1u), collect)
-      != status::ok)
+  auto [from, to] = unread(at);
+  auto is_empty = records_.is_empty(at);
+  if (!is_empty
+      && records_.session().scan(context_.config.shard, from, to, collect)
+           != status::ok)
     return false;
-  // Other nodes purge tombstones once the slot is reported as removed, so a
-  // crash must not bring its records back.
-  if (versions.empty())
-    return !more && durability_.is_flushed(last_sequence_);
+  if (versions.empty()) {
+    // Only the Merkle tree or a scan of the whole slot shows that it is empty.
+    auto resumed = !more && resume_at_.erase(at) > 0;
+    // Other nodes purge tombstones once the slot is reported as removed, so a
+    // crash must not bring its records back.
+    return !more && (is_empty || !resumed)
+           && durability_.is_flushed(last_sequence_);
+  }
   auto remove_all = [&] {
     transaction_.advance();
     for (const auto& [key, version] : versions)
@@ -41,6 +70,7 @@ bool slot_remover::step(const slot_removal& slot) {
     return status::ok;
   };
   if (transaction_.run(remove_all) == status::ok) {
+    resume_at_[at] = versions.back().first + '\0';
     last_sequence_ = transaction_.sequence();
     durability_.request_flush(last_sequence_);
   }

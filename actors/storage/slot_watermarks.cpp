@@ -156,14 +156,11 @@ std::optional<core::group_slot> slot_watermarks::next_due(uint64_t now_ms) {
   return std::nullopt;
 }
 
-void slot_watermarks::looked(const core::group_slot& at, const due_times& left,
-                             const std::optional<core::group_slot>& next) {
+void slot_watermarks::looked(const core::group_slot& at,
+                             const due_times& left) {
   auto& x = *find(at);
   x.due.expired_ms = std::min(x.due.expired_ms, left.expired_ms);
   x.due.gone_ms = std::min(x.due.gone_ms, left.gone_ms);
-  auto to = next && next->group == at.group ? next->slot : end_;
-  for (auto slot = at.slot + 1u; slot < to; ++slot)
-    find({at.group, static_cast<uint16_t>(slot)})->due = {};
 }
 
 void slot_watermarks::look_again(const core::group_slot& at) {

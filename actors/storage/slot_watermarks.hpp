@@ -52,10 +52,8 @@ public:
   /// The next slot in turn where something is due, or may be since nobody has
   /// looked. From now on only what `stored` tells counts as known.
   std::optional<core::group_slot> next_due(uint64_t now_ms);
-  /// All records of the slot were looked at, and these are left. Up to `next`
-  /// there are no others.
-  void looked(const core::group_slot& at, const due_times& left,
-              const std::optional<core::group_slot>& next);
+  /// All records of the slot were looked at, and these are left.
+  void looked(const core::group_slot& at, const due_times& left);
   /// They have to be looked at anew.
   void look_again(const core::group_slot& at);
   void look_again_at_all(uint32_t group);

@@ -2,19 +2,24 @@
 
 #include "covey/actors/node/outbox.hpp"
 #include "covey/actors/storage/durability_queue.hpp"
+#include "covey/actors/storage/held_writes.hpp"
 #include "covey/actors/storage/hint_keeper.hpp"
 #include "covey/actors/storage/index_rebuilder.hpp"
 #include "covey/actors/storage/local_writer.hpp"
+#include "covey/actors/storage/parked_requests.hpp"
+#include "covey/actors/storage/range_reads.hpp"
 #include "covey/actors/storage/read_queue.hpp"
 #include "covey/actors/storage/record_store.hpp"
 #include "covey/actors/storage/replica_writer.hpp"
 #include "covey/actors/storage/round_scheduler.hpp"
+#include "covey/actors/storage/scan_queue.hpp"
 #include "covey/actors/storage/shard_metadata.hpp"
 #include "covey/actors/storage/shard_transaction.hpp"
 #include "covey/actors/storage/shard_versions.hpp"
 #include "covey/actors/storage/slot_remover.hpp"
 #include "covey/actors/storage/sweeper.hpp"
 #include "covey/actors/storage/write_gate.hpp"
+#include "covey/actors/storage/write_gatherer.hpp"
 #include "covey/core/base/hash.hpp"
 #include "covey/core/ring/slot.hpp"
 #include "covey/storage/caching_session.hpp"
@@ -30,6 +35,16 @@ namespace covey {
 using storage::status;
 
 namespace {
+
+/// How soon a shard that holds writes checks the pace again.
+constexpr std::chrono::microseconds pace_interval{2'000};
+
+/// The operations of one turn, on their way to a transaction.
+struct open_batch {
+  std::vector<shard_request> writes;
+  size_t bytes = 0;
+  answer_groups ready;
+};
 
 /// Whether the shard replicates a slot that it did not in `previous`.
 bool gains_slots(const shard_context& context,
@@ -59,8 +74,8 @@ bool gains_slots(const shard_context& context,
 class shard_dispatcher {
 public:
   shard_dispatcher(storage_shard_actor::pointer self, shard_context context,
-                   const flusher_actor& flusher, table_reader_actor reader)
-    : self_(self), reader_(std::move(reader)), context_(std::move(context)),
+                   const flusher_actor& flusher, shard_readers readers)
+    : self_(self), readers_(std::move(readers)), context_(std::move(context)),
       transaction_(storage::remember_rows(
                      context_.config.engine->open_session(),
                      context_.config.shard, context_.config.row_cache_bytes),
@@ -75,8 +90,23 @@ public:
 
 private:
   void enqueue(replica_ops&& ops);
-  /// Runs `writes` and all queued operations, and sends the responses.
+  void run_batch_when_idle();
+  void run_gathered();
+  /// Runs the gathered writes if they are overdue, or sets a timer for them.
+  void check_gathered();
+  /// Runs `writes`, the operations whose wait is over and those that have just
+  /// arrived, and sends the responses.
   void run_batch(std::vector<shard_request> writes = {});
+  void add_released(open_batch& batch);
+  /// Adds an operation to `batch` unless it has to wait.
+  void admit(const replica_asker_actor& from, replica_op& op,
+             open_batch& batch);
+  void add(shard_request&& request, open_batch& batch);
+  /// Gives parked keys and the next scan to idle readers.
+  void start_disk_reads(answer_groups& ready);
+  void send_fetches();
+  /// Schedules another batch if reads or held writes are left.
+  void schedule_next_batch();
   /// Runs `batch` as one transaction.
   void write_batch(std::vector<shard_request>& batch, answer_groups& ready);
   status write_one(const replica_op& op, uint64_t now_us, write_outcome& out);
@@ -84,6 +114,12 @@ private:
   void flushed(uint64_t sequence);
   void tick();
   void continue_rebuild();
+  /// Whether the sweeper or the slot remover may write now.
+  bool may_clean_up();
+  void sweep();
+  caf::result<bool> remove_slot(const slot_removal& removal);
+  caf::result<hint_page> read_hints(const hint_query& query);
+  caf::result<versions_page> list_versions(const versions_query& query);
   void adopt(view_ptr next);
   /// Reads and writes rows of the system table for other actors.
   caf::result<kept_rows> read_rows(const kept_rows_query& query);
@@ -91,6 +127,10 @@ private:
   /// Stops serving. True if the shutdown was recorded as clean.
   bool drain();
 
+  void update_pace() {
+    held_.set_pace(transaction_.session().pace(context_.config.shard),
+                   gate_.disk_is_full());
+  }
   /// While false, anti-entropy is told that no slot is ready.
   bool serves_repair() const {
     return !drained_ && !durability_.is_congested();
@@ -98,21 +138,22 @@ private:
   /// Delays a response until all commits so far are on disk, because
   /// anti-entropy must compare only durable data.
   template <class Page>
+  void deliver_after_flush(caf::typed_response_promise<Page> promise,
+                           Page page) {
+    durability_.after_flush(transaction_.sequence(),
+                            [promise, held = std::move(page)]() mutable {
+                              promise.deliver(std::move(held));
+                            });
+  }
+  template <class Page>
   caf::typed_response_promise<Page> after_flush(Page page) {
     auto promise = self_->make_response_promise<Page>();
-    auto sequence = transaction_.sequence();
-    if (durability_.is_flushed(sequence))
-      promise.deliver(std::move(page));
-    else
-      durability_.after_flush(sequence,
-                              [promise, held = std::move(page)]() mutable {
-                                promise.deliver(std::move(held));
-                              });
+    deliver_after_flush(promise, std::move(page));
     return promise;
   }
 
   storage_shard_actor::pointer self_;
-  table_reader_actor reader_;
+  shard_readers readers_;
   shard_context context_;
   shard_transaction transaction_;
   durability_queue durability_;
@@ -124,6 +165,12 @@ private:
   read_queue reads_{context_, metadata_, records_, durability_};
   round_scheduler rounds_{context_};
   write_gate gate_{context_};
+  write_gatherer gatherer_{context_, durability_};
+  held_writes held_{context_};
+  parked_requests parked_{context_, transaction_.session(),
+                          readers_.keys.size()};
+  scan_queue scans_{context_, reads_, parked_};
+  range_reads ranges_{self_, readers_.ranges};
   sweeper sweeper_{context_, transaction_, metadata_.watermarks, records_};
   slot_remover remover_{context_, transaction_, records_, durability_};
   index_rebuilder rebuilder_{context_.config.shard, metadata_.filter,
@@ -132,62 +179,158 @@ private:
   size_t queued_ops_ = 0;
   /// A `go` message to this actor is in flight.
   bool armed_ = false;
+  /// When the next `go` message for held writes is due.
+  uint64_t pace_check_us_ = 0;
+  /// The reader is scanning the sweeper's next slots.
+  bool sweep_pending_ = false;
   bool drained_ = false;
   bool closed_cleanly_ = false;
 };
 
 void shard_dispatcher::enqueue(replica_ops&& ops) {
-  queued_ops_ += ops.ops.size();
-  queue_.push_back(std::move(ops));
+  auto known = queue_.size();
+  gatherer_.submit(std::move(ops), queue_);
+  for (auto i = known; i < queue_.size(); ++i)
+    queued_ops_ += queue_[i].ops.size();
   if (queued_ops_ >= context_.config.max_batch)
     run_batch();
-  else
-    flush_when_idle(self_, armed_, [this] {
-      run_batch();
-    });
+  else if (!queue_.empty())
+    run_batch_when_idle();
+  check_gathered();
+}
+
+void shard_dispatcher::run_gathered() {
+  if (gatherer_.release(queue_))
+    run_batch();
+}
+
+void shard_dispatcher::check_gathered() {
+  if (gatherer_.is_overdue())
+    run_gathered();
+  else if (auto delay = gatherer_.start_timer())
+    self_->delayed_send(self_, *delay, go_atom::value);
+}
+
+void shard_dispatcher::run_batch_when_idle() {
+  flush_when_idle(self_, armed_, [this] {
+    run_batch();
+  });
 }
 
 void shard_dispatcher::run_batch(std::vector<shard_request> writes) {
-  if (queue_.empty() && reads_.empty() && writes.empty())
+  if (queue_.empty() && reads_.empty() && writes.empty() && held_.empty()
+      && !parked_.has_fetched())
     return;
   ++context_.node->worker.counters.batches;
-  answer_groups ready;
-  size_t bytes = 0;
+  open_batch batch;
+  batch.writes = std::move(writes);
+  auto& ready = batch.ready;
+  update_pace();
+  add_released(batch);
   for (auto& ops : std::exchange(queue_, {}))
-    for (auto& op : ops.ops) {
-      if (drained_) {
-        ready.add(ops.from, refusal(op.id, errc::shutting_down));
-        continue;
-      }
-      if (op.is<replica_read>() || op.is<replica_scan>()) {
-        reads_.push({ops.from, std::move(op)});
-        continue;
-      }
-      bytes += op.payload().size();
-      if (op.is<round_step>())
-        rounds_.submit({ops.from, std::move(op)}, writes, ready);
-      else
-        writes.push_back({ops.from, std::move(op)});
-      // A transaction must fit into the engine's cache.
-      if (bytes >= context_.config.max_batch_bytes) {
-        write_batch(writes, ready);
-        writes.clear();
-        bytes = 0;
-      }
-    }
+    for (auto& op : ops.ops)
+      admit(ops.from, op, batch);
   queued_ops_ = 0;
-  write_batch(writes, ready);
-  writes.clear();
+  write_batch(batch.writes, ready);
   if (drained_)
     reads_.reject_all(errc::shutting_down, ready);
   // Reads run after the commit, so they never see a write that is rolled back.
   reads_.serve(ready);
+  start_disk_reads(ready);
   send(ready);
   durability_.request_flush(transaction_.sequence());
+  schedule_next_batch();
+}
+
+void shard_dispatcher::add_released(open_batch& batch) {
+  std::vector<shard_request> stopped;
+  for (auto& request : parked_.release(batch.ready))
+    if (held_.stopped() && is_write(request.op))
+      stopped.push_back(std::move(request));
+    else
+      add(std::move(request), batch);
+  held_.hold_again(std::move(stopped), batch.ready);
+  while (auto request = held_.release(batch.ready))
+    if (!parked_.park(request->from, request->op, batch.ready))
+      add(std::move(*request), batch);
+}
+
+void shard_dispatcher::admit(const replica_asker_actor& from, replica_op& op,
+                             open_batch& batch) {
+  auto& ready = batch.ready;
+  auto waits = [&] {
+    return (is_write(op) && held_.hold(from, op, ready))
+           || (!op.is<replica_scan>() && parked_.park(from, op, ready));
+  };
+  if (drained_)
+    ready.add(from, refusal(op.id, errc::shutting_down));
+  else if (readers_.ranges && op.is<replica_scan>())
+    scans_.push({from, std::move(op)}, ready);
+  else if (!waits())
+    add({from, std::move(op)}, batch);
+}
+
+void shard_dispatcher::add(shard_request&& request, open_batch& batch) {
+  if (!is_write(request.op)) {
+    reads_.push(std::move(request));
+    return;
+  }
+  batch.bytes += request.op.payload().size();
+  if (request.op.is<round_step>())
+    rounds_.submit(std::move(request), batch.writes, batch.ready);
+  else
+    batch.writes.push_back(std::move(request));
+  // A transaction must fit into the engine's cache.
+  if (batch.bytes >= context_.config.max_batch_bytes) {
+    write_batch(batch.writes, batch.ready);
+    batch.writes.clear();
+    batch.bytes = 0;
+    update_pace();
+  }
+}
+
+void shard_dispatcher::start_disk_reads(answer_groups& ready) {
+  send_fetches();
+  auto scan = scans_.start(ready);
+  if (!scan)
+    return;
+  self_->request(readers_.ranges, caf::infinite, std::move(*scan))
+    .then(
+      [this](page_result& page) {
+        answer_groups answers;
+        scans_.finish(std::move(page), answers);
+        start_disk_reads(answers);
+        send(answers);
+      },
+      ignore_reader_exit);
+}
+
+void shard_dispatcher::send_fetches() {
+  while (auto fetch = parked_.next_fetch())
+    self_
+      ->request(readers_.keys[fetch->reader], caf::infinite,
+                std::move(fetch->query))
+      .then(
+        [this, reader = fetch->reader](uint64_t count) {
+          parked_.fetched(reader, count);
+          send_fetches();
+          run_batch_when_idle();
+        },
+        ignore_reader_exit);
+}
+
+void shard_dispatcher::schedule_next_batch() {
   if (!reads_.empty() && !armed_) {
     armed_ = true;
     // The delay lets other actors on this thread run first.
     self_->delayed_send(self_, std::chrono::microseconds{1}, go_atom::value);
+  }
+  if (held_.empty())
+    return;
+  // Does not set `armed_`, which would make reads wait for this message.
+  if (auto now_us = context_.node->wall_us(); now_us >= pace_check_us_) {
+    pace_check_us_ = now_us + pace_interval.count();
+    self_->delayed_send(self_, pace_interval, go_atom::value);
   }
 }
 
@@ -290,12 +433,19 @@ void shard_dispatcher::tick() {
   gate_.tick();
   if (drained_)
     return;
-  if (auto prepares = rounds_.expire(); !prepares.empty())
+  answer_groups ready;
+  held_.prune(ready);
+  parked_.prune(ready);
+  scans_.prune(ready);
+  if (auto prepares = rounds_.expire(); !prepares.empty() || !held_.empty())
     run_batch(std::move(prepares));
+  // A scan may have been waiting for a write that has just expired.
+  start_disk_reads(ready);
+  send(ready);
   replicated_.remove_obsolete_promises();
   continue_rebuild();
   hints_.publish_oldest(durability_);
-  sweeper_.tick();
+  sweep();
   if (auto records = metadata_.trees.records())
     metadata_.filter.rebuild_if_stale(*records);
 }
@@ -304,7 +454,7 @@ void shard_dispatcher::continue_rebuild() {
   auto query = rebuilder_.next_query();
   if (!query)
     return;
-  self_->request(reader_, caf::infinite, std::move(*query))
+  self_->request(readers_.table, caf::infinite, std::move(*query))
     .then(
       [this](rows_page& page) {
         rebuilder_.take(page);
@@ -312,9 +462,77 @@ void shard_dispatcher::continue_rebuild() {
         if (page.ok && !drained_)
           continue_rebuild();
       },
-      [](const caf::error&) {
-        // The reader exits only when the node does.
-      });
+      ignore_reader_exit);
+}
+
+bool shard_dispatcher::may_clean_up() {
+  update_pace();
+  auto [rows, bytes] = records_.take_cleanup_size();
+  held_.charge_background(rows, bytes);
+  return !drained_ && held_.admits_background();
+}
+
+void shard_dispatcher::sweep() {
+  if (!ranges_.has_reader()) {
+    if (may_clean_up())
+      sweeper_.tick();
+    return;
+  }
+  if (sweep_pending_)
+    return;
+  auto reads = sweeper_.plan();
+  if (!may_clean_up())
+    return;
+  sweep_pending_ = true;
+  ranges_.prefetch(std::move(reads), [this] {
+    sweep_pending_ = false;
+    if (may_clean_up())
+      sweeper_.sweep_planned();
+  });
+}
+
+caf::result<bool> shard_dispatcher::remove_slot(const slot_removal& removal) {
+  if (ranges_.is_full() || !may_clean_up())
+    return false;
+  auto promise = self_->make_response_promise<bool>();
+  ranges_.prefetch(remover_.reads_of(removal),
+                   [this, promise, removal]() mutable {
+                     promise.deliver(may_clean_up() && remover_.step(removal));
+                   });
+  return promise;
+}
+
+caf::result<hint_page> shard_dispatcher::read_hints(const hint_query& query) {
+  if (ranges_.is_full())
+    return caf::make_error(errc::overloaded);
+  auto promise = self_->make_response_promise<hint_page>();
+  ranges_.prefetch(
+    metadata_.hints.reads_of(query), [this, promise, query]() mutable {
+      promise.deliver(drained_ ? hint_page{} : hints_.read(query));
+    });
+  return promise;
+}
+
+caf::result<versions_page>
+shard_dispatcher::list_versions(const versions_query& query) {
+  auto promise = self_->make_response_promise<versions_page>();
+  // The watermark must not be newer than the records that it is sent with.
+  auto respond = [this, promise,
+                  watermark_ms = metadata_.watermarks.of(
+                    {query.group, query.slot})](versions_page page) {
+    if (!serves_repair())
+      page = {};
+    page.watermark_ms = watermark_ms;
+    deliver_after_flush(promise, std::move(page));
+  };
+  auto table = context_.config.shard;
+  if (!serves_repair() || ranges_.is_full())
+    respond({});
+  else if (ranges_.has_reader())
+    ranges_.read_versions(table, query, respond);
+  else
+    respond(read_versions(transaction_.session(), table, query));
+  return promise;
 }
 
 void shard_dispatcher::adopt(view_ptr next) {
@@ -326,6 +544,7 @@ void shard_dispatcher::adopt(view_ptr next) {
   if (gains_slots(context_, *previous))
     metadata_.renew_incarnation("it was assigned new slots");
   sweeper_.view_changed(*previous);
+  remover_.view_changed();
 }
 
 caf::result<kept_rows>
@@ -362,7 +581,13 @@ bool shard_dispatcher::write_rows(const kept_rows& rows) {
 }
 
 bool shard_dispatcher::drain() {
+  gatherer_.release(queue_);
   run_batch();
+  answer_groups ready;
+  held_.close(ready);
+  parked_.close(ready);
+  scans_.close(ready);
+  send(ready);
   if (!std::exchange(drained_, true) && metadata_.close()) {
     flushed(transaction_.sequence());
     closed_cleanly_ = true;
@@ -382,9 +607,14 @@ storage_shard_actor::behavior_type shard_dispatcher::make_behavior() {
       enqueue(std::move(ops));
     },
     [this](view_atom, view_ptr& next) {
+      run_gathered();
       adopt(std::move(next));
     },
     [this](flushed_atom, uint64_t sequence) {
+      // Committing first lets one message carry both the new writes and the
+      // acknowledgements to each peer.
+      gatherer_.on_flush();
+      run_gathered();
       flushed(sequence);
     },
     [this](renew_atom) {
@@ -403,13 +633,15 @@ storage_shard_actor::behavior_type shard_dispatcher::make_behavior() {
     },
     [this](go_atom) {
       armed_ = false;
+      check_gathered();
       run_batch();
     },
     [this](tick_atom) {
+      check_gathered();
       tick();
     },
     [this](const hint_query& query) {
-      return drained_ ? hint_page{} : hints_.read(query);
+      return read_hints(query);
     },
     [this](const hint_removal& removal) {
       if (!drained_)
@@ -427,7 +659,7 @@ storage_shard_actor::behavior_type shard_dispatcher::make_behavior() {
       return drained_ ? held_slots{} : metadata_.trees.held();
     },
     [this](const slot_removal& removal) {
-      return !drained_ && remover_.step(removal);
+      return remove_slot(removal);
     },
     [this](const watermark_list& proven) {
       sweeper_.raise_watermarks(proven);
@@ -441,12 +673,7 @@ storage_shard_actor::behavior_type shard_dispatcher::make_behavior() {
                                          : leaves_page{});
     },
     [this](const versions_query& query) {
-      versions_page page;
-      if (serves_repair())
-        page
-          = read_versions(transaction_.session(), context_.config.shard, query);
-      page.watermark_ms = metadata_.watermarks.of({query.group, query.slot});
-      return after_flush(std::move(page));
+      return list_versions(query);
     },
     [this](drain_atom) {
       return drain();
@@ -460,9 +687,9 @@ storage_shard_state::~storage_shard_state() = default;
 storage_shard_actor::behavior_type
 storage_shard(loop_pointer<storage_shard_actor, storage_shard_state> self,
               const storage_shard_config& config, const node_context_ptr& node,
-              const flusher_actor& flusher, const table_reader_actor& reader) {
+              const flusher_actor& flusher, const shard_readers& readers) {
   self->state.dispatcher = std::make_unique<shard_dispatcher>(
-    self, shard_context{config, node, node->newest_view()}, flusher, reader);
+    self, shard_context{config, node, node->newest_view()}, flusher, readers);
   return self->state.dispatcher->make_behavior();
 }
 

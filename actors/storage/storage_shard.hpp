@@ -4,7 +4,7 @@
 #pragma once
 
 #include "covey/actors/storage/shard_context.hpp"
-#include "covey/actors/storage/table_reader.hpp"
+#include "covey/actors/storage/shard_readers.hpp"
 #include "covey/messages/handles.hpp"
 #include "covey/messages/loop_actor.hpp"
 
@@ -27,11 +27,11 @@ struct storage_shard_state {
   static inline constexpr const char* name = "storage-shard";
 };
 
-/// Spawn with `sys.spawn(storage_shard, config, node, flusher, reader)`. Aborts
-/// the process if the shard's metadata cannot be loaded.
+/// Spawn with `sys.spawn(storage_shard, config, node, flusher, readers)`.
+/// Aborts the process if the shard's metadata cannot be loaded.
 storage_shard_actor::behavior_type
 storage_shard(loop_pointer<storage_shard_actor, storage_shard_state> self,
               const storage_shard_config& config, const node_context_ptr& node,
-              const flusher_actor& flusher, const table_reader_actor& reader);
+              const flusher_actor& flusher, const shard_readers& readers);
 
 } // namespace covey

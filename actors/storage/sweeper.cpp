@@ -16,6 +16,8 @@ constexpr uint64_t planted_age_ms = 1'000;
 /// After being busy for this long, the sweeper uses the higher row limit.
 constexpr uint64_t sweep_backlog_us = 1'000'000;
 constexpr size_t sweep_backlog_rows = 10'000;
+/// Each slot costs a seek in every sorted run.
+constexpr size_t max_planned_slots = 256;
 
 } // namespace
 
@@ -40,84 +42,117 @@ struct sweeper::tick_budget {
   }
 };
 
+key_range sweeper::slot_cursor::unread() const {
+  return {last_key.empty() ? storage::slot_begin(at.group, at.slot)
+                           : last_key + '\0',
+          storage::slot_begin(at.group, at.slot + 1u)};
+}
+
 void sweeper::tick() {
+  if (context_.config.purge_rows_per_tick != 0)
+    sweep(true);
+}
+
+range_query sweeper::plan() {
+  range_query query;
+  if (context_.config.purge_rows_per_tick == 0)
+    return query;
+  query.table = context_.config.shard;
+  query.max_rows = check_backlog();
+  query.max_bytes = max_swept_bytes;
+  auto more = true;
+  while (more && cursors_.size() < max_planned_slots)
+    more = plan_slot();
+  for (const auto& cursor : cursors_)
+    query.ranges.push_back(cursor.unread());
+  return query;
+}
+
+void sweeper::sweep_planned() {
+  if (!cursors_.empty())
+    sweep(false);
+}
+
+bool sweeper::plan_slot() {
+  auto now_ms = context_.expiry_clock_ms();
+  while (auto at = watermarks_.next_due(now_ms)) {
+    if (records_.is_empty(*at))
+      continue;
+    cursors_.push_back({*at, {}, {}});
+    if (busy_since_us_ == 0)
+      busy_since_us_ = context_.node->wall_us();
+    return true;
+  }
+  if (cursors_.empty())
+    busy_since_us_ = 0;
+  return false;
+}
+
+size_t sweeper::check_backlog() {
   const auto& config = context_.config;
   const auto& node = context_.node;
-  if (config.purge_rows_per_tick == 0)
-    return;
-  auto now_ms = context_.expiry_clock_ms();
   if (config.planted == planted_bug::purge_by_time)
     watermarks_.raise_all(node->date_us() / 1000 - planted_age_ms);
-  auto now_us = node->wall_us();
-  auto behind_us = busy_since_us_ != 0 ? now_us - busy_since_us_ : 0;
+  auto behind_us = busy_since_us_ != 0 ? node->wall_us() - busy_since_us_ : 0;
   node->statistics.watermarks[config.shard].behind_ms = behind_us / 1000;
-  auto max_rows = behind_us >= sweep_backlog_us ? sweep_backlog_rows
-                                                : config.purge_rows_per_tick;
-  tick_budget budget{*node, max_rows, now_us + config.purge_us_per_tick};
+  return behind_us >= sweep_backlog_us ? sweep_backlog_rows
+                                       : config.purge_rows_per_tick;
+}
+
+void sweeper::sweep(bool plans_more) {
+  const auto& node = *context_.node;
+  auto now_ms = context_.expiry_clock_ms();
+  tick_budget budget{node, check_backlog(),
+                     node.wall_us() + context_.config.purge_us_per_tick};
   std::vector<row_change> changes;
-  while (!budget.spent()) {
-    if (!cursor_) {
-      auto at = watermarks_.next_due(now_ms);
-      if (!at) {
-        busy_since_us_ = 0;
-        break;
-      }
-      cursor_ = slot_cursor{*at, {}, {}};
-    }
-    if (busy_since_us_ == 0)
-      busy_since_us_ = now_us;
-    auto rows_before = budget.rows;
-    scan_slot(now_ms, budget, changes);
-    // The scan failed; retry at the next tick.
-    if (budget.rows == rows_before)
+  while (!budget.spent() && (!cursors_.empty() || (plans_more && plan_slot())))
+    // A failed scan is retried at the next tick.
+    if (!scan_slot(now_ms, budget, changes))
       break;
-  }
   if (!changes.empty() && !commit(changes)) {
     for (const auto& change : changes)
       watermarks_.look_again(change.at);
-    cursor_.reset();
+    abandon_plan();
   }
+  // The backlog ends when nothing more is due.
+  if (!plans_more && cursors_.empty())
+    plan_slot();
 }
 
-void sweeper::scan_slot(uint64_t now_ms, tick_budget& budget,
+bool sweeper::scan_slot(uint64_t now_ms, tick_budget& budget,
                         std::vector<row_change>& changes) {
-  auto& cursor = *cursor_;
-  auto from = cursor.last_key.empty()
-                ? storage::slot_begin(cursor.at.group, cursor.at.slot)
-                : cursor.last_key + '\0';
+  auto& cursor = cursors_.front();
   auto more = false;
-  std::optional<core::group_slot> next_slot;
   auto visit = [&](std::string_view key, std::string_view value) {
-    storage::record_position at;
-    storage::parse_record_key(key, at);
-    if (at.group != cursor.at.group || at.slot != cursor.at.slot) {
-      next_slot = core::group_slot{at.group, at.slot};
-      return false;
-    }
     more = budget.spent();
     if (more)
       return false;
     ++budget.rows;
     budget.bytes += value.size();
     cursor.last_key.assign(key);
+    storage::record_position at;
+    storage::parse_record_key(key, at);
     // A corrupt record stays, because it may hold a live value.
     if (auto record = core::decode_record(value))
       check_record(at.keyspace, *record, now_ms, changes);
     return true;
   };
-  if (records_.scan(from, {}, visit) != status::ok)
-    return;
-  // Empty slots take time too.
+  auto [from, to] = cursor.unread();
+  if (records_.session().scan(context_.config.shard, from, to, visit)
+      != status::ok)
+    return false;
+  // A seek takes time too.
   ++budget.rows;
   if (more)
-    return;
-  watermarks_.looked(cursor.at, cursor.remaining, next_slot);
-  cursor_.reset();
+    return true;
+  watermarks_.looked(cursor.at, cursor.remaining);
+  cursors_.pop_front();
+  return true;
 }
 
 void sweeper::check_record(uint32_t keyspace_id, core::record& record,
                            uint64_t now_ms, std::vector<row_change>& changes) {
-  auto& cursor = *cursor_;
+  auto& cursor = cursors_.front();
   if (core::may_purge(record, watermarks_.of(cursor.at))) {
     changes.push_back(
       {cursor.at, cursor.last_key, core::version_hash(record), {}});
@@ -177,10 +212,14 @@ void sweeper::view_changed(const core::cluster_view& previous) {
     if (old != nullptr && old->emptied_us != keyspace.emptied_us)
       watermarks_.look_again_at_all(keyspace.group);
   }
-  // The cursor's slot may have lost its watermark.
-  if (cursor_)
-    watermarks_.look_again(cursor_->at);
-  cursor_.reset();
+  // A planned slot may have lost its watermark.
+  abandon_plan();
+}
+
+void sweeper::abandon_plan() {
+  for (const auto& cursor : cursors_)
+    watermarks_.look_again(cursor.at);
+  cursors_.clear();
 }
 
 } // namespace covey

@@ -2,11 +2,12 @@
 
 #pragma once
 
+#include "covey/actors/storage/range_query.hpp"
 #include "covey/actors/storage/record_store.hpp"
 #include "covey/actors/storage/slot_watermarks.hpp"
 
 #include <cstdint>
-#include <optional>
+#include <deque>
 #include <string>
 #include <vector>
 
@@ -22,7 +23,13 @@ public:
     : context_(context), transaction_(transaction), watermarks_(watermarks),
       records_(records) {}
 
+  /// Plans and sweeps, on an engine whose scans need no reader.
   void tick();
+  /// The same in two steps. Chooses the next slots, publishes the backlog, and
+  /// returns what `sweep_planned` will read.
+  range_query plan();
+  void sweep_planned();
+
   /// Ignores slots that have moved away since their watermarks were proven.
   void raise_watermarks(const watermark_list& proven);
   /// Called after the context's view has replaced `previous`.
@@ -36,23 +43,34 @@ private:
     std::string last_key;
     /// When the records that were kept will be due.
     slot_watermarks::due_times remaining;
+
+    key_range unread() const;
   };
 
-  /// Continues at the cursor, and clears it at the end of its slot.
-  void scan_slot(uint64_t now_ms, tick_budget& budget,
+  /// Adds the next slot that is due and has records. False if there is none.
+  bool plan_slot();
+  /// Publishes the backlog, and returns the row limit that follows from it.
+  size_t check_backlog();
+  void sweep(bool plans_more);
+  /// Continues with the first cursor, and removes it at the end of its slot.
+  /// False if the store fails.
+  bool scan_slot(uint64_t now_ms, tick_budget& budget,
                  std::vector<row_change>& changes);
-  /// Decides what to do with the record at the cursor.
+  /// Decides what to do with the record at the first cursor.
   void check_record(uint32_t keyspace_id, core::record& record, uint64_t now_ms,
                     std::vector<row_change>& changes);
   /// False if the transaction fails.
   bool commit(const std::vector<row_change>& changes);
   storage::status apply(const row_change& change);
+  /// Returns the planned slots to the schedule.
+  void abandon_plan();
 
   const shard_context& context_;
   shard_transaction& transaction_;
   slot_watermarks& watermarks_;
   record_store& records_;
-  std::optional<slot_cursor> cursor_;
+  /// The planned slots. Only the first may have been scanned in part.
+  std::deque<slot_cursor> cursors_;
   /// Since when work has been due without a break; 0 when idle.
   uint64_t busy_since_us_ = 0;
 };

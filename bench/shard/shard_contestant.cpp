@@ -147,10 +147,12 @@ struct shard_contestant::impl {
     table_reader_config reading;
     reading.engine = engine.get();
     reader = sys.spawn<caf::detached>(table_reader, reading);
+    shard_readers readers;
+    readers.table = reader;
     shard = how.detached ? sys.spawn<caf::detached>(
-              storage_shard, config, node_context_ptr{node}, flusher, reader)
+              storage_shard, config, node_context_ptr{node}, flusher, readers)
                          : sys.spawn(storage_shard, config,
-                                     node_context_ptr{node}, flusher, reader);
+                                     node_context_ptr{node}, flusher, readers);
   }
 
   ~impl() {

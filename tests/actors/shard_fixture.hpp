@@ -73,8 +73,9 @@ struct shard_fixture : node_fixture {
   void spawn_shard() {
     reads.reader.config.engine = config.engine;
     reader = keep(sys.spawn(held_reader, &reads));
+    readers.table = reader;
     shard = keep(sys.spawn(storage_shard, config, node_context_ptr{node},
-                           flusher.handle, reader));
+                           flusher.handle, readers));
     sched.run();
   }
   /// Answers the oldest question that was held back; false if there is none.
@@ -177,6 +178,7 @@ struct shard_fixture : node_fixture {
   storage_shard_config config;
   held_reads reads;
   held_reader_actor reader;
+  shard_readers readers;
   played_flusher& flusher;
   played_asker& asker;
   storage_shard_actor shard;

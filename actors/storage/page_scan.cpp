@@ -1,0 +1,105 @@
+#include "covey/actors/storage/page_scan.hpp"
+
+#include "covey/core/redis/collection.hpp"
+#include "covey/core/requests/scan_page.hpp"
+#include "covey/core/versions/record.hpp"
+#include "covey/storage/layout.hpp"
+
+namespace covey {
+
+using storage::status;
+
+namespace {
+
+constexpr uint32_t max_scanned_rows = 4096;
+/// Even a slot without matches costs the read of one page of the store.
+constexpr size_t bytes_per_slot = 32 << 10;
+/// Of the stored records, which a page of types does not return in full.
+constexpr size_t max_scanned_bytes = 4 << 20;
+
+struct scan_cursor {
+  /// The last key returned from the current slot.
+  std::string after;
+  std::string rows;
+  size_t scanned_bytes = 0;
+  uint32_t visited_rows = 0;
+  bool full = false;
+};
+
+/// Replaces each value by an empty one of its Redis type.
+std::string with_types_only(std::string_view bytes) {
+  auto record = core::decode_record(bytes);
+  if (!record)
+    return std::string{bytes};
+  std::vector<std::string> values;
+  values.reserve(record->siblings.size());
+  for (auto& x : record->siblings) {
+    auto kind = core::kind_of(x.value);
+    x.value = values.emplace_back(
+      kind == core::value_kind::string ? "" : core::encode_items({}, kind));
+    x.lineage = {};
+  }
+  std::string result;
+  core::encode(*record, result);
+  return result;
+}
+
+/// Appends rows of a slot until the slot ends or the page is full.
+status append_slot(storage::session& session, const page_query& query,
+                   uint16_t slot, scan_cursor& cursor) {
+  const auto& prefix = query.prefix;
+  auto resumes = !cursor.after.empty() && cursor.after >= prefix;
+  auto from = storage::record_key(query.group, slot, query.keyspace,
+                                  resumes ? cursor.after : prefix);
+  if (resumes)
+    from.push_back('\0');
+  auto to = query.keyspace == UINT32_MAX
+              ? storage::slot_begin(query.group, slot + 1u)
+              : storage::record_key(query.group, slot, query.keyspace + 1, {});
+  auto visit = [&](std::string_view key, std::string_view value) {
+    cursor.full
+      = cursor.rows.size() >= query.max_bytes
+        || cursor.visited_rows >= max_scanned_rows
+        || (query.types_only && cursor.scanned_bytes >= max_scanned_bytes);
+    if (cursor.full)
+      return false;
+    ++cursor.visited_rows;
+    storage::record_position position;
+    storage::parse_record_key(key, position);
+    if (position.key.substr(0, prefix.size()) != prefix)
+      return false;
+    cursor.scanned_bytes += position.key.size() + value.size();
+    if (query.types_only)
+      core::append_row(cursor.rows, position.key, with_types_only(value));
+    else
+      core::append_row(cursor.rows, position.key, value);
+    cursor.after.assign(position.key);
+    return true;
+  };
+  return session.scan(query.table, from, to, visit);
+}
+
+} // namespace
+
+page_result read_page(storage::session& session, const page_query& query) {
+  page_result result;
+  scan_cursor cursor;
+  cursor.after = query.after;
+  auto next_slot = query.end_slot;
+  for (auto slot : query.slots) {
+    result.read_bytes += bytes_per_slot;
+    if (append_slot(session, query, slot, cursor) != status::ok)
+      return result;
+    if (cursor.full) {
+      next_slot = slot;
+      break;
+    }
+    cursor.after.clear();
+  }
+  result.ok = true;
+  result.page = core::encode_page(next_slot, cursor.after, cursor.rows);
+  result.read_bytes += cursor.scanned_bytes;
+  return result;
+}
+
+} // namespace covey
