@@ -4,6 +4,7 @@
 #include "covey/storage/file_system.hpp"
 #include "covey/storage/marker_file.hpp"
 #include "covey/storage/runs/run_store.hpp"
+#include "covey/storage/tree_shrinker.hpp"
 #include "covey/storage/wiredtiger_config.hpp"
 #include "covey/storage/wiredtiger_connection.hpp"
 #include "covey/storage/wiredtiger_cursor.hpp"
@@ -14,6 +15,7 @@
 #include <algorithm>
 #include <chrono>
 #include <condition_variable>
+#include <map>
 #include <mutex>
 #include <numeric>
 #include <thread>
@@ -43,6 +45,9 @@ public:
       checkpoint_session_(connection_->open_session()) {
     COVEY_CHECK(flush_session_ != nullptr && upkeep_session_ != nullptr
                 && checkpoint_session_ != nullptr);
+    std::chrono::seconds interval{options_.checkpoint_interval_s};
+    for (auto table : {system_table, partition_log_table, partition_rows_table})
+      shrinkers_.try_emplace(table, table_uri(table), interval);
   }
 
   ~wiredtiger_engine() override {
@@ -54,13 +59,7 @@ public:
     wake_.notify_one();
     if (syncer_.joinable())
       syncer_.join();
-    {
-      std::lock_guard<std::mutex> lock{saver_mutex_};
-      saver_stops_ = true;
-    }
-    wake_saver_.notify_one();
-    if (saver_.joinable())
-      saver_.join();
+    saver_.stop();
     COVEY_CHECK(connection_->open_sessions == 0);
     // Closing makes a checkpoint too, but beside the engine's own threads.
     checkpoint();
@@ -91,9 +90,10 @@ public:
       syncer_ = std::thread{[this] {
         sync_now_and_then();
       }};
-    saver_ = std::thread{[this] {
-      save_when_asked();
-    }};
+    saver_.start("covey.trees", [this] {
+      save_and_shrink();
+      return false;
+    });
     connection_->start_serving();
     if (options_.type == table_type::lsm)
       connection_->log("storage.table-type lsm is deprecated: set it to runs "
@@ -197,9 +197,8 @@ private:
     }
     // Once they are written, what they take is known, and given back.
     if (changed > worth_saving && free < floor + 2 * changed) {
-      std::lock_guard<std::mutex> lock{saver_mutex_};
       save_wanted_ = true;
-      wake_saver_.notify_one();
+      saver_.wake();
     }
     // Not back and forth with every megabyte.
     auto margin = connection_->disk_full ? floor / 16 : 0;
@@ -231,7 +230,7 @@ private:
     return result;
   }
 
-  /// The trees that hold users' data. Requires `upkeep_mutex_`.
+  /// The trees that hold users' data.
   std::vector<table_id> data_tables() const {
     auto result = record_trees();
     if (has_partition_tables_)
@@ -239,19 +238,16 @@ private:
     return result;
   }
 
-  void save_when_asked() {
-    std::unique_lock<std::mutex> lock{saver_mutex_};
-    while (!saver_stops_) {
-      wake_saver_.wait(lock, [this] {
-        return save_wanted_ || saver_stops_;
-      });
-      if (saver_stops_)
-        return;
-      lock.unlock();
+  void save_and_shrink() {
+    if (save_wanted_) {
       checkpoint();
-      lock.lock();
       save_wanted_ = false;
     }
+    std::lock_guard<std::mutex> lock{checkpoint_mutex_};
+    for (auto& [table, shrinker] : shrinkers_)
+      if (options_.compacts && !saver_.stopping()
+          && (table == system_table || has_partition_tables_))
+        shrinker.step(checkpoint_session_, steady::now());
   }
 
   /// In `start`, a failure shows when the table is opened.
@@ -328,15 +324,13 @@ private:
   std::mutex upkeep_mutex_;
   /// For what never takes long.
   WT_SESSION* upkeep_session_;
-  bool has_partition_tables_ = false;
+  std::atomic<bool> has_partition_tables_{false};
   std::mutex checkpoint_mutex_;
   WT_SESSION* checkpoint_session_;
-  std::mutex saver_mutex_;
-  std::condition_variable wake_saver_;
-  bool save_wanted_ = false;
-  bool saver_stops_ = false;
-  /// Writes checkpoints that make room.
-  std::thread saver_;
+  std::atomic<bool> save_wanted_{false};
+  std::map<table_id, tree_shrinker> shrinkers_;
+  /// Writes checkpoints that make room, and runs the shrinkers.
+  background_worker saver_;
   /// The record tables, unless they are trees.
   std::unique_ptr<run_store> runs_;
 };

@@ -261,6 +261,26 @@ CAF_TEST(disk space comes back after deletions that do not fill a memtable) {
   check_everything();
 }
 
+CAF_TEST(the tree of linearizable rows shrinks after deletions too) {
+  options.checkpoint_interval_s = 1;
+  open();
+  CAF_REQUIRE(store->add_partition_tables() == status::ok);
+  const std::string value(10'000, 'v');
+  for (uint64_t i = 1000; i < 4000; ++i)
+    write(*writer, partition_rows_table, key(i), value);
+  store->checkpoint();
+  CAF_CHECK(file_bytes("rows.") > 30'000'000);
+  writer->begin();
+  for (uint64_t i = 1000; i < 4000; ++i)
+    if (i % 100 != 99)
+      writer->remove(partition_rows_table, key(i));
+  CAF_REQUIRE(writer->commit() == status::ok);
+  wait_until([this] {
+    return file_bytes("rows.") < 18'000'000;
+  });
+  CAF_CHECK_EQUAL(scan(*writer, partition_rows_table, "", "").size(), 30u);
+}
+
 CAF_TEST(an old store stays as it is until it is converted while in use) {
   for (auto type : {table_type::btree, table_type::lsm}) {
     expected.clear();
