@@ -32,6 +32,12 @@ public:
              std::string_view& value) override {
     return inner_->get(table, key, value);
   }
+  bool needs_disk(storage::table_id table, std::string_view key) override {
+    return inner_->needs_disk(table, key);
+  }
+  storage::write_pace pace(storage::table_id table) override {
+    return inner_->pace(table);
+  }
   status put(storage::table_id table, std::string_view key,
              std::string_view value) override {
     observe(table, key, value);

@@ -82,6 +82,9 @@ public:
   void sync() override {
     inner_.sync();
   }
+  bool has_sorted_runs() const override {
+    return inner_.has_sorted_runs();
+  }
   uint32_t shards() const override {
     return inner_.shards();
   }

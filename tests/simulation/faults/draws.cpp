@@ -14,6 +14,7 @@ constexpr uint64_t joining_seeds = 20;
 constexpr uint64_t wrong_clock_seeds = 7;
 constexpr uint64_t replication_seeds = 40;
 constexpr uint64_t updating_seeds = 8;
+constexpr uint64_t sorted_run_seeds = 3;
 /// Between data centres, one way.
 constexpr std::array<int, 4> distances_ms{0, 20, 0, 75};
 /// Of those.
@@ -39,6 +40,10 @@ bool breaks_data_centres(planted_bug x) {
 
 bool has_roles(const layout& shape) {
   return shape.epoch->members.size() == 5 && shape.homes.size() == 3;
+}
+
+bool has_sorted_runs(const scenario_options& options) {
+  return !options.clement && options.seed % sorted_run_seeds == 0;
 }
 
 cluster_options draw_cluster(sim_net& net, const scenario_options& options) {
@@ -68,6 +73,7 @@ cluster_options draw_cluster(sim_net& net, const scenario_options& options) {
   result.wrong_clocks = !options.clement
                         && (options.planted == planted_bug::believe_clock
                             || options.seed % wrong_clock_seeds == 2);
+  result.sorted_runs = has_sorted_runs(options);
   result.exchanges = net.chance(30);
   // One way. Needs no random number that others draw.
   result.distance = milliseconds(distances_ms[options.seed % 4]);

@@ -21,6 +21,9 @@ bool breaks_data_centres(planted_bug x);
 /// Whether `moved_slots` finds its members.
 bool has_roles(const layout& shape);
 
+/// As cluster_options::sorted_runs. Draws no random number.
+bool has_sorted_runs(const scenario_options& options);
+
 cluster_options draw_cluster(sim_net& net, const scenario_options& options);
 workload draw_workload(sim_net& net, const scenario_options& options);
 

@@ -1,5 +1,6 @@
 #include "covey/tests/simulation/faults/update_scenario.hpp"
 
+#include "covey/tests/simulation/faults/draws.hpp"
 #include "covey/tests/simulation/world/update_workload.hpp"
 
 namespace covey::simulation {
@@ -55,6 +56,8 @@ scenario_result run_update_scenario(caf::actor_system& sys, sim_net& net,
   // The default disk cannot keep up with this load, and slow commands that all
   // overlap allow almost any order.
   shape.flush_time = std::chrono::milliseconds{2};
+  shape.sorted_runs = !is_healthy && has_sorted_runs(options);
+  shape.read_time = std::chrono::milliseconds{1};
   history log{history_rules{}};
   witness guard{log};
   sim_cluster cluster{sys, net, shape, guard};

@@ -63,6 +63,8 @@ int64_t sim_cluster::draw_skew() {
 void sim_cluster::start(host n) {
   auto& node = nodes_[n];
   node.engine = std::make_unique<storage::memory_engine>(node.disk);
+  if (options_.sorted_runs)
+    node.engine->simulate(simulate_runs());
   auto view = stored_view(n);
   if (view->at(n).state == core::member_state::removed
       || view->at(n).id != node.who.id) {

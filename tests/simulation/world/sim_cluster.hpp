@@ -45,7 +45,17 @@ struct cluster_options {
   uint64_t skew_us = 50'000;
   /// One at a time is far ahead for a while.
   bool wrong_clocks = false;
+  /// The engines pose as sorted runs: reads miss the cache and take up to
+  /// `read_time`, and writes are slowed down or stopped now and then.
+  bool sorted_runs = false;
+  std::chrono::milliseconds read_time{4};
 };
+
+/// Whether a node's child with this name is a `disk_reader`.
+inline bool is_disk_reader(const std::string& name) {
+  return name.rfind("key-reader/", 0) == 0
+         || name.rfind("range-reader/", 0) == 0;
+}
 
 /// A cluster whose nodes crash, losing what was not flushed, and come back.
 /// A host is a member, with the number that this one has in its epochs, and
@@ -241,6 +251,7 @@ private:
   /// Who is up at an address; size() if nobody is.
   host at_port(uint16_t port) const;
   connector_actor spawn_connector(host from);
+  storage::simulated_runs simulate_runs();
   runtime::wiring_options wiring_of(host n);
   void watch_child(host n, child_spec& spec);
   /// Of records, as their place in the store says.

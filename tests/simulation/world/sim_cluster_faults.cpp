@@ -70,10 +70,12 @@ void sim_cluster::stall_disk(host n, std::chrono::milliseconds how_long) {
   if (!is_up(n))
     return;
   auto reads_too = net_.chance(50);
-  for (const auto& x : nodes_[n].children)
-    if (x.name == "flusher"
-        || (reads_too && x.name.rfind("storage-shard/", 0) == 0))
+  for (const auto& x : nodes_[n].children) {
+    auto reads = options_.sorted_runs ? is_disk_reader(x.name)
+                                      : x.name.rfind("storage-shard/", 0) == 0;
+    if (x.name == "flusher" || (reads_too && reads))
       net_.stall(x.actor, how_long);
+  }
 }
 
 void sim_cluster::stop(host n) {

@@ -15,6 +15,11 @@ constexpr uint64_t linger_us = 500'000;
 constexpr uint64_t record_timeout_us = 1'000'000;
 constexpr uint64_t purging_interval_ms = 2'000;
 
+// Of clusters with sorted runs.
+constexpr uint32_t miss_percent = 30;
+constexpr uint64_t pace_period_us = 200'000;
+constexpr uint64_t slow_bytes_per_s = 10'000;
+
 } // namespace
 
 connector_actor sim_cluster::spawn_connector(host from) {
@@ -35,12 +40,30 @@ connector_actor sim_cluster::spawn_connector(host from) {
   return result;
 }
 
+storage::simulated_runs sim_cluster::simulate_runs() {
+  storage::simulated_runs result;
+  result.needs_disk = [this](std::string_view) {
+    return net_.chance(miss_percent);
+  };
+  // In each 16 periods, writes are slowed down in three and stopped in one.
+  result.pace = [this, offset = net_.random()() % 16] {
+    auto period = (net_.now_us() / pace_period_us + offset) % 16;
+    return storage::write_pace{period < 4 ? slow_bytes_per_s : 0, period == 2};
+  };
+  return result;
+}
+
 runtime::wiring_options sim_cluster::wiring_of(host n) {
   auto& node = nodes_[n];
   runtime::wiring_options result;
   result.shard.engine = node.observed.get();
   // Some records are always read from the store.
-  result.shard.row_cache_bytes = 4'096;
+  result.shard.row_cache_bytes = options_.sorted_runs ? 256 : 4'096;
+  result.key_readers = 2;
+  result.shard.gather_us = result.coordinator.defer_us;
+  // Few clients would rarely make a node busy enough to batch its writes.
+  if (n % 2 == 0)
+    result.shard.busy_writes = result.coordinator.busy_requests = 1;
   result.shard.planted = options_.planted;
   result.coordinator.planted = options_.planted;
   result.flusher.engine = node.observed.get();
@@ -118,6 +141,8 @@ void sim_cluster::watch_child(host n, child_spec& spec) {
     // An fsync takes its time: others go on, and a crash may come first.
     if (name == "flusher")
       net_.slow_down(actor, options_.flush_time);
+    if (is_disk_reader(name))
+      net_.slow_down(actor, options_.read_time);
     return actor;
   };
 }
