@@ -83,7 +83,12 @@ struct group_state {
   }
   template <class Body>
   void send(voter_id to, Body body) {
-    outbox.push_back({self, to, term, std::move(body)});
+    // Moving a whole message causes false warnings in GCC 12.
+    auto& x = outbox.emplace_back();
+    x.from = self;
+    x.to = to;
+    x.term = term;
+    x.body = std::move(body);
   }
 };
 
