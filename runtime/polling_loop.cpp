@@ -7,12 +7,42 @@
 
 #include <algorithm>
 #include <sched.h>
+#include <thread>
+#include <utility>
 
 namespace covey::runtime {
 
 polling_loop::polling_loop(caf::actor_system* sys)
   : default_multiplexer(sys),
     most_(dynamic_cast<const few_threads&>(sys->config()).idle_poll) {}
+
+void polling_loop::exec_later(caf::resumable* job) {
+  // Posted functions stay with CAF, which polls between their rounds: the Redis
+  // port relies on that to yield.
+  if (job->subtype() == caf::resumable::io_actor
+      && std::this_thread::get_id() == thread_id())
+    ready_.emplace_back(job, false);
+  else
+    default_multiplexer::exec_later(job);
+}
+
+bool polling_loop::turn(bool may_sleep) {
+  using clock = std::chrono::steady_clock;
+  // Actors that keep waking each other must not starve the sockets.
+  constexpr auto longest_turn = std::chrono::milliseconds(1);
+  if (ready_.empty())
+    return poll_once(may_sleep);
+  auto end = clock::now() + longest_turn;
+  do {
+    running_.swap(ready_);
+    for (auto& job : running_)
+      resume(std::move(job));
+    running_.clear();
+    handle_internal_events();
+  } while (!ready_.empty() && clock::now() < end);
+  poll_once(false);
+  return true;
+}
 
 void polling_loop::run() {
   using clock = std::chrono::steady_clock;
@@ -27,7 +57,7 @@ void polling_loop::run() {
     // Each look takes about a microsecond, of this thread alone.
     for (auto n = most_.count(); is_busy && !found && n > 0; --n) {
       auto polled = clock::now();
-      found = poll_once(false);
+      found = turn(false);
       if (!found) {
         ::sched_yield();
         note_idle_poll(std::min(clock::now() - polled, longest_poll));
@@ -36,7 +66,7 @@ void polling_loop::run() {
     if (found)
       continue;
     auto begin = clock::now();
-    poll_once(true);
+    turn(true);
     is_busy = clock::now() < begin + soon;
   }
 }
