@@ -68,7 +68,7 @@ void forgotten_requests::restore(const std::vector<std::string>& rows) {
       auto e = decode(in);
       if (!in.ok())
         break;
-      (age == 0 ? newer_ : older_)[e.request] = e;
+      (age == 0 ? newer_ : older_).put(e);
     }
   }
   if (newer_.size() >= capacity_)
@@ -76,7 +76,8 @@ void forgotten_requests::restore(const std::vector<std::string>& rows) {
 }
 
 void forgotten_requests::end_generation() {
-  older_ = std::exchange(newer_, {});
+  std::swap(older_, newer_);
+  newer_.clear();
   ++generation_;
   rows_ = 0;
 }
@@ -85,9 +86,9 @@ void forgotten_requests::dropped(const std::vector<executed_request>& requests,
                                  const record& now, bool outlives) {
   auto add = [&](executed_request e) {
     e.superseded |= outlives && is_replaced(now, e);
-    auto known = newer_.find(e.request);
-    if (known != newer_.end() && known->second.superseded >= e.superseded
-        && !is_alive(now, known->second.id))
+    const auto* known = newer_.find(e.request);
+    if (known != nullptr && known->superseded >= e.superseded
+        && !is_alive(now, known->id))
       return;
     fresh_.push_back(e);
     if (outlives)
@@ -117,7 +118,7 @@ std::optional<forgotten_requests::row> forgotten_requests::to_save() const {
 
 void forgotten_requests::committed(uint64_t now_us) {
   for (const auto& e : fresh_)
-    newer_[e.request] = e;
+    newer_.put(e);
   fresh_.clear();
   rows_ += unsaved_.empty() ? 0 : 1;
   unsaved_.clear();
@@ -130,8 +131,8 @@ void forgotten_requests::committed(uint64_t now_us) {
 std::optional<executed_request>
 forgotten_requests::find(const request_id& id) const {
   for (const auto* x : {&newer_, &older_})
-    if (auto i = x->find(id); i != x->end())
-      return i->second;
+    if (const auto* found = x->find(id))
+      return *found;
   return std::nullopt;
 }
 

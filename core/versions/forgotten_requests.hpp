@@ -3,12 +3,12 @@
 #pragma once
 
 #include "covey/core/versions/record.hpp"
+#include "covey/core/versions/request_index.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <unordered_map>
 #include <vector>
 
 namespace covey::core {
@@ -69,8 +69,6 @@ public:
   void remind(record& stored, const context& seen) const;
 
 private:
-  using table = std::unordered_map<request_id, executed_request, request_hash>;
-
   void end_generation();
 
   size_t capacity_;
@@ -80,8 +78,8 @@ private:
   /// How often `newer_` has become `older_`, and its rows so far.
   uint64_t generation_ = 1;
   uint32_t rows_ = 0;
-  table newer_;
-  table older_;
+  request_index newer_;
+  request_index older_;
   uint64_t newer_since_us_;
   uint64_t older_since_us_;
 };

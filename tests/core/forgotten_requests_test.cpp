@@ -272,4 +272,20 @@ CAF_TEST(a record that has dropped nothing as late remembers all) {
   CAF_CHECK(remembers_since(key.r, 3));
 }
 
+CAF_TEST(the index keeps the last entry of each request while it grows) {
+  constexpr uint64_t count = 5000;
+  request_index index;
+  for (uint64_t stamp = 1; stamp <= 2; ++stamp)
+    for (uint64_t n = 1; n <= count; ++n)
+      index.put({request(n), {7, n}, stamp, false});
+  CAF_CHECK_EQUAL(index.size(), count);
+  uint64_t found = 0;
+  for (uint64_t n = 1; n <= 2 * count; ++n)
+    if (const auto* x = index.find(request(n)))
+      found += x->id.counter == n && x->stamp == 2 ? 1 : 2 * count;
+  CAF_CHECK_EQUAL(found, count);
+  index.clear();
+  CAF_CHECK(index.find(request(1)) == nullptr);
+}
+
 } // namespace forgotten_requests_test
