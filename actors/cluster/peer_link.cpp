@@ -3,6 +3,7 @@
 #include "covey/actors/cluster/peer_link.hpp"
 
 #include "covey/actors/cluster/packed_burst.hpp"
+#include "covey/actors/node/batch.hpp"
 #include "covey/actors/node/outbox.hpp"
 #include "covey/messages/burst.hpp"
 #include "covey/messages/convert.hpp"
@@ -170,7 +171,7 @@ void peer_link_state::flush() {
   auto word
     = std::clamp<uint64_t>(config.max_bytes_under_way / 8, 1, bytes_per_word);
   if (phase_ == phase::up && (!out_.empty() || received_ - told_ >= word))
-    send_burst(std::move(out_), out_frames_);
+    send_burst(take_batch(out_), out_frames_);
   out_.clear();
   out_frames_ = 0;
   send_bulk();

@@ -2,6 +2,7 @@
 
 #include "covey/actors/cluster/packed_burst.hpp"
 #include "covey/actors/cluster/peer_link.hpp"
+#include "covey/actors/node/batch.hpp"
 #include "covey/actors/node/outbox.hpp"
 #include "covey/messages/burst.hpp"
 #include "covey/messages/convert.hpp"
@@ -235,10 +236,9 @@ void peer_link_state::close(uint64_t correlation, replica_answer answer) {
 void peer_link_state::dispatch() {
   auto me = caf::actor_cast<replica_asker_actor>(self);
   for (size_t i = 0; i < to_replicas_.size(); ++i)
-    if (!to_replicas_[i].empty()) {
-      self->send(with.replicas[i], replica_ops{me, std::move(to_replicas_[i])});
-      to_replicas_[i].clear();
-    }
+    if (!to_replicas_[i].empty())
+      self->send(with.replicas[i],
+                 replica_ops{me, take_batch(to_replicas_[i])});
   if (!to_neighbours_.empty()) {
     self->send(with.coordinator, replica_ops{me, std::move(to_neighbours_)});
     to_neighbours_.clear();

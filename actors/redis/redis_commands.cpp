@@ -118,10 +118,12 @@ core::command_context context_of(redis_host& host) {
 }
 
 void read(redis_call call, std::string key, value_function* run) {
-  auto op = call.operations().get(std::move(key));
-  call.host.ask({std::move(op)}, [run, spec = call.spec, &host = call.host,
-                                  arguments = std::move(call.arguments),
-                                  done = std::move(call.done)](auto& answers) {
+  // An initializer list would copy the operation.
+  std::vector<client_op> ops;
+  ops.push_back(call.operations().get(std::move(key)));
+  call.host.ask(std::move(ops), [run, spec = call.spec, &host = call.host,
+                                 arguments = std::move(call.arguments),
+                                 done = std::move(call.done)](auto& answers) {
     auto& a = answers.front();
     if (a.code != errc::none) {
       done(error_of(a));
@@ -206,8 +208,10 @@ void send_update(redis_host& host, client_op op, reply_to done) {
 }
 
 void send_put(redis_host& host, client_op op, reply on_success, reply_to done) {
-  host.ask({std::move(op)}, [on_success = std::move(on_success),
-                             done = std::move(done)](auto& answers) {
+  std::vector<client_op> ops;
+  ops.push_back(std::move(op));
+  host.ask(std::move(ops), [on_success = std::move(on_success),
+                            done = std::move(done)](auto& answers) {
     const auto& a = answers.front();
     done(a.code == errc::none ? on_success : error_of(a));
   });

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/actors/node/batch.hpp"
 #include "covey/core/ring/cluster_view.hpp"
 #include "covey/messages/client_operations.hpp"
 #include "covey/messages/handles.hpp"
@@ -36,7 +37,7 @@ public:
   void take_all(Send send) {
     for (auto& x : queues_)
       if (!x.ops.empty())
-        send(x.executor, std::exchange(x.ops, {}));
+        send(x.executor, take_batch(x.ops));
   }
 
 private:

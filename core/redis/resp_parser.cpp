@@ -159,6 +159,8 @@ resp_parser::outcome resp_parser::next(std::string_view& in) {
           || missing_ > static_cast<int64_t>(limits_.arguments))
         return fail("invalid multibulk length");
       missing_ = std::max<int64_t>(missing_, 0);
+      // The announced count is not trusted with more memory than that.
+      arguments.reserve(static_cast<size_t>(std::min<int64_t>(missing_, 8)));
       continue;
     }
     if (skipped_ > 0) {

@@ -254,7 +254,8 @@ record merge(const record& x, const record& y, conflict_policy policy,
   } else {
     // Who is covered does not matter: were the highest write removed by a
     // lower one here and kept there, two records could empty each other.
-    result.siblings = x.siblings;
+    result.siblings.reserve(x.siblings.size() + y.siblings.size());
+    result.siblings.assign(x.siblings.begin(), x.siblings.end());
     result.siblings.insert(result.siblings.end(), y.siblings.begin(),
                            y.siblings.end());
     keep_winner(result.siblings);
