@@ -110,9 +110,17 @@ core::home_order replica_router::rank(const core::preference_list& list) const {
     if (auto own = latency_of(list[i]); own > 2 * fastest + 1'000)
       cost[i] += 64 - static_cast<uint64_t>(__builtin_clzll(own));
   }
+  // Among equals a replica prefers the members that follow it, whatever the
+  // key. A batch then needs fewer messages, and each member is preferred by
+  // another.
+  auto is_replica = list.is_home(node_->self);
+  auto distance = [&](uint8_t i) {
+    return static_cast<core::member_index>(is_replica ? list[i] - node_->self
+                                                      : 0);
+  };
   // Insertion sort is stable and does not allocate.
   auto cheaper = [&](uint8_t x, uint8_t y) {
-    return cost[x] < cost[y];
+    return cost[x] != cost[y] ? cost[x] < cost[y] : distance(x) < distance(y);
   };
   for (auto* at = result.begin(); at != result.end(); ++at)
     std::rotate(std::upper_bound(result.begin(), at, *at, cheaper), at, at + 1);
@@ -133,10 +141,37 @@ std::optional<uint32_t> replica_router::common_token_format() const {
 }
 
 void replica_router::enqueue(core::member_index to, replica_op op) {
-  auto& batch = to == node_->self
-                  ? shard_batches_[core::shard_of(op.slot, node_->shards)]
-                  : peers_[to].batch;
-  batch.push_back(std::move(op));
+  if (to == node_->self) {
+    shard_batches_[core::shard_of(op.slot, node_->shards)].push_back(
+      std::move(op));
+    return;
+  }
+  peers_[to].batch.push_back(std::move(op));
+  peers_[to].due = true;
+}
+
+void replica_router::defer(core::member_index to, replica_op op,
+                           uint64_t now_us) {
+  auto& target = peers_[to];
+  if (target.batch.empty())
+    target.deferred_us = now_us;
+  target.batch.push_back(std::move(op));
+}
+
+void replica_router::release(core::member_index to, uint64_t until_us) {
+  auto& target = peers_[to];
+  if (!target.batch.empty() && target.deferred_us <= until_us)
+    target.due = true;
+}
+
+std::optional<uint64_t> replica_router::release_all(uint64_t until_us) {
+  std::optional<uint64_t> oldest_us;
+  for (core::member_index m = 0; m < peers_.size(); ++m) {
+    release(m, until_us);
+    if (const auto& x = peers_[m]; !x.due && !x.batch.empty())
+      oldest_us = std::min(x.deferred_us, oldest_us.value_or(UINT64_MAX));
+  }
+  return oldest_us;
 }
 
 } // namespace covey

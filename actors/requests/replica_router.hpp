@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/actors/node/batch.hpp"
 #include "covey/actors/node/node_context.hpp"
 #include "covey/core/flow/replica_latencies.hpp"
 #include "covey/core/ring/home_order.hpp"
@@ -62,17 +63,25 @@ public:
   std::optional<uint32_t> common_token_format() const;
 
   void enqueue(core::member_index to, replica_op op);
-  /// Calls `send(member, destination, operations)` for each batch. The
-  /// destination is null if its link has been lost meanwhile.
+  /// Queues `op` for a peer without making its batch due.
+  void defer(core::member_index to, replica_op op, uint64_t now_us);
+  /// Makes the batch for `to` due if it has an operation that was deferred at
+  /// `until_us` or earlier.
+  void release(core::member_index to, uint64_t until_us);
+  /// Does the same for all peers. Returns when the oldest of the remaining
+  /// operations was deferred.
+  std::optional<uint64_t> release_all(uint64_t until_us);
+  /// Calls `send(member, destination, operations)` for each batch that is due.
+  /// The destination is null if its link has been lost meanwhile.
   template <class Send>
   void take_batches(Send send) {
     // Peers first, so that they work while this node does.
     for (core::member_index m = 0; m < peers_.size(); ++m)
-      if (!peers_[m].batch.empty())
-        send(m, peers_[m].link, std::exchange(peers_[m].batch, {}));
+      if (std::exchange(peers_[m].due, false))
+        send(m, peers_[m].link, take_batch(peers_[m].batch));
     for (size_t i = 0; i < shards_.size(); ++i)
       if (!shard_batches_[i].empty())
-        send(node_->self, shards_[i], std::exchange(shard_batches_[i], {}));
+        send(node_->self, shards_[i], take_batch(shard_batches_[i]));
   }
 
 private:
@@ -80,6 +89,9 @@ private:
     replica_actor link;
     std::vector<replica_op> batch;
     uint64_t expected_until_us;
+    bool due = false;
+    /// When the first operation of a batch that is not due was deferred.
+    uint64_t deferred_us = 0;
   };
 
   uint64_t latency_of(core::member_index m) const;

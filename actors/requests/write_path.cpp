@@ -1,5 +1,6 @@
 #include "covey/actors/requests/write_path.hpp"
 
+#include "covey/actors/requests/deferred_copies.hpp"
 #include "covey/actors/requests/read_results.hpp"
 #include "covey/actors/requests/write_fanout.hpp"
 
@@ -15,7 +16,6 @@ constexpr uint64_t slow_write_factor = 4;
 
 /// Computes the context that the client receives for a committed write.
 void extend_client_context(pending_put& put, const replica_answer& a) {
-  put.stamp = a.stamp;
   auto record = core::decode_record(a.bytes);
   // A write without siblings has replaced everything that the record has seen,
   // so the client gets that compact context. Otherwise it gains only its dot.
@@ -165,7 +165,7 @@ void write_path::on_remote_response(pending_request& r, const ticket& sent,
     put.handed_on &= ~core::only(sent.place);
   if (durable) {
     put.progress.durable(sent.place);
-    cx_.router.latencies().add_write(m, cx_.elapsed_us(r));
+    record_write_latency(cx_, r, sent.place);
     if (!relayed && cx_.config.planted == planted_bug::lose_hand_on)
       for (uint8_t i = 0; i < r.home_count(); ++i)
         if (core::contains(put.handed_on, i))
@@ -187,12 +187,17 @@ next_step write_path::on_local_response(pending_request& r, uint8_t place,
   if (!durable && !put.committed())
     return on_local_refusal(r, a);
   count_local_flush(put, place, durable);
+  if (durable)
+    record_write_latency(cx_, r, place);
   return proceed(r);
 }
 
 next_step write_path::on_commit(pending_request& r, replica_answer& a) {
   auto& put = r.as<pending_put>();
-  extend_client_context(put, a);
+  put.stamp = a.stamp;
+  // A client that knows nothing of siblings has no use for a context.
+  if (!r.latest_only)
+    extend_client_context(put, a);
   if (a.executed)
     put.reorder_by_us = 0;
   auto& phase = put.phase.emplace<pending_put::replicating>();
@@ -240,7 +245,7 @@ void write_path::replicate(pending_request& r) {
       progress.failed(i);
     }
   }
-  write_to_replicas(cx_, r, targets);
+  write_to_replicas(cx_, r, defer_copies(cx_, r, targets));
 }
 
 next_step write_path::proceed(pending_request& r) {
@@ -263,12 +268,16 @@ next_step write_path::conclude(pending_request& r) {
       a.answered = core::count(progress.counted());
       a.needed = progress.need().needed();
       a.homes = progress.met_by_homes();
-      a.context = encode_context(
-        cx_, r, {put.seen, put.stamp, std::move(put.seen_requests)});
+      if (!r.latest_only)
+        a.context = encode_context(
+          cx_, r, {put.seen, put.stamp, std::move(put.seen_requests)});
       cx_.respond(r, std::move(a));
     }
     r.deadline_us = cx_.now_us + cx_.config.linger_us;
   }
+  // No copy leaves later than the response, or a crash could lose it.
+  if (progress.answered() || progress.failures() != 0)
+    release_copies(cx_, r);
   if (!progress.answered())
     return next_step::wait;
   // Later hints are local and refer to the stored record.
@@ -330,6 +339,8 @@ std::optional<next_step> write_path::replan(pending_request& r) {
     if (core::contains(put.progress.acked(), i))
       holders.push_back(r.list[i]);
   auto answered = put.progress.answered();
+  release_copies(cx_, r);
+  put.deferred = 0;
   r.next_plan();
   put.absent = 0;
   const auto* need = cx_.planner.relocate(r);

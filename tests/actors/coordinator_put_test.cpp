@@ -90,6 +90,18 @@ CAF_TEST(the context of the answer covers the write and what its writer saw) {
   CAF_CHECK_EQUAL(token->stamp, now_us);
 }
 
+CAF_TEST(a client that knows nothing of siblings gets no context) {
+  auto op = put();
+  op.latest_only = true;
+  submit(op);
+  auto local = take(0);
+  commit(local);
+  reply(0, local, answer_kind::durable);
+  reply(1, take(1), answer_kind::durable);
+  CAF_REQUIRE(answered(errc::none));
+  CAF_CHECK(client.answers[0].context.empty());
+}
+
 CAF_TEST(contexts name requests once all members read that) {
   auto op = put();
   core::record r;

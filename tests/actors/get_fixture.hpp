@@ -7,19 +7,14 @@
 namespace covey::test {
 
 struct get_fixture : coordinator_fixture {
-  get_fixture() {
-    auto list = homes_of("default", "k");
-    // After this node comes the next one in the order of the ring.
-    next = list[0] == 0 ? list[1] : list[0];
-    last = static_cast<core::member_index>(3 - next);
-  }
   client_op get(core::consistency_level at_level
                 = core::consistency_level::quorum) {
     return at(request(client_verb::get, "k"), at_level);
   }
 
-  core::member_index next = 0;
-  core::member_index last = 0;
+  /// The other replicas, in the order in which n1 prefers them.
+  core::member_index next = 1;
+  core::member_index last = 2;
   const std::string x = record_of({{7, 1}});
   const std::string y = record_of({{8, 1}});
 };
