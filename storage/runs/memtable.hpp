@@ -21,9 +21,33 @@ using core::runs::packed_row;
 /// row is kept, so a reader sees the state after one commit however long it
 /// reads, and the views that it gets are valid as long as the memtable.
 class memtable {
-  struct version;
-  struct ordered_key;
-  using index = std::pmr::map<ordered_key, const version*>;
+  struct version {
+    const version* older;
+    uint64_t commit;
+    /// The value follows this struct.
+    uint32_t size;
+    bool deleted;
+  };
+
+  /// The first eight bytes decide most comparisons without a cache miss.
+  struct ordered_key {
+    explicit ordered_key(std::string_view key);
+    bool operator<(const ordered_key& other) const {
+      return head != other.head ? head < other.head : bytes < other.bytes;
+    }
+
+    uint64_t head = 0;
+    std::string_view bytes;
+  };
+
+  /// Entries are in a tree for scans, and in a hash table for single keys.
+  struct key_state {
+    const version* newest = nullptr;
+    std::pair<const ordered_key, key_state>* next_in_bucket = nullptr;
+  };
+
+  using index = std::pmr::map<ordered_key, key_state>;
+  using entry = index::value_type;
 
 public:
   /// The `snapshot` of the writer, which includes its uncommitted rows.
@@ -41,7 +65,8 @@ public:
     index::const_iterator position_;
   };
 
-  memtable();
+  /// `expected_bytes` sizes the hash table. It is not a limit.
+  explicit memtable(uint64_t expected_bytes);
   memtable(const memtable&) = delete;
   memtable& operator=(const memtable&) = delete;
 
@@ -70,34 +95,18 @@ public:
   }
 
 private:
-  struct version {
-    const version* older;
-    uint64_t commit;
-    /// The value follows this struct.
-    uint32_t size;
-    bool deleted;
-  };
-
-  /// The first eight bytes decide most comparisons without a cache miss.
-  struct ordered_key {
-    explicit ordered_key(std::string_view key);
-    bool operator<(const ordered_key& other) const {
-      return head != other.head ? head < other.head : bytes < other.bytes;
-    }
-
-    uint64_t head = 0;
-    std::string_view bytes;
-  };
-
-  static std::optional<packed_row> row_at(const index::value_type& entry,
-                                          uint64_t snapshot);
+  static std::optional<packed_row> row_at(const entry& x, uint64_t snapshot);
+  size_t bucket_of(std::string_view key) const;
+  entry* find_entry(size_t bucket, std::string_view key) const;
+  entry& add_entry(size_t bucket, std::string_view key);
 
   mutable std::mutex mutex_;
   std::pmr::monotonic_buffer_resource arena_;
   /// Lives in the arena and is never destroyed, which would visit every node.
   index& index_;
+  std::vector<entry*> buckets_;
   /// The entries of the open transaction, once per write.
-  std::vector<index::iterator> pending_;
+  std::vector<entry*> pending_;
   std::atomic<uint64_t> commits_{0};
   std::atomic<uint64_t> bytes_{0};
   std::atomic<uint64_t> written_bytes_{0};

@@ -2,6 +2,7 @@
 
 #include "covey/storage/layout.hpp"
 #include "covey/storage/runs/run_files.hpp"
+#include "covey/storage/wiredtiger_config.hpp"
 #include "covey/storage/wiredtiger_cursor.hpp"
 #include "covey/storage/wiredtiger_statistics.hpp"
 
@@ -21,7 +22,7 @@ public:
 
   failure run(store_state state, recovered_table& out) {
     auto runs = std::make_shared<run_set>();
-    out.view.active = std::make_shared<memtable>();
+    out.view.active = std::make_shared<memtable>(memtable_limit(options_));
     out.view.runs = runs;
     auto error = check("the list of files",
                        list_run_files(session_.handle(), table_, known_));

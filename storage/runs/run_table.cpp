@@ -91,8 +91,8 @@ void run_table::freeze_if_due() {
   auto due = freeze_requested_ || view_->active->bytes() >= memtable_limit_;
   if (!due || writing_ || view_->frozen || !has_next_log_)
     return;
-  view_ = std::make_shared<table_view>(
-    table_view{std::make_shared<memtable>(), view_->active, view_->runs});
+  view_ = std::make_shared<table_view>(table_view{
+    std::make_shared<memtable>(memtable_limit_), view_->active, view_->runs});
   log_uri_ = log_uri(id_, ++log_);
   has_next_log_ = false;
   freeze_requested_ = false;

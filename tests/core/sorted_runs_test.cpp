@@ -82,7 +82,7 @@ CAF_TEST(a stored filter has every key and under one percent of others) {
   CAF_CHECK_LESS(false_positives, count / 100);
   CAF_CHECK_LESS(summary->filter_bytes(), count * 16 / 10);
   // Stored filters depend on the position of every bit.
-  CAF_CHECK_EQUAL(hash64(bytes), uint64_t{0});
+  CAF_CHECK_EQUAL(hash64(bytes), uint64_t{15028203876977792698u});
   CAF_CHECK(!segment_summary::decode(bytes.substr(0, bytes.size() - 1)));
   CAF_CHECK(!segment_summary::decode(""));
 }
