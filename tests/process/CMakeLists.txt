@@ -1,6 +1,11 @@
 # Tests with real processes, disks and sockets; each file is one ctest.
 find_package(Python3 COMPONENTS Interpreter REQUIRED)
 
+add_library(covey_held_reads MODULE held_reads.c)
+target_compile_options(covey_held_reads PRIVATE -fno-sanitize=all)
+target_link_options(covey_held_reads PRIVATE -fno-sanitize=all)
+target_link_libraries(covey_held_reads PRIVATE ${CMAKE_DL_LIBS})
+
 file(GLOB files CONFIGURE_DEPENDS *_test.py)
 foreach(file IN LISTS files)
   get_filename_component(name ${file} NAME)
@@ -17,7 +22,7 @@ add_test(NAME process.release_from_git_history
   COMMAND ${low_priority} ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/releases.py)
 set_tests_properties(process.release_from_git_history PROPERTIES
   LABELS process TIMEOUT 1800 SKIP_RETURN_CODE 77)
-set_tests_properties(process.upgrade PROPERTIES
+set_tests_properties(process.upgrade process.conversion PROPERTIES
   DEPENDS process.release_from_git_history TIMEOUT 900)
 # It compares what is served in one phase with another one.
 set_tests_properties(process.overload PROPERTIES RUN_SERIAL ON)
