@@ -93,6 +93,19 @@ groups:
             TTL with 'covey keyspace alter NAME --ttl-s SECONDS'.
           runbook: docs/how-to/troubleshoot.md#a-disk-is-full
 
+      - alert: CoveyCompactionLags
+        expr: >-
+          covey_engine_runs > 20
+          or increase(covey_engine_compaction_failures_total[5m]) > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }}: compaction is failing or cannot keep up, which slows down writes"
+          action: >-
+            Look for 'compaction' in the node's log. If it reports an error, free disk space or replace the disk.
+            Otherwise add nodes or reduce the write load.
+          runbook: docs/how-to/troubleshoot.md#requests-are-slow
+
       - alert: CoveyClockWrong
         expr: covey_clock_members_off > 0
         for: 5m
