@@ -292,6 +292,9 @@ void shard_dispatcher::add(shard_request&& request, open_batch& batch) {
 void shard_dispatcher::start_disk_reads(answer_groups& ready) {
   send_fetches();
   auto scan = scans_.start(ready);
+  // Copying a sparse keyspace asks for thousands of pages of empty slots.
+  for (; scan && scan->slots.empty(); scan = scans_.start(ready))
+    scans_.finish(read_page(transaction_.session(), *scan), ready);
   if (!scan)
     return;
   self_->request(readers_.ranges, caf::infinite, std::move(*scan))

@@ -213,6 +213,7 @@ CAF_TEST(operations on a key keep their order and share one read) {
 }
 
 CAF_TEST(a slow read does not delay other readers and neither does a scan) {
+  put("hot");
   auto slow = get("cold1");
   auto fast = get("cold2");
   ask({scan(), slow, fast});
@@ -259,6 +260,7 @@ CAF_TEST(a parked operation expires while the disk hangs) {
 
 CAF_TEST(waiting operations are stale once their slot has moved) {
   auto key = cold_key_at_home();
+  ask({operation(replica_verb::put, key_at_home("pair"), "v", "pair")});
   auto page = scan();
   page.keyspace = keyspace("pair").id;
   ask({page});
@@ -284,6 +286,12 @@ CAF_TEST(a scan runs on the reader after the parked writes before it) {
   auto page = core::decode_page(asker.answers.back().bytes).value();
   CAF_REQUIRE_EQUAL(page.rows.size(), 1u);
   CAF_CHECK_EQUAL(page.rows[0].first, "cold");
+}
+
+CAF_TEST(a scan of empty slots needs no reader) {
+  ask({scan(), scan()});
+  CAF_CHECK_EQUAL(asker.answers.size(), 2u);
+  CAF_CHECK(ranges.open.empty());
 }
 
 CAF_TEST(a drain rejects everything that waits) {
