@@ -6,6 +6,7 @@
 #include <cerrno>
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <tuple>
 #include <unistd.h>
 
 namespace covey::storage {
@@ -28,14 +29,19 @@ segment_writer::segment_writer(WT_SESSION* session,
 }
 
 segment_writer::~segment_writer() {
-  if (file_ >= 0)
-    ::close(file_);
+  if (file_ < 0)
+    return;
+  // Closing the cursor writes a few more pages even after a failure, and
+  // WiredTiger panics if they do not fit.
+  if (cursor_ && (cursor_->error() == ENOSPC || cursor_->error() == EDQUOT))
+    std::ignore = ::ftruncate(file_, 0);
+  ::close(file_);
 }
 
 int segment_writer::create() {
   if (int code = create_segment(session_, options_, uri_); code != 0)
     return code;
-  file_ = ::open(path_of(options_, uri_).c_str(), O_RDONLY | O_CLOEXEC);
+  file_ = ::open(path_of(options_, uri_).c_str(), O_WRONLY | O_CLOEXEC);
   if (file_ < 0)
     return errno;
   return cursor_.emplace(session_, uri_, "bulk").error();
@@ -87,8 +93,9 @@ int segment_writer::finish(std::optional<core::runs::segment_info>& out) {
     return 0;
   if (int code = write_block(); code != 0)
     return code;
-  cursor_->insert(end_of_blocks_key, {});
-  cursor_->insert(summary_key, summary_.finish().encode());
+  if (!cursor_->insert(end_of_blocks_key, {})
+      || !cursor_->insert(summary_key, summary_.finish().encode()))
+    return cursor_->error();
   if (int code = cursor_->close(); code != 0)
     return code;
   struct stat file {};
