@@ -1,18 +1,19 @@
 # Crash tests of the store: processes that are killed, and simulated power loss.
-add_library(covey_power_loss MODULE power_loss.c)
+add_library(covey_power_loss MODULE power_loss.c crash_point.c)
 target_compile_options(covey_power_loss PRIVATE -fno-sanitize=all)
 target_link_options(covey_power_loss PRIVATE -fno-sanitize=all)
 target_link_libraries(covey_power_loss PRIVATE ${CMAKE_DL_LIBS})
 
-add_executable(covey_crash_test crash_main.cpp writer.cpp checker.cpp power_loss_undo.cpp)
-target_link_libraries(covey_crash_test PRIVATE covey_storage covey_options Threads::Threads)
+add_library(covey_crash_parts OBJECT writer.cpp checker.cpp power_loss_undo.cpp)
+target_link_libraries(covey_crash_parts PUBLIC covey_storage covey_options Threads::Threads)
+add_executable(covey_crash_test crash_main.cpp)
+target_link_libraries(covey_crash_test PRIVATE covey_crash_parts)
+add_executable(covey_crash_steps steps_main.cpp scenario.cpp)
+target_link_libraries(covey_crash_steps PRIVATE covey_crash_parts)
 
 function(covey_crash_test mode rounds)
   add_test(NAME storage.crash.${mode}
            COMMAND covey_crash_test ${mode} ${rounds} $<TARGET_FILE:covey_power_loss>)
-  # The preloaded library stands before the sanitizer's.
-  set_tests_properties(storage.crash.${mode} PROPERTIES LABELS "process;storage" TIMEOUT 120
-    ENVIRONMENT "ASAN_OPTIONS=verify_asan_link_order=0:detect_leaks=0")
 endfunction()
 
 covey_crash_test(kill 10)
@@ -23,10 +24,27 @@ covey_crash_test(lsm_power_loss 5)
 covey_crash_test(first_start 30)
 covey_crash_test(periodic_kill 5)
 covey_crash_test(periodic_power_loss 5)
-# It dies at each of the writes and syncs of a start, however long they take. Of the zeros that
-# the engine fills its log files with, there are fewer then.
+covey_crash_test(runs_kill 5)
+covey_crash_test(runs_power_loss 6)
+covey_crash_test(runs_periodic_power_loss 5)
+covey_crash_test(runs_first_start 12)
+set(many_starts storage.crash.first_start storage.crash.runs_first_start)
+
+# Crashes at the first and last call of each kind. With COVEY_EVERY_CRASH_POINT=1, at all.
+foreach(scenario flush merge recovery from_btree from_lsm)
+  add_test(NAME storage.crash.steps.${scenario}
+           COMMAND covey_crash_steps ${scenario} 2 $<TARGET_FILE:covey_power_loss>)
+  list(APPEND many_starts storage.crash.steps.${scenario})
+endforeach()
+
+get_directory_property(tests TESTS)
+# The preloaded library stands before the sanitizer's.
+set_tests_properties(${tests} PROPERTIES LABELS "process;storage" TIMEOUT 300
+  ENVIRONMENT "ASAN_OPTIONS=verify_asan_link_order=0:detect_leaks=0")
+# These die at a given write or sync, however long it takes, so they need no real disk. Smaller
+# log files mean fewer writes of zeros.
 if(IS_DIRECTORY /dev/shm)
-  set_property(TEST storage.crash.first_start APPEND PROPERTY
+  set_property(TEST ${many_starts} APPEND PROPERTY
     ENVIRONMENT "TMPDIR=/dev/shm" "WIREDTIGER_CONFIG=log=(file_max=1MB)")
 endif()
 

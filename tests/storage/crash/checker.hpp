@@ -18,12 +18,19 @@ struct findings {
   uint64_t wrong_rows = 0;
   /// Rows of the system table that disagree with the shard's table.
   uint64_t wrong_mirrors = 0;
+  /// Segments, commit logs and converted tables that no manifest needs.
+  uint64_t orphans = 0;
   bool opened = false;
 };
 
 /// Opens the store and compares every row with a replay of the commits 1 to
 /// `last` of each shard: anything but a prefix of what was committed is wrong.
-/// With `close_cleanly` false the process must end without destructors.
+/// It does so in a child process, because a panic ends it. With `close_cleanly`
+/// false that process ends as a crash does.
 findings check_store(const directory_options& options, bool close_cleanly);
+
+/// The files of sorted runs in `directory` that no manifest needs.
+std::vector<std::string> find_orphans(session& from, uint32_t shard_count,
+                                      const std::string& directory);
 
 } // namespace covey::storage::crash

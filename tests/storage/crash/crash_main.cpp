@@ -2,6 +2,7 @@
 // another moment, and every row is checked. See `usage` for the modes.
 
 #include "covey/storage/file_system.hpp"
+#include "covey/storage/wiredtiger_config.hpp"
 #include "covey/tests/storage/crash/checker.hpp"
 #include "covey/tests/storage/crash/power_loss.h"
 #include "covey/tests/storage/crash/power_loss_undo.hpp"
@@ -33,7 +34,7 @@ constexpr const char* usage
     "  periodic_kill        fsync switched off, kill -9: nothing lost\n"
     "  periodic_power_loss  fsync switched off: a prefix survives and opens\n"
     "  first_start          loss of power while the directory is made\n"
-    "  lsm_kill, lsm_power_loss  as above, on LSM trees\n";
+    "The store has B-trees, unless MODE starts with lsm_ or runs_.\n";
 
 /// Writes and syncs (or, without their journal, milliseconds) in which a writer
 /// opens its store.
@@ -43,7 +44,7 @@ constexpr uint64_t max_early = 150;
 constexpr uint64_t max_silent_polls = 60000;
 
 struct mode {
-  const char* name = "";
+  std::string name;
   bool power_loss = false;
   bool acknowledge_early = false;
   bool fsync = true;
@@ -55,7 +56,7 @@ struct mode {
 };
 
 std::vector<mode> all_modes() {
-  std::vector<mode> result(8);
+  std::vector<mode> result(6);
   result[0].name = "kill";
   result[1].name = "power_loss";
   result[1].power_loss = true;
@@ -73,11 +74,13 @@ std::vector<mode> all_modes() {
   result[5].name = "first_start";
   result[5].power_loss = true;
   result[5].first_start = true;
-  result[6].name = "lsm_kill";
-  result[6].type = table_type::lsm;
-  result[7].name = "lsm_power_loss";
-  result[7].type = table_type::lsm;
-  result[7].power_loss = true;
+  for (size_t i = 0, count = result.size(); i < count; ++i)
+    for (auto type : {table_type::lsm, table_type::runs}) {
+      auto x = result[i];
+      x.name = to_string(type) + ("_" + x.name);
+      x.type = type;
+      result.push_back(std::move(x));
+    }
   return result;
 }
 
@@ -119,7 +122,7 @@ struct driver {
         ::setenv(POWER_LOSS_AFTER, std::to_string(early).c_str(), 1);
     }
     ::dup2(out, STDOUT_FILENO);
-    ::execl(program.c_str(), "crash_test", "writer", kind.name,
+    ::execl(program.c_str(), "crash_test", "writer", kind.name.c_str(),
             directory.c_str(), nullptr);
     ::_exit(127);
   }
@@ -153,27 +156,6 @@ struct driver {
       acknowledged[x.shard] = x.sequence;
   }
 
-  /// In a process of its own: a panic ends it, and every other time it ends as
-  /// a crash does.
-  findings check(bool close_cleanly) const {
-    int ends[2];
-    findings result;
-    if (::pipe(ends) != 0)
-      return result;
-    auto child = ::fork();
-    if (child == 0) {
-      result = check_store(options_of(kind, directory), close_cleanly);
-      auto n = ::write(ends[1], &result, sizeof(result));
-      ::_exit(n == sizeof(result) ? 0 : 1);
-    }
-    ::close(ends[1]);
-    if (::read(ends[0], &result, sizeof(result)) != sizeof(result))
-      result = findings{};
-    ::close(ends[0]);
-    ::waitpid(child, nullptr, 0);
-    return result;
-  }
-
   bool run_round(int number) {
     int ends[2];
     if (::pipe2(ends, O_CLOEXEC) != 0)
@@ -202,7 +184,8 @@ struct driver {
       undone = undo_unsynced_writes(journal);
       ::unlink(journal.c_str());
     }
-    return judge(number, undone, check(number % 2 == 0));
+    return judge(number, undone,
+                 check_store(options_of(kind, directory), number % 2 == 0));
   }
 
   bool judge(int number, uint64_t undone, const findings& found) {
@@ -224,7 +207,7 @@ struct driver {
                 found.opened ? "" : ", NOT OPENED");
     sum.acknowledged += count;
     sum.lost += lost;
-    sum.wrong += found.wrong_rows + found.wrong_mirrors;
+    sum.wrong += found.wrong_rows + found.wrong_mirrors + found.orphans;
     sum.undone += undone;
     return found.opened;
   }
@@ -234,7 +217,7 @@ struct driver {
               && (kind.may_lose || sum.lost == 0)
               && (!kind.must_lose || sum.lost > 0)
               && (!kind.power_loss || sum.undone > 0);
-    std::printf("%s: %llu acknowledged, %llu lost: %s\n", kind.name,
+    std::printf("%s: %llu acknowledged, %llu lost: %s\n", kind.name.c_str(),
                 static_cast<unsigned long long>(sum.acknowledged),
                 static_cast<unsigned long long>(sum.lost),
                 ok ? "ok" : "FAILED");
@@ -244,7 +227,7 @@ struct driver {
 
 std::optional<mode> find_mode(const char* name) {
   for (const auto& x : all_modes())
-    if (std::strcmp(x.name, name) == 0)
+    if (x.name == name)
       return x;
   return std::nullopt;
 }
@@ -252,7 +235,7 @@ std::optional<mode> find_mode(const char* name) {
 int run_driver(const mode& kind, int rounds, const char* library,
                uint64_t seed) {
   test::temporary_directory place;
-  std::printf("crash_test %s, seed %llu\n", kind.name,
+  std::printf("crash_test %s, seed %llu\n", kind.name.c_str(),
               static_cast<unsigned long long>(seed));
   driver x;
   x.kind = kind;

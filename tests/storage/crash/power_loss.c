@@ -5,6 +5,8 @@
 #define _GNU_SOURCE
 #include "power_loss.h"
 
+#include "crash_point.h"
+
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <pthread.h>
@@ -26,11 +28,13 @@ static uint64_t entries_left;
 static ssize_t (*real_pwrite)(int, const void*, size_t, off_t);
 static int (*real_fsync)(int);
 static int (*real_fdatasync)(int);
+static int (*real_ftruncate)(int, off_t);
 
 static void start(void) {
   real_pwrite = dlsym(RTLD_NEXT, "pwrite");
   real_fsync = dlsym(RTLD_NEXT, "fsync");
   real_fdatasync = dlsym(RTLD_NEXT, "fdatasync");
+  real_ftruncate = dlsym(RTLD_NEXT, "ftruncate");
   const char* after = getenv(POWER_LOSS_AFTER);
   entries_left = after != NULL ? strtoull(after, NULL, 10) : 0;
   const char* path = getenv(POWER_LOSS_JOURNAL);
@@ -43,14 +47,21 @@ static uint32_t path_of(int file, char* path) {
   char link[64];
   snprintf(link, sizeof(link), "/proc/self/fd/%d", file);
   ssize_t length = readlink(link, path, max_path);
-  return length > 0 ? (uint32_t) length : 0;
+  return length > 0 ? (uint32_t)length : 0;
+}
+
+static void before_call(const char* call, int file) {
+  pthread_once(&once, start);
+  char path[max_path + 1] = {0};
+  path_of(file, path);
+  pass_crash_point(call, path);
 }
 
 static void append(const void* bytes, size_t size) {
   pthread_mutex_lock(&mutex);
   if (entries_left > 0 && --entries_left == 0)
     kill(getpid(), SIGKILL);
-  if (write(journal, bytes, size) != (ssize_t) size)
+  if (write(journal, bytes, size) != (ssize_t)size)
     abort();
   journal_size += size;
   pthread_mutex_unlock(&mutex);
@@ -62,7 +73,7 @@ static void note_write(int file, size_t size, off_t offset) {
   if (path_length == 0)
     return;
   struct power_loss_entry entry
-    = {power_loss_write, path_length, (uint64_t) offset, size, 0};
+    = {power_loss_write, path_length, (uint64_t)offset, size, 0};
   size_t total = sizeof(entry) + path_length + size;
   char* bytes = calloc(1, total);
   if (bytes == NULL)
@@ -87,11 +98,9 @@ static int note_sync(int file, int (*sync)(int)) {
   pthread_mutex_unlock(&mutex);
   int result = sync(file);
   char bytes[sizeof(struct power_loss_entry) + max_path + 1] = {0};
-  uint32_t path_length
-    = path_of(file, bytes + sizeof(struct power_loss_entry));
+  uint32_t path_length = path_of(file, bytes + sizeof(struct power_loss_entry));
   if (result == 0 && path_length > 0) {
-    struct power_loss_entry entry
-      = {power_loss_sync, path_length, 0, 0, mark};
+    struct power_loss_entry entry = {power_loss_sync, path_length, 0, 0, mark};
     memcpy(bytes, &entry, sizeof(entry));
     append(bytes, sizeof(entry) + path_length);
   }
@@ -99,7 +108,7 @@ static int note_sync(int file, int (*sync)(int)) {
 }
 
 ssize_t pwrite(int file, const void* bytes, size_t size, off_t offset) {
-  pthread_once(&once, start);
+  before_call("write", file);
   if (journal >= 0)
     note_write(file, size, offset);
   return real_pwrite(file, bytes, size, offset);
@@ -110,11 +119,16 @@ ssize_t pwrite64(int file, const void* bytes, size_t size, off64_t offset) {
 }
 
 int fsync(int file) {
-  pthread_once(&once, start);
+  before_call("sync", file);
   return journal >= 0 ? note_sync(file, real_fsync) : real_fsync(file);
 }
 
+int ftruncate(int file, off_t size) {
+  before_call("truncate", file);
+  return real_ftruncate(file, size);
+}
+
 int fdatasync(int file) {
-  pthread_once(&once, start);
+  before_call("sync", file);
   return journal >= 0 ? note_sync(file, real_fdatasync) : real_fdatasync(file);
 }

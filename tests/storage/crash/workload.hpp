@@ -22,6 +22,10 @@ struct operation {
   std::string value;
 };
 
+inline std::string key_of(uint64_t number) {
+  return "key" + std::to_string(number);
+}
+
 inline std::string mirror_row(uint32_t shard, const std::string& key) {
   return "mirror/" + std::to_string(shard) + "/" + key;
 }
@@ -32,7 +36,7 @@ inline operation operation_of(uint32_t shard, uint64_t sequence) {
     return core::hash64(text, purpose);
   };
   operation result;
-  result.key = "key" + std::to_string(random(1) % keys_per_shard);
+  result.key = key_of(random(1) % keys_per_shard);
   result.removal = random(2) % 10 == 0;
   if (result.removal)
     return result;

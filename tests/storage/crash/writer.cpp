@@ -33,21 +33,6 @@ std::string encode_sequence(uint64_t sequence) {
   return result;
 }
 
-void write_one(session& to, uint32_t shard, uint64_t sequence) {
-  auto x = operation_of(shard, sequence);
-  auto mirror = mirror_row(shard, x.key);
-  COVEY_CHECK(to.begin() == status::ok);
-  if (x.removal) {
-    to.remove(shard, x.key);
-    to.remove(system_table, mirror);
-  } else {
-    to.put(shard, x.key, x.value);
-    to.put(system_table, mirror, std::to_string(sequence));
-  }
-  to.put(system_table, sequence_row(shard), encode_sequence(sequence));
-  COVEY_CHECK(to.commit() == status::ok);
-}
-
 void write_shard(engine& store, progress& state, uint32_t shard) {
   auto session = store.open_session();
   for (;;) {
@@ -79,6 +64,16 @@ uint64_t now_ms() {
     std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
 }
 
+/// Ends the process if recovery has left a file, or if compaction fails.
+void judge_log_line(const std::string& line, bool alarm) {
+  if (alarm)
+    std::fprintf(stderr, "%s\n", line.c_str());
+  for (const auto* words :
+       {"unexpected file run.", "unexpected file log.", "is paused"})
+    if (line.find(words) != std::string::npos)
+      ::_exit(1);
+}
+
 void flush_all(data_directory& directory, progress& state,
                const writer_options& options, int out) {
   for (;;) {
@@ -104,6 +99,21 @@ void flush_all(data_directory& directory, progress& state,
 
 } // namespace
 
+void write_one(session& to, uint32_t shard, uint64_t sequence) {
+  auto x = operation_of(shard, sequence);
+  auto mirror = mirror_row(shard, x.key);
+  COVEY_CHECK(to.begin() == status::ok);
+  if (x.removal) {
+    to.remove(shard, x.key);
+    to.remove(system_table, mirror);
+  } else {
+    to.put(shard, x.key, x.value);
+    to.put(system_table, mirror, std::to_string(sequence));
+  }
+  to.put(system_table, sequence_row(shard), encode_sequence(sequence));
+  COVEY_CHECK(to.commit() == status::ok);
+}
+
 directory_options common_options(const std::string& directory) {
   directory_options result;
   result.engine.directory = directory;
@@ -113,7 +123,9 @@ directory_options common_options(const std::string& directory) {
   result.engine.log_file_mb = 2;
   result.engine.checkpoint_log_mb = 4;
   result.engine.checkpoint_interval_s = 1;
+  result.engine.memtable_kb = 256;
   result.engine.min_free_mb = 0;
+  result.engine.log = judge_log_line;
   result.member = {7, 7};
   result.now_s = 1;
   return result;

@@ -16,6 +16,9 @@ struct writer_options {
 /// until it is killed. Acknowledgements go to `out`. Returns only on failure.
 int run_writer(const writer_options& options, int out);
 
+/// Commits operation `sequence` of the workload.
+void write_one(session& to, uint32_t shard, uint64_t sequence);
+
 /// What all processes of the test have in common.
 directory_options common_options(const std::string& directory);
 
