@@ -28,7 +28,6 @@ LOAD = str(BIN / "tests/chaos/covey_chaos_load")
 HINDRANCE = BIN / "tests/chaos/libcovey_hindrance.so"
 POWER_LOSS = BIN / "tests/storage/crash/libcovey_power_loss.so"
 
-# What the engine lays out at the start takes about 200 MB.
 SMALL_DISK_MB = 400
 LEAST_FREE_MB = 64
 REACTION_SECONDS = 60

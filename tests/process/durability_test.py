@@ -45,9 +45,10 @@ def import_lines():
 
 class FirstStartTest(ProcessTest):
     def test_a_node_that_is_killed_while_it_creates_its_store_starts_again(self):
-        for name in ["LOCK", "LAYOUT", "WiredTiger.turtle", "data.0.wt", "system.wt", "MARKERS"]:
+        names = ["LOCK", "LAYOUT", "WiredTiger.turtle", "system.wt", "log.0.1.wt", "MARKERS"]
+        for table_type, name in [("auto", x) for x in names] + [("btree", "data.0.wt")]:
             with self.subTest(killed_at=name):
-                cluster = Cluster(1)
+                cluster = Cluster(1, knobs={"storage.table-type": table_type})
                 self.own(cluster)
                 node = cluster["n1"]
                 node.start()

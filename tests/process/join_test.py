@@ -308,7 +308,7 @@ class JoinTest(ProcessTest):
         old = self.members(cluster, "n1")["n2"]["id"]
         n2 = cluster["n2"]
         n2.kill()
-        (n2.data / "data.0.wt").unlink()
+        (n2.data / "log.0.1.wt").unlink()
         n2.start()
         self.check_comes_back(cluster, "n2", old)
         self.assertTrue(list(cluster.home.glob("n2.lost-*/MARKERS")))

@@ -47,9 +47,18 @@ class OpeningTest(ProcessTest):
         self.check_untouched(cluster)
 
     def test_a_stopped_node_tells_whether_its_store_is_sound(self):
-        cluster = self.start_cluster(3)
-        lines = b"\n".join(b'{"key":"k%d","value":"%s"}' % (i, b"v" * 500) for i in range(3000))
+        for table_type, files in ("runs", "run.*.wt"), ("btree", "data.*.wt"):
+            with self.subTest(table_type):
+                self.check_verify(table_type, files)
+
+    def check_verify(self, table_type, files):
+        # With this cache, the records fill one memtable.
+        knobs = {"storage.table-type": table_type, "storage.cache-mb": 16}
+        cluster = self.start_cluster(3, knobs=knobs)
+        lines = b"\n".join(b'{"key":"k%d","value":"%s"}' % (i, b"v" * 900) for i in range(3000))
         self.done(cluster.covey("import", "-", *ALL, stdin=lines))
+        if table_type == "runs":
+            wait_until(lambda: cluster.statistic("n1", "engine.segments"), START_SECONDS, "a flush")
         n1 = cluster["n1"]
         verify = [*n1.command(), "--verify"]
         self.refused(run_program(verify, seconds=START_SECONDS), 1, "in use")
@@ -60,7 +69,7 @@ class OpeningTest(ProcessTest):
         self.assertEqual(sum(records), 3000)
         self.assertGreater(sum(trees), 1000)
         # A bit in the middle of the data.
-        table = max(n1.data.glob("data.*.wt"), key=lambda x: x.stat().st_size)
+        table = max(n1.data.glob(files), key=lambda x: x.stat().st_size)
         with open(table, "r+b") as file:
             file.seek(table.stat().st_size // 2)
             byte = file.read(1)[0]
@@ -76,8 +85,8 @@ class OpeningTest(ProcessTest):
         n1 = cluster["n1"]
         for name in "n2", "n3":
             cluster[name].terminate()
-        os.truncate(n1.data / "data.0.wt", 4096)
-        self.refused(n1.start_refused(), 70, "data.0", "no other node is reachable")
+        os.truncate(n1.data / "log.0.1.wt", 4096)
+        self.refused(n1.start_refused(), 70, "log.0.1", "no other node is reachable")
         self.assertEqual(list(cluster.home.glob("n1.lost*")), [])
         for name in "n2", "n3":
             cluster[name].start()

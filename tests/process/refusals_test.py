@@ -18,8 +18,8 @@ class StartTest(ProcessTest):
     def refused_to_start(self, node, *words, **knobs):
         return self.refused(node.start_refused(**knobs), 1, *words)
 
-    def one_node(self):
-        cluster = self.start_cluster(1)
+    def one_node(self, table_type="auto"):
+        cluster = self.start_cluster(1, knobs={"storage.table-type": table_type})
         self.done(cluster.covey("put", "key", "value"))
         return cluster
 
@@ -111,6 +111,7 @@ class StartTest(ProcessTest):
         cluster["n1"].terminate()
         for knob, value in [
             ("storage.shards", 2),
+            ("storage.table-type", "btree"),
             ("storage.table-type", "lsm"),
             ("storage.compression", "snappy"),
         ]:
@@ -124,16 +125,19 @@ class StartTest(ProcessTest):
             "WiredTiger.turtle",
             "WiredTiger.wt",
             "data.0.wt",
+            "log.0.1.wt",
             "system.wt",
             "MARKERS",
             "LAYOUT",
         ]:
             for stop in ("kill", "terminate"):
                 with self.subTest(name=name, after=stop):
-                    cluster = self.one_node()
+                    cluster = self.one_node("btree" if name == "data.0.wt" else "auto")
                     getattr(cluster["n1"], stop)()
                     (cluster["n1"].data / name).unlink()
-                    self.refused_to_start(cluster["n1"], name, "missing")
+                    error = self.refused_to_start(cluster["n1"], name)
+                    # WiredTiger's own recovery is the first to miss a commit log.
+                    self.assertRegex(error, f"{name}( is missing|: .*No such file)")
 
     def test_a_missing_or_shortened_log_of_the_engine_is_missed(self):
         # What was acknowledged since the last checkpoint is in the log alone.
@@ -208,7 +212,6 @@ class ForeignPeerTest(ProcessTest):
 class FullDiskTest(ProcessTest):
     """A node on a small disk of its own, which the test fills."""
 
-    # What the engine lays out at the start takes about 200 MB.
     DISK_MB = 400
     LEAST_FREE_MB = 64
 
