@@ -76,9 +76,9 @@ bool proves_damage(int code, std::string_view complaint) {
   // What the system refused proves nothing of the files.
   if (code > 0)
     return false;
-  for (auto word :
-       {"does not appear to be a WiredTiger file", "corrupt", "checksum",
-        "read error", "failed to read", "log record missing"})
+  for (auto word : {"does not appear to be a WiredTiger file", "corrupt",
+                    "checksum", "read error", "failed to read",
+                    "log record missing", "unable to read root page"})
     if (complaint.find(word) != std::string_view::npos)
       return true;
   return code == WT_TRY_SALVAGE;
