@@ -147,11 +147,12 @@ wiredtiger_connection::~wiredtiger_connection() {
 }
 
 void wiredtiger_connection::start_serving() {
-  {
-    std::lock_guard<std::mutex> lock{mutex_};
-    complaint_.clear();
-  }
   serving_ = true;
+  // One of WiredTiger's own threads may have panicked while it was opened.
+  if (panicked_)
+    die("panicked: " + reason(WT_PANIC));
+  std::lock_guard<std::mutex> lock{mutex_};
+  complaint_.clear();
 }
 
 bool wiredtiger_connection::found_no_space() const {
@@ -167,6 +168,8 @@ WT_SESSION* wiredtiger_connection::open_session() {
   WT_SESSION* result = nullptr;
   int code = connection_->open_session(connection_, nullptr,
                                        "isolation=snapshot", &result);
+  if (code == WT_PANIC)
+    die("panicked: " + reason(code));
   return code == 0 ? result : nullptr;
 }
 
