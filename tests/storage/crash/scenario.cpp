@@ -15,7 +15,7 @@ namespace {
 
 constexpr uint64_t commits_per_batch = 10;
 /// Bounds the data, however slowly a loaded machine runs the other threads.
-constexpr uint64_t max_extra_commits = 600;
+constexpr uint64_t max_extra_commits = 1000;
 constexpr unsigned hang_seconds = 100;
 
 /// The calls that write a segment and commit its manifest, and `more`.

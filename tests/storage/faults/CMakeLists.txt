@@ -8,7 +8,8 @@ target_link_libraries(covey_fault PRIVATE ${CMAKE_DL_LIBS})
 add_executable(covey_store_under_test store_main.cpp)
 target_link_libraries(covey_store_under_test PRIVATE covey_storage covey_options)
 
-foreach(name refusals failing_disks full_disks damaged_files)
+foreach(name refusals failing_disks full_disks damaged_files damaged_segments
+             failing_compaction)
   add_test(NAME storage.faults.${name}
            COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py
                    $<TARGET_FILE:covey_store_under_test> $<TARGET_FILE:covey_fault>)

@@ -11,6 +11,12 @@ from fault_case import ROWS, FaultCase, main
 class DamagedFiles(FaultCase):
     """A store killed after flushes, then damaged."""
 
+    # With and without writes since the checkpoint.
+    written_table = "data.0.wt"
+    idle_table = "data.1.wt"
+    unreadable = "cannot be opened"
+    lost = "(acknowledged writes are missing|cannot be opened)"
+
     def setUp(self):
         super().setUp()
         # The checkpoints that come by themselves stay out of the way.
@@ -22,7 +28,11 @@ class DamagedFiles(FaultCase):
         # Several log files that only recovery can bring back.
         self.assertEqual(store.ask(f"put 0 {ROWS // 2} 1000"), "ok")
         self.assertEqual(store.ask("flush"), "flushed")
+        self.settle(store)
         store.kill()
+
+    def settle(self, store):
+        """Waits for the store's background work."""
 
     def path(self, name):
         return os.path.join(self.directory, name)
@@ -69,7 +79,7 @@ class DamagedFiles(FaultCase):
         self.check_missing("WiredTiger")
 
     def test_missing_table(self):
-        self.check_missing("data.1.wt")
+        self.check_missing(self.idle_table)
 
     def test_missing_system_table(self):
         self.check_missing("system.wt")
@@ -122,12 +132,12 @@ class DamagedFiles(FaultCase):
             self.open().finish()
 
     def test_garbage_in_a_table_header(self):
-        self.write(self.path("data.1.wt"), 0, b"garbage!" * 512)
-        self.damaged("cannot be opened")
+        self.write(self.path(self.idle_table), 0, b"garbage!" * 512)
+        self.damaged(self.unreadable)
 
     def test_truncated_table(self):
-        os.truncate(self.path("data.0.wt"), 4096)
-        self.damaged("cannot be opened")
+        os.truncate(self.path(self.written_table), 4096)
+        self.damaged(self.unreadable)
 
     def test_missing_chunk_of_an_lsm_tree(self):
         shutil.rmtree(self.directory)
@@ -143,7 +153,7 @@ class DamagedFiles(FaultCase):
     def check_lost(self):
         # Recovery drops what it cannot read: the marks must tell, each time.
         for _ in range(2):
-            self.damaged("(acknowledged writes are missing|cannot be opened)")
+            self.damaged(self.lost)
 
     def test_log_truncated_in_the_middle(self):
         log = self.logs()[-1]
@@ -174,6 +184,23 @@ class DamagedFiles(FaultCase):
         store = self.open()
         self.assertEqual(store.ask("count 0"), "0")
         store.finish()
+
+
+class DamagedRuns(DamagedFiles):
+    """The same with sorted runs, of which some were written since the checkpoint."""
+
+    defaults = ["table_type=runs", "memtable_kb=1024"]
+    written_table = "run.0.1.wt"
+    idle_table = "log.1.1.wt"
+    unreadable = "cannot (be opened|recover)"
+    # A shortened log may name files that were removed later.
+    lost = "(acknowledged writes are missing|cannot be opened|cannot recover|is missing)"
+
+    def settle(self, store):
+        self.wait_for(store, "memtable_flushes", 2)
+
+    def test_missing_segment(self):
+        self.check_missing(self.written_table)
 
 
 if __name__ == "__main__":

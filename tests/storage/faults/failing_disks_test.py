@@ -8,8 +8,18 @@ from fault_case import ROWS, FaultCase, Store, main
 
 
 class FailingDisks(FaultCase):
+    # Has the first rows of shard 0.
+    table = "data.0.wt"
+    # Read at every start.
+    small_table = "data.0.wt"
+
     def faulty(self, *options):
         return self.open(*options, fault=self.fault_file)
+
+    def store_rows(self):
+        store = self.open()
+        self.assertEqual(store.ask(f"put 0 {ROWS} 1000"), "ok")
+        store.finish()
 
     def test_a_failed_sync_of_the_log_ends_the_process(self):
         store = self.faulty()
@@ -40,14 +50,13 @@ class FailingDisks(FaultCase):
         self.open().finish()
 
     def test_an_unreadable_page_is_a_failure_and_not_an_absent_key(self):
-        store = self.open()
-        self.assertEqual(store.ask(f"put 0 {ROWS} 1000"), "ok")
-        store.finish()
+        self.store_rows()
         store = self.faulty()
-        self.inject("read", errno.EIO, "data.0.wt")
+        self.inject("read", errno.EIO, self.table)
         self.assertEqual(store.ask(f"get 0 {ROWS // 2}"), "failed")
         # Nor may a transaction that could not read be committed.
         self.assertEqual(store.ask(f"copy 0 {ROWS // 2}"), "failed")
+        self.assertEqual(store.ask("count 0"), "failed")
         self.clear()
         self.assertEqual(store.ask(f"copy 0 {ROWS // 2}"), "ok")
         self.assertEqual(store.ask(f"get 0 {ROWS // 2}"), "ok")
@@ -58,7 +67,7 @@ class FailingDisks(FaultCase):
         self.assertEqual(store.ask("put 0 10 100"), "ok")
         store.finish()
         for code in (errno.EIO, errno.ENOMEM):
-            for name in ("WiredTiger.wt", "data.0.wt", "WiredTigerLog"):
+            for name in ("WiredTiger.wt", self.small_table, "WiredTigerLog"):
                 with self.subTest(code=code, name=name):
                     self.inject("read", code, name)
                     self.untouched("passing", os.strerror(code), fault=self.fault_file)
@@ -68,10 +77,8 @@ class FailingDisks(FaultCase):
         store.finish()
 
     def test_a_damaged_page_ends_the_process(self):
-        store = self.open()
-        self.assertEqual(store.ask(f"put 0 {ROWS} 1000"), "ok")
-        store.finish()
-        with open(os.path.join(self.directory, "data.0.wt"), "r+b") as table:
+        self.store_rows()
+        with open(os.path.join(self.directory, self.table), "r+b") as table:
             size = table.seek(0, os.SEEK_END)
             for offset in range(8192, size, 4096):
                 table.seek(offset + 100)
@@ -80,10 +87,32 @@ class FailingDisks(FaultCase):
         # Its root page may be read by the opening itself.
         if store.greeting == "opened":
             self.assertIsNone(store.ask("count 0"))
-            self.panics(store, "data.0.wt|checksum")
+            self.panics(store, f"{self.table}|checksum")
         else:
             self.assertEqual(store.wait(), 1)
-            self.assertRegex(store.greeting, "data.0")
+            self.assertRegex(store.greeting, self.table.removesuffix(".wt"))
+
+
+class FailingDisksWithRuns(FailingDisks):
+    defaults = ["table_type=runs", "memtable_kb=3072"]
+    table = "run.0.1.wt"
+    small_table = "log.0.1.wt"
+
+    def store_rows(self):
+        store = self.open()
+        self.assertEqual(store.ask(f"put 0 {ROWS} 1000"), "ok")
+        self.wait_for(store, "segments")
+        store.finish()
+
+    def test_an_unreadable_segment_at_the_start_proves_no_damage(self):
+        self.store_rows()
+        for call in "read", "open":
+            with self.subTest(call=call):
+                self.inject(call, errno.EIO, self.table)
+                self.untouched("passing", os.strerror(errno.EIO), fault=self.fault_file)
+        store = self.open()
+        self.assertEqual(store.ask("count 0"), str(ROWS))
+        store.finish()
 
 
 if __name__ == "__main__":

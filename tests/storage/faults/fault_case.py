@@ -4,6 +4,7 @@ usage of the tests: x_test.py STORE_PROGRAM FAULT_LIBRARY [unittest arguments]
 """
 
 import os
+import pathlib
 import queue
 import resource
 import shutil
@@ -14,6 +15,7 @@ import tempfile
 import threading
 import time
 import unittest
+from collections.abc import Callable
 
 STORE = ""
 FAULT = ""
@@ -42,6 +44,7 @@ class Store:
             stdin=subprocess.PIPE, stdout=subprocess.PIPE,
             stderr=subprocess.PIPE, preexec_fn=prepare)
         self.answers = queue.Queue()
+        self.ended = False
         self.lines = []
         self.readers = [threading.Thread(target=self.read_answers),
                         threading.Thread(target=self.read_lines)]
@@ -60,11 +63,15 @@ class Store:
 
     def answer(self):
         """The next answer, None if the process ended instead."""
+        if self.ended:
+            return None
         try:
-            return self.answers.get(timeout=ANSWER_S)
+            line = self.answers.get(timeout=ANSWER_S)
         except queue.Empty:
             self.kill()
             raise AssertionError("the store hangs") from None
+        self.ended = line is None
+        return line
 
     def ask(self, command):
         try:
@@ -72,6 +79,11 @@ class Store:
         except BrokenPipeError:
             pass
         return self.answer()
+
+    def figure(self, name: str) -> int:
+        answer = self.ask(f"figure {name}")
+        assert answer is not None, self.lines
+        return int(answer)
 
     def wait(self):
         """Exit code, when all it said has been read."""
@@ -102,6 +114,9 @@ class Store:
 
 
 class FaultCase(unittest.TestCase):
+    # What `open` passes before its own options.
+    defaults = ["table_type=btree"]
+
     def setUp(self):
         self.place = tempfile.mkdtemp(prefix="covey-faults-")
         self.addCleanup(shutil.rmtree, self.place, True)
@@ -120,19 +135,32 @@ class FaultCase(unittest.TestCase):
                   file=sys.stderr)
         return done.returncode == 0
 
-    def inject(self, call, code, part):
+    def inject(self, call, code, part, spared=0, failing=10**9):
         # Renamed into place, so that no call sees half of it.
         with open(self.fault_file + ".new", "w") as out:
-            out.write(f"{call} {code} {part}")
+            out.write(f"{call} {code} {part} {spared} {failing}")
         os.rename(self.fault_file + ".new", self.fault_file)
 
     def clear(self):
         os.unlink(self.fault_file)
 
     def open(self, *options, **more):
-        store = Store(self.directory, *options, **more)
+        store = Store(self.directory, *self.defaults, *options, **more)
+        self.addCleanup(store.kill)
         self.assertEqual(store.greeting, "opened", store.lines)
         return store
+
+    def files(self, pattern: str) -> list[pathlib.Path]:
+        return sorted(pathlib.Path(self.directory).glob(pattern))
+
+    def wait_until(self, condition: Callable[[], object], what: str) -> None:
+        deadline = time.monotonic() + ANSWER_S
+        while not condition():
+            self.assertLess(time.monotonic(), deadline, what)
+            time.sleep(0.01)
+
+    def wait_for(self, store: Store, statistic: str, least: int = 1) -> None:
+        self.wait_until(lambda: store.figure(statistic) >= least, f"{statistic} reaches {least}")
 
     def damaged(self, pattern, *options, **more):
         """Opens a store that must be refused for what it lacks."""

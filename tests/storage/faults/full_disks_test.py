@@ -3,12 +3,15 @@
 
 import os
 import re
+import shutil
 import subprocess
 
 from fault_case import FaultCase, Store, main
 
 
 class FullDisks(FaultCase):
+    cache_sizes = [32, 128, 256]
+
     def fill_until_refused(self, store):
         """Puts in batches, looking at the disk as a node does."""
         for _ in range(3000):
@@ -60,7 +63,7 @@ class FullDisks(FaultCase):
 
     def test_whatever_the_cache_writes_are_refused_in_time(self):
         """Changed pages need room too: the next checkpoint writes them."""
-        for cache_mb in (32, 128, 256):
+        for cache_mb in self.cache_sizes:
             with self.subTest(cache_mb=cache_mb):
                 self.directory = os.path.join(self.place, f"cache-{cache_mb}")
                 os.mkdir(self.directory)
@@ -79,6 +82,13 @@ class FullDisks(FaultCase):
                 store.finish()
                 subprocess.run(["umount", "-l", self.directory], check=True)
 
+    def leave_much_to_recover(self, store):
+        """Changes more than 10 MB of pages after a checkpoint. Returns the number of rows."""
+        self.assertEqual(store.ask("put 0 500000 100"), "ok")
+        store.ask("checkpoint")
+        self.assertEqual(store.ask("touch 0 20 100"), "ok")
+        return 500000
+
     def test_a_start_that_does_not_fit_says_what_it_needs(self):
         disk = os.path.join(self.place, "disk")
         os.mkdir(disk)
@@ -87,9 +97,7 @@ class FullDisks(FaultCase):
         self.directory = os.path.join(disk, "data")
         options = ["min_free_mb=16", "cache_mb=256", "checkpoint_interval_s=600"]
         store = self.open(*options)
-        self.assertEqual(store.ask("put 0 500000 100"), "ok")
-        store.ask("checkpoint")
-        self.assertEqual(store.ask("touch 0 20 100"), "ok")
+        rows = self.leave_much_to_recover(store)
         self.assertEqual(store.ask("flush"), "flushed")
         store.kill()
 
@@ -114,7 +122,7 @@ class FullDisks(FaultCase):
         self.assertTrue(found, store.greeting)
         leave(int(found.group(1)))
         store = self.open(*options)
-        self.assertEqual(store.ask("count 0"), "500000")
+        self.assertEqual(store.ask("count 0"), str(rows))
         store.finish()
 
     def test_an_engine_out_of_space_is_refused_or_ends(self):
@@ -140,7 +148,7 @@ class FullDisks(FaultCase):
             self.assertGreaterEqual(int(store.ask("count 0")), flushed)
             store.kill()
         else:
-            self.assertIn(store.wait(), (1, 70))
+            self.assertIn(store.wait(), (1, 70), store.lines)
         # With room again everything that was flushed is there.
         subprocess.run(["mount", "-o", "remount,size=200m", self.directory],
                        check=True)
@@ -163,6 +171,55 @@ class FullDisks(FaultCase):
         self.inject("space", 1, self.place)
         self.untouched("passing", "too full to start", "min_free_mb=32",
                        fault=self.fault_file)
+
+
+class FullDisksWithRuns(FullDisks):
+    defaults = ["table_type=runs"]
+    cache_sizes = [256]
+
+    def leave_much_to_recover(self, store):
+        # Almost a memtable.
+        self.assertEqual(store.ask("put 0 2000 10000"), "ok")
+        return 2000
+
+    def test_a_start_without_room_for_the_next_log_file_says_so(self):
+        """Recovery fits, and one of WiredTiger's own threads then finds the disk full."""
+        os.mkdir(self.directory)
+        if not self.mount("-t", "tmpfs", "-o", "size=40m", "tmpfs", self.directory):
+            self.skipTest("only the injected full disk is tested")
+        store = self.open()
+        self.assertEqual(store.ask("put 0 10 100"), "ok")
+        store.finish()
+        for path in self.files("WiredTigerPreplog.*"):
+            path.unlink()
+        with open(os.path.join(self.directory, "ballast"), "wb") as out:
+            os.posix_fallocate(out.fileno(), 0, shutil.disk_usage(self.directory).free - 1_500_000)
+        store = Store(self.directory)
+        if store.greeting == "opened":
+            # That thread has not run yet.
+            store.kill()
+            return
+        self.assertIn(store.wait(), (1, 70), store.lines)
+        self.assertRegex(f"{store.greeting} {store.lines}", "No space left|not enough disk space")
+
+    def test_deletions_make_room_on_a_full_disk(self):
+        os.mkdir(self.directory)
+        if not self.mount("-t", "tmpfs", "-o", "size=160m", "tmpfs", self.directory):
+            self.skipTest("only the injected full disk is tested")
+        store = self.open("min_free_mb=32")
+        self.assertTrue(self.fill_until_refused(store))
+        self.assertEqual(store.ask("flush"), "flushed")
+        rows = int(store.ask("count 0"))
+        self.assertGreater(rows, 5000)
+        self.assertEqual(store.ask(f"remove 0 1001 {rows}"), "ok")
+        self.wait_until(lambda: store.figure("table_bytes") < 20 << 20, "the files shrink")
+        self.wait_until(lambda: store.ask("full") == "no", "the disk has room")
+        self.assertEqual(store.ask("put 1 1000 10000"), "ok")
+        self.assertEqual(store.ask("flush"), "flushed")
+        store.kill()
+        store = self.open("min_free_mb=32")
+        self.assertEqual([store.ask("count 0"), store.ask("count 1")], ["1000", "1000"])
+        store.finish()
 
 
 if __name__ == "__main__":

@@ -79,5 +79,13 @@ class Refusals(FaultCase):
         store.finish()
 
 
+class RefusalsWithRuns(Refusals):
+    defaults = ["table_type=runs", "memtable_kb=1024"]
+
+    def test_sorted_runs_cannot_become_b_trees(self):
+        self.open().finish()
+        self.untouched("mend", "storage.table-type is btree, but .* runs", "table_type=btree")
+
+
 if __name__ == "__main__":
     main()

@@ -4,6 +4,7 @@
 #include "covey/core/base/bytes.hpp"
 #include "covey/storage/data_directory.hpp"
 #include "covey/storage/layout.hpp"
+#include "covey/storage/wiredtiger_config.hpp"
 
 #include <chrono>
 #include <cstdio>
@@ -21,6 +22,20 @@ std::string key_of(uint64_t n) {
   return "key" + std::string(8 - digits.size(), '0') + digits;
 }
 
+/// Whether the value can be one that `put` or `touch` wrote.
+bool is_intact(std::string_view value) {
+  return !value.empty()
+         && (value.find_first_not_of('v') == std::string_view::npos
+             || value.find_first_not_of('w') == std::string_view::npos);
+}
+
+table_type table_type_of(const std::string& name) {
+  for (auto type : {table_type::btree, table_type::lsm, table_type::runs})
+    if (name == to_string(type))
+      return type;
+  return table_type::automatic;
+}
+
 bool parse_option(const std::string& text, directory_options& out) {
   auto split = text.find('=');
   auto name = text.substr(0, split);
@@ -36,7 +51,9 @@ bool parse_option(const std::string& text, directory_options& out) {
   else if (name == "log_file_mb")
     out.engine.log_file_mb = std::stoul(value);
   else if (name == "table_type")
-    out.engine.type = value == "lsm" ? table_type::lsm : table_type::btree;
+    out.engine.type = table_type_of(value);
+  else if (name == "memtable_kb")
+    out.engine.memtable_kb = std::stoul(value);
   else if (name == "compression")
     out.engine.compressor
       = value == "snappy" ? compression::snappy : compression::none;
@@ -70,6 +87,10 @@ public:
       return touch(in);
     if (verb == "get")
       return get(in);
+    if (verb == "remove")
+      return remove(in);
+    if (verb == "figure")
+      return figure(in);
     if (verb == "copy")
       return copy(in);
     if (verb == "count")
@@ -128,13 +149,45 @@ private:
     return "ok";
   }
 
-  /// get SHARD SEQUENCE
+  /// get SHARD FIRST [LAST]: "wrong", or the first status that is not "ok".
   std::string get(std::istream& in) {
     uint32_t shard = 0;
     uint64_t sequence = 0;
-    in >> shard >> sequence;
-    std::string_view value;
-    return to_string(session_->get(shard, key_of(sequence), value));
+    uint64_t last = 0;
+    in >> shard >> sequence >> last;
+    do {
+      std::string_view value;
+      auto code = session_->get(shard, key_of(sequence), value);
+      if (code != status::ok)
+        return to_string(code);
+      if (!is_intact(value))
+        return "wrong";
+    } while (++sequence <= last);
+    return "ok";
+  }
+
+  /// remove SHARD FIRST LAST: in one transaction, also on a nearly full disk.
+  std::string remove(std::istream& in) {
+    uint32_t shard = 0;
+    uint64_t sequence = 0;
+    uint64_t last = 0;
+    in >> shard >> sequence >> last;
+    if (session_->begin() != status::ok)
+      return "no transaction";
+    session_->make_room();
+    for (; sequence <= last; ++sequence)
+      session_->remove(shard, key_of(sequence));
+    return to_string(session_->commit());
+  }
+
+  /// figure NAME
+  std::string figure(std::istream& in) {
+    std::string wanted;
+    in >> wanted;
+    for (const auto& [name, value] : store_->engine().read_statistics())
+      if (name == wanted)
+        return std::to_string(value);
+    return "unknown statistic";
   }
 
   /// copy SHARD SEQUENCE: reads a row and writes it elsewhere, in one
@@ -156,11 +209,14 @@ private:
     uint32_t shard = 0;
     in >> shard;
     size_t rows = 0;
-    auto code
-      = session_->scan(shard, "", "", [&](std::string_view, std::string_view) {
-          ++rows;
-          return true;
-        });
+    auto intact = true;
+    auto visit = [&](std::string_view, std::string_view value) {
+      ++rows;
+      return intact = is_intact(value);
+    };
+    auto code = session_->scan(shard, "", "", visit);
+    if (!intact)
+      return "wrong";
     return code == status::ok ? std::to_string(rows) : to_string(code);
   }
 
