@@ -121,8 +121,11 @@ wiredtiger_connection::open(const wiredtiger_options& options, failure& error) {
     = open_or_die(options.directory, &result->handler_.base,
                   connection_config(options), &result->connection_, *result);
   if (code == 0) {
-    std::lock_guard<std::mutex> lock{result->mutex_};
-    result->complaint_.clear();
+    // A full disk is the reason of the panic that follows it.
+    if (!result->found_no_space()) {
+      std::lock_guard<std::mutex> lock{result->mutex_};
+      result->complaint_.clear();
+    }
     return result;
   }
   result->connection_ = nullptr;
@@ -151,6 +154,8 @@ void wiredtiger_connection::start_serving() {
   // One of WiredTiger's own threads may have panicked while it was opened.
   if (panicked_)
     die("panicked: " + reason(WT_PANIC));
+  if (found_no_space())
+    return;
   std::lock_guard<std::mutex> lock{mutex_};
   complaint_.clear();
 }

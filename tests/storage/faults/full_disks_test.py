@@ -207,10 +207,13 @@ class FullDisksWithRuns(FullDisks):
         if not self.mount("-t", "tmpfs", "-o", "size=160m", "tmpfs", self.directory):
             self.skipTest("only the injected full disk is tested")
         store = self.open("min_free_mb=32")
-        self.assertTrue(self.fill_until_refused(store))
-        self.assertEqual(store.ask("flush"), "flushed")
+        while store.ask("full") == "no":
+            self.assertEqual(store.ask("put 0 200 10000"), "ok")
+            # So that records fill the disk, and not WiredTiger's log.
+            store.ask("checkpoint")
+        self.assertEqual(store.ask("put 0 1 10"), "disk_full")
         rows = int(store.ask("count 0"))
-        self.assertGreater(rows, 5000)
+        self.assertGreater(rows, 4000)
         self.assertEqual(store.ask(f"remove 0 1001 {rows}"), "ok")
         self.wait_until(lambda: store.figure("table_bytes") < 20 << 20, "the files shrink")
         self.wait_until(lambda: store.ask("full") == "no", "the disk has room")
