@@ -363,18 +363,6 @@ void coordinator_state::relay(replica_ops& ops) {
     self_->send(ops.from, std::move(refused));
 }
 
-void coordinator_state::release_deferred() {
-  auto now_us = cx_.node->wall_us();
-  auto limit_us = cx_.config.defer_us;
-  auto oldest_us = cx_.router.release_all(now_us - std::min(now_us, limit_us));
-  if (!oldest_us || now_us < release_timer_us_)
-    return;
-  release_timer_us_ = *oldest_us + limit_us;
-  self_->delayed_send(self_,
-                      std::chrono::microseconds{release_timer_us_ - now_us},
-                      go_atom::value);
-}
-
 void coordinator_state::flush() {
   using std::chrono::microseconds;
   if (updates_.advance())
@@ -389,7 +377,9 @@ void coordinator_state::flush() {
                         microseconds(std::max(wait_us, cx_.config.hurry_us)),
                         hurry_atom::value);
   }
-  release_deferred();
+  if (auto wait_us
+      = cx_.router.release_overdue(cx_.node->wall_us(), cx_.config.defer_us))
+    self_->delayed_send(self_, microseconds(*wait_us), go_atom::value);
   auto me = caf::actor_cast<replica_asker_actor>(self_);
   cx_.router.take_batches([&](core::member_index m, const replica_actor& to,
                               std::vector<replica_op> ops) {

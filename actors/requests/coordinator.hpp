@@ -50,8 +50,6 @@ private:
   void publish_token_format();
   /// Passes another coordinator's writes to replicas in this data centre.
   void relay(replica_ops& ops);
-  /// Releases the deferred copies that are due, and sets a timer for the rest.
-  void release_deferred();
   void flush();
 
   coordinator_actor::pointer self_;
@@ -67,8 +65,6 @@ private:
   /// Operations from epochs that this node does not know yet.
   waiting_room<client_asker_actor, client_op> early_;
   std::vector<ticket> awaiting_replicas_;
-  /// When the timer for deferred copies expires.
-  uint64_t release_timer_us_ = 0;
   bool flush_scheduled_ = false;
   bool hedge_scheduled_ = false;
 };

@@ -127,13 +127,12 @@ void gateway_state::on_batch(const std::string& bytes) {
 }
 
 void gateway_state::on_local_requests(client_ops& batch) {
-  const std::string unknown;
   for (auto& op : batch.ops) {
     in_flight request;
     request.client_id = op.id;
     request.recipient = batch.from;
     const auto* ks = view_->find_keyspace(op.keyspace);
-    submit(std::move(op), ks != nullptr ? ks->name : unknown,
+    submit(std::move(op), ks != nullptr ? ks->name : std::string{},
            std::move(request), nullptr);
   }
   schedule_flush();

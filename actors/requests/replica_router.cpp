@@ -164,14 +164,19 @@ void replica_router::release(core::member_index to, uint64_t until_us) {
     target.due = true;
 }
 
-std::optional<uint64_t> replica_router::release_all(uint64_t until_us) {
+std::optional<uint64_t> replica_router::release_overdue(uint64_t now_us,
+                                                        uint64_t limit_us) {
+  auto until_us = now_us - std::min(now_us, limit_us);
   std::optional<uint64_t> oldest_us;
   for (core::member_index m = 0; m < peers_.size(); ++m) {
     release(m, until_us);
     if (const auto& x = peers_[m]; !x.due && !x.batch.empty())
       oldest_us = std::min(x.deferred_us, oldest_us.value_or(UINT64_MAX));
   }
-  return oldest_us;
+  if (!oldest_us || now_us < release_timer_us_)
+    return std::nullopt;
+  release_timer_us_ = *oldest_us + limit_us;
+  return release_timer_us_ - now_us;
 }
 
 } // namespace covey

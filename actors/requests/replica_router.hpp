@@ -68,9 +68,9 @@ public:
   /// Makes the batch for `to` due if it has an operation that was deferred at
   /// `until_us` or earlier.
   void release(core::member_index to, uint64_t until_us);
-  /// Does the same for all peers. Returns when the oldest of the remaining
-  /// operations was deferred.
-  std::optional<uint64_t> release_all(uint64_t until_us);
+  /// Makes the batches due that have waited for `limit_us`. Returns the delay
+  /// after which to call again, unless an earlier timer is still running.
+  std::optional<uint64_t> release_overdue(uint64_t now_us, uint64_t limit_us);
   /// Calls `send(member, destination, operations)` for each batch that is due.
   /// The destination is null if its link has been lost meanwhile.
   template <class Send>
@@ -105,6 +105,8 @@ private:
   std::vector<replica_actor> shards_;
   std::vector<std::vector<replica_op>> shard_batches_;
   core::replica_latencies latencies_;
+  /// When the timer for deferred operations expires.
+  uint64_t release_timer_us_ = 0;
 };
 
 } // namespace covey

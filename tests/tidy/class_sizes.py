@@ -22,7 +22,7 @@ class Size(NamedTuple):
 # Lower a limit when its class shrinks.
 LIMITS = {
     "coordinator_state": Size(1, 600, 18, 13),
-    "shard_dispatcher": Size(1, 469, 15, 21),
+    "shard_dispatcher": Size(1, 350, 13, 15),
     "gateway_state": Size(1, 469, 15, 15),
     "node_context": Size(0, 160, 11, 11),
 }

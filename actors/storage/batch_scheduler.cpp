@@ -1,0 +1,227 @@
+#include "covey/actors/storage/batch_scheduler.hpp"
+
+#include "covey/actors/node/outbox.hpp"
+
+#include <chrono>
+#include <utility>
+
+namespace covey {
+
+namespace {
+
+/// How soon a shard that holds writes checks the pace again.
+constexpr std::chrono::microseconds pace_interval{2'000};
+
+} // namespace
+
+void batch_scheduler::enqueue(replica_ops&& ops) {
+  auto known = queue_.size();
+  gatherer_.submit(std::move(ops), queue_);
+  for (auto i = known; i < queue_.size(); ++i)
+    queued_ops_ += queue_[i].ops.size();
+  if (queued_ops_ >= context_.config.max_batch)
+    run_batch();
+  else if (!queue_.empty())
+    run_batch_when_idle();
+  check_gathered();
+}
+
+void batch_scheduler::run_gathered() {
+  if (gatherer_.release(queue_))
+    run_batch();
+}
+
+void batch_scheduler::check_gathered() {
+  if (gatherer_.is_overdue())
+    run_gathered();
+  else if (auto delay = gatherer_.start_timer())
+    self_->delayed_send(self_, *delay, go_atom::value);
+}
+
+void batch_scheduler::run_batch_when_idle() {
+  flush_when_idle(self_, armed_, [this] {
+    run_batch();
+  });
+}
+
+void batch_scheduler::run_batch(std::vector<shard_request> writes) {
+  if (queue_.empty() && reads_.empty() && writes.empty() && held_.empty()
+      && !parked_.has_fetched())
+    return;
+  ++context_.node->worker.counters.batches;
+  open_batch batch;
+  batch.writes = std::move(writes);
+  auto& ready = batch.ready;
+  update_pace();
+  add_released(batch);
+  for (auto& ops : std::exchange(queue_, {}))
+    for (auto& op : ops.ops)
+      admit(ops.from, op, batch);
+  queued_ops_ = 0;
+  writer_.write_batch(batch.writes, ready);
+  if (closed_)
+    reads_.reject_all(errc::shutting_down, ready);
+  // Reads run after the commit, so they never see a write that is rolled back.
+  reads_.serve(ready);
+  start_disk_reads(ready);
+  send_answers(ready);
+  durability_.request_flush(transaction_.sequence());
+  schedule_next_batch();
+}
+
+void batch_scheduler::add_released(open_batch& batch) {
+  std::vector<shard_request> stopped;
+  for (auto& request : parked_.release(batch.ready))
+    if (held_.stopped() && is_write(request.op))
+      stopped.push_back(std::move(request));
+    else
+      add(std::move(request), batch);
+  held_.hold_again(std::move(stopped), batch.ready);
+  while (auto request = held_.release(batch.ready))
+    if (!parked_.park(request->from, request->op, batch.ready))
+      add(std::move(*request), batch);
+}
+
+void batch_scheduler::admit(const replica_asker_actor& from, replica_op& op,
+                            open_batch& batch) {
+  auto& ready = batch.ready;
+  auto waits = [&] {
+    return (is_write(op) && held_.hold(from, op, ready))
+           || (!op.is<replica_scan>() && parked_.park(from, op, ready));
+  };
+  if (closed_)
+    ready.add(from, refusal(op.id, errc::shutting_down));
+  else if (readers_.ranges && op.is<replica_scan>())
+    scans_.push({from, std::move(op)}, ready);
+  else if (!waits())
+    add({from, std::move(op)}, batch);
+}
+
+void batch_scheduler::add(shard_request&& request, open_batch& batch) {
+  if (!is_write(request.op)) {
+    reads_.push(std::move(request));
+    return;
+  }
+  batch.bytes += request.op.payload().size();
+  if (request.op.is<round_step>())
+    rounds_.submit(std::move(request), batch.writes, batch.ready);
+  else
+    batch.writes.push_back(std::move(request));
+  // A transaction must fit into the engine's cache.
+  if (batch.bytes >= context_.config.max_batch_bytes) {
+    writer_.write_batch(batch.writes, batch.ready);
+    batch.writes.clear();
+    batch.bytes = 0;
+    update_pace();
+  }
+}
+
+void batch_scheduler::start_disk_reads(answer_groups& ready) {
+  send_fetches();
+  auto scan = scans_.start(ready);
+  // Copying a sparse keyspace asks for thousands of pages of empty slots.
+  for (; scan && scan->slots.empty(); scan = scans_.start(ready))
+    scans_.finish(read_page(transaction_.session(), *scan), ready);
+  if (!scan)
+    return;
+  self_->request(readers_.ranges, caf::infinite, std::move(*scan))
+    .then(
+      [this](page_result& page) {
+        answer_groups answers;
+        scans_.finish(std::move(page), answers);
+        start_disk_reads(answers);
+        send_answers(answers);
+      },
+      ignore_reader_exit);
+}
+
+void batch_scheduler::send_fetches() {
+  while (auto fetch = parked_.next_fetch())
+    self_
+      ->request(readers_.keys[fetch->reader], caf::infinite,
+                std::move(fetch->query))
+      .then(
+        [this, reader = fetch->reader](uint64_t count) {
+          parked_.fetched(reader, count);
+          send_fetches();
+          run_batch_when_idle();
+        },
+        ignore_reader_exit);
+}
+
+void batch_scheduler::schedule_next_batch() {
+  if (!reads_.empty() && !armed_) {
+    armed_ = true;
+    // The delay lets other actors on this thread run first.
+    self_->delayed_send(self_, std::chrono::microseconds{1}, go_atom::value);
+  }
+  if (held_.empty())
+    return;
+  // Does not set `armed_`, which would make reads wait for this message.
+  if (auto now_us = context_.node->wall_us(); now_us >= pace_check_us_) {
+    pace_check_us_ = now_us + pace_interval.count();
+    self_->delayed_send(self_, pace_interval, go_atom::value);
+  }
+}
+
+void batch_scheduler::send_answers(answer_groups& ready) {
+  ready.take_all([this](const auto& to, auto answers) {
+    self_->send(to, replica_answers{context_.node->self, std::move(answers)});
+  });
+}
+
+void batch_scheduler::update_pace() {
+  held_.set_pace(transaction_.session().pace(context_.config.shard),
+                 writer_.gate().disk_is_full());
+}
+
+void batch_scheduler::resume() {
+  armed_ = false;
+  check_gathered();
+  run_batch();
+}
+
+void batch_scheduler::flushed(uint64_t sequence) {
+  // Committing first lets one message carry both the new writes and the
+  // acknowledgements to each peer.
+  gatherer_.on_flush();
+  run_gathered();
+  answer_groups ready;
+  durability_.flushed(sequence, ready);
+  send_answers(ready);
+}
+
+void batch_scheduler::tick() {
+  check_gathered();
+  writer_.gate().tick();
+  if (closed_)
+    return;
+  answer_groups ready;
+  held_.prune(ready);
+  parked_.prune(ready);
+  scans_.prune(ready);
+  if (auto prepares = rounds_.expire(); !prepares.empty() || !held_.empty())
+    run_batch(std::move(prepares));
+  // A scan may have been waiting for a write that has just expired.
+  start_disk_reads(ready);
+  send_answers(ready);
+}
+
+bool batch_scheduler::admits_background(uint64_t rows, uint64_t bytes) {
+  update_pace();
+  held_.charge_background(rows, bytes);
+  return !closed_ && held_.admits_background();
+}
+
+void batch_scheduler::close() {
+  gatherer_.release(queue_);
+  run_batch();
+  answer_groups ready;
+  held_.close(ready);
+  parked_.close(ready);
+  scans_.close(ready);
+  send_answers(ready);
+  closed_ = true;
+}
+
+} // namespace covey

@@ -1,0 +1,94 @@
+#include "covey/actors/storage/batch_writer.hpp"
+
+#include "covey/core/base/hash.hpp"
+
+#include <utility>
+
+namespace covey {
+
+using storage::status;
+
+void batch_writer::write_batch(std::vector<shard_request>& batch,
+                               answer_groups& ready) {
+  gate_.admit(batch, durability_.unflushed_bytes(), ready);
+  if (batch.empty())
+    return;
+  auto planted = context_.config.planted;
+  auto now_us = context_.node->wall_us();
+  auto old_sequence = transaction_.sequence();
+  std::vector<write_outcome> outcomes(batch.size());
+  auto report_committed = [&] {
+    for (size_t i = 0; i < batch.size(); ++i)
+      if (outcomes[i].committed.kind == answer_kind::committed)
+        ready.add(batch[i].from, std::move(outcomes[i].committed));
+  };
+  auto lost_dots = false;
+  auto write_all = [&] {
+    if (gate_.disk_is_full())
+      transaction_.session().make_room();
+    auto result = status::ok;
+    for (size_t i = 0; i < batch.size() && result == status::ok; ++i) {
+      result = write_one(batch[i].op, now_us, outcomes[i]);
+      lost_dots = outcomes[i].lost_dots;
+    }
+    if (planted == planted_bug::send_before_commit) {
+      report_committed();
+      send_(ready);
+    }
+    return result;
+  };
+  if (auto result = transaction_.run_counted(write_all); result != status::ok) {
+    // No dot of the failed batch has left the shard.
+    if (lost_dots)
+      metadata_.renew_incarnation(
+        "a request refers to writes that this shard has no record of");
+    gate_.reject(batch, result, ready);
+    return;
+  }
+  gate_.succeeded();
+  if (planted != planted_bug::send_before_commit)
+    report_committed();
+  auto sequence = transaction_.sequence();
+  for (size_t i = 0; i < batch.size(); ++i) {
+    auto& out = outcomes[i];
+    if (out.durable.kind == answer_kind::failed) {
+      ready.add(batch[i].from, std::move(out.durable));
+      continue;
+    }
+    if (sequence > old_sequence && planted != planted_bug::ack_before_flush)
+      durability_.written(sequence, out.key_hash, batch[i].op.payload().size());
+    durability_.respond(out.key_hash, batch[i], std::move(out.durable), ready);
+  }
+}
+
+status batch_writer::write_one(const replica_op& op, uint64_t now_us,
+                               write_outcome& out) {
+  auto at = locate(*context_.view, op);
+  out.key_hash = core::hash64(at.key);
+  metadata_.trees.prefetch(at.key);
+  // Checked just before a dot is assigned: a node that was paused must not
+  // execute a write that its client has abandoned.
+  if (op.deadline_us < now_us
+      && context_.config.planted != planted_bug::ignore_deadline)
+    return out.reject(refusal(op.id, errc::deadline_expired));
+  if (const auto* body = op.find<replica_put>())
+    return local_.put(at, *body, out);
+  if (const auto* body = op.find<replica_write>())
+    return replicated_.merge(at, *body, {}, out);
+  if (const auto* body = op.find<replica_prepare>())
+    return replicated_.prepare(at, *body, out);
+  if (const auto* body = op.find<replica_accept>())
+    return replicated_.merge(at, *body, *body, out);
+  if (const auto* body = op.find<replica_release>())
+    return replicated_.release(at, *body, out);
+  if (const auto* body = op.find<replica_hint>())
+    return hints_.store(at, *body, out);
+  if (const auto* body = op.find<replica_mark>())
+    return hints_.mark(at, *body, out);
+  if (const auto* body = op.find<replica_restore>())
+    return local_.restore(at, *body, out);
+  return out.reject(
+    refusal(op.id, errc::bad_message, "a shard cannot execute this operation"));
+}
+
+} // namespace covey
