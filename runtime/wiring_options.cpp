@@ -71,7 +71,6 @@ wiring_options wiring_of(const node_config& config) {
   out.shard.max_siblings = config.limits.siblings;
   out.shard.max_record_bytes = config.limits.record_bytes;
   out.shard.max_drift_us = micros(config.limits.clock_drift);
-  out.shard.gather_us = 5'000;
   out.replica.max_key_bytes = config.limits.key_bytes;
   out.coordinator.patience_us = micros(config.links.read_patience);
   out.shard.put_patience_us = out.coordinator.patience_us;

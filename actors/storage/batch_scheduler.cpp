@@ -15,27 +15,12 @@ constexpr std::chrono::microseconds pace_interval{2'000};
 } // namespace
 
 void batch_scheduler::enqueue(replica_ops&& ops) {
-  auto known = queue_.size();
-  gatherer_.submit(std::move(ops), queue_);
-  for (auto i = known; i < queue_.size(); ++i)
-    queued_ops_ += queue_[i].ops.size();
+  queued_ops_ += ops.ops.size();
+  queue_.push_back(std::move(ops));
   if (queued_ops_ >= context_.config.max_batch)
     run_batch();
-  else if (!queue_.empty())
+  else
     run_batch_when_idle();
-  check_gathered();
-}
-
-void batch_scheduler::run_gathered() {
-  if (gatherer_.release(queue_))
-    run_batch();
-}
-
-void batch_scheduler::check_gathered() {
-  if (gatherer_.is_overdue())
-    run_gathered();
-  else if (auto delay = gatherer_.start_timer())
-    self_->delayed_send(self_, *delay, go_atom::value);
 }
 
 void batch_scheduler::run_batch_when_idle() {
@@ -177,22 +162,16 @@ void batch_scheduler::update_pace() {
 
 void batch_scheduler::resume() {
   armed_ = false;
-  check_gathered();
   run_batch();
 }
 
 void batch_scheduler::flushed(uint64_t sequence) {
-  // Committing first lets one message carry both the new writes and the
-  // acknowledgements to each peer.
-  gatherer_.on_flush();
-  run_gathered();
   answer_groups ready;
   durability_.flushed(sequence, ready);
   send_answers(ready);
 }
 
 void batch_scheduler::tick() {
-  check_gathered();
   writer_.gate().tick();
   if (closed_)
     return;
@@ -214,7 +193,6 @@ bool batch_scheduler::admits_background(uint64_t rows, uint64_t bytes) {
 }
 
 void batch_scheduler::close() {
-  gatherer_.release(queue_);
   run_batch();
   answer_groups ready;
   held_.close(ready);

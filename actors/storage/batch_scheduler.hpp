@@ -9,7 +9,6 @@
 #include "covey/actors/storage/round_scheduler.hpp"
 #include "covey/actors/storage/scan_queue.hpp"
 #include "covey/actors/storage/shard_readers.hpp"
-#include "covey/actors/storage/write_gatherer.hpp"
 
 #include <vector>
 
@@ -39,8 +38,6 @@ public:
   void resume();
   void flushed(uint64_t sequence);
   void tick();
-  /// Runs the writes that are waiting for the running flush.
-  void run_gathered();
   /// Counts what background work has written since the last call, and returns
   /// whether it may write more now.
   bool admits_background(uint64_t rows, uint64_t bytes);
@@ -60,8 +57,6 @@ private:
   };
 
   void run_batch_when_idle();
-  /// Runs the gathered writes if they are overdue, or sets a timer for them.
-  void check_gathered();
   /// Runs `writes`, the operations whose wait is over and those that have just
   /// arrived, and sends the responses.
   void run_batch(std::vector<shard_request> writes = {});
@@ -85,7 +80,6 @@ private:
   read_queue& reads_;
   batch_writer& writer_;
   round_scheduler rounds_{context_};
-  write_gatherer gatherer_{context_, durability_};
   held_writes held_{context_};
   parked_requests parked_{context_, transaction_.session(),
                           readers_.keys.size()};

@@ -47,9 +47,6 @@ public:
   uint64_t unflushed_bytes() const {
     return unflushed_bytes_;
   }
-  size_t unflushed_writes() const {
-    return writes_.size();
-  }
   /// When the oldest unfinished flush was requested; 0 if there is none.
   uint64_t oldest_flush_us() const {
     return flushes_.empty() ? 0 : flushes_.front().requested_us;

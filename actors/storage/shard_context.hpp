@@ -22,10 +22,6 @@ struct storage_shard_config {
   /// Approximate limits on the operations and bytes in one transaction.
   size_t max_batch = 1024;
   size_t max_batch_bytes = 4 << 20;
-  /// While `busy_writes` are not on disk, further writes wait for the running
-  /// flush, until this long after it was requested. 0: they never wait.
-  uint64_t gather_us = 0;
-  size_t busy_writes = 8;
   /// After reading about this much, the shard yields to other actors.
   size_t read_bytes_per_turn = 4 << 20;
   /// Limits on each queue of operations that wait for the disk or compaction.

@@ -227,7 +227,6 @@ storage_shard_actor::behavior_type shard_dispatcher::make_behavior() {
       scheduler_.enqueue(std::move(ops));
     },
     [this](view_atom, view_ptr& next) {
-      scheduler_.run_gathered();
       adopt(std::move(next));
     },
     [this](flushed_atom, uint64_t sequence) {
