@@ -377,9 +377,6 @@ void coordinator_state::flush() {
                         microseconds(std::max(wait_us, cx_.config.hurry_us)),
                         hurry_atom::value);
   }
-  if (auto wait_us
-      = cx_.router.release_overdue(cx_.node->wall_us(), cx_.config.defer_us))
-    self_->delayed_send(self_, microseconds(*wait_us), go_atom::value);
   auto me = caf::actor_cast<replica_asker_actor>(self_);
   cx_.router.take_batches([&](core::member_index m, const replica_actor& to,
                               std::vector<replica_op> ops) {

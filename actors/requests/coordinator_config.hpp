@@ -32,10 +32,6 @@ struct coordinator_config {
   /// Homes that answer nearly always sooner than that are given up to be slow
   /// sooner, but not before this.
   uint64_t hurry_us = 5'000;
-  /// With `busy_requests` in flight on this node, the copies that a put's level
-  /// does not need may wait this long for a larger batch. 0: never.
-  uint64_t defer_us = 5'000;
-  uint64_t busy_requests = 8;
   /// Larger records are compared by their digests.
   uint32_t digest_above_bytes = 1024;
   /// Repairs under way that no client waits for.

@@ -77,9 +77,6 @@ struct pending_put {
   core::home_set absent = 0;
   /// Homes in other data centres that a neighbour of theirs hands it on to.
   core::home_set handed_on = 0;
-  /// Replicas whose copies were deferred, and when.
-  core::home_set deferred = 0;
-  uint64_t deferred_us = 0;
   /// Until when a round may repeat the write if it is contested. After that,
   /// another node may have a copy of the request. 0: never.
   uint64_t reorder_by_us = 0;

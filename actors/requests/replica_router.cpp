@@ -147,36 +147,6 @@ void replica_router::enqueue(core::member_index to, replica_op op) {
     return;
   }
   peers_[to].batch.push_back(std::move(op));
-  peers_[to].due = true;
-}
-
-void replica_router::defer(core::member_index to, replica_op op,
-                           uint64_t now_us) {
-  auto& target = peers_[to];
-  if (target.batch.empty())
-    target.deferred_us = now_us;
-  target.batch.push_back(std::move(op));
-}
-
-void replica_router::release(core::member_index to, uint64_t until_us) {
-  auto& target = peers_[to];
-  if (!target.batch.empty() && target.deferred_us <= until_us)
-    target.due = true;
-}
-
-std::optional<uint64_t> replica_router::release_overdue(uint64_t now_us,
-                                                        uint64_t limit_us) {
-  auto until_us = now_us - std::min(now_us, limit_us);
-  std::optional<uint64_t> oldest_us;
-  for (core::member_index m = 0; m < peers_.size(); ++m) {
-    release(m, until_us);
-    if (const auto& x = peers_[m]; !x.due && !x.batch.empty())
-      oldest_us = std::min(x.deferred_us, oldest_us.value_or(UINT64_MAX));
-  }
-  if (!oldest_us || now_us < release_timer_us_)
-    return std::nullopt;
-  release_timer_us_ = *oldest_us + limit_us;
-  return release_timer_us_ - now_us;
 }
 
 } // namespace covey

@@ -63,21 +63,13 @@ public:
   std::optional<uint32_t> common_token_format() const;
 
   void enqueue(core::member_index to, replica_op op);
-  /// Queues `op` for a peer without making its batch due.
-  void defer(core::member_index to, replica_op op, uint64_t now_us);
-  /// Makes the batch for `to` due if it has an operation that was deferred at
-  /// `until_us` or earlier.
-  void release(core::member_index to, uint64_t until_us);
-  /// Makes the batches due that have waited for `limit_us`. Returns the delay
-  /// after which to call again, unless an earlier timer is still running.
-  std::optional<uint64_t> release_overdue(uint64_t now_us, uint64_t limit_us);
-  /// Calls `send(member, destination, operations)` for each batch that is due.
+  /// Calls `send(member, destination, operations)` for each batch.
   /// The destination is null if its link has been lost meanwhile.
   template <class Send>
   void take_batches(Send send) {
     // Peers first, so that they work while this node does.
     for (core::member_index m = 0; m < peers_.size(); ++m)
-      if (std::exchange(peers_[m].due, false))
+      if (!peers_[m].batch.empty())
         send(m, peers_[m].link, take_batch(peers_[m].batch));
     for (size_t i = 0; i < shards_.size(); ++i)
       if (!shard_batches_[i].empty())
@@ -89,9 +81,6 @@ private:
     replica_actor link;
     std::vector<replica_op> batch;
     uint64_t expected_until_us;
-    bool due = false;
-    /// When the first operation of a batch that is not due was deferred.
-    uint64_t deferred_us = 0;
   };
 
   uint64_t latency_of(core::member_index m) const;
@@ -105,8 +94,6 @@ private:
   std::vector<replica_actor> shards_;
   std::vector<std::vector<replica_op>> shard_batches_;
   core::replica_latencies latencies_;
-  /// When the timer for deferred operations expires.
-  uint64_t release_timer_us_ = 0;
 };
 
 } // namespace covey

@@ -1,6 +1,5 @@
 #include "covey/actors/requests/write_path.hpp"
 
-#include "covey/actors/requests/deferred_copies.hpp"
 #include "covey/actors/requests/read_results.hpp"
 #include "covey/actors/requests/write_fanout.hpp"
 
@@ -165,7 +164,7 @@ void write_path::on_remote_response(pending_request& r, const ticket& sent,
     put.handed_on &= ~core::only(sent.place);
   if (durable) {
     put.progress.durable(sent.place);
-    record_write_latency(cx_, r, sent.place);
+    cx_.router.latencies().add_write(m, cx_.elapsed_us(r));
     if (!relayed && cx_.config.planted == planted_bug::lose_hand_on)
       for (uint8_t i = 0; i < r.home_count(); ++i)
         if (core::contains(put.handed_on, i))
@@ -187,8 +186,6 @@ next_step write_path::on_local_response(pending_request& r, uint8_t place,
   if (!durable && !put.committed())
     return on_local_refusal(r, a);
   count_local_flush(put, place, durable);
-  if (durable)
-    record_write_latency(cx_, r, place);
   return proceed(r);
 }
 
@@ -245,7 +242,7 @@ void write_path::replicate(pending_request& r) {
       progress.failed(i);
     }
   }
-  write_to_replicas(cx_, r, defer_copies(cx_, r, targets));
+  write_to_replicas(cx_, r, targets);
 }
 
 next_step write_path::proceed(pending_request& r) {
@@ -275,9 +272,6 @@ next_step write_path::conclude(pending_request& r) {
     }
     r.deadline_us = cx_.now_us + cx_.config.linger_us;
   }
-  // No copy leaves later than the response, or a crash could lose it.
-  if (progress.answered() || progress.failures() != 0)
-    release_copies(cx_, r);
   if (!progress.answered())
     return next_step::wait;
   // Later hints are local and refer to the stored record.
@@ -339,8 +333,6 @@ std::optional<next_step> write_path::replan(pending_request& r) {
     if (core::contains(put.progress.acked(), i))
       holders.push_back(r.list[i]);
   auto answered = put.progress.answered();
-  release_copies(cx_, r);
-  put.deferred = 0;
   r.next_plan();
   put.absent = 0;
   const auto* need = cx_.planner.relocate(r);

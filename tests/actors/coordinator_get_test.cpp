@@ -30,6 +30,14 @@ using values = std::vector<std::string>;
 
 CAF_TEST_FIXTURE_SCOPE(coordinator_get_tests, fixture)
 
+CAF_TEST(gets of all keys prefer the same replica) {
+  for (size_t i = 0; i < 20; ++i)
+    submit(
+      at(request(client_verb::get, key_at_home("default", i)), level::quorum));
+  CAF_CHECK_EQUAL(asked(1), 20u);
+  CAF_CHECK_EQUAL(asked(2), 0u);
+}
+
 CAF_TEST(a key that no home has is found to have no values) {
   submit(get());
   reply(0, take(0), answer_kind::record);

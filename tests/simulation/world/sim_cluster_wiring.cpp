@@ -60,9 +60,6 @@ runtime::wiring_options sim_cluster::wiring_of(host n) {
   // Some records are always read from the store.
   result.shard.row_cache_bytes = options_.sorted_runs ? 256 : 4'096;
   result.key_readers = 2;
-  // Few clients would rarely make a node busy enough to batch its writes.
-  if (n % 2 == 0)
-    result.coordinator.busy_requests = 1;
   result.shard.planted = options_.planted;
   result.coordinator.planted = options_.planted;
   result.flusher.engine = node.observed.get();
