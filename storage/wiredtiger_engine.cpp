@@ -191,20 +191,25 @@ private:
     if (floor == 0)
       return true;
     uint64_t changed = 0;
+    uint64_t logged = 0;
     {
       std::lock_guard<std::mutex> lock{upkeep_mutex_};
       changed = read_dirty_bytes(upkeep_session_);
-    }
-    // Once they are written, what they take is known, and given back.
-    if (changed > worth_saving && free < floor + 2 * changed) {
-      save_wanted_ = true;
-      saver_.wake();
+      logged = read_logged_bytes(upkeep_session_);
     }
     // Not back and forth with every megabyte.
     auto margin = connection_->disk_full ? floor / 16 : 0;
     // Compaction may use half of the floor.
     auto working = runs_ ? runs_->working_space() : 0;
     auto needed = std::max(floor, floor / 2 + working) + margin + changed;
+    // A checkpoint shows what the changed pages take, and frees the log.
+    auto worthwhile
+      = changed > worth_saving || logged > logged_at_save_ + worth_saving;
+    if (worthwhile && free < needed + changed) {
+      logged_at_save_ = logged;
+      save_wanted_ = true;
+      saver_.wake();
+    }
     return free >= needed
            || (free >= floor / 2 && free + reusable_bytes() >= needed);
   }
@@ -267,6 +272,12 @@ private:
       auto path = options_.directory + "/" + uri.substr(scheme.size());
       if (!file_exists(path))
         error = {failure_kind::damage, path + " is missing"};
+      // The old tables of a store that is being converted are stale.
+      else if (!has_sorted_runs() && uri.rfind("file:log.", 0) == 0)
+        error = options_.directory
+                + " has sorted runs, but its LAYOUT file does not say so: "
+                  "recreate the file as described in "
+                  "docs/internals/format/keys.md";
     });
     if (code != 0)
       error = connection_->explain(
@@ -328,6 +339,7 @@ private:
   std::mutex checkpoint_mutex_;
   WT_SESSION* checkpoint_session_;
   std::atomic<bool> save_wanted_{false};
+  std::atomic<uint64_t> logged_at_save_{0};
   std::map<table_id, tree_shrinker> shrinkers_;
   /// Writes checkpoints that make room, and runs the shrinkers.
   background_worker saver_;

@@ -87,6 +87,11 @@ uint64_t read_dirty_bytes(WT_SESSION* session) {
   return cursor.read(WT_STAT_CONN_CACHE_BYTES_DIRTY).value_or(0);
 }
 
+uint64_t read_logged_bytes(WT_SESSION* session) {
+  statistics_cursor cursor{session};
+  return cursor.read(WT_STAT_CONN_LOG_BYTES_WRITTEN).value_or(0);
+}
+
 cache_usage read_cache_usage(WT_SESSION* session) {
   statistics_cursor cursor{session};
   return {cursor.read(WT_STAT_CONN_CACHE_BYTES_INUSE).value_or(0),

@@ -17,6 +17,9 @@ statistics read_wiredtiger_statistics(WT_SESSION* session);
 /// Of pages in memory that the next checkpoint has to write.
 uint64_t read_dirty_bytes(WT_SESSION* session);
 
+/// Written to the log since the store was opened.
+uint64_t read_logged_bytes(WT_SESSION* session);
+
 struct cache_usage {
   uint64_t bytes = 0;
   uint64_t max_bytes = 0;

@@ -166,7 +166,7 @@ status compactor::report(int code) {
   if (failed && !failing_)
     context_.connection.log(
       "compaction in " + context_.options.directory + " is paused ("
-        + wiredtiger_strerror(code) + ") and is retried every second: "
+        + wiredtiger_strerror(code) + ") and will be retried: "
         + (no_space ? "free some disk space" : "check the disk"),
       true);
   failing_ = failed;

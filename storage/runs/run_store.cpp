@@ -159,8 +159,12 @@ bool run_store::merge_table(run_table& table, table_watch& watch) {
   auto was_converting = manifest.is_converting();
   // The view would keep its memtables alive during the merge.
   view.reset();
-  if (!plan || merger_.merge_step(table, *plan) != status::ok)
+  if (!plan || !watch.may_merge(now))
     return false;
+  if (merger_.merge_step(table, *plan) != status::ok) {
+    watch.merge_failed(now, table_watch::clock::now());
+    return false;
+  }
   if (was_converting && plan->drops_markers())
     context_.connection.log(conversion_progress(table), false);
   return true;

@@ -21,6 +21,14 @@ public:
   /// Limits early flushes to one every few seconds.
   bool may_flush_early(clock::time_point now) const;
 
+  /// Limits failing merges to a fifth of the time.
+  void merge_failed(clock::time_point began, clock::time_point now) {
+    next_merge_ = now + 4 * (now - began);
+  }
+  bool may_merge(clock::time_point now) const {
+    return now >= next_merge_;
+  }
+
   uint64_t garbage_bytes() const {
     return garbage_bytes_;
   }
@@ -31,6 +39,7 @@ private:
   uint64_t commits_ = 0;
   clock::time_point active_since_{};
   clock::time_point last_write_{};
+  clock::time_point next_merge_{};
   core::runs::garbage_estimate garbage_;
   std::atomic<uint64_t> garbage_bytes_{0};
 };

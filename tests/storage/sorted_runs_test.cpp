@@ -311,6 +311,26 @@ CAF_TEST(an old store stays as it is until it is converted while in use) {
   }
 }
 
+CAF_TEST(an unfinished conversion cannot be undone by editing the layout) {
+  options.type = table_type::btree;
+  open();
+  fill(0, 100, 100);
+  auto path = options.directory + "/LAYOUT";
+  std::filesystem::copy_file(path, path + ".old");
+  options.type = table_type::runs;
+  open();
+  writer.reset();
+  store.reset();
+  std::filesystem::rename(path + ".old", path);
+  // The conversion of so few rows may have removed this file already.
+  std::ofstream{options.directory + "/data.0.wt", std::ios::app}.close();
+  options.type = table_type::automatic;
+  failure error;
+  CAF_CHECK(open_wiredtiger(options, error) == nullptr);
+  CAF_CHECK(error.text.find("has sorted runs") != std::string::npos);
+  CAF_CHECK(error.kind == failure_kind::mend);
+}
+
 CAF_TEST(a conversion without room for a copy is refused and changes nothing) {
   options.type = table_type::btree;
   open();
