@@ -112,8 +112,8 @@ CAF_TEST(types that no knob has are named) {
                   "storage.shards is a fraction; write a plain whole number, "
                   "1 to 64\n");
   CAF_CHECK_EQUAL(problems("[storage]\ntable-type = 'lsm'\n"),
-                  "storage.table-type is a word in single quotes; write btree "
-                  "or lsm, in double quotes\n");
+                  "storage.table-type is a word in single quotes; write btree, "
+                  "lsm, runs or auto, in double quotes\n");
   CAF_CHECK_EQUAL(problems("[log]\nfile = <file:/x>\n"),
                   "log.file is a URI; write text in double quotes\n");
   CAF_CHECK_EQUAL(problems("[cluster]\nmembers = [\"a\", [1], {x = 1}]\n"),

@@ -15,6 +15,7 @@ no_caf='caf/|google/|wiredtiger|spdlog|thread|mutex|fstream|iostream|chrono'
 # The floors of core, from the ground up.
 allow core/base       'core/base/'                                  "$no_caf"
 allow core/flow       'core/(base|flow)/'                           "$no_caf"
+allow core/runs       'core/(base|runs)/'                           "$no_caf"
 allow core/versions   'core/(base|versions)/'                       "$no_caf"
 allow core/ring       'core/(base|versions|ring)/'                  "$no_caf"
 allow core/requests   'core/(base|versions|ring|requests)/'         "$no_caf"
@@ -59,6 +60,6 @@ grep -HnE '#include ("covey/client/command/|<CLI|<nlohmann)' client/*.?pp client
 allow bench    '(bench|client|messages|core|storage|actors|runtime)/|'"$api" ''
 grep -HnE '^#include "' bench/*.?pp | grep -vE "#include \"covey/((bench|client|messages|core)/|$api)" && bad=1
 
-# Within storage, one file knows the engine's API.
-grep -rlE '#include <wiredtiger' storage | grep -v '^storage/wiredtiger' && bad=1
+# Within storage, only the WiredTiger engine and its parts know that API.
+grep -rlE '#include <wiredtiger' storage | grep -vE '^storage/(wiredtiger|runs/|tree_shrinker)' && bad=1
 exit $bad
