@@ -305,8 +305,8 @@ CAF_TEST(missing files of the engine are refused and nothing is created) {
   for (const auto* name :
        {"WiredTiger.turtle", "WiredTiger.wt", "WiredTiger", "data.1.wt",
         "log.1.1.wt", "system.wt", "LAYOUT", "WiredTigerLog.0000000001"}) {
-    options.engine.type = name == std::string{"data.1.wt"} ? table_type::btree
-                                                           : table_type::runs;
+    options.engine.type
+      = name == std::string{"data.1.wt"} ? table_type::btree : table_type::runs;
     must_open();
     CAF_REQUIRE(fs::remove(*this / name));
     must_refuse(name == std::string{"WiredTigerLog.0000000001"}

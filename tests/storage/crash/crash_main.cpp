@@ -256,7 +256,7 @@ int run_driver(const mode& kind, int rounds, const char* library,
 
 } // namespace covey::storage::crash
 
-int main(int argc, char** argv) {
+int main(int argc, char** argv) try {
   using namespace covey::storage::crash;
   auto kind = find_mode(argc > 2 ? argv[2] : "");
   if (argc == 4 && std::strcmp(argv[1], "writer") == 0 && kind)
@@ -270,4 +270,7 @@ int main(int argc, char** argv) {
   uint64_t seed
     = argc == 5 ? std::strtoull(argv[4], nullptr, 10) : std::random_device{}();
   return run_driver(*kind, std::atoi(argv[2]), argv[3], seed);
+} catch (const std::exception& failure) {
+  std::fprintf(stderr, "%s\n", failure.what());
+  return 1;
 }
