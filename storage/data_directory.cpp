@@ -202,21 +202,23 @@ struct data_directory::impl {
                             std::to_string(options.engine.shards),
                             std::to_string(found->flushed.size()));
     }
-    inside = open_wiredtiger(options.engine, error);
+    auto settings = options.engine;
+    settings.verify = [this](storage::engine& opened) {
+      return check_marks(opened);
+    };
+    inside = open_wiredtiger(settings, error);
     if (!inside)
       return error;
-    error = check_marks();
-    if (error.empty())
-      error = start_run();
+    error = start_run();
     return error.empty()
              ? guard_keyspaces(*inside, options.keyspaces, options.epoch_row)
              : error;
   }
 
-  failure check_marks() {
+  failure check_marks(storage::engine& opened) {
     const auto& found = outside->read();
     inside_marks held;
-    auto error = read_inside(*inside->open_session(), inside->shards(),
+    auto error = read_inside(*opened.open_session(), opened.shards(),
                              options.member, held);
     if (error.empty())
       error = compare(found, held, options.member);

@@ -129,6 +129,12 @@ public:
     return status::ok;
   }
 
+  /// Whether those tables can be read without waiting for the disk, as of about
+  /// a second ago. Cheap enough to call for every transaction.
+  virtual bool partition_tables_are_cached() const {
+    return true;
+  }
+
   /// Whether the record tables are sorted runs. They have Bloom filters of
   /// their own, and every scan reads files, so an event loop has another thread
   /// scan the range first.

@@ -1,6 +1,7 @@
 #include "covey/storage/wiredtiger_engine.hpp"
 
 #include "covey/core/base/check.hpp"
+#include "covey/storage/cached_files.hpp"
 #include "covey/storage/file_system.hpp"
 #include "covey/storage/marker_file.hpp"
 #include "covey/storage/runs/run_store.hpp"
@@ -34,6 +35,11 @@ constexpr std::chrono::milliseconds sync_limit{1000};
 /// Fewer bytes of changed pages are not worth a checkpoint of their own.
 constexpr uint64_t worth_saving = 16 << 20;
 
+std::vector<std::string> partition_files(const wiredtiger_options& options) {
+  return {options.directory + "/" + table_name(partition_log_table) + ".wt",
+          options.directory + "/" + table_name(partition_rows_table) + ".wt"};
+}
+
 class wiredtiger_engine final : public engine {
 public:
   /// Takes over `connection`. `start` must be called before anything else.
@@ -42,7 +48,8 @@ public:
     : options_(options), connection_(std::move(connection)),
       flush_session_(connection_->open_session()),
       upkeep_session_(connection_->open_session()),
-      checkpoint_session_(connection_->open_session()) {
+      checkpoint_session_(connection_->open_session()),
+      partition_files_(partition_files(options), options.cache_mb << 20) {
     COVEY_CHECK(flush_session_ != nullptr && upkeep_session_ != nullptr
                 && checkpoint_session_ != nullptr);
     std::chrono::seconds interval{options_.checkpoint_interval_s};
@@ -76,6 +83,8 @@ public:
     auto error = find_missing_file();
     if (error.empty())
       error = open_tables();
+    if (error.empty() && options_.verify)
+      error = options_.verify(*this);
     if (error.empty() && has_sorted_runs()) {
       runs_ = std::make_unique<run_store>(options_, *connection_, [this] {
         sync();
@@ -134,6 +143,10 @@ public:
     return status::ok;
   }
 
+  bool partition_tables_are_cached() const override {
+    return partition_files_.are_cached();
+  }
+
   bool has_sorted_runs() const override {
     return options_.type == table_type::runs;
   }
@@ -172,6 +185,7 @@ public:
       bytes += read_table_bytes(upkeep_session_, table_uri(table));
     result.emplace_back("table_bytes", bytes);
     result.emplace_back("reusable_bytes", reusable_bytes_locked());
+    result.emplace_back("partitions_cached", partition_tables_are_cached());
     result.emplace_back("disk_free_bytes",
                         free_bytes(options_.directory).value_or(0));
     if (runs_)
@@ -338,6 +352,7 @@ private:
   std::atomic<bool> has_partition_tables_{false};
   std::mutex checkpoint_mutex_;
   WT_SESSION* checkpoint_session_;
+  cached_files partition_files_;
   std::atomic<bool> save_wanted_{false};
   std::atomic<uint64_t> logged_at_save_{0};
   std::map<table_id, tree_shrinker> shrinkers_;

@@ -40,6 +40,10 @@ struct wiredtiger_options {
   /// what it covers survives the death of the process, but the death of the
   /// machine costs up to the last second.
   bool fsync = true;
+  /// Called once while the store is opened, before any file of sorted runs is
+  /// merged or removed. It may read the system table. A failure is returned by
+  /// `open_wiredtiger`.
+  std::function<failure(engine&)> verify;
   /// What the engine has to say: one line, true if an operator must look.
   /// Called from any thread; the line must be out when it returns, for the
   /// process may end right after. Lines go to stderr if it is not set.

@@ -251,10 +251,13 @@ partition_host_actor::behavior_type partition_host_state::start(
 }
 
 partition_host_actor::behavior_type
-partition_host(loop_pointer<partition_host_actor, partition_host_state> self,
+partition_host(movable_pointer<partition_host_actor, partition_host_state> self,
                const partition_host_config& config,
                const node_context_ptr& node, const flusher_actor& flusher,
                const epoch_keeper_actor& keeper) {
+  self->may_block = [engine = config.engine] {
+    return !engine->partition_tables_are_cached();
+  };
   return self->state.start(config, node, flusher, keeper);
 }
 

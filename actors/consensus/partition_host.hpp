@@ -5,7 +5,7 @@
 #include "covey/actors/consensus/partition_clients.hpp"
 #include "covey/actors/consensus/partition_node.hpp"
 #include "covey/actors/consensus/voter_identity.hpp"
-#include "covey/messages/loop_actor.hpp"
+#include "covey/actors/node/movable_actor.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
@@ -81,9 +81,10 @@ private:
   caf::typed_response_promise<bool> drained_;
 };
 
-/// Spawn with `sys.spawn(partition_host, config, node, flusher, keeper)`.
+/// Spawn with `sys.spawn(partition_host, config, node, flusher, keeper)`. It
+/// leaves the event loop while reading its tables may wait for the disk.
 partition_host_actor::behavior_type
-partition_host(loop_pointer<partition_host_actor, partition_host_state> self,
+partition_host(movable_pointer<partition_host_actor, partition_host_state> self,
                const partition_host_config& config,
                const node_context_ptr& node, const flusher_actor& flusher,
                const epoch_keeper_actor& keeper);

@@ -1,6 +1,7 @@
-/* Watches and holds reads of sorted runs, with LD_PRELOAD. Each read of a file
-   named "run.*" appends the name of its thread to the file COVEY_READ_LOG, and
-   then waits for as long as the file COVEY_READ_GATE exists. */
+/* Watches and holds reads of users' data, with LD_PRELOAD. Each read of a file
+   named "run.*" or "rows.wt" appends the name of its thread to the file
+   COVEY_READ_LOG, and then waits for as long as the file COVEY_READ_GATE
+   exists. */
 
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -13,14 +14,15 @@
 
 typedef ssize_t (*pread_function)(int, void*, size_t, off_t);
 
-static int is_run(int file) {
+static int holds_data(int file) {
   char link[64];
   char path[512] = {0};
   snprintf(link, sizeof(link), "/proc/self/fd/%d", file);
   if (readlink(link, path, sizeof(path) - 1) <= 0)
     return 0;
   const char* name = strrchr(path, '/');
-  return name != NULL && strncmp(name, "/run.", 5) == 0;
+  return name != NULL
+         && (strncmp(name, "/run.", 5) == 0 || strcmp(name, "/rows.wt") == 0);
 }
 
 static void log_thread(const char* path) {
@@ -36,7 +38,7 @@ static void log_thread(const char* path) {
 ssize_t pread(int file, void* bytes, size_t size, off_t offset) {
   const char* log = getenv("COVEY_READ_LOG");
   const char* gate = getenv("COVEY_READ_GATE");
-  if (log != NULL && gate != NULL && is_run(file)) {
+  if (log != NULL && gate != NULL && holds_data(file)) {
     log_thread(log);
     while (access(gate, F_OK) == 0)
       usleep(1000);

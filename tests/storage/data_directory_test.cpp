@@ -8,6 +8,7 @@
 
 #include <caf/test/unit_test.hpp>
 
+#include <fstream>
 #include <functional>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -218,6 +219,15 @@ CAF_TEST(an engine that holds less than was flushed is refused) {
     must_refuse("acknowledged writes are missing: shard 1 holds commits up to "
                 "7, 8 were flushed",
                 failure_kind::damage);
+}
+
+CAF_TEST(a store that lacks flushed commits keeps files that it does not list) {
+  options.engine.type = table_type::runs;
+  must_open()->note_flushed({0, 8}, 0);
+  auto unlisted = *this / "run.1.99.wt";
+  std::ofstream{unlisted} << "may hold the missing commits";
+  must_refuse("acknowledged writes are missing", failure_kind::damage);
+  CAF_CHECK(fs::exists(unlisted));
 }
 
 CAF_TEST(marks never go back) {
