@@ -51,6 +51,7 @@ void to_wire(const core::member_row& in, wire::MemberRow& out) {
   out.set_disk_free(in.told.disk_free);
   out.set_may_scale(in.told.may_scale);
   out.set_redis_port(in.redis_port);
+  out.set_redis_host(in.redis_host);
   out.set_build(in.build);
   out.set_host(in.host);
   out.set_port(in.port);
@@ -83,6 +84,8 @@ core::member_row from_wire(const wire::MemberRow& in) {
     = {in.tells_load(), in.busy_permille(), in.requests_per_s(), in.p99_us(),
        in.disk_used(),  in.disk_free(),     in.may_scale()};
   out.redis_port = static_cast<uint16_t>(in.redis_port());
+  if (core::is_host(in.redis_host()))
+    out.redis_host = in.redis_host();
   if (core::is_name(in.build()))
     out.build = in.build();
   out.host = in.host();

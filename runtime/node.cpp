@@ -160,7 +160,7 @@ void node::impl::start_actors(node_events events) {
   context->cluster.addresses.listed = config.listed;
   for (const auto& x : config.join)
     context->cluster.addresses.unnamed.push_back({{}, x.host, x.port});
-  context->redis_port = config.redis.port;
+  context->announced_redis_port = context->redis_port = config.redis.port;
   context->build = core::build_id();
   context->wall_us = [begun_us = wall_us() - uptime_us()] {
     return begun_us + uptime_us();

@@ -13,6 +13,19 @@ namespace {
 /// Between two notes on disk of how much a peer has written.
 constexpr uint64_t keep_ms = 10'000;
 
+void note_redis_address(const core::member_row& row, peer_state& peer) {
+  peer.redis_port = row.redis_port;
+  // An older node that relays the row drops both the build and the host.
+  if (row.build.empty())
+    return;
+  auto known = std::atomic_load(&peer.redis_host);
+  if (row.redis_host.empty() && known)
+    std::atomic_store(&peer.redis_host, {});
+  else if (!row.redis_host.empty() && (!known || *known != row.redis_host))
+    std::atomic_store(&peer.redis_host,
+                      std::make_shared<const std::string>(row.redis_host));
+}
+
 } // namespace
 
 uint64_t gossiper_state::now_ms() const {
@@ -98,7 +111,8 @@ core::own_state gossiper_state::own() {
   out.epoch_format = core::newest_epoch_format;
   out.disk_full = node->disk.full;
   out.told = node->cluster.peers[node->self].told.get();
-  out.redis_port = node->redis_port;
+  out.redis_host = node->announced_redis_host;
+  out.redis_port = node->announced_redis_port;
   out.build = node->build;
   const auto& me = view->at(node->self);
   const auto& here = node->cluster.addresses.own;
@@ -300,7 +314,7 @@ void gossiper_state::count() {
         && node->hooks.on_epoch_format_met)
       node->hooks.on_epoch_format_met(row.id, row.epoch_format);
     peer.told.set(row.told);
-    peer.redis_port = row.redis_port;
+    note_redis_address(row, peer);
   }
 }
 

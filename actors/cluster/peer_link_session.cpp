@@ -107,6 +107,7 @@ void peer_link_state::go_up(const peer_link_actor& remote, uint64_t session,
   last_heard_ms_ = now_ms();
   self->monitor(remote);
   node->cluster.peers[config.peer].up = true;
+  node->cluster.was_linked = true;
   node->log->info("peer-link to {} is up", peer().name);
   auto me = caf::actor_cast<replica_actor>(self);
   self->send(with.coordinator, peer_up_atom::value, config.peer, me);

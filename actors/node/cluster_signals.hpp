@@ -12,6 +12,7 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -35,6 +36,8 @@ struct peer_state {
   std::atomic<uint32_t> epoch_format{0};
   shared_load told;
   std::atomic<uint16_t> redis_port{0};
+  /// Null: the member's own address. Use std::atomic_load and atomic_store.
+  std::shared_ptr<const std::string> redis_host;
 
   /// Called when a new member reuses the index.
   void forget() {
@@ -44,6 +47,7 @@ struct peer_state {
     health = 0;
     epoch_format = 0;
     redis_port = 0;
+    std::atomic_store(&redis_host, {});
     told.set({});
     knows_more = false;
   }
@@ -81,6 +85,8 @@ struct cluster_signals {
   member_clocks clocks;
   /// By member.
   std::vector<peer_state> peers;
+  /// Some peer has accepted a session with this process.
+  std::atomic<bool> was_linked{false};
   move_signals moves;
   /// Incremented on evidence of a newer epoch, so that the keeper fetches it.
   std::atomic<uint64_t> epochs_missed{0};

@@ -17,6 +17,9 @@ struct node_identity {
   std::string build;
   /// 0: the Redis port is off.
   uint16_t redis_port = 0;
+  /// Where Redis clients are sent. An empty host is the member's own address.
+  std::string announced_redis_host;
+  uint16_t announced_redis_port = 0;
   uint32_t shards = 1;
   /// Number of the epoch that the process started with.
   uint64_t first_epoch = 0;

@@ -121,7 +121,7 @@ std::string id_of(const core::member& m) {
 
 reply node_of(const redis_host& host, member_index m) {
   const auto& member = host.view().at(m);
-  return reply::array({reply::bulk(member.host),
+  return reply::array({reply::bulk(host.redis_address(m)),
                        reply::integer(host.redis_port(m)),
                        reply::bulk(id_of(member)), reply::array()});
 }
@@ -144,11 +144,12 @@ void shards(const redis_call& call) {
   std::vector<reply> result;
   for (auto& [m, ranges] : by_home) {
     const auto& member = call.host.view().at(m);
+    auto address = call.host.redis_address(m);
     auto node = reply::map(
       {reply::bulk("id"), reply::bulk(id_of(member)), reply::bulk("port"),
        reply::integer(call.host.redis_port(m)), reply::bulk("ip"),
-       reply::bulk(member.host), reply::bulk("endpoint"),
-       reply::bulk(member.host), reply::bulk("role"), reply::bulk("master"),
+       reply::bulk(address), reply::bulk("endpoint"), reply::bulk(address),
+       reply::bulk("role"), reply::bulk("master"),
        reply::bulk("replication-offset"), reply::integer(0),
        reply::bulk("health"), reply::bulk("online")});
     result.push_back(
@@ -169,10 +170,11 @@ void nodes(const redis_call& call) {
   for (const auto& [m, slots] : ranges) {
     const auto& member = call.host.view().at(m);
     auto port = std::to_string(call.host.redis_port(m));
-    append(result, {id_of(member), " ", member.host, ":", port, "@", port,
-                    m == call.host.self() ? " myself,master" : " master",
-                    " - 0 0 ", std::to_string(call.host.view().id().number),
-                    " connected", slots, "\n"});
+    append(result,
+           {id_of(member), " ", call.host.redis_address(m), ":", port, "@",
+            port, m == call.host.self() ? " myself,master" : " master",
+            " - 0 0 ", std::to_string(call.host.view().id().number),
+            " connected", slots, "\n"});
   }
   call.done(reply::bulk(std::move(result)));
 }

@@ -70,6 +70,10 @@ public:
   /// Where a member speaks this protocol; 0: it does not, has not said so, or
   /// cannot be reached.
   virtual uint16_t redis_port(core::member_index m) const = 0;
+  /// The host that belongs to that port.
+  virtual std::string redis_address(core::member_index m) const {
+    return view().at(m).host;
+  }
   /// The leaders that this node's replicas know, by partition.
   virtual std::map<uint32_t, core::member_index>
   leaders(uint32_t /*keyspace*/) const {

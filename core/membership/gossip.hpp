@@ -109,6 +109,9 @@ struct member_row {
   std::vector<accusation> accuses;
   /// Its `build_id`. Empty if a node older than 0.3.0 wrote or relayed the row.
   std::string build{};
+  /// The address for Redis clients, if not the member's own. Nodes that drop
+  /// `build` drop this too.
+  std::string redis_host{};
 };
 
 /// Which version of a row the sender has.

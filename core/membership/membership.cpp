@@ -98,6 +98,7 @@ void membership::update_own(uint64_t now_ms, const own_state& own) {
   row.carriers_ms = own.carriers_ms;
   row.told = own.told;
   row.redis_port = own.redis_port;
+  row.redis_host = own.redis_host;
   row.build = own.build;
   row.written = own.written;
   row.token_format = own.token_format;

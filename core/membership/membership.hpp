@@ -41,6 +41,7 @@ struct own_state {
   std::string host;
   uint16_t port = 0;
   std::string build{};
+  std::string redis_host{};
 };
 
 /// What has happened so far, for people.

@@ -399,9 +399,17 @@ redis_gateway_state::leaders(uint32_t keyspace) const {
 uint16_t redis_gateway_state::redis_port(core::member_index m) const {
   const auto& node = *config_->node;
   if (m == node.self)
-    return node.redis_port;
+    return node.announced_redis_port;
   // Clients would go on asking one that is gone.
   return node.cluster.peers[m].up ? node.cluster.peers[m].redis_port.load() : 0;
+}
+
+std::string redis_gateway_state::redis_address(core::member_index m) const {
+  const auto& node = *config_->node;
+  if (m == node.self && !node.announced_redis_host.empty())
+    return node.announced_redis_host;
+  auto announced = std::atomic_load(&node.cluster.peers[m].redis_host);
+  return announced ? *announced : view().at(m).host;
 }
 
 std::map<std::string, std::string> redis_gateway_state::figures() const {

@@ -88,6 +88,7 @@ public:
   std::map<uint32_t, core::member_index>
   leaders(uint32_t keyspace) const override;
   uint16_t redis_port(core::member_index m) const override;
+  std::string redis_address(core::member_index m) const override;
   bool is_cluster() const override {
     return config_->cluster;
   }
