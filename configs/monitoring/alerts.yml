@@ -14,8 +14,9 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is not responding to scrapes"
           action: >-
-            Check its log ('journalctl -u covey') and restart it. If its disk or machine is permanently lost, replace
-            the node or run 'covey remove NAME'. Keys stay available while a majority of their replicas is up.
+            Check its log (/var/log/covey/covey.log, or the container's output) and restart it. If its disk or machine is
+            permanently lost, replace the node or run 'covey remove NAME'. Keys stay available while a majority of their
+            replicas is up.
           runbook: docs/how-to/recover.md#restart-a-failed-node
 
       - alert: CoveyMemberUnreachable

@@ -24,6 +24,7 @@ serve covey --timeout-ms 20000 set greeting hello
 for page in man1/covey.1 man8/coveyd.8; do
   [ -s "/usr/share/man/$page.gz" ] || { say "$page is missing"; exit 1; }
 done
+[ -x /usr/share/covey/scaling/kubernetes.sh ] || { say "the scaling programs are missing"; exit 1; }
 dpkg --remove covey-server
 [ -d /var/lib/covey/data ] || { say "the data went with the package"; exit 1; }
 dpkg --install build/packages/covey-server_*.deb
