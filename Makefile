@@ -29,6 +29,7 @@ test-long: everything ## Run the soak tests and seed sweeps that are too slow fo
 	COVEY_BIN=build/release COVEY_LONG_TESTS=1 python3 -B tests/process/package_test.py
 	COVEY_BIN=build/release python3 -B tests/process/tls_soak.py
 	$(MAKE) -j1 test-sanitizers test-upgrades histories chaos chaos-datacentres
+	$(MAKE) -j1 test-containers LONG=1
 
 # The simulation exercises the actors, whose unit tests would take minutes longer to build.
 .PHONY: test-sanitizers
@@ -108,9 +109,32 @@ package: setup ## Build Debian packages of the last commit in build/packages
 package-test: ## Install, upgrade and remove the packages in a clean Debian system (needs root)
 	@tests/package/install_test.sh
 
+.PHONY: tarball
+tarball: setup-artifacts $(if $(PROGRAMS),,build) ## Build a relocatable tarball in build/artifacts [PROGRAMS=DIR, if already built]
+	@scripts/build_artifacts.py tarball $(or $(PROGRAMS),build/release) build/artifacts
+
+.PHONY: image
+image: setup-artifacts $(if $(PROGRAMS),,build) ## Build a container image in build/artifacts, without a daemon [PROGRAMS=DIR]
+	@scripts/build_artifacts.py image $(or $(PROGRAMS),build/release) build/artifacts
+
+.PHONY: setup-artifacts
+setup-artifacts: setup
+	@scripts/setup-debian.sh artifacts
+
+# Debian's Python has the yaml and redis modules.
+.PHONY: test-containers
+test-containers: tarball image ## Test the tarball, the image, Compose and Kubernetes files (needs root) [LONG=1]
+	@scripts/setup-debian.sh containers
+	@for test in tests/containers/*_test.py; do COVEY_LONG_TESTS=$(LONG) /usr/bin/python3 -B $$test -v || exit 1; done
+
+.PHONY: container-tools
+container-tools: ## Install the validators for make test-containers in build/tools (needs micromamba)
+	@micromamba create --quiet --yes --prefix "$(CURDIR)/build/tools" --override-channels --channel conda-forge \
+	  docker-compose=5.5 etcd=3.4 kubernetes-client=1.34 kubernetes-server=1.34
+
 .PHONY: certs
-certs: setup ## Create a CA and TLS certificates [CERTS=data/certs NODES="n1 n2 n3"]
-	@scripts/make-certs.sh $(or $(CERTS),data/certs) $(NODES)
+certs: setup ## Create a CA and TLS certificates [CERTS=data/certs NODES="n1 n2 n3" CLIENTS=alice]
+	@scripts/make-certs.sh $(or $(CERTS),data/certs) $(NODES) $(addprefix --client=,$(CLIENTS))
 
 .PHONY: simulate
 simulate: setup-all ## Simulate a cluster under faults [SEEDS=1000 VIRTUAL=30, or SEED=42 to trace one run]
@@ -153,7 +177,7 @@ lint: setup-all ## Check C++ formatting, shell scripts and Python code
 	@clang-format --dry-run -Werror $(sources)
 	@shellcheck .ci/run $$(git ls-files '*.sh')
 	@flake8 $$(git ls-files '*.py')
-	@for folder in tests/process tests/apps tests/chaos tests/histories tests/storage/faults tests/simulation tests/tidy bench; do \
+	@for folder in tests/process tests/apps tests/containers tests/chaos tests/histories tests/storage/faults tests/simulation tests/tidy bench; do \
 	  MYPYPATH=tests/process:tests/chaos mypy $$folder/*.py || exit 1; done
 	@mypy --disallow-untyped-defs scripts/*.py
 

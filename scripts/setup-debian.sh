@@ -2,7 +2,8 @@
 # Installs the Debian 12 or 13 packages that are missing: what the programs are built
 # with; with the argument `all` what tests, benchmarks and checks need too; with
 # `ci` also what some tests of the HTTP and the Redis port do without if it is missing;
-# with `apps` the Redis libraries of `make test-apps`.
+# with `apps` the Redis libraries of `make test-apps`; with `artifacts` what the tarball and
+# the image need; with `containers` also what their tests need.
 set -euo pipefail
 
 packages=(
@@ -17,6 +18,12 @@ if [[ ${1:-} == @(all|ci) ]]; then
 fi
 if [ "${1:-}" = ci ]; then
   packages+=(prometheus prometheus-redis-exporter chromium)
+fi
+if [[ ${1:-} == @(artifacts|containers|ci) ]]; then
+  packages+=(patchelf busybox curl)
+fi
+if [[ ${1:-} == @(containers|ci) ]]; then
+  packages+=(umoci skopeo mmdebstrap iproute2 procps mount python3-yaml python3-redis redis-tools)
 fi
 if [ "${1:-}" = apps ]; then
   packages+=(python3-redis python3-celery python3-rq python3-django-redis python3-django-cacheops

@@ -1,16 +1,52 @@
 #!/bin/sh
-# An `autoscale.program` for Kubernetes. Each rack needs a StatefulSet named covey-RACK,
-# with a volume claim named `data` and pods that run a node with `cluster.join`. Nodes must
-# be named after their pods. A StatefulSet can only add or remove its last pod, so this
-# script refuses to act while the members' numbers have a gap. See docs/how-to/autoscale.md.
+# An `autoscale.program` for Kubernetes. Each rack needs a StatefulSet named covey-RACK, or
+# $COVEY_STATEFULSET if there is only one rack, with a volume claim named `data` and pods that
+# run a node with `cluster.join`. Nodes must be named after their pods. A StatefulSet can only
+# add or remove its last pod, so this script refuses to act while the members' numbers have a
+# gap. See docs/how-to/kubernetes.md#enable-the-autoscaler.
+#
+# It uses kubectl if that is installed. In covey's image it uses curl and the pod's service account.
 set -eu
 
-set_name=covey-$COVEY_RACK
+set_name=${COVEY_STATEFULSET:-covey-$COVEY_RACK}
 
 fail() {
   echo "$*" >&2
   exit 1
 }
+
+if command -v kubectl >/dev/null; then
+  replicas() { kubectl get statefulset "$set_name" -o 'jsonpath={.spec.replicas}'; }
+  scale() { kubectl scale statefulset "$set_name" --current-replicas="$1" --replicas="$2"; }
+  delete_claim() { kubectl delete persistentvolumeclaim "$1" --ignore-not-found --wait=false; }
+else
+  account=/var/run/secrets/kubernetes.io/serviceaccount
+  api() { # api METHOD GROUP RESOURCE [CURL OPTION...]: sets $reply
+    method=$1
+    url=https://kubernetes.default.svc/$2/namespaces/$(cat "$account/namespace")/$3
+    shift 3
+    # The token goes through stdin to keep it out of the process list.
+    reply=$(echo "Authorization: Bearer $(cat "$account/token")" |
+      curl --silent --show-error --max-time 30 --cacert "$account/ca.crt" --header @- \
+        --request "$method" --write-out ' %{http_code}' "$@" "$url")
+    case "$method ${reply##* }" in
+    *" 2"?? | "DELETE 404") ;;
+    *) fail "$method $url failed: $(echo "$reply" | tr -s ' \n' ' ')" ;;
+    esac
+  }
+  replicas() {
+    api GET apis/apps/v1 "statefulsets/$set_name/scale"
+    echo "$reply" | tr -d ' \n' | sed -n 's/.*"spec":{"replicas":\([0-9]*\).*/\1/p' | grep . ||
+      fail "$set_name has no replicas"
+  }
+  scale() { # scale FROM TO
+    api PATCH apis/apps/v1 "statefulsets/$set_name/scale" \
+      --header 'Content-Type: application/json-patch+json' --data "[
+        {\"op\": \"test\", \"path\": \"/spec/replicas\", \"value\": $1},
+        {\"op\": \"replace\", \"path\": \"/spec/replicas\", \"value\": $2}]"
+  }
+  delete_claim() { api DELETE api/v1 "persistentvolumeclaims/$1"; }
+fi
 
 is_member() {
   case ,$COVEY_MEMBERS, in
@@ -33,10 +69,10 @@ check_members() {
 
 add() {
   check_members $((COVEY_RACK_NODES - 1))
-  now=$(kubectl get statefulset "$set_name" -o 'jsonpath={.spec.replicas}')
+  now=$(replicas)
   # Never scale down here: this call may be a retry of an old request.
   if [ "$now" -lt "$COVEY_RACK_NODES" ]; then
-    kubectl scale statefulset "$set_name" --current-replicas="$now" --replicas="$COVEY_RACK_NODES"
+    scale "$now" "$COVEY_RACK_NODES"
   fi
 }
 
@@ -48,13 +84,13 @@ retired() {
   [ "$node" = "$set_name-$COVEY_RACK_NODES" ] ||
     fail "$node is not the last pod of $set_name, or a pod before it is not a member: remove it yourself"
   check_members "$COVEY_RACK_NODES"
-  now=$(kubectl get statefulset "$set_name" -o 'jsonpath={.spec.replicas}')
+  now=$(replicas)
   if [ "$now" -eq $((COVEY_RACK_NODES + 1)) ]; then
-    kubectl scale statefulset "$set_name" --current-replicas="$now" --replicas="$COVEY_RACK_NODES"
+    scale "$now" "$COVEY_RACK_NODES"
   fi
-  # Delete the volume, because a new node cannot start on a removed member's data.
+  # The volume holds only the data of a removed member.
   if [ "$now" -le $((COVEY_RACK_NODES + 1)) ]; then
-    kubectl delete persistentvolumeclaim "data-$node" --ignore-not-found --wait=false
+    delete_claim "data-$node"
   fi
 }
 

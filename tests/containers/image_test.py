@@ -1,0 +1,119 @@
+"""The image alone, and the three nodes of compose.yaml."""
+
+import functools
+import json
+import re
+import shlex
+import unittest
+import urllib.request
+
+import yaml
+from load import Load, connect
+from network import Endpoint, Relay, isolate
+from runtime import Container, ContainerTest, Settings, runtime
+from support import IMAGE, SOURCE, TOOLS, run, wait_until
+
+COMPOSE = SOURCE / "compose.yaml"
+VOLUME = "/var/lib/covey"
+
+
+class ImageTest(ContainerTest):
+    def test_it_is_small_and_both_archive_formats_are_valid(self) -> None:
+        self.assertLess(IMAGE.stat().st_size, 30_000_000)
+        for source in f"oci-archive:{IMAGE}", f"docker-archive:{IMAGE}:localhost/covey:latest":
+            copy = f"dir:{runtime().directory()}"
+            run("skopeo", "--insecure-policy", "copy", source, copy)
+            config = json.loads(run("skopeo", "inspect", "--config", copy))["config"]
+            self.assertEqual((config["User"], config["Entrypoint"]), ("65532:65532", ["coveyd"]))
+
+    def test_the_documented_single_node_serves_and_keeps_its_data(self) -> None:
+        guide = (SOURCE / "docs/how-to/containers.md").read_text().replace("\\\n", "")
+        words = shlex.split(re.findall(r"^docker run .*", guide, re.MULTILINE)[0])
+        settings = Settings("3f2a9c1b7d4e", arguments=words[words.index("localhost/covey") + 1 :])
+        settings.volumes[VOLUME] = runtime().volume_from_image(VOLUME)
+        for count in "1", "2":
+            node = self.start(settings)
+            wait_until(lambda: node.exited() or "is ready at" in node.log(), "the node is ready")
+            self.assertEqual(run("redis-cli", "-h", node.address, "incr", "starts").strip(), count)
+            self.assertEqual(node.execute("covey", "get", "starts").strip(), count)
+            status = node.execute("cat", "/proc/1/status")
+            self.assertRegex(status, r"(?s)Name:\tcoveyd\n.*Uid:\t65532\t.*CapEff:\t0+\n")
+            self.assertFalse(node.succeeds("touch", "/tmp/file"))
+            node.stop()
+            # A new container has a new host name.
+            settings.hostname = "90be55d0a1c3"
+
+
+class ComposeTest(ContainerTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.services = yaml.safe_load(COMPOSE.read_text())["services"]
+        self.nodes: dict[str, Container] = {}
+        self.new_volume = functools.cache(lambda name, path: runtime().volume_from_image(path))
+        runtime().network.resolve = self.resolve
+
+    def resolve(self, name: str) -> list[str]:
+        """Docker resolves only the names of running containers."""
+        return [x.address for x in [self.nodes.get(name)] if x and not x.removed]
+
+    def target(self, name: str, port: int) -> Endpoint:
+        return self.resolve(name)[0], port
+
+    def up(self, *names: str) -> None:
+        for name in names:
+            service = self.services[name]
+            mounts = (x.split(":") for x in service["volumes"])
+            settings = Settings(service["hostname"], service["environment"])
+            settings.volumes = {path: self.new_volume(volume, path) for volume, path in mounts}
+            self.nodes[name] = self.start(settings)
+        for name in names:
+            check = self.services[name]["healthcheck"]["test"][1:]
+            wait_until(lambda: self.nodes[name].succeeds(*check), f"{name} is healthy")
+
+    def publish_ports(self) -> dict[int, list[int]]:
+        """Returns the host's ports by the containers' port."""
+        published: dict[int, list[int]] = {}
+        for name, service in self.services.items():
+            for address, outer, inner in (x.split(":") for x in service["ports"]):
+                self.assertEqual(address, "127.0.0.1")
+                target = functools.partial(self.target, name, int(inner))
+                self.addCleanup(Relay((address, int(outer)), target).close)
+                published.setdefault(int(inner), []).append(int(outer))
+        return published
+
+    @unittest.skipUnless((TOOLS / "docker-compose").exists(), "run make container-tools")
+    def test_docker_compose_accepts_the_file(self) -> None:
+        home = runtime().directory()
+        without_daemon = {"DOCKER_HOST": f"unix://{home}/none", "HOME": str(home)}
+        run(TOOLS / "docker-compose", "-f", COMPOSE, "config", "--quiet", env=without_daemon)
+
+    def test_three_nodes_serve_the_host_and_survive_a_crash_and_a_restart(self) -> None:
+        ports = self.publish_ports()
+        self.up(*self.services)
+        status = json.loads(self.nodes["n1"].execute("covey", "status", "--json"))
+        keyspaces = [(x["policy"], str(x["replication"])) for x in status["keyspaces"]]
+        self.assertEqual(keyspaces, [("linearizable", "3")] * 16)
+        for port in ports[7201]:
+            with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics") as response:
+                self.assertIn(b"covey_member_up", response.read())
+        clients = [{"host": "127.0.0.1", "port": x} for x in ports[6379]]
+        load = Load([x | {"db": db} for x, db in zip(clients, (0, 1, 15))])
+        self.addCleanup(load.close)
+        load.wait_for_progress()
+        connect(**clients[0]).mset({"a": "1", "b": "2"})
+        self.assertEqual([connect(**x).mget("a", "b") for x in clients], [["1", "2"]] * 3)
+
+        self.nodes["n1"].remove()
+        self.assertEqual(connect(**clients[1]).get("a"), "1")
+        self.up("n1")
+        load.wait_for_progress()
+
+        for node in self.nodes.values():
+            node.stop()
+        self.up(*reversed(self.services))
+        load.verify()
+
+
+if __name__ == "__main__":
+    isolate()
+    unittest.main()
