@@ -181,3 +181,26 @@ groups:
             Each unplanned election delays requests by about a second. Look for nodes that pause, restart or lose
             connections, and for slow disks.
           runbook: docs/how-to/troubleshoot.md#elections-are-frequent
+
+      # The gauge is 0 on a node without TLS.
+      - alert: CoveyCertificateExpires
+        expr: (covey_security_certificate_expiry_timestamp_seconds > 0) - time() < 14 * 86400
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }}: a TLS certificate expires within 14 days, or has expired"
+          action: >-
+            Check the dates of the node's certificate and of the CA, and replace the files; no restart is needed. With an
+            expired certificate, the node can neither make new connections nor restart.
+          runbook: docs/how-to/security.md#rotate-certificates
+
+      - alert: CoveyLoginsFail
+        expr: rate(covey_access_failed_logins_total[5m]) * 60 > 10
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }}: over 10 failed logins per minute"
+          action: >-
+            Look for the failed logins in the node's log. Update the credentials of a misconfigured application, or
+            block the client's address if it is guessing passwords.
+          runbook: docs/how-to/security.md
