@@ -26,6 +26,7 @@ client::settings client_settings(const options& asked, size_t connection) {
   result.agent = std::string{"covey-bench "} + client::version;
   result.retries = asked.retries;
   result.tls = asked.tls;
+  result.login = asked.login;
   result.data_centre = asked.data_centre;
   result.failover = asked.failover;
   return result;

@@ -108,7 +108,8 @@ Reply to_reply(outcome& o) {
 } // namespace
 
 client::impl::impl(settings given)
-  : options(std::move(given)), rng(seeded_rng()), system(borrow_system()) {
+  : options(std::move(given)), rng(seeded_rng()),
+    system(borrow_system(options.tls, options.login)) {
   router_config config;
   config.nodes = options.nodes;
   config.by_slot = options.by_slot;
@@ -118,7 +119,8 @@ client::impl::impl(settings given)
   config.failover = options.failover;
   config.agent = options.agent;
   config.seed = rng();
-  connector = spawn_lasting_dialer(*system, options.tls);
+  config.dial_timeout += login_time(options.login);
+  connector = spawn_lasting_dialer(*system, options.tls, options.login);
   router = system->spawn(covey::client::router, std::move(config), connector);
 }
 
@@ -136,7 +138,8 @@ void client::impl::submit(request_body&& request, const request_options& how,
   c.request = std::move(request);
   // A change of the epoch carries no id that would make it safe to repeat.
   auto repeats = !std::holds_alternative<wire::KeyspaceRequest>(c.request)
-                 && !std::holds_alternative<wire::MemberRequest>(c.request);
+                 && !std::holds_alternative<wire::MemberRequest>(c.request)
+                 && !std::holds_alternative<wire::UserRequest>(c.request);
   c.deadline
     = system->clock().now()
       + std::clamp(how.timeout, std::chrono::milliseconds{0}, longest_timeout);
@@ -251,72 +254,63 @@ result client::get(std::string key, const request_options& options) {
   return r;
 }
 
-wire::StatusReply client::status(const request_options& options) {
-  waiter<wire::StatusReply> w;
-  impl_->submit(wire::StatusRequest{}, options, [done = w.done()](outcome& o) {
-    done(to_reply<wire::StatusReply>(o));
+template <class Reply>
+Reply client::impl::ask(request_body&& request, const request_options& how) {
+  waiter<Reply> w;
+  submit(std::move(request), how, [done = w.done()](outcome& o) {
+    done(to_reply<Reply>(o));
   });
   return w.wait();
+}
+
+wire::StatusReply client::status(const request_options& options) {
+  return impl_->ask<wire::StatusReply>(wire::StatusRequest{}, options);
+}
+
+wire::StatusReply client::describe(const request_options& options) {
+  wire::StatusRequest request;
+  request.set_basic(true);
+  return impl_->ask<wire::StatusReply>(std::move(request), options);
+}
+
+wire::UserReply client::manage_users(wire::UserRequest request,
+                                     const request_options& options) {
+  return impl_->ask<wire::UserReply>(std::move(request), options);
 }
 
 wire::StatusReply client::clients(const request_options& options) {
   wire::StatusRequest request;
   request.set_clients(true);
-  waiter<wire::StatusReply> w;
-  impl_->submit(std::move(request), options, [done = w.done()](outcome& o) {
-    done(to_reply<wire::StatusReply>(o));
-  });
-  return w.wait();
+  return impl_->ask<wire::StatusReply>(std::move(request), options);
 }
 
 wire::KeyspaceReply client::change_keyspace(wire::KeyspaceRequest request,
                                             const request_options& options) {
-  waiter<wire::KeyspaceReply> w;
-  impl_->submit(std::move(request), options, [done = w.done()](outcome& o) {
-    done(to_reply<wire::KeyspaceReply>(o));
-  });
-  return w.wait();
+  return impl_->ask<wire::KeyspaceReply>(std::move(request), options);
 }
 
 wire::MemberReply client::change_members(wire::MemberRequest request,
                                          const request_options& options) {
-  waiter<wire::MemberReply> w;
-  impl_->submit(std::move(request), options, [done = w.done()](outcome& o) {
-    done(to_reply<wire::MemberReply>(o));
-  });
-  return w.wait();
+  return impl_->ask<wire::MemberReply>(std::move(request), options);
 }
 
 wire::RepairReply client::repair(const wire::RepairRequest& request,
                                  const request_options& options) {
-  waiter<wire::RepairReply> w;
-  impl_->submit(wire::RepairRequest{request}, options,
-                [done = w.done()](outcome& o) {
-                  done(to_reply<wire::RepairReply>(o));
-                });
-  return w.wait();
+  return impl_->ask<wire::RepairReply>(wire::RepairRequest{request}, options);
 }
 
 wire::MoveRateReply client::set_move_rate(uint32_t mb_per_s,
                                           const request_options& options) {
   wire::MoveRateRequest request;
   request.set_mb_per_s(mb_per_s);
-  waiter<wire::MoveRateReply> w;
-  impl_->submit(request, options, [done = w.done()](outcome& o) {
-    done(to_reply<wire::MoveRateReply>(o));
-  });
-  return w.wait();
+  return impl_->ask<wire::MoveRateReply>(request, options);
 }
 
 wire::RingReply client::ring(std::string key, const request_options& options) {
   wire::RingRequest request;
   request.set_keyspace(options.keyspace);
   request.set_key(std::move(key));
-  waiter<wire::RingReply> w;
-  impl_->submit(std::move(request), options, [done = w.done()](outcome& o) {
-    done(to_reply<wire::RingReply>(o));
-  });
-  return w.wait();
+  return impl_->ask<wire::RingReply>(std::move(request), options);
 }
 
 } // namespace covey::client

@@ -19,6 +19,9 @@ struct client::impl {
 
   void submit(request_body&& request, const request_options& how,
               std::function<void(outcome&)> done);
+  /// Waits for the reply to an administrative request.
+  template <class Reply>
+  Reply ask(request_body&& request, const request_options& how);
   /// Gives the write its request id.
   void write(wire::PutRequest&& request, const request_options& how,
              callback done);

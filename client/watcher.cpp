@@ -13,7 +13,8 @@ namespace covey::client {
 
 struct watcher::impl {
   impl(watch_settings settings, node_callback on_event)
-    : board(std::make_shared<watch_board>()), system(borrow_system()) {
+    : board(std::make_shared<watch_board>()),
+      system(borrow_system(settings.tls, settings.login)) {
     board->on_event = std::move(on_event);
     board->on_data_centre = std::move(settings.on_data_centre);
     node_watcher_config config;
@@ -23,8 +24,10 @@ struct watcher::impl {
     config.silence = settings.silence;
     std::random_device entropy;
     config.seed = uint64_t{entropy()} << 32 | entropy();
-    config.connect = [sys = system.get(), tls = std::move(settings.tls)] {
-      return spawn_lasting_dialer(*sys, tls);
+    config.dial_timeout += login_time(settings.login);
+    config.connect = [sys = system.get(), tls = std::move(settings.tls),
+                      login = std::move(settings.login)] {
+      return spawn_lasting_dialer(*sys, tls, login);
     };
     actor = system->spawn(node_watcher, std::move(config), board);
   }

@@ -75,6 +75,8 @@ enum class errc : uint8_t {
   /// The keyspace refuses writes until an operator allows them. Nothing was
   /// done.
   read_only = 32,
+  /// The login failed, or the user lacks a right. Nothing was done.
+  permission_denied = 33,
 };
 
 std::string to_string(errc x);

@@ -67,6 +67,8 @@ std::string to_string(errc x) {
       return "ballot_too_low";
     case errc::read_only:
       return "read_only";
+    case errc::permission_denied:
+      return "permission_denied";
   }
   return "error_" + std::to_string(static_cast<int>(x));
 }

@@ -5,6 +5,7 @@
 
 #include "covey/messages/admin.hpp"
 #include "covey/messages/local.hpp"
+#include "covey/messages/login.hpp"
 #include "covey/messages/trees.hpp"
 #include "covey/messages/wire_handles.hpp"
 
@@ -251,6 +252,11 @@ using traffic_source_actor
 using liveness_listener_actor
   = caf::typed_actor<caf::reacts_to<liveness_atom, liveness_ptr>>;
 
+/// Checks passwords, with a limit on failed attempts.
+using authenticator_actor = login_actor::extend<
+  caf::replies_to<login_attempt>::with<core::login_result>,
+  caf::reacts_to<tick_atom>>;
+
 /// Serves the administrative requests that the gateway delegates.
 using admin_actor = caf::typed_actor<
   // The handle is that of the delegating gateway.
@@ -260,6 +266,7 @@ using admin_actor = caf::typed_actor<
   caf::replies_to<wire::KeyspaceRequest,
                   change_terms>::with<wire::KeyspaceReply>,
   caf::replies_to<wire::MemberRequest, change_terms>::with<wire::MemberReply>,
+  caf::replies_to<wire::UserRequest, change_terms>::with<wire::UserReply>,
   caf::replies_to<wire::RepairRequest>::with<wire::RepairReply>,
   caf::replies_to<wire::MoveRateRequest>::with<wire::MoveRateReply>,
   caf::reacts_to<liveness_atom, liveness_ptr>,
@@ -279,6 +286,8 @@ using local_gateway_actor
 
 /// The supervisor as its own node sees it.
 using local_supervisor_actor = supervisor_actor::extend<
+  // Handed on to the authenticator, with its sender.
+  caf::replies_to<wire::LoginRequest>::with<wire::LoginReply>,
   // A decided epoch: builds its view and has the whole node go on with it.
   caf::reacts_to<epoch_atom, epoch_ptr>,
   // Takes nothing new, finishes what is in flight, stops the children in
@@ -292,6 +301,8 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::replica_answers)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::client_ops)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::client_answers)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::change_terms)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::login_attempt)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::core::login_result)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::traffic_query)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::traffic_report)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::traffic_source_actor)

@@ -36,6 +36,7 @@ using gateway_actor = caf::typed_actor<
   caf::replies_to<wire::MemberRequest>::with<wire::MemberReply>,
   caf::replies_to<wire::RepairRequest>::with<wire::RepairReply>,
   caf::replies_to<wire::MoveRateRequest>::with<wire::MoveRateReply>,
+  caf::replies_to<wire::UserRequest>::with<wire::UserReply>,
   // Opens a session: the gateway answers the sender with a ClientWelcome.
   caf::reacts_to<wire::ClientHello>,
   // Frames of put, get and scan requests; replies come to the sender likewise.
@@ -65,6 +66,11 @@ using supervisor_actor = caf::typed_actor<
   caf::replies_to<children_atom>::with<wire::Children>,
   // Subscribes the sender, a node_watcher_actor.
   caf::reacts_to<wire::WatchRequest>>;
+
+/// Also served by the supervisor: use `caf::actor_cast`. It is not part of the
+/// published interface, so that new clients accept nodes without it.
+using login_actor = caf::typed_actor<
+  caf::replies_to<wire::LoginRequest>::with<wire::LoginReply>>;
 
 /// Connects to the node at an address and gives its supervisor. One per link,
 /// so that an address that swallows packets delays nobody else.
@@ -103,5 +109,9 @@ CAF_BEGIN_TYPE_ID_BLOCK(covey, caf::first_custom_type_id)
   CAF_ADD_TYPE_ID(covey, (covey::wire::MoveRateReply))
   CAF_ADD_TYPE_ID(covey, (covey::gateway_actor))
   CAF_ADD_TYPE_ID(covey, (covey::supervisor_actor))
+  CAF_ADD_TYPE_ID(covey, (covey::wire::LoginRequest))
+  CAF_ADD_TYPE_ID(covey, (covey::wire::LoginReply))
+  CAF_ADD_TYPE_ID(covey, (covey::wire::UserRequest))
+  CAF_ADD_TYPE_ID(covey, (covey::wire::UserReply))
 
 CAF_END_TYPE_ID_BLOCK(covey)

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/messages/random_node_id.hpp"
 #include "covey/messages/registration.hpp"
 #include "covey/runtime/polling_loop.hpp"
 
@@ -20,6 +21,7 @@ struct few_threads : system_config {
   few_threads(uint32_t threads, uint32_t idle_poll_us)
     : idle_poll(idle_poll_us) {
     load<caf::io::middleman, polling_loop>();
+    random_node_id::mark_as_node(*this);
     set("scheduler.policy", caf::atom("sharing"));
     set("scheduler.max-threads", size_t{threads});
     set("middleman.workers", size_t{0});

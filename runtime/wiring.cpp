@@ -25,6 +25,20 @@ public:
       seeds_(options_.seed), readers_(node_->shards), shards_(node_->shards),
       replicas_(node_->shards) {}
 
+  password_hasher_actor start_password_hasher() {
+    return hasher_
+           = sys_.spawn<caf::detached>(password_hasher, options_.logins);
+  }
+
+  authenticator_actor start_authenticator() {
+    return authenticator_
+           = sys_.spawn(authenticator, options_.logins, node_, hasher_);
+  }
+
+  ticked_actor start_certificate_watch() {
+    return sys_.spawn(certificate_watch, options_.certificate_expiry, node_);
+  }
+
   flusher_actor start_flusher() {
     return flusher_
            = spawn(options_.detached_flusher, flusher, options_.flusher, node_);
@@ -127,7 +141,7 @@ public:
   }
 
   ticked_actor start_redis_port() {
-    auto result = options_.redis_port(gateway_);
+    auto result = options_.redis_port(gateway_, authenticator_);
     bus_ = caf::actor_cast<bus_actor>(result);
     return result;
   }
@@ -196,6 +210,8 @@ private:
   epoch_keeper_actor keeper_;
   partition_host_actor partitions_;
   admin_actor admin_;
+  password_hasher_actor hasher_;
+  authenticator_actor authenticator_;
   local_gateway_actor gateway_;
   hint_store_actor hints_;
   anti_entropy_actor repairs_;
@@ -263,6 +279,9 @@ supervisor_config wire_node(caf::actor_system& sys,
     child.essential = true;
   for (uint32_t i = 0; i < node->shards; ++i)
     add("replica/" + std::to_string(i), &node_actors::start_replica, i);
+  // Before the coordinator, because it takes no ticks.
+  if (options.logins.matches)
+    add("password-hasher", &node_actors::start_password_hasher);
   add("coordinator/0", &node_actors::start_coordinator);
   add("epoch-keeper", &node_actors::start_keeper).role = role::keeper;
   add("partition-host", &node_actors::start_partition_host).role
@@ -274,6 +293,11 @@ supervisor_config wire_node(caf::actor_system& sys,
   add("slot-mover", &node_actors::start_slot_mover);
   add("gossiper", &node_actors::start_gossiper);
   add("autoscaler", &node_actors::start_autoscaler);
+  if (options.certificate_expiry)
+    add("certificate-watch", &node_actors::start_certificate_watch);
+  if (options.logins.matches)
+    add("authenticator", &node_actors::start_authenticator).role
+      = role::authenticator;
   // Before the links, so that their restarts do not disconnect Redis clients.
   if (options.redis_port)
     add("redis-gateway", &node_actors::start_redis_port);

@@ -2,6 +2,8 @@
 
 #pragma once
 
+#include "covey/actors/access/authenticator.hpp"
+#include "covey/actors/access/certificate_watch.hpp"
 #include "covey/actors/admin/admin.hpp"
 #include "covey/actors/cluster/epoch_keeper.hpp"
 #include "covey/actors/cluster/gossiper.hpp"
@@ -37,6 +39,10 @@ struct wiring_options {
   coordinator_config coordinator;
   partition_host_config partitions;
   admin_config admin;
+  /// Without its functions, the node has no authenticator.
+  authenticator_config logins;
+  /// Empty without TLS.
+  expiry_source certificate_expiry;
   gateway_config gateway;
   gossiper_config gossip;
   hint_store_config hints;
@@ -55,7 +61,9 @@ struct wiring_options {
   std::function<connector_actor(core::member_index)> connector;
   knocker_actor knocker;
   /// Starts the broker of the Redis port. Empty if the port is disabled.
-  std::function<ticked_actor(const local_gateway_actor&)> redis_port;
+  std::function<ticked_actor(const local_gateway_actor&,
+                             const authenticator_actor&)>
+    redis_port;
 };
 
 struct node_config;

@@ -1,8 +1,10 @@
 #include "covey/actors/admin/admin.hpp"
 
 #include "covey/actors/admin/keyspace_changes.hpp"
+#include "covey/actors/admin/user_changes.hpp"
 #include "covey/core/changes/copy_pace.hpp"
 #include "covey/core/changes/partition_placement.hpp"
+#include "covey/messages/client_rules.hpp"
 #include "covey/messages/epoch_frames.hpp"
 #include "covey/messages/member_changes.hpp"
 
@@ -77,7 +79,8 @@ wire::RingReply locate_key(const wire::RingRequest& in,
 }
 
 wire::MoveRateReply set_rebalancing_rate(const wire::MoveRateRequest& in,
-                                         const node_context& node) {
+                                         const node_context& node,
+                                         const caller& by) {
   wire::MoveRateReply out;
   out.set_id(in.id());
   out.set_node(node.me().name);
@@ -91,9 +94,12 @@ wire::MoveRateReply set_rebalancing_rate(const wire::MoveRateRequest& in,
   if (node.cluster.moves.set_mb_per_s.exchange(rate) == rate)
     return out;
   if (rate == 0)
-    node.log->info("admin: rebalancing rate reset to the configured value");
+    node.log->info(
+      "admin: rebalancing rate reset to the configured value by {}",
+      by.describe());
   else
-    node.log->info("admin: rebalancing rate set to {} MB/s", rate);
+    node.log->info("admin: rebalancing rate set to {} MB/s by {}", rate,
+                   by.describe());
   return out;
 }
 
@@ -111,6 +117,21 @@ uint64_t admin_state::now_ms() const {
 void admin_state::adopt(view_ptr next) {
   view_ = std::move(next);
   members_.adopt(cluster(), now_ms());
+}
+
+template <class Reply, class Request, class Serve>
+caf::result<Reply> admin_state::if_permitted(const Request& in, Serve serve) {
+  sender_ = node_->cluster.callers.find(self_->current_sender());
+  auto why = refusal(*sender_, in);
+  if (why.empty())
+    return serve();
+  ++node_->worker.counters.denied_requests;
+  if (refusal_lines_.allows({}, now_ms())) {
+    refusal_lines_.charge({}, now_ms());
+    node_->log->warn("access: refused a {} of {}: {}",
+                     Request::descriptor()->name(), sender_->describe(), why);
+  }
+  return admin_error<Reply>(in.id(), errc::permission_denied, why);
 }
 
 void admin_state::read_engine(
@@ -132,7 +153,7 @@ admin_state::status(const wire::StatusRequest& in,
     return to;
   }
   ++statuses_in_flight_;
-  awaiting_engine_.push_back({in, to});
+  awaiting_engine_.push_back({in, to, sender_});
   if (awaiting_engine_.size() == 1)
     read_engine([this, gateway](const statistic_list& engine) {
       finish_statuses(engine, gateway);
@@ -156,11 +177,14 @@ void admin_state::finish_statuses(const statistic_list& engine,
     reply.set_durability(config_.durability);
     statuses_in_flight_ -= waiters->size();
     for (auto& waiter : *waiters) {
-      reply.set_id(waiter.request.id());
+      auto copy = reply;
+      copy.set_id(waiter.request.id());
+      redact(copy, waiter.by->may);
       if (waiter.request.clients())
-        reply_with_clients(reply, traffic.clients, std::move(waiter.to));
+        reply_with_clients(std::move(copy), traffic.clients,
+                           std::move(waiter.to));
       else
-        waiter.to.deliver(reply);
+        waiter.to.deliver(std::move(copy));
     }
   };
   self_->request(gateway, client_lookup_timeout, query)
@@ -225,10 +249,20 @@ void admin_state::propose(
                           + keeper_timeout_margin;
   epoch_proposal proposal{std::get<core::epoch_change>(std::move(plan)),
                           dry_run, terms.deadline_us};
+  auto finish = [this, done, dry_run,
+                 by = sender_->describe()](const epoch_outcome& outcome) {
+    if (!dry_run && outcome.code == errc::none)
+      node_->log->info("admin: epoch {}.{} by {}: {}", outcome.id.generation,
+                       outcome.id.number, by, outcome.plan);
+    else if (!dry_run && outcome.code != errc::change_refused)
+      node_->log->info("admin: a change by {} failed or is undecided: {}", by,
+                       outcome.text);
+    done(outcome);
+  };
   self_->request(keeper_, timeout, std::move(proposal))
-    .then(done, [done](const caf::error&) {
-      done(epoch_failure(errc::timed_out,
-                         "the epoch keeper restarted, and the change may still "
+    .then(finish, [finish](const caf::error&) {
+      finish(epoch_failure(
+        errc::timed_out, "the epoch keeper restarted, and the change may still "
                          "take effect; check 'covey status' before retrying"));
     });
 }
@@ -250,6 +284,39 @@ void admin_state::reply_with_moves(Reply reply, const core::move_counts& moves,
     read_engine(finish);
 }
 
+template <class Reply>
+void admin_state::reply_once_adopted(Reply reply, promise<Reply> to) {
+  auto number = reply.epoch_number();
+  awaiting_adoption_.push_back(
+    {node_->wall_us() + adoption_timeout_us, number,
+     [result = std::move(reply), to = std::move(to)]() mutable {
+       to.deliver(std::move(result));
+     }});
+}
+
+admin_state::promise<wire::UserReply>
+admin_state::change_users(const wire::UserRequest& in,
+                          const change_terms& terms) {
+  auto to = self_->make_response_promise<wire::UserReply>();
+  if (in.verb() == wire::UserRequest::LIST
+      || in.verb() == wire::UserRequest::IDENTIFY) {
+    to.deliver(list_users(in, *sender_, view_->epoch().access));
+    return to;
+  }
+  auto finish = [this, to, id = in.id()](const epoch_outcome& outcome) {
+    wire::UserReply reply;
+    reply.set_id(id);
+    to_wire(outcome, reply);
+    // After the reply, no node that is up may still grant a revoked right.
+    if (outcome.code == errc::none)
+      reply_once_adopted(std::move(reply), to);
+    else
+      promise<wire::UserReply>{to}.deliver(std::move(reply));
+  };
+  propose(plan_user_change(in, cluster()), false, terms, finish);
+  return to;
+}
+
 admin_state::promise<wire::KeyspaceReply>
 admin_state::change_keyspace(const wire::KeyspaceRequest& in,
                              const change_terms& terms) {
@@ -262,8 +329,7 @@ admin_state::change_keyspace(const wire::KeyspaceRequest& in,
         to_wire(outcome, reply);
         if (outcome.code == errc::none && effect == keyspace_effect::empties) {
           // Writes sent after the reply must survive, whichever node gets them.
-          awaiting_adoption_.push_back(
-            {node_->wall_us() + adoption_timeout_us, std::move(reply), to});
+          reply_once_adopted(std::move(reply), to);
           return;
         }
         std::optional<core::move_counts> moves;
@@ -281,8 +347,8 @@ void admin_state::release_adopted() {
   auto now_us = node_->wall_us();
   for (auto& waiter : std::exchange(awaiting_adoption_, {}))
     if (now_us >= waiter.deadline_us
-        || adopted_by_live_members(waiter.reply.epoch_number(), cluster()))
-      waiter.to.deliver(std::move(waiter.reply));
+        || adopted_by_live_members(waiter.epoch_number, cluster()))
+      waiter.deliver();
     else
       awaiting_adoption_.push_back(std::move(waiter));
 }
@@ -301,6 +367,9 @@ admin_state::change_members(const wire::MemberRequest& in,
 
 admin_state::promise<wire::RepairReply>
 admin_state::repair(const wire::RepairRequest& in) {
+  if (std::exchange(last_repair_run_, in.run()) != in.run())
+    node_->log->info("admin: repair of slots {} to {} by {}", in.first_slot(),
+                     in.last_slot(), sender_->describe());
   auto to = self_->make_response_promise<wire::RepairReply>();
   auto refuse = [to, id = in.id()](const caf::error&) mutable {
     to.deliver(admin_error<wire::RepairReply>(
@@ -333,22 +402,39 @@ admin_state::start(const admin_config& config, const node_context_ptr& node,
   adopt(node->newest_view());
   return {
     [this](const wire::StatusRequest& in, const traffic_source_actor& gateway) {
-      return status(in, gateway);
+      return if_permitted<wire::StatusReply>(in, [&] {
+        return status(in, gateway);
+      });
     },
     [this](const wire::RingRequest& in) {
-      return locate_key(in, *view_);
+      return if_permitted<wire::RingReply>(in, [&] {
+        return locate_key(in, *view_);
+      });
     },
     [this](const wire::KeyspaceRequest& in, const change_terms& terms) {
-      return change_keyspace(in, terms);
+      return if_permitted<wire::KeyspaceReply>(in, [&] {
+        return change_keyspace(in, terms);
+      });
     },
     [this](const wire::MemberRequest& in, const change_terms& terms) {
-      return change_members(in, terms);
+      return if_permitted<wire::MemberReply>(in, [&] {
+        return change_members(in, terms);
+      });
+    },
+    [this](const wire::UserRequest& in, const change_terms& terms) {
+      return if_permitted<wire::UserReply>(in, [&] {
+        return change_users(in, terms);
+      });
     },
     [this](const wire::RepairRequest& in) {
-      return repair(in);
+      return if_permitted<wire::RepairReply>(in, [&] {
+        return repair(in);
+      });
     },
     [this](const wire::MoveRateRequest& in) {
-      return set_rebalancing_rate(in, *node_);
+      return if_permitted<wire::MoveRateReply>(in, [&] {
+        return set_rebalancing_rate(in, *node_, *sender_);
+      });
     },
     [this](liveness_atom, liveness_ptr& liveness) {
       liveness_ = std::move(liveness);

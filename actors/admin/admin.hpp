@@ -52,18 +52,22 @@ private:
   struct status_waiter {
     wire::StatusRequest request;
     promise<wire::StatusReply> to;
+    caller_ptr by;
   };
 
   /// A reply that waits until all live members have adopted its epoch.
   struct adoption_waiter {
     uint64_t deadline_us = 0;
-    wire::KeyspaceReply reply;
-    promise<wire::KeyspaceReply> to;
+    uint64_t epoch_number = 0;
+    std::function<void()> deliver;
   };
 
   cluster_snapshot cluster() const;
   uint64_t now_ms() const;
   void adopt(view_ptr next);
+  /// Returns `serve()` if the sender may make the request, or else an error.
+  template <class Reply, class Request, class Serve>
+  caf::result<Reply> if_permitted(const Request& in, Serve serve);
   /// Passes an empty list if the engine does not respond in time.
   void read_engine(const std::function<void(const statistic_list&)>& done);
 
@@ -80,12 +84,17 @@ private:
                                                const change_terms& terms);
   promise<wire::MemberReply> change_members(const wire::MemberRequest& in,
                                             const change_terms& terms);
+  promise<wire::UserReply> change_users(const wire::UserRequest& in,
+                                        const change_terms& terms);
+  /// Logs the outcome with the name of the sender.
   void propose(change_plan plan, bool dry_run, const change_terms& terms,
                const std::function<void(const epoch_outcome&)>& done);
   /// Adds `moves` with estimated sizes to the reply and delivers it.
   template <class Reply>
   void reply_with_moves(Reply reply, const core::move_counts& moves,
                         const epoch_ptr& epoch, promise<Reply> to);
+  template <class Reply>
+  void reply_once_adopted(Reply reply, promise<Reply> to);
   void release_adopted();
 
   promise<wire::RepairReply> repair(const wire::RepairRequest& in);
@@ -106,6 +115,12 @@ private:
   size_t statuses_in_flight_ = 0;
   size_t client_lists_in_flight_ = 0;
   size_t estimates_in_flight_ = 0;
+  /// Of the request that `if_permitted` is serving.
+  caller_ptr sender_;
+  /// Only the first request of a repair is logged.
+  uint64_t last_repair_run_ = 0;
+  /// Refused requests beyond this rate are only counted.
+  core::login_limiter refusal_lines_{30, 1'000};
 };
 
 /// Spawn with `sys.spawn(administrator, config, node, flusher, keeper)`. It

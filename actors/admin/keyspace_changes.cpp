@@ -51,6 +51,15 @@ wire::KeyspaceRequest with_default_replication(wire::KeyspaceRequest in,
 
 } // namespace
 
+std::string why_unsupported(uint32_t format, const cluster_snapshot& cluster) {
+  const auto* member = member_without_support(format, cluster);
+  if (member == nullptr)
+    return {};
+  return "member " + member->name
+         + " runs an older version or has not reported its version; upgrade "
+           "and start all members first";
+}
+
 keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& request,
                                    const cluster_snapshot& cluster) {
   auto in = with_default_replication(request, cluster.view.epoch());
@@ -81,11 +90,8 @@ keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& request,
       : effect == keyspace_effect::changes_replication
         ? core::replication_epoch_format
         : 0;
-  if (const auto* member = member_without_support(format, cluster))
-    return {epoch_failure(errc::change_refused,
-                          "member " + member->name
-                            + " runs an older version or has not reported its "
-                              "version; upgrade and start all members first")};
+  if (error = why_unsupported(format, cluster); !error.empty())
+    return {epoch_failure(errc::change_refused, error)};
   return {std::move(*change), effect};
 }
 

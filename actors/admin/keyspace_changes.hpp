@@ -19,6 +19,9 @@ struct keyspace_plan {
   keyspace_effect effect = keyspace_effect::none;
 };
 
+/// Empty if every member is known to read epochs of this format.
+std::string why_unsupported(uint32_t format, const cluster_snapshot& cluster);
+
 /// Refuses a change whose epoch some member may be unable to read.
 keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& in,
                                    const cluster_snapshot& cluster);

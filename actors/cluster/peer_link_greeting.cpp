@@ -202,8 +202,8 @@ void peer_link_state::welcome(const wire::PeerWelcome& in) {
     go_down(in.text());
   if (phase_ != phase::greeting || in.session() != session_)
     return;
-  auto why
-    = why_no_kin(*node, in.history(), in.configured_hash(), caller::self);
+  auto why = why_no_kin(*node, in.history(), in.configured_hash(),
+                        dialling_side::self);
   is_ahead_ = why.empty() && static_cast<errc>(in.code()) == errc::behind;
   core::uuid who{in.member_high(), in.member_low()};
   auto other

@@ -8,6 +8,7 @@
 #include "covey/actors/node/scaling_report.hpp"
 #include "covey/actors/node/shared_load.hpp"
 #include "covey/core/ring/epoch_history.hpp"
+#include "covey/messages/caller_directory.hpp"
 
 #include <atomic>
 #include <cstdint>
@@ -88,6 +89,7 @@ struct cluster_signals {
   /// Some peer has accepted a session with this process.
   std::atomic<bool> was_linked{false};
   move_signals moves;
+  caller_directory callers{std::make_shared<const core::access_policy>()};
   /// Incremented on evidence of a newer epoch, so that the keeper fetches it.
   std::atomic<uint64_t> epochs_missed{0};
   /// The newest context format that all members are known to read.

@@ -13,7 +13,7 @@ bool has_decided_nothing(const core::epoch_history& x) {
 } // namespace
 
 std::string why_no_kin(const node_context& node, const std::string& history,
-                       uint64_t configured_hash, caller who) {
+                       uint64_t configured_hash, dialling_side who) {
   auto cluster = node.newest_view()->epoch().cluster;
   auto ours = node.cluster.history();
   auto theirs = history_of(history);
@@ -24,7 +24,7 @@ std::string why_no_kin(const node_context& node, const std::string& history,
   switch (core::compare(*ours, theirs)) {
     case core::kinship::stranger:
       // Whoever calls has the wrong address.
-      return who == caller::peer
+      return who == dialling_side::peer
                ? "the connecting node was founded with different members or "
                  "keyspaces, so it belongs to another cluster named "
                    + cluster

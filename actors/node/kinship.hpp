@@ -10,12 +10,12 @@
 namespace covey {
 
 /// Which of two nodes called the other.
-enum class caller : uint8_t { peer, self };
+enum class dialling_side : uint8_t { peer, self };
 
 /// Why the peer that tells this history, and this hash of what it is configured
 /// with, is not to be believed, and whose configuration to look at; empty if it
 /// is of this cluster.
 std::string why_no_kin(const node_context& node, const std::string& history,
-                       uint64_t configured_hash, caller who);
+                       uint64_t configured_hash, dialling_side who);
 
 } // namespace covey

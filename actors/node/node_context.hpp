@@ -53,6 +53,7 @@ struct node_context : node_identity {
     shards = shard_count;
     first_epoch = newest_->id().number;
     COVEY_CHECK(newest_->members() <= max_members);
+    cluster.callers.adopt({newest_, &newest_->epoch().access});
   }
 
   /// As of the first view; a name, an id and a data centre never change.
@@ -91,6 +92,7 @@ struct node_context : node_identity {
       disk.hints[m].rows = disk.hints[m].bytes = disk.hints[m].since_ms = 0;
       statistics.peers[m].forget();
     }
+    cluster.callers.adopt({next, &next->epoch().access});
     std::atomic_store(&newest_, std::move(next));
   }
   /// `witness` has met more of this node than its disk has; nobody: one whom we

@@ -1,5 +1,7 @@
 #include "covey/actors/node/supervisor.hpp"
 
+#include "covey/messages/client_rules.hpp"
+
 #include <algorithm>
 
 namespace covey {
@@ -166,6 +168,7 @@ supervisor(local_supervisor_actor::stateful_pointer<supervisor_state> self,
   });
   // Whoever reaches the port may send anything: it must not fill our stderr.
   self->set_default_handler(caf::drop);
+  node->cluster.callers.supervisor_id = self->id();
   st.start_from(0);
   return {
     [&st](wire::PeerHello& in) {
@@ -182,8 +185,16 @@ supervisor(local_supervisor_actor::stateful_pointer<supervisor_state> self,
     [&st](gateway_atom) -> gateway_actor {
       return st.find<gateway_actor>(child_spec::kind::gateway);
     },
-    [&st](children_atom) {
+    [&st, self](children_atom) -> caf::result<wire::Children> {
+      auto by = st.node->cluster.callers.find(self->current_sender());
+      if (auto why = refusal(*by, core::cluster_role::monitor); !why.empty())
+        return caf::make_error(errc::permission_denied, why);
       return st.list_children();
+    },
+    [&st, self](wire::LoginRequest& in) -> caf::result<wire::LoginReply> {
+      if (auto to = st.find<login_actor>(child_spec::kind::authenticator))
+        return self->delegate(to, std::move(in));
+      return caf::make_error(errc::shutting_down);
     },
     [&st](const wire::WatchRequest& in) {
       st.watch(in);

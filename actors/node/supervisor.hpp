@@ -26,6 +26,7 @@ struct child_spec {
     shard,
     keeper,
     partitions,
+    authenticator,
     gateway,
     link,
     ticker

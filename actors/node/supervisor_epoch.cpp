@@ -189,9 +189,9 @@ void supervisor_state::greet(wire::PeerHello& in) {
   core::epoch_id theirs{in.epoch_generation(), in.epoch_number()};
   auto code = errc::wrong_cluster;
   auto ours = in.cluster() == view->epoch().cluster;
-  auto why
-    = ours ? why_no_kin(*node, in.history(), in.configured_hash(), caller::peer)
-           : "this address belongs to cluster " + view->epoch().cluster;
+  auto why = ours ? why_no_kin(*node, in.history(), in.configured_hash(),
+                               dialling_side::peer)
+                  : "this address belongs to cluster " + view->epoch().cluster;
   ours = why.empty();
   if (ours)
     why = why_turned_away(in, *view, code);

@@ -2,6 +2,7 @@
 
 #include "covey/actors/node/supervisor.hpp"
 #include "covey/core/changes/epoch_change.hpp"
+#include "covey/messages/client_rules.hpp"
 #include "covey/messages/errors.hpp"
 
 namespace covey {
@@ -42,6 +43,14 @@ void supervisor_state::watch(const wire::WatchRequest& in) {
     return;
   wire::NodeState out;
   out.set_nonce(in.nonce());
+  auto by = node->cluster.callers.find(self->current_sender());
+  if (auto why = refusal(*by, in); !why.empty()) {
+    watchers.erase(who.address());
+    out.set_code(static_cast<uint32_t>(errc::permission_denied));
+    out.set_text(why);
+    self->send(who, std::move(out));
+    return;
+  }
   auto known = watchers.count(who.address()) > 0;
   if (!known && watchers.size() >= config.max_watchers) {
     out.set_code(static_cast<uint32_t>(errc::overloaded));

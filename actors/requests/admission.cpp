@@ -1,5 +1,7 @@
 #include "covey/actors/requests/admission.hpp"
 
+#include "covey/messages/client_rules.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -70,6 +72,25 @@ errc admission::check_sizes(const client_op& op, const core::keyspace& ks,
     return errc::bad_context;
   }
   return errc::none;
+}
+
+errc admission::authorize(const client_op& op, const std::string& keyspace,
+                          const caf::strong_actor_ptr& sender,
+                          std::string& text) const {
+  const auto& callers = node_->cluster.callers;
+  if (!callers.restricts())
+    return errc::none;
+  const auto* transact = op.find<client_transact>();
+  auto writes
+    = op.is<client_write>() && (transact == nullptr || transact->body.writes());
+  text
+    = refusal(*callers.find(sender),
+              writes ? core::keyspace_right::write : core::keyspace_right::read,
+              keyspace);
+  if (text.empty())
+    return errc::none;
+  ++node_->worker.counters.denied_requests;
+  return errc::permission_denied;
 }
 
 errc admission::validate(client_op& op, const core::cluster_view& view,

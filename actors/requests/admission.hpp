@@ -27,6 +27,10 @@ public:
 
   admission(gateway_config config, node_context_ptr node);
 
+  /// Checks the rights of a native client. The front ends of this node check
+  /// those of their own clients.
+  errc authorize(const client_op& op, const std::string& keyspace,
+                 const caf::strong_actor_ptr& sender, std::string& text) const;
   /// Validates `op` and fills in its keyspace ID and its default deadline,
   /// expiry and request ID. On failure, `text` may receive details.
   errc validate(client_op& op, const core::cluster_view& view,

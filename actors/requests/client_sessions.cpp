@@ -31,6 +31,13 @@ void update_charge(client_session& session) {
 
 } // namespace
 
+wire::ClientWelcome session_error(errc code, const char* text) {
+  wire::ClientWelcome result;
+  result.set_code(static_cast<uint32_t>(code));
+  result.set_text(text);
+  return result;
+}
+
 client_sessions::client_sessions(gateway_config config, node_context_ptr node)
   : config_(std::move(config)), node_(std::move(node)) {
   // A crashed gateway leaves its last value behind.

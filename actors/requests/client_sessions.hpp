@@ -31,6 +31,9 @@ struct client_session : client_activity {
   client_registry::registration registration;
 };
 
+/// Tells a client that it has no session.
+wire::ClientWelcome session_error(errc code, const char* text);
+
 /// Buffers responses and applies flow control; the caller sends the messages.
 /// A pointer to a session is valid until that session is closed.
 class client_sessions {

@@ -12,14 +12,9 @@ namespace covey {
 namespace {
 
 const char* name_of(client_verb verb) {
-  switch (verb) {
-    case client_verb::put:
-      return "put";
-    case client_verb::get:
-      return "get";
-    default:
-      return "scan";
-  }
+  if (verb == client_verb::put)
+    return "put";
+  return verb == client_verb::get ? "get" : "scan";
 }
 
 client_answer late_read_error(client_verb verb) {
@@ -27,13 +22,6 @@ client_answer late_read_error(client_verb verb) {
   result.verb = verb;
   result.code = errc::timed_out;
   result.text = "the read finished after its deadline; use a longer timeout";
-  return result;
-}
-
-wire::ClientWelcome session_error(errc code, const char* text) {
-  wire::ClientWelcome result;
-  result.set_code(static_cast<uint32_t>(code));
-  result.set_text(text);
   return result;
 }
 
@@ -73,12 +61,15 @@ void gateway_state::on_hello(const wire::ClientHello& hello) {
 
 template <class Reply, class Request>
 caf::typed_response_promise<Reply> gateway_state::on_request(Request& in) {
+  auto sender = self_->current_sender();
   auto promise = self_->make_response_promise<Reply>();
+  // The promise has taken the sender, whose rights `submit` checks.
+  self_->current_sender() = std::move(sender);
   in_flight request;
   request.client_id = in.id();
   request.recipient = promise;
   client_op op;
-  decoder(sender_session()).decode(in, op);
+  decoder(nullptr).decode(in, op);
   submit(std::move(op), in.keyspace(), std::move(request), nullptr);
   schedule_flush();
   return promise;
@@ -142,7 +133,10 @@ void gateway_state::submit(client_op&& op, const std::string& keyspace,
                            in_flight&& request, client_session* session) {
   op.epoch = view_->id();
   std::string error;
-  auto code = admission_->validate(op, *view_, keyspace, error);
+  auto code
+    = admission_->authorize(op, keyspace, self_->current_sender(), error);
+  if (code == errc::none)
+    code = admission_->validate(op, *view_, keyspace, error);
   if (code == errc::none)
     if (const auto* limit = admission_->exceeded_limit(op, session)) {
       code = errc::overloaded;
@@ -293,6 +287,9 @@ gateway_state::handlers(const admin_actor& admin) {
     [delegate_change](wire::MemberRequest& in) {
       return delegate_change(in);
     },
+    [delegate_change](wire::UserRequest& in) {
+      return delegate_change(in);
+    },
     [this, admin](wire::RepairRequest& in) {
       return self_->delegate(admin, std::move(in));
     },
@@ -347,6 +344,7 @@ gateway_state::start(const gateway_config& config, const node_context_ptr& node,
   executors_.emplace(coordinators, config.partitions);
   admission_.emplace(config, node);
   sessions_.emplace(config, node);
+  node->cluster.callers.gateway_id = self_->id();
   // A crashed gateway leaves its last value behind.
   node->worker.counters.inflight = 0;
   self_->set_down_handler([this](const caf::down_msg& msg) {

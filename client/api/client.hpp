@@ -9,6 +9,7 @@
 #include "covey/core/versions/request_id.hpp"
 #include "covey/messages/client.pb.h"
 #include "covey/messages/error_code.hpp"
+#include "covey/messages/network/login_secret.hpp"
 #include "covey/messages/network/tls_files.hpp"
 #include "covey/transaction.hpp"
 
@@ -50,6 +51,8 @@ struct settings {
   /// When nodes outside `data_centre` are asked; `never` needs it. LOCAL levels
   /// mean `data_centre` whoever is asked.
   failover_policy failover = failover_policy::when_gone;
+  /// If the login is refused, requests fail with `permission_denied`.
+  network::login_secret login{};
 };
 
 /// Merges siblings, two or more, into one value. Called by the thread that
@@ -306,7 +309,9 @@ public:
 
   /// Of the node that answers; errors are in the reply.
   wire::StatusReply status(const request_options& options);
-  /// The same, with who its clients are.
+  /// Its members and keyspaces, for which any user has the right.
+  wire::StatusReply describe(const request_options& options);
+  /// The status, with who its clients are.
   wire::StatusReply clients(const request_options& options);
   wire::RingReply ring(std::string key, const request_options& options);
   /// Adds or alters a keyspace. Sent once: whether it was made is unknown after
@@ -318,6 +323,10 @@ public:
   /// above.
   wire::MemberReply change_members(wire::MemberRequest request,
                                    const request_options& options);
+  /// Lists or changes the users. A change is sent once, as above, and is
+  /// answered when all members that are up have applied it.
+  wire::UserReply manage_users(wire::UserRequest request,
+                               const request_options& options);
   /// Starts a repair, or asks how far it is (messages/client.proto).
   wire::RepairReply repair(const wire::RepairRequest& request,
                            const request_options& options);

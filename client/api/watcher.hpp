@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/client/connection/address.hpp"
+#include "covey/messages/network/login_secret.hpp"
 #include "covey/messages/network/tls_files.hpp"
 
 #include <chrono>
@@ -35,6 +36,8 @@ struct watch_settings {
   /// under the same rules. Only with `all_members`, and where members are in
   /// more than one.
   std::function<void(const data_centre_event&)> on_data_centre;
+  /// With access control, watching needs the role monitor.
+  network::login_secret login{};
 };
 
 /// What the watcher believes of a node.

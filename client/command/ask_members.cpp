@@ -22,6 +22,7 @@ using steady = std::chrono::steady_clock;
 struct survey {
   std::vector<node_address> nodes;
   network::tls_files tls;
+  network::login_secret login;
   steady::time_point until;
   std::vector<wire::StatusReply> replies;
   size_t open = 0;
@@ -40,7 +41,7 @@ struct survey {
 
 void ask(caf::event_based_actor* self, const std::shared_ptr<survey>& all,
          size_t i) {
-  auto connector = spawn_lasting_dialer(self->system(), all->tls);
+  auto connector = spawn_lasting_dialer(self->system(), all->tls, all->login);
   auto failed = [self, all, i, connector](const caf::error& err) {
     wire::StatusReply none;
     none.set_code(static_cast<uint32_t>(errc::unavailable));
@@ -78,15 +79,16 @@ void ask(caf::event_based_actor* self, const std::shared_ptr<survey>& all,
 
 std::vector<wire::StatusReply>
 ask_members(const std::vector<node_address>& nodes,
-            const network::tls_files& tls, std::chrono::milliseconds patience) {
+            const cluster_options& access, std::chrono::milliseconds patience) {
   std::vector<wire::StatusReply> result;
-  auto system = borrow_system();
+  auto system = borrow_system(access.tls, access.login);
   for (size_t from = 0; from < nodes.size(); from += max_at_once) {
     auto all = std::make_shared<survey>();
     auto first = nodes.begin() + static_cast<ptrdiff_t>(from);
     auto n = std::min(max_at_once, nodes.size() - from);
     all->nodes.assign(first, first + static_cast<ptrdiff_t>(n));
-    all->tls = tls;
+    all->tls = access.tls;
+    all->login = access.login;
     all->until = steady::now() + patience;
     all->replies.resize(n);
     all->open = n;

@@ -2,9 +2,7 @@
 
 #pragma once
 
-#include "covey/client/connection/address.hpp"
-#include "covey/messages/client.pb.h"
-#include "covey/messages/network/tls_files.hpp"
+#include "covey/client/command/cluster_options.hpp"
 
 #include <chrono>
 #include <vector>
@@ -16,6 +14,6 @@ namespace covey::client {
 /// asked side by side, the others after them.
 std::vector<wire::StatusReply>
 ask_members(const std::vector<node_address>& nodes,
-            const network::tls_files& tls, std::chrono::milliseconds patience);
+            const cluster_options& access, std::chrono::milliseconds patience);
 
 } // namespace covey::client

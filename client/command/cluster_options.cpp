@@ -1,6 +1,11 @@
 #include "covey/client/command/cluster_options.hpp"
 
+#include "covey/client/command/password_input.hpp"
+
 #include <CLI/CLI.hpp>
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
 #include <map>
 
 namespace covey::client {
@@ -23,12 +28,35 @@ std::vector<node_address> parse_nodes(const std::string& text) {
   return result;
 }
 
-void check_tls(const network::tls_files& files) {
+std::string password_of(const raw_cluster_options& raw) {
+  if (raw.password_file.empty()) {
+    const auto* given = std::getenv("COVEY_PASSWORD");
+    if (given == nullptr || *given == '\0')
+      throw CLI::ValidationError("--user",
+                                 "needs --password-file or COVEY_PASSWORD");
+    return given;
+  }
+  auto* file = std::fopen(raw.password_file.c_str(), "re");
+  std::string error = file == nullptr ? std::strerror(errno) : "";
+  std::optional<std::string> password;
+  if (file != nullptr) {
+    password = read_password(file, error);
+    std::fclose(file);
+  }
+  if (!password)
+    throw CLI::ValidationError("--password-file",
+                               raw.password_file + ": " + error);
+  return *password;
+}
+
+void check_tls(const network::tls_files& files, bool has_password) {
   if (!files.any())
     return;
-  if (files.certificate.empty() || files.key.empty() || files.ca_file.empty())
+  if (files.certificate.empty() != files.key.empty() || files.ca_file.empty()
+      || (files.certificate.empty() && !has_password))
     throw CLI::ValidationError(
-      "TLS", "--tls-cert, --tls-key and --tls-ca must be used together");
+      "TLS", "--tls-cert, --tls-key and --tls-ca must be used together, or "
+             "--tls-ca with --user");
   auto problem = network::check(files, network::tls_role::client);
   if (!problem.empty())
     throw CLI::ValidationError("TLS", problem);
@@ -58,6 +86,18 @@ void add_cluster_options(CLI::App& app, cluster_options& out,
                 "CA certificate used to verify the nodes")
     ->envname("COVEY_TLS_CA")
     ->option_text("FILE (or COVEY_TLS_CA)");
+  app
+    .add_option("--user", out.login.user,
+                "Log in as this user, with the password in --password-file or\n"
+                "COVEY_PASSWORD, instead of as the user of the certificate")
+    ->envname("COVEY_USER")
+    ->option_text("NAME (or COVEY_USER)");
+  app
+    .add_option(
+      "--password-file", raw.password_file,
+      "File whose first line is the password; /dev/tty prompts for it")
+    ->envname("COVEY_PASSWORD_FILE")
+    ->option_text("FILE (or COVEY_PASSWORD_FILE)");
   app.add_option("--keyspace", out.request.keyspace, about_keyspace)
     ->option_text("NAME (default: default)");
   app
@@ -92,7 +132,9 @@ void add_cluster_options(CLI::App& app, cluster_options& out,
 void check_cluster_options(cluster_options& out,
                            const raw_cluster_options& raw) {
   out.nodes = parse_nodes(raw.nodes);
-  check_tls(out.tls);
+  if (!out.login.user.empty())
+    out.login.password = password_of(raw);
+  check_tls(out.tls, !out.login.user.empty());
   if (!out.consistency.empty()) {
     auto level = core::parse_consistency(out.consistency);
     if (!level)

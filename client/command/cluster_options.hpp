@@ -19,6 +19,7 @@ namespace covey::client {
 struct cluster_options {
   std::vector<node_address> nodes;
   network::tls_files tls;
+  network::login_secret login;
   /// Keyspace, level and timeout.
   request_options request;
   /// The level as it was given; empty for the keyspace's.
@@ -36,9 +37,11 @@ struct cluster_options {
 struct raw_cluster_options {
   std::string nodes = "127.0.0.1:7101";
   uint32_t timeout_ms = 5000;
+  std::string password_file;
 };
 
-/// --node, --tls-..., --keyspace, --consistency, --data-centre, --failover,
+/// --node, --tls-..., --user, --keyspace, --consistency, --data-centre,
+/// --failover,
 /// --timeout-ms, with the environment that stands for them. `about_nodes` and
 /// `about_keyspace` are what the program does with those.
 void add_cluster_options(CLI::App& app, cluster_options& out,

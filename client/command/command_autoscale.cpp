@@ -142,7 +142,7 @@ std::vector<wire::StatusReply> ask_all(const options& opts,
     const auto& m = x.epoch.members[n.who];
     addresses.push_back({m.host, m.port});
   }
-  return ask_members(addresses, opts.tls, patience);
+  return ask_members(addresses, opts, patience);
 }
 
 std::string hot_text(const std::vector<wire::StatusReply>& all) {
@@ -266,7 +266,7 @@ scaler_state ask_scaler(const options& opts, const wire::StatusReply& s,
   for (const auto& m : s.members())
     if (auto where = parse_node_address(m.address());
         where && m.name() == x.member())
-      for (const auto& told : ask_members({*where}, opts.tls, patience))
+      for (const auto& told : ask_members({*where}, opts, patience))
         if (told.code() == 0 && told.has_scaling()) {
           result = told.scaling().why() == core::no_scaling_program
                      ? scaler_state::has_no_program

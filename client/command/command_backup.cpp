@@ -135,7 +135,7 @@ bool backup_run::fail(std::string why, errc code) {
 }
 
 bool backup_run::ask_keyspaces() {
-  auto status = kv_.status(opts_.request);
+  auto status = kv_.describe(opts_.request);
   if (auto code = static_cast<errc>(status.code()); code != errc::none)
     return fail(status.text(), code);
   manifest_.cluster = status.cluster();

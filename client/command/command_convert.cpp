@@ -114,7 +114,7 @@ bool conversion::wait_for_members(const member_test& test) {
     waiting.push_back(
       parse_node_address(member.address()).value_or(node_address{}));
   for (; !was_interrupted(); std::this_thread::sleep_for(survey_interval)) {
-    auto replies = ask_members(waiting, opts_.tls, opts_.request.timeout);
+    auto replies = ask_members(waiting, opts_, opts_.request.timeout);
     std::vector<node_address> rest;
     for (size_t i = 0; i < replies.size(); ++i) {
       if (replies[i].code() != 0)

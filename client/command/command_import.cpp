@@ -146,7 +146,7 @@ void import_run::take_line(std::string_view line) {
 std::string import_run::type_refusal(std::string_view value) {
   auto why = leaderless_refusal(core::kind_of(value));
   if (!why.empty() && !is_leaderless_) {
-    auto status = kv_.status(opts_.request);
+    auto status = kv_.describe(opts_.request);
     const auto* keyspace = find_keyspace(status, opts_.request.keyspace);
     if (keyspace == nullptr)
       return "cannot look up the policy of keyspace " + opts_.request.keyspace;

@@ -14,7 +14,7 @@ namespace covey::client {
 namespace {
 
 int list_keyspaces(const options& opts, client& kv) {
-  auto s = kv.status(opts.request);
+  auto s = kv.describe(opts.request);
   if (auto code = static_cast<errc>(s.code()); code != errc::none)
     return report("keyspace", {code, s.text(), false, false});
   print(opts.json ? json_text({{"keyspaces", keyspaces_json(s)}}, 2) + '\n'

@@ -68,6 +68,7 @@ client& client_of(const options& opts, const std::string& address,
     settings config;
     config.nodes = {parse_node_address(address).value()};
     config.tls = opts.tls;
+    config.login = opts.login;
     config.by_slot = false;
     config.retries = 0;
     result = std::make_unique<client>(std::move(config));

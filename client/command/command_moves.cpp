@@ -57,6 +57,7 @@ int set_rate(const options& opts, const std::vector<node_address>& nodes) {
     config.nodes = {node};
     config.by_slot = false;
     config.tls = opts.tls;
+    config.login = opts.login;
     config.agent = std::string{"covey "} + version;
     client only{std::move(config)};
     auto r = only.set_move_rate(rate, opts.request);

@@ -319,7 +319,7 @@ int restore_run::run() {
   if (!opts_.as.empty() && wanted.size() != 1)
     return stop("--as requires a single keyspace: select one with --keyspace",
                 exits::usage);
-  auto status = kv_.status(opts_.request);
+  auto status = kv_.describe(opts_.request);
   if (auto code = static_cast<errc>(status.code()); code != errc::none)
     return report("restore", {code, status.text(), false, false});
   cluster_ = status.cluster();

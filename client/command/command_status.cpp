@@ -54,7 +54,7 @@ std::optional<data_centre_lags> ask_for_lags(const options& opts,
         where && m.name() != s.node())
       others.push_back(*where);
   for (const auto& answer :
-       ask_members(others, opts.tls, std::min(patience, opts.request.timeout)))
+       ask_members(others, opts, std::min(patience, opts.request.timeout)))
     result.add(answer);
   return result;
 }
@@ -236,7 +236,7 @@ int run_ring(const options& opts, client& kv) {
   if (auto code = static_cast<errc>(r.code()); code != errc::none)
     return report("ring", {code, r.text(), false, false});
   // Where these members are; without an answer, only that is missing.
-  auto centres = homes_by_data_centre(r, kv.status(opts.request));
+  auto centres = homes_by_data_centre(r, kv.describe(opts.request));
   if (opts.json) {
     ordered_json object;
     set_bytes(object, "key", opts.key);

@@ -109,6 +109,7 @@ watch_settings settings_of(const options& opts) {
   result.nodes = opts.nodes;
   result.all_members = !opts.only_given;
   result.tls = opts.tls;
+  result.login = opts.login;
   result.agent = std::string{"covey "} + version;
   result.silence = std::chrono::milliseconds{opts.silence_ms};
   return result;

@@ -24,6 +24,7 @@ int run_keyspace(const options& opts, client& kv);
 int run_convert(const options& opts, client& kv);
 /// decommission, remove, weight, cancel and accept-loss.
 int run_member_change(const options& opts, client& kv);
+int run_user(const options& opts, client& kv);
 int run_ring(const options& opts, client& kv);
 int run_may_stop(const options& opts, client& kv);
 int run_repair(const options& opts, client& kv);

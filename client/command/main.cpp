@@ -46,6 +46,7 @@ int run(const options& opts) {
     {"ring", run_ring},
     {"members", run_members},
     {"keyspace", run_keyspace},
+    {"user", run_user},
     {"repair", run_repair},
     {"moves", run_moves},
     {"clients", run_clients},
@@ -62,6 +63,7 @@ int run(const options& opts) {
   settings config;
   config.nodes = opts.nodes;
   config.tls = opts.tls;
+  config.login = opts.login;
   config.agent = std::string{"covey "} + version;
   config.data_centre = opts.data_centre;
   config.failover = opts.failover;

@@ -40,6 +40,8 @@ void check_keyspace(options& out, const raw_keyspace_options& raw);
 /// --database and --skip-database of import.
 void add_database_options(CLI::App& import, options& out);
 
+void add_user_command(CLI::App& app, options& out);
+
 void add_moves(CLI::App& app, options& out);
 
 /// backup, restore and verify.

@@ -28,7 +28,7 @@ Exit codes:
   2  usage error
   3  unavailable, timed out, overloaded, or only partly completed
   4  the key has siblings
-  5  rejected: too large, unknown keyspace, bad value
+  5  rejected: too large, unknown keyspace, bad value, permission denied
 
 Examples:
   covey --node n1:7101,n2:7101 set greeting hello
@@ -46,6 +46,7 @@ Examples:
   covey members
   covey ring greeting
   covey keyspace add photos --replication 3
+  covey user add shop --certificate --grant photos=write
   covey decommission n4 --dry-run     # estimate the data to move
   covey moves --rate 20               # rebalance at 20 MB/s
   covey may-stop n2 --wait-s 300      # wait until n2 is safe to stop
@@ -335,6 +336,7 @@ void add_commands(CLI::App& app, options& out, raw_options& raw) {
   add_key(ring, out, raw, false);
   add_member_changes(app, out);
   add_keyspace_command(app, out, raw.keyspace);
+  add_user_command(app, out);
   auto& may_stop = add_command(
     app, "may-stop",
     "Check whether a node is safe to stop, for example to upgrade it",
@@ -425,8 +427,8 @@ void check(options& out, const raw_options& raw) {
   }
   check_keyspace(out, raw.keyspace);
   check_slots(out, raw.slots);
-  out.value_from_stdin
-    = (out.command == "put" || out.command == "set") && out.value == "-";
+  if (out.command == "put" || out.command == "set")
+    out.value_from_stdin = out.value == "-";
   if (!out.more_keys.empty() && (raw.key64 || raw.context))
     throw CLI::ValidationError("KEY",
                                "--key64 and --context require a single key");

@@ -63,6 +63,8 @@ struct options : cluster_options {
   // decommission, remove, weight, cancel and accept-loss only.
   wire::MemberRequest member_change;
   bool no_wait = false;
+  // user only. With `value_from_stdin`, the password is still to be read.
+  wire::UserRequest user_change;
   // repair only. Last slot included.
   uint16_t first_slot = 0;
   uint16_t last_slot = core::slot_count - 1;

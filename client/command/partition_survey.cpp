@@ -255,7 +255,7 @@ partition_survey survey_partitions(const options& opts,
         address && m.up() && m.name() != first.node())
       others.push_back(*address);
   for (const auto& reply : ask_members(
-         others, opts.tls, std::min(survey_timeout, opts.request.timeout)))
+         others, opts, std::min(survey_timeout, opts.request.timeout)))
     result.add(reply);
   return result;
 }

@@ -290,7 +290,7 @@ int rdb_import::run() {
                               "--ack-log, --skip-acked and --rejects do not "
                               "apply to an RDB file",
                               exits::usage);
-  status_ = kv_.status(opts_.request);
+  status_ = kv_.describe(opts_.request);
   if (auto code = static_cast<errc>(status_.code()); code != errc::none)
     return report("import", {code, status_.text(), true, false});
   if (source_.can_rewind())

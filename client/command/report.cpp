@@ -40,6 +40,7 @@ int exit_code(errc code) {
     case errc::leased:
     case errc::ballot_too_low:
     case errc::read_only:
+    case errc::permission_denied:
     case errc::bad_context:
     case errc::too_many_siblings:
     case errc::bad_message:
@@ -84,6 +85,8 @@ std::string advice(errc code) {
       return "Increase --timeout-ms";
     case errc::read_only:
       return "Allow writes with 'covey keyspace alter NAME --read-only off'";
+    case errc::permission_denied:
+      return "Check your credentials and rights with 'covey user whoami'";
     case errc::outdated:
     case errc::changed:
     case errc::leased:

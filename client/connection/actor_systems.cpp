@@ -4,6 +4,7 @@
 
 #include <caf/io/middleman.hpp>
 
+#include <algorithm>
 #include <chrono>
 #include <mutex>
 #include <stdexcept>
@@ -36,6 +37,9 @@ struct config : system_config {
 constexpr size_t most_systems = 250;
 
 struct configured_system {
+  network::tls_files tls;
+  network::login_secret login;
+  bool is_lent = false;
   config settings;
   caf::actor_system system{settings};
 };
@@ -47,20 +51,19 @@ struct pool {
     return *the_one;
   }
 
-  caf::actor_system& add();
+  configured_system& add();
 
   std::mutex mutex;
   std::vector<std::unique_ptr<configured_system>> all;
-  std::vector<caf::actor_system*> idle;
 };
 
-caf::actor_system& pool::add() {
+configured_system& pool::add() {
   if (all.size() >= most_systems)
     throw std::runtime_error{"too many clients in this process; the limit is "
                              + std::to_string(most_systems)
                              + ": share one client between threads"};
   all.push_back(std::make_unique<configured_system>());
-  return all.back()->system;
+  return *all.back();
 }
 
 } // namespace
@@ -68,17 +71,25 @@ caf::actor_system& pool::add() {
 void give_back::operator()(caf::actor_system* system) const {
   auto& systems = pool::instance();
   std::lock_guard<std::mutex> guard{systems.mutex};
-  systems.idle.push_back(system);
+  for (auto& x : systems.all)
+    if (&x->system == system)
+      x->is_lent = false;
 }
 
-borrowed_system borrow_system() {
+borrowed_system borrow_system(const network::tls_files& tls,
+                              const network::login_secret& login) {
   auto& systems = pool::instance();
   std::lock_guard<std::mutex> guard{systems.mutex};
-  if (systems.idle.empty())
-    return borrowed_system{&systems.add()};
-  borrowed_system result{systems.idle.back()};
-  systems.idle.pop_back();
-  return result;
+  auto idle
+    = std::find_if(systems.all.begin(), systems.all.end(), [&](const auto& x) {
+        return !x->is_lent && x->tls == tls && x->login.user == login.user
+               && x->login.password == login.password;
+      });
+  auto& lent = idle != systems.all.end() ? **idle : systems.add();
+  lent.tls = tls;
+  lent.login = login;
+  lent.is_lent = true;
+  return borrowed_system{&lent.system};
 }
 
 } // namespace covey::client

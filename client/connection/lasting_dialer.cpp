@@ -44,8 +44,10 @@ lasting_dialer(connector_actor::stateful_pointer<lasting_dialer_state> self,
 } // namespace
 
 connector_actor spawn_lasting_dialer(caf::actor_system& sys,
-                                     const network::tls_files& tls) {
+                                     const network::tls_files& tls,
+                                     const network::login_secret& login) {
   network::dialer_config config;
+  config.login = login;
   config.tls = network::make_tls_context(tls, network::tls_role::client);
   config.connect_patience = std::chrono::milliseconds{600};
   config.greeting_patience = std::chrono::milliseconds{800};
@@ -57,6 +59,11 @@ connector_actor spawn_lasting_dialer(caf::actor_system& sys,
 connector_actor spawn_lasting_dialer(caf::actor_system& sys,
                                      std::function<connector_actor()> spawn) {
   return sys.spawn(lasting_dialer, std::move(spawn));
+}
+
+std::chrono::milliseconds login_time(const network::login_secret& login) {
+  return login.user.empty() ? std::chrono::milliseconds{0}
+                            : network::login_patience;
 }
 
 std::string dial_failure(const caf::error& err) {

@@ -3,10 +3,12 @@
 #pragma once
 
 #include "covey/messages/handles.hpp"
+#include "covey/messages/network/login_secret.hpp"
 #include "covey/messages/network/tls_files.hpp"
 
 #include <caf/actor_system.hpp>
 
+#include <chrono>
 #include <functional>
 #include <string>
 
@@ -15,7 +17,11 @@ namespace covey::client {
 /// Answers a dial within a second and a half, plain if there are no files. One
 /// for each session: it has a thread of its own, and ends by an exit message.
 connector_actor spawn_lasting_dialer(caf::actor_system& sys,
-                                     const network::tls_files& tls);
+                                     const network::tls_files& tls,
+                                     const network::login_secret& login = {});
+
+/// How much longer a dial may take because of its login.
+std::chrono::milliseconds login_time(const network::login_secret& login);
 
 /// Dials through what `spawn` gives, and through another one once that has
 /// crashed: nobody supervises the actors of a client. Ends it with itself.

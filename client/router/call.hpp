@@ -21,14 +21,14 @@ using request_body
   = std::variant<wire::PutRequest, wire::GetRequest, wire::ScanRequest,
                  wire::StatusRequest, wire::RingRequest, wire::KeyspaceRequest,
                  wire::RepairRequest, wire::MemberRequest,
-                 wire::MoveRateRequest>;
+                 wire::MoveRateRequest, wire::UserRequest>;
 
 /// In the order of `request_body`, after the alternative for "no reply".
 using reply_body
   = std::variant<std::monostate, wire::PutReply, wire::GetReply,
                  wire::ScanReply, wire::StatusReply, wire::RingReply,
                  wire::KeyspaceReply, wire::RepairReply, wire::MemberReply,
-                 wire::MoveRateReply>;
+                 wire::MoveRateReply, wire::UserReply>;
 
 struct outcome {
   errc code = errc::none;
@@ -47,7 +47,8 @@ inline bool is_about_node(const request_body& request) {
          || std::holds_alternative<wire::KeyspaceRequest>(request)
          || std::holds_alternative<wire::RepairRequest>(request)
          || std::holds_alternative<wire::MemberRequest>(request)
-         || std::holds_alternative<wire::MoveRateRequest>(request);
+         || std::holds_alternative<wire::MoveRateRequest>(request)
+         || std::holds_alternative<wire::UserRequest>(request);
 }
 
 inline size_t size_of(const request_body& request) {

@@ -136,6 +136,8 @@ void router_state::dispatch(node_session& s, call&& c) {
     ask<wire::MemberRequest, wire::MemberReply>(s, id, *m, c.deadline);
   } else if (auto* v = std::get_if<wire::MoveRateRequest>(&c.request)) {
     ask<wire::MoveRateRequest, wire::MoveRateReply>(s, id, *v, c.deadline);
+  } else if (auto* u = std::get_if<wire::UserRequest>(&c.request)) {
+    ask<wire::UserRequest, wire::UserReply>(s, id, *u, c.deadline);
   } else {
     std::visit(
       [&](const auto& request) {

@@ -67,8 +67,20 @@ void router_state::dial(node_session& s) {
           greet(*found, supervisor);
       },
       [this, current](const caf::error& err) {
-        if (auto* found = current())
-          failed(*found, dial_failure(err));
+        auto* found = current();
+        if (found == nullptr)
+          return;
+        // No other node would accept the login either.
+        if (err == errc::permission_denied)
+          for (auto& c : std::exchange(waiting_, {})) {
+            outcome o{errc::permission_denied,
+                      dial_failure(err),
+                      c.maybe_written,
+                      {},
+                      {}};
+            finish(std::move(c), std::move(o));
+          }
+        failed(*found, dial_failure(err));
       });
 }
 

@@ -251,6 +251,10 @@ public:
     return {};
   }
 
+  std::string operator()(const access_change& x) {
+    return apply_change(next.access, x);
+  }
+
   epoch next;
 
 private:

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/core/access/access_change.hpp"
 #include "covey/core/ring/epoch.hpp"
 
 #include <optional>
@@ -165,7 +166,7 @@ using epoch_change
                  set_addresses, begin_votes_anew, finish_change, make_way,
                  cancel_change, force_generation, accept_loss, name_scaler,
                  pause_scaling, order_scaling, end_scaling, found_keyspace,
-                 replace_voter>;
+                 replace_voter, access_change>;
 
 /// The next epoch, or one line that says why there is none.
 struct changed_epoch {

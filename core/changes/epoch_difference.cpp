@@ -150,6 +150,8 @@ std::string difference(const epoch& from, const epoch& to) {
     add("partitions without a majority continue from their best copy");
   if (auto scales = scaling_difference(from, to); !scales.empty())
     add(scales);
+  if (auto users = difference(from.access, to.access); !users.empty())
+    add(users);
   auto recovered = !from.changes.empty()
                    && from.changes.front().kind == change_kind::recover
                    && from.id.generation == to.id.generation;

@@ -118,6 +118,8 @@ uint32_t group_of(const keyspace& x) {
 }
 
 uint32_t format_of(const epoch& x) {
+  if (!x.access.empty())
+    return access_epoch_format;
   if (std::any_of(x.keyspaces.begin(), x.keyspaces.end(),
                   [](const keyspace& ks) {
                     return ks.is_linearizable() || ks.read_only;
@@ -205,6 +207,8 @@ uint64_t epoch_hash(const epoch& x) {
   }
   if (x.scales.who)
     mix(out, x.scales);
+  if (!x.access.empty())
+    write_policy(out, x.access);
   return hash64(text);
 }
 

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/core/access/access_policy.hpp"
 #include "covey/core/base/uuid.hpp"
 #include "covey/core/ring/epoch_id.hpp"
 #include "covey/core/ring/level.hpp"
@@ -200,7 +201,9 @@ inline constexpr uint32_t replication_epoch_format = 3;
 inline constexpr uint32_t scaling_epoch_format = 4;
 /// Epochs with linearizable or read-only keyspaces, or replaced voter ids.
 inline constexpr uint32_t linearizable_epoch_format = 5;
-inline constexpr uint32_t newest_epoch_format = linearizable_epoch_format;
+/// Epochs with users.
+inline constexpr uint32_t access_epoch_format = 6;
+inline constexpr uint32_t newest_epoch_format = access_epoch_format;
 
 struct epoch;
 /// What a node has to read to go by `x`.
@@ -225,6 +228,7 @@ struct epoch {
   /// operator has accepted that they are gone: sorted ids.
   std::vector<uuid> lost;
   scaling_duty scales;
+  access_policy access{};
 
   const keyspace* find_keyspace(std::string_view name) const;
   const keyspace* find_keyspace(uint32_t id) const;

@@ -12,6 +12,8 @@ namespace {
 constexpr uint8_t epoch_format = 1;
 /// With who scales the cluster.
 constexpr uint8_t scaled_format = 2;
+/// Added to the format if the users follow.
+constexpr uint8_t with_users = 2;
 constexpr uint8_t flag_paused = 1;
 constexpr uint8_t flag_failed = 2;
 constexpr uint8_t flag_hash_tags = 1;
@@ -241,7 +243,8 @@ bool read_all(byte_reader& in, std::vector<T>& xs) {
 std::string encode(const epoch& x) {
   std::string result;
   byte_writer out{result};
-  out.u8(x.scales.who ? scaled_format : epoch_format);
+  out.u8((x.scales.who ? scaled_format : epoch_format)
+         + (x.access.empty() ? 0 : with_users));
   append(out, x.id);
   out.bytes(x.cluster);
   out.varint(x.members.size());
@@ -255,6 +258,8 @@ std::string encode(const epoch& x) {
     append(out, c);
   if (x.scales.who)
     append(out, x.scales);
+  if (!x.access.empty())
+    write_policy(out, x.access);
   // Nearly always there are none, and then nothing is written.
   for (auto& id : x.lost)
     append(out, id);
@@ -266,13 +271,16 @@ std::optional<epoch> decode_epoch(std::string_view bytes) {
     return std::nullopt;
   byte_reader in{bytes};
   epoch result;
-  auto version = in.u8();
+  int version = in.u8();
+  auto has_users = version > scaled_format;
+  version -= has_users ? with_users : 0;
   result.id = read_id(in);
   result.cluster = in.bytes();
   auto scaled = version == scaled_format;
   if ((version != epoch_format && !scaled) || !is_name(result.cluster)
       || !read_all(in, result.members) || !read_all(in, result.keyspaces)
-      || !read_all(in, result.changes) || (scaled && !read(in, result.scales)))
+      || !read_all(in, result.changes) || (scaled && !read(in, result.scales))
+      || (has_users && !read_policy(in, result.access)))
     return std::nullopt;
   while (in.ok() && in.remaining() > 0)
     result.lost.push_back(read_uuid(in));

@@ -38,6 +38,8 @@ public:
     check_changes();
     check_lost();
     check_scaling();
+    if (auto line = problem_of(epoch_.access); !line.empty())
+      problem(std::move(line));
     return std::move(problems_);
   }
 

@@ -143,8 +143,24 @@ void byte_stream::handle_event(operation op) {
   read_some();
 }
 
+io_step byte_stream::detect_plaintext() {
+  constexpr char tls_handshake_record = 0x16;
+  char first = 0;
+  size_t moved = 0;
+  auto result = plain_result(::recv(fd(), &first, 1, MSG_PEEK), moved,
+                             io_step::wants_read);
+  if (result != io_step::done)
+    return result;
+  session_->allows_plaintext = false;
+  if (first == tls_handshake_record)
+    return session_->shake_hands();
+  session_.reset();
+  return io_step::done;
+}
+
 void byte_stream::shake_hands() {
-  switch (session_->shake_hands()) {
+  switch (session_->allows_plaintext ? detect_plaintext()
+                                     : session_->shake_hands()) {
     case io_step::wants_read:
       want_writable(false);
       return;
@@ -160,7 +176,7 @@ void byte_stream::shake_hands() {
   shaking_hands_ = false;
   want_writable(false);
   if (on_.established)
-    on_.established();
+    on_.established(session_ ? session_->peer() : core::transport_identity{});
   flush();
 }
 

@@ -28,8 +28,8 @@ public:
   using manager_ptr = caf::intrusive_ptr<caf::io::network::stream_manager>;
 
   struct events {
-    /// TLS only: the peer is one of us.
-    std::function<void()> established;
+    /// Only with a TLS session: the handshake is over, and nothing was read.
+    std::function<void(const core::transport_identity&)> established;
     /// The connection is over; what TLS says about it, or empty.
     std::function<void(const std::string&)> lost;
     /// More than the limit of unsent bytes: the connection will end.
@@ -69,6 +69,8 @@ public:
 
 private:
   void shake_hands();
+  /// Drops the session if the client does not start a TLS handshake.
+  io_step detect_plaintext();
   void read_some();
   /// Into the buffer of the manager, no more than it wants.
   io_step read_wanted(size_t& moved);

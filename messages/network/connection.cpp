@@ -4,6 +4,8 @@
 
 #include <atomic>
 #include <cstdint>
+#include <sys/socket.h>
+#include <utility>
 
 namespace covey::network {
 
@@ -72,6 +74,50 @@ void connection::add_to_loop() {
 
 void connection::remove_from_loop() {
   stream_.stop();
+}
+
+bool connection::consume(caf::execution_unit* loop, const void* bytes,
+                         size_t size) {
+  using verdict = connection_guard::verdict;
+  using caf::io::receive_policy;
+  if (!guard_ || detached())
+    return scribe::consume(loop, bytes, size);
+  auto& input = rd_buf();
+  input.resize(size);
+  auto is_payload = std::exchange(holds_header_, false);
+  auto result = is_payload ? guard_->on_payload({input.data(), size})
+                           : guard_->on_header({input.data(), size});
+  switch (result) {
+    case verdict::await_payload:
+      header_ = input;
+      holds_header_ = true;
+      stream_.configure_read(receive_policy::exactly(guard_->payload_bytes()));
+      return true;
+    case verdict::drop:
+      stream_.configure_read(receive_policy::exactly(header_.size()));
+      return true;
+    case verdict::close:
+      abort();
+      return false;
+    case verdict::deliver:
+      break;
+  }
+  if (is_payload) {
+    input.swap(header_);
+    if (!scribe::consume(loop, input.data(), input.size()))
+      return false;
+    input.swap(header_);
+  }
+  return scribe::consume(loop, input.data(), size);
+}
+
+void connection::guard_with(connection_guard::setup setup) {
+  setup.peer.address = addr();
+  // The loop then finds the socket at its end.
+  setup.peer.close = [socket = stream_.fd()] {
+    ::shutdown(socket, SHUT_RDWR);
+  };
+  guard_ = std::make_unique<connection_guard>(std::move(setup));
 }
 
 void connection::limit_unsent(uint64_t bytes) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/messages/network/byte_stream.hpp"
+#include "covey/messages/network/connection_guard.hpp"
 
 #include <caf/io/scribe.hpp>
 
@@ -28,7 +29,12 @@ public:
   void graceful_shutdown() override;
   void add_to_loop() override;
   void remove_from_loop() override;
+  bool consume(caf::execution_unit* loop, const void* bytes,
+               size_t size) override;
 
+  /// Has a guard screen all input from now on. Fills in the address of the peer
+  /// and the function that closes the connection.
+  void guard_with(connection_guard::setup setup);
   /// As byte_stream has it.
   void limit_unsent(uint64_t bytes);
   /// Ends the connection at once; its broker is told.
@@ -37,6 +43,11 @@ public:
 private:
   bool launched_ = false;
   byte_stream stream_;
+  /// Destroyed before the socket is closed. Null: nothing is screened.
+  std::unique_ptr<connection_guard> guard_;
+  /// The broker gets a header only once the guard has passed its payload.
+  std::vector<char> header_;
+  bool holds_header_ = false;
 };
 
 } // namespace covey::network

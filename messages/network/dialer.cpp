@@ -34,6 +34,34 @@ std::string silence(bool tls, const std::string& note) {
          "may require TLS";
 }
 
+using dialer_pointer = connector_actor::stateful_pointer<dialer_state>;
+
+void log_in(dialer_pointer self, const login_secret& secret,
+            const supervisor_actor& node,
+            caf::typed_response_promise<supervisor_actor> promise) {
+  wire::LoginRequest request;
+  request.set_user(secret.user);
+  request.set_password(secret.password);
+  self
+    ->request(caf::actor_cast<login_actor>(node), login_patience,
+              std::move(request))
+    .then(
+      [node, promise](const wire::LoginReply& reply) mutable {
+        if (reply.code() == 0)
+          promise.deliver(node);
+        else if (static_cast<errc>(reply.code()) == errc::permission_denied)
+          promise.deliver(
+            caf::make_error(errc::permission_denied, reply.text()));
+        else
+          promise.deliver(unavailable(reply.text()));
+      },
+      [promise](const caf::error&) mutable {
+        promise.deliver(
+          unavailable("the login got no response; the node may be "
+                      "busy, or too old to have users"));
+      });
+}
+
 connector_actor::behavior_type
 dialer(connector_actor::stateful_pointer<dialer_state> self,
        const dialer_config& config) {
@@ -49,24 +77,27 @@ dialer(connector_actor::stateful_pointer<dialer_state> self,
   });
   auto patience = config.connect_patience + config.greeting_patience;
   return {
-    [self, patience, tls = config.tls != nullptr](
-      dial_atom, const std::string& host, uint16_t port) {
+    [self, patience, tls = config.tls != nullptr,
+     login = config.login](dial_atom, const std::string& host, uint16_t port) {
       auto promise = self->make_response_promise<supervisor_actor>();
       self->state.note->set({});
       self
         ->request(self->state.middleman, patience, caf::connect_atom::value,
                   host, port)
         .then(
-          [self, promise](const caf::node_id&,
-                          const caf::strong_actor_ptr& peer,
-                          const std::set<std::string>& interface) mutable {
+          [self, promise,
+           login](const caf::node_id&, const caf::strong_actor_ptr& peer,
+                  const std::set<std::string>& interface) mutable {
             if (!peer)
               promise.deliver(unavailable("no node is ready at this address"));
             else if (!self->system().assignable<supervisor_actor>(interface))
               promise.deliver(
                 unavailable("the service at this address is not a covey node"));
-            else
+            else if (login.user.empty())
               promise.deliver(caf::actor_cast<supervisor_actor>(peer));
+            else
+              log_in(self, login, caf::actor_cast<supervisor_actor>(peer),
+                     promise);
           },
           [self, promise, tls](const caf::error& err) mutable {
             if (err == errc::unavailable)

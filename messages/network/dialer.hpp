@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/messages/handles.hpp"
+#include "covey/messages/network/login_secret.hpp"
 #include "covey/messages/network/tls_context.hpp"
 
 #include <caf/actor_system.hpp>
@@ -11,6 +12,9 @@
 
 namespace covey::network {
 
+/// The first login of a user after a node's start takes a slow hash.
+inline constexpr std::chrono::milliseconds login_patience{5000};
+
 struct dialer_config {
   /// Null: plain connections.
   tls_context_ptr tls;
@@ -18,6 +22,9 @@ struct dialer_config {
   std::chrono::milliseconds connect_patience{2000};
   /// From there until the other end has proved to be a node.
   std::chrono::milliseconds greeting_patience{2000};
+  /// With a user, each dial also logs in, within `login_patience`, and fails
+  /// with `permission_denied` if the node refuses.
+  login_secret login;
 };
 
 /// Answers every dial within the two patiences (looking up a name comes on top)

@@ -58,6 +58,26 @@ private:
   std::chrono::steady_clock::time_point last_;
 };
 
+using identifier
+  = std::function<void(connection&, const core::transport_identity&)>;
+
+/// What happens to a connection once it is known who is at its other end.
+identifier identifier_of(default_multiplexer& loop,
+                         const middleman_config& config) {
+  auto warn =
+    [say = std::make_shared<rare_word>(config.warn)](const std::string& text) {
+      (*say)(text);
+    };
+  return [self = loop.system().node(), callers = config.callers,
+          tell = config.tls ? config.identified : nullptr,
+          warn](connection& x, const core::transport_identity& peer) {
+    if (callers)
+      x.guard_with({callers, self, {{}, peer, {}, {}}, warn});
+    if (tell)
+      tell(x.hdl(), peer);
+  };
+}
+
 class doorman : public caf::io::network::doorman_impl {
 public:
   doorman(default_multiplexer& loop, native_socket socket,
@@ -65,7 +85,8 @@ public:
     : doorman_impl(loop, socket), tls_(config.tls),
       max_unsent_bytes_(config.max_unsent_bytes),
       waiting_(std::make_shared<waiting_room>()), warn_full_(config.warn),
-      warn_overfull_(std::make_shared<rare_word>(config.warn)) {
+      warn_overfull_(std::make_shared<rare_word>(config.warn)),
+      identify_(identifier_of(loop, config)) {
     // nop
   }
 
@@ -94,6 +115,8 @@ public:
              : caf::make_counted<connection>(loop, fd, nullptr, std::move(on));
     if (!x)
       return false;
+    if (!tls_)
+      identify_(*x, {});
     x->limit_unsent(max_unsent_bytes_);
     guard.release();
     auto handle = x->hdl();
@@ -117,7 +140,8 @@ private:
       gone = true;
     };
     auto shared = std::make_shared<decltype(leave)>(std::move(leave));
-    on.established = [shared] {
+    on.established = [shared, place, identify = identify_](const auto& peer) {
+      identify(**place, peer);
       (*shared)();
     };
     on.lost = [shared](const std::string&) {
@@ -134,6 +158,7 @@ private:
   std::shared_ptr<waiting_room> waiting_;
   rare_word warn_full_;
   std::shared_ptr<rare_word> warn_overfull_;
+  identifier identify_;
 };
 
 class shared_doorman final : public doorman {

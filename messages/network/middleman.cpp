@@ -40,7 +40,7 @@ protected:
     caf::detail::socket_guard guard{fd};
     caf::io::network::keepalive(fd, true);
     std::unique_ptr<tls_session> session;
-    if (config_.tls) {
+    if (config_.tls && config_.tls->options().mode != tls_mode::accepted) {
       session = config_.tls->connect(fd, reason);
       if (!session)
         return caf::make_error(errc::unavailable, reason);

@@ -2,8 +2,10 @@
 
 #pragma once
 
+#include "covey/messages/caller_directory.hpp"
 #include "covey/messages/network/tls_context.hpp"
 
+#include <caf/io/connection_handle.hpp>
 #include <caf/io/middleman_actor.hpp>
 
 #include <chrono>
@@ -45,6 +47,14 @@ struct middleman_config {
   /// Told one line about connections that a port ends or does not take, at most
   /// once a minute for each reason.
   std::function<void(const std::string&)> warn;
+  /// Of the native port: every accepted connection gets a `connection_guard`.
+  std::shared_ptr<caller_directory> callers;
+  /// Of a port with TLS: called on the loop when the handshake of an accepted
+  /// connection is over, after the broker was told of the connection and before
+  /// it gets any data.
+  std::function<void(caf::io::connection_handle,
+                     const core::transport_identity&)>
+    identified;
 };
 
 /// Strangers who may be in the middle of a TLS handshake with one port at once.

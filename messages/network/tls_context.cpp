@@ -22,18 +22,22 @@ stamp stamp_of(const std::string& path) {
   return {x.st_ino, x.st_size, x.st_ctim.tv_sec, x.st_ctim.tv_nsec};
 }
 
+bool load_identity(SSL_CTX* x, const tls_files& files) {
+  return SSL_CTX_use_certificate_chain_file(x, files.certificate.c_str()) == 1
+         && SSL_CTX_use_PrivateKey_file(x, files.key.c_str(), SSL_FILETYPE_PEM)
+              == 1;
+}
+
 /// TLS 1.3 alone: both ends are ours, it has no renegotiation, and without
 /// tickets nothing but data follows the handshake.
 ssl_ctx_ptr load(const tls_files& files) {
   ssl_ctx_ptr result{SSL_CTX_new(TLS_method())};
   auto* x = result.get();
-  auto good
-    = x != nullptr && SSL_CTX_set_min_proto_version(x, TLS1_3_VERSION) == 1
-      && SSL_CTX_set_num_tickets(x, 0) == 1
-      && SSL_CTX_use_certificate_chain_file(x, files.certificate.c_str()) == 1
-      && SSL_CTX_use_PrivateKey_file(x, files.key.c_str(), SSL_FILETYPE_PEM)
-           == 1
-      && SSL_CTX_load_verify_file(x, files.ca_file.c_str()) == 1;
+  auto good = x != nullptr
+              && SSL_CTX_set_min_proto_version(x, TLS1_3_VERSION) == 1
+              && SSL_CTX_set_num_tickets(x, 0) == 1
+              && (files.certificate.empty() || load_identity(x, files))
+              && SSL_CTX_load_verify_file(x, files.ca_file.c_str()) == 1;
   ERR_clear_error();
   if (!good)
     return nullptr;
@@ -57,6 +61,9 @@ struct tls_context::impl {
   ssl_ctx_ptr loaded;
   /// Of the last attempt to load.
   std::string problem;
+  tls_options options;
+  /// Of `loaded`.
+  uint64_t expiry_s = 0;
 
   std::array<stamp, 3> stamps_now() const {
     return {stamp_of(files.certificate), stamp_of(files.key),
@@ -74,10 +81,12 @@ struct tls_context::impl {
     stamps = now;
     problem = check(files, role);
     if (problem.empty()) {
-      if (auto fresh = load(files))
+      if (auto fresh = load(files)) {
         loaded = std::move(fresh);
-      else
+        expiry_s = first_expiry_s(files);
+      } else {
         problem = files.certificate + ": OpenSSL cannot use this certificate";
+      }
     }
     if (!problem.empty() && problem != told && loaded && warn)
       warn(problem);
@@ -94,13 +103,24 @@ struct tls_context::impl {
   }
 };
 
-tls_context::tls_context(tls_files files, tls_role role, warning warn)
-  : impl_(
-    new impl{std::move(files), role, std::move(warn), {}, {}, nullptr, {}}) {
+tls_context::tls_context(tls_files files, tls_role role, warning warn,
+                         tls_options options)
+  : impl_(new impl{
+    std::move(files), role, std::move(warn), {}, {}, nullptr, {}, options}) {
   // nop
 }
 
 tls_context::~tls_context() = default;
+
+const tls_options& tls_context::options() const {
+  return impl_->options;
+}
+
+uint64_t tls_context::expiry_s() {
+  std::lock_guard<std::mutex> guard{impl_->mutex};
+  impl_->refresh();
+  return impl_->expiry_s;
+}
 
 std::unique_ptr<tls_session> tls_context::accept(int socket,
                                                  std::string& error) {
@@ -108,7 +128,12 @@ std::unique_ptr<tls_session> tls_context::accept(int socket,
   if (!ssl)
     return nullptr;
   SSL_set_accept_state(ssl.get());
-  return std::make_unique<tls_session>(std::move(ssl), socket);
+  // A certificate that is presented is still verified.
+  if (impl_->options.certificates == client_certificates::optional)
+    SSL_set_verify(ssl.get(), SSL_VERIFY_PEER, nullptr);
+  auto result = std::make_unique<tls_session>(std::move(ssl), socket);
+  result->allows_plaintext = impl_->options.mode != tls_mode::required;
+  return result;
 }
 
 std::unique_ptr<tls_session> tls_context::connect(int socket,
@@ -121,10 +146,11 @@ std::unique_ptr<tls_session> tls_context::connect(int socket,
 }
 
 tls_context_ptr make_tls_context(const tls_files& files, tls_role role,
-                                 tls_context::warning warn) {
+                                 tls_context::warning warn,
+                                 tls_options options) {
   if (!files.any())
     return nullptr;
-  return std::make_shared<tls_context>(files, role, std::move(warn));
+  return std::make_shared<tls_context>(files, role, std::move(warn), options);
 }
 
 } // namespace covey::network

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/messages/network/tls_files.hpp"
+#include "covey/messages/network/tls_options.hpp"
 #include "covey/messages/network/tls_session.hpp"
 
 #include <functional>
@@ -18,7 +19,8 @@ public:
   /// Told one line each time changed files turn out to be wrong.
   using warning = std::function<void(const std::string&)>;
 
-  tls_context(tls_files files, tls_role role, warning warn = {});
+  tls_context(tls_files files, tls_role role, warning warn = {},
+              tls_options options = {});
   ~tls_context();
   tls_context(const tls_context&) = delete;
   tls_context& operator=(const tls_context&) = delete;
@@ -29,6 +31,10 @@ public:
   std::unique_ptr<tls_session> accept(int socket, std::string& error);
   std::unique_ptr<tls_session> connect(int socket, std::string& error);
 
+  const tls_options& options() const;
+  /// As `first_expiry_s`, for the files in use.
+  uint64_t expiry_s();
+
 private:
   struct impl;
   std::unique_ptr<impl> impl_;
@@ -38,6 +44,7 @@ using tls_context_ptr = std::shared_ptr<tls_context>;
 
 /// Null without files: no TLS.
 tls_context_ptr make_tls_context(const tls_files& files, tls_role role,
-                                 tls_context::warning warn = {});
+                                 tls_context::warning warn = {},
+                                 tls_options options = {});
 
 } // namespace covey::network

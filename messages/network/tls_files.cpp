@@ -2,8 +2,10 @@
 
 #include "covey/messages/network/openssl_ptr.hpp"
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <ctime>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/x509_vfy.h>
@@ -144,9 +146,36 @@ std::string check_chain(const tls_files& files, const certificates& own,
          + files.ca_file + ": " + X509_verify_cert_error_string(code);
 }
 
+std::string check_authority(const std::string& path) {
+  auto problem = check_readable(path);
+  auto trusted = read_certificates(path);
+  if (problem.empty() && trusted.empty())
+    return path + ": no PEM certificate found";
+  for (const auto& x : trusted)
+    if (problem.empty())
+      problem = check_times(path, *x);
+  return problem;
+}
+
 } // namespace
 
+uint64_t first_expiry_s(const tls_files& files) {
+  uint64_t result = 0;
+  for (const auto* path : {&files.certificate, &files.ca_file})
+    for (const auto& x : read_certificates(*path)) {
+      std::tm date{};
+      if (ASN1_TIME_to_tm(X509_get0_notAfter(x.get()), &date) != 1)
+        continue;
+      auto end = static_cast<uint64_t>(std::max<time_t>(::timegm(&date), 1));
+      result = result == 0 ? end : std::min(result, end);
+    }
+  return result;
+}
+
 std::string check(const tls_files& files, tls_role role) {
+  if (role == tls_role::client && files.certificate.empty()
+      && files.key.empty())
+    return check_authority(files.ca_file);
   for (const auto* path : {&files.certificate, &files.key, &files.ca_file})
     if (auto problem = check_readable(*path); !problem.empty())
       return problem;

@@ -2,11 +2,13 @@
 
 #pragma once
 
+#include <cstdint>
 #include <string>
 
 namespace covey::network {
 
-/// All three are given, or none: then there is no TLS.
+/// All three are given, or none: then there is no TLS. A client that logs in
+/// with a password may give only `ca_file`.
 struct tls_files {
   /// PEM: our certificate first, then those between it and the CA, if any.
   std::string certificate;
@@ -35,5 +37,9 @@ enum class tls_role { node, client };
 /// not belong to the certificate, a certificate that the CA did not sign, that
 /// OpenSSL finds too weak, or that does not serve the role.
 std::string check(const tls_files& files, tls_role role);
+
+/// When the first of the certificates in the files expires, in seconds since
+/// 1970; 0 if there is none.
+uint64_t first_expiry_s(const tls_files& files);
 
 } // namespace covey::network

@@ -5,6 +5,7 @@
 #include <cstring>
 #include <openssl/err.h>
 #include <openssl/x509_vfy.h>
+#include <openssl/x509v3.h>
 
 namespace covey::network {
 
@@ -29,7 +30,34 @@ void prepare() {
   errno = 0;
 }
 
+/// Empty unless the subject has exactly one common name.
+std::string common_name(X509& certificate) {
+  auto* subject = X509_get_subject_name(&certificate);
+  auto at = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
+  if (at < 0 || X509_NAME_get_index_by_NID(subject, NID_commonName, at) >= 0)
+    return {};
+  unsigned char* text = nullptr;
+  auto size = ASN1_STRING_to_UTF8(
+    &text, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at)));
+  if (size < 0)
+    return {};
+  std::string result{reinterpret_cast<char*>(text), static_cast<size_t>(size)};
+  OPENSSL_free(text);
+  return result;
+}
+
 } // namespace
+
+core::transport_identity tls_session::peer() const {
+  using kind = core::transport_identity::kind;
+  auto* certificate = SSL_get0_peer_certificate(ssl_.get());
+  if (certificate == nullptr)
+    return {kind::anonymous, {}};
+  auto serves
+    = X509_check_purpose(certificate, X509_PURPOSE_SSL_SERVER, 0) == 1;
+  return {serves ? kind::node_certificate : kind::client_certificate,
+          common_name(*certificate)};
+}
 
 tls_session::tls_session(ssl_ptr ssl, int socket) : ssl_(std::move(ssl)) {
   SSL_set_fd(ssl_.get(), socket);

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/core/access/permissions.hpp"
 #include "covey/messages/network/openssl_ptr.hpp"
 
 #include <cstddef>
@@ -35,10 +36,16 @@ public:
   size_t pending() const;
   /// Tells the peer that no more comes, as far as that needs no waiting.
   void close();
+  /// What the finished handshake has proved about the other end.
+  core::transport_identity peer() const;
   /// Why a step failed, in OpenSSL's words; empty after an orderly end.
   const std::string& reason() const {
     return reason_;
   }
+
+  /// Of an accepted connection: it continues without TLS if the client's first
+  /// byte does not start a handshake.
+  bool allows_plaintext = false;
 
 private:
   io_step result_of(int code);

@@ -29,6 +29,7 @@
 namespace covey::runtime {
 
 struct redis_gateway_config {
+  authenticator_actor authenticator;
   /// The listening socket. It outlives the broker, so new connections wait in
   /// its backlog during a restart.
   int socket = -1;

@@ -41,6 +41,9 @@ local_gateway_actor::behavior_type play(local_gateway_actor::pointer self,
     [](const wire::MemberRequest&) {
       return wire::MemberReply{};
     },
+    [](const wire::UserRequest&) {
+      return wire::UserReply{};
+    },
     [](const wire::RepairRequest&) {
       return wire::RepairReply{};
     },

@@ -193,6 +193,9 @@ fake_node(fake_node_actor::stateful_pointer<fake_node_state> self, manner how) {
     [](const wire::MemberRequest&) {
       return wire::MemberReply{};
     },
+    [](const wire::UserRequest&) {
+      return wire::UserReply{};
+    },
     [](const wire::RepairRequest& x) {
       wire::RepairReply reply;
       reply.set_id(x.id());

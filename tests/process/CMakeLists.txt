@@ -30,7 +30,8 @@ set_tests_properties(process.overload PROPERTIES RUN_SERIAL ON)
 # Seconds: the longest begin first, so that none is left alone at the end.
 foreach(long data_centres:60 purge:70 availability:60 durability:60 join:60 overload:40 membership:30
         hints:30 semantics:30 watch:25 clocks:30 bench:20 disaster:20 tls:20 identity:30 package:30 backup:40 replication:40
-        linearizable_members:60 linearizable_recovery:80 linearizable_disaster:40 redis_compare:50)
+        linearizable_members:60 linearizable_recovery:80 linearizable_disaster:40 redis_compare:50
+        users:40)
   string(REPLACE ":" ";" long ${long})
   list(GET long 0 name)
   list(GET long 1 seconds)

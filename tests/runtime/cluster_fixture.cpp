@@ -16,6 +16,15 @@ namespace covey::test {
 
 namespace {
 
+client::request_options at_quorum() {
+  client::request_options result;
+  result.level.level = core::consistency_level::quorum;
+  result.timeout = std::chrono::seconds(20);
+  return result;
+}
+
+} // namespace
+
 uint16_t free_port() {
   auto fd = ::socket(AF_INET, SOCK_STREAM, 0);
   sockaddr_in address{};
@@ -28,15 +37,6 @@ uint16_t free_port() {
   ::close(fd);
   return ntohs(address.sin_port);
 }
-
-client::request_options at_quorum() {
-  client::request_options result;
-  result.level.level = core::consistency_level::quorum;
-  result.timeout = std::chrono::seconds(20);
-  return result;
-}
-
-} // namespace
 
 bool eventually(const std::function<bool()>& done, int seconds) {
   auto end = std::chrono::steady_clock::now() + std::chrono::seconds(seconds);

@@ -77,6 +77,8 @@ private:
   std::atomic<size_t> issued_{0};
 };
 
+uint16_t free_port();
+
 /// Polls `done` for at most `seconds`.
 bool eventually(const std::function<bool()>& done, int seconds = 30);
 

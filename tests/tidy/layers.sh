@@ -15,14 +15,15 @@ no_caf='caf/|google/|wiredtiger|spdlog|thread|mutex|fstream|iostream|chrono'
 # The floors of core, from the ground up.
 allow core/base       'core/base/'                                  "$no_caf"
 allow core/flow       'core/(base|flow)/'                           "$no_caf"
+allow core/access     'core/(base|access)/'                         "$no_caf"
 allow core/runs       'core/(base|runs)/'                           "$no_caf"
 allow core/versions   'core/(base|versions)/'                       "$no_caf"
-allow core/ring       'core/(base|versions|ring)/'                  "$no_caf"
+allow core/ring       'core/(base|access|versions|ring)/'           "$no_caf"
 allow core/requests   'core/(base|versions|ring|requests)/'         "$no_caf"
 allow core/membership 'core/(base|ring|membership)/'                "$no_caf"
 allow core/repair     'core/(base|versions|ring|repair)/'           "$no_caf"
 allow core/raft       'core/(base|raft)/'                           "$no_caf"
-allow core/changes    'core/(base|flow|ring|raft|membership|changes)/' "$no_caf"
+allow core/changes    'core/(base|access|flow|ring|raft|membership|changes)/' "$no_caf"
 allow core/scaling    'core/(base|ring|changes|scaling)/'          "$no_caf"
 allow core/redis      'core/(base|redis)/'                          "$no_caf"
 allow core/rdb        'core/(base|redis|rdb)/'                      "$no_caf"
@@ -35,7 +36,7 @@ allow storage  '(storage|core)/'          'caf/|google/|spdlog'
 
 # The actors: columns on one base. Only the shard's and Raft's touch the engine, and
 # none knows sockets.
-for column in node admin requests storage consensus cluster repair scaling; do
+for column in node access admin requests storage consensus cluster repair scaling; do
   engine=
   case $column in storage | consensus) engine='|storage/' ;; esac
   allow actors/$column "(actors/(node|frontend|$column)/|messages/[^/]*\"|core/$engine)" \

@@ -1,0 +1,104 @@
+#include "covey/actors/admin/user_changes.hpp"
+
+#include "covey/actors/admin/keyspace_changes.hpp"
+
+#include <algorithm>
+
+namespace covey {
+
+namespace {
+
+using user_verb = core::access_change::verb;
+
+void describe_user(const core::user& x, wire::UserReply::User& out) {
+  out.set_name(x.name);
+  out.set_certificate(x.by_certificate);
+  out.set_passwords(static_cast<uint32_t>(x.passwords.size()));
+  out.set_role(static_cast<uint32_t>(x.role));
+  for (const auto& [keyspace, right] : x.grants) {
+    auto& grant = *out.add_grants();
+    grant.set_keyspace(keyspace);
+    grant.set_right(static_cast<uint32_t>(right));
+  }
+}
+
+std::optional<user_verb> user_verb_of(const wire::UserRequest& in) {
+  switch (in.verb()) {
+    case wire::UserRequest::ADD:
+      return user_verb::add;
+    case wire::UserRequest::ALTER:
+      return user_verb::alter;
+    case wire::UserRequest::REMOVE:
+      return user_verb::remove;
+    case wire::UserRequest::ENABLE:
+      return user_verb::enable;
+    case wire::UserRequest::DISABLE:
+      return user_verb::disable;
+    default:
+      return std::nullopt;
+  }
+}
+
+/// An unknown number stays unknown, and fails the validation of the epoch.
+template <class Enum>
+Enum narrow_enum(uint32_t x) {
+  return static_cast<Enum>(std::min(x, 255U));
+}
+
+core::access_change user_change_of(const wire::UserRequest& in,
+                                   user_verb what) {
+  core::access_change out;
+  out.what = what;
+  out.name = in.name();
+  if (in.has_certificate())
+    out.by_certificate = in.certificate();
+  if (in.has_role())
+    out.role = narrow_enum<core::cluster_role>(in.role());
+  for (const auto& x : in.grants())
+    out.grants[x.keyspace()] = narrow_enum<core::keyspace_right>(x.right());
+  if (in.has_password()) {
+    const auto& hash = in.password();
+    out.password = {hash.iterations(), hash.salt(), hash.key()};
+    out.kept_passwords = 0;
+  }
+  if (in.has_kept_passwords())
+    out.kept_passwords = in.kept_passwords();
+  return out;
+}
+
+} // namespace
+
+wire::UserReply list_users(const wire::UserRequest& in, const caller& by,
+                           const core::access_policy& policy) {
+  wire::UserReply out;
+  out.set_id(in.id());
+  out.set_enforced(policy.enforced);
+  out.set_caller(by.who.describe());
+  out.set_unrestricted(by.may.is_unrestricted());
+  const auto& name
+    = by.who.login.user.empty() ? by.who.transport.name : by.who.login.user;
+  for (const auto& x : policy.users)
+    if (in.verb() == wire::UserRequest::LIST || x.name == name)
+      describe_user(x, *out.add_users());
+  return out;
+}
+
+change_plan plan_user_change(const wire::UserRequest& in,
+                             const cluster_snapshot& cluster) {
+  auto what = user_verb_of(in);
+  if (!what)
+    return epoch_failure(errc::change_refused,
+                         "the node does not know this request; upgrade it");
+  if (auto error = why_unsupported(core::access_epoch_format, cluster);
+      !error.empty())
+    return epoch_failure(errc::change_refused, error);
+  if (what == user_verb::enable
+      && cluster.node.worker.counters.dials_with_tls == 0)
+    return epoch_failure(errc::change_refused,
+                         "access control needs TLS between the nodes, which "
+                         "prove their identity by certificate; set "
+                         "security.certificate, key and ca-file first");
+  return core::epoch_change{user_change_of(in, *what)};
+}
+
+} // namespace covey

@@ -1,0 +1,140 @@
+// covey user: lists and changes users, and switches access control.
+
+#include "covey/client/command/ask_members.hpp"
+#include "covey/client/command/commands.hpp"
+#include "covey/client/command/json_lines.hpp"
+#include "covey/client/command/password_input.hpp"
+#include "covey/client/command/report.hpp"
+#include "covey/client/command/table.hpp"
+#include "covey/messages/network/password.hpp"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+namespace covey::client {
+
+namespace {
+
+using listed_user = wire::UserReply::User;
+
+const char* role_of(const listed_user& x) {
+  return to_string(static_cast<core::cluster_role>(x.role()));
+}
+
+const char* right_of(const wire::Grant& x) {
+  return to_string(static_cast<core::keyspace_right>(x.right()));
+}
+
+std::string users_json(const wire::UserReply& reply) {
+  nlohmann::ordered_json object;
+  object["enforced"] = reply.enforced();
+  object["caller"] = reply.caller();
+  object["unrestricted"] = reply.unrestricted();
+  auto& users = object["users"] = nlohmann::ordered_json::array();
+  for (const auto& x : reply.users()) {
+    auto grants = nlohmann::ordered_json::object();
+    for (const auto& grant : x.grants())
+      grants[grant.keyspace()] = right_of(grant);
+    users.push_back({{"name", x.name()},
+                     {"certificate", x.certificate()},
+                     {"passwords", x.passwords()},
+                     {"role", role_of(x)},
+                     {"grants", grants}});
+  }
+  return json_text(object, 2) + '\n';
+}
+
+std::string users_text(const wire::UserReply& reply) {
+  auto text = std::string{"Access control is "}
+              + (reply.enforced() ? "on" : "off") + ". You are "
+              + for_terminal(reply.caller())
+              + (reply.unrestricted() ? ", with all rights.\n" : ".\n");
+  if (reply.users().empty())
+    return text;
+  table rows{{"USER", "CERTIFICATE", "PASSWORDS", "ROLE", "GRANTS"}};
+  for (const auto& x : reply.users()) {
+    std::string grants;
+    for (const auto& grant : x.grants())
+      grants += (grants.empty() ? "" : " ") + grant.keyspace() + "="
+                + right_of(grant);
+    rows.add({x.name(), x.certificate() ? "yes" : "no",
+              std::to_string(x.passwords()), role_of(x),
+              grants.empty() ? "-" : grants});
+  }
+  return text + '\n' + rows.str();
+}
+
+bool dials_with_tls(const wire::StatusReply& status) {
+  const auto& all = status.statistics();
+  return std::any_of(all.begin(), all.end(), [](const wire::Statistic& x) {
+    return x.name() == "security.dials_with_tls" && x.value() != 0;
+  });
+}
+
+/// A member that connects in plaintext would be cut off from the others.
+failure check_members_use_tls(const options& opts, client& kv) {
+  auto status = kv.status(opts.request);
+  if (status.code() != 0)
+    return {static_cast<errc>(status.code()), status.text()};
+  std::vector<node_address> members;
+  for (const auto& member : status.members())
+    if (auto address = parse_node_address(member.address()))
+      members.push_back(*address);
+  auto replies = ask_members(members, opts, opts.request.timeout);
+  replies.push_back(status);
+  for (const auto& reply : replies)
+    if (reply.code() == 0 && !dials_with_tls(reply))
+      return {errc::change_refused,
+              "access control needs TLS between the nodes, but member "
+                + reply.node()
+                + " connects without it; see 'Enable TLS' in the security "
+                  "guide"};
+  return {};
+}
+
+bool add_password(wire::UserRequest& request) {
+  std::string error;
+  auto password = read_password(stdin, error);
+  if (!password) {
+    std::fprintf(stderr, "covey: user: stdin: %s.\n", error.c_str());
+    return false;
+  }
+  auto hash = network::hash_password(*password);
+  auto& out = *request.mutable_password();
+  out.set_iterations(hash.iterations);
+  out.set_salt(hash.salt);
+  out.set_key(hash.key);
+  return true;
+}
+
+} // namespace
+
+int run_user(const options& opts, client& kv) {
+  auto request = opts.user_change;
+  if (opts.value_from_stdin && !add_password(request))
+    return exits::usage;
+  if (request.verb() == wire::UserRequest::ENABLE)
+    if (auto problem = check_members_use_tls(opts, kv);
+        problem.code != errc::none)
+      return report("user", problem);
+  auto reply = kv.manage_users(request, opts.request);
+  if (reply.code() != 0)
+    return report("user", {static_cast<errc>(reply.code()), reply.text()});
+  if (request.verb() == wire::UserRequest::LIST
+      || request.verb() == wire::UserRequest::IDENTIFY) {
+    print(opts.json ? users_json(reply) : users_text(reply));
+  } else if (opts.json) {
+    print(json_text({{"epoch",
+                      {{"generation", reply.epoch_generation()},
+                       {"number", reply.epoch_number()}}},
+                     {"change", reply.plan()}})
+          + '\n');
+  } else {
+    print("epoch " + std::to_string(reply.epoch_generation()) + "."
+          + std::to_string(reply.epoch_number())
+          + " is decided: " + reply.plan() + '\n');
+  }
+  return exits::done;
+}
+
+} // namespace covey::client

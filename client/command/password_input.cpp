@@ -1,0 +1,57 @@
+#include "covey/client/command/password_input.hpp"
+
+#include "covey/core/access/access_policy.hpp"
+#include "covey/core/base/utf8.hpp"
+
+#include <string_view>
+#include <termios.h>
+#include <unistd.h>
+
+namespace covey::client {
+
+namespace {
+
+constexpr std::string_view utf8_mark = "\xef\xbb\xbf";
+
+std::string read_first_line(std::FILE* from) {
+  std::string line;
+  auto limit = core::max_password_bytes + utf8_mark.size();
+  for (int c = std::fgetc(from);
+       c != EOF && c != '\n' && c != '\r' && line.size() <= limit;
+       c = std::fgetc(from))
+    line += static_cast<char>(c);
+  return line;
+}
+
+std::string read_without_echo(std::FILE* from) {
+  termios usual{};
+  if (::tcgetattr(::fileno(from), &usual) != 0)
+    return read_first_line(from);
+  auto silent = usual;
+  silent.c_lflag = (silent.c_lflag & ~tcflag_t{ECHO}) | ECHONL;
+  ::tcsetattr(::fileno(from), TCSANOW, &silent);
+  std::fputs("Password: ", stderr);
+  auto line = read_first_line(from);
+  ::tcsetattr(::fileno(from), TCSANOW, &usual);
+  return line;
+}
+
+} // namespace
+
+std::optional<std::string> read_password(std::FILE* from, std::string& error) {
+  auto line = read_without_echo(from);
+  if (line.rfind(utf8_mark, 0) == 0)
+    line.erase(0, utf8_mark.size());
+  if (line.empty())
+    error = "the first line is empty; it must hold the password";
+  else if (line.size() > core::max_password_bytes)
+    error = "the password is longer than "
+            + std::to_string(core::max_password_bytes) + " bytes";
+  else if (!core::is_utf8(line) || line.find('\0') != std::string::npos)
+    error = "the password is not UTF-8 text; save it as UTF-8";
+  else
+    return line;
+  return std::nullopt;
+}
+
+} // namespace covey::client

@@ -1,0 +1,93 @@
+// The users of a cluster and their rights (docs/internals/design/access.md).
+
+#pragma once
+
+#include "covey/core/base/bytes.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace covey::core {
+
+/// What a user may do in a keyspace. Each right includes the lower ones.
+/// DO NOT REORDER: these numbers travel and are stored.
+enum class keyspace_right : uint8_t {
+  none = 0,
+  read = 1,
+  write = 2,
+  admin = 3
+};
+
+/// What a user may do to the cluster. `admin` includes every keyspace right.
+/// DO NOT REORDER: these numbers travel and are stored.
+enum class cluster_role : uint8_t { none = 0, monitor = 1, admin = 2 };
+
+const char* to_string(keyspace_right x);
+const char* to_string(cluster_role x);
+
+/// The result of PBKDF2-HMAC-SHA256 (RFC 8018).
+struct password_hash {
+  static constexpr size_t salt_bytes = 16;
+  static constexpr size_t key_bytes = 32;
+  /// The recommendation of OWASP.
+  static constexpr uint32_t usual_iterations = 600'000;
+  static constexpr uint32_t min_iterations = 100'000;
+  static constexpr uint32_t max_iterations = 2'000'000;
+
+  uint32_t iterations = usual_iterations;
+  /// Random, so it also identifies the password.
+  std::string salt;
+  std::string key;
+};
+
+/// In `user::grants`: all keyspaces, including later ones.
+inline constexpr std::string_view all_keyspaces = "*";
+
+inline constexpr size_t max_users = 1000;
+inline constexpr size_t max_grants = 256;
+/// The current password, and the previous one during a rotation.
+inline constexpr size_t max_passwords = 2;
+inline constexpr size_t max_password_bytes = 1024;
+/// Half of what an epoch may take, so that users never crowd out members.
+inline constexpr size_t max_policy_bytes = 512 << 10;
+
+struct user {
+  std::string name;
+  /// A client certificate with the user's name as its common name is enough.
+  bool by_certificate = false;
+  /// Newest first.
+  std::vector<password_hash> passwords;
+  cluster_role role = cluster_role::none;
+  /// By keyspace name, or `all_keyspaces`. The keyspace need not exist.
+  std::map<std::string, keyspace_right, std::less<>> grants;
+
+  keyspace_right right_on(std::string_view keyspace) const;
+  bool has_password(std::string_view salt) const;
+};
+
+/// Part of the epoch.
+struct access_policy {
+  bool enforced = false;
+  /// Sorted by name.
+  std::vector<user> users;
+
+  /// Null if there is no such user.
+  const user* find(std::string_view name) const;
+  /// If so, the epoch omits it, and older versions can read the epoch.
+  bool empty() const {
+    return !enforced && users.empty();
+  }
+};
+
+/// The first thing that makes the policy unusable; empty if it is sound.
+std::string problem_of(const access_policy& x);
+
+void write_policy(byte_writer& out, const access_policy& x);
+/// The result may have a problem.
+bool read_policy(byte_reader& in, access_policy& x);
+
+} // namespace covey::core

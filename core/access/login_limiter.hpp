@@ -1,0 +1,43 @@
+// Limits the rate of failed logins.
+
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <unordered_map>
+
+namespace covey::core {
+
+/// The generic cell rate algorithm, for many keys: each may fail `burst` times
+/// at once, and then once per `interval_ms`. An attempt is charged before its
+/// outcome is known and refunded if it succeeds, so that concurrent guesses
+/// cannot exceed the limit.
+class login_limiter {
+public:
+  /// While this many keys have recent failures, all others share one limit.
+  static constexpr size_t max_keys = 10'000;
+
+  login_limiter(uint32_t burst, uint64_t interval_ms)
+    : interval_ms_(interval_ms), tolerance_ms_((burst - 1) * interval_ms) {}
+
+  /// `now_ms` is monotonic.
+  bool allows(const std::string& key, uint64_t now_ms) const;
+  void charge(const std::string& key, uint64_t now_ms);
+  void refund(const std::string& key);
+  /// Forgets the keys whose failures no longer count.
+  void expire(uint64_t now_ms);
+
+private:
+  bool is_shared(const std::string& key) const {
+    return paid_at_ms_.size() >= max_keys && paid_at_ms_.count(key) == 0;
+  }
+
+  uint64_t interval_ms_;
+  uint64_t tolerance_ms_;
+  /// When each key's failures will have stopped counting.
+  std::unordered_map<std::string, uint64_t> paid_at_ms_;
+  uint64_t shared_paid_at_ms_ = 0;
+};
+
+} // namespace covey::core

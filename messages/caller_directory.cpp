@@ -1,0 +1,126 @@
+#include "covey/messages/caller_directory.hpp"
+
+#include "covey/messages/random_node_id.hpp"
+
+#include <caf/actor_system.hpp>
+
+#include <utility>
+
+namespace covey {
+
+namespace {
+
+caller_ptr fixed_caller(core::permissions may) {
+  return std::make_shared<const caller>(caller{{}, {}, nullptr, may});
+}
+
+const caller_ptr& own_actor() {
+  static const auto result = fixed_caller(core::permissions::unrestricted());
+  return result;
+}
+
+const caller_ptr& nobody() {
+  static const auto result = fixed_caller({});
+  return result;
+}
+
+} // namespace
+
+std::string caller::describe() const {
+  if (address.empty())
+    return may.is_known() ? "this node" : "a disconnected client";
+  return who.describe() + " at " + address;
+}
+
+caller_directory::caller_directory(policy_ptr first)
+  : policy_(std::move(first)), enforced_(policy_->enforced) {}
+
+caller_ptr caller_directory::make_caller(core::credentials who,
+                                         std::string address) const {
+  core::permissions may{*policy_, who};
+  return std::make_shared<const caller>(
+    caller{std::move(who), std::move(address), policy_, may});
+}
+
+void caller_directory::adopt(policy_ptr next) {
+  std::lock_guard<std::mutex> lock{mutex_};
+  policy_ = std::move(next);
+  enforced_ = policy_->enforced;
+  for (auto& [process, entry] : processes_) {
+    auto before = entry.identity;
+    auto is_expelled = entry.is_impostor && policy_->enforced;
+    entry.identity = make_caller(
+      is_expelled ? core::credentials{} : before->who, before->address);
+    if (is_expelled || entry.identity->may.revokes(before->may))
+      for (const auto& [number, close] : entry.connections)
+        close();
+  }
+}
+
+policy_ptr caller_directory::policy() const {
+  std::lock_guard<std::mutex> lock{mutex_};
+  return policy_;
+}
+
+uint64_t caller_directory::add(connection x) {
+  core::credentials who{std::move(x.transport), {}};
+  std::lock_guard<std::mutex> lock{mutex_};
+  auto known = processes_.find(x.process);
+  // A node may reconnect with a renewed certificate that has another name.
+  auto differs = known != processes_.end()
+                 && !(who.is_node() && known->second.identity->who.is_node())
+                 && !(known->second.identity->who.transport == who.transport);
+  auto is_impostor = differs || (is_id_of_node(x.process) && !who.is_node());
+  auto is_anonymous = [](const core::credentials& of) {
+    return of.transport.what == core::transport_identity::kind::anonymous;
+  };
+  if (is_impostor
+      && (policy_->enforced || is_anonymous(who)
+          || (differs && is_anonymous(known->second.identity->who))))
+    return 0;
+  auto& entry = processes_[x.process];
+  if (!entry.identity)
+    entry.identity = make_caller(std::move(who), std::move(x.address));
+  entry.is_impostor = entry.is_impostor || is_impostor;
+  entry.connections.emplace(++last_number_, std::move(x.close));
+  return last_number_;
+}
+
+void caller_directory::remove(const caf::node_id& process, uint64_t number) {
+  std::lock_guard<std::mutex> lock{mutex_};
+  auto i = processes_.find(process);
+  if (i == processes_.end())
+    return;
+  i->second.connections.erase(number);
+  if (i->second.connections.empty())
+    processes_.erase(i);
+}
+
+void caller_directory::log_in(const caf::node_id& process,
+                              core::verified_login login) {
+  std::lock_guard<std::mutex> lock{mutex_};
+  if (auto i = processes_.find(process); i != processes_.end()) {
+    auto before = i->second.identity;
+    i->second.identity
+      = make_caller({before->who.transport, std::move(login)}, before->address);
+  }
+}
+
+caller_ptr caller_directory::find(const caf::strong_actor_ptr& sender) const {
+  // Making a response promise removes the sender from the current message, so
+  // its absence proves nothing.
+  if (!sender)
+    return find(caf::node_id{});
+  if (sender->node() == sender->home_system->node())
+    return own_actor();
+  return find(sender->node());
+}
+
+caller_ptr caller_directory::find(const caf::node_id& process) const {
+  std::lock_guard<std::mutex> lock{mutex_};
+  if (auto i = processes_.find(process); i != processes_.end())
+    return i->second.identity;
+  return restricts() ? nobody() : own_actor();
+}
+
+} // namespace covey

@@ -1,0 +1,103 @@
+#include "covey/messages/client_rules.hpp"
+
+#include "covey/messages/atoms.hpp"
+
+#include <algorithm>
+
+namespace covey {
+
+using core::cluster_role;
+using core::keyspace_right;
+
+const std::vector<client_message>& client_messages() {
+  static const std::vector<client_message> result{
+    {"@<>+@atom+@str", burst_atom::uint_value(), false, true},
+    {"@<>+covey::wire::PutRequest", 0, false, true},
+    {"@<>+covey::wire::GetRequest", 0, false, true},
+    {"@<>+covey::wire::ScanRequest", 0, false, true},
+    {"@<>+covey::wire::StatusRequest", 0, false, true},
+    {"@<>+covey::wire::RingRequest", 0, false, true},
+    {"@<>+covey::wire::KeyspaceRequest", 0, false, true},
+    {"@<>+covey::wire::MemberRequest", 0, false, true},
+    {"@<>+covey::wire::RepairRequest", 0, false, true},
+    {"@<>+covey::wire::MoveRateRequest", 0, false, true},
+    {"@<>+covey::wire::UserRequest", 0, false, true},
+    {"@<>+covey::wire::ClientHello", 0, true, true},
+    {"@<>+covey::wire::WatchRequest", 0, true, false},
+    {"@<>+@atom", gateway_atom::uint_value(), true, false},
+    {"@<>+@atom", children_atom::uint_value(), true, false},
+    {login_types, 0, true, false},
+  };
+  return result;
+}
+
+std::string refusal(const caller& by, keyspace_right needed,
+                    std::string_view keyspace) {
+  return by.may.has(needed, keyspace)
+           ? std::string{}
+           : core::refusal(by.who, by.may, needed, keyspace);
+}
+
+std::string refusal(const caller& by, cluster_role needed) {
+  return by.may.has(needed) ? std::string{}
+                            : core::refusal(by.who, by.may, needed);
+}
+
+std::string refusal(const caller& by, const wire::StatusRequest& in) {
+  return refusal(by, in.basic() && !in.clients() ? cluster_role::none
+                                                 : cluster_role::monitor);
+}
+
+std::string refusal(const caller& by, const wire::RingRequest& in) {
+  return by.may.has(cluster_role::monitor)
+           ? std::string{}
+           : refusal(by, keyspace_right::read, in.keyspace());
+}
+
+std::string refusal(const caller& by, const wire::KeyspaceRequest& in) {
+  // A change of replication moves data, also that of other keyspaces.
+  auto moves_data
+    = in.together() || in.cancel() || (in.alter() && !in.replication().empty());
+  return moves_data ? refusal(by, cluster_role::admin)
+                    : refusal(by, keyspace_right::admin, in.name());
+}
+
+std::string refusal(const caller& by, const wire::MemberRequest&) {
+  return refusal(by, cluster_role::admin);
+}
+
+std::string refusal(const caller& by, const wire::RepairRequest&) {
+  return refusal(by, cluster_role::admin);
+}
+
+std::string refusal(const caller& by, const wire::MoveRateRequest&) {
+  return refusal(by, cluster_role::admin);
+}
+
+std::string refusal(const caller& by, const wire::UserRequest& in) {
+  return refusal(by, in.verb() == wire::UserRequest::IDENTIFY
+                       ? cluster_role::none
+                       : cluster_role::admin);
+}
+
+std::string refusal(const caller& by, const wire::WatchRequest&) {
+  return refusal(by, cluster_role::monitor);
+}
+
+void redact(wire::StatusReply& reply, const core::permissions& may) {
+  auto& keys = *reply.mutable_hot_keys();
+  keys.erase(std::remove_if(keys.begin(), keys.end(),
+                            [&may](const wire::HotKey& x) {
+                              return !may.has(keyspace_right::read,
+                                              x.keyspace());
+                            }),
+             keys.end());
+  if (may.has(cluster_role::monitor))
+    return;
+  reply.clear_statistics();
+  reply.clear_clients();
+  reply.clear_scaling();
+  reply.clear_partitions();
+}
+
+} // namespace covey

@@ -1,0 +1,71 @@
+// Screens what one connection to the native port sends to CAF.
+
+#pragma once
+
+#include "covey/messages/caller_directory.hpp"
+
+#include <caf/io/basp/header.hpp>
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+
+namespace covey::network {
+
+/// CAF lets any peer send any message to any actor, claim any process ID, and
+/// route messages to other nodes. The guard reads CAF's protocol (BASP) before
+/// the broker does. It enters the connection in the directory, and limits a
+/// restricted client to the messages in `client_messages`.
+class connection_guard {
+public:
+  /// For a client without a certificate, until it has logged in.
+  static constexpr uint32_t max_anonymous_payload = 4 << 10;
+
+  struct setup {
+    std::shared_ptr<caller_directory> directory;
+    /// This node's process.
+    caf::node_id self;
+    /// `process` is filled in from the handshake.
+    caller_directory::connection peer;
+    /// Told why a message was dropped or the connection must be closed.
+    std::function<void(const std::string&)> warn;
+  };
+
+  explicit connection_guard(setup x) : setup_(std::move(x)) {}
+  ~connection_guard();
+  connection_guard(const connection_guard&) = delete;
+  connection_guard& operator=(const connection_guard&) = delete;
+
+  enum class verdict : uint8_t {
+    deliver,
+    drop,
+    close,
+    /// Hold the header back, and read `payload_bytes` first.
+    await_payload,
+  };
+
+  /// Each takes its part of a message whole.
+  verdict on_header(std::string_view bytes);
+  verdict on_payload(std::string_view bytes);
+  uint32_t payload_bytes() const {
+    return header_.payload_len;
+  }
+
+private:
+  bool is_restricted() const;
+  bool is_logged_out() const;
+  verdict on_handshake(std::string_view payload);
+  verdict on_notice(std::string_view payload);
+  verdict on_message(std::string_view payload);
+  verdict refuse(verdict result, const char* why);
+
+  setup setup_;
+  caf::io::basp::header header_{};
+  /// In the directory; 0 before the handshake.
+  uint64_t number_ = 0;
+};
+
+} // namespace covey::network

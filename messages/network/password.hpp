@@ -1,0 +1,19 @@
+// Slow, salted hashes of passwords.
+
+#pragma once
+
+#include "covey/core/access/access_policy.hpp"
+
+#include <string>
+
+namespace covey::network {
+
+// Both take a noticeable part of a second: never call them on an event loop.
+
+/// Draws a new salt. Throws std::runtime_error if OpenSSL fails.
+core::password_hash hash_password(const std::string& password,
+                                  uint32_t iterations
+                                  = core::password_hash::usual_iterations);
+bool is_password(const core::password_hash& hash, const std::string& password);
+
+} // namespace covey::network

@@ -1,0 +1,26 @@
+// Turns the security settings into what the actors and ports of a node need.
+
+#pragma once
+
+#include "covey/messages/network/tls_context.hpp"
+#include "covey/runtime/config.hpp"
+
+namespace covey {
+struct node_context;
+} // namespace covey
+
+namespace covey::runtime {
+
+struct wiring_options;
+
+/// Null without TLS.
+network::tls_context_ptr tls_context_of(const security_section& settings,
+                                        network::tls_context::warning warn
+                                        = {});
+
+/// Adds the password hashes and the watch on the certificates. `tls` may be
+/// null.
+void wire_security(const network::tls_context_ptr& tls,
+                   const node_context& node, wiring_options& options);
+
+} // namespace covey::runtime
