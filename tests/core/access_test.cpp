@@ -92,7 +92,7 @@ struct fixture {
 CAF_TEST_FIXTURE_SCOPE(access_tests, fixture)
 
 CAF_TEST(only an epoch with users needs the new format) {
-  CAF_CHECK_EQUAL(encode(without_users).front(), 1);
+  CAF_CHECK_EQUAL(encode(without_users).substr(0, 1), "\x01");
   CAF_CHECK_EQUAL(format_of(without_users), 1U);
   CAF_CHECK_EQUAL(format_of(now), access_epoch_format);
   for (auto scaler : {uuid{}, uuid{1, 1}}) {

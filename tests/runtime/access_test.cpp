@@ -118,18 +118,17 @@ examples examples_of(type_list<wire::RingRequest>) {
 }
 
 examples examples_of(type_list<wire::KeyspaceRequest>) {
-  auto emptying = [](const char* keyspace) {
+  auto altering = [](const char* keyspace) {
     wire::KeyspaceRequest x;
     x.set_name(keyspace);
     x.set_alter(true);
-    x.set_empty(true);
+    x.set_has_ttl(true);
     x.set_dry_run(true);
     return x;
   };
   examples result;
-  add_for_keyspaces(result, "owner", emptying);
-  auto moving = emptying("mine");
-  moving.set_empty(false);
+  add_for_keyspaces(result, "owner", altering);
+  auto moving = altering("mine");
   moving.set_replication("2");
   result.push_back({make_message(moving), ""});
   return result;
