@@ -33,7 +33,8 @@ number of connections. Three differences remain:
 
 With `--over redis`, peer_load also drives covey, through the Redis ports of all three
 nodes. Each client has its own connection unless `--connections` is set. This removes
-the first two differences, and adds a comparison with Redis for INCR on one key.
+the first two differences, and adds a comparison with Redis for INCR on one key and
+for pipelined puts.
 """
 
 import argparse
@@ -66,16 +67,21 @@ class Cell:
     reads: int
     # Every request increments the same key.
     counter: bool = False
+    # Above 1: this many clients share each connection, and their requests are pipelined.
+    pipelined: int = 1
 
     def __str__(self) -> str:
         if self.counter:
             return f"{self.clients} clients, INCR on one key"
+        if self.pipelined > 1:
+            return f"{self.clients // self.pipelined} connections, {self.pipelined} pipelined puts"
         what = {0: "puts", 100: "gets"}.get(self.reads, "half gets, half puts")
         return f"{self.clients} client{'s' if self.clients > 1 else ''}, {what}"
 
 
 CELLS = [Cell(64, 0), Cell(64, 100), Cell(64, 50), Cell(1, 0), Cell(1, 100)]
 COUNTER_CELL = Cell(64, 0, counter=True)
+PIPELINED_CELL = Cell(48 * 16, 0, pipelined=16)
 WORKLOADS = {0: "W", 50: "A", 100: "C"}
 
 
@@ -189,6 +195,8 @@ class LoadedPeer:
 
     def load(self, cell: Cell, seconds: float) -> Figures:
         connections = max(self.asked.connections, len(self.peer.ports))
+        if cell.pipelined > 1:
+            connections = cell.clients // cell.pipelined
         options = {
             "protocol": self.peer.protocol,
             "ports": ",".join(map(str, self.peer.ports)),
@@ -384,7 +392,8 @@ def run(asked: argparse.Namespace, ending: contextlib.ExitStack) -> None:
     print_ratios(f"CPU time of the servers, us{how}", results, "servers_us", 1)
     counting = [x for x in contestants if x.name in (Covey.name, peers.Redis.name)]
     if over_redis and len(counting) > 1:
-        print_ratios("operations/s", compare(counting, [COUNTER_CELL], asked.rounds), "per_s", 0)
+        results = compare(counting, [COUNTER_CELL, PIPELINED_CELL], asked.rounds)
+        print_ratios("operations/s", results, "per_s", 0)
 
 
 def main() -> None:
