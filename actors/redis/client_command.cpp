@@ -45,7 +45,7 @@ std::map<uint64_t, redis_session*> find_sessions(const redis_call& call,
     if (!session->state().has_left
         && (filter.ids.empty() || filter.ids.count(id) != 0)
         && (!filter.type || filter.type == type)
-        && (!filter.user || filter.user == x.user)
+        && (!filter.user || filter.user == x.rights->user())
         && (!filter.address || filter.address == x.address)
         && !(filter.skips_caller && id == call.client.id))
       result.emplace(id, session);
@@ -83,7 +83,8 @@ std::string describe_session(redis_host& host, const redis_session& session) {
          + " events=r cmd="
          + (state.last_command.empty() ? "NULL"
                                        : std::string{state.last_command})
-         + " user=" + x.user + " redir=-1 resp=" + to_string(x.protocol) + "\n";
+         + " user=" + x.rights->user()
+         + " redir=-1 resp=" + to_string(x.protocol) + "\n";
 }
 
 reply describe_sessions(const redis_call& call, const client_filter& filter) {

@@ -1,10 +1,12 @@
 // Commands that set up, test or end a connection.
 
 #include "covey/actors/redis/client_command.hpp"
-#include "covey/actors/redis/connection_state.hpp"
+#include "covey/actors/redis/port_access.hpp"
 #include "covey/actors/redis/port_monitor.hpp"
 #include "covey/actors/redis/pubsub_hub.hpp"
+#include "covey/actors/redis/redis_session.hpp"
 #include "covey/core/redis/arguments.hpp"
+#include "covey/core/redis/subcommands.hpp"
 #include "covey/core/requests/consistency.hpp"
 
 namespace covey::redis {
@@ -13,9 +15,6 @@ namespace {
 
 using core::lower;
 using core::reply;
-
-constexpr const char* wrong_password
-  = "WRONGPASS invalid username-password pair or user is disabled.";
 
 reply ping(const core::command_call& call) {
   if (call.arguments.size() > 2)
@@ -59,82 +58,103 @@ void select(redis_call& call) {
 
 void auth(redis_call& call) {
   const auto& xs = call.arguments;
+  auto user = xs.size() == 3 ? xs[1] : "default";
+  auto& access = call.host.access();
   if (xs.size() > 3) {
     call.done(reply::error(core::syntax_error));
-  } else if (!call.host.has_users() && xs.size() == 3 && xs[1] == "default") {
-    // Whom Redis knows without a password.
+  } else if (access.checks_password(call.client, user)) {
+    access.log_in(call.client, std::move(user), xs.back(),
+                  std::move(call.done));
+  } else if (xs.size() == 3 && user == "default") {
+    // Redis knows this user without a password.
     call.done(reply::ok());
-  } else if (!call.host.has_users()) {
+  } else {
     call.done(reply::error(
       "ERR AUTH <password> called without any password configured for the "
       "default user. Are you sure your configuration is correct?"));
-  } else if (!call.host.is_user(xs.size() == 3 ? xs[1] : "default",
-                                xs.back())) {
-    call.done(reply::error(wrong_password));
-  } else {
-    call.client.is_known = true;
-    call.client.user = xs.size() == 3 ? xs[1] : "default";
-    call.done(reply::ok());
   }
 }
 
-void hello(redis_call& call) {
-  auto& client = call.client;
-  const auto& xs = call.arguments;
-  auto protocol = client.protocol;
+struct hello_options {
+  int protocol = 2;
+  std::string name;
+  /// The index of the user name after AUTH, or 0.
+  size_t user = 0;
+};
+
+/// Returns an error, or nil.
+reply parse_hello(const std::vector<std::string>& xs, hello_options& out) {
   if (xs.size() > 1) {
     auto wanted = core::to_integer(xs[1]);
-    if (!wanted) {
-      call.done(
-        reply::error("ERR Protocol version is not an integer or out of range"));
-      return;
-    }
-    if (*wanted != 2 && *wanted != 3) {
-      call.done(reply::error("NOPROTO unsupported protocol version"));
-      return;
-    }
-    protocol = static_cast<int>(*wanted);
+    if (!wanted)
+      return reply::error(
+        "ERR Protocol version is not an integer or out of range");
+    if (*wanted != 2 && *wanted != 3)
+      return reply::error("NOPROTO unsupported protocol version");
+    out.protocol = static_cast<int>(*wanted);
   }
-  auto name = client.name;
   for (size_t i = 2; i < xs.size(); ++i) {
     auto option = lower(xs[i]);
     if (option == "auth" && i + 2 < xs.size()) {
-      if (call.host.has_users() && !call.host.is_user(xs[i + 1], xs[i + 2])) {
-        call.done(reply::error(wrong_password));
-        return;
-      }
-      client.is_known = true;
-      if (call.host.has_users())
-        client.user = xs[i + 1];
+      out.user = i + 1;
       i += 2;
     } else if (option == "setname" && i + 1 < xs.size()) {
-      name = xs[++i];
-      if (auto error = check_client_name(name); error.is_error()) {
-        call.done(std::move(error));
-        return;
-      }
+      out.name = xs[++i];
+      if (auto error = check_client_name(out.name); error.is_error())
+        return error;
     } else {
-      call.done(reply::error("ERR Syntax error in HELLO option '"
-                             + xs[i].substr(0, 128) + "'"));
-      return;
+      return reply::error("ERR Syntax error in HELLO option '"
+                          + xs[i].substr(0, 128) + "'");
     }
   }
-  if (!client.is_known) {
-    call.done(reply::error(
+  return {};
+}
+
+reply greet(redis_client& client, const hello_options& options) {
+  if (!client.rights->may().is_known())
+    return reply::error(
       "NOAUTH HELLO must be called with the client already authenticated, "
       "otherwise the HELLO <proto> AUTH <user> <pass> option can be used to "
       "authenticate the client and select the RESP protocol version at the "
-      "same time"));
-    return;
-  }
-  client.protocol = protocol;
-  client.name = name;
-  call.done(reply::map(
+      "same time");
+  client.protocol = options.protocol;
+  client.name = options.name;
+  return reply::map(
     {reply::bulk("server"), reply::bulk("redis"), reply::bulk("version"),
-     reply::bulk(redis_version), reply::bulk("proto"), reply::integer(protocol),
-     reply::bulk("id"), reply::integer(static_cast<int64_t>(client.id)),
-     reply::bulk("mode"), reply::bulk("standalone"), reply::bulk("role"),
-     reply::bulk("master"), reply::bulk("modules"), reply::array()}));
+     reply::bulk(redis_version), reply::bulk("proto"),
+     reply::integer(client.protocol), reply::bulk("id"),
+     reply::integer(static_cast<int64_t>(client.id)), reply::bulk("mode"),
+     reply::bulk("standalone"), reply::bulk("role"), reply::bulk("master"),
+     reply::bulk("modules"), reply::array()});
+}
+
+void hello(redis_call& call) {
+  const auto& xs = call.arguments;
+  hello_options options{call.client.protocol, call.client.name};
+  if (auto error = parse_hello(xs, options); error.is_error())
+    return call.done(std::move(error));
+  auto& access = call.host.access();
+  if (options.user == 0
+      || !access.checks_password(call.client, xs[options.user]))
+    return call.done(greet(call.client, options));
+  access.log_in(
+    call.client, xs[options.user], xs[options.user + 1],
+    [&host = call.host, id = call.client.id, options,
+     done = std::move(call.done)](const reply& x) {
+      done(x.is_error() ? x : greet(host.sessions().at(id)->client(), options));
+    });
+}
+
+void acl(redis_call& call) {
+  auto part = lower(call.arguments[1]);
+  if (part != "whoami" && part != "help")
+    call.done(reply::error(
+      "ERR only ACL WHOAMI is supported: manage users with 'covey user'"));
+  else if (call.arguments.size() != 2)
+    call.done(core::wrong_arity("acl|" + part));
+  else
+    call.done(part == "help" ? core::list_subcommands({"WHOAMI"})
+                             : reply::bulk(call.client.rights->user()));
 }
 
 reply time(const core::command_call& call) {
@@ -192,11 +212,11 @@ void reset(redis_call& call) {
   auto& x = call.client;
   call.host.pubsub().subscriptions().remove_client(x.id);
   x.protocol = 2;
-  x.user = "default";
   x.database = 0;
   x.name.clear();
   x.level = {};
-  x.is_known = !call.host.has_users();
+  x.rights
+    = call.host.access().rights_of(x.rights->identity().cluster.transport);
   call.done(reply::status("RESET"));
 }
 
@@ -210,6 +230,7 @@ void add_connection_commands(command_rows& out) {
      {"select", 2, flag::exclusive | flag::no_watch, select},
      {"auth", -2, flag::exclusive | flag::no_auth, auth},
      {"hello", -1, flag::exclusive | flag::no_auth, hello},
+     {"acl", -2, flag::read, acl},
      {"time", 1, flag::read, time, std::nullopt, core::no_keys},
      {"wait", 3, flag::exclusive, wait},
      {"reset", 1, flag::exclusive | flag::no_auth | flag::no_queue, reset},

@@ -25,6 +25,10 @@ struct connection_state : std::enable_shared_from_this<connection_state> {
   std::shared_ptr<redis_client> shared_client() {
     return {shared_from_this(), &client};
   }
+  /// The database that the next command applies to.
+  size_t next_database() const {
+    return multi.is_open() ? queued_database : client.database;
+  }
   void discard_transaction() {
     multi.close();
     watched = {};
@@ -35,6 +39,11 @@ struct connection_state : std::enable_shared_from_this<connection_state> {
   watched_keys watched;
   std::shared_ptr<partition_pipeline> partitions
     = std::make_shared<partition_pipeline>();
+  /// The database of the next queued command, which a queued SELECT changes.
+  size_t queued_database = 0;
+  /// The keyspace that was selected for all of its subscriptions, or
+  /// core::all_keyspaces if there were several.
+  std::string_view subscribed_keyspace;
   /// By redis_host::now_us: the connection's start, and its last command's.
   uint64_t opened_us = 0;
   uint64_t active_us = 0;

@@ -21,18 +21,23 @@ using core::reply;
 constexpr const char* slowlog_threshold = "slowlog-log-slower-than";
 constexpr const char* slowlog_length = "slowlog-max-len";
 
-std::string keyspace_lines(redis_host& host) {
+std::string keyspace_lines(redis_host& host,
+                           const core::client_rights& rights) {
   std::string result;
   // Parsers require the field `expires`, which is not measured.
   for (size_t i = 0; i < host.databases().size(); ++i)
-    if (auto keys = host.monitor().keys.of(i).value_or(0); keys > 0)
+    if (auto keys = host.monitor().keys.of(i).value_or(0);
+        keys > 0
+        && (rights.has(core::keyspace_right::read, i)
+            || rights.may().has(core::cluster_role::monitor)))
       result += info_line("db" + std::to_string(i),
                           "keys=" + std::to_string(keys) + ",expires=-1");
   return result;
 }
 
 /// The lines of each section.
-std::map<std::string, std::string> info_sections(redis_host& host) {
+std::map<std::string, std::string>
+info_sections(redis_host& host, const core::client_rights& rights) {
   auto result = host.figures();
   const auto& statistics = host.monitor().statistics;
   auto channels = [&](core::channel_kind kind) {
@@ -61,7 +66,7 @@ std::map<std::string, std::string> info_sections(redis_host& host) {
   result["Errorstats"] = statistics.by_error();
   result["Cluster"]
     = info_line("cluster_enabled", host.is_cluster() ? "1" : "0");
-  result["Keyspace"] = keyspace_lines(host);
+  result["Keyspace"] = keyspace_lines(host, rights);
   return result;
 }
 
@@ -84,9 +89,9 @@ std::vector<std::string> wanted_sections(const std::vector<std::string>& line) {
 void info(redis_call& call) {
   auto wanted = wanted_sections(call.arguments);
   auto counts_keys = !wanted.empty() && wanted.back() == "Keyspace";
-  auto respond = [&host = call.host, wanted = std::move(wanted),
-                  done = std::move(call.done)] {
-    auto sections = info_sections(host);
+  auto respond = [&host = call.host, rights = call.client.rights,
+                  wanted = std::move(wanted), done = std::move(call.done)] {
+    auto sections = info_sections(host, *rights);
     std::string text = "txt:";
     for (const auto& name : wanted)
       text.append(name == wanted.front() ? "# " : "\r\n# ")
@@ -172,9 +177,10 @@ void slowlog(redis_call& call) {
     call.done(core::misused_subcommand(xs));
   } else if (part == "get") {
     auto count = xs.size() == 3 ? core::to_integer(xs[2]).value_or(-2) : 10;
-    call.done(count < -1 ? reply::error(
-                "ERR count should be greater than or equal to -1")
-                         : log.newest(static_cast<size_t>(count)));
+    call.done(
+      count < -1
+        ? reply::error("ERR count should be greater than or equal to -1")
+        : log.newest(static_cast<size_t>(count), call.client.rights->may()));
   } else if (part != "len" && part != "reset" && part != "help") {
     call.done(core::unknown_subcommand(xs));
   } else if (xs.size() != 2) {

@@ -64,7 +64,8 @@ void send_exec(redis_host& host, const std::shared_ptr<prepared_exec>& exec) {
         send_exec(host, exec);
       });
     const auto& x = exec->uncounted.back();
-    exec->replies[x.position] = count_receivers(host, x.channel, x.is_sharded);
+    exec->replies[x.position]
+      = count_receivers(host, exec->op.keyspace, x.channel, x.is_sharded);
   }
   send_update(host, std::move(exec->op), [exec](reply x) {
     if (x.what != reply::kind::array)
@@ -136,7 +137,7 @@ void exec_at_leader(redis_call& call, const core::keyspace& ks,
     }
     if (spec->has(flag::publishes))
       exec->uncounted.push_back({i, arguments[1], spec->name == "spublish"});
-    replies[i] = prepare_for_leader(call.host, *spec, arguments);
+    replies[i] = prepare_for_leader(call, *spec, arguments);
     if (replies[i].is_error())
       continue;
     bytes += spec->has(flag::script) ? arguments[1].size() : 0;

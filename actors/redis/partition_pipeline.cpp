@@ -55,13 +55,16 @@ reply slot_check::error() const {
                         : reply{};
 }
 
-reply prepare_for_leader(redis_host& host, const core::command_spec& spec,
+reply prepare_for_leader(const redis_call& call, const core::command_spec& spec,
                          std::vector<std::string>& arguments) {
   if (!spec.has(flag::script))
     return {};
-  if (!resolve_script(spec, arguments, host.scripts()))
+  if (!resolve_script(spec, arguments, call.host.scripts()))
     return reply::error(no_such_script);
-  arguments.front() = spec.single_key_form;
+  auto may_flush = call.client.rights->has(core::keyspace_right::admin,
+                                           call.client.database);
+  arguments.front()
+    = spec.writes && !may_flush ? eval_without_flush : spec.single_key_form;
   return {};
 }
 
@@ -74,7 +77,7 @@ void partition_pipeline::add(redis_call call, const core::keyspace& ks) {
   if (ks.read_only && call.spec->writes)
     error = reply::error("READONLY keyspace " + ks.name + " is read-only");
   if (!error.is_error())
-    error = prepare_for_leader(call.host, *call.spec, call.arguments);
+    error = prepare_for_leader(call, *call.spec, call.arguments);
   if (error.is_error()) {
     call.done(std::move(error));
     return;

@@ -45,8 +45,10 @@ private:
   std::string key_;
 };
 
-/// Replaces a script's SHA-1 by its source. Returns an error, or nil.
-core::reply prepare_for_leader(redis_host& host, const core::command_spec& spec,
+/// Replaces a script's SHA-1 by its source, and restricts the script to the
+/// rights of the client of `call`. Returns an error, or nil.
+core::reply prepare_for_leader(const redis_call& call,
+                               const core::command_spec& spec,
                                std::vector<std::string>& arguments);
 
 /// Keeps one request in flight for each partition, so that commands cannot

@@ -3,12 +3,17 @@
 namespace covey::redis {
 
 command_trace port_monitor::begin(const core::command_spec& spec,
-                                  const std::vector<std::string>& line) const {
+                                  const std::vector<std::string>& line,
+                                  size_t database) const {
   // These commands may carry a password.
-  auto redacts = spec.has(core::command_flag::no_auth) && line.size() > 1;
+  auto redacts = (spec.has(core::command_flag::no_auth) || spec.name == "acl")
+                 && line.size() > 1;
   return {&spec, host_.now_us(),
           redacts ? core::slow_log::summarize({line.front(), "(redacted)"})
-                  : core::slow_log::summarize(line)};
+                  : core::slow_log::summarize(line),
+          spec.has(core::command_flag::db_option)
+            ? core::all_keyspaces
+            : std::string_view{host_.databases()[database]}};
 }
 
 void port_monitor::end(command_trace trace, const redis_client& client,
@@ -31,7 +36,8 @@ void port_monitor::end(command_trace trace, const redis_client& client,
   counters.duration_us += duration_us;
   if (slow_commands.is_slow(duration_us))
     slow_commands.add({host_.date_ms(), duration_us, std::move(trace.summary),
-                       client.address, client.name});
+                       client.address, client.name,
+                       std::string{trace.keyspace}});
 }
 
 } // namespace covey::redis

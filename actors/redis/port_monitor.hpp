@@ -18,6 +18,8 @@ struct command_trace {
   const core::command_spec* spec = nullptr;
   uint64_t started_us = 0;
   std::string summary;
+  /// The keyspace that the arguments belong to.
+  std::string_view keyspace;
   bool is_rejected = false;
 };
 
@@ -26,7 +28,8 @@ public:
   explicit port_monitor(redis_host& host) : keys(host), host_(host) {}
 
   command_trace begin(const core::command_spec& spec,
-                      const std::vector<std::string>& line) const;
+                      const std::vector<std::string>& line,
+                      size_t database) const;
   void end(command_trace trace, const redis_client& client,
            const core::reply& result);
 

@@ -20,6 +20,10 @@ bool is_long_channel(const std::string& name) {
   return name.size() > core::subscription_table::max_name_bytes;
 }
 
+std::string_view selected_keyspace(const redis_call& call) {
+  return call.host.databases()[call.client.database];
+}
+
 reply confirm_subscription(const redis_call& call, channel_kind kind,
                            reply name) {
   auto count = [&](channel_kind x) {
@@ -62,6 +66,11 @@ void subscribe(redis_call& call) {
   if (call.connection->has_left)
     return call.done(reply::ok());
   auto& table = call.host.pubsub().subscriptions();
+  auto& keyspace = call.connection->subscribed_keyspace;
+  keyspace
+    = !table.contains(call.client.id) || keyspace == selected_keyspace(call)
+        ? selected_keyspace(call)
+        : core::all_keyspaces;
   change_subscriptions(
     call, {call.arguments.begin() + 1, call.arguments.end()},
     [&](const std::string& name) {
@@ -96,6 +105,7 @@ void publish(redis_call& call) {
   const auto& xs = call.arguments;
   call.done(is_long_channel(xs[1]) ? reply::error(long_channel)
                                    : reply::integer(call.host.pubsub().publish(
+                                     core::keyspace_id(selected_keyspace(call)),
                                      xs[1], xs[2], IsSharded)));
 }
 
@@ -114,8 +124,12 @@ void pubsub(redis_call& call) {
     return call.done(core::list_subcommands(
       {"CHANNELS [pattern]", "NUMPAT", "NUMSUB [channel ...]",
        "SHARDCHANNELS [pattern]", "SHARDNUMSUB [channel ...]"}));
+  auto sees_all = call.client.rights->may().has(core::keyspace_right::read,
+                                                core::all_keyspaces);
   // A transaction cannot wait for other nodes.
   call.host.pubsub().survey(std::move(call.arguments),
+                            sees_all ? std::string_view{}
+                                     : selected_keyspace(call),
                             call.connection != nullptr, std::move(call.done));
 }
 
@@ -136,11 +150,12 @@ std::optional<reply> reply_to_subscriber(const redis_request& request) {
                        reply::bulk(arguments.size() == 2 ? arguments[1] : "")});
 }
 
-reply count_receivers(redis_host& host, const std::string& channel,
-                      bool is_sharded) {
+reply count_receivers(redis_host& host, uint32_t keyspace,
+                      const std::string& channel, bool is_sharded) {
   return is_long_channel(channel)
            ? reply::error(long_channel)
-           : reply::integer(host.pubsub().count_receivers(channel, is_sharded));
+           : reply::integer(
+             host.pubsub().count_receivers(keyspace, channel, is_sharded));
 }
 
 void add_pubsub_commands(command_rows& out) {

@@ -11,7 +11,7 @@ namespace covey::redis {
 std::optional<core::reply> reply_to_subscriber(const redis_request& request);
 
 /// What a PUBLISH or SPUBLISH command would reply now.
-core::reply count_receivers(redis_host& host, const std::string& channel,
-                            bool is_sharded);
+core::reply count_receivers(redis_host& host, uint32_t keyspace,
+                            const std::string& channel, bool is_sharded);
 
 } // namespace covey::redis

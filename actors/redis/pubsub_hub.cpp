@@ -39,25 +39,38 @@ core::shared_message_ptr share_message(const reply& message, int protocol,
   return result;
 }
 
+bool may_receive(const redis_session& session, std::string_view keyspace) {
+  return session.state().client.rights->may().has(core::keyspace_right::read,
+                                                  keyspace);
+}
+
 } // namespace
 
-int64_t pubsub_hub::publish(std::string_view channel, std::string_view payload,
-                            bool is_sharded) {
-  bus_.broadcast({is_sharded ? bus_kind::shard_message : bus_kind::message, 0,
-                  channel, payload});
-  return deliver(channel, payload, is_sharded);
+int64_t pubsub_hub::publish(uint32_t keyspace, std::string_view channel,
+                            std::string_view payload, bool is_sharded) {
+  bus_.broadcast({is_sharded ? bus_kind::shard_message : bus_kind::message,
+                  keyspace, channel, payload});
+  return deliver(keyspace, channel, payload, is_sharded);
 }
 
-int64_t pubsub_hub::count_receivers(std::string_view channel,
+std::string_view pubsub_hub::name_of(uint32_t keyspace) const {
+  const auto* found = host_.view().find_keyspace(keyspace);
+  return found != nullptr ? std::string_view{found->name} : core::all_keyspaces;
+}
+
+int64_t pubsub_hub::count_receivers(uint32_t keyspace, std::string_view channel,
                                     bool is_sharded) const {
-  size_t result = 0;
+  auto source = name_of(keyspace);
+  int64_t result = 0;
   for (const auto& match : subscriptions_.matches(channel, is_sharded))
-    result += match.entry->second.size();
-  return static_cast<int64_t>(result);
+    for (auto id : match.entry->second)
+      result += may_receive(*host_.sessions().at(id), source) ? 1 : 0;
+  return result;
 }
 
-int64_t pubsub_hub::deliver(std::string_view channel, std::string_view payload,
-                            bool is_sharded) {
+int64_t pubsub_hub::deliver(uint32_t keyspace, std::string_view channel,
+                            std::string_view payload, bool is_sharded) {
+  auto source = name_of(keyspace);
   int64_t count = 0;
   // Closing a session changes the table, so that has to wait.
   std::set<redis_session*> slow;
@@ -66,6 +79,8 @@ int64_t pubsub_hub::deliver(std::string_view channel, std::string_view payload,
     std::array<core::shared_message_ptr, 2> by_protocol;
     for (auto id : match.entry->second) {
       auto* session = host_.sessions().at(id);
+      if (!may_receive(*session, source))
+        continue;
       auto protocol = session->state().client.protocol;
       auto& message = by_protocol[protocol == 3 ? 1 : 0];
       // Each pattern needs its own copy of the message.
@@ -112,8 +127,8 @@ void pubsub_hub::dispatch(uint32_t keyspace, core::operation_events events,
   size_t bytes = 0;
   for (const auto& x : events.messages)
     bytes += x.channel.size() + x.payload.size() + sizeof(x);
-  committed_.push_back(
-    {std::move(events.messages), 0, host_.memory().charge(), std::move(then)});
+  committed_.push_back({keyspace, std::move(events.messages), 0,
+                        host_.memory().charge(), std::move(then)});
   committed_.back().charge.resize(bytes);
   if (!std::exchange(is_publishing_, true))
     host_.slicer().run([this] {
@@ -125,7 +140,7 @@ void pubsub_hub::publish_committed() {
   do {
     auto& first = committed_.front();
     const auto& x = first.messages[first.next++];
-    publish(x.channel, x.payload, x.is_sharded);
+    publish(first.keyspace, x.channel, x.payload, x.is_sharded);
     if (first.next == first.messages.size()) {
       auto then = std::move(first.then);
       committed_.pop_front();
@@ -139,19 +154,29 @@ void pubsub_hub::publish_committed() {
     });
 }
 
-void pubsub_hub::survey(std::vector<std::string> line, bool asks_peers,
+reply pubsub_hub::report(const core::subscription_survey& survey,
+                         std::string_view keyspace) const {
+  if (keyspace.empty())
+    return survey.report(subscriptions_);
+  return survey.report(subscriptions_, [this, keyspace](uint64_t id) {
+    return host_.sessions().at(id)->state().subscribed_keyspace == keyspace;
+  });
+}
+
+void pubsub_hub::survey(std::vector<std::string> line,
+                        std::string_view keyspace, bool asks_peers,
                         reply_to done) {
   auto query = core::encode(line);
   open_survey x{core::subscription_survey{std::move(line)},
                 {},
                 host_.now_us() + survey_timeout_us,
                 std::move(done)};
-  auto own = x.survey.report(subscriptions_);
+  auto own = report(x.survey, keyspace);
   // Random, so that a response from before a restart matches nothing.
   auto id = host_.random();
   if (asks_peers && !own.is_error() && surveys_.count(id) == 0)
     for (auto peer : bus_.peers())
-      if (bus_.send(peer, {bus_kind::query, id, {}, query}))
+      if (bus_.send(peer, {bus_kind::query, id, keyspace, query}))
         x.awaited.insert(peer);
   x.survey.add(std::move(own));
   if (x.awaited.empty())
@@ -202,17 +227,16 @@ void pubsub_hub::handle(peer_id from, const core::bus_record& x) {
   switch (x.kind) {
     case bus_kind::message:
     case bus_kind::shard_message:
-      deliver(x.name, x.body, x.kind == bus_kind::shard_message);
+      deliver(static_cast<uint32_t>(x.number), x.name, x.body,
+              x.kind == bus_kind::shard_message);
       return;
     case bus_kind::wake:
       host_.blocked().wake(static_cast<uint32_t>(x.number), x.name);
       return;
     case bus_kind::query:
       if (auto line = core::decode_arguments(x.body)) {
-        auto report
-          = core::subscription_survey{std::move(*line)}.report(subscriptions_);
-        bus_.send(from,
-                  {bus_kind::response, x.number, {}, core::encode(report)});
+        auto own = report(core::subscription_survey{std::move(*line)}, x.name);
+        bus_.send(from, {bus_kind::response, x.number, {}, core::encode(own)});
       }
       return;
     case bus_kind::response:

@@ -38,18 +38,22 @@ public:
     return budget_->held();
   }
 
+  /// Only subscribers who may read the keyspace with that ID get the message.
   /// Returns the number of deliveries on this node.
-  int64_t publish(std::string_view channel, std::string_view payload,
-                  bool is_sharded);
+  int64_t publish(uint32_t keyspace, std::string_view channel,
+                  std::string_view payload, bool is_sharded);
   /// What `publish` would return.
-  int64_t count_receivers(std::string_view channel, bool is_sharded) const;
+  int64_t count_receivers(uint32_t keyspace, std::string_view channel,
+                          bool is_sharded) const;
   /// Delivers the wake notices of a committed operation, and publishes its
   /// messages in time slices, after those of earlier operations. Calls `then`
   /// after the last message, or immediately if there is none.
   void dispatch(uint32_t keyspace, core::operation_events events,
                 std::function<void()> then);
-  /// Runs PUBSUB. Replies immediately unless it `asks_peers`.
-  void survey(std::vector<std::string> line, bool asks_peers, reply_to done);
+  /// Runs PUBSUB. Replies immediately unless it `asks_peers`. Unless
+  /// `keyspace` is empty, it covers only the subscriptions made there.
+  void survey(std::vector<std::string> line, std::string_view keyspace,
+              bool asks_peers, reply_to done);
 
   /// Whether PUBLISH should wait.
   bool is_congested() const {
@@ -72,6 +76,7 @@ private:
     reply_to done;
   };
   struct committed_messages {
+    uint32_t keyspace = 0;
     std::vector<core::published_message> messages;
     size_t next = 0;
     core::answer_charge charge;
@@ -79,8 +84,12 @@ private:
   };
 
   void publish_committed();
-  int64_t deliver(std::string_view channel, std::string_view payload,
-                  bool is_sharded);
+  /// core::all_keyspaces if the ID is unknown.
+  std::string_view name_of(uint32_t keyspace) const;
+  core::reply report(const core::subscription_survey& survey,
+                     std::string_view keyspace) const;
+  int64_t deliver(uint32_t keyspace, std::string_view channel,
+                  std::string_view payload, bool is_sharded);
   void drop_slowest();
   void read_bus();
   void handle(peer_id from, const core::bus_record& x);

@@ -66,8 +66,8 @@ const core::command_spec& row_of(std::string_view name) {
 
 redis_request::redis_request(std::vector<std::string> line)
   : arguments(std::move(line)), spec(&row_of(arguments.front())) {
-  // Hidden value commands are steps of other commands.
-  if (spec->has(flag::hidden) && spec->is_value_command())
+  // Hidden commands with keys are steps of other commands.
+  if (spec->has(flag::hidden) && spec->keys.first != 0)
     spec = &row_of({});
 }
 

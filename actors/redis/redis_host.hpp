@@ -5,6 +5,7 @@
 #include "covey/actors/frontend/request_board.hpp"
 #include "covey/core/flow/client_memory.hpp"
 #include "covey/core/flow/time_slicer.hpp"
+#include "covey/core/redis/client_rights.hpp"
 #include "covey/core/redis/reply.hpp"
 #include "covey/core/redis/script_cache.hpp"
 #include "covey/core/redis/value_command.hpp"
@@ -23,12 +24,15 @@
 namespace covey::redis {
 
 class blocked_clients;
+class port_access;
 class port_monitor;
 class pubsub_hub;
 class redis_session;
 
 /// Called once, or never if the client has gone.
 using reply_to = std::function<void(core::reply)>;
+
+using rights_ptr = std::shared_ptr<const core::client_rights>;
 
 /// A client, as its commands have made it.
 struct redis_client {
@@ -38,8 +42,8 @@ struct redis_client {
   int protocol = 2;
   size_t database = 0;
   std::string name;
-  bool is_known = true;
-  std::string user = "default";
+  /// Never null in a session. Replaced by a login or a change of the users.
+  rights_ptr rights;
   /// The keyspace's, unless the client has chosen another one.
   core::consistency level;
   /// False once it has gone: what takes long is to end then.
@@ -57,6 +61,7 @@ public:
   /// Deletes all that a keyspace has.
   virtual void empty_keyspace(const std::string& name, reply_to done) = 0;
 
+  virtual port_access& access() = 0;
   virtual blocked_clients& blocked() = 0;
   virtual pubsub_hub& pubsub() = 0;
   virtual port_monitor& monitor() = 0;
@@ -97,10 +102,6 @@ public:
   size_t max_transaction_reply_bytes() const {
     return most_answer_bytes() / 8 * 7;
   }
-  /// Whether clients have to say who they are, and whether this is somebody.
-  virtual bool has_users() const = 0;
-  virtual bool is_user(const std::string& name,
-                       const std::string& password) const = 0;
   /// Scripts that clients have sent, by the SHA-1 of their text.
   virtual core::script_cache& scripts() = 0;
   /// The lines of INFO about the process, by section.

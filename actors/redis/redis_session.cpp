@@ -1,6 +1,7 @@
 #include "covey/actors/redis/redis_session.hpp"
 
 #include "covey/actors/redis/blocked_clients.hpp"
+#include "covey/actors/redis/port_access.hpp"
 #include "covey/actors/redis/pubsub_commands.hpp"
 #include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/core/base/hash.hpp"
@@ -37,9 +38,8 @@ redis_session::redis_session(redis_host& host, redis_client client,
                              const core::resp_parser::limits& limits,
                              std::function<void()> on_output)
   : host_(host), state_(std::make_shared<connection_state>(std::move(client))),
-    limits_(limits), parser_(state_->client.is_known ? limits : stranger()),
-    on_output_(std::move(on_output)), charge_(host.memory().charge()),
-    output_(host.pubsub().charge()) {
+    limits_(limits), parser_(limits), on_output_(std::move(on_output)),
+    charge_(host.memory().charge()), output_(host.pubsub().charge()) {
   state_->opened_us = state_->active_us = host.now_us();
   host.sessions()[state_->client.id] = this;
   ++host.monitor().statistics.connections;
@@ -66,13 +66,16 @@ void redis_session::feed(std::string_view bytes) {
 
 bool redis_session::is_full() const {
   // Only reading reveals that a blocked client has disconnected.
-  return (held_ || pumping_)
+  return (held_ || pumping_ || awaits_login())
          && in_.size() > host_.memory().input_limit(output_.size())
          && !host_.blocked().contains(state_->client.id);
 }
 
 bool redis_session::next_command() {
   using outcome = core::resp_parser::outcome;
+  if (awaits_login())
+    return false;
+  parser_.restrict_to(is_known() ? limits_ : stranger());
   for (;;) {
     auto rest = in_.view();
     auto counted = parser_.arguments.size();
@@ -199,7 +202,8 @@ void redis_session::abandon() {
 }
 
 size_t redis_session::room() const {
-  auto limit = host_.memory().reply_limit();
+  auto limit = is_known() ? host_.memory().reply_limit()
+                          : core::client_memory::small_bytes;
   if (output_.size() >= limit || slot_bytes_ >= max_slot_bytes)
     return 0;
   auto n = (limit - output_.size()) / std::max<size_t>(usual_answer_, 1);
@@ -247,7 +251,8 @@ void redis_session::start(redis_request request) {
   const auto& spec = *request.spec;
   count_request(spec, activity_);
   auto& entry = slots_.emplace_back();
-  entry.trace = host_.monitor().begin(spec, request.arguments);
+  entry.trace
+    = host_.monitor().begin(spec, request.arguments, state_->next_database());
   state_->active_us = entry.trace.started_us;
   state_->last_command = spec.name;
   entry.argument_bytes
@@ -274,11 +279,13 @@ void redis_session::start(redis_request request) {
   });
 }
 
-std::optional<reply>
-redis_session::intercept(const redis_request& request) const {
+std::optional<reply> redis_session::intercept(const redis_request& request) {
   const auto& client = state_->client;
-  if (!client.is_known && !request.spec->has(flag::no_auth))
-    return reply::error("NOAUTH Authentication required.");
+  if (auto error
+      = host_.access().refusal(client, request, state_->next_database())) {
+    state_->multi.abort();
+    return error;
+  }
   if (client.protocol == 2 && host_.pubsub().subscriptions().contains(client.id)
       && request.is_valid())
     return reply_to_subscriber(request);
@@ -299,8 +306,12 @@ void redis_session::run(redis_request request, reply_to done) {
     state_->multi.abort();
   } else if (state_->multi.is_open() && !spec.has(flag::no_queue)) {
     auto bytes = argument_bytes(request.arguments);
+    state_->queued_database
+      = database_after(host_, request, state_->queued_database);
     done(state_->multi.add(std::move(request), bytes, host_.memory()));
     return;
+  } else {
+    host_.access().audit(state_->client, request, state_->client.database);
   }
   auto pipelined
     = update_pipeline::accepts(request) && !is_ordered_by_leader(request);
@@ -310,8 +321,6 @@ void redis_session::run(redis_request request, reply_to done) {
     updates_->run(std::move(call));
   else
     run_command(spec, std::move(call));
-  if (state_->client.is_known)
-    parser_.restrict_to(limits_);
 }
 
 void redis_session::finish(uint64_t number, const reply& x) {

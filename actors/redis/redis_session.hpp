@@ -57,6 +57,9 @@ public:
   const connection_state& state() const {
     return *state_;
   }
+  redis_client& client() {
+    return state_->client;
+  }
   size_t input_bytes() const {
     return in_.size();
   }
@@ -121,6 +124,13 @@ private:
     bool pipelined = false;
   };
 
+  bool is_known() const {
+    return state_->client.rights->may().is_known();
+  }
+  /// The limits for parsing the next command depend on a login in progress.
+  bool awaits_login() const {
+    return alone_ && !is_known();
+  }
   /// Starts as many commands as possible, now or in a later time slice.
   void pump();
   void start_commands();
@@ -139,7 +149,7 @@ private:
   void wait_to_publish();
   void start(redis_request request);
   /// The reply to a command that this connection cannot run as usual.
-  std::optional<core::reply> intercept(const redis_request& request) const;
+  std::optional<core::reply> intercept(const redis_request& request);
   void run(redis_request request, reply_to done);
   void finish(uint64_t slot, const core::reply& x);
 

@@ -44,7 +44,9 @@ const char* refusal_in_script(const core::command_spec* command,
       || (command->run == nullptr && !command->runs_on_rows()
           && command->single_key_form.empty()))
     return not_allowed_in_script;
-  return command->writes && reads_only ? write_in_read_only_script : nullptr;
+  return reads_only && command->has(flag::write | flag::publishes)
+           ? write_in_read_only_script
+           : nullptr;
 }
 
 reply call_on_value(one_value& x, std::vector<std::string>& arguments,
@@ -160,7 +162,11 @@ reply run_script_on_rows(core::database& db,
                          const std::vector<std::string>& arguments) {
   if (const auto* error = key_count_error(arguments))
     return reply::error(error);
-  auto run = [&db](const std::vector<std::string>& line, bool reads_only) {
+  auto run = [&db, may_flush = arguments.front() != eval_without_flush](
+               const std::vector<std::string>& line, bool reads_only) {
+    if (!may_flush && core::lower(line.front()) == "flushdb")
+      return reply::error(
+        "NOPERM FLUSHDB needs the right admin on the keyspace");
     return call_on_rows(db, line, reads_only);
   };
   auto outcome

@@ -10,6 +10,9 @@
 
 namespace covey::redis {
 
+/// The internal form of EVAL for a user who may not run FLUSHDB.
+inline constexpr std::string_view eval_without_flush = "eval|no-flush";
+
 /// Runs "eval" or "eval_ro" in a leaderless keyspace. The script may use only
 /// its one declared key. If it exceeds a limit, the value stays unchanged.
 core::reply run_script(const core::command_spec& spec,

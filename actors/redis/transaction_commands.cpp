@@ -1,6 +1,7 @@
 // MULTI, EXEC, DISCARD, WATCH and UNWATCH.
 
 #include "covey/actors/redis/partition_commands.hpp"
+#include "covey/actors/redis/port_access.hpp"
 #include "covey/core/redis/arguments.hpp"
 
 #include <algorithm>
@@ -26,12 +27,34 @@ bool selects_linearizable(const redis_host& host, const redis_request& x) {
          && linearizable_keyspace(host, index) != nullptr;
 }
 
+/// Checks the rights again, because they may have changed since the commands
+/// were queued. Returns an error, or logs the administrative commands.
+std::optional<reply>
+authorize_queue(const redis_call& call,
+                const std::vector<redis_request>& requests) {
+  const auto& access = call.host.access();
+  auto database = call.client.database;
+  for (const auto& x : requests) {
+    if (auto error = access.refusal(call.client, x, database))
+      return reply::error("EXECABORT Transaction discarded because of: "
+                          + error->text);
+    database = database_after(call.host, x, database);
+  }
+  database = call.client.database;
+  for (const auto& x : requests) {
+    access.audit(call.client, x, database);
+    database = database_after(call.host, x, database);
+  }
+  return std::nullopt;
+}
+
 void multi(redis_call& call) {
   if (call.connection->multi.is_open()) {
     call.done(reply::error("ERR MULTI calls can not be nested"));
     return;
   }
   call.connection->multi.open();
+  call.connection->queued_database = call.client.database;
   call.done(reply::ok());
 }
 
@@ -46,6 +69,10 @@ void exec(redis_call& call) {
   if (!requests) {
     call.done(reply::error(
       "EXECABORT Transaction discarded because of previous errors."));
+    return;
+  }
+  if (auto error = authorize_queue(call, *requests)) {
+    call.done(std::move(*error));
     return;
   }
   if (watched.size() > 0 && watched.database != call.client.database) {

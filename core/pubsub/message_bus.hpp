@@ -24,9 +24,10 @@ enum class bus_kind : uint8_t {
 
 struct bus_record {
   bus_kind kind{};
-  /// The keyspace of a wake notice, or the ID of a query.
+  /// The keyspace of a message or wake notice, or the ID of a query. Older
+  /// versions send 0 with a message.
   uint64_t number = 0;
-  /// A channel or key.
+  /// A channel, a key, or the keyspace to which a query is restricted.
   std::string_view name;
   std::string_view body;
 };

@@ -4,6 +4,8 @@
 #include "covey/core/redis/glob.hpp"
 #include "covey/core/redis/subcommands.hpp"
 
+#include <algorithm>
+
 namespace covey::core {
 
 subscription_survey::subscription_survey(std::vector<std::string> line)
@@ -31,16 +33,21 @@ subscription_survey::subscription_survey(std::vector<std::string> line)
     error_ = reply::error("ERR the arguments exceed 1 MB: split the request");
 }
 
-reply subscription_survey::report(const subscription_table& table) const {
+reply subscription_survey::report(const subscription_table& table,
+                                  const client_filter& counts) const {
   if (error_.is_error())
     return error_;
   const auto& all = table.all(kind_);
   auto result = reply::array();
   size_t bytes = 0;
   auto collect = [&](const auto& entry) {
+    const auto& clients = entry.second;
+    auto count = counts ? std::count_if(clients.begin(), clients.end(), counts)
+                        : static_cast<ptrdiff_t>(clients.size());
+    if (count == 0)
+      return;
     result.items.push_back(reply::bulk(entry.first));
-    result.items.push_back(
-      reply::integer(static_cast<int64_t>(entry.second.size())));
+    result.items.push_back(reply::integer(count));
     bytes += entry.first.size() + 8;
   };
   if (question_ == question::subscribers) {

@@ -5,6 +5,8 @@
 #include "covey/core/pubsub/subscription_table.hpp"
 #include "covey/core/redis/reply.hpp"
 
+#include <functional>
+
 namespace covey::core {
 
 class subscription_survey {
@@ -15,8 +17,12 @@ public:
   /// `line` is a PUBSUB command, which need not be valid.
   explicit subscription_survey(std::vector<std::string> line);
 
-  /// One node's part: names and subscriber counts by turns, or an error.
-  reply report(const subscription_table& table) const;
+  using client_filter = std::function<bool(subscription_table::client_id)>;
+
+  /// One node's part: names and subscriber counts by turns, or an error. With a
+  /// filter, only the subscriptions of the clients that it accepts count.
+  reply report(const subscription_table& table,
+               const client_filter& counts = {}) const;
   void add(reply report);
   /// The reply to the client. An error in any report replaces it.
   reply result() const;

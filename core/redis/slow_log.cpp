@@ -39,7 +39,7 @@ void slow_log::add(entry x) {
   ++next_id_;
 }
 
-reply slow_log::newest(size_t count) const {
+reply slow_log::newest(size_t count, const permissions& reader) const {
   auto result = reply::array();
   auto id = next_id_;
   for (size_t i = 0; i < std::min(count, entries_.size()); ++i) {
@@ -47,6 +47,8 @@ reply slow_log::newest(size_t count) const {
     auto line = reply::array();
     for (byte_reader in{x.summary}; in.ok() && !in.done();)
       line.items.push_back(reply::bulk(std::string{in.bytes()}));
+    if (line.items.size() > 1 && !reader.has(keyspace_right::read, x.keyspace))
+      line.items = {line.items.front(), reply::bulk("(redacted)")};
     result.items.push_back(reply::array(
       {reply::integer(--id),
        reply::integer(static_cast<int64_t>(x.date_ms / 1000)),

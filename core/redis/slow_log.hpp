@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/core/access/permissions.hpp"
 #include "covey/core/redis/reply.hpp"
 
 #include <deque>
@@ -17,6 +18,8 @@ public:
     std::string summary;
     std::string client_address;
     std::string client_name;
+    /// Only those who may read it see the arguments.
+    std::string keyspace;
   };
 
   static constexpr int64_t length_limit = 10'000;
@@ -30,7 +33,7 @@ public:
   }
   void add(entry x);
   /// The reply to SLOWLOG GET, newest first.
-  reply newest(size_t count) const;
+  reply newest(size_t count, const permissions& reader) const;
   size_t size() const {
     return entries_.size();
   }

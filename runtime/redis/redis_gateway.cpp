@@ -25,6 +25,7 @@ constexpr size_t most_read = 32 << 10;
 constexpr size_t most_sent = 128 << 10;
 /// The node answers by the deadline; this limit covers lost responses.
 constexpr uint64_t longest_answer_ms = 60'000;
+constexpr auto login_timeout = std::chrono::seconds{30};
 constexpr auto emptying_patience = std::chrono::seconds{10};
 
 /// A message that an actor sends to itself is handled before the loop polls its
@@ -60,20 +61,12 @@ redis_gateway_state::start(const std::shared_ptr<redis_gateway_config>& config,
   });
   links_.emplace(pubsub_->bus(), config_->node);
   random_.seed(std::random_device{}());
-  network::middleman_config doors;
-  doors.tls = config_->tls;
-  doors.warn = [log = config_->node->log](const std::string& what) {
-    log->warn("redis-gateway: {}", what);
-  };
-  auto& loop = static_cast<caf::io::network::default_multiplexer&>(
-    self_->system().middleman().backend());
-  auto doorman = network::make_shared_doorman(loop, config_->socket, doors);
-  if (!doorman) {
+  start_access();
+  if (!listen()) {
     self_->quit(caf::make_error(caf::sec::cannot_open_port,
                                 "too many open files; raise ulimit -n"));
     return {};
   }
-  self_->add_doorman(std::move(doorman));
   return {
     [this](const caf::io::new_connection_msg& x) {
       welcome(x.handle);
@@ -125,7 +118,12 @@ redis_gateway_state::start(const std::shared_ptr<redis_gateway_config>& config,
       fan_out_.next_slice();
       flush();
     },
+    [this](reload_users_atom) {
+      reload_users();
+      flush();
+    },
     [this](gossip_frame& frame) {
+      refresh_view();
       pubsub_->bus().receive(frame.peer, std::move(frame.message));
       flush();
     },
@@ -142,7 +140,89 @@ redis_gateway_state::start(const std::shared_ptr<redis_gateway_config>& config,
   };
 }
 
+bool redis_gateway_state::listen() {
+  network::middleman_config doors;
+  doors.tls = config_->tls;
+  doors.warn = [log = config_->node->log](const std::string& what) {
+    log->warn("redis-gateway: {}", what);
+  };
+  doors.identified = [this](handle x, const core::transport_identity& peer) {
+    if (auto i = connections_.find(x); i != connections_.end())
+      i->second.session->client().rights = access_->rights_of(peer);
+  };
+  auto& loop = static_cast<caf::io::network::default_multiplexer&>(
+    self_->system().middleman().backend());
+  auto doorman = network::make_shared_doorman(loop, config_->socket, doors);
+  if (!doorman)
+    return false;
+  self_->add_doorman(std::move(doorman));
+  return true;
+}
+
+void redis_gateway_state::start_access() {
+  auto& node = *config_->node;
+  redis::port_access::services services;
+  services.check_password = [this](login_attempt x, const auto& done) {
+    check_password(std::move(x), done);
+  };
+  services.count_failed_login = [&node] {
+    ++node.worker.counters.failed_logins;
+  };
+  services.count_refusal = [&node] {
+    ++node.worker.counters.denied_requests;
+  };
+  services.info = [&node](const std::string& line) {
+    node.log->info("{}", line);
+  };
+  services.warn = [&node](const std::string& line) {
+    node.log->warn("{}", line);
+  };
+  core::port_policy policy{{view_, &view_->epoch().access},
+                           config_->users.users(),
+                           {config_, &config_->databases}};
+  access_.emplace(*this, std::move(policy), std::move(services));
+}
+
+void redis_gateway_state::check_password(
+  login_attempt x, const redis::port_access::login_handler& done) {
+  auto finish = [this, done](const core::login_result& result) {
+    refresh_view();
+    done(result);
+    flush();
+  };
+  self_
+    ->request(caf::actor_cast<caf::actor>(config_->authenticator),
+              login_timeout, std::move(x))
+    .then(finish, [finish](const caf::error&) {
+      finish({core::login_outcome::busy, {}});
+    });
+}
+
+void redis_gateway_state::refresh_view() {
+  auto newest = config_->node->newest_view();
+  if (newest == view_)
+    return;
+  view_ = std::move(newest);
+  auto policy = access_->policy();
+  policy.cluster = {view_, &view_->epoch().access};
+  access_->adopt(std::move(policy));
+}
+
+void redis_gateway_state::reload_users() {
+  auto& file = config_->users;
+  if (file.path().empty())
+    return;
+  auto& log = *config_->node->log;
+  if (auto problem = file.read(file.path()); !problem.empty())
+    return log.warn("redis-gateway: keeping the current users: {}", problem);
+  log.info("redis-gateway: reloaded the users from {}", file.path());
+  auto policy = access_->policy();
+  policy.file = file.users();
+  access_->adopt(std::move(policy));
+}
+
 void redis_gateway_state::welcome(handle x) {
+  refresh_view();
   self_->configure_read(x, caf::io::receive_policy::at_most(most_read));
   if (connections_.size() + leaving_.size() >= config_->max_clients) {
     std::string text;
@@ -159,7 +239,10 @@ void redis_gateway_state::welcome(handle x) {
   client.id = ++last_client_;
   client.address
     = self_->remote_addr(x) + ":" + std::to_string(self_->remote_port(x));
-  client.is_known = config_->users.empty();
+  // With TLS, the handshake then tells who the client is.
+  using transport = core::transport_identity::kind;
+  client.rights = access_->rights_of(
+    {config_->tls ? transport::anonymous : transport::plaintext, {}});
   client_identity identity{
     "redis", config_->node->wall_us(), client.address, {}};
   auto& c = connections_[x];
@@ -181,7 +264,7 @@ void redis_gateway_state::take(handle x, const std::vector<char>& bytes) {
   auto i = connections_.find(x);
   if (i == connections_.end())
     return;
-  view_ = config_->node->newest_view();
+  refresh_view();
   auto session = i->second.session;
   i->second.heard_ms = now_ms();
   session->feed({bytes.data(), bytes.size()});
@@ -327,6 +410,7 @@ void redis_gateway_state::disconnect(handle x) {
 }
 
 void redis_gateway_state::tick() {
+  refresh_view();
   blocked_.tick();
   pubsub_->tick();
   monitor_.keys.tick();
@@ -336,6 +420,9 @@ void redis_gateway_state::tick() {
   next_sweep_ms_ = now + sweep_period_ms;
   links_->drop_removed(*config_->node->newest_view());
   monitor_.statistics.sample(now);
+  access_->expire();
+  if (config_->users.has_new_version())
+    reload_users();
   board_.expire(now - std::min(now, longest_answer_ms));
   for (auto i = connections_.begin(); i != connections_.end();) {
     auto x = i->first;

@@ -6,6 +6,7 @@
 #include "covey/actors/frontend/request_board.hpp"
 #include "covey/actors/node/node_context.hpp"
 #include "covey/actors/redis/blocked_clients.hpp"
+#include "covey/actors/redis/port_access.hpp"
 #include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/actors/redis/redis_session.hpp"
 #include "covey/messages/handles.hpp"
@@ -50,6 +51,9 @@ struct redis_gateway_config {
   uint64_t started_us = uptime_us();
 };
 
+/// Makes the broker read redis.users-file again.
+using reload_users_atom = caf::atom_constant<caf::atom("users")>;
+
 /// A broker of CAF's: its connections are handled by the thread that runs the
 /// data path, so that a request changes threads nowhere.
 class redis_gateway_state : public redis::redis_host {
@@ -65,6 +69,9 @@ public:
 
   void ask(std::vector<client_op> ops, answers_to done) override;
   void empty_keyspace(const std::string& name, redis::reply_to done) override;
+  redis::port_access& access() override {
+    return *access_;
+  }
   redis::pubsub_hub& pubsub() override {
     return *pubsub_;
   }
@@ -108,13 +115,6 @@ public:
   size_t most_answer_bytes() const override {
     return 2 * config_->client_answer_bytes;
   }
-  bool has_users() const override {
-    return !config_->users.empty();
-  }
-  bool is_user(const std::string& user,
-               const std::string& password) const override {
-    return config_->users.contains(user, password);
-  }
   core::script_cache& scripts() override {
     return scripts_;
   }
@@ -145,6 +145,13 @@ private:
   uint64_t now_ms() const {
     return config_->node->wall_us() / 1000;
   }
+  bool listen();
+  void start_access();
+  void check_password(login_attempt x,
+                      const redis::port_access::login_handler& done);
+  /// Adopts the newest view and its users.
+  void refresh_view();
+  void reload_users();
   void welcome(handle x);
   void take(handle x, const std::vector<char>& bytes);
   /// Sends what sessions have for their clients, and requests to the gateway.
@@ -168,6 +175,7 @@ private:
   caf::io::broker* self_;
   std::shared_ptr<redis_gateway_config> config_;
   view_ptr view_;
+  std::optional<redis::port_access> access_;
   // A session's destructor uses these two.
   std::unordered_map<uint64_t, redis::redis_session*> sessions_;
   std::optional<redis::pubsub_hub> pubsub_;

@@ -1,58 +1,41 @@
 #include "covey/runtime/redis/redis_users.hpp"
 
-#include "covey/messages/network/digest.hpp"
-
-#include <algorithm>
-#include <cctype>
 #include <fstream>
 #include <sstream>
+#include <sys/stat.h>
+#include <utility>
 
 namespace covey::runtime {
 
-namespace {
-
-constexpr size_t hash_digits = 64;
-
-bool is_hash(const std::string& x) {
-  return x.size() == hash_digits
-         && std::all_of(x.begin(), x.end(), [](unsigned char c) {
-              return std::isxdigit(c) != 0 && std::isupper(c) == 0;
-            });
+redis_users::version redis_users::current_version() const {
+  struct stat x {};
+  if (::stat(path_.c_str(), &x) != 0)
+    return {};
+  return {x.st_ino, x.st_size, x.st_ctim.tv_sec, x.st_ctim.tv_nsec};
 }
 
-} // namespace
-
 std::string redis_users::read(const std::string& path) {
+  path_ = path;
+  read_ = current_version();
   std::ifstream in{path};
   if (!in)
     return path
            + " cannot be read: check redis.users-file and the file's "
              "permissions";
-  std::string line;
-  for (size_t number = 1; std::getline(in, line); ++number) {
-    std::istringstream words{line};
-    std::string name;
-    std::string hash;
-    std::string more;
-    if (!(words >> name) || name.front() == '#')
-      continue;
-    if (!(words >> hash) || !is_hash(hash) || words >> more)
-      return path + ", line " + std::to_string(number)
-             + ": expected a user name and the password's SHA-256 as 64 "
-               "lowercase hex digits; compute it with: printf '%s' PASSWORD | "
-               "sha256sum";
-    hashes_[name] = hash;
-  }
-  return hashes_.empty() ? path + " contains no users: add a 'NAME SHA256' line"
-                         : std::string{};
+  std::ostringstream text;
+  text << in.rdbuf();
+  auto parsed = std::make_shared<core::users_file>();
+  if (auto problem = parsed->parse(text.str()); !problem.empty())
+    return path + ": " + problem;
+  users_ = std::move(parsed);
+  return {};
 }
 
-bool redis_users::contains(const std::string& name,
-                           const std::string& password) const {
-  auto given = network::sha256(password);
-  auto i = hashes_.find(name);
-  const auto& known = i != hashes_.end() ? i->second : std::string(64, 'x');
-  return network::is_same_secret(given, known);
+bool redis_users::has_new_version() {
+  if (path_.empty())
+    return false;
+  auto now = current_version();
+  return std::exchange(polled_, now) == now && now != read_;
 }
 
 } // namespace covey::runtime

@@ -1,27 +1,43 @@
-// Who may use the Redis port.
+// Keeps the users of redis.users-file up to date.
 
 #pragma once
 
-#include <map>
+#include "covey/core/redis/users_file.hpp"
+
+#include <ctime>
+#include <memory>
 #include <string>
+#include <sys/types.h>
+#include <tuple>
 
 namespace covey::runtime {
 
 class redis_users {
 public:
-  /// Of a file with "NAME SHA256" lines, the hash of the password in 64 digits
-  /// as sha256sum prints it; empty lines and those that begin with # say
-  /// nothing. Returns what is wrong, or nothing.
+  /// Returns the problem, or nothing. After a problem the users are unchanged.
   std::string read(const std::string& path);
+  /// Whether the file has changed since it was read, and not since the last
+  /// call. A file that is still being written would lack some users.
+  bool has_new_version();
 
-  bool empty() const {
-    return hashes_.empty();
+  /// Empty before the first `read`.
+  const std::string& path() const {
+    return path_;
   }
-  /// Takes as long whatever is wrong.
-  bool contains(const std::string& name, const std::string& password) const;
+  /// Null without a file.
+  const std::shared_ptr<const core::users_file>& users() const {
+    return users_;
+  }
 
 private:
-  std::map<std::string, std::string> hashes_;
+  using version = std::tuple<ino_t, off_t, time_t, long>;
+
+  version current_version() const;
+
+  std::string path_;
+  std::shared_ptr<const core::users_file> users_;
+  version read_;
+  version polled_;
 };
 
 } // namespace covey::runtime

@@ -13,6 +13,8 @@ CONNECTION = [
     "READONLY x",
     "READWRITE x",
     "CLUSTER INFO",
+    "ACL WHOAMI",
+    "ACL WHOAMI x",
     "AUTH secret",
     "AUTH default secret",
     "AUTH a b c",

@@ -3,9 +3,11 @@
 #pragma once
 
 #include "covey/actors/redis/blocked_clients.hpp"
+#include "covey/actors/redis/port_access.hpp"
 #include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/actors/redis/redis_session.hpp"
 #include "covey/actors/redis/scripts.hpp"
+#include "covey/messages/network/digest.hpp"
 #include "covey/tests/core/epochs.hpp"
 
 #include <deque>
@@ -17,8 +19,8 @@
 
 namespace covey::test {
 
-/// Requests stay in `pending` until the test responds to them. There is one
-/// database, and a scan returns all keys in one page.
+/// Requests stay in `pending` until the test responds to them. The databases
+/// share their values, and a scan returns all keys in one page.
 class fake_host : public redis::redis_host {
 public:
   struct request {
@@ -39,6 +41,36 @@ public:
       respond();
   }
 
+  /// Gives each of these users the password "secret", in redis.users-file.
+  void set_file_users(const std::vector<std::string>& names) {
+    auto file = std::make_shared<core::users_file>();
+    for (const auto& name : names)
+      file->parse(name + " " + network::sha256("secret"));
+    auto policy = access_.policy();
+    policy.file = file;
+    access_.adopt(policy);
+  }
+  void set_policy(const core::access_policy& x) {
+    auto policy = access_.policy();
+    policy.cluster = std::make_shared<core::access_policy>(x);
+    access_.adopt(policy);
+  }
+  /// The password of a cluster user is its salt.
+  void check_passwords() {
+    while (!logins.empty()) {
+      auto [x, done] = std::move(logins.front());
+      logins.pop_front();
+      const auto* user = access_.policy().cluster->find(x.user);
+      done(user != nullptr && user->has_password(x.password)
+             ? core::login_result{core::login_outcome::accepted,
+                                  {x.user, x.password}}
+             : core::login_result{});
+    }
+  }
+
+  redis::port_access& access() override {
+    return access_;
+  }
   void ask(std::vector<client_op> ops, answers_to done) override {
     pending.push_back({std::move(ops), std::move(done)});
   }
@@ -82,13 +114,7 @@ public:
     return 0;
   }
   const std::vector<std::string>& databases() const override {
-    return databases_;
-  }
-  bool has_users() const override {
-    return !password.empty();
-  }
-  bool is_user(const std::string&, const std::string& given) const override {
-    return given == password;
+    return *databases_;
   }
   core::script_cache& scripts() override {
     return scripts_;
@@ -106,7 +132,11 @@ public:
   std::deque<request> pending;
   /// Requests for these keys fail.
   std::map<std::string, errc> failures;
-  std::string password;
+  std::deque<std::pair<login_attempt, redis::port_access::login_handler>>
+    logins;
+  std::vector<std::string> log;
+  size_t failed_logins = 0;
+  size_t refusals = 0;
   uint64_t clock_us = 0;
   uint64_t last_client = 0;
   bool is_fan_out_busy = false;
@@ -114,6 +144,22 @@ public:
   uint64_t slicer_step_us = 0;
 
 private:
+  redis::port_access::services access_services() {
+    auto note = [this](const std::string& line) {
+      log.push_back(line);
+    };
+    return {[this](const login_attempt& x, const auto& done) {
+              logins.emplace_back(x, done);
+            },
+            [this] {
+              ++failed_logins;
+            },
+            [this] {
+              ++refusals;
+            },
+            note, note};
+  }
+
   client_answer execute(const client_op& op) {
     client_answer answer;
     answer.verb = op.verb();
@@ -159,7 +205,13 @@ private:
 
   std::map<std::string, core::value_state> values_;
   std::map<std::string, uint64_t> versions_;
-  std::vector<std::string> databases_{"carts"};
+  std::shared_ptr<std::vector<std::string>> databases_
+    = std::make_shared<std::vector<std::string>>(
+      std::vector<std::string>{"carts", "users"});
+  redis::port_access access_{
+    *this,
+    {std::make_shared<core::access_policy>(), nullptr, databases_},
+    access_services()};
   core::script_cache scripts_;
   redis::blocked_clients blocked_{*this, [] {
                                     return uint64_t{0};
@@ -178,15 +230,17 @@ private:
 };
 
 struct session_fixture {
-  std::shared_ptr<redis::redis_session> connect() {
+  std::shared_ptr<redis::redis_session>
+  connect(const core::transport_identity& transport = {}) {
     redis::redis_client client;
     client.id = ++host.last_client;
-    client.is_known = !host.has_users();
+    client.rights = host.access().rights_of(transport);
     return std::make_shared<redis::redis_session>(
       host, client, core::resp_parser::limits{}, [] {});
   }
   /// Completes all requests. Returns the replies with spaces between lines.
   std::string replies() {
+    host.check_passwords();
     host.respond_to_all();
     session->prepare_output(SIZE_MAX);
     std::string result;

@@ -21,7 +21,7 @@ struct fixture : test::session_fixture {
   }
   void publish_mb(const std::string& channel, int count) {
     for (auto i = 0; i < count; ++i)
-      host.pubsub().publish(channel, std::string(1 << 20, 'x'), false);
+      host.pubsub().publish(0, channel, std::string(1 << 20, 'x'), false);
   }
 };
 
@@ -31,9 +31,9 @@ CAF_TEST_FIXTURE_SCOPE(tests, fixture)
 
 CAF_TEST(replies stay behind the messages before them) {
   run("SUBSCRIBE a b");
-  host.pubsub().publish("a", "x", false);
+  host.pubsub().publish(0, "a", "x", false);
   send("UNSUBSCRIBE");
-  host.pubsub().publish("a", "y", false);
+  host.pubsub().publish(0, "a", "y", false);
   CAF_CHECK_EQUAL(replies(), "*3 $7 message $1 a $1 x *3 $11 unsubscribe $1 a "
                              ":1 *3 $11 unsubscribe $1 b :0");
   CAF_CHECK_EQUAL(host.pubsub().backlog_bytes(), 0U);

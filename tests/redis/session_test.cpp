@@ -46,7 +46,7 @@ CAF_TEST(only an unconditional SET is sent as a put) {
 }
 
 CAF_TEST(commands require authentication again after RESET) {
-  host.password = "secret";
+  host.set_file_users({"default"});
   session = connect();
   CAF_CHECK_EQUAL(run("GET a"), "-NOAUTH Authentication required.");
   CAF_CHECK_EQUAL(run("AUTH secret", "GET a", "RESET"), "+OK $-1 +RESET");

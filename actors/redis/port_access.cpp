@@ -1,0 +1,193 @@
+#include "covey/actors/redis/port_access.hpp"
+
+#include "covey/actors/redis/blocked_clients.hpp"
+#include "covey/actors/redis/redis_session.hpp"
+#include "covey/messages/network/digest.hpp"
+
+namespace covey::redis {
+
+namespace {
+
+using core::login_outcome;
+using core::reply;
+
+reply login_error(login_outcome outcome) {
+  if (outcome == login_outcome::wrong)
+    return reply::error(
+      "WRONGPASS invalid username-password pair or user is disabled.");
+  return reply::error((outcome == login_outcome::busy ? "TRYAGAIN " : "ERR ")
+                      + std::string{to_string(outcome)});
+}
+
+} // namespace
+
+const core::command_rules& redis_rules() {
+  static const core::command_rules result{redis_commands()};
+  return result;
+}
+
+size_t database_after(const redis_host& host, const redis_request& request,
+                      size_t database) {
+  return request.spec->name == "select" ? core::database_or(
+           request.arguments[1], host.databases().size(), database)
+                                        : database;
+}
+
+void port_access::adopt(core::port_policy next) {
+  policy_ = std::move(next);
+  std::vector<std::shared_ptr<redis_session>> all;
+  for (const auto& entry : host_.sessions())
+    all.push_back(entry.second->shared_from_this());
+  std::vector<redis_session*> revoked;
+  for (const auto& session : all) {
+    auto& client = session->client();
+    auto before = client.rights;
+    client.rights
+      = std::make_shared<core::client_rights>(policy_, before->identity());
+    if (!client.rights->may().revokes(before->may()))
+      continue;
+    revoked.push_back(session.get());
+    if (log_lines_.allows({}, now_ms())) {
+      log_lines_.charge({}, now_ms());
+      node_.info("access: closing the Redis connection of " + before->describe()
+                 + " at " + client.address + ", whose access was revoked");
+    }
+  }
+  // These steps can run commands, so all rights must be current before them.
+  for (auto* session : revoked)
+    session->kill();
+  for (const auto& session : all)
+    recheck_blocked(*session);
+}
+
+void port_access::recheck_blocked(const redis_session& session) const {
+  const auto& client = session.state().client;
+  if (session.state().has_left || !host_.blocked().contains(client.id))
+    return;
+  redis_request request{{std::string{session.state().last_command}}};
+  if (auto error = client.rights->refusal(
+        redis_rules().find(*request.spec, request.arguments), request.arguments,
+        client.database))
+    host_.blocked().unblock(client.id, reply::error(std::move(*error)));
+}
+
+rights_ptr port_access::rights_of(core::transport_identity transport) const {
+  return std::make_shared<core::client_rights>(
+    policy_, core::redis_identity{{std::move(transport), {}}, {}});
+}
+
+std::optional<reply> port_access::refusal(const redis_client& client,
+                                          const redis_request& request,
+                                          size_t database) const {
+  const auto& [arguments, spec] = request;
+  const auto& may = client.rights->may();
+  if (may.is_unrestricted())
+    return std::nullopt;
+  auto is_valid = request.is_valid();
+  if (!is_valid && (may.is_known() || spec->has(flag::no_auth)))
+    return std::nullopt;
+  auto error = client.rights->refusal(
+    is_valid ? redis_rules().find(*spec, arguments) : nullptr, arguments,
+    database);
+  if (!error)
+    return std::nullopt;
+  node_.count_refusal();
+  return reply::error(std::move(*error));
+}
+
+void port_access::audit(const redis_client& client,
+                        const redis_request& request, size_t database) const {
+  const auto* rule = redis_rules().find(*request.spec, request.arguments);
+  if (rule == nullptr || !rule->is_administrative())
+    return;
+  auto target = rule->need == core::command_need::keyspace_admin
+                  ? " on keyspace " + host_.databases()[database]
+                  : "";
+  node_.info("admin: Redis command " + rule->name() + target + " by "
+             + client.rights->describe() + " at " + client.address);
+}
+
+bool port_access::has_password(const std::string& user) const {
+  const auto* found = policy_.cluster->find(user);
+  return found != nullptr && !found->passwords.empty();
+}
+
+bool port_access::checks_password(const redis_client& client,
+                                  const std::string& user) const {
+  return policy_.cluster->enforced || policy_.file || has_password(user)
+         || !client.rights->may().is_unrestricted();
+}
+
+port_access::file_check port_access::check_file(const login_attempt& x) {
+  const auto* file = policy_.active_file();
+  auto hashes
+    = file != nullptr ? file->hashes_of(x.user) : std::vector<std::string>{};
+  // Unknown names share one key, so that they cannot fill the limiter.
+  auto key = hashes.empty() ? x.address : x.address + ' ' + x.user;
+  if (!file_guesses_.allows(key, now_ms()))
+    return {login_outcome::rate_limited, {}, {}};
+  auto given = network::sha256(x.password);
+  for (const auto& hash : hashes)
+    if (network::is_same_secret(given, hash))
+      return {login_outcome::accepted, {x.user, hash}, {}};
+  file_guesses_.charge(key, now_ms());
+  return {login_outcome::wrong, {}, std::move(key)};
+}
+
+void port_access::report_failure(const login_attempt& x,
+                                 login_outcome outcome) {
+  node_.count_failed_login();
+  if (!log_lines_.allows({}, now_ms()))
+    return;
+  log_lines_.charge({}, now_ms());
+  node_.warn("access: failed login of "
+             + core::credentials{{}, {x.user, {}}}.describe() + " from "
+             + x.address + " on the Redis port: " + to_string(outcome));
+}
+
+void port_access::log_in(const redis_client& client, std::string user,
+                         std::string password, reply_to done) {
+  login_attempt x{std::move(user), std::move(password),
+                  client.address.substr(0, client.address.rfind(':')), "Redis"};
+  auto in_file = check_file(x);
+  // A user of both kinds logs in as both, and so stays connected when access
+  // control is switched on.
+  auto asks_cluster = in_file.outcome == login_outcome::accepted
+                        ? has_password(x.user)
+                        : !policy_.cluster->users.empty();
+  if (asks_cluster)
+    return node_.check_password(
+      std::move(x), [this, id = client.id, in_file = std::move(in_file),
+                     done = std::move(done)](const core::login_result& result) {
+        done(finish_login(id, in_file, result));
+      });
+  if (in_file.outcome != login_outcome::accepted)
+    report_failure(x, in_file.outcome);
+  done(in_file.outcome == login_outcome::accepted
+         ? finish_login(client.id, in_file, {})
+         : login_error(in_file.outcome));
+}
+
+reply port_access::finish_login(uint64_t client, const file_check& in_file,
+                                const core::login_result& in_cluster) {
+  if (in_cluster.outcome != login_outcome::accepted
+      && in_file.outcome != login_outcome::accepted)
+    return login_error(in_cluster.outcome);
+  if (!in_file.charged.empty())
+    file_guesses_.refund(in_file.charged);
+  auto session = host_.sessions().find(client);
+  if (session == host_.sessions().end())
+    return reply::error("ERR the connection is closed");
+  auto& rights = session->second->client().rights;
+  auto next = std::make_shared<core::client_rights>(
+    policy_,
+    core::redis_identity{
+      {rights->identity().cluster.transport, in_cluster.login}, in_file.entry});
+  // The user may have been removed while the password was hashed.
+  if (!next->may().is_known())
+    return login_error(login_outcome::wrong);
+  rights = std::move(next);
+  return reply::ok();
+}
+
+} // namespace covey::redis
