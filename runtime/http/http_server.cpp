@@ -1,6 +1,7 @@
 #include "covey/runtime/http/http_server.hpp"
 
 #include "covey/messages/network/socket.hpp"
+#include "covey/runtime/http/http_stream.hpp"
 
 #include <algorithm>
 #include <array>
@@ -8,6 +9,7 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/beast/core.hpp>
+#include <boost/beast/core/detail/base64.hpp>
 #include <boost/beast/http.hpp>
 #include <deque>
 #include <optional>
@@ -44,18 +46,42 @@ std::string path_of(beast::string_view target) {
   return {target.data(), std::min(target.find('?'), target.size())};
 }
 
+std::optional<http_request::basic_login>
+basic_login_of(beast::string_view header) {
+  namespace base64 = beast::detail::base64;
+  constexpr beast::string_view scheme = "Basic ";
+  auto start = header.find_first_not_of(' ', scheme.size());
+  if (!beast::iequals(header.substr(0, scheme.size()), scheme)
+      || start == beast::string_view::npos)
+    return std::nullopt;
+  header.remove_prefix(start);
+  std::string text(header.size(), '\0');
+  text.resize(base64::decode(text.data(), header.data(), header.size()).first);
+  auto colon = text.find(':');
+  if (colon == std::string::npos)
+    return std::nullopt;
+  return {{text.substr(0, colon), text.substr(colon + 1)}};
+}
+
 /// One connection, and its one request. Lives as long as something of it is
 /// under way.
 class connection : public std::enable_shared_from_this<connection> {
 public:
-  connection(tcp::socket socket, const http_server_config& config)
-    : stream_(std::move(socket)), buffer_(config.max_request_bytes) {
-    stream_.expires_after(config.patience);
+  using asker = std::function<void(const http_request&)>;
+
+  connection(http_stream stream, const http_server_config& config)
+    : stream_(std::move(stream)),
+      deadline_(stream_.get_executor(), config.patience),
+      buffer_(config.max_request_bytes) {
     parser_.header_limit(static_cast<uint32_t>(config.max_request_bytes));
   }
 
-  /// Has `ask` called with the path if the request is sound.
-  void begin(std::function<void(const std::string&)> ask) {
+  /// Calls `ask` if the request is valid.
+  void begin(asker ask) {
+    deadline_.async_wait([weak = weak_from_this()](error_code) {
+      if (auto self = weak.lock())
+        self->close();
+    });
     http::async_read_header(
       stream_, buffer_, parser_,
       [self = shared_from_this(), ask = std::move(ask)](error_code e, size_t) {
@@ -64,7 +90,8 @@ public:
   }
 
   void close() {
-    stream_.close();
+    error_code ignored;
+    stream_.socket().close(ignored);
   }
 
   /// On the server's thread.
@@ -75,6 +102,9 @@ public:
     answer_.set(http::field::content_type, answer.type);
     answer_.set(http::field::cache_control, "no-store");
     answer_.set("X-Content-Type-Options", "nosniff");
+    if (answer.status == 401)
+      answer_.set(http::field::www_authenticate,
+                  R"(Basic realm="covey", charset="UTF-8")");
     if (answer.status == 405)
       answer_.set(http::field::allow, "GET, HEAD");
     answer_.keep_alive(false);
@@ -91,7 +121,7 @@ public:
   }
 
 private:
-  void take(error_code e, const std::function<void(const std::string&)>& ask) {
+  void take(error_code e, const asker& ask) {
     const auto& request = parser_.get();
     if (e == http::error::header_limit || e == http::error::buffer_overflow)
       send(plain(http::status::request_header_fields_too_large,
@@ -106,7 +136,10 @@ private:
     else if (request.target().empty() || request.target().front() != '/')
       send(plain(http::status::bad_request, "the path must start with /"));
     else
-      ask(path_of(request.target()));
+      ask({path_of(request.target()),
+           stream_.socket().remote_endpoint(e).address().to_string(),
+           stream_.peer(),
+           basic_login_of(request[http::field::authorization])});
   }
 
   /// What the client has sent beyond its request is read before the socket is
@@ -114,19 +147,20 @@ private:
   void finish(error_code e) {
     if (e)
       return;
-    stream_.socket().shutdown(tcp::socket::shutdown_send, e);
+    stream_.end_output();
     drain();
   }
 
   void drain() {
-    stream_.async_read_some(asio::buffer(rest_),
-                            [self = shared_from_this()](error_code e, size_t) {
-                              if (!e)
-                                self->drain();
-                            });
+    stream_.socket().async_read_some(
+      asio::buffer(rest_), [self = shared_from_this()](error_code e, size_t) {
+        if (!e)
+          self->drain();
+      });
   }
 
-  beast::tcp_stream stream_;
+  http_stream stream_;
+  asio::steady_timer deadline_;
   beast::flat_buffer buffer_;
   http::request_parser<http::empty_body> parser_;
   http::response<http::string_body> answer_;
@@ -203,11 +237,21 @@ void http_server::impl::admit(tcp::socket socket) {
       oldest->close();
     connections.pop_front();
   }
-  auto x = std::make_shared<connection>(std::move(socket), config);
+  std::unique_ptr<network::tls_session> session;
+  if (config.tls) {
+    error_code e;
+    socket.non_blocking(true, e);
+    std::string problem;
+    session = config.tls->accept(socket.native_handle(), problem);
+    if (e || !session)
+      return;
+  }
+  auto x = std::make_shared<connection>(
+    http_stream{std::move(socket), std::move(session)}, config);
   connections.push_back(x);
   x->begin(
-    [this, weak = std::weak_ptr<connection>{x}](const std::string& path) {
-      handle(path, [loop = loop, x = weak.lock()](auto write) {
+    [this, weak = std::weak_ptr<connection>{x}](const http_request& request) {
+      handle(request, [loop = loop, x = weak.lock()](auto write) {
         asio::post(*loop, [x, write = std::move(write)] {
           x->send(write());
         });
@@ -232,6 +276,10 @@ http_server::~http_server() {
 
 uint16_t http_server::port() const {
   return impl_->config.port;
+}
+
+void http_server::post(std::function<void()> f) {
+  asio::post(*impl_->loop, std::move(f));
 }
 
 std::unique_ptr<http_server>

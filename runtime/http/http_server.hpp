@@ -3,14 +3,32 @@
 
 #pragma once
 
+#include "covey/messages/network/tls_context.hpp"
+
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 namespace covey::runtime {
+
+struct http_request {
+  struct basic_login {
+    std::string user;
+    std::string password;
+  };
+
+  /// Without the query.
+  std::string path;
+  /// Without the port.
+  std::string address;
+  core::transport_identity transport;
+  /// From a valid Authorization header (RFC 7617).
+  std::optional<basic_login> login;
+};
 
 struct http_answer {
   unsigned status = 200;
@@ -23,6 +41,8 @@ struct http_server_config {
   std::string address = "127.0.0.1";
   /// 0: any that is free.
   uint16_t port = 0;
+  /// Null: plain HTTP.
+  network::tls_context_ptr tls;
   /// With one more, the oldest is cut off: so who asks and reads nothing keeps
   /// nobody out.
   size_t max_connections = 32;
@@ -39,9 +59,8 @@ public:
   /// May be called on any thread, also after the server is gone. The server's
   /// thread has the answer written.
   using reply = std::function<void(std::function<http_answer()> write)>;
-  /// Called on the server's thread, which it must not block, with the path that
-  /// is asked for.
-  using handler = std::function<void(const std::string& path, reply)>;
+  /// Called on the server's thread, which it must not block.
+  using handler = std::function<void(const http_request&, reply)>;
 
   /// Null, and `error` says why, if it cannot listen.
   static std::unique_ptr<http_server> start(const http_server_config& config,
@@ -50,6 +69,8 @@ public:
   ~http_server();
 
   uint16_t port() const;
+  /// Runs `f` on the server's thread. Thread-safe.
+  void post(std::function<void()> f);
 
 private:
   struct impl;

@@ -1,15 +1,22 @@
 #include "covey/runtime/http/operator_port.hpp"
 
+#include "covey/messages/client_rules.hpp"
 #include "covey/runtime/http/metrics.hpp"
 #include "covey/runtime/http/status_json.hpp"
 #include "covey/runtime/http/status_page.hpp"
 #include "covey/runtime/node_clocks.hpp"
+#include "covey/runtime/security.hpp"
 
 #include <utility>
 
 namespace covey::runtime {
 
 namespace {
+
+constexpr const char* unknown_path
+  = "not found; try /, /metrics, /health/live or /health/ready";
+constexpr const char* no_status
+  = "the node's status is unavailable; retry later";
 
 void say(const http_server::reply& reply, unsigned status,
          const std::string& line) {
@@ -21,12 +28,20 @@ void say(const http_server::reply& reply, unsigned status,
 } // namespace
 
 std::unique_ptr<operator_port>
-operator_port::open(const http_section& at,
+operator_port::open(const node_config& settings,
                     std::shared_ptr<const request_latencies> latencies,
                     std::shared_ptr<loop_monitor> loop, std::string& error) {
   std::unique_ptr<operator_port> result{
     new operator_port{std::move(latencies), std::move(loop)}};
+  const auto& at = settings.http;
   http_server_config config;
+  if (at.tls) {
+    auto security = settings.security;
+    security.tls = network::tls_mode::required;
+    // Probes have no certificate.
+    security.client_certificate = network::client_certificates::optional;
+    config.tls = tls_context_of(security);
+  }
   config.address = at.address;
   config.port = at.port;
   config.tick_period = history::period;
@@ -35,8 +50,8 @@ operator_port::open(const http_section& at,
   };
   result->server_ = http_server::start(
     config,
-    [port = result.get()](const std::string& path, auto reply) {
-      port->answer(path, reply);
+    [port = result.get()](const http_request& request, auto reply) {
+      port->answer(request, reply);
     },
     error);
   if (result->server_)
@@ -48,10 +63,17 @@ operator_port::open(const http_section& at,
 }
 
 void operator_port::serves(caf::actor_system& sys, node_context_ptr node,
-                           std::function<gateway_actor()> gateway) {
+                           std::function<gateway_actor()> gateway,
+                           std::function<authenticator_actor()> authenticator) {
+  logins_.connect(sys, std::move(authenticator));
   status_.connect(sys, std::move(gateway));
   std::lock_guard<std::mutex> guard{mutex_};
   node_ = std::move(node);
+}
+
+void operator_port::waits(std::string why) {
+  std::lock_guard<std::mutex> guard{mutex_};
+  why_waiting_ = std::move(why);
 }
 
 void operator_port::stops() {
@@ -61,6 +83,7 @@ void operator_port::stops() {
 
 void operator_port::disconnect() {
   status_.disconnect();
+  logins_.disconnect();
 }
 
 std::string operator_port::why_not_ready() {
@@ -68,7 +91,7 @@ std::string operator_port::why_not_ready() {
   if (stopping_)
     return "the node is shutting down";
   if (!node_)
-    return "the node is starting";
+    return why_waiting_;
   if (node_->disk.lost)
     return "the node is missing data and refuses reads until it is repaired";
   return {};
@@ -82,47 +105,111 @@ void operator_port::sample() {
     minutes_.add(node_->worker.counters, node_->wall_us() / 1'000);
 }
 
-void operator_port::answer(const std::string& path,
+node_context_ptr operator_port::node() {
+  std::lock_guard<std::mutex> guard{mutex_};
+  return node_;
+}
+
+void operator_port::answer(const http_request& request,
                            const http_server::reply& reply) {
+  if (request.path.rfind("/health/", 0) == 0)
+    return answer_health(request.path, reply);
+  auto context = node();
+  if (!context)
+    answer_page(request.path, nullptr, reply);
+  else if (request.login && context->cluster.callers.is_enforced())
+    log_in(request, reply);
+  else
+    answer_user(request.path, {request.transport, {}}, reply);
+}
+
+void operator_port::answer_health(const std::string& path,
+                                  const http_server::reply& reply) {
+  if (path != "/health/live" && path != "/health/ready") {
+    say(reply, 404, unknown_path);
+  } else if (loop_->is_blocked(steady_ms())) {
+    say(reply, 503, "the event loop is blocked");
+  } else if (path == "/health/live") {
+    say(reply, 200, "the node is running");
+  } else {
+    auto why = why_not_ready();
+    say(reply, why.empty() ? 200 : 503,
+        why.empty() ? "the node is ready" : why);
+  }
+}
+
+void operator_port::log_in(const http_request& request,
+                           const http_server::reply& reply) {
+  auto finish = [this, path = request.path, transport = request.transport,
+                 reply](const core::login_result& result) {
+    using core::login_outcome;
+    if (result.outcome != login_outcome::accepted)
+      return say(reply,
+                 result.outcome == login_outcome::wrong  ? 401
+                 : result.outcome == login_outcome::busy ? 503
+                                                         : 429,
+                 to_string(result.outcome));
+    server_->post(
+      [this, path, who = core::credentials{transport, result.login}, reply] {
+        answer_user(path, who, reply);
+      });
+  };
+  logins_.check(
+    {request.login->user, request.login->password, request.address, "HTTP"},
+    finish);
+}
+
+void operator_port::answer_user(const std::string& path,
+                                const core::credentials& who,
+                                const http_server::reply& reply) {
+  auto context = node();
+  auto policy = context->cluster.callers.policy();
+  auto may = policy->enforced ? core::permissions{*policy, who}
+                              : core::permissions::unrestricted();
+  if (may.has(core::cluster_role::monitor))
+    return answer_page(
+      path, std::make_shared<const caller>(caller{who, {}, policy, may}),
+      reply);
+  ++context->worker.counters.denied_requests;
+  say(reply, may.is_known() ? 403 : 401,
+      core::refusal(who, may, core::cluster_role::monitor));
+}
+
+void operator_port::answer_page(const std::string& path, const caller_ptr& by,
+                                const http_server::reply& reply) {
   if (path == "/") {
     reply([] {
       return http_answer{200, "text/html; charset=utf-8", status_page};
     });
   } else if (path == "/status.json") {
-    answer_status(reply, "application/json", [this](const auto& status) {
+    answer_status(by, reply, "application/json", [this](const auto& status) {
       return status_json(status, *latencies_, minutes_);
     });
   } else if (path == "/metrics") {
-    answer_status(reply, "text/plain; version=0.0.4; charset=utf-8",
+    answer_status(by, reply, "text/plain; version=0.0.4; charset=utf-8",
                   [this](const auto& status) {
                     return metrics_text(status, *latencies_);
                   });
-  } else if ((path == "/health/live" || path == "/health/ready")
-             && loop_->is_blocked(steady_ms())) {
-    say(reply, 503, "the event loop is blocked");
-  } else if (path == "/health/live") {
-    say(reply, 200, "the node is running");
-  } else if (path == "/health/ready") {
-    auto why = why_not_ready();
-    say(reply, why.empty() ? 200 : 503,
-        why.empty() ? "the node is ready" : why);
   } else {
-    say(reply, 404,
-        "not found; try /, /metrics, /health/live or /health/ready");
+    say(reply, 404, unknown_path);
   }
 }
 
 void operator_port::answer_status(
-  const http_server::reply& reply, const std::string& type,
+  const caller_ptr& by, const http_server::reply& reply,
+  const std::string& type,
   std::function<std::string(const wire::StatusReply&)> write) {
-  status_.read([reply, type, write = std::move(write)](
+  if (!by)
+    return say(reply, 503, no_status);
+  status_.read([by, reply, type, write = std::move(write)](
                  const status_reader::status_ptr& status) {
-    if (status)
-      reply([status, type, write] {
-        return http_answer{200, type, write(*status)};
-      });
-    else
-      say(reply, 503, "the node's status is unavailable; retry later");
+    if (!status)
+      return say(reply, 503, no_status);
+    reply([by, status, type, write] {
+      auto visible = *status;
+      redact(visible, by->may);
+      return http_answer{200, type, write(visible)};
+    });
   });
 }
 

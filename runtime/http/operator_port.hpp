@@ -8,6 +8,7 @@
 #include "covey/runtime/config.hpp"
 #include "covey/runtime/http/history.hpp"
 #include "covey/runtime/http/http_server.hpp"
+#include "covey/runtime/http/login_checker.hpp"
 #include "covey/runtime/http/status_reader.hpp"
 #include "covey/runtime/loop_monitor.hpp"
 
@@ -24,13 +25,16 @@ class operator_port {
 public:
   /// Null, and `error` says why, if it cannot listen.
   static std::unique_ptr<operator_port>
-  open(const http_section& at,
+  open(const node_config& settings,
        std::shared_ptr<const request_latencies> latencies,
        std::shared_ptr<loop_monitor> loop, std::string& error);
 
-  /// The node serves; `gateway` gives its gateway, or null while there is none.
+  /// Says why the node does not serve yet.
+  void waits(std::string why);
+  /// The node serves; the functions return null while there is no such actor.
   void serves(caf::actor_system& sys, node_context_ptr node,
-              std::function<gateway_actor()> gateway);
+              std::function<gateway_actor()> gateway,
+              std::function<authenticator_actor()> authenticator);
   /// It takes no more requests.
   void stops();
   /// It has no more actors to ask.
@@ -41,10 +45,21 @@ private:
                 std::shared_ptr<loop_monitor> loop)
     : latencies_(std::move(latencies)), loop_(std::move(loop)) {}
 
-  void answer(const std::string& path, const http_server::reply& reply);
-  /// `write` makes a text of that type from the status.
+  /// Null until the node serves.
+  node_context_ptr node();
+  void answer(const http_request& request, const http_server::reply& reply);
+  void answer_health(const std::string& path, const http_server::reply& reply);
+  void log_in(const http_request& request, const http_server::reply& reply);
+  /// Responds if access control is off, or the client has the role monitor.
+  void answer_user(const std::string& path, const core::credentials& who,
+                   const http_server::reply& reply);
+  /// `by` is null until the node serves.
+  void answer_page(const std::string& path, const caller_ptr& by,
+                   const http_server::reply& reply);
+  /// `write` makes a text of that type from the status that `by` may see.
   void
-  answer_status(const http_server::reply& reply, const std::string& type,
+  answer_status(const caller_ptr& by, const http_server::reply& reply,
+                const std::string& type,
                 std::function<std::string(const wire::StatusReply&)> write);
   void sample();
   /// Why the node does not serve; empty if it does.
@@ -53,9 +68,11 @@ private:
   std::shared_ptr<const request_latencies> latencies_;
   std::shared_ptr<loop_monitor> loop_;
   status_reader status_;
+  login_checker logins_;
   std::mutex mutex_;
   /// Null until the node serves.
   node_context_ptr node_;
+  std::string why_waiting_ = "the node is starting";
   bool stopping_ = false;
   /// Of the server's thread.
   history minutes_;

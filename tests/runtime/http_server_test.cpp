@@ -30,7 +30,7 @@ struct fixture {
     std::string error;
     server = http_server::start(
       {},
-      [this](const std::string&, http_server::reply reply) {
+      [this](const http_request&, http_server::reply reply) {
         std::lock_guard<std::mutex> guard{mutex};
         replies.push_back(std::move(reply));
         arrived.notify_all();

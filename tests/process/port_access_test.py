@@ -1,0 +1,174 @@
+"""Access control on the Redis and HTTP ports of real nodes."""
+
+import base64
+import hashlib
+import http.client
+import signal
+import ssl
+import unittest
+from typing import Any
+
+from cluster import PORT_POOL, Certificates, Cluster, wait_until
+from redis_test import RedisCase, redis, with_redis
+
+KEYSPACES = {"jobs": {"policy": "linearizable", "partitions": 1}, "cache": {"policy": "lww"}}
+JOBS, CACHE = 0, 1
+PASSWORD = "a long password"
+WAIT_SECONDS = 60
+
+
+@unittest.skipUnless(redis, "python3-redis is not installed")
+class PortAccessTest(RedisCase):
+    def setUp(self) -> None:
+        self.certificates = Certificates(only_good=True)
+        self.addCleanup(self.certificates.close)
+        knobs = {"security.client-certificate": "optional", "http.tls": "true"}
+        self.cluster = Cluster(3, KEYSPACES, knobs, self.certificates)
+        self.own(self.cluster)
+        self.ports = with_redis(self.cluster, **{"redis.databases": "jobs,cache"})
+        self.cluster["n1"].knobs["http.port"] = PORT_POOL.take()
+        self.cluster.start()
+
+    def user(self, *arguments: str) -> None:
+        self.done(self.cluster.covey("user", *arguments, stdin=PASSWORD.encode()))
+
+    def client(self, node: str, user: str | None, database: int = JOBS) -> Any:
+        client = redis.Redis.from_url(
+            f"rediss://127.0.0.1:{self.ports[node]}/{database}",
+            username=user,
+            password=user and PASSWORD,
+            ssl_ca_certs=self.certificates.path("ca.crt"),
+            socket_timeout=WAIT_SECONDS,
+        )
+        self.addCleanup(client.connection_pool.disconnect)
+        return client
+
+    def connection(self, node: str, user: str, database: int, *command: Any) -> Any:
+        """Has sent the command, and does not reconnect when it reads."""
+        connection = self.client(node, user, database).connection_pool.get_connection("")
+        connection.send_command(*command)
+        return connection
+
+    def http_status(self, path: str, login: str = "", certificate: str = "") -> int:
+        tls = ssl.create_default_context(cafile=self.certificates.path("ca.crt"))
+        if certificate:
+            stem = self.certificates.path(certificate)
+            tls.load_cert_chain(f"{stem}.crt", f"{stem}.key")
+        port = self.cluster["n1"].knobs["http.port"]
+        connection = http.client.HTTPSConnection("127.0.0.1", port, context=tls)
+        self.addCleanup(connection.close)
+        token = base64.b64encode(login.encode()).decode()
+        headers = {"Authorization": f"Basic {token}"} if login else {}
+        connection.request("GET", path, headers=headers)
+        response = connection.getresponse()
+        self.assertTrue(response.read())
+        self.assertEqual(response.status == 401, "WWW-Authenticate" in response.headers)
+        return response.status
+
+    def test_users_from_creation_to_removal(self) -> None:
+        self.user("add", "client", "--certificate", "--role", "admin")
+        self.user("add", "app", "--password-stdin", "--grant", "jobs=write")
+        self.user("add", "viewer", "--password-stdin", "--role", "monitor", "--grant", "cache=read")
+        self.assertRaises(redis.AuthenticationError, self.client("n1", None).ping)
+        self.assertEqual(self.http_status("/metrics"), 200)
+        early = self.connection("n2", "app", JOBS, "SUBSCRIBE", "news")
+        early.read_response()
+        self.user("enable")
+        self.check_scripts()
+        self.check_http()
+        self.check_pubsub(early)
+        self.check_revocation(early)
+
+    def check_scripts(self) -> None:
+        app = self.client("n1", "app")
+
+        def writes() -> bool:
+            try:
+                return bool(app.eval("return redis.call('set', 'k', 'v')", 0))
+            except redis.ResponseError:
+                return False
+
+        wait_until(writes, WAIT_SECONDS, "the partition has a leader")
+        flush = "return redis.call('FlushDB')"
+        self.assertRaisesRegex(redis.ResponseError, "right admin", app.flushdb)
+        self.assertRaisesRegex(redis.ResponseError, "right admin", app.eval, flush, 0)
+        with self.assertRaisesRegex(redis.ResponseError, "right admin"):
+            app.pipeline().eval(flush, 0).execute()
+        with self.assertRaisesRegex(redis.ResponseError, "read-only"):
+            app.execute_command("EVAL_RO", "return redis.call('publish', 'news', 'x')", 0)
+        self.assertEqual(app.get("k"), b"v")
+
+    def check_http(self) -> None:
+        self.assertEqual(self.http_status("/health/ready"), 200)
+        for path in "/", "/metrics", "/status.json":
+            self.assertEqual(self.http_status(path), 401)
+            self.assertEqual(self.http_status(path, f"app:{PASSWORD}"), 403)
+            self.assertEqual(self.http_status(path, f"viewer:{PASSWORD}"), 200)
+            self.assertEqual(self.http_status(path, certificate="client"), 200)
+        self.assertEqual(self.http_status("/metrics", "viewer:wrong"), 401)
+        self.assertIn("on the HTTP port", self.cluster["n1"].log_text())
+        self.assertEqual(self.cluster.statistic("n1", "access.denied_requests"), 8)
+
+    def check_pubsub(self, of_jobs: Any) -> None:
+        of_cache = self.connection("n2", "viewer", CACHE, "SUBSCRIBE", "news", "private")
+        for _ in range(2):
+            of_cache.read_response()
+        app = self.client("n1", "app")
+        self.assertEqual(app.pubsub_channels(), [b"news"])
+        admin = redis.Redis(
+            "127.0.0.1",
+            self.ports["n1"],
+            CACHE,
+            ssl=True,
+            ssl_ca_certs=self.certificates.path("ca.crt"),
+            ssl_certfile=self.certificates.path("client.crt"),
+            ssl_keyfile=self.certificates.path("client.key"),
+        )
+        self.addCleanup(admin.connection_pool.disconnect)
+        app.publish("news", "first job")
+        admin.publish("news", "cache")
+        app.eval("redis.call('publish', 'news', 'second job')", 0)
+        self.assertEqual(of_cache.read_response()[-1], b"cache")
+        self.assertEqual(of_jobs.read_response()[-1], b"first job")
+        self.assertEqual(of_jobs.read_response()[-1], b"second job")
+        admin.script_flush()
+        self.assertIn("script|flush by user client at 127.0.0.1", self.cluster["n1"].log_text())
+
+    def check_revocation(self, subscriber: Any) -> None:
+        blocked = self.connection("n3", "app", JOBS, "BLPOP", "queue", 0)
+        viewer = self.client("n3", "viewer")
+        wait_until(lambda: viewer.info("clients")["blocked_clients"], WAIT_SECONDS, "BLPOP blocks")
+        self.user("remove", "app")
+        for connection in subscriber, blocked:
+            self.assertRaises(redis.ConnectionError, connection.read_response)
+        self.assertRaisesRegex(redis.RedisError, "invalid username", self.client("n2", "app").ping)
+
+
+@unittest.skipUnless(redis, "python3-redis is not installed")
+class UsersFileTest(RedisCase):
+    def test_the_file_is_reloaded_unless_it_is_invalid(self) -> None:
+        cluster = Cluster(1)
+        self.own(cluster)
+        node, users = cluster["n1"], cluster.home / "users"
+        digest = hashlib.sha256(PASSWORD.encode()).hexdigest()
+        users.write_text(f"old {digest}\n")
+        port = with_redis(cluster, **{"redis.users-file": users})["n1"]
+        cluster.start()
+        old = redis.Connection(
+            "127.0.0.1", port, username="old", password=PASSWORD, socket_timeout=WAIT_SECONDS
+        )
+        self.addCleanup(old.disconnect)
+        old.connect()
+        users.write_text("new\n")
+        node.signal(signal.SIGHUP)
+        wait_until(lambda: "keeping the current" in node.log_text(), WAIT_SECONDS, "a warning")
+        old.send_command("PING")
+        self.assertEqual(old.read_response(), b"PONG")
+        users.write_text(f"new {digest}\n")
+        self.assertRaises(redis.ConnectionError, old.read_response)
+        with redis.Redis("127.0.0.1", port, username="new", password=PASSWORD) as new:
+            self.assertEqual(new.acl_whoami(), "new")
+
+
+if __name__ == "__main__":
+    unittest.main()
