@@ -164,6 +164,13 @@ std::optional<core::epoch_change> change_of(const wire::MemberRequest& in,
   }
 }
 
+std::optional<core::member>
+described_node(const wire::MemberRequest::Node& in) {
+  if (!problem_of(in).empty())
+    return std::nullopt;
+  return from_wire(in);
+}
+
 bool brings_a_node(const wire::MemberRequest& in) {
   return in.verb() == verb::JOIN || in.verb() == verb::REPLACE;
 }

@@ -31,6 +31,9 @@ std::optional<core::epoch_change> change_of(const wire::MemberRequest& in,
                                             const core::epoch& now,
                                             std::string& error);
 
+/// Nothing if `in` cannot be a member.
+std::optional<core::member> described_node(const wire::MemberRequest::Node& in);
+
 /// Whether the request is to add a node, with or without replacing one.
 bool brings_a_node(const wire::MemberRequest& in);
 

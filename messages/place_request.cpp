@@ -18,15 +18,16 @@ std::string address_of(const core::member& x) {
 }
 
 /// The member of this id, or of the name and address of `me`, unless it is that
-/// itself.
+/// itself. With `owns_name`, the address does not matter.
 const wire::MemberStatus* earlier_life(const wire::StatusReply& status,
                                        const core::member& me,
-                                       const core::uuid& id = {}) {
+                                       const core::uuid& id = {},
+                                       bool owns_name = false) {
   auto address = address_of(me);
   // While one is being replaced there are two: the one that comes counts.
   const wire::MemberStatus* result = nullptr;
   for (const auto& m : status.members())
-    if (((m.name() == me.name && m.address() == address)
+    if (((m.name() == me.name && (owns_name || m.address() == address))
          || m.id() == core::to_string(id))
         && m.id() != core::to_string(me.id)
         && (result == nullptr
@@ -43,6 +44,17 @@ bool is_member(const wire::StatusReply& status, const core::uuid& id) {
 }
 
 } // namespace
+
+void describe_node(const core::member& in, wire::MemberRequest::Node& out) {
+  out.set_id_high(in.id.high);
+  out.set_id_low(in.id.low);
+  out.set_name(in.name);
+  out.set_host(in.host);
+  out.set_port(in.port);
+  out.set_rack(in.rack);
+  out.set_data_centre(in.data_centre);
+  out.set_weight(in.weight);
+}
 
 bool has_met(const wire::StatusReply& status, const std::string& cluster,
              const core::member& me) {
@@ -76,28 +88,21 @@ place_request(const place_seeker& seeker, const wire::StatusReply& status,
     return std::nullopt;
   }
   const auto& me = seeker.who;
-  const auto* earlier = is_member(status, me.id)
-                          ? nullptr
-                          : earlier_life(status, me, seeker.earlier);
+  const auto* earlier
+    = is_member(status, me.id)
+        ? nullptr
+        : earlier_life(status, me, seeker.earlier, seeker.owns_name);
   if (earlier != nullptr
       && earlier->health() != static_cast<uint32_t>(core::health::down)) {
     why_not.refused = true;
-    why_not.text
-      = "member " + me.name
-        + " at this node's address is not marked down yet; if this persists, "
-          "check for another process running as that member";
+    why_not.text = "member " + me.name
+                   + (seeker.owns_name ? "" : " at this node's address")
+                   + " is not marked down yet; if this persists, "
+                     "check for another process running as that member";
     return std::nullopt;
   }
   wire::MemberRequest request;
-  auto& who = *request.mutable_who();
-  who.set_id_high(me.id.high);
-  who.set_id_low(me.id.low);
-  who.set_name(me.name);
-  who.set_host(me.host);
-  who.set_port(me.port);
-  who.set_rack(me.rack);
-  who.set_data_centre(me.data_centre);
-  who.set_weight(me.weight);
+  describe_node(me, *request.mutable_who());
   request.set_verb(wire::MemberRequest::JOIN);
   request.set_epoch_format(core::newest_epoch_format);
   request.set_member(earlier != nullptr ? earlier->id() : seeker.replaces);

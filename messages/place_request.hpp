@@ -21,6 +21,8 @@ struct place_seeker {
   /// Who it was before it lost its data, if it knows; else its name and address
   /// tell.
   core::uuid earlier{};
+  /// A member of its name is an earlier life of it, at whatever address.
+  bool owns_name = false;
 };
 
 struct place_answer {
@@ -36,6 +38,8 @@ struct place_answer {
   /// The id had a place that was given up: the seeker has to choose another.
   bool spent = false;
 };
+
+void describe_node(const core::member& in, wire::MemberRequest::Node& out);
 
 /// Whether the node of `status` knows of an earlier life of `me`, a member that
 /// the configuration lists, and its cluster can give it a new place.

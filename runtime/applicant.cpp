@@ -1,21 +1,23 @@
 #include "covey/runtime/applicant.hpp"
 
+#include "covey/runtime/config_cluster.hpp"
+
+#include <spdlog/spdlog.h>
+
 #include <algorithm>
+#include <random>
 
 namespace covey::runtime {
 
 namespace {
-
-std::string text_of(const node_address& x) {
-  return x.host + ":" + std::to_string(x.port);
-}
 
 void add(std::vector<node_address>& to, const node_address& x,
          const node_config& config) {
   auto known = std::any_of(to.begin(), to.end(), [&](const node_address& y) {
     return x.host == y.host && x.port == y.port;
   });
-  auto me = x.host == config.node.address && x.port == config.node.port;
+  auto me
+    = x.host == config.node.address && x.port == announced_port(config.node);
   if (!known && !me)
     to.push_back(x);
 }
@@ -28,6 +30,28 @@ void add(std::vector<node_address>& to, const core::epoch& epoch,
 }
 
 } // namespace
+
+core::uuid random_member_id() {
+  std::random_device entropy;
+  auto half = [&] {
+    return uint64_t{entropy()} << 32 | entropy();
+  };
+  core::uuid result{half(), half()};
+  return result ? result : random_member_id();
+}
+
+bool store_admission(const node_config& config, storage::member_mark& mark,
+                     const core::epoch& epoch, uint64_t seed_hash,
+                     storage::failure& error) {
+  mark.epoch = epoch;
+  mark.seed_hash = seed_hash;
+  if (!storage::write_member(config.node.data_directory, mark, error))
+    return false;
+  spdlog::info("node {} is a member of cluster {} as of epoch {}.{}",
+               config.node.name, epoch.cluster, epoch.id.generation,
+               epoch.id.number);
+  return true;
+}
 
 bool was_met_before(const node_config& config, std::string& elsewhere) {
   std::vector<node_address> others;
@@ -46,13 +70,9 @@ applicant::applicant(const node_config& config,
                      const storage::member_mark& mark)
   : ask_(config) {
   const auto& me = config.node;
+  seeker_.who = own_member(me);
   seeker_.who.id = mark.id;
-  seeker_.who.name = me.name;
-  seeker_.who.host = me.address;
-  seeker_.who.port = me.port;
-  seeker_.who.rack = me.rack;
-  seeker_.who.data_centre = me.data_centre;
-  seeker_.who.weight = me.weight;
+  seeker_.owns_name = config.founders.has_value();
   seeker_.cluster = config.epoch.cluster;
   seeker_.replaces = config.cluster.replaces;
   // It may be elsewhere since.
@@ -79,12 +99,12 @@ place_answer applicant::ask(const node_address& node) const {
   place_answer result;
   auto status = ask_.status({node}).front();
   if (status.code() != 0) {
-    result.text = text_of(node) + " did not respond: " + status.text();
+    result.text = address_text(node) + " did not respond: " + status.text();
     return result;
   }
   if (auto request = place_request(seeker_, status, result))
     result = read_place(seeker_, *request, ask_.change(node, *request));
-  result.text = text_of(node) + " responded: " + result.text;
+  result.text = address_text(node) + " responded: " + result.text;
   return result;
 }
 

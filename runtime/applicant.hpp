@@ -11,6 +11,13 @@
 
 namespace covey::runtime {
 
+core::uuid random_member_id();
+
+/// Records on disk that the node of `mark` is a member of `epoch`.
+bool store_admission(const node_config& config, storage::member_mark& mark,
+                     const core::epoch& epoch, uint64_t seed_hash,
+                     storage::failure& error);
+
 /// Whether the others know of an earlier life of the member that `config` is,
 /// and are enough to take it in anew. `elsewhere`: where they know one of this
 /// name, if not here.

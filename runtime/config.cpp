@@ -2,13 +2,18 @@
 
 #include "covey/actors/redis/commands_reference.hpp"
 #include "covey/runtime/config_cluster.hpp"
+#include "covey/runtime/config_environment.hpp"
 #include "covey/runtime/config_file.hpp"
 #include "covey/runtime/config_help.hpp"
 #include "covey/runtime/config_names.hpp"
 #include "covey/runtime/config_schema.hpp"
 #include "covey/runtime/http/metrics.hpp"
 
+#include <array>
+#include <climits>
 #include <map>
+#include <sstream>
+#include <unistd.h>
 #include <utility>
 
 namespace covey::runtime {
@@ -22,7 +27,60 @@ struct override_argument {
   std::optional<std::string> value;
 };
 
-/// Reads one configuration into a draft.
+text_list split_at_commas(const std::string& text) {
+  text_list result;
+  std::istringstream in{text};
+  for (std::string part; std::getline(in, part, ',');)
+    if (auto element = trimmed(part); !element.empty())
+      result.push_back(std::move(element));
+  return result;
+}
+
+/// Flags and variables need no quotes around texts, nor brackets around lists.
+knob_value argument_value(const knob& k, const std::string& text) {
+  auto value = parse_config_value(text);
+  if (k.type == knob_type::list && !std::holds_alternative<text_list>(value))
+    return split_at_commas(text);
+  if (auto flag = parse_boolean(text); flag && k.type == knob_type::flag)
+    return *flag;
+  auto textual = k.type == knob_type::text || k.type == knob_type::choice
+                 || k.type == knob_type::number_or_text;
+  if (std::holds_alternative<std::string>(value))
+    return value;
+  if (textual || std::holds_alternative<foreign_value>(value))
+    return text;
+  return value;
+}
+
+/// Up to the first dot.
+std::string short_host_name() {
+  std::array<char, HOST_NAME_MAX + 1> buffer{};
+  ::gethostname(buffer.data(), buffer.size() - 1);
+  std::string name = buffer.data();
+  return name.substr(0, name.find('.'));
+}
+
+/// A node that has no configuration file serves all ports. With a file, the
+/// optional ports stay off and the node's name and directory are required.
+void add_defaults_without_file(config_draft& draft) {
+  auto& config = draft.config;
+  auto is_unset = [&](const char* name) {
+    return draft.given.insert(name).second;
+  };
+  config.has_file = false;
+  // A single container gets a new host name each time it is created.
+  auto alone = config.cluster.members.empty() && config.cluster.join.empty();
+  if (is_unset("node.name"))
+    config.node.name = alone ? "n1" : short_host_name();
+  if (is_unset("node.data-directory"))
+    config.node.data_directory = "./covey-data";
+  if (is_unset("redis.port"))
+    config.redis.port = 6379;
+  if (is_unset("http.port"))
+    config.http.port = 7201;
+}
+
+/// Reads one configuration into a draft. Later sources override earlier ones.
 class reader {
 public:
   config_draft draft;
@@ -44,8 +102,14 @@ public:
     return true;
   }
 
-  void read_arguments(const std::vector<override_argument>& arguments,
-                      const std::string& path) {
+  void read_variables(const std::vector<environment_setting>& settings) {
+    for (const auto& x : settings) {
+      source_ = "environment: " + x.variable + ": ";
+      take({x.name, x.value});
+    }
+  }
+
+  void read_arguments(const std::vector<override_argument>& arguments) {
     source_ = "command line: ";
     std::set<std::string> seen;
     for (auto& x : arguments)
@@ -53,14 +117,26 @@ public:
         problem("--" + x.name + " is given twice; keep one");
       else
         take(x);
-    source_ = "config " + path + ": ";
   }
 
-  void problem(const std::string& line) {
-    errors.push_back(source_ + line);
+  /// Checks the settings as a whole. `path` is empty if there is no file.
+  void finish(const std::string& path) {
+    source_ = path.empty() ? "" : "config " + path + ": ";
+    if (path.empty())
+      add_defaults_without_file(draft);
+    for (auto& x : complete(draft))
+      problem(x);
   }
 
 private:
+  void problem(const std::string& line) {
+    // The value that the line quotes would look correct.
+    auto invisible = line.find(no_break_space) != std::string::npos;
+    errors.push_back(
+      source_ + line
+      + (invisible ? " (it contains a no-break space; retype it)" : ""));
+  }
+
   void open_section(const std::string& name) {
     if (name == "keyspaces")
       return;
@@ -125,18 +201,6 @@ private:
       problem(line);
   }
 
-  /// Texts need no quotes on the command line, where the shell takes them.
-  static knob_value argument_value(const knob& k, const std::string& text) {
-    auto value = parse_config_value(text);
-    auto textual = k.type == knob_type::text || k.type == knob_type::choice
-                   || k.type == knob_type::number_or_text;
-    if (std::holds_alternative<std::string>(value))
-      return value;
-    if (textual || std::holds_alternative<foreign_value>(value))
-      return text;
-    return value;
-  }
-
   std::string source_;
   std::set<std::string> unknown_;
 };
@@ -180,7 +244,10 @@ command_line parse_arguments(const std::vector<std::string>& arguments) {
         value = x.substr(equals + 1);
       if (name == "config-file" && !value && i + 1 < arguments.size())
         value = arguments[++i];
-      if (name == "config-file")
+      if (name == "config-file" && value.value_or("").empty())
+        result.errors.emplace_back("command line: --config-file needs a path, "
+                                   "as in --config-file=configs/single.conf");
+      else if (name == "config-file")
         result.file = value.value_or("");
       else if (name == "reference")
         result.reference = value.value_or("");
@@ -218,7 +285,8 @@ parse_result print_reference(const std::string& name) {
 
 } // namespace
 
-parse_result parse_node_config(const std::vector<std::string>& arguments) {
+parse_result parse_node_config(const std::vector<std::string>& arguments,
+                               const std::vector<std::string>& environment) {
   auto line = parse_arguments(arguments);
   if (line.help)
     return printed(help_text());
@@ -226,17 +294,18 @@ parse_result parse_node_config(const std::vector<std::string>& arguments) {
     return printed(core::version_line("coveyd") + "\n");
   if (line.reference)
     return print_reference(*line.reference);
-  if (line.file.empty())
-    line.errors.emplace_back("command line: a configuration file is required, "
-                             "as in coveyd --config-file=configs/single.conf");
+  auto variables = read_environment(environment);
+  line.errors.insert(line.errors.end(), variables.errors.begin(),
+                     variables.errors.end());
   if (!line.errors.empty())
     return failed(std::move(line.errors));
   reader input;
-  auto readable = input.read_file(line.file);
-  input.read_arguments(line.overrides, line.file);
+  const auto& file = line.file.empty() ? variables.file : line.file;
+  auto readable = file.empty() || input.read_file(file);
+  input.read_variables(variables.settings);
+  input.read_arguments(line.overrides);
   if (readable)
-    for (auto& x : complete(input.draft))
-      input.problem(x);
+    input.finish(file);
   if (!input.errors.empty())
     return failed(std::move(input.errors));
   if (line.dump)
@@ -249,7 +318,22 @@ parse_result parse_node_config(const std::vector<std::string>& arguments) {
 }
 
 parse_result parse_node_config(int argc, const char* const* argv) {
-  return parse_node_config(std::vector<std::string>{argv + 1, argv + argc});
+  std::vector<std::string> environment;
+  for (auto* const* entry = ::environ; *entry != nullptr; ++entry)
+    environment.emplace_back(*entry);
+  return parse_node_config(std::vector<std::string>{argv + 1, argv + argc},
+                           environment);
+}
+
+core::member own_member(const node_section& node) {
+  core::member result;
+  result.name = node.name;
+  result.host = node.address;
+  result.port = announced_port(node);
+  result.rack = node.rack;
+  result.data_centre = node.data_centre;
+  result.weight = node.weight;
+  return result;
 }
 
 } // namespace covey::runtime

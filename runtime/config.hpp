@@ -1,10 +1,11 @@
-// A node's configuration: the values, and how they come from file and command
-// line.
+// A node's configuration: the values, and how they come from the file, the
+// environment and the command line.
 
 #pragma once
 
 #include "covey/core/base/build.hpp"
 #include "covey/core/ring/epoch.hpp"
+#include "covey/messages/network/tls_options.hpp"
 #include "covey/runtime/config_value.hpp"
 #include "covey/runtime/logging.hpp"
 #include "covey/storage/wiredtiger_engine.hpp"
@@ -41,6 +42,22 @@ inline std::chrono::milliseconds saving_timeout(const limits_section& limits) {
   return limits.drain_timeout * 10;
 }
 
+inline const std::string& listen_host(const node_section& x) {
+  return x.listen_address.empty() ? x.address : x.listen_address;
+}
+
+inline const std::string& listen_host(const node_section& node,
+                                      const redis_section& redis) {
+  return redis.listen_address.empty() ? listen_host(node)
+                                      : redis.listen_address;
+}
+
+/// Of a node or redis section. 0 if the port is off.
+template <class Section>
+uint16_t announced_port(const Section& x) {
+  return x.port != 0 && x.announce_port != 0 ? x.announce_port : x.port;
+}
+
 /// Where a node takes connections.
 struct node_address {
   std::string host;
@@ -55,8 +72,11 @@ struct node_config {
 #define COVEY_END_SECTION
 #include "covey/runtime/settings.def"
 
-  /// Who is asked to take the node in; empty if the members are listed.
+  /// Who is asked to take the node in; empty if only the members are listed.
   std::vector<node_address> join;
+  /// Set if both cluster.members and cluster.join are: the founders and the
+  /// keyspaces with which the cluster starts (core/membership/founding.hpp).
+  std::optional<core::epoch> founders;
   /// What the node starts from; passes core::validate. Of the configuration:
   /// generation 1, number 1; with `join`, this node without an id, alone and
   /// without keyspaces, until `settle` (runtime/settling.hpp) has found more.
@@ -74,7 +94,12 @@ struct node_config {
   uint64_t configured_hash = 0;
   /// --restored: the data directory is a copy, and may lack recent writes.
   bool restored = false;
+  /// False if all settings come from flags, the environment and defaults.
+  bool has_file = true;
 };
+
+/// This node as its own settings describe it, without an id.
+core::member own_member(const node_section& node);
 
 /// Exactly one of the three is there.
 struct parse_result {
@@ -90,11 +115,14 @@ struct parse_result {
 /// Version of coveyd, as `--version` prints it.
 inline constexpr const char* version = core::build_version;
 
-/// Reads the command line and the file that it names. Opens nothing else: the
-/// data directory and the log file are for the caller to try.
+/// Reads the command line, the environment and the file that they name. Opens
+/// nothing else: the data directory and the log file are for the caller to try.
 parse_result parse_node_config(int argc, const char* const* argv);
 
-/// The same, without the program's name.
-parse_result parse_node_config(const std::vector<std::string>& arguments);
+/// The same, without the program's name. `environment` has "NAME=VALUE"
+/// entries.
+parse_result parse_node_config(const std::vector<std::string>& arguments,
+                               const std::vector<std::string>& environment
+                               = {});
 
 } // namespace covey::runtime

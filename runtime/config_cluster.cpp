@@ -111,6 +111,10 @@ std::optional<node_address> parse_address(std::string_view text) {
   return node_address{std::string{host}, static_cast<uint16_t>(*port)};
 }
 
+std::string address_text(const node_address& x) {
+  return bracketed(x.host) + ":" + std::to_string(x.port);
+}
+
 bool is_host(std::string_view x) {
   return !x.empty() && x.size() <= 255
          && x.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ"

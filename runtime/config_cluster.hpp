@@ -23,6 +23,9 @@ std::string parse_member(std::string_view text, core::member& result);
 /// Parses "HOST:PORT", a numeric IPv6 address in square brackets.
 std::optional<node_address> parse_address(std::string_view text);
 
+/// The reverse of `parse_address`.
+std::string address_text(const node_address& x);
+
 /// True for what may be a host name or an IP address.
 bool is_host(std::string_view x);
 

@@ -2,6 +2,7 @@
 
 #include "covey/core/base/name.hpp"
 #include "covey/core/scaling/calendar.hpp"
+#include "covey/runtime/config_addresses.hpp"
 #include "covey/runtime/config_cluster.hpp"
 
 #include <algorithm>
@@ -20,26 +21,33 @@ public:
 
   std::vector<std::string> run() {
     check_names();
-    auto joins = !config_.cluster.join.empty();
-    if (joins)
-      join_cluster();
-    else
+    auto lists_members = !joins() || !config_.cluster.members.empty();
+    add_join_addresses();
+    if (lists_members)
       add_members();
-    check_address();
-    check_http();
+    else
+      refuse_keyspaces();
+    for (auto& line : address_problems(config_))
+      epoch_problem(std::move(line));
     check_autoscale();
     check_redis();
     check_security();
-    if (!joins)
+    if (lists_members)
       add_keyspaces();
     check_combinations();
-    if (epoch_complete_ && !joins)
+    if (epoch_complete_ && lists_members)
       for (auto& line : core::validate(config_.epoch))
         problem(std::move(line));
+    if (joins())
+      start_without_epoch();
     return std::move(problems_);
   }
 
 private:
+  bool joins() const {
+    return !config_.cluster.join.empty();
+  }
+
   void problem(std::string line) {
     problems_.push_back(std::move(line));
   }
@@ -101,27 +109,36 @@ private:
               + "; lower the first or raise the second");
   }
 
-  void join_cluster() {
-    config_.epoch.cluster = config_.cluster.name;
-    config_.epoch.members.push_back(this_node());
+  void add_join_addresses() {
     for (auto& text : config_.cluster.join)
       if (auto address = parse_address(text))
         config_.join.push_back(std::move(*address));
       else
         problem("cluster.join: " + to_string(text)
                 + " is not HOST:PORT, as in 127.0.0.1:7101");
-    if (!config_.cluster.members.empty())
-      problem(
-        "cluster.members and cluster.join are both set; use cluster.members on "
-        "the founding nodes and only cluster.join on nodes added later");
+  }
+
+  void refuse_keyspaces() {
     for (auto& keyspace : draft_.keyspaces)
       problem(std::string{keyspace_prefix} + keyspace.first
               + " cannot be combined with cluster.join; remove the section, "
                 "because a joining node gets the keyspaces from the cluster");
   }
 
+  /// The node learns its epoch when it founds or joins the cluster.
+  void start_without_epoch() {
+    if (!config_.cluster.members.empty()) {
+      config_.listed = config_.epoch.members;
+      config_.founders = config_.epoch;
+    }
+    config_.epoch = {};
+    config_.epoch.cluster = config_.cluster.name;
+    config_.epoch.members.push_back(own_member(config_.node));
+    config_.self = 0;
+  }
+
   void add_members() {
-    if (!config_.cluster.replaces.empty())
+    if (!config_.cluster.replaces.empty() && !joins())
       problem("cluster.replaces = " + to_string(config_.cluster.replaces)
               + " applies only to a joining node; also set cluster.join");
     auto& epoch = config_.epoch;
@@ -136,7 +153,7 @@ private:
     }
     auto alone = config_.cluster.members.empty();
     if (alone)
-      epoch.members.push_back(this_node());
+      epoch.members.push_back(own_member(config_.node));
     for (auto& m : epoch.members)
       m.id = core::initial_member_id(epoch.cluster, m.name);
     std::sort(epoch.members.begin(), epoch.members.end(),
@@ -147,21 +164,13 @@ private:
       find_this_node();
   }
 
-  core::member this_node() const {
-    auto& node = config_.node;
-    core::member result;
-    result.name = node.name;
-    result.host = node.address;
-    result.port = node.port;
-    result.rack = node.rack;
-    result.data_centre = node.data_centre;
-    result.weight = node.weight;
-    return result;
-  }
-
   void find_this_node() {
     auto& node = config_.node;
     auto index = config_.epoch.find_member(node.name);
+    if (!index && joins()) {
+      require_reachable_address();
+      return;
+    }
     if (!index) {
       std::string names;
       for (auto& m : config_.epoch.members)
@@ -173,10 +182,23 @@ private:
     config_.self = *index;
     auto& m = config_.epoch.members[*index];
     agree("address", node.address, m.host);
-    agree("port", node.port, m.port);
-    agree("rack", node.rack, m.rack);
-    agree("data-centre", node.data_centre, m.data_centre);
-    agree("weight", node.weight, m.weight);
+    auto is_mapped = node.announce_port != 0;
+    agree("port", node.port, m.port, !is_mapped);
+    agree("announce-port", node.announce_port,
+          is_mapped ? m.port : uint16_t{0});
+    // With cluster.join, founders tell each other where they are located.
+    agree("rack", node.rack, m.rack, !joins());
+    agree("data-centre", node.data_centre, m.data_centre, !joins());
+    agree("weight", node.weight, m.weight, !joins());
+  }
+
+  /// The default would make remote founders connect to themselves.
+  void require_reachable_address() {
+    if (draft_.given.count("node.address") == 0
+        && !is_loopback(config_.epoch.members.front().host))
+      problem("node.address is required, because cluster.members does not list "
+              + config_.node.name
+              + "; set it to the address at which peers reach this node");
   }
 
   static std::string text_of(const std::string& x) {
@@ -187,46 +209,17 @@ private:
     return std::to_string(x);
   }
 
-  /// Takes what the list of members says, unless [node] says otherwise.
+  /// Takes what the list of members says, unless [node] has a value.
   template <class T>
-  void agree(const std::string& key, T& own, const T& listed) {
+  void agree(const std::string& key, T& own, const T& listed,
+             bool must_match = true) {
     auto knob = "node." + key;
     if (draft_.given.count(knob) == 0)
       own = listed;
-    else if (own != listed)
+    else if (must_match && own != listed)
       problem(knob + " = " + text_of(own) + " disagrees with cluster.members, "
               + "which says " + text_of(listed) + " for " + config_.node.name
               + "; make them the same");
-  }
-
-  void check_address() {
-    auto& address = config_.node.address;
-    if (!is_host(address))
-      epoch_problem("node.address = " + to_string(address)
-                    + " is not a host name or an IP address");
-    else if (address == "0.0.0.0" || address == "::")
-      problem("node.address = " + to_string(address)
-              + " is a wildcard address; specify the address that peers and "
-                "clients connect to");
-    else if (!is_loopback(address) && config_.security.certificate.empty()
-             && !config_.security.insecure)
-      problem(
-        "node.address = " + to_string(address)
-        + " is not a loopback address, and without TLS anyone who can reach "
-          "the port has full access; set security.certificate, key and "
-          "ca-file, or accept the risk with security.insecure = true");
-  }
-
-  void check_http() {
-    auto& [port, address] = config_.http;
-    if (port == config_.node.port && address == config_.node.address)
-      problem("http.port = " + std::to_string(port)
-              + " is already used by node.port; choose a different port");
-    if (!is_loopback(address))
-      problem("http.address = " + to_string(address)
-              + " is not a loopback address, and the HTTP port has no "
-                "authentication; keep 127.0.0.1 and use a reverse proxy or an "
-                "SSH tunnel for remote access");
   }
 
   void check_security() {

@@ -187,15 +187,54 @@ private:
 
 constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
 
-/// Without what Windows editors add: a mark in front, and carriage returns.
+/// Without a byte-order mark, and with LF in place of CRLF and CR.
 std::string with_unix_lines(std::string_view text) {
   if (text.substr(0, byte_order_mark.size()) == byte_order_mark)
     text.remove_prefix(byte_order_mark.size());
   std::string result;
   result.reserve(text.size());
   for (size_t i = 0; i < text.size(); ++i)
-    if (text[i] != '\r' || i + 1 == text.size() || text[i + 1] != '\n')
+    if (text[i] != '\r')
       result += text[i];
+    else if (text.substr(i + 1, 1) != "\n")
+      result += '\n';
+  return result;
+}
+
+/// The length of the quoted text or comment that `text` starts with, or 0.
+size_t verbatim_length(std::string_view text) {
+  auto line = std::min(text.find('\n'), text.size());
+  if (text.front() != '"')
+    return text.front() == ';' ? line : 0;
+  size_t i = 1;
+  while (i < line && text[i] != '"')
+    i += text[i] == '\\' ? 2 : 1;
+  return std::min(i + 1, line);
+}
+
+/// Outside quotes and comments, turns no-break spaces, as copied from web
+/// pages, into spaces, and writes values such as True in lower case.
+std::string with_plain_spelling(std::string_view text) {
+  std::string result;
+  auto expects_value = false;
+  while (!text.empty()) {
+    auto length = std::max<size_t>(verbatim_length(text), 1);
+    auto token = text.substr(0, length);
+    if (text.substr(0, no_break_space.size()) == no_break_space) {
+      length = no_break_space.size();
+      token = " ";
+    } else if (expects_value) {
+      auto word = text.substr(0, text.find_first_not_of("AEFLRSTUaeflrstu"));
+      if (auto flag = parse_boolean(word)) {
+        length = word.size();
+        token = *flag ? "true" : "false";
+      }
+    }
+    if (token != " " && token != "\t")
+      expects_value = token == "=";
+    result += token;
+    text.remove_prefix(length);
+  }
   return result;
 }
 
@@ -269,8 +308,10 @@ std::string explain(const state& ps, std::string_view text) {
     what = "the number is too large";
   else if (c == '#')
     what = "unexpected '#'; comments start with ';'";
-  else if (c == '\r')
-    what = "unexpected carriage return; save the file with Unix line endings";
+  else if (std::isprint(static_cast<unsigned char>(c)) == 0 && c != '\t')
+    what = "unexpected non-ASCII or control character in column "
+           + std::to_string(column)
+           + ", which may be invisible; retype the line";
   else
     what = std::string{"unexpected '"} + c + "' in column "
            + std::to_string(column)
@@ -290,7 +331,7 @@ file_content parse_config_text(std::string_view as_saved) {
     result.error = "is in UTF-16 (\"Unicode\"): save it as UTF-8";
     return result;
   }
-  const auto text = with_unix_lines(as_saved);
+  const auto text = with_plain_spelling(with_unix_lines(as_saved));
   if (text.find('\0') != std::string_view::npos) {
     result.error = "contains a NUL byte; check that it is a configuration file";
     return result;

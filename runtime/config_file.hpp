@@ -32,6 +32,9 @@ struct file_content {
   std::string error;
 };
 
+/// In UTF-8.
+inline constexpr std::string_view no_break_space = "\xc2\xa0";
+
 /// Parses the text of a configuration file.
 file_content parse_config_text(std::string_view text);
 

@@ -9,10 +9,10 @@ namespace {
 
 constexpr const char* usage = R"(coveyd: run one node of a covey cluster
 
-usage: coveyd --config-file=FILE [--SECTION.KEY=VALUE ...]
+usage: coveyd [--config-file=FILE] [--SECTION.KEY=VALUE ...]
 
   --config-file=FILE     Read settings from FILE, such as configs/single.conf.
-  --SECTION.KEY=VALUE    Override a setting from the file.
+  --SECTION.KEY=VALUE    Override a setting from the file or the environment.
   --dump-config          Validate and print the effective settings, then exit.
   --verify               Check a stopped node's store for damage, then exit.
   --restored             Start from a copy of the data directory. The node gets
@@ -24,7 +24,10 @@ usage: coveyd --config-file=FILE [--SECTION.KEY=VALUE ...]
   --version              Print the version, then exit.
   --help                 Print this help, then exit.
 
-configs/annotated.conf is an example file with all of the settings below.
+Without arguments, coveyd serves a single node on 127.0.0.1 from ./covey-data.
+Every setting can also come from an environment variable: storage.cache-mb is
+COVEYD_STORAGE_CACHE_MB. In flags and variables, separate list elements with
+commas. configs/annotated.conf is an example file with all of the settings.
 )";
 
 constexpr const char* syntax_help
@@ -32,8 +35,9 @@ constexpr const char* syntax_help
     "line. Put text in double quotes and lists in square brackets. Write "
     "numbers without a unit; the setting's name gives the unit. Comments start "
     "with a semicolon. Unknown names, wrong types and out-of-range values are "
-    "rejected. Settings are read at start-up, and the command line overrides "
-    "the file: `--storage.cache-mb=512`.";
+    "rejected. Settings are read at start-up. An environment variable such as "
+    "`COVEYD_STORAGE_CACHE_MB=512` overrides the file, and a flag such as "
+    "`--storage.cache-mb=512` overrides both.";
 
 /// Wraps help at 80 columns, with `prefix` on each line and without backticks.
 std::string plain_paragraph(std::string_view help, const std::string& prefix) {

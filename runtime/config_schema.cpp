@@ -29,10 +29,11 @@ knob one_of(std::initializer_list<const char*> names) {
   return setting;
 }
 
-knob required(const char* example) {
+knob required(const char* example, const std::string& without_file) {
   knob setting;
   setting.required = true;
-  setting.default_note = "none (required)";
+  setting.default_note
+    = "required in a configuration file; otherwise " + without_file;
   setting.example = std::string{example};
   return setting;
 }

@@ -19,7 +19,7 @@ struct config_draft {
   node_config config;
   /// Without a replication yet where the configuration gives none.
   std::map<std::string, core::keyspace> keyspaces;
-  /// Full names of the knobs that the file or the command line sets.
+  /// Full names of the knobs that have a value from any source.
   std::set<std::string> given;
 };
 

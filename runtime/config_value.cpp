@@ -1,6 +1,7 @@
 #include "covey/runtime/config_value.hpp"
 
 #include <algorithm>
+#include <cctype>
 #include <numeric>
 
 namespace covey::runtime {
@@ -74,6 +75,21 @@ std::string kind_of(const knob_value& x) {
   constexpr const char* kinds[]
     = {"a whole number", "a boolean", "text", "a list of strings"};
   return kinds[x.index()];
+}
+
+std::string trimmed(std::string_view x) {
+  constexpr const char* space = " \t\r\n";
+  x.remove_prefix(std::min(x.find_first_not_of(space), x.size()));
+  return std::string{x.substr(0, x.find_last_not_of(space) + 1)};
+}
+
+std::optional<bool> parse_boolean(std::string_view x) {
+  std::string word{x};
+  for (auto& c : word)
+    c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  if (word != "true" && word != "false")
+    return std::nullopt;
+  return word == "true";
 }
 
 std::string nearest(std::string_view x, const std::vector<std::string>& names) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -26,6 +27,12 @@ std::string to_string(const knob_value& x);
 
 /// What the value is, with its article: "a whole number".
 std::string kind_of(const knob_value& x);
+
+/// Without leading and trailing white space.
+std::string trimmed(std::string_view x);
+
+/// "true" or "false" in any case.
+std::optional<bool> parse_boolean(std::string_view x);
 
 /// The one of `names` that is most like `x`, or empty if none is like it.
 std::string nearest(std::string_view x, const std::vector<std::string>& names);

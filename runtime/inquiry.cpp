@@ -2,6 +2,7 @@
 
 #include "covey/messages/network/dialer.hpp"
 #include "covey/messages/registration.hpp"
+#include "covey/runtime/security.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/event_based_actor.hpp>
@@ -42,9 +43,7 @@ std::string text_of(const caf::error& err) {
 } // namespace
 
 struct inquiry::impl {
-  explicit impl(const security_section& x)
-    : tls(network::make_tls_context({x.certificate, x.key, x.ca_file},
-                                    network::tls_role::node)) {}
+  explicit impl(const security_section& x) : tls(tls_context_of(x)) {}
 
   settings config;
   caf::actor_system system{config};
@@ -113,6 +112,14 @@ inquiry::status(const std::vector<node_address>& nodes) const {
 wire::MemberReply inquiry::change(const node_address& node,
                                   const wire::MemberRequest& request) const {
   return impl_->ask<wire::MemberReply>(node, request, change_patience).get();
+}
+
+caf::actor_system& inquiry::system() const {
+  return impl_->system;
+}
+
+network::tls_context_ptr inquiry::tls() const {
+  return impl_->tls;
 }
 
 } // namespace covey::runtime

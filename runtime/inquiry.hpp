@@ -3,8 +3,10 @@
 #pragma once
 
 #include "covey/messages/client.pb.h"
-#include "covey/messages/network/tls_files.hpp"
+#include "covey/messages/network/tls_context.hpp"
 #include "covey/runtime/config.hpp"
+
+#include <caf/fwd.hpp>
 
 #include <vector>
 
@@ -23,6 +25,11 @@ public:
   status(const std::vector<node_address>& nodes) const;
   wire::MemberReply change(const node_address& node,
                            const wire::MemberRequest& request) const;
+
+  /// For other actors of a process that has no node yet.
+  caf::actor_system& system() const;
+  /// Null without TLS.
+  network::tls_context_ptr tls() const;
 
 private:
   struct impl;

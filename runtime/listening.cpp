@@ -14,10 +14,10 @@ storage::failure diagnose_port(const std::string& address, uint16_t port,
   constexpr auto transient = storage::failure_kind::passing;
   auto what = "cannot listen on " + address + ":" + std::to_string(port);
   if (auto why = network::why_unknown(address); !why.empty())
-    return {transient,
-            what + ": the host name " + address + " cannot be resolved (" + why
-              + "): restart the node once the name resolves, or change "
-              + address_setting};
+    return {transient, what + ": the host name " + address
+                         + " cannot be resolved (" + why
+                         + "): retry once the name resolves, or change "
+                         + address_setting};
   switch (network::listen_error(address, port)) {
     case EADDRINUSE:
       return what + ": the address is in use; stop the other process or change "
@@ -27,20 +27,24 @@ storage::failure diagnose_port(const std::string& address, uint16_t port,
              + port_setting;
     case EADDRNOTAVAIL:
       return {transient, what
-                           + ": no network interface has this address; restart "
-                             "the node once the network is up, or change "
+                           + ": no network interface has this address; retry "
+                             "once the network is up, or change "
                            + address_setting};
     default:
-      return {transient, what
-                           + ": restart the node; if the error persists, check "
+      return {transient, what + ": retry; if the error persists, check "
                            + address_setting + " and the open file limit"};
   }
+}
+
+const char* listen_setting(const node_section& node) {
+  return node.listen_address.empty() ? "node.address" : "node.listen-address";
 }
 
 } // namespace
 
 storage::failure why_not_listening(const node_section& node) {
-  return diagnose_port(node.address, node.port, "node.address", "node.port");
+  return diagnose_port(listen_host(node), node.port, listen_setting(node),
+                       "node.port");
 }
 
 storage::failure why_not_listening(const http_section& http) {
@@ -49,7 +53,25 @@ storage::failure why_not_listening(const http_section& http) {
 
 storage::failure why_not_listening(const node_section& node,
                                    const redis_section& redis) {
-  return diagnose_port(node.address, redis.port, "node.address", "redis.port");
+  return diagnose_port(listen_host(node, redis), redis.port,
+                       redis.listen_address.empty() ? listen_setting(node)
+                                                    : "redis.listen-address",
+                       "redis.port");
+}
+
+bool can_open_ports(const node_config& config, storage::failure& error) {
+  const auto& node = config.node;
+  const auto& redis = config.redis;
+  if (!network::can_listen(listen_host(node), node.port)) {
+    error = why_not_listening(node);
+    return false;
+  }
+  if (redis.port != 0
+      && !network::can_listen(listen_host(node, redis), redis.port)) {
+    error = why_not_listening(node, redis);
+    return false;
+  }
+  return true;
 }
 
 } // namespace covey::runtime

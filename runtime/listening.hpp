@@ -14,4 +14,7 @@ storage::failure why_not_listening(const http_section& http);
 storage::failure why_not_listening(const node_section& node,
                                    const redis_section& redis);
 
+/// Whether the native and Redis ports could be opened now.
+bool can_open_ports(const node_config& config, storage::failure& error);
+
 } // namespace covey::runtime

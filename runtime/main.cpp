@@ -8,6 +8,7 @@
 #include "covey/runtime/settling.hpp"
 #include "covey/runtime/store_check.hpp"
 #include "covey/runtime/systemd_watchdog.hpp"
+#include "covey/runtime/welcome.hpp"
 #include "covey/storage/failure.hpp"
 
 #include <spdlog/spdlog.h>
@@ -48,6 +49,7 @@ constexpr uint64_t min_descriptors = 64;
 constexpr int wake_signal = SIGUSR1;
 std::atomic<bool> disk_lost{false};
 std::atomic<bool> removed{false};
+std::atomic<bool> removed_before_start{false};
 
 [[noreturn]] void give_up(const std::string& why) {
   spdlog::critical("node: exiting after a fatal error: {}", why);
@@ -84,7 +86,9 @@ covey::runtime::node_events node_events() {
             disk_lost = true;
             ::kill(::getpid(), wake_signal);
           },
-          [] {
+          [](covey::runtime::removal when) {
+            removed_before_start
+              = when == covey::runtime::removal::before_start;
             removed = true;
             ::kill(::getpid(), wake_signal);
           }};
@@ -148,22 +152,64 @@ int end_or_come_back(const covey::runtime::node_config& config, failure error,
   return fail(error);
 }
 
-/// Until a signal, or until the node is not to go on; true if the process is
-/// then to begin anew.
-bool wait_for_end(const covey::runtime::node_config& config) {
+/// A removed node that has both cluster.members and cluster.join. Starting it
+/// asks for a member of its name; removing it asks for none.
+int rejoin_or_idle(const covey::runtime::node_config& config,
+                   char** arguments) {
+  if (!removed_before_start) {
+    covey::runtime::idle_after_removal(config, wait_for);
+    return 0;
+  }
+  failure error;
+  if (covey::runtime::rejoin_after_removal(config, error))
+    start_anew(arguments);
+  return fail(error);
+}
+
+/// What the process does once its node has stopped.
+enum class sequel : uint8_t { exit, restart, rejoin_or_idle };
+
+/// Until a signal, or until the node is not to go on.
+sequel wait_for_end(const covey::runtime::node_config& config,
+                    const covey::runtime::node& node) {
   auto signals = awaited_signals();
   for (;;) {
     int signal = 0;
     sigwait(&signals, &signal);
     if (signal == SIGHUP) {
       covey::runtime::reopen_log();
+      node.reload_users();
       continue;
     }
-    if (signal != wake_signal || removed)
-      return false;
+    if (signal != wake_signal)
+      return sequel::exit;
+    if (removed)
+      return config.founders ? sequel::rejoin_or_idle : sequel::exit;
     if (disk_lost && !covey::runtime::serves_without_data(config))
-      return true;
+      return sequel::restart;
   }
+}
+
+/// A second signal must be able to end a stop that hangs.
+void let_next_signal_kill() {
+  auto signals = awaited_signals();
+  // Whoever asks this process and its group asks it twice, at once.
+  const timespec moment{0, 100'000'000};
+  while (sigtimedwait(&signals, nullptr, &moment) > 0) {
+  }
+  sigdelset(&signals, wake_signal);
+  sigdelset(&signals, SIGHUP);
+  pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);
+}
+
+void announce_ready(const covey::runtime::node_config& config, uint64_t run) {
+  spdlog::info("node {} of cluster {} is ready at {}:{}, run {}",
+               config.node.name, config.epoch.cluster, config.node.address,
+               covey::runtime::announced_port(config.node), run);
+  if (config.has_file)
+    return;
+  std::fputs(covey::runtime::welcome_text(config).c_str(), stdout);
+  std::fflush(stdout);
 }
 
 /// A shutdown that hangs is a failure, and is reported as one.
@@ -201,29 +247,24 @@ int run(covey::runtime::node_config config, char** arguments) {
     return next == next_step::stop ? 0 : fail(error);
   auto node = covey::runtime::node::start(config, node_events(), error, loop);
   if (!node)
-    return end_or_come_back(config, error, arguments);
-  spdlog::info("node {} of cluster {} is ready at {}:{}, run {}",
-               config.node.name, config.epoch.cluster, config.node.address,
-               config.node.port, node->run());
-  auto begins_anew = wait_for_end(config);
+    return removed && config.founders
+             ? rejoin_or_idle(config, arguments)
+             : end_or_come_back(config, error, arguments);
+  announce_ready(config, node->run());
+  auto then = wait_for_end(config, *node);
   spdlog::info("node {} is shutting down", config.node.name);
-  // Whoever asks this process and its group asks it twice, at once.
-  const timespec moment{0, 100'000'000};
-  while (sigtimedwait(&signals, nullptr, &moment) > 0) {
-  }
-  // A second signal must be able to end a stop that hangs.
-  sigdelset(&signals, wake_signal);
-  sigdelset(&signals, SIGHUP);
-  pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);
+  // A removed node is usually told to stop at about this time.
+  if (then != sequel::rejoin_or_idle)
+    let_next_signal_kill();
   auto clean = node->drain();
   stop_within(std::move(node),
               config.limits.drain_timeout * 3 + std::chrono::seconds{10});
   spdlog::info("node {} has stopped{}", config.node.name,
                clean ? ""
                      : ", but not cleanly: the next start will run recovery");
-  if (begins_anew)
+  if (then == sequel::restart)
     start_anew(arguments);
-  return 0;
+  return then == sequel::exit ? 0 : rejoin_or_idle(config, arguments);
 }
 
 } // namespace

@@ -14,6 +14,7 @@
 #include "covey/runtime/node_clocks.hpp"
 #include "covey/runtime/process_time.hpp"
 #include "covey/runtime/redis/redis_port.hpp"
+#include "covey/runtime/security.hpp"
 #include "covey/runtime/store_check.hpp"
 #include "covey/runtime/stored_epoch.hpp"
 #include "covey/runtime/wiring.hpp"
@@ -49,10 +50,6 @@ constexpr uint64_t links_that_fill = 8;
 void lower_priority_of_thread() {
   // On Linux a thread has a priority of its own.
   ::setpriority(PRIO_PROCESS, static_cast<id_t>(::gettid()), 10);
-}
-
-network::tls_files tls_files_of(const security_section& x) {
-  return {x.certificate, x.key, x.ca_file};
 }
 
 storage::directory_options directory_options_of(const node_config& config) {
@@ -112,6 +109,7 @@ struct node::impl {
   bool open_http(storage::failure& error);
   bool open_redis(storage::failure& error);
   void serve_http();
+  caf::strong_actor_ptr child(const std::string& name);
 };
 
 void node::impl::keep(const kept_rows& rows) {
@@ -124,7 +122,7 @@ bool node::impl::open_http(storage::failure& error) {
   if (config.http.port == 0)
     return true;
   std::string why;
-  http = operator_port::open(config.http, latencies, loop, why);
+  http = operator_port::open(config, latencies, loop, why);
   if (!http)
     error = why_not_listening(config.http);
   return http != nullptr;
@@ -138,13 +136,22 @@ bool node::impl::open_redis(storage::failure& error) {
 }
 
 void node::impl::serve_http() {
-  if (http)
-    http->serves(*sys, context, [this] {
-      std::lock_guard<std::mutex> guard{children_mutex};
-      auto i = children.find("gateway");
-      return i != children.end() ? caf::actor_cast<gateway_actor>(i->second)
-                                 : gateway_actor{};
+  if (!http)
+    return;
+  http->serves(
+    *sys, context,
+    [this] {
+      return caf::actor_cast<gateway_actor>(child("gateway"));
+    },
+    [this] {
+      return caf::actor_cast<authenticator_actor>(child("authenticator"));
     });
+}
+
+caf::strong_actor_ptr node::impl::child(const std::string& name) {
+  std::lock_guard<std::mutex> guard{children_mutex};
+  auto i = children.find(name);
+  return i != children.end() ? i->second : nullptr;
 }
 
 void node::impl::start_actors(node_events events) {
@@ -156,11 +163,14 @@ void node::impl::start_actors(node_events events) {
   context->configured_hash = config.configured_hash;
   context->cluster.replace_history(
     stored_history(directory->engine(), seed_hash(), *first_epoch));
-  context->cluster.addresses.own = {me, config.node.address, config.node.port};
+  context->cluster.addresses.own
+    = {me, config.node.address, announced_port(config.node)};
   context->cluster.addresses.listed = config.listed;
   for (const auto& x : config.join)
     context->cluster.addresses.unnamed.push_back({{}, x.host, x.port});
-  context->announced_redis_port = context->redis_port = config.redis.port;
+  context->redis_port = config.redis.port;
+  context->announced_redis_host = config.redis.announce_address;
+  context->announced_redis_port = announced_port(config.redis);
   context->build = core::build_id();
   context->wall_us = [begun_us = wall_us() - uptime_us()] {
     return begun_us + uptime_us();
@@ -203,9 +213,11 @@ void node::impl::start_actors(node_events events) {
       context->hooks.on_disk_lost(
         "an old copy of the data directory was restored");
     else if (tell)
-      tell();
+      tell(context->cluster.was_linked ? removal::while_serving
+                                       : removal::before_start);
   };
   auto options = wiring_of(config);
+  wire_security(tls, *context, options);
   options.gateway.latencies = latencies;
   options.admin.connections = sys->middleman().actor_handle();
   options.shard.engine = &directory->engine();
@@ -236,11 +248,13 @@ void node::impl::start_actors(node_events events) {
     redis_settings->tls = tls;
     redis_settings->node = context;
     redis_settings->clients = options.gateway.clients;
-    options.redis_port = [this, settings = std::move(redis_settings)](
-                           const local_gateway_actor& to) {
-      return caf::actor_cast<ticked_actor>(
-        sys->middleman().spawn_broker(redis_gateway, settings, to));
-    };
+    options.redis_port
+      = [this, settings = std::move(redis_settings)](
+          const local_gateway_actor& to, const authenticator_actor& logins) {
+          settings->authenticator = logins;
+          return caf::actor_cast<ticked_actor>(
+            sys->middleman().spawn_broker(redis_gateway, settings, to));
+        };
   }
   auto tree = wire_node(*sys, context, options);
   auto note = [this](child_spec& spec) {
@@ -272,6 +286,7 @@ bool node::impl::publish(storage::failure& error) {
   const auto& at = config.node;
   network::middleman_config doors;
   doors.tls = tls;
+  doors.callers = {context, &context->cluster.callers};
   // Far more than what sessions and links let wait: this is for those who send
   // single requests and take no answers.
   doors.max_unsent_bytes
@@ -281,7 +296,7 @@ bool node::impl::publish(storage::failure& error) {
   };
   published = std::make_unique<network::publication>(
     *sys, std::move(doors), caf::actor_cast<supervisor_actor>(supervisor));
-  if (published->open(at.address, at.port) != 0)
+  if (published->open(listen_host(at), at.port) != 0)
     return true;
   error = why_not_listening(at);
   return false;
@@ -298,22 +313,24 @@ std::unique_ptr<node> node::start(const node_config& config, node_events events,
                                   std::shared_ptr<loop_monitor> loop) {
   // Bytes from outside that do not parse are ours to report, not Protobuf's.
   google::protobuf::SetLogHandler(nullptr);
-  auto files = tls_files_of(config.security);
   auto x = std::make_unique<impl>(config);
   x->loop = std::move(loop);
-  x->tls = network::make_tls_context(
-    files, network::tls_role::node, [](const std::string& problem) {
-      spdlog::error("node: cannot reload the TLS files; keeping the current "
-                    "certificates: {}",
-                    problem);
-    });
+  x->tls = tls_context_of(config.security, [](const std::string& problem) {
+    spdlog::error("node: cannot reload the TLS files; keeping the current "
+                  "certificates: {}",
+                  problem);
+  });
   if (!x->open_http(error))
     return nullptr;
   x->directory
     = storage::data_directory::open(directory_options_of(config), error);
   if (!x->directory)
     return nullptr;
-  x->first_epoch = stored_epoch(x->directory->engine(), config, error);
+  auto was_removed = false;
+  x->first_epoch
+    = stored_epoch(x->directory->engine(), config, error, &was_removed);
+  if (was_removed && events.removed)
+    events.removed(removal::before_start);
   // The flag outlives a copy that was set aside, because the process executes
   // itself again.
   auto is_copy = config.restored && x->directory->previous_run() != 0;
@@ -412,6 +429,11 @@ void node::stop() {
   x.directory->close();
 }
 
+void node::reload_users() const {
+  if (auto port = child("redis-gateway"))
+    caf::anon_send(caf::actor_cast<caf::actor>(port), reload_users_atom::value);
+}
+
 local_supervisor_actor node::supervisor() const {
   return impl_->supervisor;
 }
@@ -421,9 +443,7 @@ uint64_t node::run() const {
 }
 
 caf::strong_actor_ptr node::child(const std::string& name) const {
-  std::lock_guard<std::mutex> guard{impl_->children_mutex};
-  auto i = impl_->children.find(name);
-  return i != impl_->children.end() ? i->second : nullptr;
+  return impl_->child(name);
 }
 
 } // namespace covey::runtime

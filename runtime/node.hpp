@@ -13,6 +13,9 @@
 
 namespace covey::runtime {
 
+/// When a member was removed from the cluster.
+enum class removal : uint8_t { while_serving, before_start };
+
 /// What a node tells whoever runs it, on any thread. The last two may be empty.
 struct node_events {
   /// It can no longer go on, not even to a clean stop.
@@ -20,8 +23,8 @@ struct node_events {
   /// Peers know that its data directory has lost data: it goes on, answers no
   /// reads and has no vote.
   std::function<void(const std::string& why)> disk_lost;
-  /// It is no member any more.
-  std::function<void()> removed;
+  /// It is no member any more. Also called if `start` fails for that reason.
+  std::function<void(removal)> removed;
 };
 
 /// An opened and published node. Also used by tests, several in one process.
@@ -40,6 +43,9 @@ public:
   bool drain();
   /// Drains, stops the actors, closes the store.
   void stop();
+
+  /// Reads redis.users-file again, in the background.
+  void reload_users() const;
 
   local_supervisor_actor supervisor() const;
   uint64_t run() const;

@@ -1,11 +1,11 @@
 #include "covey/runtime/settling.hpp"
 
 #include "covey/core/flow/backoff.hpp"
-#include "covey/messages/network/socket.hpp"
 #include "covey/messages/network/tls_files.hpp"
 #include "covey/runtime/applicant.hpp"
+#include "covey/runtime/forming.hpp"
 #include "covey/runtime/listening.hpp"
-#include "covey/runtime/node.hpp"
+#include "covey/runtime/waiting_notice.hpp"
 #include "covey/storage/directory_lock.hpp"
 #include "covey/storage/file_system.hpp"
 #include "covey/storage/member_file.hpp"
@@ -16,7 +16,6 @@
 #include <algorithm>
 #include <memory>
 #include <random>
-#include <set>
 
 namespace covey::runtime {
 
@@ -25,17 +24,6 @@ namespace {
 /// How long a refusal is asked again that may be out of date: a node that has
 /// just died is up for the others until they have noticed.
 constexpr auto refusal_patience = std::chrono::seconds(60);
-/// Lines about why it is no member yet, each told once.
-constexpr size_t max_told = 64;
-
-core::uuid random_id() {
-  std::random_device entropy;
-  auto half = [&] {
-    return uint64_t{entropy()} << 32 | entropy();
-  };
-  core::uuid result{half(), half()};
-  return result ? result : random_id();
-}
 
 uint64_t now_s() {
   return static_cast<uint64_t>(
@@ -81,55 +69,33 @@ next_step take_over(const storage::member_mark& mark, node_config& config,
   return next_step::serve;
 }
 
-/// Asked before the node is a member: others would wait for one that ends.
-bool can_open_ports(const node_config& config, storage::failure& error) {
-  const auto& node = config.node;
-  const auto& http = config.http;
-  const auto& redis = config.redis;
-  // Another process that is this member must not be driven out.
-  if (!network::can_listen(node.address, node.port)) {
-    error = why_not_listening(node);
-    return false;
-  }
-  if (http.port != 0 && !network::can_listen(http.address, http.port)) {
-    error = why_not_listening(http);
-    return false;
-  }
-  if (redis.port != 0 && !network::can_listen(node.address, redis.port)) {
-    error = why_not_listening(node, redis);
-    return false;
-  }
-  return true;
-}
-
 /// Asks until the node is a member.
 next_step apply(const node_config& config, storage::member_mark& mark,
                 const interruptible_wait& wait, storage::failure& error) {
+  if (config.founders)
+    return found_or_join(config, mark, wait, error);
   core::backoff pauses{250, 10'000};
   std::random_device entropy;
-  std::set<std::string> told;
+  waiting_notice notice{config};
   // Counted from the first refusal: the cluster may be down for long.
   auto give_up_at = std::chrono::steady_clock::time_point::max();
   for (;;) {
     applicant candidate{config, mark};
-    if (!can_open_ports(config, error))
+    // Others would wait for a member that cannot start, and another process
+    // that is this member must not be driven out.
+    if (!can_open_ports(config, error) || !notice.open(error))
       return next_step::fail;
     for (const auto& node : candidate.nodes()) {
       auto answer = candidate.ask(node);
-      if (answer.epoch) {
-        mark.epoch = std::move(answer.epoch);
-        mark.seed_hash = answer.seed_hash;
-        if (!storage::write_member(config.node.data_directory, mark, error))
-          return next_step::fail;
-        spdlog::info("node {} is a member of cluster {} as of epoch {}.{}",
-                     config.node.name, config.epoch.cluster,
-                     mark.epoch->id.generation, mark.epoch->id.number);
-        return next_step::restart;
-      }
+      if (answer.epoch)
+        return store_admission(config, mark, *answer.epoch, answer.seed_hash,
+                               error)
+                 ? next_step::restart
+                 : next_step::fail;
       if (answer.spent && !answer.final) {
         // Somebody cancelled it before this process was told that it is a
         // member.
-        mark.id = random_id();
+        mark.id = random_member_id();
         if (!storage::write_member(config.node.data_directory, mark, error))
           return next_step::fail;
         break;
@@ -143,9 +109,8 @@ next_step apply(const node_config& config, storage::member_mark& mark,
         error = answer.text;
         return next_step::fail;
       }
-      if (told.size() < max_told && told.insert(answer.text).second)
-        spdlog::warn("node {} cannot join cluster {} yet and will retry: {}",
-                     config.node.name, config.epoch.cluster, answer.text);
+      notice.show("cannot join cluster " + config.epoch.cluster
+                  + " yet and will retry: " + answer.text);
     }
     if (!wait(std::chrono::milliseconds{pauses.next(entropy())}))
       return next_step::stop;
@@ -177,7 +142,7 @@ next_step begin(const node_config& config, const interruptible_wait& wait,
       return next_step::fail;
     return asks ? next_step::restart : next_step::serve;
   }
-  mark.id = random_id();
+  mark.id = random_member_id();
   // Before anybody hears of the id: whoever asks again asks for the same.
   if (!storage::write_member(directory, mark, error))
     return next_step::fail;
@@ -221,6 +186,23 @@ next_step identify(node_config& config, const interruptible_wait& wait,
   return mark ? apply(config, *mark, wait, error) : begin(config, wait, error);
 }
 
+/// Moves the data aside and stores a new id. Returns where the data is now, or
+/// nothing and an `error`.
+std::string shed_identity(const node_config& config, storage::failure& error) {
+  const auto& directory = config.node.data_directory;
+  auto lock = storage::directory_lock::acquire(directory, error);
+  if (!lock)
+    return {};
+  auto kept = storage::set_aside(directory, now_s(), error);
+  if (kept.empty())
+    return {};
+  storage::member_mark mark;
+  mark.id = random_member_id();
+  // Whom to ask.
+  mark.epoch = config.epoch;
+  return storage::write_member(directory, mark, error) ? kept : std::string{};
+}
+
 } // namespace
 
 next_step settle(node_config& config, const interruptible_wait& wait,
@@ -231,8 +213,11 @@ next_step settle(node_config& config, const interruptible_wait& wait,
     error = network::check(files, network::tls_role::node);
   if (!error.empty())
     return next_step::fail;
-  config.listed_keyspaces = config.epoch.keyspaces;
-  auto next = identify(config, wait, error);
+  config.listed_keyspaces = config.founders.value_or(config.epoch).keyspaces;
+  auto next
+    = config.founders ? await_ports(config, wait, error) : next_step::serve;
+  if (next == next_step::serve)
+    next = identify(config, wait, error);
   if (next != next_step::serve || serves_without_data(config))
     return next;
   auto lost = storage::read_file(
@@ -268,24 +253,35 @@ bool finds_others(const node_config& config) {
 
 bool come_back(const node_config& config, const std::string& why,
                storage::failure& error) {
-  const auto& directory = config.node.data_directory;
-  auto lock = storage::directory_lock::acquire(directory, error);
-  if (!lock)
-    return false;
-  auto kept = storage::set_aside(directory, now_s(), error);
+  auto kept = shed_identity(config, error);
   if (kept.empty())
-    return false;
-  storage::member_mark mark;
-  mark.id = random_id();
-  // Whom to ask.
-  mark.epoch = config.epoch;
-  if (!storage::write_member(directory, mark, error))
     return false;
   spdlog::error("node {} has lost data and is rejoining as a new member, to be "
                 "rebuilt from the other replicas: {}; the old data was moved "
                 "to {}: delete it once the cluster is healthy",
                 config.node.name, why, kept);
   return true;
+}
+
+bool rejoin_after_removal(const node_config& config, storage::failure& error) {
+  auto kept = shed_identity(config, error);
+  if (kept.empty())
+    return false;
+  spdlog::warn("node {} was removed from the cluster and is joining as a new "
+               "member; the old data was moved to {} and can be deleted",
+               config.node.name, kept);
+  return true;
+}
+
+void idle_after_removal(const node_config& config,
+                        const interruptible_wait& wait) {
+  waiting_notice notice{config};
+  if (storage::failure error; !notice.open(error))
+    spdlog::warn("node: {}", error.text);
+  notice.show("was removed from the cluster and is idle: stop it; its next "
+              "start will join as a new member");
+  while (wait(std::chrono::hours{1})) {
+  }
 }
 
 } // namespace covey::runtime

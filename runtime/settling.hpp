@@ -52,4 +52,12 @@ bool finds_others(const node_config& config);
 bool come_back(const node_config& config, const std::string& why,
                storage::failure& error);
 
+/// Like `come_back`, for a node that was removed before this process started.
+bool rejoin_after_removal(const node_config& config, storage::failure& error);
+
+/// Serves only the probes, until the process is told to stop. If the process
+/// exited, a container runtime would restart it, and it would join again.
+void idle_after_removal(const node_config& config,
+                        const interruptible_wait& wait);
+
 } // namespace covey::runtime

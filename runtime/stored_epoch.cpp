@@ -10,7 +10,7 @@
 namespace covey::runtime {
 
 epoch_ptr stored_epoch(storage::engine& engine, const node_config& config,
-                       storage::failure& error) {
+                       storage::failure& error, bool* was_removed) {
   auto session = engine.open_session();
   std::string_view bytes;
   auto row = storage::kept_row(epoch_keeper_state::epoch_name);
@@ -43,6 +43,8 @@ epoch_ptr stored_epoch(storage::engine& engine, const node_config& config,
                    "belongs to the old ID"};
       return nullptr;
     }
+    if (was_removed != nullptr)
+      *was_removed = true;
     error = "member " + me.name
             + " was removed from the cluster: to rejoin, use an empty data "
               "directory and set cluster.join";

@@ -15,9 +15,10 @@ namespace covey::runtime {
 /// The newest decided epoch on disk, which counts, or that of the configuration
 /// if nothing was ever decided. A node must not serve under an older one than
 /// it went by: others may rely on its refusing that. Null, and `error`, if the
-/// row cannot be read or this node is no member any more.
+/// row cannot be read or this node is no member any more; the latter also sets
+/// `was_removed`.
 epoch_ptr stored_epoch(storage::engine& engine, const node_config& config,
-                       storage::failure& error);
+                       storage::failure& error, bool* was_removed = nullptr);
 
 /// What led to `newest`, as far as the store has noted it.
 core::epoch_history stored_history(storage::engine& engine, uint64_t seed_hash,

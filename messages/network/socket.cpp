@@ -1,6 +1,7 @@
 #include "covey/messages/network/socket.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cctype>
 #include <cerrno>
 #include <cstring>
@@ -91,6 +92,22 @@ std::string why_unknown(const std::string& host) {
   auto failure = 0;
   auto found = look_up(host, 0, failure);
   return failure != 0 ? lower_first(::gai_strerror(failure)) : std::string{};
+}
+
+std::vector<std::string> resolve(const std::string& host, std::string& error) {
+  auto failure = 0;
+  auto found = look_up(host, 0, failure);
+  std::vector<std::string> result;
+  for (auto* i = found.get(); i != nullptr && failure == 0; i = i->ai_next) {
+    std::array<char, NI_MAXHOST> text{};
+    failure = ::getnameinfo(i->ai_addr, i->ai_addrlen, text.data(), text.size(),
+                            nullptr, 0, NI_NUMERICHOST);
+    result.emplace_back(text.data());
+  }
+  if (failure == 0)
+    return result;
+  error = lower_first(::gai_strerror(failure));
+  return {};
 }
 
 int listen_error(const std::string& host, uint16_t port) {

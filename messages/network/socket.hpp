@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstdint>
 #include <string>
+#include <vector>
 
 namespace covey::network {
 
@@ -22,6 +23,10 @@ bool refuses_tcp(const std::string& host, uint16_t port,
 /// Why `host` cannot be looked up; empty if it can. Blocks as long as that
 /// takes.
 std::string why_unknown(const std::string& host);
+
+/// All IP addresses of `host`. If there are none, `error` says why. Blocks like
+/// `why_unknown`.
+std::vector<std::string> resolve(const std::string& host, std::string& error);
 
 /// The errno with which listening there fails now; 0 if it works.
 int listen_error(const std::string& host, uint16_t port);

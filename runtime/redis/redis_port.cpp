@@ -17,7 +17,7 @@ std::shared_ptr<redis_gateway_config> open_redis_port(const node_config& config,
   if (!error.text.empty())
     return nullptr;
   auto socket = caf::io::network::new_tcp_acceptor_impl(
-    at.port, config.node.address.c_str(), true);
+    at.port, listen_host(config.node, at).c_str(), true);
   if (!socket) {
     error = why_not_listening(config.node, at);
     return nullptr;

@@ -66,6 +66,14 @@ CAF_TEST(two members cannot give a third one a new place) {
   CAF_CHECK(!has_met(status, now.cluster, now.members[0]));
 }
 
+CAF_TEST(a node that owns its name replaces that member at any address) {
+  seeker.who.host = "elsewhere.example";
+  set_health(core::health::down);
+  CAF_CHECK(asked().verb() == verb::JOIN);
+  seeker.owns_name = true;
+  CAF_CHECK(asked().verb() == verb::REPLACE);
+}
+
 CAF_TEST(a node that nobody knows joins or replaces whom it is told to) {
   seeker.who.name = "new";
   CAF_CHECK(asked().verb() == verb::JOIN);

@@ -274,12 +274,12 @@ class HealthTest(HttpTest):
 class StartTest(HttpTest):
     """Ports that a node does not start with."""
 
-    def test_only_loopback_addresses_are_taken(self):
+    def test_other_addresses_than_loopback_need_tls_or_insecure(self):
         cluster = self.started(1)
         node = cluster["n1"]
         node.terminate()
         outcome = node.start_refused(**{"http.address": "0.0.0.0"})
-        self.refused(outcome, 1, "http.address", "no authentication", "SSH tunnel")
+        self.refused(outcome, 1, "http.address", "not a loopback address", "security.insecure")
 
     def test_a_port_that_is_in_use_is_named(self):
         cluster = self.started(1)

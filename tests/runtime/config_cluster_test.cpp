@@ -84,9 +84,6 @@ CAF_TEST(a node that joins lists neither members nor keyspaces) {
   CAF_CHECK_EQUAL(config.epoch.cluster, "c");
   CAF_CHECK(config.epoch.keyspaces.empty());
   std::string join = "[cluster]\njoin = [\"10.0.0.1:7101\"]\n";
-  CAF_CHECK(problems(join + "members = [\"n1=127.0.0.1:7101\"]\n")
-              .find("cluster.members and cluster.join are both set")
-            != std::string::npos);
   CAF_CHECK(problems(join + "[keyspaces.k]\n")
               .find("keyspaces.k cannot be combined with cluster.join")
             != std::string::npos);
@@ -143,23 +140,61 @@ CAF_TEST(only loopback goes without TLS unless insecure says so) {
       problems("", {"--node.address=" + address, "--security.insecure"}),
       "node.address = \"" + address
         + "\" is a wildcard address; specify the address that peers and "
-          "clients connect to\n");
+          "clients connect to, and put the wildcard in listen-address\n");
   for (std::string address : {"", "a b", "h/x"})
     CAF_CHECK(problems("", {"--node.address=" + address, "--security.insecure"})
                 .find("is not a host name or an IP address")
               != std::string::npos);
 }
 
-CAF_TEST(the port without a login is for loopback alone) {
-  for (std::string address : {"127.0.0.1", "localhost", "::1"})
-    CAF_CHECK_EQUAL(problems("", {"--http.address=" + address}), "");
-  for (std::string address : {"0.0.0.0", "10.0.0.1", "host.example", ""})
-    CAF_CHECK_EQUAL(
-      problems("", {"--http.address=" + address, "--security.insecure"}),
-      "http.address = \"" + address
-        + "\" is not a loopback address, and the HTTP port has no "
-          "authentication; keep 127.0.0.1 and use a reverse proxy or an SSH "
-          "tunnel for remote access\n");
+CAF_TEST(the TLS requirement applies to listen addresses) {
+  for (std::string setting :
+       {"node.listen-address", "redis.listen-address", "http.address"}) {
+    CAF_CHECK_EQUAL(problems("", {"--" + setting + "=::1"}), "");
+    auto flag = "--" + setting + "=0.0.0.0";
+    auto start = setting + " = \"0.0.0.0\" is not a loopback address";
+    CAF_CHECK_EQUAL(problems("", {flag}).substr(0, start.size()), start);
+    CAF_CHECK_EQUAL(problems("", {flag, "--security.insecure"}), "");
+  }
+  CAF_CHECK_EQUAL(
+    problems("", {"--node.address=10.0.0.1", "--node.listen-address=127.0.0.1",
+                  "--redis.announce-address=10.0.0.1"}),
+    "");
+  CAF_CHECK_EQUAL(problems("", {"--http.address=host.example"}),
+                  "http.address = \"host.example\" is not an IP address\n");
+  CAF_CHECK(problems("", {"--redis.announce-address=0.0.0.0"}).find("wildcard")
+            != std::string::npos);
+}
+
+CAF_TEST(the members list has the advertised port) {
+  auto listed = members("\"n1=127.0.0.1:9000\"");
+  auto parsed = config_file{minimal + listed}.parse(
+    {"--node.port=7101", "--node.announce-port=9000"});
+  CAF_REQUIRE(parsed.config);
+  CAF_CHECK_EQUAL(parsed.config->node.port, 7101);
+  CAF_CHECK_EQUAL(problems(listed, {"--node.announce-port=9001"}),
+                  "node.announce-port = 9001 disagrees with cluster.members, "
+                  "which says 9000 for n1; make them the same\n");
+}
+
+CAF_TEST(members and join together serve founders and later nodes) {
+  auto parse = [](std::vector<std::string> flags) {
+    flags.insert(flags.end(),
+                 {"--cluster.members=a=a.example:1,b=b.example:1",
+                  "--cluster.join=all.example:1", "--security.insecure",
+                  "--keyspaces.k.policy=lww"});
+    return parse_node_config(flags);
+  };
+  auto founder = parse({"--node.name=b", "--node.rack=zone-b"}).config;
+  auto later = parse({"--node.name=c", "--node.address=c.example"}).config;
+  CAF_REQUIRE(founder && founder->founders && later && later->founders);
+  CAF_CHECK_EQUAL(founder->node.address, "b.example");
+  CAF_CHECK_EQUAL(founder->node.rack, "zone-b");
+  CAF_CHECK_EQUAL(core::epoch_hash(*founder->founders),
+                  core::epoch_hash(*later->founders));
+  auto errors = parse({"--node.name=c"}).errors;
+  CAF_REQUIRE_EQUAL(errors.size(), 1u);
+  CAF_CHECK_EQUAL(errors[0].rfind("node.address is required", 0), 0u);
 }
 
 CAF_TEST(the port without a login is not that of peers and clients) {

@@ -162,7 +162,7 @@ CAF_TEST(an unknown reference is rejected) {
 
 CAF_TEST(the help of every tunable number states a trade off) {
   for (auto& k : schema())
-    if (k.type == knob_type::number && k.key != "port"
+    if (k.type == knob_type::number && !contains(k.key, "port")
         && !contains(k.help, "igher ") && !contains(k.help, "Lower "))
       CAF_ERROR(name_of(k) << " does not say what higher or lower values do");
 }

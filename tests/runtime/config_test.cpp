@@ -175,9 +175,9 @@ CAF_TEST(all problems are reported) {
 }
 
 CAF_TEST(the file must be there and readable) {
-  CAF_CHECK_EQUAL(first_problem(parse_node_config(std::vector<std::string>{})),
-                  "command line: a configuration file is required, as in "
-                  "coveyd --config-file=configs/single.conf");
+  CAF_CHECK_EQUAL(first_problem(parse_node_config({"--config-file="})),
+                  "command line: --config-file needs a path, as in "
+                  "--config-file=configs/single.conf");
   auto open = [](const std::string& path) {
     return first_problem(parse_node_config({"--config-file=" + path}));
   };
@@ -215,9 +215,9 @@ CAF_TEST(a file that is not in the syntax is refused by line) {
   CAF_CHECK_EQUAL(problems("port = 99999999999999999999\n"),
                   "line 4: the number is too large\n");
   CAF_CHECK_EQUAL(problems("port = 1\r\n"), "");
-  CAF_CHECK_EQUAL(problems("port = 1\r2\n"),
-                  "line 4: unexpected carriage return; save the file with Unix "
-                  "line endings\n");
+  CAF_CHECK_EQUAL(problems("port\xe2\x80\x8b = 1\n"),
+                  "line 4: unexpected non-ASCII or control character in column "
+                  "5, which may be invisible; retype the line\n");
   CAF_CHECK_EQUAL(problems("rack = r1\n"),
                   "line 4: unexpected 'r' in column 8; write key = 1, key = "
                   "true, key = \"text\" or key = [\"text\"]\n");
@@ -232,6 +232,22 @@ CAF_TEST(a file that is not in the syntax is refused by line) {
   CAF_CHECK_EQUAL(first_problem(early.parse()),
                   "config " + early.path()
                     + ": port on line 1 must be inside a [section]");
+}
+
+CAF_TEST(CR line ends and no break spaces and True are read as meant) {
+  auto result
+    = config_file{"; a \"comment\r[node]\rname\xc2\xa0=\xc2\xa0\"True\"\r"
+                  "data-directory = \"\\\" = TRUE\xc2\xa0;\"\r"
+                  "[security]\rinsecure = True ; yes\r"
+                  "[redis]\rcluster=FALSE\r"}
+        .parse();
+  CAF_REQUIRE(result.config);
+  CAF_CHECK_EQUAL(result.config->node.name, "True");
+  CAF_CHECK_EQUAL(result.config->node.data_directory, "\" = TRUE\xc2\xa0;");
+  CAF_CHECK(result.config->security.insecure);
+  CAF_CHECK(!result.config->redis.cluster);
+  CAF_CHECK(problems("rack = \"r1\xc2\xa0\"\n").find("a no-break space")
+            != std::string::npos);
 }
 
 } // namespace config_test
