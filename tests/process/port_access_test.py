@@ -32,16 +32,40 @@ class PortAccessTest(RedisCase):
     def user(self, *arguments: str) -> None:
         self.done(self.cluster.covey("user", *arguments, stdin=PASSWORD.encode()))
 
-    def client(self, node: str, user: str | None, database: int = JOBS) -> Any:
+    def client(self, node: str, user: str | None, database: int = JOBS, **options: str) -> Any:
         client = redis.Redis.from_url(
             f"rediss://127.0.0.1:{self.ports[node]}/{database}",
             username=user,
             password=user and PASSWORD,
             ssl_ca_certs=self.certificates.path("ca.crt"),
             socket_timeout=WAIT_SECONDS,
+            **options,
         )
         self.addCleanup(client.connection_pool.disconnect)
         return client
+
+    def certificate(self) -> dict[str, str]:
+        path = self.certificates.path
+        return {"ssl_certfile": path("client.crt"), "ssl_keyfile": path("client.key")}
+
+    def blocked(self, node: str, user: str, **options: str) -> Any:
+        """A connection that waits in BLPOP."""
+        client = self.client(node, user, JOBS, **options)
+        connection = client.connection_pool.get_connection("")
+        connection.send_command("BLPOP", "queue", 0)
+        wait_until(lambda: client.info("clients")["blocked_clients"], WAIT_SECONDS, "BLPOP blocks")
+        return connection
+
+    def wait_for_leader(self) -> None:
+        app = self.client("n1", "app")
+
+        def writes() -> bool:
+            try:
+                return bool(app.eval("return redis.call('set', 'k', 'v')", 0))
+            except redis.ResponseError:
+                return False
+
+        wait_until(writes, WAIT_SECONDS, "the partition has a leader")
 
     def connection(self, node: str, user: str, database: int, *command: Any) -> Any:
         """Has sent the command, and does not reconnect when it reads."""
@@ -73,7 +97,11 @@ class PortAccessTest(RedisCase):
         self.assertEqual(self.http_status("/metrics"), 200)
         early = self.connection("n2", "app", JOBS, "SUBSCRIBE", "news")
         early.read_response()
+        self.wait_for_leader()
+        # With a certificate, it has all rights until access control is on.
+        blocked = self.blocked("n1", "viewer", **self.certificate())
         self.user("enable")
+        self.assertRaisesRegex(redis.ResponseError, "right write", blocked.read_response)
         self.check_scripts()
         self.check_http()
         self.check_pubsub(early)
@@ -81,14 +109,6 @@ class PortAccessTest(RedisCase):
 
     def check_scripts(self) -> None:
         app = self.client("n1", "app")
-
-        def writes() -> bool:
-            try:
-                return bool(app.eval("return redis.call('set', 'k', 'v')", 0))
-            except redis.ResponseError:
-                return False
-
-        wait_until(writes, WAIT_SECONDS, "the partition has a leader")
         flush = "return redis.call('FlushDB')"
         self.assertRaisesRegex(redis.ResponseError, "right admin", app.flushdb)
         self.assertRaisesRegex(redis.ResponseError, "right admin", app.eval, flush, 0)
@@ -115,16 +135,7 @@ class PortAccessTest(RedisCase):
             of_cache.read_response()
         app = self.client("n1", "app")
         self.assertEqual(app.pubsub_channels(), [b"news"])
-        admin = redis.Redis(
-            "127.0.0.1",
-            self.ports["n1"],
-            CACHE,
-            ssl=True,
-            ssl_ca_certs=self.certificates.path("ca.crt"),
-            ssl_certfile=self.certificates.path("client.crt"),
-            ssl_keyfile=self.certificates.path("client.key"),
-        )
-        self.addCleanup(admin.connection_pool.disconnect)
+        admin = self.client("n1", None, CACHE, **self.certificate())
         app.publish("news", "first job")
         admin.publish("news", "cache")
         app.eval("redis.call('publish', 'news', 'second job')", 0)
@@ -135,9 +146,7 @@ class PortAccessTest(RedisCase):
         self.assertIn("script|flush by user client at 127.0.0.1", self.cluster["n1"].log_text())
 
     def check_revocation(self, subscriber: Any) -> None:
-        blocked = self.connection("n3", "app", JOBS, "BLPOP", "queue", 0)
-        viewer = self.client("n3", "viewer")
-        wait_until(lambda: viewer.info("clients")["blocked_clients"], WAIT_SECONDS, "BLPOP blocks")
+        blocked = self.blocked("n3", "app")
         self.user("remove", "app")
         for connection in subscriber, blocked:
             self.assertRaises(redis.ConnectionError, connection.read_response)
@@ -145,13 +154,19 @@ class PortAccessTest(RedisCase):
 
 
 @unittest.skipUnless(redis, "python3-redis is not installed")
-class UsersFileTest(RedisCase):
-    def test_the_file_is_reloaded_unless_it_is_invalid(self) -> None:
+class SettingsTest(RedisCase):
+    def test_https_needs_a_certificate(self) -> None:
+        cluster = Cluster(1)
+        self.own(cluster)
+        refused = cluster["n1"].start_refused(**{"http.tls": "true"})
+        self.assertIn("http.tls = true needs the node's certificate", refused.err)
+
+    def test_the_users_file_is_reloaded_unless_it_is_invalid(self) -> None:
         cluster = Cluster(1)
         self.own(cluster)
         node, users = cluster["n1"], cluster.home / "users"
         digest = hashlib.sha256(PASSWORD.encode()).hexdigest()
-        users.write_text(f"old {digest}\n")
+        users.write_text(f"old {digest}\nold {'0' * 64}\n")
         port = with_redis(cluster, **{"redis.users-file": users})["n1"]
         cluster.start()
         old = redis.Connection(
