@@ -27,7 +27,14 @@ lobby::lobby(const node_config& config)
   reply_->status.set_cluster(config.cluster.name);
   // One actor stands in for both the supervisor and the gateway.
   auto behavior = [reply = reply_](caf::event_based_actor* self) {
-    self->set_default_handler(caf::drop);
+    // No response at all: caf::drop would send an error, which terminates the
+    // peer link of a member that greets this node.
+    self->set_default_handler(
+      [](caf::scheduled_actor*,
+         caf::message_view&) -> caf::result<caf::message> {
+        return caf::delegated<caf::message>{};
+      });
+    self->set_error_handler([](caf::error&) {});
     return caf::behavior{
       [self](gateway_atom) {
         return caf::actor_cast<gateway_actor>(self);
