@@ -104,7 +104,7 @@ class ComposeTest(ContainerTest):
         self.assertEqual([connect(**x).mget("a", "b") for x in clients], [["1", "2"]] * 3)
 
         self.nodes["n1"].remove()
-        self.assertEqual(connect(**clients[1]).get("a"), "1")
+        load.wait_for_progress(load.writers[1:])
         self.up("n1")
         load.wait_for_progress()
 

@@ -80,7 +80,8 @@ class LifecycleTest(KubernetesCase):
         self.cluster.scale(self.cluster.spec["replicas"])
         self.wait_for_members(3)
         load = self.start_load()
-        steps = [self.scale_up, self.scale_down, self.restart, self.lose_volume, self.back_up]
+        steps = [self.enable_access_control, self.scale_up, self.scale_down]
+        steps += [self.restart, self.lose_volume, self.back_up]
         if LONG:
             # The removed pods return on their old volumes.
             steps += [self.scale_up, self.restart, self.scale_down, self.crash_all]
@@ -90,6 +91,12 @@ class LifecycleTest(KubernetesCase):
             load.wait_for_progress()
         self.step("verify")
         load.verify()
+
+    def enable_access_control(self) -> None:
+        self.covey("user", "add", "ops", "--certificate", "--role", "admin")
+        self.covey("user", "add", "app", "--certificate", "--grant", "*=write")
+        self.covey("user", "add", "backup", "--certificate", "--grant", "*=read")
+        self.covey("user", "enable")
 
     def scale_up(self) -> None:
         self.cluster.scale(5)

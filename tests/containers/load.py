@@ -64,8 +64,8 @@ class Load:
     def __init__(self, clients: list[dict[str, Any]]) -> None:
         self.writers = [Writer(f"writer{i}", x) for i, x in enumerate(clients)]
 
-    def wait_for_progress(self) -> None:
-        goals = [(x, len(x.counts) + 20) for x in self.writers]
+    def wait_for_progress(self, only: list[Writer] | None = None) -> None:
+        goals = [(x, len(x.counts) + 20) for x in only or self.writers]
         wait_until(lambda: all(len(x.counts) >= goal for x, goal in goals), "clients are served")
 
     def verify(self) -> None:
