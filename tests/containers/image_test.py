@@ -46,7 +46,6 @@ class ImageTest(ContainerTest):
 
 class ComposeTest(ContainerTest):
     def setUp(self) -> None:
-        super().setUp()
         self.services = yaml.safe_load(COMPOSE.read_text())["services"]
         self.nodes: dict[str, Container] = {}
         self.new_volume = functools.cache(lambda name, path: runtime().volume_from_image(path))

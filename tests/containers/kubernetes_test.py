@@ -18,7 +18,6 @@ SCALING_PROGRAM = "/usr/share/covey/scaling/kubernetes.sh"
 
 class KubernetesCase(ContainerTest):
     def setUp(self) -> None:
-        super().setUp()
         self.manifests = Manifests()
         self.cluster = Cluster(self.manifests, self.start)
         self.addCleanup(self.cluster.close)

@@ -156,14 +156,12 @@ class Container:
 class ContainerTest(unittest.TestCase):
     """Removes a test's containers, and shows their logs if it fails."""
 
-    def setUp(self) -> None:
-        self.containers: list[Container] = []
-
     def start(self, settings: Settings) -> Container:
         self.containers.append(Container(settings))
         return self.containers[-1]
 
     def run(self, result: Any = None) -> Any:
+        self.containers: list[Container] = []
         problems = len(result.errors + result.failures)
         super().run(result)
         for container in self.containers:
