@@ -203,4 +203,4 @@ groups:
           action: >-
             Look for the failed logins in the node's log. Update the credentials of a misconfigured application, or
             block the client's address if it is guessing passwords.
-          runbook: docs/how-to/security.md
+          runbook: docs/how-to/security.md#failed-logins-and-the-audit-log
