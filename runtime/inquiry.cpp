@@ -1,6 +1,7 @@
 #include "covey/runtime/inquiry.hpp"
 
 #include "covey/messages/network/dialer.hpp"
+#include "covey/messages/random_node_id.hpp"
 #include "covey/messages/registration.hpp"
 #include "covey/runtime/security.hpp"
 
@@ -24,6 +25,8 @@ constexpr auto change_patience = std::chrono::seconds(8);
 struct settings : system_config {
   settings() {
     load<caf::io::middleman>();
+    // Members dial the lobby of this process as they would a node.
+    random_node_id::mark_as_node(*this);
     set("scheduler.policy", caf::atom("sharing"));
     set("scheduler.max-threads", size_t{1});
     set("middleman.workers", size_t{0});

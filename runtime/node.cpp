@@ -232,6 +232,7 @@ void node::impl::start_actors(node_events events) {
   options.connector = [this](core::member_index) {
     network::dialer_config dialing;
     dialing.tls = tls;
+    dialing.callers = {context, &context->cluster.callers};
     return network::spawn_dialer(*sys, dialing);
   };
   knocker = network::spawn_knocker(*sys, knock_patience);
@@ -334,7 +335,7 @@ std::unique_ptr<node> node::start(const node_config& config, node_events events,
   // The flag outlives a copy that was set aside, because the process executes
   // itself again.
   auto is_copy = config.restored && x->directory->previous_run() != 0;
-  if (!x->first_epoch
+  if (!x->first_epoch || !can_enforce(*x->first_epoch, config.security, error)
       || (is_copy
           && !mark_restored(config.node.data_directory, *x->first_epoch, error))
       || !x->open_redis(error)) {

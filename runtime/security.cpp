@@ -16,6 +16,18 @@ network::tls_context_ptr tls_context_of(const security_section& settings,
     {settings.tls, settings.client_certificate});
 }
 
+bool can_enforce(const core::epoch& epoch, const security_section& settings,
+                 storage::failure& error) {
+  if (!epoch.access.enforced
+      || (!settings.certificate.empty()
+          && settings.tls != network::tls_mode::accepted))
+    return true;
+  error = std::string{"access control is on, and needs TLS between the nodes: "
+                      "set security.certificate, key and ca-file, and leave "
+                      "security.tls at required"};
+  return false;
+}
+
 void wire_security(const network::tls_context_ptr& tls,
                    const node_context& node, wiring_options& options) {
   std::random_device entropy;

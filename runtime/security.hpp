@@ -18,6 +18,11 @@ network::tls_context_ptr tls_context_of(const security_section& settings,
                                         network::tls_context::warning warn
                                         = {});
 
+/// False, and `error`, if access control is on but the node could not prove to
+/// its peers that it is a node.
+bool can_enforce(const core::epoch& epoch, const security_section& settings,
+                 storage::failure& error);
+
 /// Adds the password hashes and the watch on the certificates. `tls` may be
 /// null.
 void wire_security(const network::tls_context_ptr& tls,

@@ -33,7 +33,8 @@ std::string welcome_text(const node_config& config) {
   }
   if (http.port != 0) {
     const auto& host = is_wildcard(http.address) ? node.address : http.address;
-    result += fmt::format("  {:<16}http://{}/\n", "Status page",
+    result += fmt::format("  {:<16}{}://{}/\n", "Status page",
+                          http.tls ? "https" : "http",
                           address_text({host, http.port}));
   }
   std::error_code code;

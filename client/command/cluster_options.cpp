@@ -132,6 +132,9 @@ void add_cluster_options(CLI::App& app, cluster_options& out,
 void check_cluster_options(cluster_options& out,
                            const raw_cluster_options& raw) {
   out.nodes = parse_nodes(raw.nodes);
+  if (!out.login.user.empty() && !out.tls.any())
+    throw CLI::ValidationError(
+      "--user", "needs --tls-ca, so that the password is not sent in clear");
   if (!out.login.user.empty())
     out.login.password = password_of(raw);
   check_tls(out.tls, !out.login.user.empty());

@@ -118,6 +118,10 @@ int run_user(const options& opts, client& kv) {
         problem.code != errc::none)
       return report("user", problem);
   auto reply = kv.manage_users(request, opts.request);
+  if (reply.code() != 0
+      && reply.text().find("unexpected_message") != std::string::npos)
+    return report("user", {errc::change_refused,
+                           "the node is too old to have users; upgrade it"});
   if (reply.code() != 0)
     return report("user", {static_cast<errc>(reply.code()), reply.text()});
   if (request.verb() == wire::UserRequest::LIST

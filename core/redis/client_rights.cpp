@@ -73,8 +73,10 @@ client_rights::refusal(const command_rule* rule,
   auto missing = lacks(need, line, database);
   if (!missing)
     return std::nullopt;
-  return "NOPERM this user has no permissions to run the '"
-         + (rule != nullptr ? rule->name() : lower(line.front()))
+  if (rule == nullptr)
+    return "NOPERM unknown or unsupported subcommand of '" + lower(line.front())
+           + "'";
+  return "NOPERM this user has no permissions to run the '" + rule->name()
          + "' command: " + *missing;
 }
 

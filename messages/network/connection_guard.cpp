@@ -60,6 +60,8 @@ bool connection_guard::is_logged_out() const {
 connection_guard::verdict connection_guard::refuse(verdict result,
                                                    const char* why) {
   core::credentials who{setup_.peer.transport, {}};
+  if (!setup_.warn)
+    return result;
   setup_.warn((result == verdict::close ? "closing the connection of "
                                         : "dropping a message of ")
               + who.describe() + " at " + setup_.peer.address + ": " + why);
@@ -87,7 +89,9 @@ connection_guard::verdict connection_guard::on_header(std::string_view bytes) {
 }
 
 connection_guard::verdict connection_guard::on_payload(std::string_view bytes) {
-  if (header_.operation == message_type::client_handshake)
+  if (header_.operation == message_type::client_handshake
+      || (setup_.is_outgoing
+          && header_.operation == message_type::server_handshake))
     return on_handshake(bytes);
   // Without an entry in the directory, no later policy could close it.
   if (number_ == 0)

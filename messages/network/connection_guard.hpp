@@ -1,4 +1,4 @@
-// Screens what one connection to the native port sends to CAF.
+// Screens what one native connection of a node sends to CAF.
 
 #pragma once
 
@@ -32,6 +32,9 @@ public:
     caller_directory::connection peer;
     /// Told why a message was dropped or the connection must be closed.
     std::function<void(const std::string&)> warn;
+    /// This node has dialled. CAF uses such a connection in both directions, so
+    /// the other end needs an entry in the directory too.
+    bool is_outgoing = false;
   };
 
   explicit connection_guard(setup x) : setup_(std::move(x)) {}

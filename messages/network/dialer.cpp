@@ -67,6 +67,7 @@ dialer(connector_actor::stateful_pointer<dialer_state> self,
        const dialer_config& config) {
   middleman_config settings;
   settings.tls = config.tls;
+  settings.callers = config.callers;
   settings.connect_patience = config.connect_patience;
   settings.note = self->state.note;
   self->state.middleman = spawn_middleman(self->system(), settings);

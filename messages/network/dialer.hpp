@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/messages/caller_directory.hpp"
 #include "covey/messages/handles.hpp"
 #include "covey/messages/network/login_secret.hpp"
 #include "covey/messages/network/tls_context.hpp"
@@ -24,7 +25,9 @@ struct dialer_config {
   std::chrono::milliseconds greeting_patience{2000};
   /// With a user, each dial also logs in, within `login_patience`, and fails
   /// with `permission_denied` if the node refuses.
-  login_secret login;
+  login_secret login{};
+  /// Of a node, as in `middleman_config`.
+  std::shared_ptr<caller_directory> callers{};
 };
 
 /// Answers every dial within the two patiences (looking up a name comes on top)

@@ -50,8 +50,20 @@ protected:
       on.lost = [note = config_.note](const std::string& text) {
         note->set(text);
       };
+    // The connection owns the function, and so outlives its call.
+    auto owner = std::make_shared<connection*>();
+    auto identify = [owner, callers = config_.callers, self = system().node()](
+                      const core::transport_identity& peer) {
+      if (callers)
+        (*owner)->guard_with({callers, self, {{}, peer, {}, {}}, {}, true});
+    };
+    auto is_plain = session == nullptr;
+    on.established = identify;
     auto x = caf::make_counted<connection>(loop(), fd, std::move(session),
                                            std::move(on));
+    *owner = x.get();
+    if (is_plain)
+      identify({});
     guard.release();
     return caf::io::scribe_ptr{std::move(x)};
   }

@@ -47,7 +47,7 @@ struct middleman_config {
   /// Told one line about connections that a port ends or does not take, at most
   /// once a minute for each reason.
   std::function<void(const std::string&)> warn;
-  /// Of the native port: every accepted connection gets a `connection_guard`.
+  /// Of a node: every native connection gets a `connection_guard`.
   std::shared_ptr<caller_directory> callers;
   /// Of a port with TLS: called on the loop when the handshake of an accepted
   /// connection is over, after the broker was told of the connection and before

@@ -5,9 +5,11 @@
 #include "covey/core/access/login_desk.hpp"
 #include "covey/core/changes/epoch_change.hpp"
 #include "covey/core/ring/epoch_codec.hpp"
-#include "covey/tests/test.hpp"
+
+#include <caf/test/unit_test.hpp>
 
 #include <string>
+#include <utility>
 
 namespace access_test {
 

@@ -14,6 +14,7 @@ from cluster import (
     COVEYD,
     PORT_POOL,
     START_SECONDS,
+    Certificates,
     Cluster,
     ProcessTest,
     run_program,
@@ -50,8 +51,8 @@ class Pods(Cluster):
 
     node_type = Pod
 
-    def __init__(self, size: int, listed: int) -> None:
-        super().__init__(size)
+    def __init__(self, size: int, listed: int, certificates: Certificates | None = None) -> None:
+        super().__init__(size, certificates=certificates)
         pods = list(self)
         for pod in pods:
             pod.environment = {
@@ -62,7 +63,7 @@ class Pods(Cluster):
                 "COVEYD_GOSSIP_HEARTBEAT_MS": "250",
                 "COVEYD_GOSSIP_PROBE_MS": "250",
             }
-            pod.knobs = {
+            pod.knobs |= {
                 "node.name": pod.name,
                 "node.port": pod.port,
                 "node.data-directory": pod.data,
@@ -93,6 +94,26 @@ class FormingTest(ProcessTest):
 
         result: dict[str, str] = wait_until(ids, START_SECONDS, f"{count} settled members")
         return result
+
+    def test_a_waiting_pod_joins_members_that_enforce_access_control(self) -> None:
+        certificates = Certificates(only_good=True)
+        self.addCleanup(certificates.close)
+        pods = Pods(3, 3, certificates)
+        self.own(pods)
+        for pod in pods:
+            pod.knobs["security.client-certificate"] = "optional"
+        pods.start()
+        before = self.settled_ids(pods, 3)
+        self.done(pods.covey("user", "add", "client", "--certificate", "--role", "admin"))
+        self.done(pods.covey("user", "enable"))
+        pods.terminate_all()
+        shutil.rmtree(pods["n3"].data)
+        pods["n3"].start()
+        self.expect_waiting(pods["n3"], "no member is reachable")
+        # They dial the waiting pod, which then asks them over that connection.
+        for name in "n1", "n2":
+            pods[name].start()
+        self.assertNotEqual(self.settled_ids(pods, 3)["n3"], before["n3"])
 
     def test_founding_waits_for_everyone_and_never_happens_twice(self) -> None:
         pods = self.pods(4, listed=4)

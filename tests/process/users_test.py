@@ -111,6 +111,8 @@ class UsersTest(ProcessTest):
         cluster.terminate_all()
         for file in cluster["n1"].data.iterdir():
             self.assertNotIn(b"second", file.read_bytes(), file)
+        node_without_tls = {f"security.{x}": "" for x in ("certificate", "key", "ca-file")}
+        self.assertIn("needs TLS", cluster["n1"].start_refused(**node_without_tls).err)
         cluster.start()
         self.done(put(self.password_options("shop", "second")))
 
