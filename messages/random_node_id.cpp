@@ -12,7 +12,7 @@ namespace covey {
 
 namespace {
 
-constexpr const char* node_setting = "covey.is-node";
+constexpr char node_setting[] = "covey.is-node";
 /// DO NOT CHANGE: the first bytes of the host part of a node's id.
 constexpr std::array<uint8_t, 6> node_mark{'c', 'o', 'v', 'e', 'y', 'd'};
 

@@ -162,7 +162,7 @@ bool redis_gateway_state::listen() {
 void redis_gateway_state::start_access() {
   auto& node = *config_->node;
   redis::port_access::services services;
-  services.check_password = [this](login_attempt x, const auto& done) {
+  services.check_password = [this](login_attempt&& x, const auto& done) {
     check_password(std::move(x), done);
   };
   services.count_failed_login = [&node] {

@@ -133,6 +133,18 @@ class UsersTest(ProcessTest):
         days = (cluster.statistic("n4", "security.certificate_expiry_s") - time.time()) / 86400
         self.assertEqual(round(days), 825)
 
+    def test_a_node_warns_of_a_certificate_that_expires_soon(self):
+        path = self.certificates.path
+        sign = ["openssl", "req", "-new", "-key", path("n1.key"), "-subj", "/CN=n1", "-days", "2"]
+        sign += ["-CA", path("ca.crt"), "-CAkey", path("ca.key"), "-out", path("short.crt")]
+        self.done(run_program(sign))
+        cluster = Cluster(1, None, None, self.certificates)
+        self.own(cluster)
+        cluster["n1"].knobs["security.certificate"] = path("short.crt")
+        cluster.start()
+        warning = "a TLS certificate expires in"
+        wait_until(lambda: warning in cluster["n1"].log_text(), START_SECONDS, "the warning")
+
 
 if __name__ == "__main__":
     unittest.main()
