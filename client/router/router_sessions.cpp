@@ -70,7 +70,7 @@ void router_state::dial(node_session& s) {
         auto* found = current();
         if (found == nullptr)
           return;
-        // No other node would accept the login either.
+        // Trying a wrong password on other nodes would only delay the error.
         if (err == errc::permission_denied)
           for (auto& c : std::exchange(waiting_, {})) {
             outcome o{errc::permission_denied,

@@ -133,6 +133,28 @@ class UsersTest(ProcessTest):
         days = (cluster.statistic("n4", "security.certificate_expiry_s") - time.time()) / 86400
         self.assertEqual(round(days), 825)
 
+    def test_a_paused_node_delays_a_revocation_only_on_itself(self):
+        self.cluster = cluster = Cluster(3, None, None, self.certificates)
+        self.own(cluster)
+        cluster.start()
+        node = self.certificates.options("n1.crt", "n1.key")
+        self.done(self.user("add", "ops", "--certificate", "--role", "admin"))
+        self.done(self.user("add", "client", "--certificate", "--grant", "lww=write"))
+        self.done(self.user("enable"))
+
+        def put(via):
+            return cluster.covey("--keyspace", "lww", "put", "k", "v", via=via)
+
+        self.done(put("n3"))
+        cluster["n3"].freeze()
+        try:
+            self.done(self.covey_with(node, "user", "remove", "client"))
+            for name in "n1", "n2":
+                self.refused(put(name), REJECTED, "belongs to no user")
+        finally:
+            cluster["n3"].thaw()
+        wait_until(lambda: put("n3").code == REJECTED, START_SECONDS, "n3 refuses the user")
+
     def test_a_node_warns_of_a_certificate_that_expires_soon(self):
         path = self.certificates.path
         sign = ["openssl", "req", "-new", "-key", path("n1.key"), "-subj", "/CN=n1", "-days", "2"]
