@@ -23,9 +23,10 @@ class FailingDisks(FaultCase):
 
     def test_a_failed_sync_of_the_log_ends_the_process(self):
         store = self.faulty()
-        self.assertEqual(store.ask("put 0 10 100"), "ok")
+        # Before the put: WiredTiger's own threads may sync the log at any time.
         self.inject("sync", errno.EIO, "WiredTigerLog")
-        self.assertIsNone(store.ask("flush"))
+        if store.ask("put 0 10 100") is not None:
+            self.assertIsNone(store.ask("flush"))
         self.panics(store, "Input/output error")
 
     def test_a_failed_write_of_the_log_ends_the_process(self):
