@@ -23,6 +23,7 @@ using known_atom = caf::atom_constant<caf::atom("known")>;
 using stats_atom = caf::atom_constant<caf::atom("stats")>;
 using peer_up_atom = caf::atom_constant<caf::atom("peer_up")>;
 using peer_down_atom = caf::atom_constant<caf::atom("peer_down")>;
+using lane_up_atom = caf::atom_constant<caf::atom("lane_up")>;
 using dial_atom = caf::atom_constant<caf::atom("dial")>;
 /// Does the machine at an address refuse connections?
 using knock_atom = caf::atom_constant<caf::atom("knock")>;

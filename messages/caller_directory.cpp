@@ -24,6 +24,12 @@ const caller_ptr& nobody() {
   return result;
 }
 
+/// The callers that one thread has looked up in one version of a directory.
+struct caller_cache {
+  uint64_t version = 0;
+  std::unordered_map<caf::node_id, caller_ptr> callers;
+};
+
 } // namespace
 
 std::string caller::describe() const {
@@ -33,7 +39,14 @@ std::string caller::describe() const {
 }
 
 caller_directory::caller_directory(policy_ptr first)
-  : policy_(std::move(first)), enforced_(policy_->enforced) {}
+  : policy_(std::move(first)), enforced_(policy_->enforced) {
+  invalidate_caches();
+}
+
+void caller_directory::invalidate_caches() {
+  static std::atomic<uint64_t> last_version{0};
+  version_ = ++last_version;
+}
 
 caller_ptr caller_directory::make_caller(core::credentials who,
                                          std::string address) const {
@@ -45,6 +58,7 @@ caller_ptr caller_directory::make_caller(core::credentials who,
 void caller_directory::adopt(policy_ptr next) {
   std::lock_guard<std::mutex> lock{mutex_};
   policy_ = std::move(next);
+  invalidate_caches();
   enforced_ = policy_->enforced;
   for (auto& [process, entry] : processes_) {
     auto before = entry.identity;
@@ -79,8 +93,10 @@ uint64_t caller_directory::add(connection x) {
           || (differs && is_anonymous(known->second.identity->who))))
     return 0;
   auto& entry = processes_[x.process];
-  if (!entry.identity)
+  if (!entry.identity) {
     entry.identity = make_caller(std::move(who), std::move(x.address));
+    entry.port = x.port;
+  }
   entry.is_impostor = entry.is_impostor || is_impostor;
   entry.connections.emplace(++last_number_, std::move(x.close));
   return last_number_;
@@ -92,8 +108,10 @@ void caller_directory::remove(const caf::node_id& process, uint64_t number) {
   if (i == processes_.end())
     return;
   i->second.connections.erase(number);
-  if (i->second.connections.empty())
+  if (i->second.connections.empty()) {
     processes_.erase(i);
+    invalidate_caches();
+  }
 }
 
 void caller_directory::log_in(const caf::node_id& process,
@@ -103,6 +121,7 @@ void caller_directory::log_in(const caf::node_id& process,
     auto before = i->second.identity;
     i->second.identity
       = make_caller({before->who.transport, std::move(login)}, before->address);
+    invalidate_caches();
   }
 }
 
@@ -117,10 +136,24 @@ caller_ptr caller_directory::find(const caf::strong_actor_ptr& sender) const {
 }
 
 caller_ptr caller_directory::find(const caf::node_id& process) const {
+  static thread_local caller_cache cache;
+  if (cache.version == version_)
+    if (auto i = cache.callers.find(process); i != cache.callers.end())
+      return i->second;
   std::lock_guard<std::mutex> lock{mutex_};
+  if (std::exchange(cache.version, version_) != version_)
+    cache.callers.clear();
   if (auto i = processes_.find(process); i != processes_.end())
-    return i->second.identity;
+    return cache.callers[process] = i->second.identity;
   return restricts() ? nobody() : own_actor();
+}
+
+std::string caller_directory::endpoint_of(const caf::node_id& process) const {
+  std::lock_guard<std::mutex> lock{mutex_};
+  auto i = processes_.find(process);
+  return i == processes_.end()
+           ? std::string{}
+           : i->second.identity->address + ":" + std::to_string(i->second.port);
 }
 
 } // namespace covey

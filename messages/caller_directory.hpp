@@ -3,10 +3,13 @@
 #pragma once
 
 #include "covey/core/access/permissions.hpp"
+#include "covey/core/flow/lane_plan.hpp"
 
 #include <caf/actor_control_block.hpp>
 #include <caf/node_id.hpp>
 
+#include <algorithm>
+#include <array>
 #include <atomic>
 #include <cstdint>
 #include <functional>
@@ -45,6 +48,7 @@ public:
     std::string address;
     /// Called with the directory locked, on any thread.
     std::function<void()> close;
+    uint16_t port = 0;
   };
 
   explicit caller_directory(policy_ptr first);
@@ -76,19 +80,30 @@ public:
   caller_ptr find(const caf::strong_actor_ptr& sender) const;
   caller_ptr find(const caf::node_id& process) const;
 
-  /// The only actors that clients may send to.
+  /// "host:port" of the process's first connection; empty if it has none.
+  std::string endpoint_of(const caf::node_id& process) const;
+  bool is_gateway(caf::actor_id id) const {
+    return std::find(gateway_ids.begin(), gateway_ids.end(), id)
+             != gateway_ids.end()
+           && id != 0;
+  }
+
+  /// The only actors that clients may send to. The gateways are by worker.
   std::atomic<caf::actor_id> supervisor_id{0};
-  std::atomic<caf::actor_id> gateway_id{0};
+  std::array<std::atomic<caf::actor_id>, core::max_workers> gateway_ids{};
 
 private:
   struct process_entry {
     caller_ptr identity;
     /// It has claimed an ID that is not its own while nothing was restricted.
     bool is_impostor = false;
+    uint16_t port = 0;
     std::map<uint64_t, std::function<void()>> connections;
   };
 
   caller_ptr make_caller(core::credentials who, std::string address) const;
+  /// Call with the directory locked, whenever a process's rights change.
+  void invalidate_caches();
 
   mutable std::mutex mutex_;
   policy_ptr policy_;
@@ -96,6 +111,9 @@ private:
   std::atomic<bool> expects_anonymous_{false};
   std::unordered_map<caf::node_id, process_entry> processes_;
   uint64_t last_number_ = 0;
+  /// Unique among all directories. Each thread caches the results of `find` for
+  /// one version, so that requests take no lock.
+  std::atomic<uint64_t> version_{0};
 };
 
 } // namespace covey

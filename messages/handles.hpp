@@ -18,6 +18,12 @@
 
 namespace covey {
 
+/// All actors of one kind in a node, by worker. They receive this message when
+/// the last of them has been spawned, and are only ever restarted together.
+struct worker_actors {
+  std::vector<caf::strong_actor_ptr> by_worker;
+};
+
 /// Whoever asks replicas: a coordinator, or a link on behalf of its peer.
 using replica_asker_actor = caf::typed_actor<caf::reacts_to<replica_answers>>;
 
@@ -42,8 +48,8 @@ using flush_listener_actor
 /// Collects flushes: one fsync for all shards.
 using flusher_actor = caf::typed_actor<
   // Shard, and the sequence of its last commit: `flushed` goes to the sender
-  // once everything up to it is on disk. The partition host uses the number
-  // after the last shard.
+  // once everything up to it is on disk. The partition hosts use the
+  // numbers after the last shard, by worker.
   caf::reacts_to<flush_atom, uint32_t, uint64_t>, caf::reacts_to<go_atom>,
   // The engine's statistics.
   caf::replies_to<stats_atom>::with<statistic_list>>;
@@ -125,7 +131,8 @@ using partition_link_actor = caf::typed_actor<caf::reacts_to<partition_frame>>;
 /// Serves linearizable keyspaces: routes requests, and runs Raft replicas.
 using partition_host_actor = caf::typed_actor<
   caf::reacts_to<client_ops>, caf::reacts_to<partition_frame>,
-  caf::reacts_to<flushed_atom, uint64_t>,
+  caf::reacts_to<flushed_atom, uint64_t>, caf::reacts_to<worker_actors>,
+  // Comes again with another handle when a lane opens within the session.
   caf::reacts_to<peer_up_atom, uint16_t, partition_link_actor>,
   caf::reacts_to<peer_down_atom, uint16_t>, caf::reacts_to<view_atom, view_ptr>,
   caf::reacts_to<go_atom>, caf::reacts_to<tick_atom>,
@@ -236,13 +243,21 @@ using ticked_actor = caf::typed_actor<caf::reacts_to<tick_atom>>;
 
 using ticker_actor = caf::typed_actor<caf::reacts_to<tick_atom>>;
 
-/// A peer link as its own node sees it.
-using local_peer_link_actor = peer_link_actor::extend<
+/// One connection to a peer, for the requests of one worker.
+using peer_lane_actor = peer_link_actor::extend<
   caf::reacts_to<replica_ops>, caf::reacts_to<replica_answers>,
-  caf::reacts_to<client_answers>, caf::reacts_to<gossip_frame>,
-  caf::reacts_to<exchange_frame>, caf::reacts_to<partition_frame>,
+  caf::reacts_to<client_answers>, caf::reacts_to<partition_frame>,
   caf::reacts_to<view_atom, view_ptr>, caf::reacts_to<go_atom>,
   caf::reacts_to<tick_atom>>;
+
+/// Told by a lane that its handshake is complete.
+using lane_owner_actor = caf::typed_actor<caf::reacts_to<lane_up_atom>>;
+
+/// A peer link as its own node sees it.
+using local_peer_link_actor
+  = peer_lane_actor::extend<caf::reacts_to<gossip_frame>,
+                            caf::reacts_to<exchange_frame>,
+                            caf::reacts_to<lane_up_atom>>;
 
 /// The gateway as the admin actor sees it.
 using traffic_source_actor
@@ -270,6 +285,8 @@ using admin_actor = caf::typed_actor<
   caf::replies_to<wire::RepairRequest>::with<wire::RepairReply>,
   caf::replies_to<wire::MoveRateRequest>::with<wire::MoveRateReply>,
   caf::reacts_to<liveness_atom, liveness_ptr>,
+  // The gateways, whenever they start.
+  caf::reacts_to<worker_actors>,
   // Sent by the anti-entropy actor whenever it starts.
   caf::reacts_to<repair_atom, anti_entropy_actor>,
   caf::reacts_to<view_atom, view_ptr>, caf::reacts_to<tick_atom>>;
@@ -296,6 +313,7 @@ using local_supervisor_actor = supervisor_actor::extend<
 
 } // namespace covey
 
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::worker_actors)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::replica_ops)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::replica_answers)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::client_ops)

@@ -72,8 +72,7 @@ using supervisor_actor = caf::typed_actor<
 using login_actor = caf::typed_actor<
   caf::replies_to<wire::LoginRequest>::with<wire::LoginReply>>;
 
-/// Connects to the node at an address and gives its supervisor. One per link,
-/// so that an address that swallows packets delays nobody else.
+/// Connects to the node at an address and gives its supervisor. One per link.
 using connector_actor = caf::typed_actor<
   caf::replies_to<dial_atom, std::string, uint16_t>::with<supervisor_actor>>;
 

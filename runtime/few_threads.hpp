@@ -4,7 +4,7 @@
 
 #include "covey/messages/random_node_id.hpp"
 #include "covey/messages/registration.hpp"
-#include "covey/runtime/polling_loop.hpp"
+#include "covey/runtime/workers/polling_loop.hpp"
 
 #include <caf/io/middleman.hpp>
 

@@ -31,7 +31,9 @@ struct settings : system_config {
     set("scheduler.max-threads", size_t{1});
     set("middleman.workers", size_t{0});
     set("middleman.heartbeat-interval", caf::timespan{std::chrono::seconds(1)});
-    set("middleman.connection-timeout", caf::timespan{std::chrono::seconds(5)});
+    // Nodes send each other few heartbeats.
+    set("middleman.connection-timeout",
+        caf::timespan{std::chrono::seconds(15)});
   }
 };
 

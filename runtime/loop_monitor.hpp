@@ -8,46 +8,50 @@
 #include <memory>
 #include <mutex>
 #include <utility>
+#include <vector>
 
 namespace covey::runtime {
 
-/// Thread-safe. It has no thread of its own: each check posts a probe to the
+/// Thread-safe. It has no thread of its own: each check posts a probe to every
 /// loop unless one is pending, so callers have to check regularly.
 class loop_monitor {
 public:
-  /// Has the event loop run a function.
+  /// Has an event loop run a function.
   using poster = std::function<void(std::function<void()>)>;
 
   /// A loop that leaves a probe waiting for this long is blocked.
   static constexpr uint64_t timeout_ms = 3'000;
 
-  void attach(poster post) {
+  void attach(std::vector<poster> loops) {
     std::lock_guard<std::mutex> guard{mutex_};
-    post_ = std::move(post);
+    loops_ = std::move(loops);
   }
   void detach() {
-    attach(nullptr);
+    attach({});
   }
 
-  /// False while no loop is attached: start-up and shutdown may take long.
+  /// Whether any loop is blocked. False while none is attached: start-up and
+  /// shutdown may take long.
   bool is_blocked(uint64_t now_ms) {
     std::lock_guard<std::mutex> guard{mutex_};
-    if (!post_)
+    if (loops_.empty())
       return false;
-    if (pending_->exchange(true))
+    if (*pending_ != 0)
       return now_ms >= posted_ms_ + timeout_ms;
     posted_ms_ = now_ms;
-    post_([pending = pending_] {
-      *pending = false;
-    });
+    *pending_ = loops_.size();
+    for (const auto& post : loops_)
+      post([pending = pending_] {
+        --*pending;
+      });
     return false;
   }
 
 private:
   std::mutex mutex_;
-  poster post_;
-  std::shared_ptr<std::atomic<bool>> pending_
-    = std::make_shared<std::atomic<bool>>(false);
+  std::vector<poster> loops_;
+  std::shared_ptr<std::atomic<size_t>> pending_
+    = std::make_shared<std::atomic<size_t>>(0);
   uint64_t posted_ms_ = 0;
 };
 

@@ -4,7 +4,6 @@
 #include "covey/actors/scaling/program_runner.hpp"
 #include "covey/messages/network/dialer.hpp"
 #include "covey/messages/network/knocker.hpp"
-#include "covey/messages/network/publication.hpp"
 #include "covey/runtime/disk_doubt.hpp"
 #include "covey/runtime/few_threads.hpp"
 #include "covey/runtime/http/operator_port.hpp"
@@ -16,8 +15,10 @@
 #include "covey/runtime/redis/redis_port.hpp"
 #include "covey/runtime/security.hpp"
 #include "covey/runtime/store_check.hpp"
+#include "covey/runtime/store_shards.hpp"
 #include "covey/runtime/stored_epoch.hpp"
 #include "covey/runtime/wiring.hpp"
+#include "covey/runtime/workers/native_port.hpp"
 #include "covey/storage/data_directory.hpp"
 #include "covey/storage/keyspace_guard.hpp"
 #include "covey/storage/layout.hpp"
@@ -71,17 +72,23 @@ storage::directory_options directory_options_of(const node_config& config) {
 struct node::impl {
   explicit impl(const node_config& c)
     : config(c),
-      caf_settings(c.runtime.scheduler_threads, c.runtime.idle_poll_us) {}
+      caf_settings(c.runtime.scheduler_threads, c.runtime.idle_poll_us) {
+    config.runtime.workers = worker_count(c.runtime.workers, usable_cores());
+    for (uint32_t i = 0; i < config.runtime.workers; ++i)
+      latencies.push_back(std::make_shared<request_latencies>());
+  }
 
+  /// With the actual numbers of workers and shards.
   node_config config;
-  std::shared_ptr<request_latencies> latencies
-    = std::make_shared<request_latencies>();
+  /// By worker.
+  std::vector<std::shared_ptr<request_latencies>> latencies;
   std::shared_ptr<loop_monitor> loop;
   /// Null if there is none.
   std::unique_ptr<operator_port> http;
   std::unique_ptr<storage::data_directory> directory;
   few_threads caf_settings;
   std::unique_ptr<caf::actor_system> sys;
+  std::unique_ptr<worker_loops> workers;
   std::shared_ptr<node_context> context;
   local_supervisor_actor supervisor;
   knocker_actor knocker;
@@ -90,7 +97,7 @@ struct node::impl {
   epoch_ptr first_epoch;
   /// Null without TLS.
   network::tls_context_ptr tls;
-  std::unique_ptr<network::publication> published;
+  std::unique_ptr<native_port> published;
   /// The open Redis port, if any, until the supervisor takes it over.
   std::shared_ptr<redis_gateway_config> redis_settings;
   /// Children by name, noted as they are started.
@@ -122,7 +129,7 @@ bool node::impl::open_http(storage::failure& error) {
   if (config.http.port == 0)
     return true;
   std::string why;
-  http = operator_port::open(config, latencies, loop, why);
+  http = operator_port::open(config, latencies.front(), loop, why);
   if (!http)
     error = why_not_listening(config.http);
   return http != nullptr;
@@ -156,9 +163,10 @@ caf::strong_actor_ptr node::impl::child(const std::string& name) {
 
 void node::impl::start_actors(node_events events) {
   auto me = config.epoch.members[config.self].id;
-  context = make_node_context(
-    std::make_shared<const core::cluster_view>(first_epoch),
-    first_epoch->find_member(me).value(), config.storage.shards);
+  context
+    = make_node_context(std::make_shared<const core::cluster_view>(first_epoch),
+                        first_epoch->find_member(me).value(),
+                        config.storage.shards, config.runtime.workers);
   context->seed_hash = seed_hash();
   context->configured_hash = config.configured_hash;
   context->cluster.replace_history(
@@ -218,8 +226,8 @@ void node::impl::start_actors(node_events events) {
   };
   auto options = wiring_of(config);
   wire_security(tls, *context, options);
-  options.gateway.latencies = latencies;
-  options.admin.connections = sys->middleman().actor_handle();
+  options.loops = workers->loops();
+  options.latencies = latencies;
   options.shard.engine = &directory->engine();
   options.shard.row_cache_bytes
     = (row_cache_mb(config) << 20) / config.storage.shards;
@@ -229,12 +237,18 @@ void node::impl::start_actors(node_events events) {
     directory->note_flushed(sequences, steady_ms());
     context->disk.written = directory->flushed_commits();
   };
-  options.connector = [this](core::member_index) {
-    network::dialer_config dialing;
-    dialing.tls = tls;
-    dialing.callers = {context, &context->cluster.callers};
-    return network::spawn_dialer(*sys, dialing);
-  };
+  options.connector
+    = [this](uint32_t worker, std::optional<uint32_t> remote_worker) {
+        network::dialer_config dialing;
+        dialing.tls = tls;
+        dialing.callers = {context, &context->cluster.callers};
+        if (remote_worker)
+          dialing.route
+            = {workers->lane_brokers()[worker], lane_preface(*remote_worker)};
+        else
+          dialing.route.place = workers->brokers()[worker];
+        return network::spawn_dialer(*sys, dialing);
+      };
   knocker = network::spawn_knocker(*sys, knock_patience);
   options.knocker = knocker;
   if (!config.autoscale.program.empty())
@@ -247,15 +261,8 @@ void node::impl::start_actors(node_events events) {
     = redis::execute_on_rows;
   if (redis_settings) {
     redis_settings->tls = tls;
-    redis_settings->node = context;
     redis_settings->clients = options.gateway.clients;
-    options.redis_port
-      = [this, settings = std::move(redis_settings)](
-          const local_gateway_actor& to, const authenticator_actor& logins) {
-          settings->authenticator = logins;
-          return caf::actor_cast<ticked_actor>(
-            sys->middleman().spawn_broker(redis_gateway, settings, to));
-        };
+    options.redis_port = redis_port_starter(*sys, std::move(redis_settings));
   }
   auto tree = wire_node(*sys, context, options);
   auto note = [this](child_spec& spec) {
@@ -295,9 +302,10 @@ bool node::impl::publish(storage::failure& error) {
   doors.warn = [](const std::string& what) {
     spdlog::warn("node: {}", what);
   };
-  published = std::make_unique<network::publication>(
-    *sys, std::move(doors), caf::actor_cast<supervisor_actor>(supervisor));
-  if (published->open(listen_host(at), at.port) != 0)
+  published = std::make_unique<native_port>(
+    *sys, *workers, std::move(doors),
+    caf::actor_cast<supervisor_actor>(supervisor));
+  if (published->open(listen_host(at), at.port))
     return true;
   error = why_not_listening(at);
   return false;
@@ -321,10 +329,10 @@ std::unique_ptr<node> node::start(const node_config& config, node_events events,
                   "certificates: {}",
                   problem);
   });
-  if (!x->open_http(error))
+  if (!x->open_http(error) || !settle_shards(x->config, error))
     return nullptr;
   x->directory
-    = storage::data_directory::open(directory_options_of(config), error);
+    = storage::data_directory::open(directory_options_of(x->config), error);
   if (!x->directory)
     return nullptr;
   auto was_removed = false;
@@ -347,10 +355,10 @@ std::unique_ptr<node> node::start(const node_config& config, node_events events,
        ignored_settings(config.listed_keyspaces, *x->first_epoch))
     spdlog::warn("node: {}", line);
   x->sys = std::make_unique<caf::actor_system>(x->caf_settings);
+  x->workers
+    = std::make_unique<worker_loops>(*x->sys, x->config.runtime.workers);
   x->start_actors(std::move(events));
-  x->loop->attach([&backend = x->sys->middleman().backend()](auto probe) {
-    backend.post(std::move(probe));
-  });
+  x->loop->attach(x->workers->posters());
   auto published = x->publish(error);
   if (published)
     x->serve_http();
@@ -424,6 +432,9 @@ void node::stop() {
     }
   }
   x.supervisor = local_supervisor_actor{};
+  // Lanes and connectors exit a moment after their links.
+  x.sys->await_all_actors_done();
+  x.workers.reset();
   x.context.reset();
   x.sys.reset();
   // Every actor that held a session of the engine is gone by now.

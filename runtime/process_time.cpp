@@ -1,6 +1,9 @@
 #include "covey/runtime/process_time.hpp"
 
+#include "covey/core/flow/lane_plan.hpp"
+
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <ctime>
 #include <fstream>
@@ -19,26 +22,30 @@ uint64_t microseconds(const timeval& x) {
          + static_cast<uint64_t>(x.tv_usec);
 }
 
-/// Process-wide, like the other measurements: coveyd has one event loop.
-struct {
+struct alignas(64) measured_loop {
   std::atomic<pid_t> thread{0};
   std::atomic<clockid_t> clock{0};
   std::atomic<uint64_t> polled_ns{0};
-} measured_loop;
+};
 
-void measure_loop(process_time& out) {
-  pid_t thread = measured_loop.thread;
+/// By worker. Process-wide, like the other measurements.
+std::array<measured_loop, core::max_workers> measured_loops;
+
+loop_time measure_loop(const measured_loop& loop) {
+  loop_time result;
   timespec used{};
-  if (thread == 0 || ::clock_gettime(measured_loop.clock, &used) != 0)
-    return;
-  out.loop_used_us = microseconds({used.tv_sec, used.tv_nsec / 1000});
-  out.loop_polled_us = measured_loop.polled_ns / 1000;
+  if (::clock_gettime(loop.clock, &used) != 0)
+    return result;
+  result.used_us = microseconds({used.tv_sec, used.tv_nsec / 1000});
+  result.polled_us = loop.polled_ns / 1000;
   // Not every kernel has this file.
-  std::ifstream in{"/proc/self/task/" + std::to_string(thread) + "/schedstat"};
+  std::ifstream in{"/proc/self/task/" + std::to_string(loop.thread)
+                   + "/schedstat"};
   uint64_t ran_ns = 0;
   uint64_t queued_ns = 0;
   if (in >> ran_ns >> queued_ns)
-    out.loop_queued_us = queued_ns / 1000;
+    result.queued_us = queued_ns / 1000;
+  return result;
 }
 
 /// No quota is written as "max" in v2 and as -1 in v1.
@@ -54,16 +61,16 @@ double quota_in(const std::string& folder, double most) {
 
 } // namespace
 
-void note_event_loop_thread() {
+void note_event_loop_thread(uint32_t worker) {
   clockid_t clock{};
   if (::pthread_getcpuclockid(::pthread_self(), &clock) != 0)
     return;
-  measured_loop.clock = clock;
-  measured_loop.thread = ::gettid();
+  measured_loops.at(worker).clock = clock;
+  measured_loops.at(worker).thread = ::gettid();
 }
 
-void note_idle_poll(std::chrono::nanoseconds time) {
-  measured_loop.polled_ns += static_cast<uint64_t>(time.count());
+void note_idle_poll(uint32_t worker, std::chrono::nanoseconds time) {
+  measured_loops.at(worker).polled_ns += static_cast<uint64_t>(time.count());
 }
 
 double cpu_quota(double most, const std::string& root) {
@@ -87,17 +94,22 @@ double cpu_quota(double most, const std::string& root) {
   return most;
 }
 
+double usable_cores() {
+  cpu_set_t cores;
+  CPU_ZERO(&cores);
+  ::sched_getaffinity(0, sizeof(cores), &cores);
+  return cpu_quota(std::max(CPU_COUNT(&cores), 1));
+}
+
 process_time measure_process() {
   process_time result;
   rusage used{};
   ::getrusage(RUSAGE_SELF, &used);
   result.used_us = microseconds(used.ru_utime) + microseconds(used.ru_stime);
-  cpu_set_t cores;
-  CPU_ZERO(&cores);
-  if (::sched_getaffinity(0, sizeof(cores), &cores) == 0)
-    result.cores = std::max(CPU_COUNT(&cores), 1);
-  result.cores = cpu_quota(result.cores);
-  measure_loop(result);
+  result.cores = usable_cores();
+  for (const auto& loop : measured_loops)
+    if (loop.thread != 0)
+      result.loops.push_back(measure_loop(loop));
   return result;
 }
 

@@ -12,10 +12,14 @@ namespace covey::runtime {
 /// It may keep as many busy as its affinity and its control group allow.
 process_time measure_process();
 
-/// Makes the calling thread the event loop that `measure_process` reports on.
-void note_event_loop_thread();
-/// Records processor time that the event loop spent polling in vain.
-void note_idle_poll(std::chrono::nanoseconds time);
+/// The number of processors that the affinity and the control group allow.
+double usable_cores();
+
+/// Makes the calling thread the event loop that `measure_process` reports for
+/// `worker`.
+void note_event_loop_thread(uint32_t worker);
+/// Records processor time that an event loop spent polling in vain.
+void note_idle_poll(uint32_t worker, std::chrono::nanoseconds time);
 
 /// The lowest CPU quota of this process's control groups (v1 or v2), in
 /// processors, and at most `most`. /proc and /sys are looked up under `root`.

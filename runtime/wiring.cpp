@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <map>
 #include <memory>
 #include <random>
 #include <string>
@@ -14,6 +15,54 @@ namespace covey::runtime {
 
 namespace {
 
+/// The context and the event loop of each worker. Thread-safe.
+class worker_places {
+public:
+  worker_places(caf::actor_system& sys, const node_context_ptr& first,
+                std::vector<event_loop*> loops)
+    : sys_(sys), contexts_{first}, loops_(std::move(loops)) {
+    for (uint32_t i = 1; i < first->worker.count(); ++i)
+      contexts_.push_back(std::make_shared<const node_context>(*first, i));
+    loops_.resize(contexts_.size());
+  }
+
+  uint32_t count() const {
+    return static_cast<uint32_t>(contexts_.size());
+  }
+  const node_context_ptr& context(uint32_t worker) const {
+    return contexts_[worker];
+  }
+  event_loop* loop(uint32_t worker) const {
+    return loops_[worker];
+  }
+  /// The worker whose coordinator has the first slots of the shard.
+  uint32_t of_shard(uint32_t shard) const {
+    return shard * count() / contexts_.front()->shards;
+  }
+  /// Spawns `actor(config, context, rest...)` on a worker.
+  template <class Actor, class Config, class... Args>
+  caf::infer_handle_from_fun_t<Actor> spawn(uint32_t worker, Actor actor,
+                                            const Config& config,
+                                            const Args&... rest) const {
+    return spawn_on(sys_, loops_[worker], actor, config, contexts_[worker],
+                    rest...);
+  }
+
+private:
+  caf::actor_system& sys_;
+  std::vector<node_context_ptr> contexts_;
+  std::vector<event_loop*> loops_;
+};
+
+template <class Handle>
+worker_actors all_of_kind(const std::vector<Handle>& handles) {
+  worker_actors result;
+  result.by_worker.reserve(handles.size());
+  for (const auto& x : handles)
+    result.by_worker.push_back(caf::actor_cast<caf::strong_actor_ptr>(x));
+  return result;
+}
+
 /// Starts the actors of a node and keeps the newest handle of each. An actor
 /// may use only those started before it, because the supervisor restarts a
 /// crashed child together with all later ones. Only the supervisor calls this.
@@ -22,8 +71,13 @@ public:
   node_actors(caf::actor_system& sys, node_context_ptr node,
               wiring_options options)
     : sys_(sys), node_(std::move(node)), options_(std::move(options)),
+      workers_(std::make_shared<worker_places>(sys, node_, options_.loops)),
       seeds_(options_.seed), readers_(node_->shards), shards_(node_->shards),
-      replicas_(node_->shards) {}
+      gateways_(workers_->count()), redis_ports_(workers_->count()) {
+    servers_.replicas.resize(node_->shards);
+    servers_.coordinators.resize(workers_->count());
+    servers_.partitions.resize(workers_->count());
+  }
 
   password_hasher_actor start_password_hasher() {
     return hasher_
@@ -65,20 +119,26 @@ public:
   storage_shard_actor start_shard(uint32_t shard) {
     auto config = seeded(options_.shard);
     config.shard = shard;
-    return shards_[shard] = spawn(options_.detached_shards, storage_shard,
-                                  config, node_, flusher_, readers_[shard]);
+    auto worker = workers_->of_shard(shard);
+    return shards_[shard]
+           = options_.detached_shards
+               ? sys_.spawn<caf::detached>(storage_shard, config,
+                                           workers_->context(worker), flusher_,
+                                           readers_[shard])
+               : workers_->spawn(worker, storage_shard, config, flusher_,
+                                 readers_[shard]);
   }
 
   replica_actor start_replica(uint32_t shard) {
     auto config = options_.replica;
     config.shard = shard;
-    return replicas_[shard]
-           = sys_.spawn(replica, config, node_, shards_[shard]);
+    return servers_.replicas[shard] = workers_->spawn(
+             workers_->of_shard(shard), replica, config, shards_[shard]);
   }
 
-  coordinator_actor start_coordinator() {
-    return coordinator_
-           = sys_.spawn(coordinator, options_.coordinator, node_, replicas_);
+  coordinator_actor start_coordinator(uint32_t worker) {
+    return servers_.coordinators[worker] = workers_->spawn(
+             worker, coordinator, options_.coordinator, servers_.replicas);
   }
 
   epoch_keeper_actor start_keeper() {
@@ -86,11 +146,16 @@ public:
                                 row_keeper_actor{shards_.front()});
   }
 
-  partition_host_actor start_partition_host() {
+  partition_host_actor start_partition_host(uint32_t worker) {
     auto config = seeded(options_.partitions);
     config.engine = options_.shard.engine;
-    return partitions_
-           = sys_.spawn(partition_host, config, node_, flusher_, keeper_);
+    auto& hosts = servers_.partitions;
+    hosts[worker]
+      = workers_->spawn(worker, partition_host, config, flusher_, keeper_);
+    if (is_last(worker))
+      for (const auto& host : hosts)
+        caf::anon_send(host, all_of_kind(hosts));
+    return hosts[worker];
   }
 
   admin_actor start_admin() {
@@ -98,12 +163,18 @@ public:
                                keeper_);
   }
 
-  local_gateway_actor start_gateway() {
+  local_gateway_actor start_gateway(uint32_t worker) {
     auto config = seeded(options_.gateway);
-    config.partitions = partitions_;
-    return gateway_
-           = sys_.spawn(gateway, config, node_,
-                        std::vector<coordinator_actor>{coordinator_}, admin_);
+    config.partitions.assign(servers_.partitions.begin(),
+                             servers_.partitions.end());
+    config.latencies = options_.latencies.empty()
+                         ? std::make_shared<request_latencies>()
+                         : options_.latencies[worker];
+    gateways_[worker]
+      = workers_->spawn(worker, gateway, config, servers_.coordinators, admin_);
+    if (is_last(worker))
+      caf::anon_send(admin_, all_of_kind(gateways_));
+    return gateways_[worker];
   }
 
   hint_store_actor start_hint_store() {
@@ -114,7 +185,7 @@ public:
     anti_entropy_collaborators with;
     with.trees.assign(shards_.begin(), shards_.end());
     with.shards = shards_;
-    with.replicas = replicas_;
+    with.replicas = servers_.replicas;
     with.admin = admin_;
     return repairs_
            = sys_.spawn(anti_entropy, seeded(options_.repair), node_, with);
@@ -123,16 +194,16 @@ public:
   slot_mover_actor start_slot_mover() {
     slot_mover_collaborators with;
     with.shards = shards_;
-    with.replicas = replicas_;
+    with.replicas = servers_.replicas;
     with.repairs = repairs_;
     with.keeper = keeper_;
     return mover_ = sys_.spawn(slot_mover, options_.moves, node_, with);
   }
 
   gossiper_actor start_gossiper() {
-    return gossiper_ = sys_.spawn(gossiper, seeded(options_.gossip), node_,
-                                  coordinator_, liveness_listener_actor{admin_},
-                                  hints_, repairs_, mover_);
+    return gossiper_ = sys_.spawn(
+             gossiper, seeded(options_.gossip), node_, servers_.coordinators,
+             liveness_listener_actor{admin_}, hints_, repairs_, mover_);
   }
 
   autoscaler_actor start_autoscaler() {
@@ -140,44 +211,75 @@ public:
                       keeper_);
   }
 
-  ticked_actor start_redis_port() {
-    auto result = options_.redis_port(gateway_, authenticator_);
-    bus_ = caf::actor_cast<bus_actor>(result);
-    return result;
+  ticked_actor start_redis_port(uint32_t worker) {
+    redis_ports_[worker]
+      = options_.redis_port(workers_->context(worker), workers_->loop(worker),
+                            gateways_[worker], authenticator_);
+    if (is_last(worker))
+      for (const auto& port : redis_ports_)
+        caf::anon_send(caf::actor_cast<caf::actor>(port),
+                       all_of_kind(redis_ports_));
+    return redis_ports_[worker];
   }
 
   local_peer_link_actor start_link(core::member_index peer) {
     auto config = seeded(options_.link);
     config.peer = peer;
+    auto worker = peer % workers_->count();
     peer_link_collaborators with;
-    with.connector = options_.connector(peer);
+    with.connector = options_.connector(worker, std::nullopt);
+    with.start_lane = make_lane_starter();
     with.knocker = options_.knocker;
     with.shards = shards_;
-    with.replicas = replicas_;
-    with.coordinator = coordinator_;
+    with.servers = servers_;
     with.gossiper = gossiper_;
     with.hints = hints_;
     with.repairs = repairs_;
     with.mover = mover_;
     with.keeper = keeper_;
-    with.partitions = partitions_;
-    with.bus = bus_;
-    return sys_.spawn(peer_link, config, node_, with);
+    with.bus = caf::actor_cast<bus_actor>(redis_ports_.front());
+    auto link = workers_->spawn(worker, peer_link, config, with);
+    link_ids_[peer] = link.id();
+    return link;
   }
 
   /// Ticks go to the shards, the coordinator and every child after it. Links
   /// come and go, so the supervisor supplies the list of children.
   ticker_actor start_ticker(const started_children& children) {
     std::vector<ticked_actor> ticked(shards_.begin(), shards_.end());
-    auto first
-      = std::find(children.begin(), children.end(),
-                  caf::actor_cast<caf::strong_actor_ptr>(coordinator_));
+    auto first = std::find(
+      children.begin(), children.end(),
+      caf::actor_cast<caf::strong_actor_ptr>(servers_.coordinators.front()));
     for (auto i = first; i != children.end(); ++i)
       ticked.push_back(caf::actor_cast<ticked_actor>(*i));
-    return sys_.spawn(ticker, options_.ticker, ticked);
+    auto config = options_.ticker;
+    for (auto [peer, id] : link_ids_)
+      config.needs_tick[id] = [node = node_, m = peer](uint64_t now_ms) {
+        return node->cluster.peers[m].needs_tick(now_ms);
+      };
+    return sys_.spawn(ticker, config, ticked);
   }
 
 private:
+  bool is_last(uint32_t worker) const {
+    return worker + 1 == workers_->count();
+  }
+
+  /// Links call the result on their own threads.
+  lane_starter make_lane_starter() const {
+    return [workers = workers_, connector = options_.connector,
+            on_lane = options_.on_lane](const peer_lane_config& config,
+                                        uint32_t worker,
+                                        std::optional<uint32_t> remote_worker) {
+      auto lane = workers->spawn(
+        worker, peer_lane, config,
+        remote_worker ? connector(worker, remote_worker) : connector_actor{});
+      if (on_lane)
+        on_lane(caf::actor_cast<caf::strong_actor_ptr>(lane));
+      return lane;
+    };
+  }
+
   /// Every start, including a restart, gets a new seed.
   template <class Config>
   Config seeded(Config config) {
@@ -201,23 +303,23 @@ private:
   caf::actor_system& sys_;
   node_context_ptr node_;
   wiring_options options_;
+  std::shared_ptr<const worker_places> workers_;
   std::mt19937_64 seeds_;
   flusher_actor flusher_;
   std::vector<shard_readers> readers_;
   std::vector<storage_shard_actor> shards_;
-  std::vector<replica_actor> replicas_;
-  coordinator_actor coordinator_;
+  request_servers servers_;
   epoch_keeper_actor keeper_;
-  partition_host_actor partitions_;
   admin_actor admin_;
   password_hasher_actor hasher_;
   authenticator_actor authenticator_;
-  local_gateway_actor gateway_;
+  std::vector<local_gateway_actor> gateways_;
   hint_store_actor hints_;
   anti_entropy_actor repairs_;
   slot_mover_actor mover_;
   gossiper_actor gossiper_;
-  bus_actor bus_;
+  std::vector<ticked_actor> redis_ports_;
+  std::map<core::member_index, caf::actor_id> link_ids_;
 };
 
 /// A child that is started by calling `start` with `args`. It receives new
@@ -240,9 +342,12 @@ child_spec make_child(const std::shared_ptr<node_actors>& actors,
 
 } // namespace
 
-std::shared_ptr<node_context>
-make_node_context(view_ptr view, core::member_index self, uint32_t shards) {
-  auto node = std::make_shared<node_context>(std::move(view), self, shards);
+std::shared_ptr<node_context> make_node_context(view_ptr view,
+                                                core::member_index self,
+                                                uint32_t shards,
+                                                uint32_t workers) {
+  auto node
+    = std::make_shared<node_context>(std::move(view), self, shards, workers);
   auto seed = node->newest_view();
   node->token_key = core::hash64("context of " + seed->epoch().cluster);
   node->seed_hash = core::epoch_hash(seed->epoch());
@@ -260,6 +365,16 @@ supervisor_config wire_node(caf::actor_system& sys,
   supervisor_config tree;
   auto add = [&](const std::string& name, auto... start) -> child_spec& {
     return tree.children.emplace_back(make_child(actors, name, start...));
+  };
+  // The actor of worker 0 has the plain name.
+  auto add_group = [&](const std::string& name, auto start, role kind) {
+    for (uint32_t i = 0; i < node->worker.count(); ++i) {
+      auto& spec
+        = add(i == 0 ? name : name + "/" + std::to_string(i), start, i);
+      spec.role = kind;
+      spec.peer = static_cast<core::member_index>(i);
+      spec.earlier_in_group = i;
+    }
   };
   add("flusher", &node_actors::start_flusher);
   for (uint32_t i = 0; i < node->shards; ++i)
@@ -282,12 +397,13 @@ supervisor_config wire_node(caf::actor_system& sys,
   // Before the coordinator, because it takes no ticks.
   if (options.logins.matches)
     add("password-hasher", &node_actors::start_password_hasher);
-  add("coordinator/0", &node_actors::start_coordinator);
+  for (uint32_t i = 0; i < node->worker.count(); ++i)
+    add("coordinator/" + std::to_string(i), &node_actors::start_coordinator, i);
   add("epoch-keeper", &node_actors::start_keeper).role = role::keeper;
-  add("partition-host", &node_actors::start_partition_host).role
-    = role::partitions;
+  add_group("partition-host", &node_actors::start_partition_host,
+            role::partitions);
   add("admin", &node_actors::start_admin);
-  add("gateway", &node_actors::start_gateway).role = role::gateway;
+  add_group("gateway", &node_actors::start_gateway, role::gateway);
   add("hint-store", &node_actors::start_hint_store);
   add("anti-entropy", &node_actors::start_anti_entropy);
   add("slot-mover", &node_actors::start_slot_mover);
@@ -300,7 +416,7 @@ supervisor_config wire_node(caf::actor_system& sys,
       = role::authenticator;
   // Before the links, so that their restarts do not disconnect Redis clients.
   if (options.redis_port)
-    add("redis-gateway", &node_actors::start_redis_port);
+    add_group("redis-gateway", &node_actors::start_redis_port, role::plain);
 
   tree.make_link = [actors, node](core::member_index peer) {
     auto link

@@ -24,6 +24,8 @@
 #include <caf/actor_system.hpp>
 
 #include <functional>
+#include <optional>
+#include <vector>
 
 namespace covey::runtime {
 
@@ -44,6 +46,8 @@ struct wiring_options {
   /// Empty without TLS.
   expiry_source certificate_expiry;
   gateway_config gateway;
+  /// By worker. If empty, each gateway has latency histograms of its own.
+  std::vector<std::shared_ptr<request_latencies>> latencies;
   gossiper_config gossip;
   hint_store_config hints;
   epoch_keeper_config keeper;
@@ -57,11 +61,20 @@ struct wiring_options {
   bool detached_shards = false;
   /// Source of all seeds.
   uint64_t seed = 0;
-  /// Makes the connector of a link to a member; it ends with the link.
-  std::function<connector_actor(core::member_index)> connector;
+  /// By worker. Empty without a middleman.
+  std::vector<event_loop*> loops;
+  /// Makes a connector whose connections belong to `worker`. It ends with its
+  /// link, or with its lane to `remote_worker` of the peer.
+  std::function<connector_actor(uint32_t worker,
+                                std::optional<uint32_t> remote_worker)>
+    connector;
+  /// Told of each lane, which the supervisor does not start. May be empty.
+  std::function<void(const caf::strong_actor_ptr&)> on_lane;
   knocker_actor knocker;
-  /// Starts the broker of the Redis port. Empty if the port is disabled.
-  std::function<ticked_actor(const local_gateway_actor&,
+  /// Starts one worker's broker of the Redis port. Empty if the port is
+  /// disabled.
+  std::function<ticked_actor(const node_context_ptr&, event_loop*,
+                             const local_gateway_actor&,
                              const authenticator_actor&)>
     redis_port;
 };
@@ -75,8 +88,10 @@ wiring_options wiring_of(const node_config& config);
 /// The state that the actors of a node share, of which `view` is the first, of
 /// the epoch that the configuration gives.
 /// Nodes of one process may share what costs time to compute.
-std::shared_ptr<node_context>
-make_node_context(view_ptr view, core::member_index self, uint32_t shards);
+std::shared_ptr<node_context> make_node_context(view_ptr view,
+                                                core::member_index self,
+                                                uint32_t shards,
+                                                uint32_t workers = 1);
 
 /// Returns a configuration for one supervisor, with `children` and `make_link`
 /// set. The other fields have their defaults.

@@ -19,8 +19,7 @@ namespace {
 
 constexpr size_t max_hot_keys = 5;
 constexpr size_t max_listed_clients = 1000;
-// Beyond these limits, replies are sent without addresses or size estimates.
-constexpr size_t max_client_lists = 8;
+/// Beyond this limit, replies are sent without size estimates.
 constexpr size_t max_estimates = 16;
 
 constexpr auto engine_statistics_timeout = std::chrono::seconds(2);
@@ -196,43 +195,13 @@ void admin_state::finish_statuses(const statistic_list& engine,
 void admin_state::reply_with_clients(wire::StatusReply reply,
                                      const std::vector<client_summary>& clients,
                                      promise<wire::StatusReply> to) {
-  struct client_list {
-    wire::StatusReply reply;
-    promise<wire::StatusReply> to;
-    /// Address lookups in flight, plus one until all have been started.
-    size_t pending = 1;
-  };
-  auto list = std::make_shared<client_list>(
-    client_list{std::move(reply), std::move(to)});
-  auto step_done = [this, list] {
-    if (--list->pending > 0)
-      return;
-    --client_lists_in_flight_;
-    list->to.deliver(std::move(list->reply));
-  };
-  auto with_addresses = ++client_lists_in_flight_ <= max_client_lists
-                        && config_.connections != nullptr;
   for (const auto& client : clients) {
-    auto* row = list->reply.add_clients();
+    auto* row = reply.add_clients();
     *row = client.row;
-    if (!with_addresses || !client.process || client.process == self_->node())
-      continue;
-    ++list->pending;
-    self_
-      ->request(config_.connections, client_lookup_timeout,
-                caf::get_atom::value, client.process)
-      .then(
-        [row, step_done](const caf::node_id&, const std::string& host,
-                         uint16_t port) {
-          if (!host.empty())
-            row->set_address(host + ":" + std::to_string(port));
-          step_done();
-        },
-        [step_done](const caf::error&) {
-          step_done();
-        });
+    if (client.process)
+      row->set_address(node_->cluster.callers.endpoint_of(client.process));
   }
-  step_done();
+  to.deliver(std::move(reply));
 }
 
 void admin_state::propose(
@@ -439,6 +408,7 @@ admin_state::start(const admin_config& config, const node_context_ptr& node,
     [this](liveness_atom, liveness_ptr& liveness) {
       liveness_ = std::move(liveness);
     },
+    [](const worker_actors&) {},
     [this](repair_atom, const anti_entropy_actor& repairs) {
       repairs_ = repairs;
     },

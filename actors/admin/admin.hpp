@@ -18,10 +18,6 @@
 
 namespace covey {
 
-/// Finds the address of a connected process. CAF's middleman implements it.
-using address_lookup_actor = caf::typed_actor<caf::replies_to<
-  caf::get_atom, caf::node_id>::with<caf::node_id, std::string, uint16_t>>;
-
 struct admin_config {
   /// Status requests in flight. Further ones fail with `overloaded`.
   uint32_t max_statuses = 256;
@@ -29,8 +25,6 @@ struct admin_config {
   std::string durability = "fsync";
   std::string version;
   core::replacement_pace_config replacements;
-  /// If null, clients are listed without addresses.
-  address_lookup_actor connections;
   planted_bug planted = planted_bug::none;
 };
 
@@ -113,7 +107,6 @@ private:
   std::vector<status_waiter> awaiting_engine_;
   std::vector<adoption_waiter> awaiting_adoption_;
   size_t statuses_in_flight_ = 0;
-  size_t client_lists_in_flight_ = 0;
   size_t estimates_in_flight_ = 0;
   /// Of the request that `if_permitted` is serving.
   caller_ptr sender_;

@@ -143,7 +143,8 @@ void add_statistics(const cluster_snapshot& cluster,
     [[maybe_unused]] const char* current = (name);                             \
     source;                                                                    \
   }
-#define COVEY_FIELD(field) add(current, {}, node.worker.counters.field)
+#define COVEY_FIELD(field)                                                     \
+  add(current, {}, node.worker.total(&node_counters::field))
 #define COVEY_VALUE(expression) add(current, {}, expression)
 #define COVEY_PER_MEMBER(expression)                                           \
   for (core::member_index m = 0; m < cluster.view.members(); ++m) {            \

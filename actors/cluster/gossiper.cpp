@@ -101,8 +101,8 @@ core::own_state gossiper_state::own() {
   auto now_us = node->wall_us();
   if (oldest != 0 && now_us > oldest)
     out.unflushed_ms = (now_us - oldest) / 1000;
-  out.load = static_cast<uint32_t>(
-    std::min<uint64_t>(node->worker.counters.inflight, UINT32_MAX));
+  out.load = static_cast<uint32_t>(std::min<uint64_t>(
+    node->worker.total(&node_counters::inflight), UINT32_MAX));
   // Others do not ask it for what it may not tell.
   out.catching_up = node->disk.catching_up || node->disk.lost;
   out.moving = moving();
@@ -239,7 +239,8 @@ void gossiper_state::publish() {
   published = membership->view();
   published.epoch = view->id().number;
   auto liveness = std::make_shared<const core::liveness_view>(published);
-  self->send(coordinator, liveness_atom::value, liveness_ptr{liveness});
+  for (const auto& coordinator : coordinators)
+    self->send(coordinator, liveness_atom::value, liveness_ptr{liveness});
   self->send(admin, liveness_atom::value, liveness_ptr{liveness});
   self->send(hints, liveness_atom::value, liveness_ptr{liveness});
   self->send(repairs, liveness_atom::value, liveness_ptr{liveness});
@@ -321,11 +322,11 @@ void gossiper_state::count() {
 gossiper_actor::behavior_type
 gossiper(gossiper_actor::stateful_pointer<gossiper_state> self,
          const gossiper_config& config, const node_context_ptr& node,
-         const coordinator_actor& coordinator,
+         const std::vector<coordinator_actor>& coordinators,
          const liveness_listener_actor& admin, const hint_store_actor& hints,
          const anti_entropy_actor& repairs, const slot_mover_actor& mover) {
   auto& st = self->state;
-  st.coordinator = coordinator;
+  st.coordinators = coordinators;
   st.admin = admin;
   st.hints = hints;
   st.repairs = repairs;

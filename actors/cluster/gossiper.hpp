@@ -48,7 +48,7 @@ struct gossiper_state {
   gossiper_actor::pointer self;
   node_context_ptr node;
   view_ptr view;
-  coordinator_actor coordinator;
+  std::vector<coordinator_actor> coordinators;
   liveness_listener_actor admin;
   hint_store_actor hints;
   anti_entropy_actor repairs;
@@ -106,12 +106,12 @@ private:
   void log_clock(core::member_index m, int64_t ahead_us) const;
 };
 
-/// Spawn with `sys.spawn(gossiper, config, node, coordinator, admin,
+/// Spawn with `sys.spawn(gossiper, config, node, coordinators, admin,
 /// hints, repairs, mover)`; links announce themselves with `peer_up`.
 gossiper_actor::behavior_type
 gossiper(gossiper_actor::stateful_pointer<gossiper_state> self,
          const gossiper_config& config, const node_context_ptr& node,
-         const coordinator_actor& coordinator,
+         const std::vector<coordinator_actor>& coordinators,
          const liveness_listener_actor& admin, const hint_store_actor& hints,
          const anti_entropy_actor& repairs, const slot_mover_actor& mover);
 

@@ -1,12 +1,10 @@
-// The peer link: the only sender to one peer node, and its ear for it.
+// The peer link: keeps a session with one peer, and carries its control
+// traffic.
 
 #pragma once
 
-#include "covey/actors/node/grouped.hpp"
-#include "covey/actors/node/node_context.hpp"
-#include "covey/core/flow/backoff.hpp"
-#include "covey/core/flow/clock_offset.hpp"
-#include "covey/core/flow/credit_window.hpp"
+#include "covey/actors/cluster/link_lanes.hpp"
+#include "covey/actors/cluster/peer_channel.hpp"
 #include "covey/messages/handles.hpp"
 #include "covey/messages/loop_actor.hpp"
 
@@ -15,6 +13,7 @@
 #include <caf/typed_event_based_actor.hpp>
 
 #include <deque>
+#include <optional>
 #include <random>
 #include <set>
 #include <string>
@@ -22,42 +21,19 @@
 
 namespace covey {
 
-struct peer_link_config {
-  core::member_index peer = 0;
-  uint64_t heartbeat_ms = 500;
-  /// Without a sign of life for this long the peer counts as unavailable.
-  uint64_t timeout_ms = 3'000;
-  uint64_t retry_min_ms = 50;
-  uint64_t retry_max_ms = 2'000;
-  /// A peer whose machine refuses no connections, and that does not dial this
-  /// node though it should, is dialled after this long: it may have reasons,
-  /// and tells them.
-  uint64_t neglect_ms = 5'000;
-  uint64_t max_bytes_under_way = 64ull << 20;
-  uint32_t max_requests = 50'000;
-  size_t burst_bytes = 256 << 10;
-  /// Bulk waits while so much is under way.
-  uint64_t max_bytes_beside_bulk = 512 << 10;
-  /// Messages of bulk that may wait.
-  size_t max_bulk = 256;
-  /// Source of session numbers and jitter.
-  uint64_t seed = 0;
-};
-
 /// Whom a link serves and through whom it dials.
 struct peer_link_collaborators {
   connector_actor connector;
-  /// One a shard, each.
-  std::vector<replica_actor> replicas;
+  request_servers servers;
+  /// May be empty if the node has one worker.
+  lane_starter start_lane;
   std::vector<storage_shard_actor> shards;
-  coordinator_actor coordinator;
   gossiper_actor gossiper;
   knocker_actor knocker;
   hint_store_actor hints;
   epoch_keeper_actor keeper;
   anti_entropy_actor repairs;
   slot_mover_actor mover;
-  partition_host_actor partitions;
   /// Null without a Redis port.
   bus_actor bus;
 };
@@ -73,22 +49,11 @@ struct peer_link_state {
 
   enum class phase : uint8_t { down, dialling, greeting, up };
 
-  /// A request to the peer that waits for its answer.
-  struct outstanding {
-    replica_asker_actor from;
-    uint64_t id = 0;
-    uint64_t deadline_us = 0;
-    bool open = false;
-  };
-
   void start(const peer_link_config& cfg, const node_context_ptr& ctx);
+  void adopt(view_ptr next);
   // Towards the peer.
-  void send_all(replica_ops& ops);
-  void answer_all(replica_answers& answers);
-  void answer_all(client_answers& answers);
-  void gossip(const gossip_frame& frame);
   void exchange(exchange_frame& frame);
-  void send_partition_frame(const partition_frame& frame);
+  void schedule_flush();
   void flush();
   // From the peer.
   void hello(const wire::PeerHello& in);
@@ -96,7 +61,7 @@ struct peer_link_state {
   void burst(uint64_t in_session, uint64_t taken, const std::string& bytes);
   // Life.
   void tick();
-  void lost(const caf::actor_addr& who);
+  void lost(const caf::down_msg& down);
   void go_down(const std::string& why);
 
   local_peer_link_actor::pointer self;
@@ -104,6 +69,9 @@ struct peer_link_state {
   node_context_ptr node;
   view_ptr view;
   peer_link_collaborators with;
+  // Constructed by `start`.
+  std::optional<peer_channel> channel;
+  std::optional<link_lanes> lanes;
   bool armed = false;
 
   static inline constexpr const char* name = "peer-link";
@@ -122,6 +90,11 @@ private:
     return node->me().name < peer().name;
   }
   uint64_t now_ms() const;
+  /// Tells the ticker when this link next needs a tick.
+  void schedule_tick();
+  /// The ping interval while there are no requests.
+  uint64_t idle_ping_ms() const;
+  uint64_t next_retry_delay_ms();
   void dial();
   /// Asks whether anybody listens at the peer's port, and tells the gossiper.
   void knock();
@@ -141,7 +114,10 @@ private:
   std::string check_epoch(const wire::PeerHello& in) const;
   /// The same for its protocol and its run.
   std::string check_process(uint32_t protocol, uint64_t run) const;
-  void go_up(const peer_link_actor& remote, uint64_t session, uint64_t run);
+  /// Begins the session of a valid hello or welcome.
+  template <class Message>
+  void begin_session(const peer_link_actor& remote, const Message& in);
+  void go_up(channel_session session, uint64_t run);
   /// Tells the sender of the current message that this session has ended here,
   /// so that it need not wait for our silence.
   void disown(uint64_t session);
@@ -150,22 +126,10 @@ private:
   template <class Message>
   void compare_memories(const Message& in);
   void tell_known(const std::vector<core::incarnation>& theirs);
-  void refuse(const replica_asker_actor& to, uint64_t id, errc code);
-  void send_burst(std::string bytes, uint32_t frames);
-  void take_burst(const std::string& bytes);
-  void close(uint64_t correlation, replica_answer answer);
-  /// Refuses an answer of the peer that this node has no memory for.
-  void charge(replica_answer& answer);
-  /// Refuses an answer to the peer that must wait too long for those before it.
-  void fit(replica_answer& answer);
-  void take_frame(uint8_t kind, std::string_view message);
-  /// How far the clock of the peer's machine is ahead.
+  /// Passes a control frame to the actor that it is for.
+  void take_frame(frame_kind kind, std::string_view message);
+  /// Publishes the round-trip time and the clock of the peer's machine.
   void tell_clock(const wire::Pong& pong);
-  void take_request(std::string_view message);
-  void take_forward(std::string_view message);
-  void add_ping();
-  void send_bulk();
-  void dispatch();
 
   phase phase_ = phase::down;
   /// Where it was looked for last.
@@ -173,47 +137,23 @@ private:
   size_t attempts_ = 0;
   /// It has said that it does not know our epoch.
   bool is_ahead_ = false;
-  peer_link_actor remote_;
   supervisor_actor portal_;
+  /// While greeting, the ID that this node has proposed.
   uint64_t session_ = 0;
-  uint64_t received_ = 0;
-  /// What the peer was told of it.
-  uint64_t told_ = 0;
-  /// The line is long, and the peer reads packed bursts.
-  bool packs_ = false;
   /// The peer reads bus frames.
   bool has_bus_ = false;
-  uint64_t last_heard_ms_ = 0;
-  uint64_t last_tick_ms_ = 0;
+  /// The other members that have not been removed.
+  uint32_t peers_ = 0;
+  uint32_t retries_ = 0;
   uint64_t next_attempt_ms_ = 0;
-  uint64_t last_ping_ms_ = 0;
   bool knocking_ = false;
   /// Since when connections are not refused while there is no session; 0: they
   /// are, or nothing is known.
   uint64_t neglected_since_ms_ = 0;
   /// Lines told of failed dials; empty once up.
   std::set<std::string> unreachable_;
-  core::backoff backoff_{50, 2000};
-  core::credit_window credit_{0, 0};
-  core::clock_offset clock_;
   std::mt19937_64 random_;
-  std::string out_;
-  uint32_t out_frames_ = 0;
   std::deque<exchange_frame> bulk_;
-  /// By correlation id, counted on from `first_`.
-  std::deque<outstanding> open_;
-  uint64_t first_ = 1;
-  // What a burst brought, by receiver.
-  std::vector<std::vector<replica_op>> to_replicas_;
-  std::vector<client_op> to_coordinator_;
-  /// Writes for other homes near this node.
-  std::vector<replica_op> to_neighbours_;
-  grouped<replica_asker_actor, replica_answer> to_askers_;
-  // Reused, so that their memory is.
-  wire::ReplicaRequest request_;
-  wire::ReplicaAnswer answer_;
-  wire::Forward forward_;
-  wire::Forwarded forwarded_;
 };
 
 /// Spawn with `sys.spawn(peer_link, config, node, collaborators)`.

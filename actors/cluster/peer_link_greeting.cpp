@@ -2,7 +2,6 @@
 
 #include "covey/actors/cluster/peer_link.hpp"
 #include "covey/actors/node/kinship.hpp"
-#include "covey/actors/node/outbox.hpp"
 #include "covey/core/membership/run.hpp"
 #include "covey/core/ring/epoch_codec.hpp"
 #include "covey/messages/burst.hpp"
@@ -34,6 +33,7 @@ void put_identity(Message& out, const node_context& node,
   out.set_history(core::encode(*node.cluster.history()));
   out.set_configured_hash(node.configured_hash);
   out.set_unpacks(true);
+  out.set_workers(node.worker.count());
   out.set_has_bus(node.redis_port != 0);
   for (const auto& inc : node.disk.incarnations)
     out.add_incarnations(inc);
@@ -154,10 +154,25 @@ void peer_link_state::compare_memories(const Message& in) {
     self->send(shard, renew_atom::value);
 }
 
+template <class Message>
+void peer_link_state::begin_session(const peer_link_actor& remote,
+                                    const Message& in) {
+  has_bus_ = in.has_bus();
+  go_up({remote, in.session(), in.clock_us(), is_far() && in.unpacks()},
+        in.run());
+  compare_memories(in);
+  tell_known({in.incarnations().begin(), in.incarnations().end()});
+}
+
 void peer_link_state::hello(const wire::PeerHello& in) {
   auto from = caf::actor_cast<peer_link_actor>(self->current_sender());
   if (!from)
     return;
+  if (in.lanes() != 0) {
+    if (auto why = lanes->accept(channel->session(), in, from); !why.empty())
+      go_down(why);
+    return schedule_tick();
+  }
   auto why = check_identity(in);
   wire::PeerWelcome out;
   put_identity(out, *node, node->cluster.peers[config.peer]);
@@ -177,12 +192,7 @@ void peer_link_state::hello(const wire::PeerHello& in) {
   if (phase_ == phase::up)
     go_down("the peer started a new session");
   self->send(from, std::move(out));
-  packs_ = is_far() && in.unpacks();
-  has_bus_ = in.has_bus();
-  go_up(from, in.session(), in.run());
-  clock_.assume(node->wall_us(), in.clock_us());
-  compare_memories(in);
-  tell_known({in.incarnations().begin(), in.incarnations().end()});
+  begin_session(from, in);
 }
 
 void peer_link_state::disown(uint64_t session) {
@@ -231,18 +241,15 @@ void peer_link_state::welcome(const wire::PeerWelcome& in) {
                    "peer-link: handshake with {} failed: {}", peer().name, why);
     go_down(why);
     next_attempt_ms_
-      = now_ms() + (is_ahead_ ? backoff_.next(random_()) : config.retry_max_ms);
-    return;
+      = now_ms() + (is_ahead_ ? next_retry_delay_ms() : config.retry_max_ms);
+    return schedule_tick();
   }
   auto from = caf::actor_cast<peer_link_actor>(self->current_sender());
   if (!from)
     return;
-  packs_ = is_far() && in.unpacks();
-  has_bus_ = in.has_bus();
-  go_up(from, session_, in.run());
-  clock_.assume(node->wall_us(), in.clock_us());
-  compare_memories(in);
-  tell_known({in.incarnations().begin(), in.incarnations().end()});
+  begin_session(from, in);
+  lanes->dial(channel->session(), at_, in.workers(), peers_);
+  schedule_tick();
 }
 
 void peer_link_state::tell_known(const std::vector<core::incarnation>& theirs) {
@@ -259,11 +266,8 @@ void peer_link_state::tell_known(const std::vector<core::incarnation>& theirs) {
             out.add_incarnations(d.inc);
             out.add_counters(d.counter);
           }
-          append_frame(out_, frame_kind::known, out);
-          ++out_frames_;
-          flush_when_idle(self, armed, [this] {
-            flush();
-          });
+          channel->append(frame_kind::known, out);
+          schedule_flush();
         },
         // Only a help: an incoming record proves the same.
         [](const caf::error&) {});

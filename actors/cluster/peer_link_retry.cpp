@@ -12,8 +12,8 @@ namespace covey {
 
 namespace {
 
-/// The knocker takes one after the other, half a second each where nothing
-/// answers. Who gave up sooner would ask again, behind its own question.
+/// Name resolution has no time limit. A shorter timeout would let the probes of
+/// one link pile up.
 constexpr auto knock_timeout = std::chrono::minutes(10);
 
 } // namespace
@@ -33,7 +33,7 @@ void peer_link_state::retry(uint64_t now) {
     dial();
   } else {
     // It is the peer's to dial; whether it can is worth knowing.
-    next_attempt_ms_ = now + backoff_.next(random_());
+    next_attempt_ms_ = now + next_retry_delay_ms();
     knock();
   }
 }

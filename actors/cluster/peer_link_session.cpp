@@ -1,8 +1,7 @@
 // The peer link's sessions: dialling, signs of life, loss.
 
 #include "covey/actors/cluster/peer_link.hpp"
-#include "covey/actors/node/outbox.hpp"
-#include "covey/messages/burst.hpp"
+#include "covey/actors/node/clock_ms.hpp"
 
 #include <algorithm>
 
@@ -17,34 +16,71 @@ constexpr size_t max_told = 64;
 } // namespace
 
 uint64_t peer_link_state::now_ms() const {
-  return static_cast<uint64_t>(
-    std::chrono::duration_cast<std::chrono::milliseconds>(
-      self->clock().now().time_since_epoch())
-      .count());
+  return clock_ms(self->clock());
 }
 
 void peer_link_state::start(const peer_link_config& cfg,
                             const node_context_ptr& ctx) {
   config = cfg;
   node = ctx;
-  view = node->newest_view();
-  backoff_ = core::backoff{config.retry_min_ms, config.retry_max_ms};
-  credit_ = core::credit_window{config.max_bytes_under_way, config.max_requests,
-                                node->worker.links_under_way};
   random_.seed(config.seed);
-  // Correlation ids of an earlier life of this link must not match.
-  first_ = (random_() >> 1) | 1;
-  to_replicas_.resize(with.replicas.size());
-  last_tick_ms_ = now_ms();
+  auto own = config;
+  own.seed = random_();
+  channel.emplace(self, own, node, with.servers,
+                  [this](frame_kind kind, std::string_view message) {
+                    take_frame(kind, message);
+                  });
+  lanes.emplace(self, config, node, with.servers, with.start_lane);
+  adopt(node->newest_view());
   node->cluster.peers[config.peer].up = false;
   tell_down();
   if (dials() && !is_replaced())
     dial();
+  schedule_tick();
+}
+
+void peer_link_state::adopt(view_ptr next) {
+  view = std::move(next);
+  channel->set_view(view);
+  lanes->set_view(view);
+  peers_ = 0;
+  for (core::member_index m = 0; m < view->members(); ++m)
+    if (m != node->self && view->at(m).state != core::member_state::removed)
+      ++peers_;
+}
+
+uint64_t peer_link_state::idle_ping_ms() const {
+  auto is_suspected = node->cluster.peers[config.peer].health != 0;
+  return core::idle_ping_ms(config.heartbeat_ms, is_suspected ? 0 : peers_);
+}
+
+void peer_link_state::schedule_tick() {
+  // A dial ends by itself, and a handshake is short.
+  auto due_ms = phase_ == phase::dialling ? UINT64_MAX : 0;
+  if (phase_ == phase::down)
+    due_ms = next_attempt_ms_;
+  else if (phase_ == phase::up && lanes->empty())
+    due_ms = channel->tick_due_ms(idle_ping_ms());
+  node->cluster.peers[config.peer].tick_due_ms.store(due_ms,
+                                                     std::memory_order_relaxed);
+}
+
+uint64_t peer_link_state::next_retry_delay_ms() {
+  const auto& all = node->cluster.peers;
+  auto linked = static_cast<uint32_t>(std::count_if(
+    all.begin(), all.begin() + static_cast<ptrdiff_t>(view->members()),
+    [](const peer_state& x) {
+      return x.up.load();
+    }));
+  auto longest_ms = core::max_redial_ms(config.retry_max_ms,
+                                        peers_ - std::min(peers_, linked));
+  return core::backoff_ms(retries_++, config.retry_min_ms, longest_ms,
+                          random_());
 }
 
 void peer_link_state::dial() {
   phase_ = phase::dialling;
-  next_attempt_ms_ = now_ms() + backoff_.next(random_());
+  next_attempt_ms_ = now_ms() + next_retry_delay_ms();
   auto places = node->cluster.addresses.of(config.peer, view->epoch());
   at_ = places[attempts_++ % places.size()];
   self
@@ -53,12 +89,14 @@ void peer_link_state::dial() {
     .then(
       [this](const supervisor_actor& portal) {
         greet(portal);
+        schedule_tick();
       },
       [this](const caf::error& err) {
         if (phase_ != phase::dialling)
           return;
         tell_unreachable(err);
         phase_ = phase::down;
+        schedule_tick();
         knock();
       });
 }
@@ -82,35 +120,30 @@ void peer_link_state::tell_down() {
   auto tell = [this](const auto&... all) {
     (self->send(all, peer_down_atom::value, config.peer), ...);
   };
-  tell(with.coordinator, with.gossiper, with.hints, with.keeper, with.repairs,
-       with.mover, with.partitions);
+  for (const auto& coordinator : with.servers.coordinators)
+    tell(coordinator);
+  tell(with.gossiper, with.hints, with.keeper, with.repairs, with.mover);
+  for (const auto& host : with.servers.partitions)
+    tell(host);
   if (with.bus)
     tell(with.bus);
 }
 
-void peer_link_state::go_up(const peer_link_actor& remote, uint64_t session,
-                            uint64_t run) {
+void peer_link_state::go_up(channel_session session, uint64_t run) {
   phase_ = phase::up;
   neglected_since_ms_ = 0;
-  remote_ = remote;
-  session_ = session;
-  received_ = 0;
-  told_ = 0;
+  session_ = session.id;
   unreachable_.clear();
   attempts_ = 0;
-  credit_.reset();
-  clock_.reset();
-  backoff_.reset();
-  out_.clear();
-  bulk_.clear();
-  out_frames_ = 0;
-  last_heard_ms_ = now_ms();
-  self->monitor(remote);
+  retries_ = 0;
+  self->monitor(session.remote);
+  channel->open(std::move(session));
   node->cluster.peers[config.peer].up = true;
   node->cluster.was_linked = true;
   node->log->info("peer-link to {} is up", peer().name);
   auto me = caf::actor_cast<replica_actor>(self);
-  self->send(with.coordinator, peer_up_atom::value, config.peer, me);
+  for (const auto& coordinator : with.servers.coordinators)
+    self->send(coordinator, peer_up_atom::value, config.peer, me);
   self->send(with.gossiper, peer_up_atom::value, config.peer,
              caf::actor_cast<gossip_link_actor>(self), run);
   self->send(with.hints, peer_up_atom::value, config.peer, me);
@@ -119,84 +152,51 @@ void peer_link_state::go_up(const peer_link_actor& remote, uint64_t session,
   self->send(with.repairs, peer_up_atom::value, config.peer,
              caf::actor_cast<exchange_link_actor>(self));
   self->send(with.mover, peer_up_atom::value, config.peer, me);
-  self->send(with.partitions, peer_up_atom::value, config.peer,
-             caf::actor_cast<partition_link_actor>(self));
+  for (const auto& host : with.servers.partitions)
+    self->send(host, peer_up_atom::value, config.peer,
+               caf::actor_cast<partition_link_actor>(self));
   if (with.bus && has_bus_)
     self->send(with.bus, peer_up_atom::value, config.peer,
                caf::actor_cast<gossip_link_actor>(self));
-  add_ping();
-  flush_when_idle(self, armed, [this] {
-    flush();
-  });
-}
-
-void peer_link_state::add_ping() {
-  last_ping_ms_ = now_ms();
-  wire::Ping ping;
-  ping.set_clock_us(node->wall_us());
-  append_frame(out_, frame_kind::ping, ping);
-  ++out_frames_;
+  schedule_flush();
 }
 
 void peer_link_state::go_down(const std::string& why) {
   if (phase_ == phase::up) {
     node->log->log(loss_level(),
                    "peer-link to {} is down: {}; {} requests in flight failed",
-                   peer().name, why, credit_.requests());
+                   peer().name, why, channel->credit().requests());
     node->cluster.peers[config.peer].up = false;
     next_attempt_ms_ = 0;
     tell_down();
   }
   phase_ = phase::down;
-  if (remote_)
-    self->demonitor(remote_.address());
+  if (channel->is_open())
+    self->demonitor(channel->session().remote.address());
   if (portal_)
     self->demonitor(portal_.address());
-  remote_ = peer_link_actor{};
   portal_ = supervisor_actor{};
-  out_.clear();
   bulk_.clear();
-  out_frames_ = 0;
-  for (auto& row : open_)
-    if (row.open)
-      refuse(row.from, row.id, errc::connection_lost);
-  first_ += open_.size();
-  open_.clear();
-  credit_.reset();
-  dispatch();
+  lanes->close();
+  channel->close();
+  schedule_tick();
 }
 
-void peer_link_state::lost(const caf::actor_addr& who) {
-  if ((remote_ && who == remote_.address())
-      || (portal_ && who == portal_.address()))
+void peer_link_state::lost(const caf::down_msg& down) {
+  const auto& remote = channel->session().remote;
+  if ((remote && down.source == remote.address())
+      || (portal_ && down.source == portal_.address()))
     go_down("the connection was lost");
+  else if (auto why = lanes->on_down(down); !why.empty())
+    go_down(why);
 }
 
 void peer_link_state::tick() {
   auto now = now_ms();
-  // After a pause of our own, what we did not hear proves nothing.
-  if (now > last_tick_ms_ + config.timeout_ms / 2)
-    last_heard_ms_ = now;
-  last_tick_ms_ = now;
   if (phase_ == phase::up) {
-    if (now > last_heard_ms_ + config.timeout_ms) {
-      go_down("no message received for " + std::to_string(now - last_heard_ms_)
-              + " ms");
-    } else if (now >= last_ping_ms_ + config.heartbeat_ms) {
-      add_ping();
-    }
-    auto now_us = node->wall_us();
-    // In order of sending; deadlines need not be, so that all are looked at.
-    for (size_t i = 0; i < open_.size(); ++i)
-      if (open_[i].open && open_[i].deadline_us < now_us) {
-        open_[i].open = false;
-        credit_.closed();
-        refuse(open_[i].from, open_[i].id, errc::timed_out);
-      }
-    while (!open_.empty() && !open_.front().open) {
-      open_.pop_front();
-      ++first_;
-    }
+    if (auto why = channel->tick(idle_ping_ms()); !why.empty())
+      go_down(why);
+    lanes->tick();
   }
   // A dial ends by itself.
   if (phase_ == phase::greeting && now >= next_attempt_ms_ + config.timeout_ms)

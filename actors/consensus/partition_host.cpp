@@ -191,6 +191,7 @@ partition_host_actor::behavior_type partition_host_state::handlers() {
       partitions_->flushed(sequence);
       schedule_turn();
     },
+    [](const worker_actors&) {},
     [this](peer_up_atom, uint16_t peer, const partition_link_actor& link) {
       links_[peer] = link;
     },

@@ -23,6 +23,8 @@ struct peer_state {
   /// A session with the peer is open.
   std::atomic<bool> up{false};
   std::atomic<uint32_t> round_trip_us{0};
+  /// The link needs no tick before this time on the actor system's clock.
+  std::atomic<uint64_t> tick_due_ms{0};
   /// The peer's newest known boot generation.
   std::atomic<uint64_t> run{0};
   /// Its highest core::member_row::written, and the generation that sent it.
@@ -40,6 +42,10 @@ struct peer_state {
   /// Null: the member's own address. Use std::atomic_load and atomic_store.
   std::shared_ptr<const std::string> redis_host;
 
+  /// An idle link to a suspected peer must check its connection at once.
+  bool needs_tick(uint64_t now_ms) const {
+    return now_ms >= tick_due_ms || (health != 0 && up);
+  }
   /// Called when a new member reuses the index.
   void forget() {
     up = false;
@@ -90,6 +96,8 @@ struct cluster_signals {
   std::atomic<bool> was_linked{false};
   move_signals moves;
   caller_directory callers{std::make_shared<const core::access_policy>()};
+  /// Only for comparison: tells without a lock whether a view is the newest.
+  std::atomic<const void*> newest_view{nullptr};
   /// Incremented on evidence of a newer epoch, so that the keeper fetches it.
   std::atomic<uint64_t> epochs_missed{0};
   /// The newest context format that all members are known to read.

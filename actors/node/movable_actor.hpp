@@ -21,12 +21,15 @@ template <class State, class Base>
 class movable_actor : public loop_actor<State, Base> {
 public:
   using super = loop_actor<State, Base>;
-  using super::super;
+
+  template <class... Ts>
+  explicit movable_actor(caf::actor_config& cfg, Ts&&... xs)
+    : super(cfg, std::forward<Ts>(xs)...) {}
 
   caf::resumable::resume_result resume(caf::execution_unit* here,
                                        size_t max_messages) override {
     auto& sys = this->system();
-    if (!sys.has_middleman() || here != &sys.middleman().backend() || !may_block
+    if (this->loop() == nullptr || here != this->loop() || !may_block
         || !may_block())
       return super::resume(here, max_messages);
     if (!runner_) {

@@ -3,13 +3,11 @@
 
 #pragma once
 
-#include "covey/actors/node/cluster_signals.hpp"
-#include "covey/actors/node/disk_signals.hpp"
 #include "covey/actors/node/logger.hpp"
 #include "covey/actors/node/node_hooks.hpp"
 #include "covey/actors/node/node_identity.hpp"
 #include "covey/actors/node/process_time.hpp"
-#include "covey/actors/node/worker_state.hpp"
+#include "covey/actors/node/shared_node_state.hpp"
 #include "covey/core/base/check.hpp"
 #include "covey/core/ring/cluster_view.hpp"
 
@@ -22,10 +20,15 @@
 
 namespace covey {
 
-/// What stays as long as the process does; shared by its actors. Immutable but
-/// for the atomics and the newest view, which actors take when they start and
-/// then by message.
+/// Each worker has one context, which lasts as long as the process. Immutable
+/// but for the atomics and the newest view, which actors take when they start
+/// and then by message. The contexts of a node differ only in `worker`.
 struct node_context : node_identity {
+private:
+  std::shared_ptr<shared_node_state> shared_;
+  core::member me_;
+
+public:
   /// There is room for them: members are added while the node runs.
   static constexpr size_t max_members = core::max_members;
 
@@ -39,21 +42,33 @@ struct node_context : node_identity {
   std::function<process_time()> process;
   std::shared_ptr<spdlog::logger> log;
   node_hooks hooks;
-  mutable cluster_signals cluster;
-  mutable disk_signals disk;
-  mutable worker_state worker;
-  mutable node_statistics statistics;
+  cluster_signals& cluster = shared_->cluster;
+  disk_signals& disk = shared_->disk;
+  worker_state& worker;
+  node_statistics& statistics = shared_->statistics;
 
+  /// The context of worker 0.
   node_context(std::shared_ptr<const core::cluster_view> first,
-               core::member_index me, uint32_t shard_count)
-    : cluster(shard_count), disk(shard_count),
-      statistics(max_members, shard_count), me_(first->at(me)),
-      newest_(std::move(first)) {
+               core::member_index me, uint32_t shard_count,
+               uint32_t workers = 1)
+    : shared_(std::make_shared<shared_node_state>(shard_count, workers)),
+      me_(first->at(me)), worker(shared_->workers.front()) {
     self = me;
     shards = shard_count;
-    first_epoch = newest_->id().number;
-    COVEY_CHECK(newest_->members() <= max_members);
-    cluster.callers.adopt({newest_, &newest_->epoch().access});
+    first_epoch = first->id().number;
+    COVEY_CHECK(first->members() <= max_members);
+    cluster.callers.adopt({first, &first->epoch().access});
+    cluster.newest_view = first.get();
+    shared_->newest_view = std::move(first);
+  }
+  /// The context of another worker. `x` must be complete by now.
+  node_context(const node_context& x, uint32_t index)
+    : node_identity(x), shared_(x.shared_), me_(x.me_), wall_us(x.wall_us),
+      machine_us(x.machine_us), process(x.process), log(x.log), hooks(x.hooks),
+      worker(shared_->workers.at(index)) {
+    worker.answers = x.worker.answers;
+    worker.answers_under_way = x.worker.answers_under_way;
+    worker.links_under_way = x.worker.links_under_way;
   }
 
   /// As of the first view; a name, an id and a data centre never change.
@@ -83,17 +98,19 @@ struct node_context : node_identity {
   }
   /// Of any thread. On the data path, actors use the view that they hold.
   std::shared_ptr<const core::cluster_view> newest_view() const {
-    return std::atomic_load(&newest_);
+    return std::atomic_load(&shared_->newest_view);
   }
   /// Called by one thread at a time, with views of ever later epochs.
-  void replace_view(std::shared_ptr<const core::cluster_view> next) const {
+  void
+  replace_view(const std::shared_ptr<const core::cluster_view>& next) const {
     for (auto m : next->renewed()) {
       cluster.peers[m].forget();
       disk.hints[m].rows = disk.hints[m].bytes = disk.hints[m].since_ms = 0;
       statistics.peers[m].forget();
     }
     cluster.callers.adopt({next, &next->epoch().access});
-    std::atomic_store(&newest_, std::move(next));
+    std::atomic_store(&shared_->newest_view, next);
+    cluster.newest_view = next.get();
   }
   /// `witness` has met more of this node than its disk has; nobody: one whom we
   /// do not know yet. One may be wrong: so the node stops answering reads, and
@@ -136,9 +153,6 @@ private:
       }
     return witnesses > others / 2;
   }
-
-  core::member me_;
-  mutable std::shared_ptr<const core::cluster_view> newest_;
 };
 
 using node_context_ptr = std::shared_ptr<const node_context>;

@@ -22,6 +22,8 @@ struct node_counters {
   /// Replica operations on behalf of clients. Not reported; background work
   /// uses it to detect load.
   std::atomic<uint64_t> replica_operations{0};
+  /// The size of the client requests in flight. Not reported.
+  std::atomic<uint64_t> inflight_bytes{0};
 };
 
 /// Of a member, from its gossip, also of this node; of comparisons with it.

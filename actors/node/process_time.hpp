@@ -3,19 +3,25 @@
 #pragma once
 
 #include <cstdint>
+#include <vector>
 
 namespace covey {
+
+/// The thread of one worker's event loop.
+struct loop_time {
+  uint64_t used_us = 0;
+  /// The part of it spent polling without finding work.
+  uint64_t polled_us = 0;
+  /// Time for which the thread was runnable but had no processor.
+  uint64_t queued_us = 0;
+};
 
 struct process_time {
   uint64_t used_us = 0;
   /// Processors that it may keep busy.
   double cores = 1;
-  /// CPU time of the event loop's thread, which handles all requests.
-  uint64_t loop_used_us = 0;
-  /// The part of it spent polling without finding work.
-  uint64_t loop_polled_us = 0;
-  /// Time for which that thread was runnable but had no processor.
-  uint64_t loop_queued_us = 0;
+  /// By worker.
+  std::vector<loop_time> loops;
 };
 
 } // namespace covey

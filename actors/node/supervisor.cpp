@@ -1,8 +1,10 @@
 #include "covey/actors/node/supervisor.hpp"
 
 #include "covey/messages/client_rules.hpp"
+#include "covey/messages/worker_proxy.hpp"
 
 #include <algorithm>
+#include <memory>
 
 namespace covey {
 
@@ -74,16 +76,17 @@ void supervisor_state::child_down(const caf::down_msg& msg) {
                + std::to_string(config.window_ms / 1000) + " s");
     return;
   }
+  auto first = i - spec.earlier_in_group;
   node->log->error("supervisor: restarting {} and the {} actors started after "
                    "it, because it crashed ({})",
-                   spec.name, children.size() - i - 1, reason);
+                   spec.name, children.size() - first - 1, reason);
   ++restarts[i];
   ++node->worker.counters.restarts;
-  stop_from(i);
-  start_from(i);
+  stop_from(first);
+  start_from(first);
   event.set_restarts(restarts[i]);
   event.set_restarted(true);
-  event.set_followers(static_cast<uint32_t>(children.size() - i - 1));
+  event.set_followers(static_cast<uint32_t>(children.size() - first - 1));
   tell(event);
 }
 
@@ -95,38 +98,53 @@ void supervisor_state::end_node(wire::ChildEvent&& event,
   config.give_up(why);
 }
 
+void supervisor_state::drain_all(child_spec::kind role, caf::timespan timeout,
+                                 const std::function<void(bool)>& done) {
+  struct progress {
+    /// Requests in flight, plus one until all have been sent.
+    size_t pending = 1;
+    bool succeeded = true;
+  };
+  auto state = std::make_shared<progress>();
+  auto step = [state, done](bool succeeded) {
+    state->succeeded = state->succeeded && succeeded;
+    if (--state->pending == 0)
+      done(state->succeeded);
+  };
+  using drained_actor
+    = caf::typed_actor<caf::replies_to<drain_atom>::with<bool>>;
+  for (size_t i = 0; i < children.size(); ++i) {
+    if (config.children[i].role != role)
+      continue;
+    ++state->pending;
+    self
+      ->request(caf::actor_cast<drained_actor>(children[i]), timeout,
+                drain_atom::value)
+      .then(step, [step](const caf::error&) {
+        step(false);
+      });
+  }
+  step(true);
+}
+
 void supervisor_state::drain() {
   stopping = true;
-  auto gateway = find<local_gateway_actor>(child_spec::kind::gateway);
-  self->request(gateway, config.drain_timeout, drain_atom::value)
-    .then(
-      [this](bool) {
-        hand_over_partitions();
-      },
-      [this](const caf::error&) {
-        node->log->warn(
-          "supervisor: shutting down with {} requests still in flight",
-          node->worker.counters.inflight.load());
-        hand_over_partitions();
-      });
+  drain_all(child_spec::kind::gateway, config.drain_timeout, [this](bool all) {
+    if (!all)
+      node->log->warn(
+        "supervisor: shutting down with {} requests still in flight",
+        node->worker.total(&node_counters::inflight));
+    hand_over_partitions();
+  });
 }
 
 void supervisor_state::hand_over_partitions() {
-  auto host = find<partition_host_actor>(child_spec::kind::partitions);
-  if (!host) {
+  drain_all(child_spec::kind::partitions, handover_timeout, [this](bool all) {
+    if (!all)
+      node->log->warn("supervisor: shutting down while leading partitions "
+                      "that no other replica has taken over");
     drain_shards();
-    return;
-  }
-  self->request(host, handover_timeout, drain_atom::value)
-    .then(
-      [this](bool) {
-        drain_shards();
-      },
-      [this](const caf::error&) {
-        node->log->warn("supervisor: shutting down while leading partitions "
-                        "that no other replica has taken over");
-        drain_shards();
-      });
+  });
 }
 
 void supervisor_state::drain_shards() {
@@ -135,22 +153,20 @@ void supervisor_state::drain_shards() {
     if (config.children[i].role == child_spec::kind::shard)
       shards_end = i + 1;
   stop_from(shards_end);
-  auto done = [this](bool clean) {
-    all_clean = all_clean && clean;
-    if (--undrained == 0)
-      drained.deliver(all_clean);
-  };
-  for (size_t i = 0; i < shards_end; ++i) {
-    if (config.children[i].role != child_spec::kind::shard)
-      continue;
-    ++undrained;
-    self
-      ->request(caf::actor_cast<storage_shard_actor>(children[i]),
-                config.saving_timeout, drain_atom::value)
-      .then(done, [done](const caf::error&) {
-        done(false);
-      });
-  }
+  drain_all(child_spec::kind::shard, config.saving_timeout, [this](bool clean) {
+    drained.deliver(clean);
+  });
+}
+
+local_gateway_actor supervisor_state::gateway_of_sender() const {
+  const auto& sender = self->current_sender();
+  const auto* proxy = worker_proxy::of(sender);
+  // Other senders are spread by their IDs, so that each keeps its gateway.
+  auto worker = proxy != nullptr ? proxy->worker
+                : sender         ? sender->id() % node->worker.count()
+                                 : 0;
+  return find<local_gateway_actor>(child_spec::kind::gateway,
+                                   static_cast<core::member_index>(worker));
 }
 
 local_supervisor_actor::behavior_type
@@ -175,15 +191,14 @@ supervisor(local_supervisor_actor::stateful_pointer<supervisor_state> self,
       st.greet(in);
     },
     [&st, self](wire::ClientHello& in) {
-      auto gateway = st.find<local_gateway_actor>(child_spec::kind::gateway);
-      if (gateway)
+      if (auto gateway = st.gateway_of_sender())
         self->delegate(gateway, std::move(in));
     },
     [&st](epoch_atom, const epoch_ptr& next) {
       st.adopt(next);
     },
     [&st](gateway_atom) -> gateway_actor {
-      return st.find<gateway_actor>(child_spec::kind::gateway);
+      return st.gateway_of_sender();
     },
     [&st, self](children_atom) -> caf::result<wire::Children> {
       auto by = st.node->cluster.callers.find(self->current_sender());

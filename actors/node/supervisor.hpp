@@ -36,13 +36,15 @@ struct child_spec {
   kind role = kind::plain;
   /// Its crash ends the process: its memory may disagree with the disk.
   bool essential = false;
-  /// Members only of links: whom it leads to.
+  /// Of a link, the member that it leads to. Of a gateway, its worker.
   core::member_index peer = 0;
   std::function<caf::strong_actor_ptr(const started_children& earlier)> start;
   /// Holds a view, and is given each new one.
   bool holds_view = false;
   /// Who `peer` was when the link was made; set by the supervisor.
   core::uuid member{};
+  /// So many children before this one belong to its group, and restart with it.
+  uint32_t earlier_in_group = 0;
 };
 
 struct supervisor_config {
@@ -82,6 +84,11 @@ struct supervisor_state {
   void drain();
   void hand_over_partitions();
   void drain_shards();
+  /// Drains all children with `role`. `done` learns whether all have succeeded.
+  void drain_all(child_spec::kind role, caf::timespan timeout,
+                 const std::function<void(bool)>& done);
+  /// The gateway on the worker that owns the connection of the current sender.
+  local_gateway_actor gateway_of_sender() const;
 
   // supervisor_epoch.cpp
   /// Has the node go on with `next`, unless it knows a later one.
@@ -128,8 +135,6 @@ struct supervisor_state {
   };
   std::map<caf::actor_addr, watching> watchers;
   bool stopping = false;
-  size_t undrained = 0;
-  bool all_clean = true;
   caf::typed_response_promise<bool> drained;
 
   /// Why peers were refused last, by the name that they give: said once.

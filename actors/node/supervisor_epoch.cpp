@@ -186,6 +186,13 @@ void supervisor_state::renew_shards() {
 
 void supervisor_state::greet(wire::PeerHello& in) {
   auto view = node->newest_view();
+  if (in.lanes() != 0) {
+    // The link accepts a lane only for its current session.
+    if (auto from = view->member_of({in.member_high(), in.member_low()}))
+      if (auto to = find<local_peer_link_actor>(child_spec::kind::link, *from))
+        self->delegate(to, std::move(in));
+    return;
+  }
   core::epoch_id theirs{in.epoch_generation(), in.epoch_number()};
   auto code = errc::wrong_cluster;
   auto ours = in.cluster() == view->epoch().cluster;

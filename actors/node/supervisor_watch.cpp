@@ -4,6 +4,7 @@
 #include "covey/core/changes/epoch_change.hpp"
 #include "covey/messages/client_rules.hpp"
 #include "covey/messages/errors.hpp"
+#include "covey/messages/worker_proxy.hpp"
 
 namespace covey {
 
@@ -51,7 +52,17 @@ void supervisor_state::watch(const wire::WatchRequest& in) {
     self->send(who, std::move(out));
     return;
   }
-  auto known = watchers.count(who.address()) > 0;
+  auto subscribed = watchers.find(who.address());
+  auto known = subscribed != watchers.end();
+  if (known
+      && worker_proxy::of(self->current_sender())
+           != worker_proxy::of(caf::actor_cast<caf::strong_actor_ptr>(
+             subscribed->second.handle))) {
+    // The watcher has reconnected to another worker.
+    self->demonitor(subscribed->first);
+    watchers.erase(subscribed);
+    known = false;
+  }
   if (!known && watchers.size() >= config.max_watchers) {
     out.set_code(static_cast<uint32_t>(errc::overloaded));
     out.set_text(std::to_string(watchers.size())

@@ -1,17 +1,30 @@
-// Counters and memory budgets that belong to one event loop.
+// Counters and memory budgets as the actors of one event loop see them.
 
 #pragma once
 
 #include "covey/actors/node/node_statistics.hpp"
 #include "covey/core/flow/answer_budget.hpp"
 
+#include <algorithm>
 #include <cstdint>
+#include <deque>
 #include <memory>
 
 namespace covey {
 
-struct worker_state {
+/// The size of a cache line keeps the counters of two workers apart.
+struct alignas(64) worker_state {
+  using counter = std::atomic<uint64_t> node_counters::*;
+
+  worker_state(const std::deque<worker_state>& workers, uint32_t position)
+    : all(workers), index(position) {}
+
+  /// Every worker of the node, including this one.
+  const std::deque<worker_state>& all;
+  const uint32_t index;
+  /// Actors outside the event loops count on worker 0.
   node_counters counters;
+  // All workers of a node share the same three budgets.
   /// Responses held by replicas and coordinators. Reads beyond it are refused.
   std::shared_ptr<core::answer_budget> answers
     = std::make_shared<core::answer_budget>(256ull << 20);
@@ -22,9 +35,28 @@ struct worker_state {
   std::shared_ptr<core::answer_budget> links_under_way
     = std::make_shared<core::answer_budget>(512ull << 20);
 
-  /// Client operations served so far, as coordinator or replica.
+  /// The number of workers in the node.
+  uint32_t count() const {
+    return static_cast<uint32_t>(all.size());
+  }
+  /// The sum of a counter over all workers.
+  uint64_t total(counter field) const {
+    uint64_t result = 0;
+    for (const auto& x : all)
+      result += (x.counters.*field).load(std::memory_order_relaxed);
+    return result;
+  }
+  /// The highest value of a counter on any worker.
+  uint64_t peak(counter field) const {
+    uint64_t result = 0;
+    for (const auto& x : all)
+      result = std::max<uint64_t>(result, x.counters.*field);
+    return result;
+  }
+  /// Client operations that the node has served, as coordinator or replica.
   uint64_t operations() const {
-    return counters.puts + counters.gets + counters.replica_operations;
+    return total(&node_counters::puts) + total(&node_counters::gets)
+           + total(&node_counters::replica_operations);
   }
 };
 

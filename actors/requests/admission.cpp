@@ -166,7 +166,7 @@ const char* admission::exceeded_limit(const client_op& op,
   if (requests_ >= config_.max_requests)
     return "the node has too many requests in flight; retry later, or raise "
            "limits.inflight-requests";
-  if (bytes_ > config_.max_bytes)
+  if (bytes_ + bytes_elsewhere_ > config_.max_bytes)
     return "the node has too much request data in flight; retry later, or "
            "raise limits.inflight-mb";
   if (session != nullptr && session->in_flight >= config_.client_credit)
@@ -252,7 +252,14 @@ void admission::release(const reservation& held, const client_answer& response,
                    held.deadline_us - held.admitted_us, ok);
 }
 
+void admission::share_load() {
+  auto& worker = node_->worker;
+  worker.counters.inflight_bytes.store(bytes_, std::memory_order_relaxed);
+  bytes_elsewhere_ = worker.total(&node_counters::inflight_bytes) - bytes_;
+}
+
 void admission::tick() {
+  share_load();
   load_.tick(node_->wall_us());
   node_->worker.counters.load_limit = load_.limit();
 }

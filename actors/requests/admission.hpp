@@ -46,6 +46,9 @@ public:
   /// The conditions for a cluster change. A deadline of 0 means the default.
   change_terms terms_for_change(uint64_t deadline_us) const;
 
+  /// Publishes the size of the requests in flight, and reads that of the other
+  /// workers. Call it once per batch.
+  void share_load();
   /// Adapts the request limit to recent latency.
   void tick();
   /// From now on, valid requests fail with `shutting_down`.
@@ -64,6 +67,7 @@ private:
   node_context_ptr node_;
   uint64_t requests_ = 0;
   uint64_t bytes_ = 0;
+  uint64_t bytes_elsewhere_ = 0;
   core::load_limit load_;
   core::reads_under_way reads_;
   core::answer_average average_response_;

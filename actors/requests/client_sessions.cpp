@@ -55,7 +55,7 @@ client_session* client_sessions::find(const caf::actor_addr& client) {
 }
 
 client_session* client_sessions::open(const client_session_actor& client) {
-  if (sessions_.size() >= config_.max_clients) {
+  if (node_->worker.total(&node_counters::clients) >= config_.max_clients) {
     node_->log->warn("gateway: rejected a client because the limit of {} "
                      "connected clients is reached",
                      config_.max_clients);

@@ -17,19 +17,21 @@ namespace covey {
 class executor_queues {
 public:
   executor_queues(const std::vector<coordinator_actor>& coordinators,
-                  const request_executor_actor& partition_host) {
+                  const std::vector<request_executor_actor>& partition_hosts)
+    : coordinators_(static_cast<uint32_t>(coordinators.size())) {
     for (const auto& x : coordinators)
       queues_.push_back({x, {}});
-    queues_.push_back({partition_host, {}});
+    for (const auto& x : partition_hosts)
+      queues_.push_back({x, {}});
   }
 
   void add(client_op&& op, const core::keyspace& ks) {
     const auto* scan = op.find<client_scan>();
     auto slot
       = scan != nullptr ? scan->slot : core::slot_of(op.key, ks.hash_tags);
-    auto last = queues_.size() - 1;
-    queues_[ks.is_linearizable() ? last : slot % last].ops.push_back(
-      std::move(op));
+    auto i = ks.is_linearizable() ? coordinators_
+                                  : core::shard_of(slot, coordinators_);
+    queues_.at(i).ops.push_back(std::move(op));
   }
 
   /// Calls `send(executor, ops)` for each queue that is not empty.
@@ -46,6 +48,7 @@ private:
     std::vector<client_op> ops;
   };
 
+  uint32_t coordinators_;
   std::vector<queue> queues_;
 };
 

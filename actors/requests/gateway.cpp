@@ -244,6 +244,7 @@ void gateway_state::schedule_flush() {
 }
 
 void gateway_state::flush() {
+  admission_->share_load();
   auto me = caf::actor_cast<client_asker_actor>(self_);
   executors_->take_all([&](const auto& to, auto ops) {
     self_->send(to, client_ops{me, std::move(ops)});
@@ -344,7 +345,7 @@ gateway_state::start(const gateway_config& config, const node_context_ptr& node,
   executors_.emplace(coordinators, config.partitions);
   admission_.emplace(config, node);
   sessions_.emplace(config, node);
-  node->cluster.callers.gateway_id = self_->id();
+  node->cluster.callers.gateway_ids[node->worker.index] = self_->id();
   // A crashed gateway leaves its last value behind.
   node->worker.counters.inflight = 0;
   self_->set_down_handler([this](const caf::down_msg& msg) {

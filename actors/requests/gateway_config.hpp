@@ -13,12 +13,13 @@
 namespace covey {
 
 struct gateway_config {
-  /// Executes the requests of linearizable keyspaces.
-  request_executor_actor partitions;
+  /// By worker. They execute the requests of linearizable keyspaces.
+  std::vector<request_executor_actor> partitions;
   /// Of one transaction or command line in such a keyspace.
   size_t max_transaction_bytes = 32 << 20;
-  /// Requests in flight on this node, and their total size.
+  /// Requests in flight in this gateway.
   uint32_t max_requests = 20'000;
+  /// The size of the requests in flight in all gateways of the node.
   uint64_t max_bytes = 256ull << 20;
   /// Requests in flight per client.
   uint32_t client_credit = 4'096;

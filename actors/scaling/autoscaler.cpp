@@ -24,16 +24,24 @@ uint32_t narrow(uint64_t x) {
 /// thread.
 double busy_share(const process_time& from, const process_time& to,
                   uint64_t ms) {
-  auto share = [&](uint64_t process_time::*us) {
-    return static_cast<double>(to.*us - std::min(to.*us, from.*us))
+  auto share = [ms](uint64_t before_us, uint64_t after_us) {
+    return static_cast<double>(after_us - std::min(after_us, before_us))
            / static_cast<double>(ms * 1000);
   };
-  auto polled = share(&process_time::loop_polled_us);
-  auto processors = (share(&process_time::used_us) - polled) / to.cores;
-  auto ran = share(&process_time::loop_used_us);
-  // Time without a processor is not spare capacity.
-  auto available = std::max(1 - share(&process_time::loop_queued_us), ran);
-  return std::max({0.0, processors, ran > 0 ? (ran - polled) / available : 0});
+  auto processors = share(from.used_us, to.used_us);
+  auto busiest = 0.0;
+  for (size_t i = 0; i < std::min(from.loops.size(), to.loops.size()); ++i) {
+    const auto& before = from.loops[i];
+    const auto& after = to.loops[i];
+    auto polled = share(before.polled_us, after.polled_us);
+    auto ran = share(before.used_us, after.used_us);
+    // Time without a processor is not spare capacity.
+    auto available
+      = std::max(1 - share(before.queued_us, after.queued_us), ran);
+    processors -= polled;
+    busiest = std::max(busiest, ran > 0 ? (ran - polled) / available : 0);
+  }
+  return std::max(processors / to.cores, busiest);
 }
 
 core::node_load load_of(core::member_index m, const core::told_load& told) {

@@ -15,7 +15,7 @@
 namespace covey::client {
 
 /// Answers a dial within a second and a half, plain if there are no files. One
-/// for each session: it has a thread of its own, and ends by an exit message.
+/// for each session: it ends by an exit message.
 connector_actor spawn_lasting_dialer(caf::actor_system& sys,
                                      const network::tls_files& tls,
                                      const network::login_secret& login = {});

@@ -49,7 +49,22 @@ std::vector<char>& connection::rd_buf() {
   return stream_.input();
 }
 
+void connection::drop_needless_heartbeat() {
+  // Clients expect a heartbeat every second, but nodes allow 15 s of silence.
+  constexpr uint32_t max_dropped = 7;
+  using caf::io::basp::message_type;
+  auto& output = stream_.output();
+  if (output.size() == caf::io::basp::header_size
+      && output.front() == static_cast<char>(message_type::heartbeat)
+      && ++dropped_heartbeats_ <= max_dropped)
+    output.clear();
+  else if (!output.empty())
+    dropped_heartbeats_ = 0;
+}
+
 void connection::flush() {
+  if (guard_ && guard_->leads_to_node())
+    drop_needless_heartbeat();
   stream_.flush();
 }
 
@@ -113,6 +128,7 @@ bool connection::consume(caf::execution_unit* loop, const void* bytes,
 
 void connection::guard_with(connection_guard::setup setup) {
   setup.peer.address = addr();
+  setup.peer.port = port();
   // The loop then finds the socket at its end.
   setup.peer.close = [socket = stream_.fd()] {
     ::shutdown(socket, SHUT_RDWR);

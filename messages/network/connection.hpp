@@ -35,13 +35,22 @@ public:
   /// Has a guard screen all input from now on. Fills in the address of the peer
   /// and the function that closes the connection.
   void guard_with(connection_guard::setup setup);
+  /// Keeps `x` alive for as long as the connection exists.
+  void hold(std::shared_ptr<void> x) {
+    held_ = std::move(x);
+  }
   /// As byte_stream has it.
   void limit_unsent(uint64_t bytes);
   /// Ends the connection at once; its broker is told.
   void abort();
 
 private:
+  /// Removes the output if it is a heartbeat that another node can do without.
+  void drop_needless_heartbeat();
+
   bool launched_ = false;
+  uint32_t dropped_heartbeats_ = 0;
+  std::shared_ptr<void> held_;
   byte_stream stream_;
   /// Destroyed before the socket is closed. Null: nothing is screened.
   std::unique_ptr<connection_guard> guard_;

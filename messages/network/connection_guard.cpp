@@ -2,6 +2,7 @@
 
 #include "covey/core/base/bytes.hpp"
 #include "covey/messages/client_rules.hpp"
+#include "covey/messages/random_node_id.hpp"
 
 #include <caf/atom.hpp>
 #include <caf/message_id.hpp>
@@ -116,6 +117,7 @@ connection_guard::on_handshake(std::string_view payload) {
   if (process && number_ == 0) {
     setup_.peer.process = *process;
     number_ = setup_.directory->add(setup_.peer);
+    leads_to_node_ = is_id_of_node(*process);
   }
   if (number_ != 0 && process == setup_.peer.process)
     return verdict::deliver;
@@ -143,7 +145,7 @@ connection_guard::on_message(std::string_view payload) {
   const auto& directory = *setup_.directory;
   auto matches = [&](const client_message& x) {
     return x.types == types && (x.atom == 0 || x.atom == atom)
-           && ((x.to_gateway && header_.dest_actor == directory.gateway_id)
+           && ((x.to_gateway && directory.is_gateway(header_.dest_actor))
                || (x.to_supervisor
                    && header_.dest_actor == directory.supervisor_id));
   };

@@ -53,6 +53,10 @@ public:
   /// Each takes its part of a message whole.
   verdict on_header(std::string_view bytes);
   verdict on_payload(std::string_view bytes);
+  /// Whether the other end has identified itself as a node's process.
+  bool leads_to_node() const {
+    return leads_to_node_;
+  }
   uint32_t payload_bytes() const {
     return header_.payload_len;
   }
@@ -69,6 +73,7 @@ private:
   caf::io::basp::header header_{};
   /// In the directory; 0 before the handshake.
   uint64_t number_ = 0;
+  bool leads_to_node_ = false;
 };
 
 } // namespace covey::network

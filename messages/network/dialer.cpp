@@ -14,7 +14,7 @@ namespace covey::network {
 namespace {
 
 struct dialer_state {
-  caf::io::middleman_actor middleman;
+  caf::actor connections;
   std::shared_ptr<loss_note> note = std::make_shared<loss_note>();
   static inline constexpr const char* name = "dialer";
 };
@@ -70,11 +70,12 @@ dialer(connector_actor::stateful_pointer<dialer_state> self,
   settings.callers = config.callers;
   settings.connect_patience = config.connect_patience;
   settings.note = self->state.note;
-  self->state.middleman = spawn_middleman(self->system(), settings);
+  self->state.connections
+    = spawn_connection_cache(self->system(), settings, config.route);
   // It is of no use without.
-  self->link_to(self->state.middleman);
-  self->attach_functor([middleman = self->state.middleman] {
-    caf::anon_send_exit(middleman, caf::exit_reason::kill);
+  self->link_to(self->state.connections);
+  self->attach_functor([connections = self->state.connections] {
+    caf::anon_send_exit(connections, caf::exit_reason::kill);
   });
   auto patience = config.connect_patience + config.greeting_patience;
   return {
@@ -83,7 +84,7 @@ dialer(connector_actor::stateful_pointer<dialer_state> self,
       auto promise = self->make_response_promise<supervisor_actor>();
       self->state.note->set({});
       self
-        ->request(self->state.middleman, patience, caf::connect_atom::value,
+        ->request(self->state.connections, patience, caf::connect_atom::value,
                   host, port)
         .then(
           [self, promise,

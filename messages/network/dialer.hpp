@@ -4,6 +4,7 @@
 
 #include "covey/messages/caller_directory.hpp"
 #include "covey/messages/handles.hpp"
+#include "covey/messages/network/connection_cache.hpp"
 #include "covey/messages/network/login_secret.hpp"
 #include "covey/messages/network/tls_context.hpp"
 
@@ -28,11 +29,12 @@ struct dialer_config {
   login_secret login{};
   /// Of a node, as in `middleman_config`.
   std::shared_ptr<caller_directory> callers{};
+  connection_route route{};
 };
 
 /// Answers every dial within the two patiences (looking up a name comes on top)
-/// with a supervisor, or with `unavailable` and the reason in words. Has a
-/// thread of its own: spawn one for each peer. It ends by an exit message.
+/// with a supervisor, or with `unavailable` and the reason in words. A dial
+/// never delays another. The dialer ends by an exit message.
 connector_actor spawn_dialer(caf::actor_system& sys, dialer_config config);
 
 } // namespace covey::network

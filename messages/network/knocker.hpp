@@ -10,8 +10,8 @@
 
 namespace covey::network {
 
-/// Connects and closes at once. Blocks for up to `patience` a knock, hence a
-/// thread of its own. It ends by an exit message.
+/// Connects and closes at once. A knock takes up to `patience`, and delays no
+/// other. It ends by an exit message.
 knocker_actor spawn_knocker(caf::actor_system& sys,
                             std::chrono::milliseconds patience);
 

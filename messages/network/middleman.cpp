@@ -37,35 +37,7 @@ protected:
     auto fd = connect_tcp(host, port, config_.connect_patience, reason);
     if (fd < 0)
       return caf::make_error(errc::unavailable, reason);
-    caf::detail::socket_guard guard{fd};
-    caf::io::network::keepalive(fd, true);
-    std::unique_ptr<tls_session> session;
-    if (config_.tls && config_.tls->options().mode != tls_mode::accepted) {
-      session = config_.tls->connect(fd, reason);
-      if (!session)
-        return caf::make_error(errc::unavailable, reason);
-    }
-    byte_stream::events on;
-    if (config_.note)
-      on.lost = [note = config_.note](const std::string& text) {
-        note->set(text);
-      };
-    // The connection owns the function, and so outlives its call.
-    auto owner = std::make_shared<connection*>();
-    auto identify = [owner, callers = config_.callers, self = system().node()](
-                      const core::transport_identity& peer) {
-      if (callers)
-        (*owner)->guard_with({callers, self, {{}, peer, {}, {}}, {}, true});
-    };
-    auto is_plain = session == nullptr;
-    on.established = identify;
-    auto x = caf::make_counted<connection>(loop(), fd, std::move(session),
-                                           std::move(on));
-    *owner = x.get();
-    if (is_plain)
-      identify({});
-    guard.release();
-    return caf::io::scribe_ptr{std::move(x)};
+    return make_outgoing_connection(loop(), fd, config_);
   }
 
   caf::expected<caf::io::doorman_ptr> open(uint16_t port, const char* address,
@@ -88,10 +60,49 @@ private:
 
 caf::io::middleman_actor spawn_middleman(caf::actor_system& sys,
                                          middleman_config config) {
-  auto broker
-    = sys.middleman().named_broker<caf::io::basp_broker>(caf::atom("BASP"));
   return sys.spawn<middleman_actor, caf::detached + caf::hidden>(
-    caf::actor_cast<caf::actor>(broker), std::move(config));
+    default_broker(sys).broker, std::move(config));
+}
+
+broker_place default_broker(caf::actor_system& sys) {
+  return {sys.middleman().named_broker<caf::io::basp_broker>(caf::atom("BASP")),
+          &static_cast<default_multiplexer&>(sys.middleman().backend())};
+}
+
+caf::expected<caf::io::scribe_ptr>
+make_outgoing_connection(default_multiplexer& loop, int socket,
+                         const middleman_config& config) {
+  std::string reason;
+  caf::detail::socket_guard guard{socket};
+  caf::io::network::keepalive(socket, true);
+  std::unique_ptr<tls_session> session;
+  if (config.tls && config.tls->options().mode != tls_mode::accepted) {
+    session = config.tls->connect(socket, reason);
+    if (!session)
+      return caf::make_error(errc::unavailable, reason);
+  }
+  byte_stream::events on;
+  if (config.note)
+    on.lost = [note = config.note](const std::string& text) {
+      note->set(text);
+    };
+  // The connection owns the function, and so outlives its call.
+  auto owner = std::make_shared<connection*>();
+  auto identify
+    = [owner, callers = config.callers,
+       self = loop.system().node()](const core::transport_identity& peer) {
+        if (callers)
+          (*owner)->guard_with({callers, self, {{}, peer, {}, {}}, {}, true});
+      };
+  auto is_plain = session == nullptr;
+  on.established = identify;
+  auto x = caf::make_counted<connection>(loop, socket, std::move(session),
+                                         std::move(on));
+  *owner = x.get();
+  if (is_plain)
+    identify({});
+  guard.release();
+  return caf::io::scribe_ptr{std::move(x)};
 }
 
 } // namespace covey::network

@@ -7,6 +7,7 @@
 
 #include <caf/io/connection_handle.hpp>
 #include <caf/io/middleman_actor.hpp>
+#include <caf/io/scribe.hpp>
 
 #include <chrono>
 #include <cstdint>
@@ -14,6 +15,10 @@
 #include <memory>
 #include <mutex>
 #include <string>
+
+namespace caf::io::network {
+class default_multiplexer;
+} // namespace caf::io::network
 
 namespace covey::network {
 
@@ -33,6 +38,16 @@ public:
 private:
   mutable std::mutex mutex_;
   std::string text_;
+};
+
+/// Strangers who may be in the middle of a TLS handshake with one port at once.
+/// One more, and the oldest of them is cut off.
+inline constexpr size_t max_handshakes = 256;
+
+/// A broker of CAF's protocol, and the event loop that runs it.
+struct broker_place {
+  caf::actor broker;
+  caf::io::network::default_multiplexer* loop = nullptr;
 };
 
 struct middleman_config {
@@ -55,16 +70,24 @@ struct middleman_config {
   std::function<void(caf::io::connection_handle,
                      const core::transport_identity&)>
     identified;
+  /// Of a port: takes over each accepted socket, in place of the port's broker.
+  std::function<void(int socket)> hand_off;
+  /// The handshakes in progress on one event loop.
+  size_t handshake_limit = max_handshakes;
 };
 
-/// Strangers who may be in the middle of a TLS handshake with one port at once.
-/// One more, and the oldest of them is cut off.
-inline constexpr size_t max_handshakes = 256;
-
 /// Takes CAF's connect and publish messages. It blocks while it connects, in a
-/// thread of its own: one for each peer, so that an address that swallows
-/// packets delays nobody else. Ends by `exit_reason::kill` only.
+/// thread of its own; `spawn_dialer` connects without one. Ends by
+/// `exit_reason::kill` only.
 caf::io::middleman_actor spawn_middleman(caf::actor_system& sys,
                                          middleman_config config);
+
+/// CAF's own broker, on the middleman's loop.
+broker_place default_broker(caf::actor_system& sys);
+
+/// Takes over a socket that this process has connected.
+caf::expected<caf::io::scribe_ptr>
+make_outgoing_connection(caf::io::network::default_multiplexer& loop,
+                         int socket, const middleman_config& config);
 
 } // namespace covey::network

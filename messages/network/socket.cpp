@@ -45,11 +45,12 @@ int connect_one(const addrinfo& address, std::chrono::milliseconds patience) {
   return -1;
 }
 
-using addresses = std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)>;
+} // namespace
 
-/// The addresses of `host`; null if there are none, and `failure` says why.
-addresses look_up(const std::string& host, uint16_t port, int& failure) {
+address_list look_up(const std::string& host, uint16_t port, int& failure,
+                     int flags) {
   addrinfo hints{};
+  hints.ai_flags = flags;
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
   failure
@@ -57,41 +58,33 @@ addresses look_up(const std::string& host, uint16_t port, int& failure) {
   return {failure == 0 ? found : nullptr, ::freeaddrinfo};
 }
 
-} // namespace
+std::string lookup_error_text(int failure) {
+  return lower_first(::gai_strerror(failure));
+}
+
+std::string error_text(int code) {
+  return lower_first(std::strerror(code));
+}
 
 int connect_tcp(const std::string& host, uint16_t port,
                 std::chrono::milliseconds patience, std::string& error) {
   auto failure = 0;
   auto found = look_up(host, port, failure);
   if (failure != 0)
-    error = lower_first(::gai_strerror(failure));
+    error = lookup_error_text(failure);
   for (auto* i = found.get(); i != nullptr; i = i->ai_next) {
     auto fd = connect_one(*i, patience);
     if (fd >= 0)
       return fd;
-    error = lower_first(std::strerror(errno));
+    error = error_text(errno);
   }
   return -1;
-}
-
-bool refuses_tcp(const std::string& host, uint16_t port,
-                 std::chrono::milliseconds patience) {
-  auto failure = 0;
-  auto found = look_up(host, port, failure);
-  for (auto* i = found.get(); i != nullptr; i = i->ai_next) {
-    auto fd = connect_one(*i, patience);
-    if (fd >= 0)
-      ::close(fd);
-    if (fd >= 0 || errno != ECONNREFUSED)
-      return false;
-  }
-  return found != nullptr;
 }
 
 std::string why_unknown(const std::string& host) {
   auto failure = 0;
   auto found = look_up(host, 0, failure);
-  return failure != 0 ? lower_first(::gai_strerror(failure)) : std::string{};
+  return failure != 0 ? lookup_error_text(failure) : std::string{};
 }
 
 std::vector<std::string> resolve(const std::string& host, std::string& error) {
@@ -106,7 +99,7 @@ std::vector<std::string> resolve(const std::string& host, std::string& error) {
   }
   if (failure == 0)
     return result;
-  error = lower_first(::gai_strerror(failure));
+  error = lookup_error_text(failure);
   return {};
 }
 

@@ -4,21 +4,29 @@
 
 #include <chrono>
 #include <cstdint>
+#include <memory>
+#include <netdb.h>
 #include <string>
 #include <vector>
 
 namespace covey::network {
+
+using address_list = std::unique_ptr<addrinfo, void (*)(addrinfo*)>;
+
+/// The addresses of `host`; null if there are none, and `failure` says why.
+/// Blocks unless `flags` has AI_NUMERICHOST.
+address_list look_up(const std::string& host, uint16_t port, int& failure,
+                     int flags = 0);
+
+/// A `failure` of `look_up`, or an errno, in a few words.
+std::string lookup_error_text(int failure);
+std::string error_text(int code);
 
 /// Connects to the first address of `host` that accepts, trying each for at
 /// most `patience`, and returns the socket. Otherwise -1, and `error` says why
 /// in a few words. Blocks; looking up a name takes as long as the resolver.
 int connect_tcp(const std::string& host, uint16_t port,
                 std::chrono::milliseconds patience, std::string& error);
-
-/// True if the machine of `host` refuses connections to `port`, at every
-/// address: nothing listens there. Blocks like `connect_tcp`.
-bool refuses_tcp(const std::string& host, uint16_t port,
-                 std::chrono::milliseconds patience);
 
 /// Why `host` cannot be looked up; empty if it can. Blocks as long as that
 /// takes.

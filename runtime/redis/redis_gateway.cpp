@@ -102,6 +102,7 @@ redis_gateway_state::start(const std::shared_ptr<redis_gateway_config>& config,
         });
       flush();
     },
+    [](const worker_actors&) {},
     [this](slice_atom) {
       slicer_.next_slice();
       flush();

@@ -2,6 +2,7 @@
 
 #include "covey/runtime/listening.hpp"
 
+#include <caf/event_based_actor.hpp>
 #include <caf/io/network/default_multiplexer.hpp>
 
 #include <chrono>
@@ -32,6 +33,24 @@ std::shared_ptr<redis_gateway_config> open_redis_port(const node_config& config,
   out->databases = at.databases;
   out->cluster = at.cluster;
   return out;
+}
+
+decltype(wiring_options::redis_port)
+redis_port_starter(caf::actor_system& sys,
+                   std::shared_ptr<redis_gateway_config> config) {
+  return [&sys, config = std::move(config)](
+           const node_context_ptr& node, event_loop*,
+           const local_gateway_actor& to, const authenticator_actor& logins) {
+    if (node->worker.index != 0)
+      return caf::actor_cast<ticked_actor>(
+        sys.spawn([](caf::event_based_actor*) -> caf::behavior {
+          return {[](tick_atom) {}, [](const worker_actors&) {}};
+        }));
+    config->node = node;
+    config->authenticator = logins;
+    return caf::actor_cast<ticked_actor>(
+      sys.middleman().spawn_broker(redis_gateway, config, to));
+  };
 }
 
 } // namespace covey::runtime

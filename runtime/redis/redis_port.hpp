@@ -4,6 +4,7 @@
 
 #include "covey/runtime/config.hpp"
 #include "covey/runtime/redis/redis_gateway.hpp"
+#include "covey/runtime/wiring.hpp"
 #include "covey/storage/failure.hpp"
 
 #include <memory>
@@ -14,5 +15,10 @@ namespace covey::runtime {
 /// `error` says why, if it cannot.
 std::shared_ptr<redis_gateway_config> open_redis_port(const node_config& config,
                                                       storage::failure& error);
+
+/// For `wiring_options::redis_port`.
+decltype(wiring_options::redis_port)
+redis_port_starter(caf::actor_system& sys,
+                   std::shared_ptr<redis_gateway_config> config);
 
 } // namespace covey::runtime

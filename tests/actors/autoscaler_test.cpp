@@ -193,9 +193,10 @@ CAF_TEST(a saturated event loop is busy however many cores are idle) {
   auto busy_after
     = [this](uint64_t ran_ms, uint64_t polled_ms, uint64_t queued_ms) {
         time.used_us += ran_ms * 1000;
-        time.loop_used_us += ran_ms * 1000;
-        time.loop_polled_us += polled_ms * 1000;
-        time.loop_queued_us += queued_ms * 1000;
+        time.loops.resize(1);
+        time.loops[0].used_us += ran_ms * 1000;
+        time.loops[0].polled_us += polled_ms * 1000;
+        time.loops[0].queued_us += queued_ms * 1000;
         tick();
         return node->cluster.peers[0].told.get().busy_permille;
       };

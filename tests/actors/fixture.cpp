@@ -65,9 +65,10 @@ node_fixture::~node_fixture() {
   sched.run();
 }
 
-void node_fixture::become(core::member_index me, uint32_t shard_count) {
+void node_fixture::become(core::member_index me, uint32_t shard_count,
+                          uint32_t workers) {
   view = std::make_shared<const core::cluster_view>(make_epoch());
-  node = std::make_shared<node_context>(view, me, shard_count);
+  node = std::make_shared<node_context>(view, me, shard_count, workers);
   node->token_key = 99;
   node->seed_hash = core::epoch_hash(view->epoch());
   core::epoch_history history{node->seed_hash, true, {}};

@@ -184,7 +184,7 @@ struct node_fixture : fixture {
   ~node_fixture() override;
 
   /// A node as member `self`; replaces `node`. Before actors are spawned.
-  void become(core::member_index self, uint32_t shards);
+  void become(core::member_index self, uint32_t shards, uint32_t workers = 1);
 
   played_asker& play_asker();
   played_client_asker& play_client_asker();

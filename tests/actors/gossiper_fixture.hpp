@@ -71,8 +71,9 @@ struct fixture : node_fixture {
   }
   void start() {
     aut = keep(sys.spawn(gossiper, gossiper_config{}, node_context_ptr{node},
-                         coordinator, admin, play_hint_store().handle,
-                         play_anti_entropy().handle, play_slot_mover()));
+                         std::vector<coordinator_actor>{coordinator}, admin,
+                         play_hint_store().handle, play_anti_entropy().handle,
+                         play_slot_mover()));
     sched.run();
   }
   void connect(core::member_index m, uint64_t run = 1'600'000'001) {

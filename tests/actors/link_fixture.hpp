@@ -18,13 +18,13 @@ struct sent_frame {
 };
 
 struct link_fixture : node_fixture {
-  link_fixture()
+  explicit link_fixture(uint32_t workers = 1)
     : connector(play_connector()), portal(play_portal()), remote(play_remote()),
       replica(play_replica()), shard(play_shard()),
       coordinator(play_coordinator()), gossiper(play_gossiper()),
       knocker(play_knocker()), asker(play_asker()),
       repairs(play_anti_entropy()), keeper(play_epoch_keeper()) {
-    become(1, 1);
+    become(1, 1, workers);
     node->run = 20;
     node->previous_run = 10;
     node->disk.incarnations[0] = 77;
@@ -36,9 +36,14 @@ struct link_fixture : node_fixture {
     config.peer = peer;
     peer_link_collaborators with;
     with.connector = connector.handle;
-    with.replicas = {replica.handle};
+    with.servers.replicas = {replica.handle};
     with.shards = {shard.handle};
-    with.coordinator = coordinator.handle;
+    with.servers.coordinators.assign(node->worker.count(), coordinator.handle);
+    with.start_lane = [this](const peer_lane_config& lane, uint32_t,
+                             std::optional<uint32_t>) {
+      return started_lanes.emplace_back(keep(
+        sys.spawn(peer_lane, lane, node_context_ptr{node}, connector.handle)));
+    };
     with.gossiper = gossiper.handle;
     with.knocker = knocker.handle;
     with.hints = play_hint_store().handle;
@@ -173,6 +178,7 @@ struct link_fixture : node_fixture {
   played_anti_entropy& repairs;
   played_epoch_keeper& keeper;
   local_peer_link_actor aut;
+  std::vector<peer_lane_actor> started_lanes;
   uint64_t session = 0;
 };
 

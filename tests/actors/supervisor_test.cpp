@@ -120,6 +120,16 @@ CAF_TEST(a crashed child and all after it are started anew) {
   CAF_CHECK_EQUAL(node->worker.counters.restarts, 1u);
 }
 
+CAF_TEST(a crash restarts the whole group of the child) {
+  for (const auto* name : {"a", "b", "b/1", "c"})
+    add(name);
+  config.children[2].earlier_in_group = 1;
+  start();
+  started.clear();
+  crash("b/1");
+  CAF_CHECK_EQUAL(started, (names{"b", "b/1", "c"}));
+}
+
 CAF_TEST(a child that was started anew is watched as well) {
   start_abc();
   crash("b");

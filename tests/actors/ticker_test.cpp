@@ -35,6 +35,24 @@ CAF_TEST(who has not handled a tick is sent no other) {
   CAF_CHECK_EQUAL(ticks(), 1);
 }
 
+CAF_TEST(an actor with a condition is ticked only while it holds) {
+  auto& link = play_coordinator();
+  auto is_due = false;
+  ticker_config config;
+  config.needs_tick[link.handle.id()] = [&is_due](uint64_t) {
+    return is_due;
+  };
+  keep(sys.spawn(
+    ticker, config,
+    std::vector<ticked_actor>{caf::actor_cast<ticked_actor>(link.handle)}));
+  sched.run();
+  pass_ms(50);
+  CAF_CHECK_EQUAL(link.ticks, 0);
+  is_due = true;
+  pass_ms(50);
+  CAF_CHECK_EQUAL(link.ticks, 1);
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()
 
 } // namespace ticker_test

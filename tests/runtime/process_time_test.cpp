@@ -52,12 +52,13 @@ CAF_TEST(a v1 quota counts on the host and in a container) {
 }
 
 CAF_TEST(the thread of the event loop is measured) {
-  runtime::note_event_loop_thread();
+  runtime::note_event_loop_thread(0);
   auto before = runtime::measure_process();
-  runtime::note_idle_poll(std::chrono::microseconds{7});
+  runtime::note_idle_poll(0, std::chrono::microseconds{7});
   auto after = runtime::measure_process();
-  CAF_CHECK_GREATER(after.loop_used_us, 0u);
-  CAF_CHECK_EQUAL(after.loop_polled_us - before.loop_polled_us, 7u);
+  CAF_CHECK_GREATER(after.loops.at(0).used_us, 0u);
+  CAF_CHECK_EQUAL(after.loops.at(0).polled_us - before.loops.at(0).polled_us,
+                  7u);
 }
 
 } // namespace process_time_test

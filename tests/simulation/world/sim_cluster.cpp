@@ -98,7 +98,8 @@ void sim_cluster::start(host n) {
         check_purge(n, table, key, *old);
     });
   node.context = runtime::make_node_context(
-    std::move(view), static_cast<core::member_index>(n), options_.shards);
+    std::move(view), static_cast<core::member_index>(n), options_.shards,
+    1 + static_cast<uint32_t>((n + node.run) % options_.max_workers));
   if (options_.reuses)
     node.context->members_before_reuse = 0;
   watch_membership(n);
@@ -184,13 +185,13 @@ void sim_cluster::propose(host n, const core::epoch_change& what) {
 void sim_cluster::crash(host n) {
   auto& node = nodes_[n];
   restarts_ += static_cast<uint32_t>(node.context->worker.counters.restarts);
-  replanned_ += node.context->worker.counters.replanned;
+  replanned_ += node.context->worker.total(&node_counters::replanned);
   net_.crash(n);
   // A supervisor killed before its first message starts its children first.
   while (!node.actors.empty())
     net_.kill(std::exchange(node.actors, {}));
   node.children.clear();
-  node.gateway = gateway_actor{};
+  node.gateways.clear();
   node.supervisor = local_supervisor_actor{};
   node.context.reset();
   // Forgets what was not flushed, as a power loss does.
@@ -377,7 +378,8 @@ void sim_cluster::turn_stranger_out(host n, const disk_copy& own) {
 }
 
 gateway_actor sim_cluster::gateway(host from, host n) {
-  return net_.proxy(from, n, nodes_[n].gateway);
+  const auto& all = nodes_[n].gateways;
+  return net_.proxy(from, n, all[from % all.size()]);
 }
 
 } // namespace covey::simulation

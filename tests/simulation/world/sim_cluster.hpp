@@ -18,6 +18,8 @@ namespace covey::simulation {
 struct cluster_options {
   layout shape;
   uint32_t shards = 1;
+  /// Each start of a node takes another number of workers, up to this one.
+  uint32_t max_workers = 1;
   planted_bug planted = planted_bug::none;
   /// A flush takes up to so long.
   std::chrono::milliseconds flush_time{12};
@@ -172,7 +174,7 @@ public:
   }
   /// True once its gateway has been started.
   bool serves(host n) const {
-    return nodes_[n].gateway != nullptr;
+    return !nodes_[n].gateways.empty();
   }
   /// True when every node that has not ended is up to stay, and has a link to
   /// every other.
@@ -226,7 +228,8 @@ private:
     std::vector<caf::strong_actor_ptr> actors;
     /// Those that run now, in the supervisor's order.
     std::vector<child> children;
-    gateway_actor gateway;
+    /// By worker.
+    std::vector<gateway_actor> gateways;
     core::member who;
     fate future = fate::ended;
     /// The epoch that gave it its place.

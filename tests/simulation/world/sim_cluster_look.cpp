@@ -141,7 +141,7 @@ uint64_t sim_cluster::replanned() const {
   auto result = replanned_;
   for (const auto& node : nodes_)
     if (node.context)
-      result += node.context->worker.counters.replanned;
+      result += node.context->worker.total(&node_counters::replanned);
   return result;
 }
 

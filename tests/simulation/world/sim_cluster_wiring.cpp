@@ -112,14 +112,18 @@ runtime::wiring_options sim_cluster::wiring_of(host n) {
   result.moves.patience_us = result.repair.patience_us;
   result.knocker = spawn_knocker(n);
   result.seed = net_.random()();
-  result.connector = [this, n](core::member_index) {
+  result.connector = [this, n](uint32_t, std::optional<uint32_t>) {
     return spawn_connector(n);
+  };
+  result.on_lane = [this, n](const caf::strong_actor_ptr& lane) {
+    net_.place(lane, n);
+    nodes_[n].actors.push_back(lane);
   };
   return result;
 }
 
 void sim_cluster::watch_child(host n, child_spec& spec) {
-  spec.start = [this, n, name = spec.name, role = spec.role,
+  spec.start = [this, n, name = spec.name, role = spec.role, worker = spec.peer,
                 start = std::move(spec.start)](const auto& earlier) {
     auto actor = start(earlier);
     auto& node = nodes_[n];
@@ -132,8 +136,10 @@ void sim_cluster::watch_child(host n, child_spec& spec) {
                                  }),
                   running.end());
     running.push_back({name, actor});
-    if (role == child_spec::kind::gateway)
-      node.gateway = caf::actor_cast<gateway_actor>(actor);
+    if (role == child_spec::kind::gateway) {
+      node.gateways.resize(worker);
+      node.gateways.push_back(caf::actor_cast<gateway_actor>(actor));
+    }
     // An fsync takes its time: others go on, and a crash may come first.
     if (name == "flusher")
       net_.slow_down(actor, options_.flush_time);
