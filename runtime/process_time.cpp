@@ -26,18 +26,32 @@ struct alignas(64) measured_loop {
   std::atomic<pid_t> thread{0};
   std::atomic<clockid_t> clock{0};
   std::atomic<uint64_t> polled_ns{0};
+  /// The highest busy time reported so far.
+  std::atomic<uint64_t> busy_us{0};
 };
 
 /// By worker. Process-wide, like the other measurements.
 std::array<measured_loop, core::max_workers> measured_loops;
 
-loop_time measure_loop(const measured_loop& loop) {
+/// Polling is timed by the wall clock and may be overestimated, but busy time
+/// is a counter and must never fall.
+void subtract_polling(measured_loop& loop, loop_time& time) {
+  auto busy_us = time.used_us - std::min(time.used_us, loop.polled_ns / 1000);
+  auto highest = loop.busy_us.load();
+  while (highest < busy_us)
+    if (loop.busy_us.compare_exchange_weak(highest, busy_us))
+      highest = busy_us;
+  time.used_us = std::max(time.used_us, highest);
+  time.polled_us = time.used_us - highest;
+}
+
+loop_time measure_loop(measured_loop& loop) {
   loop_time result;
   timespec used{};
   if (::clock_gettime(loop.clock, &used) != 0)
     return result;
   result.used_us = microseconds({used.tv_sec, used.tv_nsec / 1000});
-  result.polled_us = loop.polled_ns / 1000;
+  subtract_polling(loop, result);
   // Not every kernel has this file.
   std::ifstream in{"/proc/self/task/" + std::to_string(loop.thread)
                    + "/schedstat"};
@@ -65,8 +79,11 @@ void note_event_loop_thread(uint32_t worker) {
   clockid_t clock{};
   if (::pthread_getcpuclockid(::pthread_self(), &clock) != 0)
     return;
-  measured_loops.at(worker).clock = clock;
-  measured_loops.at(worker).thread = ::gettid();
+  auto& loop = measured_loops.at(worker);
+  loop.polled_ns = 0;
+  loop.busy_us = 0;
+  loop.clock = clock;
+  loop.thread = ::gettid();
 }
 
 void note_idle_poll(uint32_t worker, std::chrono::nanoseconds time) {
@@ -107,9 +124,12 @@ process_time measure_process() {
   ::getrusage(RUSAGE_SELF, &used);
   result.used_us = microseconds(used.ru_utime) + microseconds(used.ru_stime);
   result.cores = usable_cores();
-  for (const auto& loop : measured_loops)
-    if (loop.thread != 0)
-      result.loops.push_back(measure_loop(loop));
+  // Threads start in any order, so an earlier worker may still be missing.
+  for (size_t i = 0; i < measured_loops.size(); ++i)
+    if (measured_loops[i].thread != 0) {
+      result.loops.resize(i);
+      result.loops.push_back(measure_loop(measured_loops[i]));
+    }
   return result;
 }
 

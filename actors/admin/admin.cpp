@@ -17,13 +17,10 @@ namespace covey {
 
 namespace {
 
-constexpr size_t max_hot_keys = 5;
-constexpr size_t max_listed_clients = 1000;
 /// Beyond this limit, replies are sent without size estimates.
 constexpr size_t max_estimates = 16;
 
 constexpr auto engine_statistics_timeout = std::chrono::seconds(2);
-constexpr auto client_lookup_timeout = std::chrono::seconds(1);
 constexpr auto repair_request_timeout = std::chrono::seconds(5);
 /// The keeper responds by the deadline unless it is restarted.
 constexpr auto keeper_timeout_margin = std::chrono::seconds(1);
@@ -162,10 +159,9 @@ admin_state::status(const wire::StatusRequest& in,
 
 void admin_state::finish_statuses(const statistic_list& engine,
                                   const traffic_source_actor& gateway) {
-  traffic_query query{max_hot_keys, 0};
+  auto with_clients = false;
   for (const auto& waiter : awaiting_engine_)
-    if (waiter.request.clients())
-      query.max_clients = max_listed_clients;
+    with_clients = with_clients || waiter.request.clients();
   auto waiters = std::make_shared<std::vector<status_waiter>>(
     std::exchange(awaiting_engine_, {}));
   auto finish = [this, engine, waiters](const traffic_report& traffic) {
@@ -186,10 +182,7 @@ void admin_state::finish_statuses(const statistic_list& engine,
         waiter.to.deliver(std::move(copy));
     }
   };
-  self_->request(gateway, client_lookup_timeout, query)
-    .then(finish, [finish](const caf::error&) {
-      finish({});
-    });
+  traffic_.ask(gateway, with_clients, finish);
 }
 
 void admin_state::reply_with_clients(wire::StatusReply reply,
@@ -408,7 +401,9 @@ admin_state::start(const admin_config& config, const node_context_ptr& node,
     [this](liveness_atom, liveness_ptr& liveness) {
       liveness_ = std::move(liveness);
     },
-    [](const worker_actors&) {},
+    [this](const worker_actors& gateways) {
+      traffic_.adopt(gateways);
+    },
     [this](repair_atom, const anti_entropy_actor& repairs) {
       repairs_ = repairs;
     },
@@ -417,6 +412,7 @@ admin_state::start(const admin_config& config, const node_context_ptr& node,
     },
     [this](tick_atom) {
       release_adopted();
+      traffic_.tick(node_->worker, now_ms());
     },
   };
 }

@@ -5,6 +5,7 @@
 
 #include "covey/actors/admin/member_planner.hpp"
 #include "covey/actors/admin/status_report.hpp"
+#include "covey/actors/admin/traffic_survey.hpp"
 #include "covey/core/changes/move_plan.hpp"
 #include "covey/messages/handles.hpp"
 #include "covey/messages/loop_actor.hpp"
@@ -30,7 +31,8 @@ struct admin_config {
 
 class admin_state {
 public:
-  explicit admin_state(admin_actor::pointer self) : self_(self) {}
+  explicit admin_state(admin_actor::pointer self)
+    : self_(self), traffic_(self) {}
 
   admin_actor::behavior_type start(const admin_config& config,
                                    const node_context_ptr& node,
@@ -103,6 +105,7 @@ private:
   view_ptr view_;
   liveness_ptr liveness_ = std::make_shared<core::liveness_view>();
   member_planner members_;
+  traffic_survey traffic_;
   uint64_t started_us_ = 0;
   std::vector<status_waiter> awaiting_engine_;
   std::vector<adoption_waiter> awaiting_adoption_;

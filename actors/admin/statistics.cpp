@@ -37,6 +37,23 @@ statistic_value repair_age_s(const node_context& node,
                  seconds_since_ms(at_us / 1000, node.wall_us()));
 }
 
+uint64_t lowest(const worker_state& worker, worker_state::counter field) {
+  uint64_t result = UINT64_MAX;
+  for (const auto& x : worker.all)
+    result = std::min<uint64_t>(result, x.counters.*field);
+  return result;
+}
+
+/// All zero if the process is not measured.
+loop_time loop_of(const process_time& process, const worker_state& worker) {
+  return worker.index < process.loops.size() ? process.loops[worker.index]
+                                             : loop_time{};
+}
+
+uint64_t busy_us(const loop_time& loop) {
+  return loop.used_us - std::min(loop.used_us, loop.polled_us);
+}
+
 /// Sums and extremes over all members or shards.
 struct node_totals {
   uint64_t hints = 0;
@@ -114,7 +131,7 @@ const std::vector<statistic_info>& all_statistics() {
 const statistic_info* find_statistic(std::string_view name) {
   for (const auto& info : all_statistics())
     if (info.name
-        == (info.per_member() ? name.substr(0, info.name.size()) : name))
+        == (info.label().empty() ? name : name.substr(0, info.name.size())))
       return &info;
   return nullptr;
 }
@@ -145,10 +162,18 @@ void add_statistics(const cluster_snapshot& cluster,
   }
 #define COVEY_FIELD(field)                                                     \
   add(current, {}, node.worker.total(&node_counters::field))
+#define COVEY_PEAK_FIELD(field)                                                \
+  add(current, {}, node.worker.peak(&node_counters::field))
+#define COVEY_LOW_FIELD(field)                                                 \
+  add(current, {}, lowest(node.worker, &node_counters::field))
 #define COVEY_VALUE(expression) add(current, {}, expression)
 #define COVEY_PER_MEMBER(expression)                                           \
   for (core::member_index m = 0; m < cluster.view.members(); ++m) {            \
     add(current, cluster.view.at(m).name, expression);                         \
+  }
+#define COVEY_PER_WORKER(expression)                                           \
+  for (const auto& w : node.worker.all) {                                      \
+    add(current, std::to_string(w.index), expression);                         \
   }
 #define COVEY_FROM_ENGINE
 #include "covey/actors/node/statistics.def"

@@ -25,6 +25,7 @@ struct statistic_unit {
 namespace statistic_units {
 
 inline constexpr statistic_unit number{"number"};
+inline constexpr statistic_unit permille{"thousandths", 1, 1'000};
 inline constexpr statistic_unit bytes{"bytes"};
 inline constexpr statistic_unit bytes_per_s{"bytes/s"};
 inline constexpr statistic_unit mb_per_s{"MiB/s", 1 << 20};
@@ -43,9 +44,12 @@ struct statistic_info {
   statistic_unit unit;
   std::string_view help;
 
-  /// Whether the status appends a member's name to `name`.
-  bool per_member() const {
-    return name.back() == '.';
+  /// "member" or "worker" if the status appends a member's name or a worker's
+  /// number to `name`. Otherwise empty.
+  std::string_view label() const {
+    if (name.back() != '.')
+      return {};
+    return name.rfind("workers.", 0) == 0 ? "worker" : "member";
   }
 };
 

@@ -93,7 +93,7 @@ change_plan plan_user_change(const wire::UserRequest& in,
       !error.empty())
     return epoch_failure(errc::change_refused, error);
   if (what == user_verb::enable
-      && cluster.node.worker.counters.dials_with_tls == 0)
+      && cluster.node.worker.peak(&node_counters::dials_with_tls) == 0)
     return epoch_failure(errc::change_refused,
                          "access control needs TLS between the nodes, which "
                          "prove their identity by certificate; set "

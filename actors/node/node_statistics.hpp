@@ -2,6 +2,9 @@
 
 #pragma once
 
+#include "covey/core/flow/lane_plan.hpp"
+
+#include <array>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -9,13 +12,16 @@
 
 namespace covey {
 
-/// One atomic for each COVEY_FIELD in statistics.def.
+/// One atomic for each field in statistics.def. Each worker has its own set.
 struct node_counters {
 #define COVEY_STATISTIC(name, metric, kind, unit, help, source) source
 // NOLINTNEXTLINE(bugprone-macro-parentheses): the argument is a declarator.
 #define COVEY_FIELD(field) std::atomic<uint64_t> field{0};
+#define COVEY_PEAK_FIELD(field) COVEY_FIELD(field)
+#define COVEY_LOW_FIELD(field) COVEY_FIELD(field)
 #define COVEY_VALUE(expression)
 #define COVEY_PER_MEMBER(expression)
+#define COVEY_PER_WORKER(expression)
 #define COVEY_FROM_ENGINE
 #include "covey/actors/node/statistics.def"
 
@@ -97,6 +103,8 @@ struct node_statistics {
   tree_statistics trees;
   /// By shard.
   std::vector<watermark_statistics> watermarks;
+  /// By worker: the utilisation that the autoscaler measured last.
+  std::array<std::atomic<uint32_t>, core::max_workers> worker_permille{};
 };
 
 } // namespace covey

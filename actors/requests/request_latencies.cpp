@@ -1,6 +1,8 @@
 #include "covey/actors/requests/request_latencies.hpp"
 
 #include <algorithm>
+#include <map>
+#include <string_view>
 #include <utility>
 
 namespace covey {
@@ -43,6 +45,18 @@ void latency_histogram::add(uint64_t us) {
   add_to(sum_us_, us);
 }
 
+void latency_histogram::add(const latency_histogram& other) {
+  for (size_t i = 0; i < buckets; ++i)
+    add_to(counts_[i], other.count(i));
+  add_to(sum_us_, other.sum_us());
+}
+
+void keyspace_latencies::add(const keyspace_latencies& other) {
+  for (size_t verb = 0; verb < verbs; ++verb)
+    for (size_t outcome = 0; outcome < request_outcomes; ++outcome)
+      histograms_[verb][outcome].add(other.histograms_[verb][outcome]);
+}
+
 keyspace_latencies& request_latencies::of(uint32_t id,
                                           const std::string& name) {
   auto n = size();
@@ -57,6 +71,21 @@ keyspace_latencies& request_latencies::of(uint32_t id,
     return *rows_[n];
   }
   return *rows_[max_keyspaces];
+}
+
+std::deque<keyspace_latencies>
+merge_latencies(const worker_latencies& workers) {
+  std::deque<keyspace_latencies> result;
+  std::map<std::string_view, keyspace_latencies*> by_name;
+  for (const auto& worker : workers)
+    for (size_t i = 0; i < worker->size(); ++i) {
+      const auto& keyspace = worker->at(i);
+      auto& sum = by_name[keyspace.name()];
+      if (sum == nullptr)
+        sum = &result.emplace_back(keyspace.id(), keyspace.name());
+      sum->add(keyspace);
+    }
+  return result;
 }
 
 } // namespace covey

@@ -9,8 +9,10 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <string>
+#include <vector>
 
 namespace covey {
 
@@ -40,6 +42,7 @@ public:
   static constexpr size_t buckets = bounds_us.size() + 1;
 
   void add(uint64_t us);
+  void add(const latency_histogram& other);
   /// Requests in this bucket alone.
   uint64_t count(size_t bucket) const {
     return counts_[bucket].load(std::memory_order_relaxed);
@@ -65,6 +68,7 @@ public:
     auto v = static_cast<size_t>(verb) - 1;
     histograms_[v][static_cast<size_t>(outcome_of(code))].add(us);
   }
+  void add(const keyspace_latencies& other);
   const latency_histogram& at(client_verb verb, request_outcome outcome) const {
     auto v = static_cast<size_t>(verb) - 1;
     return histograms_[v][static_cast<size_t>(outcome)];
@@ -104,5 +108,12 @@ private:
   std::array<std::unique_ptr<keyspace_latencies>, max_keyspaces + 1> rows_;
   std::atomic<size_t> size_{0};
 };
+
+/// By worker.
+using worker_latencies = std::vector<std::shared_ptr<request_latencies>>;
+
+/// The node's histograms, with one entry for each keyspace name. Any thread may
+/// call this.
+std::deque<keyspace_latencies> merge_latencies(const worker_latencies& workers);
 
 } // namespace covey

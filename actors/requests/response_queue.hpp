@@ -4,8 +4,8 @@
 
 #include "covey/actors/node/grouped.hpp"
 #include "covey/actors/node/node_context.hpp"
+#include "covey/actors/requests/latency_publisher.hpp"
 #include "covey/actors/requests/pending_request.hpp"
-#include "covey/core/changes/slowdown.hpp"
 
 #include <string>
 #include <utility>
@@ -25,7 +25,7 @@ class response_queue {
 public:
   /// `least_copied_per_s`: as in coordinator_config.
   response_queue(node_context_ptr node, uint64_t least_copied_per_s)
-    : node_(std::move(node)), slowdown_(least_copied_per_s) {}
+    : node_(std::move(node)), latency_(least_copied_per_s) {}
 
   void add(const client_asker_actor& to, uint64_t id, client_verb verb,
            client_answer response) {
@@ -41,7 +41,7 @@ public:
     // The duration of a scan depends on its size, not on the load.
     if (r.verb != client_verb::scan && r.started_us != 0
         && r.started_us <= now_us)
-      slowdown_.answered(now_us - r.started_us);
+      latency_.add(now_us - r.started_us);
     add(r.from, r.id, r.verb, std::move(response));
   }
   /// Fails `r` before its current plan has sent any operation.
@@ -51,10 +51,7 @@ public:
   }
   /// Publishes the latency, by which rebalancing is throttled.
   void tick(uint64_t now_us) {
-    if (slowdown_.tick(now_us, node_->cluster.moves.carried))
-      ++node_->cluster.moves.slowed;
-    node_->worker.counters.p99_us = slowdown_.p99_us();
-    node_->worker.counters.usual_p99_us = slowdown_.usual_us();
+    latency_.tick(now_us, node_->worker.counters, node_->cluster.moves);
   }
   /// Calls `send(client, responses)` for each batch.
   template <class Send>
@@ -64,7 +61,7 @@ public:
 
 private:
   node_context_ptr node_;
-  core::slowdown slowdown_;
+  latency_publisher latency_;
   grouped<client_asker_actor, client_answer> batches_;
 };
 

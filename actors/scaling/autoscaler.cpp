@@ -1,5 +1,7 @@
 #include "covey/actors/scaling/autoscaler.hpp"
 
+#include "covey/actors/scaling/utilisation.hpp"
+#include "covey/core/scaling/hot_worker.hpp"
 #include "covey/core/scaling/scaling_basis.hpp"
 
 #include <algorithm>
@@ -15,33 +17,14 @@ constexpr uint64_t decision_us = 5'000'000;
 constexpr auto keeper_grace = std::chrono::seconds{1};
 constexpr size_t max_news = 20;
 constexpr uint64_t away_ms = 5'000;
+constexpr uint64_t hot_worker_notice_ms = 600'000;
 
 uint32_t narrow(uint64_t x) {
   return static_cast<uint32_t>(std::min<uint64_t>(x, UINT32_MAX));
 }
 
-/// Utilisation of the tighter limit: all processors, or the event loop's
-/// thread.
-double busy_share(const process_time& from, const process_time& to,
-                  uint64_t ms) {
-  auto share = [ms](uint64_t before_us, uint64_t after_us) {
-    return static_cast<double>(after_us - std::min(after_us, before_us))
-           / static_cast<double>(ms * 1000);
-  };
-  auto processors = share(from.used_us, to.used_us);
-  auto busiest = 0.0;
-  for (size_t i = 0; i < std::min(from.loops.size(), to.loops.size()); ++i) {
-    const auto& before = from.loops[i];
-    const auto& after = to.loops[i];
-    auto polled = share(before.polled_us, after.polled_us);
-    auto ran = share(before.used_us, after.used_us);
-    // Time without a processor is not spare capacity.
-    auto available
-      = std::max(1 - share(before.queued_us, after.queued_us), ran);
-    processors -= polled;
-    busiest = std::max(busiest, ran > 0 ? (ran - polled) / available : 0);
-  }
-  return std::max(processors / to.cores, busiest);
+uint32_t to_permille(double share) {
+  return static_cast<uint32_t>(std::lround(1000 * share));
 }
 
 core::node_load load_of(core::member_index m, const core::told_load& told) {
@@ -147,15 +130,17 @@ void autoscaler_state::ask_disk() {
 void autoscaler_state::measure() {
   auto now = now_ms();
   auto process = node->process ? node->process() : process_time{};
-  auto requests = node->worker.counters.puts + node->worker.counters.gets;
+  auto requests = node->worker.total(&node_counters::puts)
+                  + node->worker.total(&node_counters::gets);
   auto ms = now - measured_ms_;
   if (measured_ms_ != 0 && ms > 0) {
+    auto busy = utilisation_between(process_, process, ms);
+    report_workers(busy.workers);
     core::told_load told;
     told.known = true;
-    told.busy_permille = static_cast<uint32_t>(
-      std::lround(1000 * busy_share(process_, process, ms)));
+    told.busy_permille = to_permille(busy.node);
     told.requests_per_s = narrow((requests - requests_) * 1000 / ms);
-    told.p99_us = narrow(node->worker.counters.p99_us);
+    told.p99_us = narrow(node->worker.peak(&node_counters::p99_us));
     told.disk_used = disk_used_;
     told.disk_free = disk_free_;
     told.may_scale = static_cast<bool>(config.program);
@@ -166,8 +151,22 @@ void autoscaler_state::measure() {
   requests_ = requests;
 }
 
+void autoscaler_state::report_workers(const std::vector<double>& busy) {
+  for (size_t i = 0; i < busy.size(); ++i)
+    node->statistics.worker_permille.at(i) = to_permille(busy[i]);
+  if (now_ms() < next_notice_ms_)
+    return;
+  auto text
+    = core::describe_hot_worker(busy, node->shards, config.policy.goals.busy);
+  if (text.empty())
+    return;
+  node->log->info("autoscaler: {}", text);
+  next_notice_ms_ = now_ms() + hot_worker_notice_ms;
+}
+
 std::vector<core::node_load> autoscaler_state::loads() const {
   std::vector<core::node_load> result;
+  result.reserve(view->members());
   for (core::member_index m = 0; m < view->members(); ++m) {
     if (!core::holds_slots(view->at(m)))
       continue;

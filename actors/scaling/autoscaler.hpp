@@ -47,6 +47,8 @@ struct autoscaler_state {
 private:
   uint64_t now_ms() const;
   void measure();
+  /// Publishes the utilisation by worker, and logs if one worker is hot.
+  void report_workers(const std::vector<double>& busy);
   void ask_disk();
   /// Warns if there is none.
   void look_for_program();
@@ -69,6 +71,8 @@ private:
   uint64_t measured_ms_ = 0;
   process_time process_;
   uint64_t requests_ = 0;
+  /// A hot worker is not logged again before this time.
+  uint64_t next_notice_ms_ = 0;
   /// The last step is not done yet.
   bool busy_ = false;
   /// The last step made this epoch: it is to be known here before the next.

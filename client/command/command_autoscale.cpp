@@ -6,6 +6,8 @@
 #include "covey/client/command/report.hpp"
 #include "covey/client/command/table.hpp"
 #include "covey/client/command/watch_lines.hpp"
+#include "covey/client/command/worker_summary.hpp"
+#include "covey/core/scaling/hot_worker.hpp"
 #include "covey/core/scaling/scaler.hpp"
 #include "covey/core/scaling/scaling_basis.hpp"
 
@@ -168,6 +170,31 @@ ordered_json hot_json(const std::vector<wire::StatusReply>& all) {
   return result;
 }
 
+std::string hot_workers_text(const std::vector<wire::StatusReply>& all,
+                             double target) {
+  std::string result;
+  for (const auto& s : all) {
+    worker_summary x{s};
+    auto text = core::describe_hot_worker(x.utilisation, x.shards, target);
+    if (!text.empty())
+      result += for_terminal(s.node()) + ": " + text + '\n';
+  }
+  return result;
+}
+
+ordered_json workers_json(const std::vector<wire::StatusReply>& all,
+                          double target) {
+  auto result = ordered_json::array();
+  for (const auto& s : all)
+    if (worker_summary x{s}; !x.utilisation.empty())
+      result.push_back({{"member", s.node()},
+                        {"utilisation", x.utilisation},
+                        {"shards", x.shards},
+                        {"hot_worker", core::describe_hot_worker(
+                                         x.utilisation, x.shards, target)}});
+  return result;
+}
+
 /// What the member goes by that scales the cluster, or else the one that was
 /// asked, unless other goals are given.
 core::scaling_basis basis_of(const core::scaling_goals& given,
@@ -217,7 +244,8 @@ int plan(const options& opts, const wire::StatusReply& s) {
   outlook.hours = basis.hours;
   auto advice = core::advise(now.epoch, now.nodes, basis.goals, outlook);
   if (!opts.json) {
-    print(loads_text(now) + hot_text(all) + '\n' + basis_text(basis)
+    print(loads_text(now) + hot_text(all)
+          + hot_workers_text(all, basis.goals.busy) + '\n' + basis_text(basis)
           + advice_text(now.epoch, advice) + ": " + advice.why + '\n');
     return exits::done;
   }
@@ -238,6 +266,7 @@ int plan(const options& opts, const wire::StatusReply& s) {
     {"most_nodes", basis.goals.most_nodes}};
   object["members"] = loads_json(now);
   object["hot_keys"] = hot_json(all);
+  object["workers"] = workers_json(all, basis.goals.busy);
   print(json_text(object, 2) + '\n');
   return exits::done;
 }

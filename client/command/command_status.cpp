@@ -8,6 +8,7 @@
 #include "covey/client/command/partition_survey.hpp"
 #include "covey/client/command/report.hpp"
 #include "covey/client/command/table.hpp"
+#include "covey/client/command/worker_summary.hpp"
 
 #include <algorithm>
 #include <cstdio>
@@ -90,7 +91,8 @@ std::string statistics_text(const wire::StatusReply& s) {
   table t{{"STATISTIC", "VALUE"}, {1}};
   auto shown = 0;
   for (auto& x : s.statistics()) {
-    if (x.value() == 0 || shown == shown_statistics)
+    if (x.value() == 0 || shown == shown_statistics
+        || x.name().rfind("workers.", 0) == 0)
       continue;
     ++shown;
     t.add({x.name(), std::to_string(x.value())});
@@ -102,6 +104,14 @@ std::string statistics_text(const wire::StatusReply& s) {
   return result;
 }
 
+std::string workers_text(const wire::StatusReply& s) {
+  worker_summary workers{s};
+  if (workers.utilisation.empty())
+    return {};
+  return "worker utilisation: " + workers.utilisation_text()
+         + "; storage shards: " + std::to_string(workers.shards) + '\n';
+}
+
 std::string status_text(const wire::StatusReply& s,
                         const partition_survey& partitions,
                         const std::optional<data_centre_lags>& lags) {
@@ -109,7 +119,8 @@ std::string status_text(const wire::StatusReply& s,
                 + " (covey " + s.version() + ", up "
                 + show_seconds(s.uptime_s()) + ", durability " + s.durability()
                 + "), epoch "
-                + epoch_text(s.epoch_generation(), s.epoch_number()) + "\n\n";
+                + epoch_text(s.epoch_generation(), s.epoch_number()) + '\n'
+                + workers_text(s) + '\n';
   table members{{"MEMBER", "ADDRESS", "RACK", "DC", "WEIGHT", "SLOTS", "STATE",
                  "ROUND TRIP"},
                 {4, 5, 7}};

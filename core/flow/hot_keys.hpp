@@ -19,12 +19,19 @@ public:
   struct found {
     uint32_t keyspace;
     std::string key;
-    /// Of all requests.
+    /// Of the recent requests.
     double share;
+    /// All requests so far, for any key. Tells how busy the source is.
+    uint64_t requests;
   };
 
+  /// One request in this many is sampled.
+  static constexpr uint32_t one_in = 17;
+  /// At this many samples, all counts are halved.
+  static constexpr uint32_t memory = 8192;
+
   void note(uint32_t keyspace, std::string_view key) {
-    if (++skipped_ % one_in != 0)
+    if (++requests_ % one_in != 0)
       return;
     if (++seen_ >= memory)
       halve();
@@ -46,14 +53,15 @@ public:
     least = {keyspace, std::string{key}, least.count + 1, least.count};
   }
 
-  /// With at least a hundredth of the requests, the hottest first.
+  /// The most requested keys, in descending order, however small their shares.
+  /// `hot_key_merger` decides which of them are hot.
   std::vector<found> hottest(size_t most) const {
     std::vector<found> result;
-    for (const auto& x : rows_) {
-      auto share = static_cast<double>(x.count - x.maybe) / seen_;
-      if (seen_ >= enough && share >= 0.01)
-        result.push_back({x.keyspace, x.key, share});
-    }
+    result.reserve(rows_.size());
+    for (const auto& x : rows_)
+      result.push_back({x.keyspace, x.key,
+                        static_cast<double>(x.count - x.maybe) / seen_,
+                        requests_});
     std::sort(result.begin(), result.end(), [](const found& x, const found& y) {
       return x.share > y.share;
     });
@@ -62,10 +70,7 @@ public:
   }
 
 private:
-  static constexpr uint32_t one_in = 17;
   static constexpr size_t most_rows = 64;
-  static constexpr uint32_t memory = 8192;
-  static constexpr uint32_t enough = 200;
 
   struct row {
     uint32_t keyspace;
@@ -85,7 +90,7 @@ private:
 
   std::vector<row> rows_;
   uint32_t seen_ = 0;
-  uint32_t skipped_ = 0;
+  uint64_t requests_ = 0;
 };
 
 } // namespace covey::core

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/actors/node/node_statistics.hpp"
+#include "covey/actors/node/worker_state.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -28,9 +28,14 @@ public:
   static constexpr auto period = std::chrono::seconds{5};
   static constexpr size_t max_samples = 121;
 
-  void add(const node_counters& now, uint64_t at_ms) {
-    samples_.push_back({at_ms, now.puts, now.gets, now.failed, now.refused,
-                        now.inflight, now.p99_us});
+  /// Samples all workers of the node that `worker` belongs to.
+  void add(const worker_state& worker, uint64_t at_ms) {
+    samples_.push_back({at_ms, worker.total(&node_counters::puts),
+                        worker.total(&node_counters::gets),
+                        worker.total(&node_counters::failed),
+                        worker.total(&node_counters::refused),
+                        worker.total(&node_counters::inflight),
+                        worker.peak(&node_counters::p99_us)});
     if (samples_.size() > max_samples)
       samples_.pop_front();
   }

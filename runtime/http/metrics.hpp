@@ -13,7 +13,7 @@ namespace covey::runtime {
 /// All statistics of `status`, each with a help text, and the latencies.
 /// Statistics that are not declared come as `covey_statistic`.
 std::string metrics_text(const wire::StatusReply& status,
-                         const request_latencies& latencies);
+                         const worker_latencies& latencies);
 
 /// The content of docs/reference/metrics.md.
 std::string metrics_reference();

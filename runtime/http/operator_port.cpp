@@ -28,8 +28,7 @@ void say(const http_server::reply& reply, unsigned status,
 } // namespace
 
 std::unique_ptr<operator_port>
-operator_port::open(const node_config& settings,
-                    std::shared_ptr<const request_latencies> latencies,
+operator_port::open(const node_config& settings, worker_latencies latencies,
                     std::shared_ptr<loop_monitor> loop, std::string& error) {
   std::unique_ptr<operator_port> result{
     new operator_port{std::move(latencies), std::move(loop)}};
@@ -102,7 +101,7 @@ void operator_port::sample() {
   loop_->is_blocked(steady_ms());
   std::lock_guard<std::mutex> guard{mutex_};
   if (node_)
-    minutes_.add(node_->worker.counters, node_->wall_us() / 1'000);
+    minutes_.add(node_->worker, node_->wall_us() / 1'000);
 }
 
 node_context_ptr operator_port::node() {
@@ -183,12 +182,12 @@ void operator_port::answer_page(const std::string& path, const caller_ptr& by,
     });
   } else if (path == "/status.json") {
     answer_status(by, reply, "application/json", [this](const auto& status) {
-      return status_json(status, *latencies_, minutes_);
+      return status_json(status, latencies_, minutes_);
     });
   } else if (path == "/metrics") {
     answer_status(by, reply, "text/plain; version=0.0.4; charset=utf-8",
                   [this](const auto& status) {
-                    return metrics_text(status, *latencies_);
+                    return metrics_text(status, latencies_);
                   });
   } else {
     say(reply, 404, unknown_path);

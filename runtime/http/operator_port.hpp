@@ -24,10 +24,15 @@ namespace covey::runtime {
 class operator_port {
 public:
   /// Null, and `error` says why, if it cannot listen.
+  static std::unique_ptr<operator_port> open(const node_config& settings,
+                                             worker_latencies latencies,
+                                             std::shared_ptr<loop_monitor> loop,
+                                             std::string& error);
   static std::unique_ptr<operator_port>
-  open(const node_config& settings,
-       std::shared_ptr<const request_latencies> latencies,
-       std::shared_ptr<loop_monitor> loop, std::string& error);
+  open(const node_config& settings, std::shared_ptr<request_latencies> one,
+       std::shared_ptr<loop_monitor> loop, std::string& error) {
+    return open(settings, worker_latencies{one}, std::move(loop), error);
+  }
 
   /// Says why the node does not serve yet.
   void waits(std::string why);
@@ -41,8 +46,7 @@ public:
   void disconnect();
 
 private:
-  operator_port(std::shared_ptr<const request_latencies> latencies,
-                std::shared_ptr<loop_monitor> loop)
+  operator_port(worker_latencies latencies, std::shared_ptr<loop_monitor> loop)
     : latencies_(std::move(latencies)), loop_(std::move(loop)) {}
 
   /// Null until the node serves.
@@ -65,7 +69,7 @@ private:
   /// Why the node does not serve; empty if it does.
   std::string why_not_ready();
 
-  std::shared_ptr<const request_latencies> latencies_;
+  worker_latencies latencies_;
   std::shared_ptr<loop_monitor> loop_;
   status_reader status_;
   login_checker logins_;

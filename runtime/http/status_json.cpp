@@ -92,10 +92,9 @@ json histogram_json(const latency_histogram& x) {
 }
 
 /// By keyspace, in the order of the enumerations.
-json latencies_json(const request_latencies& latencies) {
+json latencies_json(const worker_latencies& latencies) {
   auto result = json::array();
-  for (size_t i = 0; i < latencies.size(); ++i) {
-    const auto& keyspace = latencies.at(i);
+  for (const auto& keyspace : merge_latencies(latencies)) {
     auto verbs = json::array();
     for (auto verb : {client_verb::put, client_verb::get, client_verb::scan}) {
       auto outcomes = json::array();
@@ -125,7 +124,7 @@ json history_json(const history& minutes) {
 } // namespace
 
 std::string status_json(const wire::StatusReply& status,
-                        const request_latencies& latencies,
+                        const worker_latencies& latencies,
                         const history& minutes) {
   json out{{"cluster", status.cluster()},
            {"node", status.node()},

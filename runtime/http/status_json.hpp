@@ -12,7 +12,7 @@ namespace covey::runtime {
 
 /// For `status_page` of the same version: not for programs of others.
 std::string status_json(const wire::StatusReply& status,
-                        const request_latencies& latencies,
+                        const worker_latencies& latencies,
                         const history& minutes);
 
 } // namespace covey::runtime

@@ -53,6 +53,8 @@ path { fill: none; stroke-width: 1.5; stroke-linecap: round; stroke-linejoin: ro
 <h2>Requests to this node since it started</h2>
 <div class="scroll"><table id="requests"></table></div>
 <p class="soft">Percentiles are the upper bounds of histogram buckets, measured inside the node.</p>
+<h2>Workers</h2>
+<div class="scroll"><table id="workers"></table></div>
 <h2>This node</h2>
 <div class="scroll"><table id="state"></table></div>
 <noscript><p>This page needs JavaScript. You can also run <code>covey status</code> and <code>covey members</code>.</p></noscript>
@@ -245,10 +247,20 @@ function show_requests(s) {
     ["p99 latency", "number"]], rows.length ? rows : [[["No requests yet", "soft"]]]);
 }
 
+function show_workers(s) {
+  const x = (name, worker) => s.statistics[`workers.${name}.${worker}`];
+  fill(at("workers"),
+    ["Worker", ["Utilisation", "number"], ["Requests coordinated", "number"], ["Client connections", "number"]],
+    Array.from({length: s.statistics["workers.count"]}, (_, i) => [i,
+      [Math.round(x("utilisation", i) / 10) + " %", "number"], [count(x("requests", i)), "number"],
+      [count(x("connections", i)), "number"]]));
+}
+
 function show_state(s) {
   const x = name => s.statistics[name] || 0;
   fill(at("state"), null, [
     ["Disk", bytes(x("engine.table_bytes")) + " of data, " + bytes(x("engine.disk_free_bytes")) + " free"],
+    ["Storage shards", count(x("workers.shards"))],
     ["Storage cache", bytes(x("engine.cache_bytes")) + " of " + bytes(x("engine.cache_max_bytes"))],
     ["Native clients", count(x("clients"))],
     ["Clock", x("clock.ahead_ms") ? seconds(x("clock.ahead_ms") / 1000) + " ahead of the cluster"
@@ -271,6 +283,7 @@ function show(s) {
   show_changes(s);
   show_partitions(s);
   show_requests(s);
+  show_workers(s);
   show_state(s);
 }
 

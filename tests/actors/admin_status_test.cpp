@@ -2,6 +2,7 @@
 
 #define CAF_SUITE actors.admin_status
 
+#include "covey/actors/admin/statistics.hpp"
 #include "covey/tests/actors/gateway_fixture.hpp"
 
 namespace admin_status_test {
@@ -92,6 +93,44 @@ CAF_TEST(the status lists the clients of the gateway on request) {
   CAF_REQUIRE_EQUAL(out.clients_size(), 1);
   CAF_CHECK_EQUAL(out.clients(0).puts(), 1u);
   CAF_CHECK_EQUAL(out.clients(0).in_flight(), 1u);
+}
+
+CAF_TEST(counts of workers add up and levels do not ) {
+  node_context first{view, 0, 1, 2};
+  first.wall_us = node->wall_us;
+  node_context second{first, 1};
+  for (auto field :
+       {&node_counters::puts, &node_counters::p99_us,
+        &node_counters::usual_p99_us, &node_counters::load_limit}) {
+    first.worker.counters.*field = 3;
+    second.worker.counters.*field = 5;
+  }
+  wire::StatusReply out;
+  add_statistics({first, *view, core::liveness_view{}}, {}, 0, out);
+  std::map<std::string, uint64_t> values;
+  for (const auto& x : out.statistics())
+    values[x.name()] = x.value();
+  CAF_CHECK_EQUAL(values["requests.puts"], 8u);
+  CAF_CHECK_EQUAL(values["requests.p99_us"], 5u);
+  CAF_CHECK_EQUAL(values["requests.usual_p99_us"], 5u);
+  CAF_CHECK_EQUAL(values["requests.limit"], 3u);
+  CAF_CHECK_EQUAL(values["workers.requests.1"], 5u);
+}
+
+CAF_TEST(the status does not wait for a gateway that has crashed) {
+  auto crashed = keep(sys.spawn([]() -> traffic_source_actor::behavior_type {
+    return {[](const traffic_query&) {
+      return traffic_report{};
+    }};
+  }));
+  kill(crashed);
+  caf::anon_send(admin,
+                 worker_actors{{caf::actor_cast<caf::strong_actor_ptr>(crashed),
+                                caf::actor_cast<caf::strong_actor_ptr>(aut)}});
+  connect();
+  wire::StatusRequest in;
+  in.set_clients(true);
+  CAF_CHECK_EQUAL(answer_to<wire::StatusReply>(in).clients_size(), 1);
 }
 
 CAF_TEST(statistics without a value are left out) {

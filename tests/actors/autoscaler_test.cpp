@@ -6,6 +6,10 @@
 #include "covey/core/scaling/scaling_basis.hpp"
 #include "covey/tests/actors/fixture.hpp"
 
+#include <spdlog/sinks/ostream_sink.h>
+
+#include <sstream>
+
 namespace autoscaler_test {
 
 using namespace covey;
@@ -16,6 +20,11 @@ struct autoscaler_fixture : test::node_fixture {
   autoscaler_fixture() : keeper(play_epoch_keeper()), flusher(play_flusher()) {
     config.every_ms = 1'000;
     config.policy.patience = {0, 0, 0};
+    auto workers = std::make_shared<node_context>(view, 0, 1, 2);
+    workers->wall_us = node->wall_us;
+    workers->log = std::make_shared<spdlog::logger>(
+      "test", std::make_shared<spdlog::sinks::ostream_sink_st>(log));
+    node = workers;
     node->process = [this] {
       return time;
     };
@@ -72,8 +81,9 @@ struct autoscaler_fixture : test::node_fixture {
 
   test::played_epoch_keeper& keeper;
   test::played_flusher& flusher;
+  std::ostringstream log;
   autoscaler_config config;
-  process_time time{0, 2};
+  process_time time{0, 2, {}};
   autoscaler_actor aut;
   std::vector<scaling_call> calls;
   std::string failure;
@@ -205,6 +215,49 @@ CAF_TEST(a saturated event loop is busy however many cores are idle) {
   CAF_CHECK_EQUAL(busy_after(1000, 800, 0), 200u);
   CAF_CHECK_EQUAL(busy_after(5, 0, 500), 10u);
   CAF_CHECK_EQUAL(busy_after(0, 0, 1000), 0u);
+}
+
+CAF_TEST(requests and latency of all workers are reported) {
+  start(false);
+  node_context second{*node, 1};
+  node->worker.counters.puts += 30;
+  node->worker.counters.p99_us = 500;
+  second.worker.counters.gets += 12;
+  second.worker.counters.p99_us = 700;
+  tick();
+  auto told = node->cluster.peers[0].told.get();
+  CAF_CHECK_EQUAL(told.requests_per_s, 42u);
+  CAF_CHECK_EQUAL(told.p99_us, 700u);
+}
+
+CAF_TEST(a hot worker makes the node busy and is logged once) {
+  time.loops.resize(2);
+  start(false);
+  for (int i = 0; i < 3; ++i) {
+    time.used_us += 1'000'000;
+    time.loops[0].used_us += 100'000;
+    time.loops[1].used_us += 900'000;
+    tick();
+  }
+  CAF_CHECK_EQUAL(node->cluster.peers[0].told.get().busy_permille, 900u);
+  CAF_CHECK_EQUAL(node->statistics.worker_permille[0].load(), 100u);
+  CAF_CHECK_EQUAL(node->statistics.worker_permille[1].load(), 900u);
+  auto text = log.str();
+  auto first = text.find("worker 1 is at 90 %");
+  CAF_CHECK(first != std::string::npos);
+  CAF_CHECK_EQUAL(text.rfind("worker 1 is at 90 %"), first);
+}
+
+CAF_TEST(workers that share a processor add up) {
+  time.cores = 1;
+  time.loops.resize(2);
+  start(false);
+  time.used_us += 800'000;
+  for (auto& loop : time.loops)
+    loop.used_us += 400'000;
+  tick();
+  CAF_CHECK_EQUAL(node->cluster.peers[0].told.get().busy_permille, 800u);
+  CAF_CHECK_EQUAL(log.str(), "");
 }
 
 CAF_TEST(free space inside table files counts as free) {

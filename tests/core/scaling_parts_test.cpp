@@ -2,7 +2,6 @@
 
 #define CAF_SUITE core.scaling_parts
 
-#include "covey/core/flow/hot_keys.hpp"
 #include "covey/core/scaling/calendar.hpp"
 #include "covey/core/scaling/growth.hpp"
 #include "covey/core/scaling/scaling_basis.hpp"
@@ -116,24 +115,6 @@ CAF_TEST(growth is told once it was looked at for half an hour) {
   CAF_CHECK_EQUAL(x.per_s(), 5);
   x.forget();
   CAF_CHECK_EQUAL(x.per_s(), 0);
-}
-
-CAF_TEST(hot keys are found among many) {
-  hot_keys x;
-  for (size_t i = 0; i < 200'000; ++i) {
-    x.note(1, "key-" + std::to_string(i * 7919 % 50'000));
-    if (i % 4 == 0)
-      x.note(1, "hot");
-    if (i % 16 == 0)
-      x.note(2, "warm");
-  }
-  auto found = x.hottest(5);
-  CAF_REQUIRE_EQUAL(found.size(), 2u);
-  CAF_CHECK_EQUAL(found[0].key, "hot");
-  CAF_CHECK(found[0].share > 0.14 && found[0].share < 0.23);
-  CAF_CHECK_EQUAL(found[1].key, "warm");
-  CAF_CHECK_EQUAL(found[1].keyspace, 2u);
-  CAF_CHECK(hot_keys{}.hottest(5).empty());
 }
 
 } // namespace scaling_parts_test

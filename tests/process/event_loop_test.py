@@ -17,10 +17,11 @@ WAIT_FOR_THREADS = 0x40000000
 
 
 @contextlib.contextmanager
-def blocked_event_loop(pid: int) -> Iterator[None]:
-    """Suspends that one thread of a node."""
+def blocked_event_loop(pid: int, worker: int) -> Iterator[None]:
+    """Suspends one worker of a node."""
     tasks = pathlib.Path(f"/proc/{pid}/task").iterdir()
-    thread = max(int(x.name) for x in tasks if "multiplexer" in (x / "comm").read_text())
+    name = f"covey.worker.{worker}\n"
+    thread = min(int(x.name) for x in tasks if (x / "comm").read_text() == name)
     ptrace = ctypes.CDLL(None).ptrace
     if ptrace(PTRACE_SEIZE, thread, None, None) != 0:
         raise unittest.SkipTest("ptrace is not permitted")
@@ -40,7 +41,7 @@ class EventLoopTest(HttpTest):
         self.assertIn("has stopped", node.log_text())
 
     def test_a_blocked_loop_fails_health_checks_and_silences_the_watchdog(self) -> None:
-        cluster = Cluster(1)
+        cluster = Cluster(1, knobs={"runtime.workers": 2})
         self.own(cluster)
         self.open_ports(cluster)
         node, path = cluster["n1"], str(cluster.home / "notify")
@@ -58,7 +59,7 @@ class EventLoopTest(HttpTest):
             return not (select.select([systemd], [], [], 0.5)[0] and systemd.recv(99))
 
         self.assertEqual(systemd.recv(99), b"WATCHDOG=1")
-        with blocked_event_loop(node.process.pid):
+        with blocked_event_loop(node.process.pid, 1):
             wait_until(lambda: health() == {503}, 30, "health checks fail")
             wait_until(silent, 30, "keep-alive messages stop")
         wait_until(lambda: health() == {200}, 30, "health checks pass again")

@@ -19,7 +19,9 @@ namespace {
 
 struct fixture {
   wire::StatusReply status;
-  request_latencies latencies;
+  worker_latencies workers{std::make_shared<request_latencies>(),
+                           std::make_shared<request_latencies>()};
+  request_latencies& latencies = *workers.front();
 
   void add(const std::string& name, uint64_t value) {
     auto* x = status.add_statistics();
@@ -28,7 +30,7 @@ struct fixture {
   }
   /// Whether `lines` stand together in the text.
   bool tells(const std::string& lines) const {
-    return metrics_text(status, latencies).find('\n' + lines)
+    return metrics_text(status, workers).find('\n' + lines)
            != std::string::npos;
   }
 };
@@ -60,7 +62,7 @@ CAF_TEST(a member and its replacement share one series) {
     add("hints.pending.n3", up ? 2 : 7);
   }
   CAF_CHECK(tells("covey_member_up{member=\"n3\"} 1\n"));
-  std::istringstream text{metrics_text(status, latencies)};
+  std::istringstream text{metrics_text(status, workers)};
   std::set<std::string> series;
   for (std::string line; std::getline(text, line);)
     if (line.front() != '#')
@@ -76,6 +78,27 @@ CAF_TEST(statistics of members are samples of one metric) {
   CAF_CHECK(tells("# TYPE covey_member_hints_pending gauge\n"
                   "covey_member_hints_pending{member=\"n.2\"} 3\n"
                   "covey_member_hints_pending{member=\"n3\"} 4\n"));
+}
+
+CAF_TEST(statistics of workers have the label worker) {
+  add("workers.utilisation.0", 25);
+  add("workers.utilisation.1", 1'000);
+  CAF_CHECK(tells("covey_worker_utilisation_ratio{worker=\"0\"} 0.025\n"
+                  "covey_worker_utilisation_ratio{worker=\"1\"} 1\n"));
+}
+
+CAF_TEST(the histograms of all workers are added up by keyspace) {
+  workers[0]->of(1, "a").add(client_verb::put, errc::none, 1);
+  workers[1]->of(2, "b").add(client_verb::put, errc::none, 20);
+  workers[1]->of(1, "a").add(client_verb::put, errc::none, 300);
+  auto series = [](const std::string& part, const std::string& keyspace) {
+    return "covey_request_duration_seconds_" + part + "{keyspace=\"" + keyspace
+           + R"(",verb="put",outcome="ok"} )";
+  };
+  CAF_CHECK(
+    tells(series("sum", "a") + "0.000301\n" + series("count", "a") + "2\n"));
+  CAF_CHECK(tells(series("count", "b") + "1\n"));
+  CAF_CHECK(!tells(series("count", "a") + "1\n"));
 }
 
 CAF_TEST(what is known of members is added up by data centre) {
@@ -107,7 +130,9 @@ CAF_TEST(every statistic has its own metric and is in the reference) {
   auto reference = metrics_reference();
   std::set<std::string> metrics;
   for (const auto& info : all_statistics()) {
-    auto name = std::string{info.name} + (info.per_member() ? "MEMBER" : "");
+    auto name = std::string{info.name};
+    if (!info.label().empty())
+      name += info.label() == "worker" ? "WORKER" : "MEMBER";
     auto metric = "covey_" + std::string{info.metric};
     CAF_CHECK(find_statistic(name) == &info);
     CAF_CHECK(metrics.insert(metric).second);

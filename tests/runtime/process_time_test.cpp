@@ -61,4 +61,16 @@ CAF_TEST(the thread of the event loop is measured) {
                   7u);
 }
 
+CAF_TEST(busy time never falls if polling is overestimated) {
+  auto busy_us = [] {
+    auto loop = runtime::measure_process().loops.at(0);
+    CAF_REQUIRE(loop.polled_us <= loop.used_us);
+    return loop.used_us - loop.polled_us;
+  };
+  runtime::note_event_loop_thread(0);
+  auto before = busy_us();
+  runtime::note_idle_poll(0, std::chrono::hours{1});
+  CAF_CHECK_EQUAL(busy_us(), before);
+}
+
 } // namespace process_time_test
