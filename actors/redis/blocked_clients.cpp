@@ -1,130 +1,41 @@
 #include "covey/actors/redis/blocked_clients.hpp"
 
 #include "covey/actors/redis/connection_state.hpp"
-#include "covey/actors/redis/pubsub_hub.hpp"
-#include "covey/core/redis/arguments.hpp"
+#include "covey/actors/redis/port_workers.hpp"
 
 namespace covey::redis {
 
-namespace {
-
-constexpr uint64_t poll_period_ms = 1000;
-
-template <class Keys>
-std::vector<std::string> qualified(uint32_t keyspace, const Keys& keys) {
-  std::vector<std::string> result;
-  result.reserve(keys.size());
-  for (const auto& key : keys)
-    result.push_back(core::row_key::numbered({}, keyspace).append(key));
-  return result;
-}
-
-} // namespace
-
 void blocked_clients::run(redis_call call, const core::keyspace& ks) {
-  auto keys = call.spec->keys_in(call.arguments);
   slot_check check{ks};
-  for (auto key : keys)
+  for (auto key : call.spec->keys_in(call.arguments))
     check.add(key);
   if (auto error = check.error(); error.is_error())
     return call.done(std::move(error));
-  auto id = ++last_id_;
-  auto keyspace = core::keyspace_id(ks.name);
-  queues_.add(id, qualified(keyspace, keys));
-  by_client_[call.client.id] = id;
-  waiters_.emplace(id, waiter{call.client.id, keyspace, check.slot(),
-                              check.key(), call.spec, std::move(call.arguments),
-                              std::move(call.done), now_ms_()});
-  if (call.connection != nullptr && call.connection->has_left)
-    set_deadline(id, 0);
-  attempt({id});
+  auto id = call.client.id;
+  auto may_wait = call.connection == nullptr || !call.connection->has_left;
+  blocking_command command{id,           core::keyspace_id(ks.name),
+                           check.slot(), check.key(),
+                           call.spec,    std::move(call.arguments)};
+  clients_.insert(id);
+  host_.workers().call<core::reply>(
+    port_workers::first,
+    [command = std::move(command), may_wait](redis_host& host,
+                                             reply_to respond) mutable {
+      host.blocked().commands.run(std::move(command), may_wait,
+                                  std::move(respond));
+    },
+    [this, id, done = std::move(call.done)](core::reply x) {
+      clients_.erase(id);
+      done(std::move(x));
+    });
 }
 
-void blocked_clients::attempt(const core::wait_queues::attempts& ids) {
-  for (auto id : ids) {
-    const auto& x = waiters_.at(id);
-    core::command_list request{
-      core::command_mode::blocking, {}, {x.line}, host_.self()};
-    host_.ask({operation_factory{x.keyspace, {}}.at_leader(
-                x.key, x.slot, request, x.spec->writes)},
-              [this, id](auto& answers) {
-                complete(id, answers.front());
-              });
-  }
-}
-
-void blocked_clients::complete(waiter_id id, client_answer& response) {
-  auto& x = waiters_.at(id);
-  auto events = take_events(response);
-  auto blocks = std::exchange(events.blocks, {});
-  // A blocking command publishes nothing that its reply would have to wait for.
-  host_.pubsub().dispatch(x.keyspace, std::move(events), [] {});
-  auto replies = core::decode_reply(response.reply).value_or(core::reply{});
-  auto result = replies.items.empty() ? error_of(response)
-                                      : std::move(replies.items.front());
-  // As in Redis, a pop goes on waiting when its key gets another type.
-  auto ignores_error = !x.blocked.keys.empty() && result.is_error()
-                       && result.text == core::wrong_kind
-                       && x.spec->has(flag::outwaits_type);
-  if (blocks.empty() && !ignores_error)
-    return finish(id, std::move(result));
-  if (!blocks.empty())
-    x.blocked = std::move(blocks.front());
-  if (!x.blocked.retry.empty())
-    x.line = std::exchange(x.blocked.retry, {});
-  if (x.blocked.timeout_ms != 0 && x.deadline_ms == UINT64_MAX)
-    set_deadline(id, x.began_ms + x.blocked.timeout_ms);
-  auto retries
-    = queues_.block(id, qualified(x.keyspace, x.blocked.keys), x.blocked.queue);
-  if (now_ms_() >= x.deadline_ms)
-    finish(id, std::move(x.at_deadline));
-  else if (retries)
-    attempt({id});
-}
-
-void blocked_clients::set_deadline(waiter_id id, uint64_t deadline_ms) {
-  auto& x = waiters_.at(id);
-  deadlines_.erase({std::exchange(x.deadline_ms, deadline_ms), id});
-  deadlines_.emplace(deadline_ms, id);
-}
-
-void blocked_clients::finish(waiter_id id, core::reply x) {
-  auto ended = std::move(waiters_.extract(id).mapped());
-  deadlines_.erase({ended.deadline_ms, id});
-  by_client_.erase(ended.client);
-  attempt(queues_.remove(id));
-  ended.done(std::move(x));
-}
-
-void blocked_clients::wake(uint32_t keyspace, std::string_view key) {
-  attempt(queues_.wake(qualified(keyspace, std::vector{key}).front()));
-}
-
-bool blocked_clients::unblock(uint64_t client, core::reply why) {
-  auto i = by_client_.find(client);
-  if (i == by_client_.end())
-    return false;
-  auto id = i->second;
-  if (queues_.is_attempting(id)) {
-    waiters_.at(id).at_deadline = std::move(why);
-    set_deadline(id, 0);
-  } else {
-    finish(id, std::move(why));
-  }
-  return true;
-}
-
-void blocked_clients::tick() {
-  auto now_ms = now_ms_();
-  while (!deadlines_.empty() && deadlines_.begin()->first <= now_ms) {
-    auto id = deadlines_.extract(deadlines_.begin()).value().second;
-    if (!queues_.is_attempting(id))
-      finish(id, core::reply::null_array());
-  }
-  if (now_ms < next_poll_ms_)
-    return;
-  next_poll_ms_ = now_ms + poll_period_ms;
-  attempt(queues_.wake_all());
+void blocked_clients::unblock(uint64_t client, core::reply why) {
+  if (contains(client))
+    host_.workers().post(port_workers::first,
+                         [client, why = std::move(why)](redis_host& host) {
+                           host.blocked().commands.unblock(client, why);
+                         });
 }
 
 } // namespace covey::redis

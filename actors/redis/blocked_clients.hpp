@@ -1,66 +1,35 @@
-// Runs blocking commands such as BLPOP, as a loop of attempts at the leader.
+// The clients of one worker that wait in a blocking command.
 
 #pragma once
 
-#include "covey/actors/redis/redis_commands.hpp"
-#include "covey/core/redis/wait_queues.hpp"
+#include "covey/actors/redis/blocking_commands.hpp"
+
+#include <unordered_set>
 
 namespace covey::redis {
 
-/// An attempt that finds nothing asks the leader to report the next change of
-/// its keys. Reports can be lost in a failover, so waiters also poll. A command
-/// ends only while no attempt is in flight, so a timeout never loses an
-/// element.
+/// The commands of all workers run on the first, so that the node serves the
+/// waiters of a key in one order.
 class blocked_clients {
 public:
   /// `now_ms` is monotonic.
   blocked_clients(redis_host& host, std::function<uint64_t()> now_ms)
-    : host_(host), now_ms_(std::move(now_ms)) {}
+    : commands(host, std::move(now_ms)), host_(host) {}
 
   /// The command is valid, and its client runs no other.
   void run(redis_call call, const core::keyspace& ks);
-  void wake(uint32_t keyspace, std::string_view key);
-  /// Ends the client's wait with `why`. Returns false if it is not waiting.
-  bool unblock(uint64_t client, core::reply why = core::reply::null_array());
-  void tick();
-
+  /// Ends the wait of a client of this worker with `why`, now or later.
+  void unblock(uint64_t client, core::reply why = core::reply::null_array());
   bool contains(uint64_t client) const {
-    return by_client_.count(client) != 0;
+    return clients_.count(client) != 0;
   }
-  size_t size() const {
-    return waiters_.size();
-  }
+
+  /// Empty except on the first worker.
+  blocking_commands commands;
 
 private:
-  using waiter_id = core::wait_queues::waiter_id;
-  struct waiter {
-    uint64_t client = 0;
-    uint32_t keyspace = 0;
-    uint16_t slot = 0;
-    std::string key;
-    const core::command_spec* spec = nullptr;
-    std::vector<std::string> line;
-    reply_to done;
-    uint64_t began_ms = 0;
-    uint64_t deadline_ms = UINT64_MAX;
-    core::reply at_deadline = core::reply::null_array();
-    /// Of the last attempt; no keys until one has found nothing.
-    core::block_request blocked{};
-  };
-
-  void attempt(const core::wait_queues::attempts& ids);
-  void complete(waiter_id id, client_answer& response);
-  void set_deadline(waiter_id id, uint64_t deadline_ms);
-  void finish(waiter_id id, core::reply x);
-
   redis_host& host_;
-  std::function<uint64_t()> now_ms_;
-  core::wait_queues queues_;
-  std::unordered_map<waiter_id, waiter> waiters_;
-  std::unordered_map<uint64_t, waiter_id> by_client_;
-  std::set<std::pair<uint64_t, waiter_id>> deadlines_;
-  waiter_id last_id_ = 0;
-  uint64_t next_poll_ms_ = 0;
+  std::unordered_set<uint64_t> clients_;
 };
 
 } // namespace covey::redis

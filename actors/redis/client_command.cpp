@@ -21,6 +21,8 @@ struct client_filter {
   std::optional<std::string> type;
   std::optional<std::string> user;
   std::optional<std::string> address;
+  /// The ID of the client that has sent the command.
+  uint64_t caller = 0;
   bool skips_caller = false;
 
   /// Returns an error, or nil.
@@ -34,20 +36,20 @@ struct client_filter {
   }
 };
 
-/// In the order of their IDs.
-std::map<uint64_t, redis_session*> find_sessions(const redis_call& call,
+/// This worker's, in the order of their IDs.
+std::map<uint64_t, redis_session*> find_sessions(redis_host& host,
                                                  const client_filter& filter) {
   std::map<uint64_t, redis_session*> result;
-  for (const auto& [id, session] : call.host.sessions()) {
+  for (const auto& [id, session] : host.sessions()) {
     const auto& x = session->state().client;
     const auto* type
-      = call.host.pubsub().subscriptions().contains(id) ? "pubsub" : "normal";
+      = host.pubsub().subscriptions().contains(id) ? "pubsub" : "normal";
     if (!session->state().has_left
         && (filter.ids.empty() || filter.ids.count(id) != 0)
         && (!filter.type || filter.type == type)
         && (!filter.user || filter.user == x.rights->user())
         && (!filter.address || filter.address == x.address)
-        && !(filter.skips_caller && id == call.client.id))
+        && !(filter.skips_caller && id == filter.caller))
       result.emplace(id, session);
   }
   return result;
@@ -87,11 +89,28 @@ std::string describe_session(redis_host& host, const redis_session& session) {
          + " redir=-1 resp=" + to_string(x.protocol) + "\n";
 }
 
-reply describe_sessions(const redis_call& call, const client_filter& filter) {
+/// By client ID. Stops once they are too large for a reply.
+using descriptions = std::map<uint64_t, std::string>;
+
+descriptions describe_sessions(redis_host& host, const client_filter& filter) {
+  descriptions result;
+  size_t bytes = 0;
+  for (const auto& [id, session] : find_sessions(host, filter)) {
+    bytes += (result[id] = describe_session(host, *session)).size();
+    if (bytes > host.most_answer_bytes())
+      break;
+  }
+  return result;
+}
+
+reply join_descriptions(std::vector<descriptions> parts, size_t max_bytes) {
+  descriptions all;
+  for (auto& x : parts)
+    all.merge(x);
   reply result{reply::kind::verbatim, 0, "txt:", {}};
-  for (const auto& entry : find_sessions(call, filter)) {
-    result.text += describe_session(call.host, *entry.second);
-    if (result.text.size() > call.host.most_answer_bytes())
+  for (const auto& entry : all) {
+    result.text += entry.second;
+    if (result.text.size() > max_bytes)
       return reply::error("ERR the reply is too large: use CLIENT LIST ID");
   }
   return result;
@@ -100,12 +119,13 @@ reply describe_sessions(const redis_call& call, const client_filter& filter) {
 reply client_info(redis_call& call) {
   client_filter filter;
   filter.ids = {call.client.id};
-  return describe_sessions(call, filter);
+  return join_descriptions({describe_sessions(call.host, filter)},
+                           call.host.most_answer_bytes());
 }
 
-reply client_list(redis_call& call) {
-  const auto& xs = call.arguments;
-  client_filter filter;
+/// Returns an error, or nil.
+reply parse_list_filter(const std::vector<std::string>& xs,
+                        client_filter& filter) {
   if (xs.size() == 4 && lower(xs[2]) == "type") {
     if (auto error = filter.set_type(xs[3]); error.is_error())
       return error;
@@ -119,7 +139,21 @@ reply client_list(redis_call& call) {
   } else if (xs.size() != 2) {
     return reply::error(core::syntax_error);
   }
-  return describe_sessions(call, filter);
+  return {};
+}
+
+void client_list(redis_call& call) {
+  auto filter = std::make_shared<client_filter>();
+  if (auto error = parse_list_filter(call.arguments, *filter); error.is_error())
+    return call.done(std::move(error));
+  call.host.workers().gather<descriptions>(
+    [filter](redis_host& host) {
+      return describe_sessions(host, *filter);
+    },
+    [done = std::move(call.done), max_bytes = call.host.most_answer_bytes()](
+      std::vector<descriptions> parts) {
+      done(join_descriptions(std::move(parts), max_bytes));
+    });
 }
 
 /// Returns an error, or nil.
@@ -145,46 +179,63 @@ reply add_kill_filter(client_filter& filter, const std::string& name,
   return {};
 }
 
-reply client_kill(redis_call& call) {
+int64_t kill_sessions(redis_host& host, const client_filter& filter) {
+  auto found = find_sessions(host, filter);
+  for (const auto& [id, session] : found)
+    if (id == filter.caller)
+      session->close_after_replies();
+    else
+      session->kill();
+  return static_cast<int64_t>(found.size());
+}
+
+void client_kill(redis_call& call) {
   const auto& xs = call.arguments;
   auto has_filters = xs.size() != 3;
   if (has_filters && xs.size() % 2 != 0)
-    return reply::error(core::syntax_error);
+    return call.done(reply::error(core::syntax_error));
   client_filter filter;
+  filter.caller = call.client.id;
   filter.skips_caller = has_filters;
   if (!has_filters)
     filter.address = xs[2];
   for (size_t i = 2; i + 1 < xs.size(); i += 2)
     if (auto error = add_kill_filter(filter, lower(xs[i]), xs[i + 1]);
         error.is_error())
-      return error;
-  auto found = find_sessions(call, filter);
-  for (const auto& [id, session] : found)
-    if (id == call.client.id)
-      session->close_after_replies();
-    else
-      session->kill();
-  if (has_filters)
-    return reply::integer(static_cast<int64_t>(found.size()));
-  return found.empty() ? reply::error("ERR No such client") : reply::ok();
+      return call.done(std::move(error));
+  call.host.workers().sum(
+    [filter](redis_host& host) {
+      return kill_sessions(host, filter);
+    },
+    [has_filters, done = std::move(call.done)](int64_t count) {
+      done(has_filters  ? reply::integer(count)
+           : count == 0 ? reply::error("ERR No such client")
+                        : reply::ok());
+    });
 }
 
-reply client_unblock(redis_call& call) {
+void client_unblock(redis_call& call) {
   const auto& xs = call.arguments;
   if (xs.size() > 4)
-    return core::misused_subcommand(xs);
+    return call.done(core::misused_subcommand(xs));
   auto reason = xs.size() == 4 ? lower(xs[3]) : "timeout";
   if (reason != "timeout" && reason != "error")
-    return reply::error("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
+    return call.done(
+      reply::error("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR"));
   auto id = core::to_integer(xs[2]);
   if (!id)
-    return reply::error(core::not_an_integer);
-  auto was_blocked = call.host.blocked().unblock(
-    static_cast<uint64_t>(*id),
-    reason == "error"
-      ? reply::error("UNBLOCKED client unblocked via CLIENT UNBLOCK")
-      : reply::null_array());
-  return reply::integer(was_blocked ? 1 : 0);
+    return call.done(reply::error(core::not_an_integer));
+  auto why = reason == "error"
+               ? reply::error("UNBLOCKED client unblocked via CLIENT UNBLOCK")
+               : reply::null_array();
+  call.host.workers().call<reply>(
+    port_workers::first,
+    [client = static_cast<uint64_t>(*id), why](redis_host& host,
+                                               const reply_to& done) {
+      done(
+        reply::integer(host.blocked().commands.unblock(client, why) ? 1 : 0));
+    },
+    std::move(call.done));
 }
 
 reply client_id(redis_call& call) {
@@ -225,25 +276,30 @@ reply client_help(redis_call&) {
      "UNBLOCK id [TIMEOUT|ERROR]"});
 }
 
+template <reply (*Run)(redis_call&)>
+void at_once(redis_call& call) {
+  call.done(Run(call));
+}
+
 void client(redis_call& call) {
   struct subcommand {
     size_t min_arguments;
     size_t max_arguments;
-    reply (*run)(redis_call&);
+    void (*run)(redis_call&);
   };
   static const std::map<std::string, subcommand> all{
-    {"getname", {2, 2, client_getname}},
-    {"getredir", {2, 2, client_getredir}},
-    {"help", {2, 2, client_help}},
-    {"id", {2, 2, client_id}},
-    {"info", {2, 2, client_info}},
+    {"getname", {2, 2, at_once<client_getname>}},
+    {"getredir", {2, 2, at_once<client_getredir>}},
+    {"help", {2, 2, at_once<client_help>}},
+    {"id", {2, 2, at_once<client_id>}},
+    {"info", {2, 2, at_once<client_info>}},
     {"kill", {3, SIZE_MAX, client_kill}},
     {"list", {2, SIZE_MAX, client_list}},
-    {"no-evict", {3, 3, ignore_client_option}},
-    {"no-touch", {3, 3, ignore_client_option}},
-    {"setinfo", {4, 4, ignore_client_option}},
-    {"setname", {3, 3, client_setname}},
-    {"tracking", {3, SIZE_MAX, client_tracking}},
+    {"no-evict", {3, 3, at_once<ignore_client_option>}},
+    {"no-touch", {3, 3, at_once<ignore_client_option>}},
+    {"setinfo", {4, 4, at_once<ignore_client_option>}},
+    {"setname", {3, 3, at_once<client_setname>}},
+    {"tracking", {3, SIZE_MAX, at_once<client_tracking>}},
     {"unblock", {3, SIZE_MAX, client_unblock}}};
   auto i = all.find(lower(call.arguments[1]));
   auto count = call.arguments.size();
@@ -252,7 +308,7 @@ void client(redis_call& call) {
   else if (count < i->second.min_arguments || count > i->second.max_arguments)
     call.done(core::wrong_arity("client|" + i->first));
   else
-    call.done(i->second.run(call));
+    i->second.run(call);
 }
 
 } // namespace
@@ -268,7 +324,7 @@ reply check_client_name(const std::string& name) {
 }
 
 void add_client_command(command_rows& out) {
-  out.emplace_back("client", -2, flag::read, client);
+  out.emplace_back("client", -2, flag::spans_workers, client);
 }
 
 } // namespace covey::redis

@@ -3,6 +3,7 @@
 #include "covey/actors/redis/blocked_clients.hpp"
 #include "covey/actors/redis/port_monitor.hpp"
 #include "covey/actors/redis/pubsub_hub.hpp"
+#include "covey/actors/redis/shared_port_state.hpp"
 #include "covey/core/base/build.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/glob.hpp"
@@ -35,24 +36,50 @@ std::string keyspace_lines(redis_host& host,
   return result;
 }
 
+/// The figures of INFO that each worker has for itself.
+struct worker_figures {
+  core::port_statistics statistics;
+  uint64_t client_bytes = 0;
+  uint64_t message_bytes = 0;
+};
+
+/// Passes the sum over all workers to `done`.
+void gather_figures(redis_host& host, result_to<const worker_figures&> done) {
+  host.workers().gather<worker_figures>(
+    [](redis_host& worker) {
+      return worker_figures{worker.monitor().statistics, worker.memory().held(),
+                            worker.pubsub().subscribers().backlog.own()};
+    },
+    [done = std::move(done)](const std::vector<worker_figures>& parts) {
+      worker_figures total;
+      for (const auto& x : parts) {
+        total.statistics.add(x.statistics);
+        total.client_bytes += x.client_bytes;
+        total.message_bytes += x.message_bytes;
+      }
+      done(total);
+    });
+}
+
 /// The lines of each section.
 std::map<std::string, std::string>
-info_sections(redis_host& host, const core::client_rights& rights) {
+info_sections(redis_host& host, const worker_figures& total,
+              const core::client_rights& rights) {
   auto result = host.figures();
-  const auto& statistics = host.monitor().statistics;
+  const auto& statistics = total.statistics;
   auto channels = [&](core::channel_kind kind) {
-    return host.pubsub().subscriptions().all(kind).size();
+    return host.shared().subscriptions.lock()->names(kind);
   };
   result["Server"].insert(0,
                           info_line("redis_version", redis_version)
                             + info_line("redis_mode", "standalone")
                             + info_line("covey_version", core::build_version));
-  result["Clients"] += info_line("blocked_clients", host.blocked().size());
-  result["Memory"]
-    += core::info_bytes("maxmemory", 0)
-       + info_line("maxmemory_policy", "noeviction")
-       + info_line("mem_clients_normal", host.memory().held())
-       + info_line("mem_clients_pubsub", host.pubsub().backlog_bytes());
+  result["Clients"]
+    += info_line("blocked_clients", host.blocked().commands.size());
+  result["Memory"] += core::info_bytes("maxmemory", 0)
+                      + info_line("maxmemory_policy", "noeviction")
+                      + info_line("mem_clients_normal", total.client_bytes)
+                      + info_line("mem_clients_pubsub", total.message_bytes);
   result["Persistence"] = "loading:0\r\nrdb_bgsave_in_progress:0\r\n"
                           "aof_enabled:1\r\naof_rewrite_in_progress:0\r\n";
   result["Stats"].insert(
@@ -86,12 +113,31 @@ std::vector<std::string> wanted_sections(const std::vector<std::string>& line) {
   return result;
 }
 
-void info(redis_call& call) {
-  auto wanted = wanted_sections(call.arguments);
-  auto counts_keys = !wanted.empty() && wanted.back() == "Keyspace";
-  auto respond = [&host = call.host, rights = call.client.rights,
-                  wanted = std::move(wanted), done = std::move(call.done)] {
-    auto sections = info_sections(host, *rights);
+/// A command on its way to the first worker.
+struct node_command {
+  std::vector<std::string> line;
+  rights_ptr rights;
+  bool is_in_transaction = false;
+};
+
+/// One worker runs these commands, so that all clients see one state.
+template <void (*Run)(redis_host&, const node_command&, const reply_to&)>
+void on_first_worker(redis_call& call) {
+  call.host.workers().call<reply>(
+    port_workers::first,
+    [x = node_command{std::move(call.arguments), call.client.rights,
+                      call.connection == nullptr}](redis_host& host,
+                                                   const reply_to& done) {
+      Run(host, x, done);
+    },
+    std::move(call.done));
+}
+
+void info(redis_host& host, const node_command& command, const reply_to& done) {
+  auto wanted = wanted_sections(command.line);
+  auto format = [&host, rights = command.rights, wanted,
+                 done](const worker_figures& total) {
+    auto sections = info_sections(host, total, *rights);
     std::string text = "txt:";
     for (const auto& name : wanted)
       text.append(name == wanted.front() ? "# " : "\r\n# ")
@@ -99,9 +145,13 @@ void info(redis_call& call) {
         .append(sections[name]);
     done({reply::kind::verbatim, 0, std::move(text), {}});
   };
-  // A transaction cannot wait.
-  if (counts_keys && call.connection != nullptr)
-    call.host.monitor().keys.refresh(std::move(respond));
+  auto respond = [&host, format] {
+    gather_figures(host, format);
+  };
+  // A transaction does not wait for the counts.
+  if (!wanted.empty() && wanted.back() == "Keyspace"
+      && !command.is_in_transaction)
+    host.monitor().keys.refresh(respond);
   else
     respond();
 }
@@ -135,64 +185,104 @@ reply config_get(redis_host& host, const std::vector<std::string>& line) {
                           : reply::map(std::move(found));
 }
 
-reply set_slowlog_option(core::slow_log& log, const std::string& name,
-                         const std::string& text) {
+/// Moves the new entries of all workers to the node's log, and replies with
+/// what `respond` returns for it. `change`, if any, is applied to each worker's
+/// own log.
+void collect_slow_commands(redis_host& host,
+                           const std::function<void(core::slow_log&)>& change,
+                           std::function<reply(core::slow_log&)> respond,
+                           const reply_to& done) {
+  host.workers().gather<core::slow_log>(
+    [change](redis_host& worker) {
+      auto& log = worker.monitor().slow_commands;
+      if (change)
+        change(log);
+      return log.take();
+    },
+    [&log = host.monitor().node_slow_commands, respond = std::move(respond),
+     done](std::vector<core::slow_log> parts) {
+      log.merge(std::move(parts));
+      done(respond(log));
+    });
+}
+
+void set_slowlog_option(redis_host& host, const std::string& name,
+                        const std::string& text, const reply_to& done) {
   auto is_length = name == slowlog_length;
   auto least = is_length ? 0 : -1;
   auto most = is_length ? core::slow_log::length_limit : INT64_MAX;
   auto value = core::to_integer(text);
   if (!value || *value < least || *value > most)
-    return reply::error("ERR " + name + " must be an integer from "
-                        + std::to_string(least) + " to "
-                        + std::to_string(most));
-  (is_length ? log.max_length : log.threshold_us) = *value;
+    return done(reply::error("ERR " + name + " must be an integer from "
+                             + std::to_string(least) + " to "
+                             + std::to_string(most)));
+  auto change = [is_length, number = *value](core::slow_log& log) {
+    (is_length ? log.max_length : log.threshold_us) = number;
+    return reply::ok();
+  };
+  collect_slow_commands(host, change, change, done);
+}
+
+void reset_statistics(redis_host& host, const reply_to& done) {
+  host.workers().sum(
+    [](redis_host& worker) {
+      worker.monitor().statistics = {};
+      return 0;
+    },
+    [done](int64_t) {
+      done(reply::ok());
+    });
+}
+
+void config(redis_host& host, const node_command& command,
+            const reply_to& done) {
+  const auto& xs = command.line;
+  auto part = lower(xs[1]);
+  auto name = xs.size() == 4 ? lower(xs[2]) : "";
+  if (part == "get" && xs.size() > 2)
+    done(config_get(host, xs));
+  else if (part == "resetstat" && xs.size() == 2)
+    reset_statistics(host, done);
+  else if (part == "set"
+           && (name == slowlog_threshold || name == slowlog_length))
+    set_slowlog_option(host, name, xs[3], done);
+  else
+    done(reply::error(
+      "ERR only CONFIG GET <pattern>, RESETSTAT and SET of one slowlog option "
+      "are supported: change settings in the node's configuration file"));
+}
+
+reply slowlog_subcommand(core::slow_log& log, const node_command& command) {
+  const auto& xs = command.line;
+  auto part = lower(xs[1]);
+  if (part == "get" && xs.size() > 3)
+    return core::misused_subcommand(xs);
+  if (part == "get") {
+    auto count = xs.size() == 3 ? core::to_integer(xs[2]).value_or(-2) : 10;
+    return count < -1
+             ? reply::error("ERR count should be greater than or equal to -1")
+             : log.newest(static_cast<size_t>(count), command.rights->may());
+  }
+  if (part != "len" && part != "reset" && part != "help")
+    return core::unknown_subcommand(xs);
+  if (xs.size() != 2)
+    return core::wrong_arity("slowlog|" + part);
+  if (part == "len")
+    return reply::integer(static_cast<int64_t>(log.size()));
+  if (part == "help")
+    return core::list_subcommands({"GET [count]", "LEN", "RESET"});
+  log.clear();
   return reply::ok();
 }
 
-void config(redis_call& call) {
-  const auto& xs = call.arguments;
-  auto& monitor = call.host.monitor();
-  auto part = lower(xs[1]);
-  auto name = xs.size() == 4 ? lower(xs[2]) : "";
-  if (part == "get" && xs.size() > 2) {
-    call.done(config_get(call.host, xs));
-  } else if (part == "resetstat" && xs.size() == 2) {
-    monitor.statistics = {};
-    call.done(reply::ok());
-  } else if (part == "set"
-             && (name == slowlog_threshold || name == slowlog_length)) {
-    call.done(set_slowlog_option(monitor.slow_commands, name, xs[3]));
-  } else {
-    call.done(reply::error(
-      "ERR only CONFIG GET <pattern>, RESETSTAT and SET of one slowlog option "
-      "are supported: change settings in the node's configuration file"));
-  }
-}
-
-void slowlog(redis_call& call) {
-  const auto& xs = call.arguments;
-  auto& log = call.host.monitor().slow_commands;
-  auto part = lower(xs[1]);
-  if (part == "get" && xs.size() > 3) {
-    call.done(core::misused_subcommand(xs));
-  } else if (part == "get") {
-    auto count = xs.size() == 3 ? core::to_integer(xs[2]).value_or(-2) : 10;
-    call.done(
-      count < -1
-        ? reply::error("ERR count should be greater than or equal to -1")
-        : log.newest(static_cast<size_t>(count), call.client.rights->may()));
-  } else if (part != "len" && part != "reset" && part != "help") {
-    call.done(core::unknown_subcommand(xs));
-  } else if (xs.size() != 2) {
-    call.done(core::wrong_arity("slowlog|" + part));
-  } else if (part == "len") {
-    call.done(reply::integer(static_cast<int64_t>(log.size())));
-  } else if (part == "reset") {
-    log.clear();
-    call.done(reply::ok());
-  } else {
-    call.done(core::list_subcommands({"GET [count]", "LEN", "RESET"}));
-  }
+void slowlog(redis_host& host, const node_command& command,
+             const reply_to& done) {
+  collect_slow_commands(
+    host, nullptr,
+    [command](core::slow_log& log) {
+      return slowlog_subcommand(log, command);
+    },
+    done);
 }
 
 /// Replies as Redis does while its latency monitor is off.
@@ -215,10 +305,11 @@ void latency(redis_call& call) {
 } // namespace
 
 void add_monitoring_commands(command_rows& out) {
-  out.insert(out.end(), {{"info", -1, flag::read, info},
-                         {"config", -2, flag::read, config},
-                         {"slowlog", -2, flag::read, slowlog},
-                         {"latency", -2, flag::read, latency}});
+  out.insert(out.end(),
+             {{"info", -1, flag::spans_workers, on_first_worker<info>},
+              {"config", -2, flag::spans_workers, on_first_worker<config>},
+              {"slowlog", -2, flag::spans_workers, on_first_worker<slowlog>},
+              {"latency", -2, flag::read, latency}});
 }
 
 } // namespace covey::redis

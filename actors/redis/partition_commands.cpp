@@ -4,6 +4,8 @@
 #include "covey/actors/redis/pubsub_commands.hpp"
 #include "covey/core/changes/partition_placement.hpp"
 
+#include <deque>
+
 namespace covey::redis {
 
 namespace {
@@ -39,34 +41,26 @@ reply check_transaction(const std::vector<redis_request>& requests,
   return keys.error();
 }
 
-/// An EXEC that is ready for the leader, except for its PUBLISH replies.
+/// An EXEC that is ready for the leader, except for the replies that other
+/// workers contribute to.
 struct prepared_exec {
-  struct publish {
-    size_t position = 0;
-    std::string channel;
-    bool is_sharded = false;
-  };
-
   client_op op;
+  std::shared_ptr<redis_client> client;
   /// Nil where the leader provides the reply.
   std::vector<reply> replies;
+  /// The size of `replies` and of the scripts.
+  size_t bytes = 0;
   /// The positions of the commands in `op`.
   std::vector<size_t> sent;
-  std::vector<publish> uncounted;
+  /// With their positions. Of a PUBLISH, only the receivers are counted.
+  std::deque<std::pair<size_t, redis_request>> deferred;
+  /// The next deferred command starts when both its predecessor has replied and
+  /// the call that started it has returned.
+  int awaited = 0;
   reply_to done;
 };
 
-/// Counts receivers in time slices, because matching patterns can be slow.
 void send_exec(redis_host& host, const std::shared_ptr<prepared_exec>& exec) {
-  for (; !exec->uncounted.empty(); exec->uncounted.pop_back()) {
-    if (!host.slicer().has_time())
-      return host.slicer().run([&host, exec] {
-        send_exec(host, exec);
-      });
-    const auto& x = exec->uncounted.back();
-    exec->replies[x.position]
-      = count_receivers(host, exec->op.keyspace, x.channel, x.is_sharded);
-  }
   send_update(host, std::move(exec->op), [exec](reply x) {
     if (x.what != reply::kind::array)
       return exec->done(x.is_error() ? std::move(x) : reply::null_array());
@@ -75,6 +69,35 @@ void send_exec(redis_host& host, const std::shared_ptr<prepared_exec>& exec) {
         to = std::move(x.items.at(i));
     exec->done(reply::array(std::move(exec->replies)));
   });
+}
+
+/// Runs in time slices, because matching patterns can be slow.
+void run_deferred(redis_host& host,
+                  const std::shared_ptr<prepared_exec>& exec) {
+  while (!exec->deferred.empty()) {
+    if (!host.slicer().has_time())
+      return host.slicer().run([&host, exec] {
+        run_deferred(host, exec);
+      });
+    auto [position, request] = std::move(exec->deferred.front());
+    exec->deferred.pop_front();
+    exec->awaited = 2;
+    auto keep = [&host, exec, i = position](reply x) {
+      exec->replies[i] = core::within_limit(std::move(x), exec->bytes,
+                                            host.max_transaction_reply_bytes());
+      if (--exec->awaited == 0)
+        run_deferred(host, exec);
+    };
+    auto& [arguments, spec] = request;
+    if (spec->has(flag::publishes))
+      count_receivers(host, exec->op.keyspace,
+                      {arguments[1], {}, spec->name == "spublish"}, keep);
+    else
+      run_command(*spec, {host, *exec->client, std::move(arguments), keep});
+    if (--exec->awaited > 0)
+      return;
+  }
+  send_exec(host, exec);
 }
 
 } // namespace
@@ -118,14 +141,18 @@ void exec_at_leader(redis_call& call, const core::keyspace& ks,
     call.done(std::move(error));
     return;
   }
-  // The other commands touch no data, and reply at once.
   auto exec = std::make_shared<prepared_exec>();
   auto& replies = exec->replies;
   replies.resize(requests.size());
   auto writes = false;
-  size_t bytes = 0;
+  auto& bytes = exec->bytes;
   for (size_t i = 0; i < requests.size(); ++i) {
     auto& [arguments, spec] = requests[i];
+    if (spec->has(flag::spans_workers)) {
+      exec->deferred.emplace_back(i, std::move(requests[i]));
+      continue;
+    }
+    // These commands touch no data, and reply at once.
     if (!goes_to_leader(requests[i], ks)) {
       run_command(*spec, {call.host, call.client, std::move(arguments),
                           [&to = replies[i], &bytes, &call](reply x) {
@@ -136,7 +163,7 @@ void exec_at_leader(redis_call& call, const core::keyspace& ks,
       continue;
     }
     if (spec->has(flag::publishes))
-      exec->uncounted.push_back({i, arguments[1], spec->name == "spublish"});
+      exec->deferred.emplace_back(i, std::vector{arguments[0], arguments[1]});
     replies[i] = prepare_for_leader(call, *spec, arguments);
     if (replies[i].is_error())
       continue;
@@ -152,7 +179,8 @@ void exec_at_leader(redis_call& call, const core::keyspace& ks,
   exec->op
     = call.operations().at_leader(keys.key(), keys.slot(), operation, writes);
   exec->done = std::move(call.done);
-  send_exec(call.host, exec);
+  exec->client = call.connection->shared_client();
+  run_deferred(call.host, exec);
 }
 
 void run_on_all_partitions(redis_host& host, const core::keyspace& ks,

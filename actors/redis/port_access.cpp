@@ -2,6 +2,7 @@
 
 #include "covey/actors/redis/blocked_clients.hpp"
 #include "covey/actors/redis/redis_session.hpp"
+#include "covey/actors/redis/shared_port_state.hpp"
 #include "covey/messages/network/digest.hpp"
 
 namespace covey::redis {
@@ -47,11 +48,9 @@ void port_access::adopt(core::port_policy next) {
     if (!client.rights->may().revokes(before->may()))
       continue;
     revoked.push_back(session.get());
-    if (log_lines_.allows({}, now_ms())) {
-      log_lines_.charge({}, now_ms());
+    if (may_log())
       node_.info("access: closing the Redis connection of " + before->describe()
                  + " at " + client.address + ", whose access was revoked");
-    }
   }
   // These steps can run commands, so all rights must be current before them.
   for (auto* session : revoked)
@@ -107,6 +106,18 @@ void port_access::audit(const redis_client& client,
              + client.rights->describe() + " at " + client.address);
 }
 
+void port_access::expire() {
+  host_.shared().logins.lock()->file_guesses.expire(now_ms());
+}
+
+bool port_access::may_log() {
+  auto limits = host_.shared().logins.lock();
+  if (!limits->log_lines.allows({}, now_ms()))
+    return false;
+  limits->log_lines.charge({}, now_ms());
+  return true;
+}
+
 bool port_access::has_password(const std::string& user) const {
   const auto* found = policy_.cluster->find(user);
   return found != nullptr && !found->passwords.empty();
@@ -124,22 +135,22 @@ port_access::file_check port_access::check_file(const login_attempt& x) {
     = file != nullptr ? file->hashes_of(x.user) : std::vector<std::string>{};
   // Unknown names share one key, so that they cannot fill the limiter.
   auto key = hashes.empty() ? x.address : x.address + ' ' + x.user;
-  if (!file_guesses_.allows(key, now_ms()))
-    return {login_outcome::rate_limited, {}, {}};
   auto given = network::sha256(x.password);
+  auto limits = host_.shared().logins.lock();
+  if (!limits->file_guesses.allows(key, now_ms()))
+    return {login_outcome::rate_limited, {}, {}};
   for (const auto& hash : hashes)
     if (network::is_same_secret(given, hash))
       return {login_outcome::accepted, {x.user, hash}, {}};
-  file_guesses_.charge(key, now_ms());
+  limits->file_guesses.charge(key, now_ms());
   return {login_outcome::wrong, {}, std::move(key)};
 }
 
 void port_access::report_failure(const login_attempt& x,
                                  login_outcome outcome) {
   node_.count_failed_login();
-  if (!log_lines_.allows({}, now_ms()))
+  if (!may_log())
     return;
-  log_lines_.charge({}, now_ms());
   node_.warn("access: failed login of "
              + core::credentials{{}, {x.user, {}}}.describe() + " from "
              + x.address + " on the Redis port: " + to_string(outcome));
@@ -174,7 +185,7 @@ reply port_access::finish_login(uint64_t client, const file_check& in_file,
       && in_file.outcome != login_outcome::accepted)
     return login_error(in_cluster.outcome);
   if (!in_file.charged.empty())
-    file_guesses_.refund(in_file.charged);
+    host_.shared().logins.lock()->file_guesses.refund(in_file.charged);
   auto session = host_.sessions().find(client);
   if (session == host_.sessions().end())
     return reply::error("ERR the connection is closed");

@@ -1,9 +1,8 @@
-// Applies the users and their rights to the sessions of a Redis port.
+// Applies the users and their rights to the sessions of one worker.
 
 #pragma once
 
 #include "covey/actors/redis/redis_commands.hpp"
-#include "covey/core/access/login_limiter.hpp"
 #include "covey/messages/login.hpp"
 
 #include <functional>
@@ -60,22 +59,22 @@ public:
   void log_in(const redis_client& client, std::string user,
               std::string password, reply_to done);
   /// Call about once a second.
-  void expire() {
-    file_guesses_.expire(now_ms());
-  }
+  void expire();
 
 private:
   struct file_check {
     core::login_outcome outcome = core::login_outcome::wrong;
     /// Set if the password was accepted.
     core::users_file::entry entry;
-    /// The key of `file_guesses_` that was charged, if any.
+    /// The key of `login_limits::file_guesses` that was charged, if any.
     std::string charged;
   };
 
   uint64_t now_ms() const {
     return host_.now_us() / 1000;
   }
+  /// Counts a line against the rate limit of the log.
+  bool may_log();
   bool has_password(const std::string& user) const;
   file_check check_file(const login_attempt& x);
   void report_failure(const login_attempt& x, core::login_outcome outcome);
@@ -87,9 +86,6 @@ private:
   redis_host& host_;
   core::port_policy policy_;
   services node_;
-  /// The same limits as the authenticator has.
-  core::login_limiter file_guesses_{10, 5'000};
-  core::login_limiter log_lines_{30, 1'000};
 };
 
 } // namespace covey::redis

@@ -36,8 +36,8 @@ void port_monitor::end(command_trace trace, const redis_client& client,
   counters.duration_us += duration_us;
   if (slow_commands.is_slow(duration_us))
     slow_commands.add({host_.date_ms(), duration_us, std::move(trace.summary),
-                       client.address, client.name,
-                       std::string{trace.keyspace}});
+                       client.address, client.name, std::string{trace.keyspace},
+                       trace.started_us + duration_us});
 }
 
 } // namespace covey::redis

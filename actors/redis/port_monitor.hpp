@@ -1,4 +1,4 @@
-// What a Redis port records for INFO and SLOWLOG.
+// What one worker of a Redis port records for INFO and SLOWLOG.
 
 #pragma once
 
@@ -34,7 +34,10 @@ public:
            const core::reply& result);
 
   core::port_statistics statistics;
+  /// Those that the first worker has not collected yet.
   core::slow_log slow_commands;
+  // Only the first worker uses these two.
+  core::slow_log node_slow_commands;
   key_counts keys;
 
 private:

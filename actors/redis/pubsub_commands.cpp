@@ -102,11 +102,14 @@ void unsubscribe(redis_call& call) {
 
 template <bool IsSharded>
 void publish(redis_call& call) {
-  const auto& xs = call.arguments;
-  call.done(is_long_channel(xs[1]) ? reply::error(long_channel)
-                                   : reply::integer(call.host.pubsub().publish(
-                                     core::keyspace_id(selected_keyspace(call)),
-                                     xs[1], xs[2], IsSharded)));
+  auto& xs = call.arguments;
+  if (is_long_channel(xs[1]))
+    return call.done(reply::error(long_channel));
+  call.host.pubsub().publish({core::keyspace_id(selected_keyspace(call)),
+                              {std::move(xs[1]), std::move(xs[2]), IsSharded}},
+                             [done = std::move(call.done)](int64_t count) {
+                               done(reply::integer(count));
+                             });
 }
 
 /// The leader does not know the subscribers.
@@ -126,11 +129,16 @@ void pubsub(redis_call& call) {
        "SHARDCHANNELS [pattern]", "SHARDNUMSUB [channel ...]"}));
   auto sees_all = call.client.rights->may().has(core::keyspace_right::read,
                                                 core::all_keyspaces);
+  std::string keyspace{sees_all ? std::string_view{} : selected_keyspace(call)};
   // A transaction cannot wait for other nodes.
-  call.host.pubsub().survey(std::move(call.arguments),
-                            sees_all ? std::string_view{}
-                                     : selected_keyspace(call),
-                            call.connection != nullptr, std::move(call.done));
+  auto asks_peers = call.connection != nullptr;
+  call.host.workers().call<reply>(
+    port_workers::first,
+    [line = std::move(call.arguments), keyspace, asks_peers](redis_host& host,
+                                                             reply_to done) {
+      host.pubsub().surveys().run(line, keyspace, asks_peers, std::move(done));
+    },
+    std::move(call.done));
 }
 
 } // namespace
@@ -150,12 +158,17 @@ std::optional<reply> reply_to_subscriber(const redis_request& request) {
                        reply::bulk(arguments.size() == 2 ? arguments[1] : "")});
 }
 
-reply count_receivers(redis_host& host, uint32_t keyspace,
-                      const std::string& channel, bool is_sharded) {
-  return is_long_channel(channel)
-           ? reply::error(long_channel)
-           : reply::integer(
-             host.pubsub().count_receivers(keyspace, channel, is_sharded));
+void count_receivers(redis_host& host, uint32_t keyspace,
+                     core::published_message message, reply_to done) {
+  if (is_long_channel(message.channel))
+    return done(reply::error(long_channel));
+  host.workers().sum(
+    [x = publication{keyspace, std::move(message)}](redis_host& worker) {
+      return worker.pubsub().subscribers().count_receivers(x);
+    },
+    [done = std::move(done)](int64_t count) {
+      done(reply::integer(count));
+    });
 }
 
 void add_pubsub_commands(command_rows& out) {
@@ -171,7 +184,7 @@ void add_pubsub_commands(command_rows& out) {
                 publish_after_commit<false>),
               row{"spublish", 3, flag::publishes, publish<true>}.with(
                 publish_after_commit<true>),
-              {"pubsub", -2, flag::read, pubsub}});
+              {"pubsub", -2, flag::spans_workers, pubsub}});
 }
 
 } // namespace covey::redis

@@ -10,8 +10,8 @@ namespace covey::redis {
 /// reply to a valid request there, or nothing if the command runs as usual.
 std::optional<core::reply> reply_to_subscriber(const redis_request& request);
 
-/// What a PUBLISH or SPUBLISH command would reply now.
-core::reply count_receivers(redis_host& host, uint32_t keyspace,
-                            const std::string& channel, bool is_sharded);
+/// Passes to `done` what a PUBLISH or SPUBLISH command would reply now.
+void count_receivers(redis_host& host, uint32_t keyspace,
+                     core::published_message message, reply_to done);
 
 } // namespace covey::redis

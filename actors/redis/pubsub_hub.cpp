@@ -1,127 +1,93 @@
 #include "covey/actors/redis/pubsub_hub.hpp"
 
 #include "covey/actors/redis/blocked_clients.hpp"
-#include "covey/actors/redis/redis_session.hpp"
-#include "covey/core/redis/resp_writer.hpp"
-
-#include <algorithm>
+#include "covey/actors/redis/shared_port_state.hpp"
 
 namespace covey::redis {
 
 namespace {
 
 using core::bus_kind;
-using core::channel_kind;
-using core::reply;
 
-constexpr uint64_t survey_timeout_us = 1'000'000;
-
-reply message_for(const core::subscription_table::match& match,
-                  std::string_view channel, std::string_view payload) {
-  auto result = reply::push(
-    {reply::bulk(match.kind == channel_kind::plain     ? "message"
-                 : match.kind == channel_kind::pattern ? "pmessage"
-                                                       : "smessage")});
-  if (match.kind == channel_kind::pattern)
-    result.items.push_back(reply::bulk(match.entry->first));
-  result.items.push_back(reply::bulk(std::string{channel}));
-  result.items.push_back(reply::bulk(std::string{payload}));
-  return result;
-}
-
-core::shared_message_ptr share_message(const reply& message, int protocol,
-                                       core::answer_charge charge) {
-  auto result = std::make_shared<core::shared_message>();
-  core::write_reply(message, protocol, result->bytes);
-  result->bytes.shrink_to_fit();
-  result->charge = std::move(charge);
-  result->charge.resize(result->bytes.size() + sizeof(*result));
-  return result;
-}
-
-bool may_receive(const redis_session& session, std::string_view keyspace) {
-  return session.state().client.rights->may().has(core::keyspace_right::read,
-                                                  keyspace);
-}
+constexpr size_t max_committed_in_flight = 256;
+constexpr size_t max_relayed_bytes = 1 << 20;
+/// The memory of a message on its way between workers, apart from its text.
+constexpr size_t relay_overhead_bytes = 256;
 
 } // namespace
 
-int64_t pubsub_hub::publish(uint32_t keyspace, std::string_view channel,
-                            std::string_view payload, bool is_sharded) {
-  bus_.broadcast({is_sharded ? bus_kind::shard_message : bus_kind::message,
-                  keyspace, channel, payload});
-  return deliver(keyspace, channel, payload, is_sharded);
+pubsub_hub::pubsub_hub(redis_host& host, shared_port_state& node,
+                       uint32_t worker, std::function<bool()> is_busy)
+  : host_(host), subscribers_(host, node, worker), surveys_(host, bus_),
+    broadcasts_([this] {
+      return !bus_.is_congested();
+    }),
+    deliveries_([is_busy = std::move(is_busy)] {
+      return !is_busy();
+    }) {}
+
+void pubsub_hub::publish(publication x, result_to<int64_t> done) {
+  host_.workers().call<int64_t>(
+    port_workers::first,
+    [shared = std::make_shared<const publication>(std::move(x))](
+      redis_host& host, result_to<int64_t> respond) {
+      host.pubsub().broadcast(shared, std::move(respond));
+    },
+    std::move(done));
 }
 
-std::string_view pubsub_hub::name_of(uint32_t keyspace) const {
-  const auto* found = host_.view().find_keyspace(keyspace);
-  return found != nullptr ? std::string_view{found->name} : core::all_keyspaces;
+void pubsub_hub::broadcast(publication_ptr x, result_to<int64_t> done) {
+  broadcasts_.run([this, x = std::move(x), done = std::move(done)]() mutable {
+    const auto& [channel, payload, is_sharded] = x->message;
+    bus_.broadcast({is_sharded ? bus_kind::shard_message : bus_kind::message,
+                    x->keyspace, channel, payload});
+    distribute(x, std::move(done));
+  });
 }
 
-int64_t pubsub_hub::count_receivers(uint32_t keyspace, std::string_view channel,
-                                    bool is_sharded) const {
-  auto source = name_of(keyspace);
-  int64_t result = 0;
-  for (const auto& match : subscriptions_.matches(channel, is_sharded))
-    for (auto id : match.entry->second)
-      result += may_receive(*host_.sessions().at(id), source) ? 1 : 0;
-  return result;
-}
-
-int64_t pubsub_hub::deliver(uint32_t keyspace, std::string_view channel,
-                            std::string_view payload, bool is_sharded) {
-  auto source = name_of(keyspace);
-  int64_t count = 0;
-  // Closing a session changes the table, so that has to wait.
-  std::set<redis_session*> slow;
-  auto max_backlog = host_.most_answer_bytes();
-  for (const auto& match : subscriptions_.matches(channel, is_sharded)) {
-    std::array<core::shared_message_ptr, 2> by_protocol;
-    for (auto id : match.entry->second) {
-      auto* session = host_.sessions().at(id);
-      if (!may_receive(*session, source))
-        continue;
-      auto protocol = session->state().client.protocol;
-      auto& message = by_protocol[protocol == 3 ? 1 : 0];
-      // Each pattern needs its own copy of the message.
-      if (session->unsent().backlog() >= max_backlog
-          || (!message && budget_->held() > 2 * budget_->limit())) {
-        slow.insert(session);
-        continue;
-      }
-      if (!message)
-        message = share_message(message_for(match, channel, payload), protocol,
-                                charge());
-      session->deliver(message);
-      ++count;
-    }
+void pubsub_hub::distribute(const publication_ptr& x, result_to<int64_t> done) {
+  struct progress {
+    result_to<int64_t> done;
+    int64_t deliveries = 0;
+    /// One more, until all have begun.
+    uint32_t awaited = 1;
+  };
+  auto all = std::make_shared<progress>(progress{std::move(done)});
+  auto add = [all](int64_t deliveries) {
+    all->deliveries += deliveries;
+    if (--all->awaited == 0)
+      all->done(all->deliveries);
+  };
+  // This worker comes last, because its delivery can start other commands.
+  for (auto worker = host_.workers().count(); worker-- > 0;) {
+    if (!host_.shared().has_subscribers[worker])
+      continue;
+    ++all->awaited;
+    host_.workers().call<int64_t>(
+      worker,
+      [x](redis_host& host, result_to<int64_t> respond) {
+        host.pubsub().deliver(x, std::move(respond));
+      },
+      add);
   }
-  for (auto* session : slow)
-    session->kill("the subscriber has too many unread messages");
-  if (budget_->held() > budget_->limit())
-    drop_slowest();
-  return count;
+  add(0);
 }
 
-void pubsub_hub::drop_slowest() {
-  std::vector<std::pair<size_t, uint64_t>> backlogs;
-  for (const auto& [id, session] : host_.sessions())
-    if (session->unsent().backlog() > 0)
-      backlogs.emplace_back(session->unsent().backlog(), id);
-  std::sort(backlogs.rbegin(), backlogs.rend());
-  for (const auto& [bytes, id] : backlogs)
-    if (budget_->held() > budget_->limit() / 4 * 3)
-      host_.sessions().at(id)->kill("unsent messages exceed limits.answers-mb");
+void pubsub_hub::deliver(publication_ptr x, result_to<int64_t> done) {
+  deliveries_.run([this, x = std::move(x), done = std::move(done)] {
+    done(subscribers_.deliver(*x));
+  });
 }
 
 void pubsub_hub::dispatch(uint32_t keyspace, core::operation_events events,
                           std::function<void()> then) {
-  for (const auto& x : events.wakes)
-    if (x.member == host_.self())
-      host_.blocked().wake(keyspace, x.key);
-    else
-      bus_.send(static_cast<peer_id>(x.member),
-                {bus_kind::wake, keyspace, x.key, {}});
+  if (!events.wakes.empty())
+    host_.workers().post(
+      port_workers::first,
+      [keyspace, wakes = std::move(events.wakes)](redis_host& host) {
+        for (const auto& x : wakes)
+          host.pubsub().wake(keyspace, x);
+      });
   if (events.messages.empty())
     return then();
   size_t bytes = 0;
@@ -130,124 +96,101 @@ void pubsub_hub::dispatch(uint32_t keyspace, core::operation_events events,
   committed_.push_back({keyspace, std::move(events.messages), 0,
                         host_.memory().charge(), std::move(then)});
   committed_.back().charge.resize(bytes);
-  if (!std::exchange(is_publishing_, true))
-    host_.slicer().run([this] {
-      publish_committed();
-    });
+  publish_committed();
 }
 
-void pubsub_hub::publish_committed() {
-  do {
-    auto& first = committed_.front();
-    const auto& x = first.messages[first.next++];
-    publish(first.keyspace, x.channel, x.payload, x.is_sharded);
-    if (first.next == first.messages.size()) {
-      auto then = std::move(first.then);
-      committed_.pop_front();
-      then();
-    }
-  } while (!committed_.empty() && host_.slicer().has_time());
-  is_publishing_ = !committed_.empty();
-  if (is_publishing_)
-    host_.slicer().run([this] {
-      publish_committed();
-    });
-}
-
-reply pubsub_hub::report(const core::subscription_survey& survey,
-                         std::string_view keyspace) const {
-  if (keyspace.empty())
-    return survey.report(subscriptions_);
-  return survey.report(subscriptions_, [this, keyspace](uint64_t id) {
-    return host_.sessions().at(id)->state().subscribed_keyspace == keyspace;
-  });
-}
-
-void pubsub_hub::survey(std::vector<std::string> line,
-                        std::string_view keyspace, bool asks_peers,
-                        reply_to done) {
-  auto query = core::encode(line);
-  open_survey x{core::subscription_survey{std::move(line)},
-                {},
-                host_.now_us() + survey_timeout_us,
-                std::move(done)};
-  auto own = report(x.survey, keyspace);
-  // Random, so that a response from before a restart matches nothing.
-  auto id = host_.random();
-  if (asks_peers && !own.is_error() && surveys_.count(id) == 0)
-    for (auto peer : bus_.peers())
-      if (bus_.send(peer, {bus_kind::query, id, keyspace, query}))
-        x.awaited.insert(peer);
-  x.survey.add(std::move(own));
-  if (x.awaited.empty())
-    x.done(x.survey.result());
+void pubsub_hub::wake(uint32_t keyspace, const core::wake_notice& x) {
+  if (x.member == host_.self())
+    host_.blocked().commands.wake(keyspace, x.key);
   else
-    surveys_.emplace(id, std::move(x));
+    bus_.send(static_cast<peer_id>(x.member),
+              {bus_kind::wake, keyspace, x.key, {}});
 }
 
-void pubsub_hub::finish_survey(uint64_t id) {
-  auto ended = std::move(surveys_.extract(id).mapped());
-  ended.done(ended.survey.result());
-}
-
-void pubsub_hub::tick() {
-  std::vector<uint64_t> due;
-  for (const auto& [id, x] : surveys_)
-    if (x.deadline_us <= host_.now_us())
-      due.push_back(id);
-  for (auto id : due)
-    finish_survey(id);
-}
-
-bool pubsub_hub::resume() {
-  auto reads = bus_.has_input() && !is_reading_ && !is_busy_();
-  if (reads) {
-    is_reading_ = true;
-    host_.slicer().run([this] {
-      read_bus();
-    });
-  }
-  if (waiting_.empty() || is_congested())
-    return reads;
-  for (const auto& f : std::exchange(waiting_, {}))
-    f();
+bool pubsub_hub::publish_committed() {
+  auto may_publish = [this] {
+    return !committed_.empty()
+           && committed_in_flight_ < max_committed_in_flight;
+  };
+  if (!may_publish() || std::exchange(is_publishing_, true))
+    return false;
+  host_.slicer().run([this, may_publish] {
+    do
+      publish_next_committed();
+    while (may_publish() && host_.slicer().has_time());
+    is_publishing_ = false;
+  });
   return true;
 }
 
-void pubsub_hub::read_bus() {
-  do
-    bus_.consume([this](peer_id from, const core::bus_record& x) {
-      handle(from, x);
-    });
-  while (bus_.has_input() && host_.slicer().has_time());
-  is_reading_ = false;
+void pubsub_hub::publish_next_committed() {
+  auto& first = committed_.front();
+  publication next{first.keyspace, std::move(first.messages[first.next++])};
+  std::shared_ptr<committed_messages> ended;
+  if (first.next == first.messages.size()) {
+    ended = std::make_shared<committed_messages>(std::move(first));
+    committed_.pop_front();
+  }
+  ++committed_in_flight_;
+  publish(std::move(next), [this, ended](int64_t) {
+    --committed_in_flight_;
+    if (ended)
+      ended->then();
+  });
+}
+
+bool pubsub_hub::resume() {
+  subscribers_.limit_backlog();
+  auto has_work = deliveries_.resume(host_.slicer());
+  has_work |= broadcasts_.resume(host_.slicer());
+  has_work |= publish_committed();
+  has_work |= read_bus();
+  return has_work;
+}
+
+bool pubsub_hub::read_bus() {
+  auto may_read = [this] {
+    return bus_.has_input() && relayed_bytes_ < max_relayed_bytes
+           && !surveys_.is_responding();
+  };
+  if (!may_read() || std::exchange(is_reading_, true))
+    return false;
+  host_.slicer().run([this, may_read] {
+    do
+      bus_.consume([this](peer_id from, const core::bus_record& x) {
+        handle(from, x);
+      });
+    while (may_read() && host_.slicer().has_time());
+    is_reading_ = false;
+  });
+  return true;
 }
 
 void pubsub_hub::handle(peer_id from, const core::bus_record& x) {
   switch (x.kind) {
     case bus_kind::message:
     case bus_kind::shard_message:
-      deliver(static_cast<uint32_t>(x.number), x.name, x.body,
-              x.kind == bus_kind::shard_message);
-      return;
+      return relay(x);
     case bus_kind::wake:
-      host_.blocked().wake(static_cast<uint32_t>(x.number), x.name);
-      return;
+      return host_.blocked().commands.wake(static_cast<uint32_t>(x.number),
+                                           x.name);
     case bus_kind::query:
-      if (auto line = core::decode_arguments(x.body)) {
-        auto own = report(core::subscription_survey{std::move(*line)}, x.name);
-        bus_.send(from, {bus_kind::response, x.number, {}, core::encode(own)});
-      }
-      return;
+      return surveys_.handle_query(from, x);
     case bus_kind::response:
-      if (auto i = surveys_.find(x.number);
-          i != surveys_.end() && i->second.awaited.erase(from) != 0) {
-        i->second.survey.add(core::decode_reply(x.body).value_or(reply{}));
-        if (i->second.awaited.empty())
-          finish_survey(x.number);
-      }
-      return;
+      return surveys_.handle_response(from, x);
   }
+}
+
+void pubsub_hub::relay(const core::bus_record& x) {
+  auto bytes = x.name.size() + x.body.size() + relay_overhead_bytes;
+  relayed_bytes_ += bytes;
+  distribute(std::make_shared<const publication>(
+               publication{static_cast<uint32_t>(x.number),
+                           {std::string{x.name}, std::string{x.body},
+                            x.kind == bus_kind::shard_message}}),
+             [this, bytes](int64_t) {
+               relayed_bytes_ -= bytes;
+             });
 }
 
 } // namespace covey::redis

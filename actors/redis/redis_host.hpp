@@ -7,7 +7,6 @@
 #include "covey/core/flow/time_slicer.hpp"
 #include "covey/core/redis/client_rights.hpp"
 #include "covey/core/redis/reply.hpp"
-#include "covey/core/redis/script_cache.hpp"
 #include "covey/core/redis/value_command.hpp"
 #include "covey/core/ring/cluster_view.hpp"
 #include "covey/core/types/operation_events.hpp"
@@ -24,10 +23,13 @@
 namespace covey::redis {
 
 class blocked_clients;
+class known_scripts;
 class port_access;
 class port_monitor;
+class port_workers;
 class pubsub_hub;
 class redis_session;
+struct shared_port_state;
 
 /// Called once, or never if the client has gone.
 using reply_to = std::function<void(core::reply)>;
@@ -50,7 +52,7 @@ struct redis_client {
   std::shared_ptr<bool> is_there = std::make_shared<bool>(true);
 };
 
-/// Played in tests. Everything happens on one thread.
+/// One worker of the port; tests use a fake. Only its own thread may call it.
 class redis_host {
 public:
   virtual ~redis_host() = default;
@@ -61,11 +63,13 @@ public:
   /// Deletes all that a keyspace has.
   virtual void empty_keyspace(const std::string& name, reply_to done) = 0;
 
+  virtual port_workers& workers() = 0;
+  virtual shared_port_state& shared() = 0;
   virtual port_access& access() = 0;
   virtual blocked_clients& blocked() = 0;
   virtual pubsub_hub& pubsub() = 0;
   virtual port_monitor& monitor() = 0;
-  /// By client ID. A session is listed for as long as it exists.
+  /// This worker's sessions by client ID, for as long as they exist.
   virtual std::unordered_map<uint64_t, redis_session*>& sessions() = 0;
 
   virtual const core::cluster_view& view() const = 0;
@@ -103,7 +107,7 @@ public:
     return most_answer_bytes() / 8 * 7;
   }
   /// Scripts that clients have sent, by the SHA-1 of their text.
-  virtual core::script_cache& scripts() = 0;
+  virtual known_scripts& scripts() = 0;
   /// The lines of INFO about the process, by section.
   virtual std::map<std::string, std::string> figures() const = 0;
   /// For CONFIG GET, under the names that Redis uses.

@@ -39,7 +39,8 @@ redis_session::redis_session(redis_host& host, redis_client client,
                              std::function<void()> on_output)
   : host_(host), state_(std::make_shared<connection_state>(std::move(client))),
     limits_(limits), parser_(limits), on_output_(std::move(on_output)),
-    charge_(host.memory().charge()), output_(host.pubsub().charge()) {
+    charge_(host.memory().charge()),
+    output_(host.pubsub().subscribers().backlog.charge()) {
   state_->opened_us = state_->active_us = host.now_us();
   host.sessions()[state_->client.id] = this;
   ++host.monitor().statistics.connections;
@@ -123,25 +124,12 @@ void redis_session::start_commands() {
     has_time = host_.slicer().has_time();
   }
   state_->partitions->flush(host_);
-  if (held_ && held_->spec->has(flag::publishes)
-      && host_.pubsub().is_congested())
-    wait_to_publish();
   pumping_ = false;
   if (has_time)
     update_charge();
   else
     pump();
   on_output_();
-}
-
-void redis_session::wait_to_publish() {
-  if (!std::exchange(waits_to_publish_, true))
-    host_.pubsub().when_ready([weak = weak_from_this()] {
-      if (auto self = weak.lock()) {
-        self->waits_to_publish_ = false;
-        self->pump();
-      }
-    });
 }
 
 void redis_session::update_charge() {
@@ -217,7 +205,7 @@ bool redis_session::is_ordered_by_leader(const redis_request& request) const {
 
 bool redis_session::is_exclusive(const redis_request& request) const {
   const auto& spec = *request.spec;
-  return spec.has(flag::exclusive | flag::blocking)
+  return spec.has(flag::exclusive | flag::blocking | flag::spans_workers)
          || (spec.keys.first != 0 && !runs_at_leader(spec, request.arguments)
              && linearizable_keyspace(host_, state_->client.database)
                   != nullptr);
@@ -231,9 +219,8 @@ bool redis_session::may_start(const redis_request& request) const {
     return true;
   if (is_exclusive(request))
     return slots_.empty();
-  // A subscriber must be able to read the writes that precede the message.
   if (spec.has(flag::publishes))
-    return slots_.empty() && !host_.pubsub().is_congested();
+    return may_publish();
   if (spec.has(flag::script) && scripts_in_flight_ >= max_scripts_in_flight)
     return false;
   if (holds_.empty())
@@ -244,6 +231,15 @@ bool redis_session::may_start(const redis_request& request) const {
       return i->second.pipelined && update_pipeline::accepts(request);
   }
   return true;
+}
+
+bool redis_session::may_publish() const {
+  // A subscriber must be able to read the writes that precede the message, and
+  // a client gets each reply before its own next message.
+  return slots_.empty()
+         || (publishing_slots_ == slots_.size()
+             && slot_bytes_ < core::client_memory::small_bytes
+             && !host_.pubsub().subscriptions().contains(state_->client.id));
 }
 
 void redis_session::start(redis_request request) {
@@ -261,6 +257,8 @@ void redis_session::start(redis_request request) {
   slot_bytes_ += entry.argument_bytes;
   entry.is_script = spec.has(flag::script);
   scripts_in_flight_ += entry.is_script ? 1 : 0;
+  entry.publishes = spec.has(flag::publishes);
+  publishing_slots_ += entry.publishes ? 1 : 0;
   if (!state_->multi.is_open() && !is_ordered_by_leader(request)) {
     entry.writes = spec.writes;
     for (auto key : request.keys()) {
@@ -351,6 +349,7 @@ void redis_session::finish(uint64_t number, const reply& x) {
   while (!slots_.empty() && slots_.front().ready) {
     output_.append(slots_.front().bytes);
     slot_bytes_ -= slots_.front().bytes.size();
+    publishing_slots_ -= slots_.front().publishes ? 1 : 0;
     slots_.pop_front();
     ++first_slot_;
   }

@@ -113,6 +113,7 @@ private:
     std::vector<uint64_t> keys;
     bool writes = false;
     bool is_script = false;
+    bool publishes = false;
     size_t argument_bytes = 0;
     command_trace trace;
   };
@@ -145,8 +146,7 @@ private:
   bool is_ordered_by_leader(const redis_request& request) const;
   bool is_exclusive(const redis_request& request) const;
   bool may_start(const redis_request& request) const;
-  /// Continues once the node can take another published message.
-  void wait_to_publish();
+  bool may_publish() const;
   void start(redis_request request);
   /// The reply to a command that this connection cannot run as usual.
   std::optional<core::reply> intercept(const redis_request& request);
@@ -167,6 +167,8 @@ private:
   /// Held by `slots_`.
   size_t slot_bytes_ = 0;
   size_t scripts_in_flight_ = 0;
+  /// The slots of PUBLISH and SPUBLISH commands.
+  size_t publishing_slots_ = 0;
   /// Bytes of answers: the largest, and less with each that is smaller.
   size_t usual_answer_ = 1 << 20;
   /// Read, and not begun yet.
@@ -178,7 +180,6 @@ private:
   std::optional<uint64_t> alone_;
   /// `start_commands` is running, or waiting for a time slice.
   bool pumping_ = false;
-  bool waits_to_publish_ = false;
   std::optional<std::string_view> kill_reason_;
   std::shared_ptr<update_pipeline> updates_
     = std::make_shared<update_pipeline>();

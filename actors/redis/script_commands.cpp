@@ -1,5 +1,6 @@
 // EVAL, EVALSHA and SCRIPT.
 
+#include "covey/actors/redis/known_scripts.hpp"
 #include "covey/actors/redis/lua_interpreter.hpp"
 #include "covey/actors/redis/redis_commands.hpp"
 #include "covey/actors/redis/scripts.hpp"
@@ -58,7 +59,7 @@ void eval(redis_call& call) {
   read(std::move(call), std::move(key), run_script);
 }
 
-reply find_scripts(core::script_cache& known,
+reply find_scripts(known_scripts& known,
                    const std::vector<std::string>& arguments) {
   std::vector<reply> result;
   for (size_t i = 2; i < arguments.size(); ++i)
@@ -67,7 +68,7 @@ reply find_scripts(core::script_cache& known,
   return reply::array(std::move(result));
 }
 
-reply flush_scripts(core::script_cache& known,
+reply flush_scripts(known_scripts& known,
                     const std::vector<std::string>& arguments) {
   auto mode = arguments.size() == 2 ? "sync" : core::lower(arguments[2]);
   if (arguments.size() > 3 || (mode != "sync" && mode != "async"))

@@ -1,5 +1,6 @@
 #include "covey/actors/redis/scripts.hpp"
 
+#include "covey/actors/redis/known_scripts.hpp"
 #include "covey/actors/redis/lua_interpreter.hpp"
 #include "covey/actors/redis/redis_commands.hpp"
 #include "covey/core/redis/arguments.hpp"
@@ -118,8 +119,7 @@ void use_released_kinds(reply& x) {
 } // namespace
 
 bool resolve_script(const core::command_spec& spec,
-                    std::vector<std::string>& arguments,
-                    core::script_cache& cache) {
+                    std::vector<std::string>& arguments, known_scripts& cache) {
   if (!spec.has(flag::by_hash)) {
     cache.remember(network::sha1(arguments[1]), arguments[1]);
     return true;

@@ -2,13 +2,14 @@
 
 #pragma once
 
-#include "covey/core/redis/script_cache.hpp"
 #include "covey/core/redis/value_command.hpp"
 
 #include <string>
 #include <vector>
 
 namespace covey::redis {
+
+class known_scripts;
 
 /// The internal form of EVAL for a user who may not run FLUSHDB.
 inline constexpr std::string_view eval_without_flush = "eval|no-flush";
@@ -37,8 +38,7 @@ core::reply execute_on_rows(core::database& db,
 /// Caches the script in `arguments`, or replaces its SHA-1 with the cached
 /// source. Returns false if the SHA-1 is unknown.
 bool resolve_script(const core::command_spec& spec,
-                    std::vector<std::string>& arguments,
-                    core::script_cache& cache);
+                    std::vector<std::string>& arguments, known_scripts& cache);
 
 /// The executor for coordinator_config::execute: value commands and scripts.
 core::reply execute_with_scripts(const std::vector<std::string>& arguments,

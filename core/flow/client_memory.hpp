@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/core/flow/answer_budget.hpp"
+#include "covey/core/flow/budget_share.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -12,7 +12,8 @@ namespace covey::core {
 
 /// Counts unread input, commands, open transactions and unsent replies. Above
 /// half of the budget large transactions are refused; above the budget clients
-/// are slowed down; above twice the budget the largest are disconnected.
+/// are slowed down; above twice the budget the largest are disconnected. Each
+/// worker has its own instance.
 class client_memory {
 public:
   /// A client that holds no more than this is never refused or disconnected.
@@ -20,16 +21,20 @@ public:
   static constexpr uint64_t stall_timeout_ms = 30'000;
 
   /// `client_bytes` limits the unsent replies of one client.
-  client_memory(uint64_t node_bytes, uint64_t client_bytes)
-    : budget_(std::make_shared<answer_budget>(node_bytes)),
-      client_bytes_(client_bytes) {}
+  client_memory(std::shared_ptr<node_budget> node, uint64_t client_bytes)
+    : budget_(std::move(node)), client_bytes_(client_bytes) {}
 
   /// An empty charge against the budget.
   answer_charge charge() const {
-    return {budget_, 0};
+    return budget_.charge();
   }
+  /// The bytes of this worker's clients.
   uint64_t held() const {
-    return budget_->held();
+    return budget_.own();
+  }
+  /// Lets the other workers know. Call after each batch of work.
+  void report() {
+    budget_.report();
   }
 
   /// A client starts no command while it has, or expects, this many bytes of
@@ -47,16 +52,16 @@ public:
   uint64_t blocked_input_limit() const {
     return client_bytes_;
   }
-  /// Bytes of requests and expected responses in flight, for all clients.
+  /// Bytes of requests and expected responses in flight, for this worker.
   uint64_t request_window() const {
-    return budget_->limit() / (is_tight() ? 256 : 4);
+    return budget_.limit() / (is_tight() ? 256 : 4) / budget_.workers();
   }
   /// Whether an open transaction may grow to `bytes`.
   bool admits_transaction(uint64_t bytes) const {
-    return bytes <= small_bytes || others(bytes) <= budget_->limit() / 2;
+    return bytes <= small_bytes || others(bytes) <= budget_.limit() / 2;
   }
   bool is_exhausted() const {
-    return held() > 2 * budget_->limit();
+    return budget_.exceeds(2 * budget_.limit());
   }
   /// Whether a holder of `bytes` has to give them up now.
   bool must_release(uint64_t bytes) const {
@@ -72,13 +77,14 @@ public:
 
 private:
   bool is_tight() const {
-    return held() > budget_->limit();
+    return budget_.held() > budget_.limit();
   }
   uint64_t others(uint64_t own_bytes) const {
-    return held() - std::min(held(), own_bytes);
+    auto all = budget_.held();
+    return all - std::min(all, own_bytes);
   }
 
-  std::shared_ptr<answer_budget> budget_;
+  budget_share budget_;
   uint64_t client_bytes_;
 };
 

@@ -8,6 +8,21 @@
 
 namespace covey::core {
 
+namespace {
+
+constexpr const char* too_many_channels
+  = "ERR too many channels for one reply: use a narrower pattern";
+
+/// Returns the size of the new entry.
+size_t append_count(reply& report, std::string name, int64_t count) {
+  auto bytes = name.size() + 8;
+  report.items.push_back(reply::bulk(std::move(name)));
+  report.items.push_back(reply::integer(count));
+  return bytes;
+}
+
+} // namespace
+
 subscription_survey::subscription_survey(std::vector<std::string> line)
   : line_(std::move(line)) {
   line_.resize(std::max<size_t>(line_.size(), 2));
@@ -44,11 +59,8 @@ reply subscription_survey::report(const subscription_table& table,
     const auto& clients = entry.second;
     auto count = counts ? std::count_if(clients.begin(), clients.end(), counts)
                         : static_cast<ptrdiff_t>(clients.size());
-    if (count == 0)
-      return;
-    result.items.push_back(reply::bulk(entry.first));
-    result.items.push_back(reply::integer(count));
-    bytes += entry.first.size() + 8;
+    if (count > 0)
+      bytes += append_count(result, entry.first, count);
   };
   if (question_ == question::subscribers) {
     for (auto name : std::set<std::string_view>{line_.begin() + 2, line_.end()})
@@ -66,10 +78,24 @@ reply subscription_survey::report(const subscription_table& table,
     if (glob.exhausted())
       return reply::error(bounded_glob::too_complex);
     if (bytes > max_report_bytes)
-      return reply::error(
-        "ERR too many channels for one reply: use a narrower pattern");
+      return reply::error(too_many_channels);
   }
   return result;
+}
+
+reply subscription_survey::combine(std::vector<reply> reports) {
+  if (reports.size() == 1)
+    return std::move(reports.front());
+  subscription_survey all{{"pubsub", "channels"}};
+  for (auto& x : reports)
+    all.add(std::move(x));
+  if (all.error_.is_error())
+    return all.error_;
+  auto result = reply::array();
+  size_t bytes = 0;
+  for (const auto& [name, count] : all.counts_)
+    bytes += append_count(result, name, count);
+  return bytes > max_report_bytes ? reply::error(too_many_channels) : result;
 }
 
 void subscription_survey::add(reply report) {

@@ -19,10 +19,12 @@ public:
 
   using client_filter = std::function<bool(subscription_table::client_id)>;
 
-  /// One node's part: names and subscriber counts by turns, or an error. With a
-  /// filter, only the subscriptions of the clients that it accepts count.
+  /// One table's part: names and subscriber counts by turns, or an error. With
+  /// a filter, only the subscriptions of the clients that it accepts count.
   reply report(const subscription_table& table,
                const client_filter& counts = {}) const;
+  /// Turns the reports of a node's workers into the report of the node.
+  static reply combine(std::vector<reply> reports);
   void add(reply report);
   /// The reply to the client. An error in any report replaces it.
   reply result() const;

@@ -6,19 +6,6 @@
 
 namespace covey::core {
 
-namespace {
-
-size_t subscription_bytes(std::string_view name) {
-  constexpr size_t node_bytes = 256;
-  return name.size() + node_bytes;
-}
-
-size_t wildcard_length(std::string_view pattern) {
-  return pattern.size() - fixed_prefix(pattern).size();
-}
-
-} // namespace
-
 bool subscription_table::add(client_id client, channel_kind kind,
                              std::string_view name) {
   auto index = static_cast<size_t>(kind);
@@ -27,17 +14,14 @@ bool subscription_table::add(client_id client, channel_kind kind,
   if (i != channels.end() && i->second.count(client) != 0)
     return true;
   auto is_new_pattern = kind == channel_kind::pattern && i == channels.end();
-  if (bytes_ + subscription_bytes(name) > max_bytes
-      || (is_new_pattern
-          && wildcard_bytes_ + wildcard_length(name) > max_wildcard_bytes))
+  if (!quota_->add(kind, name))
     return false;
   if (i == channels.end())
     i = channels.try_emplace(std::string{name}).first;
   if (is_new_pattern)
-    index_pattern(i->first);
+    patterns_[fixed_prefix(name).size()].insert(i->first);
   i->second.insert(client);
   clients_[client][index].insert(i->first);
-  bytes_ += subscription_bytes(name);
   return true;
 }
 
@@ -47,7 +31,7 @@ void subscription_table::remove(client_id client, channel_kind kind,
   auto i = channels_[index].find(name);
   if (i == channels_[index].end() || i->second.erase(client) == 0)
     return;
-  bytes_ -= subscription_bytes(name);
+  quota_->remove(kind, name);
   auto& own = clients_.at(client);
   own[index].erase(name);
   if (std::all_of(own.begin(), own.end(), [](const name_set& xs) {
@@ -68,17 +52,11 @@ void subscription_table::remove_client(client_id client) {
       remove(client, kind, name);
 }
 
-void subscription_table::index_pattern(std::string_view pattern) {
-  patterns_[fixed_prefix(pattern).size()].insert(pattern);
-  wildcard_bytes_ += wildcard_length(pattern);
-}
-
 void subscription_table::unindex_pattern(std::string_view pattern) {
   auto i = patterns_.find(fixed_prefix(pattern).size());
   i->second.erase(pattern);
   if (i->second.empty())
     patterns_.erase(i);
-  wildcard_bytes_ -= wildcard_length(pattern);
 }
 
 std::vector<subscription_table::match>

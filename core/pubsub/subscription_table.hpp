@@ -1,10 +1,13 @@
-// The pub/sub subscriptions of one node's clients.
+// The pub/sub subscriptions of one worker's clients.
 
 #pragma once
+
+#include "covey/core/pubsub/subscription_quota.hpp"
 
 #include <array>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <string_view>
@@ -12,8 +15,6 @@
 #include <vector>
 
 namespace covey::core {
-
-enum class channel_kind : uint8_t { plain, pattern, shard };
 
 class subscription_table {
 public:
@@ -27,10 +28,10 @@ public:
 
   /// The caller checks this for channels and patterns.
   static constexpr size_t max_name_bytes = 1'024;
-  static constexpr size_t max_bytes = 128 << 20;
-  /// Of all distinct patterns, from their first wildcard on. With the length of
-  /// a name, this bounds the work of `matches`.
-  static constexpr size_t max_wildcard_bytes = 32 << 10;
+
+  explicit subscription_table(std::unique_ptr<subscription_counter> quota
+                              = std::make_unique<subscription_quota>())
+    : quota_(std::move(quota)) {}
 
   /// Returns false if a limit has been reached.
   bool add(client_id client, channel_kind kind, std::string_view name);
@@ -52,7 +53,6 @@ private:
   /// Views into the keys of `channels_`.
   using name_set = std::set<std::string_view>;
 
-  void index_pattern(std::string_view pattern);
   void unindex_pattern(std::string_view pattern);
 
   std::array<channel_map, 3> channels_;
@@ -60,8 +60,7 @@ private:
   /// By the length of their fixed prefix, so that the patterns with a given
   /// prefix are adjacent.
   std::map<size_t, name_set> patterns_;
-  size_t bytes_ = 0;
-  size_t wildcard_bytes_ = 0;
+  std::unique_ptr<subscription_counter> quota_;
 };
 
 } // namespace covey::core

@@ -65,6 +65,9 @@ enum : uint32_t {
   subscribes = 1 << 18,
   /// Sends a message. Runs at a leader only in a transaction or script.
   publishes = 1 << 19,
+  /// May wait for the other workers. Runs alone, like an exclusive command, but
+  /// is allowed in any transaction.
+  spans_workers = 1 << 20,
 };
 
 } // namespace command_flag

@@ -35,15 +35,34 @@ std::string info_bytes(std::string_view name, uint64_t bytes) {
 }
 
 void port_statistics::count_error(std::string_view text) {
+  constexpr size_t max_code_bytes = 32;
+  auto end = text.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ");
+  count_code(std::string{text.substr(0, std::min(end, max_code_bytes))}, 1);
+}
+
+void port_statistics::count_code(const std::string& code, uint64_t count) {
   // Scripts choose their own error codes.
   constexpr size_t max_codes = 128;
-  constexpr size_t max_code_bytes = 32;
-  ++total_errors_;
-  auto end = text.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ");
-  std::string code{text.substr(0, std::min(end, max_code_bytes))};
-  if (code.empty() || (errors_.size() >= max_codes && errors_.count(code) == 0))
-    code = "ERR";
-  ++errors_[code];
+  auto has_room = errors_.size() < max_codes || errors_.count(code) > 0;
+  errors_[!code.empty() && has_room ? code : "ERR"] += count;
+  total_errors_ += count;
+}
+
+void port_statistics::add(const port_statistics& other) {
+  connections += other.connections;
+  rejected_connections += other.rejected_connections;
+  bytes_in += other.bytes_in;
+  bytes_out += other.bytes_out;
+  calls_per_s_ += other.calls_per_s_;
+  for (const auto& [name, x] : other.commands_) {
+    auto& to = commands_[name];
+    to.calls += x.calls;
+    to.duration_us += x.duration_us;
+    to.rejected += x.rejected;
+    to.failed += x.failed;
+  }
+  for (const auto& [code, count] : other.errors_)
+    count_code(code, count);
 }
 
 uint64_t port_statistics::total_calls() const {

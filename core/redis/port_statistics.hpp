@@ -32,6 +32,8 @@ public:
   void count_error(std::string_view text);
   /// Measures the rate of commands since the previous call.
   void sample(uint64_t now_ms);
+  /// Adds the counters of another worker.
+  void add(const port_statistics& other);
 
   std::string totals() const;
   std::string by_command() const;
@@ -44,6 +46,7 @@ public:
 
 private:
   uint64_t total_calls() const;
+  void count_code(const std::string& code, uint64_t count);
 
   std::unordered_map<std::string_view, command_counters> commands_;
   /// By the first word of the error.

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <list>
+#include <memory>
 #include <string>
 #include <unordered_map>
 
@@ -13,6 +14,8 @@ namespace covey::core {
 /// of their own, and the least recently used are evicted.
 class script_cache {
 public:
+  using source_ptr = std::shared_ptr<const std::string>;
+
   static constexpr size_t max_loaded_bytes = 64 << 20;
   static constexpr size_t max_evaluated_bytes = 16 << 20;
 
@@ -20,8 +23,8 @@ public:
   bool load(const std::string& sha, const std::string& source);
   /// For EVAL.
   void remember(const std::string& sha, const std::string& source);
-  /// Counts as a use. Null if unknown; valid until a script is added.
-  const std::string* find(const std::string& sha);
+  /// Counts as a use. Null if unknown.
+  source_ptr find(const std::string& sha);
   void clear() {
     *this = {};
   }
@@ -29,7 +32,7 @@ public:
 private:
   struct script {
     std::string sha;
-    std::string source;
+    source_ptr source;
   };
 
   /// Includes the overhead of an entry, so that their number is bounded too.
@@ -37,7 +40,7 @@ private:
     return source.size() + 256;
   }
 
-  std::unordered_map<std::string, std::string> loaded_;
+  std::unordered_map<std::string, source_ptr> loaded_;
   size_t loaded_bytes_ = 0;
   /// Most recently used first.
   std::list<script> evaluated_;

@@ -3,6 +3,8 @@
 #include "covey/core/base/bytes.hpp"
 
 #include <algorithm>
+#include <iterator>
+#include <utility>
 
 namespace covey::core {
 
@@ -37,6 +39,26 @@ void slow_log::add(entry x) {
   entries_.push_front(std::move(x));
   entries_.resize(std::min(entries_.size(), static_cast<size_t>(max_length)));
   ++next_id_;
+}
+
+slow_log slow_log::take() {
+  slow_log result;
+  result.entries_.swap(entries_);
+  result.next_id_ = std::exchange(next_id_, 0);
+  return result;
+}
+
+void slow_log::merge(std::vector<slow_log> logs) {
+  std::vector<entry> all;
+  for (auto& x : logs) {
+    next_id_ += x.next_id_ - static_cast<int64_t>(x.size());
+    std::move(x.entries_.rbegin(), x.entries_.rend(), std::back_inserter(all));
+  }
+  std::stable_sort(all.begin(), all.end(), [](const auto& x, const auto& y) {
+    return x.ended_us < y.ended_us;
+  });
+  for (auto& x : all)
+    add(std::move(x));
 }
 
 reply slow_log::newest(size_t count, const permissions& reader) const {

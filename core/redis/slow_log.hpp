@@ -20,6 +20,8 @@ public:
     std::string client_name;
     /// Only those who may read it see the arguments.
     std::string keyspace;
+    /// Monotonic. Orders the entries of different workers.
+    uint64_t ended_us = 0;
   };
 
   static constexpr int64_t length_limit = 10'000;
@@ -32,6 +34,11 @@ public:
            && duration_us >= static_cast<uint64_t>(threshold_us);
   }
   void add(entry x);
+  /// Moves the entries to a new log, for `merge`.
+  slow_log take();
+  /// Adds the entries of `logs`, in the order of their times. Entries that they
+  /// have discarded use up IDs too.
+  void merge(std::vector<slow_log> logs);
   /// The reply to SLOWLOG GET, newest first.
   reply newest(size_t count, const permissions& reader) const;
   size_t size() const {

@@ -36,7 +36,7 @@ std::map<std::string, std::string> process_figures(const node_context& node,
                                                    uint64_t uptime_s) {
   rusage usage{};
   ::getrusage(RUSAGE_SELF, &usage);
-  const auto& counters = node.worker.counters;
+  const auto& workers = node.worker;
   auto run_id = fmt::format("{:016x}{:024x}", node.me().id.high, node.run);
   return {
     {"Server", info_line("arch_bits", sizeof(void*) * CHAR_BIT)
@@ -45,10 +45,11 @@ std::map<std::string, std::string> process_figures(const node_context& node,
                  + info_line("tcp_port", node.redis_port)
                  + info_line("uptime_in_seconds", uptime_s)
                  + info_line("uptime_in_days", uptime_s / 86'400)},
-    {"Clients", info_line("connected_clients", counters.redis_clients)},
+    {"Clients", info_line("connected_clients",
+                          workers.total(&node_counters::redis_clients))},
     {"Memory", memory_lines(usage)},
-    {"Stats", info_line("node_puts", counters.puts)
-                + info_line("node_gets", counters.gets)},
+    {"Stats", info_line("node_puts", workers.total(&node_counters::puts))
+                + info_line("node_gets", workers.total(&node_counters::gets))},
     {"CPU", info_line("used_cpu_sys", format_seconds(usage.ru_stime))
               + info_line("used_cpu_user", format_seconds(usage.ru_utime))}};
 }

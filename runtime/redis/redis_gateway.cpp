@@ -27,73 +27,68 @@ constexpr size_t most_sent = 128 << 10;
 constexpr uint64_t longest_answer_ms = 60'000;
 constexpr auto login_timeout = std::chrono::seconds{30};
 constexpr auto emptying_patience = std::chrono::seconds{10};
+constexpr size_t min_worker_handshakes = 32;
+
+caf::io::network::default_multiplexer&
+socket_loop(redis_gateway_state::pointer broker) {
+  return static_cast<caf::io::network::default_multiplexer&>(*broker->loop());
+}
+
+} // namespace
 
 /// A message that an actor sends to itself is handled before the loop polls its
 /// sockets or runs other actors, so this one takes a detour through the loop.
 template <class Atom>
-core::time_slicer make_slicer(caf::io::broker* broker) {
-  auto yield = [broker] {
-    broker->system().middleman().backend().post([to = caf::actor{broker}] {
+core::time_slicer redis_gateway_state::make_slicer() {
+  auto yield = [this] {
+    self_->loop()->post([to = caf::actor{self_}] {
       caf::anon_send(to, Atom::value);
     });
   };
   return {uptime_us, yield};
 }
 
-} // namespace
-
-redis_gateway_state::redis_gateway_state(caf::io::broker* self)
-  : self_(self), slicer_(make_slicer<slice_atom>(self)),
-    fan_out_(make_slicer<fan_out_atom>(self)), blocked_(*this, [] {
+redis_gateway_state::redis_gateway_state()
+  : slicer_(make_slicer<slice_atom>()), fan_out_(make_slicer<fan_out_atom>()),
+    blocked_(*this, [] {
       return uptime_us() / 1000;
     }) {}
 
 caf::behavior
-redis_gateway_state::start(const std::shared_ptr<redis_gateway_config>& config,
-                           const local_gateway_actor& gateway) {
+redis_gateway_state::start(pointer self,
+                           const std::shared_ptr<redis_gateway_config>& config,
+                           const redis_worker& with) {
+  self_ = self;
   config_ = config;
-  gateway_ = gateway;
-  view_ = config_->node->newest_view();
-  memory_.emplace(config_->node->worker.answers->limit(),
-                  config_->client_answer_bytes);
-  pubsub_.emplace(*this, config_->node->worker.answers->limit(), [this] {
+  with_ = with;
+  const auto& worker = with.node->worker;
+  view_ = with.node->newest_view();
+  mail_.emplace(*this, worker.index, worker.count());
+  memory_.emplace(shared().client_buffers, config_->client_answer_bytes);
+  scripts_.emplace(shared());
+  pubsub_.emplace(*this, shared(), worker.index, [this] {
     return !fan_out_.has_time();
   });
-  links_.emplace(pubsub_->bus(), config_->node);
+  links_.emplace(pubsub_->bus(), with.node);
   random_.seed(std::random_device{}());
   start_access();
-  if (!listen()) {
-    self_->quit(caf::make_error(caf::sec::cannot_open_port,
-                                "too many open files; raise ulimit -n"));
-    return {};
-  }
+  factory_.emplace(socket_loop(self), connection_settings());
+  return make_behavior();
+}
+
+caf::behavior redis_gateway_state::make_behavior() {
   return {
-    [this](const caf::io::new_connection_msg& x) {
-      welcome(x.handle);
+    [this](accepted_client& x) {
+      welcome(std::move(x));
     },
     [this](const caf::io::new_data_msg& x) {
       take(x.handle, x.buf);
     },
     [this](const caf::io::connection_closed_msg& x) {
-      auto i = connections_.find(x.handle);
-      if (i == connections_.end())
-        return;
-      leaving_.push_back(std::move(i->second.session));
-      connections_.erase(i);
-      leaving_.back()->client_left();
-      flush();
+      client_left(x.handle);
     },
     [this](const caf::io::data_transferred_msg& x) {
-      auto i = connections_.find(x.handle);
-      if (i == connections_.end())
-        return;
-      i->second.heard_ms = now_ms();
-      if (x.remaining > 0)
-        return;
-      i->second.congested = false;
-      self_->ack_writes(x.handle, false);
-      send(x.handle, i->second);
-      flush();
+      transferred(x);
     },
     [this](client_answers& x) {
       for (auto& a : x.answers)
@@ -102,7 +97,16 @@ redis_gateway_state::start(const std::shared_ptr<redis_gateway_config>& config,
         });
       flush();
     },
-    [](const worker_actors&) {},
+    [this](const worker_actors& brokers) {
+      mail_->connect(brokers);
+      if (is_first())
+        listen(brokers);
+    },
+    [this](worker_tasks& x) {
+      refresh_view();
+      mail_->receive(std::move(x));
+      flush();
+    },
     [this](slice_atom) {
       slicer_.next_slice();
       flush();
@@ -141,27 +145,60 @@ redis_gateway_state::start(const std::shared_ptr<redis_gateway_config>& config,
   };
 }
 
-bool redis_gateway_state::listen() {
+void redis_gateway_state::client_left(handle x) {
+  auto i = connections_.find(x);
+  if (i == connections_.end())
+    return;
+  leaving_.push_back({i->second.session, i->second.admission});
+  connections_.erase(i);
+  leaving_.back().session->client_left();
+  flush();
+}
+
+void redis_gateway_state::transferred(const caf::io::data_transferred_msg& x) {
+  auto i = connections_.find(x.handle);
+  if (i == connections_.end())
+    return;
+  i->second.heard_ms = now_ms();
+  if (x.remaining > 0)
+    return;
+  i->second.congested = false;
+  self_->ack_writes(x.handle, false);
+  send(x.handle, i->second);
+  flush();
+}
+
+network::middleman_config redis_gateway_state::connection_settings() {
   network::middleman_config doors;
   doors.tls = config_->tls;
-  doors.warn = [log = config_->node->log](const std::string& what) {
+  doors.warn = [log = with_.node->log](const std::string& what) {
     log->warn("redis-gateway: {}", what);
   };
   doors.identified = [this](handle x, const core::transport_identity& peer) {
     if (auto i = connections_.find(x); i != connections_.end())
       i->second.session->client().rights = access_->rights_of(peer);
   };
-  auto& loop = static_cast<caf::io::network::default_multiplexer&>(
-    self_->system().middleman().backend());
-  auto doorman = network::make_shared_doorman(loop, config_->socket, doors);
-  if (!doorman)
-    return false;
-  self_->add_doorman(std::move(doorman));
-  return true;
+  doors.handshake_limit = std::max(doors.handshake_limit / workers().count(),
+                                   min_worker_handshakes);
+  return doors;
+}
+
+void redis_gateway_state::listen(const worker_actors& brokers) {
+  auto doors = connection_settings();
+  doors.hand_off = [to = std::make_shared<redis_acceptor>(
+                      brokers, config_->max_clients)](int socket) {
+    to->accept(socket);
+  };
+  if (auto doorman = network::make_shared_doorman(socket_loop(self_),
+                                                  config_->socket, doors))
+    self_->add_doorman(std::move(doorman));
+  else
+    self_->quit(caf::make_error(caf::sec::cannot_open_port,
+                                "too many open files; raise ulimit -n"));
 }
 
 void redis_gateway_state::start_access() {
-  auto& node = *config_->node;
+  auto& node = *with_.node;
   redis::port_access::services services;
   services.check_password = [this](login_attempt&& x, const auto& done) {
     check_password(std::move(x), done);
@@ -192,20 +229,21 @@ void redis_gateway_state::check_password(
     flush();
   };
   self_
-    ->request(caf::actor_cast<caf::actor>(config_->authenticator),
-              login_timeout, std::move(x))
+    ->request(caf::actor_cast<caf::actor>(with_.authenticator), login_timeout,
+              std::move(x))
     .then(finish, [finish](const caf::error&) {
       finish({core::login_outcome::busy, {}});
     });
 }
 
 void redis_gateway_state::refresh_view() {
-  auto newest = config_->node->newest_view();
-  if (newest == view_)
+  if (with_.node->cluster.newest_view == view_.get()
+      && config_->users.is_current(access_->policy().file.get()))
     return;
-  view_ = std::move(newest);
+  view_ = with_.node->newest_view();
   auto policy = access_->policy();
   policy.cluster = {view_, &view_->epoch().access};
+  policy.file = config_->users.users();
   access_->adopt(std::move(policy));
 }
 
@@ -213,42 +251,47 @@ void redis_gateway_state::reload_users() {
   auto& file = config_->users;
   if (file.path().empty())
     return;
-  auto& log = *config_->node->log;
+  auto& log = *with_.node->log;
   if (auto problem = file.read(file.path()); !problem.empty())
     return log.warn("redis-gateway: keeping the current users: {}", problem);
   log.info("redis-gateway: reloaded the users from {}", file.path());
-  auto policy = access_->policy();
-  policy.file = file.users();
-  access_->adopt(std::move(policy));
+  refresh_view();
 }
 
-void redis_gateway_state::welcome(handle x) {
-  refresh_view();
-  self_->configure_read(x, caf::io::receive_policy::at_most(most_read));
-  if (connections_.size() + leaving_.size() >= config_->max_clients) {
-    std::string text;
-    core::write_reply(core::reply::error("ERR max number of clients reached"),
-                      2, text);
-    auto& out = self_->wr_buf(x);
-    out.insert(out.end(), text.begin(), text.end());
-    self_->flush(x);
-    self_->close(x);
-    ++monitor_.statistics.rejected_connections;
+void redis_gateway_state::reject(handle x) {
+  std::string text;
+  core::write_reply(core::reply::error("ERR max number of clients reached"), 2,
+                    text);
+  auto& out = self_->wr_buf(x);
+  out.insert(out.end(), text.begin(), text.end());
+  self_->flush(x);
+  self_->close(x);
+  ++monitor_.statistics.rejected_connections;
+}
+
+void redis_gateway_state::welcome(accepted_client accepted) {
+  auto socket = factory_->adopt(accepted.socket->release());
+  if (!socket)
     return;
-  }
+  auto x = socket->hdl();
+  self_->add_scribe(std::move(socket));
+  self_->configure_read(x, caf::io::receive_policy::at_most(most_read));
+  if (!accepted.admission)
+    return reject(x);
+  refresh_view();
   redis::redis_client client;
-  client.id = ++last_client_;
+  client.id = accepted.id;
   client.address
     = self_->remote_addr(x) + ":" + std::to_string(self_->remote_port(x));
   // With TLS, the handshake then tells who the client is.
   using transport = core::transport_identity::kind;
   client.rights = access_->rights_of(
     {config_->tls ? transport::anonymous : transport::plaintext, {}});
-  client_identity identity{
-    "redis", config_->node->wall_us(), client.address, {}};
+  client_identity identity{"redis", with_.node->wall_us(), client.address, {}};
   auto& c = connections_[x];
-  config_->node->worker.counters.redis_clients = connections_.size();
+  with_.node->worker.counters.redis_clients = connections_.size();
   c.heard_ms = now_ms();
+  c.admission = std::move(accepted.admission);
   c.session = std::make_shared<redis::redis_session>(
     *this, std::move(client), config_->limits, [this, x] {
       if (auto i = connections_.find(x);
@@ -290,12 +333,14 @@ void redis_gateway_state::flush() {
     send_requests();
     links_->flush();
   } while (pubsub_->resume() || !dirty_.empty());
-  config_->node->worker.counters.redis_clients = connections_.size();
+  with_.node->worker.counters.redis_clients = connections_.size();
+  memory_->report();
+  mail_->flush();
 }
 
 void redis_gateway_state::send_requests() {
-  // A quarter of the node's limit is left to native clients.
-  uint64_t limit = config_->node->worker.counters.load_limit;
+  // A quarter of the worker's limit is left to native clients.
+  uint64_t limit = with_.node->worker.counters.load_limit;
   auto ops
     = board_.take_ops({limit - limit / 4, memory_->request_window()}, now_ms());
   if (board_.has_retries() && !std::exchange(retry_armed_, true))
@@ -303,12 +348,13 @@ void redis_gateway_state::send_requests() {
   if (ops.empty())
     return;
   auto me = caf::actor_cast<client_asker_actor>(caf::actor{self_});
-  self_->send(caf::actor_cast<caf::actor>(gateway_),
+  self_->send(caf::actor_cast<caf::actor>(with_.gateway),
               client_ops{me, std::move(ops)});
 }
 
 void redis_gateway_state::finish_leaving() {
-  auto done = [](const std::shared_ptr<redis::redis_session>& x) {
+  auto done = [](const admitted_client& client) {
+    const auto& x = client.session;
     while (x->has_output())
       x->sent(x->output().size());
     return x->is_idle();
@@ -386,20 +432,20 @@ void redis_gateway_state::evict() {
 }
 
 void redis_gateway_state::drop(handle x, const char* why) {
-  config_->node->log->warn(
+  with_.node->log->warn(
     "redis-gateway: disconnecting {}:{}, whose buffers use {} bytes: {}",
     self_->remote_addr(x), self_->remote_port(x),
     connections_.at(x).session->memory_bytes(), why);
-  ++config_->node->worker.counters.clients_dropped;
+  ++with_.node->worker.counters.clients_dropped;
   disconnect(x);
 }
 
 void redis_gateway_state::close_killed(handle x, std::string_view why) {
   if (!why.empty()) {
-    config_->node->log->warn("redis-gateway: disconnecting {}: {}",
-                             connections_.at(x).session->state().client.address,
-                             why);
-    ++config_->node->worker.counters.clients_dropped;
+    with_.node->log->warn("redis-gateway: disconnecting {}: {}",
+                          connections_.at(x).session->state().client.address,
+                          why);
+    ++with_.node->worker.counters.clients_dropped;
   }
   disconnect(x);
 }
@@ -412,18 +458,21 @@ void redis_gateway_state::disconnect(handle x) {
 
 void redis_gateway_state::tick() {
   refresh_view();
-  blocked_.tick();
-  pubsub_->tick();
+  blocked_.commands.tick();
+  pubsub_->surveys().tick();
   monitor_.keys.tick();
   auto now = now_ms();
   if (now < next_sweep_ms_)
     return flush();
   next_sweep_ms_ = now + sweep_period_ms;
-  links_->drop_removed(*config_->node->newest_view());
+  links_->drop_removed(*view_);
   monitor_.statistics.sample(now);
-  access_->expire();
-  if (config_->users.has_new_version())
-    reload_users();
+  scripts_->refresh();
+  if (is_first()) {
+    access_->expire();
+    if (config_->users.has_new_version())
+      reload_users();
+  }
   board_.expire(now - std::min(now, longest_answer_ms));
   for (auto i = connections_.begin(); i != connections_.end();) {
     auto x = i->first;
@@ -459,7 +508,7 @@ void redis_gateway_state::empty_keyspace(const std::string& keyspace,
   request.set_alter(true);
   request.set_empty(true);
   self_
-    ->request(caf::actor_cast<caf::actor>(gateway_), emptying_patience,
+    ->request(caf::actor_cast<caf::actor>(with_.gateway), emptying_patience,
               std::move(request))
     .then(
       [this, done](const wire::KeyspaceReply& x) {
@@ -477,7 +526,7 @@ void redis_gateway_state::empty_keyspace(const std::string& keyspace,
 std::map<uint32_t, core::member_index>
 redis_gateway_state::leaders(uint32_t keyspace) const {
   std::map<uint32_t, core::member_index> result;
-  auto replicas = config_->node->cluster.partitions();
+  auto replicas = with_.node->cluster.partitions();
   for (const auto& x : *replicas)
     if (x.keyspace == keyspace && x.leader)
       result.emplace(x.partition, *x.leader);
@@ -485,7 +534,7 @@ redis_gateway_state::leaders(uint32_t keyspace) const {
 }
 
 uint16_t redis_gateway_state::redis_port(core::member_index m) const {
-  const auto& node = *config_->node;
+  const auto& node = *with_.node;
   if (m == node.self)
     return node.announced_redis_port;
   // Clients would go on asking one that is gone.
@@ -493,7 +542,7 @@ uint16_t redis_gateway_state::redis_port(core::member_index m) const {
 }
 
 std::string redis_gateway_state::redis_address(core::member_index m) const {
-  const auto& node = *config_->node;
+  const auto& node = *with_.node;
   if (m == node.self && !node.announced_redis_host.empty())
     return node.announced_redis_host;
   auto announced = std::atomic_load(&node.cluster.peers[m].redis_host);
@@ -501,7 +550,7 @@ std::string redis_gateway_state::redis_address(core::member_index m) const {
 }
 
 std::map<std::string, std::string> redis_gateway_state::figures() const {
-  auto result = process_figures(*config_->node,
+  auto result = process_figures(*with_.node,
                                 (now_us() - config_->started_us) / 1'000'000);
   result["Clients"] += core::info_line("maxclients", config_->max_clients);
   return result;
@@ -510,15 +559,15 @@ std::map<std::string, std::string> redis_gateway_state::figures() const {
 std::map<std::string, std::string> redis_gateway_state::settings() const {
   return {
     {"maxclients", std::to_string(config_->max_clients)},
-    {"port", std::to_string(config_->node->redis_port)},
+    {"port", std::to_string(with_.node->redis_port)},
     {"proto-max-bulk-len", std::to_string(config_->limits.argument_bytes)},
     {"timeout", std::to_string((config_->idle_ms + 999) / 1000)}};
 }
 
 caf::behavior redis_gateway(redis_gateway_state::pointer self,
                             const std::shared_ptr<redis_gateway_config>& config,
-                            const local_gateway_actor& gateway) {
-  return self->state.start(config, gateway);
+                            const redis_worker& with) {
+  return self->state.start(self, config, with);
 }
 
 } // namespace covey::runtime

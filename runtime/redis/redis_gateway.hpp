@@ -6,14 +6,19 @@
 #include "covey/actors/frontend/request_board.hpp"
 #include "covey/actors/node/node_context.hpp"
 #include "covey/actors/redis/blocked_clients.hpp"
+#include "covey/actors/redis/known_scripts.hpp"
 #include "covey/actors/redis/port_access.hpp"
 #include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/actors/redis/redis_session.hpp"
 #include "covey/messages/handles.hpp"
+#include "covey/messages/loop_actor.hpp"
+#include "covey/messages/network/connection_factory.hpp"
 #include "covey/messages/network/tls_context.hpp"
 #include "covey/runtime/node_clocks.hpp"
 #include "covey/runtime/redis/bus_links.hpp"
+#include "covey/runtime/redis/redis_acceptor.hpp"
 #include "covey/runtime/redis/redis_users.hpp"
+#include "covey/runtime/redis/worker_mail.hpp"
 
 #include <caf/detail/socket_guard.hpp>
 #include <caf/io/broker.hpp>
@@ -29,8 +34,8 @@
 
 namespace covey::runtime {
 
+/// The same for all workers. Only `users` changes after they have started.
 struct redis_gateway_config {
-  authenticator_actor authenticator;
   /// The listening socket. It outlives the broker, so new connections wait in
   /// its backlog during a restart.
   int socket = -1;
@@ -46,29 +51,43 @@ struct redis_gateway_config {
   std::vector<std::string> databases;
   bool cluster = true;
   redis_users users;
-  node_context_ptr node;
   std::shared_ptr<client_registry> clients;
   uint64_t started_us = uptime_us();
 };
 
-/// Makes the broker read redis.users-file again.
+/// What one broker works with.
+struct redis_worker {
+  node_context_ptr node;
+  std::shared_ptr<redis::shared_port_state> shared;
+  local_gateway_actor gateway;
+  authenticator_actor authenticator;
+};
+
+/// Makes the first worker's broker read redis.users-file again.
 using reload_users_atom = caf::atom_constant<caf::atom("users")>;
 
-/// A broker of CAF's: its connections are handled by the thread that runs the
-/// data path, so that a request changes threads nowhere.
+/// One worker's broker, on that worker's event loop. The first worker's also
+/// accepts all connections and talks to the other nodes.
 class redis_gateway_state : public redis::redis_host {
 public:
-  using pointer = caf::stateful_actor<redis_gateway_state, caf::io::broker>*;
+  using pointer = loop_actor<redis_gateway_state, caf::io::broker>*;
 
   static inline constexpr const char* name = "redis-gateway";
 
-  explicit redis_gateway_state(caf::io::broker* self);
+  redis_gateway_state();
 
-  caf::behavior start(const std::shared_ptr<redis_gateway_config>& config,
-                      const local_gateway_actor& gateway);
+  caf::behavior start(pointer self,
+                      const std::shared_ptr<redis_gateway_config>& config,
+                      const redis_worker& with);
 
   void ask(std::vector<client_op> ops, answers_to done) override;
   void empty_keyspace(const std::string& name, redis::reply_to done) override;
+  redis::port_workers& workers() override {
+    return mail_->workers;
+  }
+  redis::shared_port_state& shared() override {
+    return *with_.shared;
+  }
   redis::port_access& access() override {
     return *access_;
   }
@@ -88,10 +107,10 @@ public:
     return *view_;
   }
   core::member_index self() const override {
-    return config_->node->self;
+    return with_.node->self;
   }
   bool is_up(core::member_index m) const override {
-    return m == self() || config_->node->cluster.peers[m].up;
+    return m == self() || with_.node->cluster.peers[m].up;
   }
   std::map<uint32_t, core::member_index>
   leaders(uint32_t keyspace) const override;
@@ -101,7 +120,7 @@ public:
     return config_->cluster;
   }
   uint64_t date_ms() const override {
-    return config_->node->date_us() / 1000;
+    return with_.node->date_us() / 1000;
   }
   uint64_t now_us() const override {
     return uptime_us();
@@ -115,8 +134,8 @@ public:
   size_t most_answer_bytes() const override {
     return 2 * config_->client_answer_bytes;
   }
-  core::script_cache& scripts() override {
-    return scripts_;
+  redis::known_scripts& scripts() override {
+    return *scripts_;
   }
   std::map<std::string, std::string> figures() const override;
   std::map<std::string, std::string> settings() const override;
@@ -129,8 +148,11 @@ public:
 
 private:
   using handle = caf::io::connection_handle;
-  struct connection {
+  struct admitted_client {
     std::shared_ptr<redis::redis_session> session;
+    std::shared_ptr<void> admission;
+  };
+  struct connection : admitted_client {
     client_registry::registration registration;
     uint64_t heard_ms = 0;
     bool dirty = false;
@@ -143,16 +165,26 @@ private:
   };
 
   uint64_t now_ms() const {
-    return config_->node->wall_us() / 1000;
+    return with_.node->wall_us() / 1000;
   }
-  bool listen();
+  bool is_first() const {
+    return with_.node->worker.index == redis::port_workers::first;
+  }
+  template <class Atom>
+  core::time_slicer make_slicer();
+  caf::behavior make_behavior();
+  network::middleman_config connection_settings();
+  void listen(const worker_actors& brokers);
   void start_access();
   void check_password(login_attempt x,
                       const redis::port_access::login_handler& done);
-  /// Adopts the newest view and its users.
+  /// Adopts the newest view and users.
   void refresh_view();
   void reload_users();
-  void welcome(handle x);
+  void welcome(accepted_client accepted);
+  void reject(handle x);
+  void client_left(handle x);
+  void transferred(const caf::io::data_transferred_msg& x);
   void take(handle x, const std::vector<char>& bytes);
   /// Sends what sessions have for their clients, and requests to the gateway.
   void flush();
@@ -172,8 +204,11 @@ private:
   void finish_leaving();
   void tick();
 
-  caf::io::broker* self_;
+  pointer self_ = nullptr;
   std::shared_ptr<redis_gateway_config> config_;
+  redis_worker with_;
+  std::optional<worker_mail> mail_;
+  std::optional<network::connection_factory> factory_;
   view_ptr view_;
   std::optional<redis::port_access> access_;
   // A session's destructor uses these two.
@@ -183,25 +218,23 @@ private:
   redis::port_monitor monitor_{*this};
   std::unordered_map<handle, connection> connections_;
   std::vector<handle> dirty_;
-  std::vector<std::shared_ptr<redis::redis_session>> leaving_;
+  std::vector<admitted_client> leaving_;
   request_board board_;
-  local_gateway_actor gateway_;
   uint64_t next_sweep_ms_ = 0;
-  core::script_cache scripts_;
+  std::optional<redis::known_scripts> scripts_;
   std::optional<core::client_memory> memory_;
   core::time_slicer slicer_;
   /// Writes to subscribers, so that commands do not queue behind that.
   core::time_slicer fan_out_;
   redis::blocked_clients blocked_;
   std::mt19937_64 random_;
-  uint64_t last_client_ = 0;
   bool armed_ = false;
   bool retry_armed_ = false;
 };
 
-/// Spawn with `sys.middleman().spawn_broker(redis_gateway, config, gateway)`.
+/// Spawn with `spawn_on`.
 caf::behavior redis_gateway(redis_gateway_state::pointer self,
                             const std::shared_ptr<redis_gateway_config>& config,
-                            const local_gateway_actor& gateway);
+                            const redis_worker& with);
 
 } // namespace covey::runtime

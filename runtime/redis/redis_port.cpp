@@ -2,7 +2,6 @@
 
 #include "covey/runtime/listening.hpp"
 
-#include <caf/event_based_actor.hpp>
 #include <caf/io/network/default_multiplexer.hpp>
 
 #include <chrono>
@@ -38,18 +37,18 @@ std::shared_ptr<redis_gateway_config> open_redis_port(const node_config& config,
 decltype(wiring_options::redis_port)
 redis_port_starter(caf::actor_system& sys,
                    std::shared_ptr<redis_gateway_config> config) {
-  return [&sys, config = std::move(config)](
-           const node_context_ptr& node, event_loop*,
-           const local_gateway_actor& to, const authenticator_actor& logins) {
-    if (node->worker.index != 0)
-      return caf::actor_cast<ticked_actor>(
-        sys.spawn([](caf::event_based_actor*) -> caf::behavior {
-          return {[](tick_atom) {}, [](const worker_actors&) {}};
-        }));
-    config->node = node;
-    config->authenticator = logins;
+  return [&sys, config = std::move(config),
+          shared = std::shared_ptr<redis::shared_port_state>{}](
+           const node_context_ptr& node, event_loop* loop,
+           const local_gateway_actor& to,
+           const authenticator_actor& logins) mutable {
+    const auto& worker = node->worker;
+    if (worker.index == 0)
+      shared = std::make_shared<redis::shared_port_state>(
+        worker.count(), worker.answers->limit(), worker.answers->limit());
     return caf::actor_cast<ticked_actor>(
-      sys.middleman().spawn_broker(redis_gateway, config, to));
+      spawn_on(sys, loop, redis_gateway, config,
+               redis_worker{node, shared, to, logins}));
   };
 }
 

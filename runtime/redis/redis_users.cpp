@@ -27,7 +27,8 @@ std::string redis_users::read(const std::string& path) {
   auto parsed = std::make_shared<core::users_file>();
   if (auto problem = parsed->parse(text.str()); !problem.empty())
     return path + ": " + problem;
-  users_ = std::move(parsed);
+  std::atomic_store(&users_, std::shared_ptr<const core::users_file>{parsed});
+  current_ = parsed.get();
   return {};
 }
 

@@ -4,6 +4,7 @@
 
 #include "covey/core/redis/users_file.hpp"
 
+#include <atomic>
 #include <ctime>
 #include <memory>
 #include <string>
@@ -12,6 +13,7 @@
 
 namespace covey::runtime {
 
+/// Any thread may call `users` and `is_current`; only one calls the rest.
 class redis_users {
 public:
   /// Returns the problem, or nothing. After a problem the users are unchanged.
@@ -25,8 +27,12 @@ public:
     return path_;
   }
   /// Null without a file.
-  const std::shared_ptr<const core::users_file>& users() const {
-    return users_;
+  std::shared_ptr<const core::users_file> users() const {
+    return std::atomic_load(&users_);
+  }
+  /// Takes no lock.
+  bool is_current(const core::users_file* x) const {
+    return x == current_;
   }
 
 private:
@@ -36,6 +42,7 @@ private:
 
   std::string path_;
   std::shared_ptr<const core::users_file> users_;
+  std::atomic<const core::users_file*> current_{nullptr};
   version read_;
   version polled_;
 };

@@ -85,7 +85,7 @@ CAF_TEST(long tasks take turns and yield to the event loop) {
 }
 
 CAF_TEST(memory pressure escalates and spares small clients) {
-  client_memory memory{256 * mb, 16 * mb};
+  client_memory memory{std::make_shared<node_budget>(256 * mb, 1), 16 * mb};
   auto charge = memory.charge();
   charge.resize(200 * mb);
   CAF_CHECK(!memory.admits_transaction(mb));
@@ -103,7 +103,7 @@ CAF_TEST(memory pressure escalates and spares small clients) {
 }
 
 CAF_TEST(a client that leaves large replies unread times out) {
-  client_memory memory{256 * mb, 16 * mb};
+  client_memory memory{std::make_shared<node_budget>(256 * mb, 1), 16 * mb};
   CAF_CHECK(!memory.is_stalled(8 * mb, 8 * mb, 29'999));
   CAF_CHECK(memory.is_stalled(8 * mb, 8 * mb, 30'000));
 }

@@ -59,7 +59,7 @@ CAF_TEST(wildcards are limited and become available again) {
   size_t count = 0;
   while (table.add(1, channel_kind::pattern, pattern(count)))
     ++count;
-  CAF_CHECK_EQUAL(count, subscription_table::max_wildcard_bytes / 512);
+  CAF_CHECK_EQUAL(count, subscription_quota::max_wildcard_bytes / 512);
   CAF_CHECK(table.add(2, channel_kind::pattern, pattern(0)));
   table.remove_client(1);
   CAF_CHECK(table.add(2, channel_kind::pattern, pattern(count)));
@@ -71,7 +71,7 @@ CAF_TEST(memory is limited) {
   uint64_t client = 0;
   while (table.add(client, channel_kind::plain, name))
     ++client;
-  CAF_CHECK_LESS(client * name.size(), subscription_table::max_bytes);
+  CAF_CHECK_LESS(client * name.size(), subscription_quota::max_bytes);
   table.remove_client(0);
   CAF_CHECK(table.add(client, channel_kind::plain, name));
 }

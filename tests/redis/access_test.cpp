@@ -182,7 +182,7 @@ CAF_TEST(subscribers see only the keyspaces that they may read) {
   CAF_CHECK_EQUAL(run("PUBSUB CHANNELS", "PUBSUB NUMSUB a private"),
                   "*1 $1 a *4 $1 a :1 $7 private :0");
   // An older node does not send the keyspace.
-  CAF_CHECK_EQUAL(host.pubsub().publish(0, "a", "x", false), 1);
+  CAF_CHECK_EQUAL(host.publish("a", "x"), 1);
   log_in("admin");
   CAF_CHECK(shows("PUBSUB CHANNELS", "private"));
 }

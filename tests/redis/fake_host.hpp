@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/actors/redis/blocked_clients.hpp"
+#include "covey/actors/redis/known_scripts.hpp"
 #include "covey/actors/redis/port_access.hpp"
 #include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/actors/redis/redis_session.hpp"
@@ -28,6 +29,25 @@ public:
     answers_to done;
   };
 
+  /// One of several workers; the test carries their tasks.
+  fake_host(std::shared_ptr<redis::shared_port_state> node, uint32_t worker)
+    : shared_(std::move(node)),
+      workers_(*this, worker, shared_->client_buffers->workers) {}
+  fake_host() : fake_host(make_node(1), 0) {}
+
+  static std::shared_ptr<redis::shared_port_state> make_node(uint32_t workers) {
+    return std::make_shared<redis::shared_port_state>(workers, 256 << 20,
+                                                      48 << 20);
+  }
+
+  /// Returns the number of deliveries, or -1 while the message is waiting.
+  int64_t publish(const std::string& channel, const std::string& payload) {
+    auto result = std::make_shared<int64_t>(-1);
+    pubsub_.publish({0, {channel, payload}}, [result](int64_t count) {
+      *result = count;
+    });
+    return *result;
+  }
   void respond(size_t index = 0) {
     auto next = std::move(pending.at(index));
     pending.erase(pending.begin() + static_cast<ptrdiff_t>(index));
@@ -68,6 +88,12 @@ public:
     }
   }
 
+  redis::port_workers& workers() override {
+    return workers_;
+  }
+  redis::shared_port_state& shared() override {
+    return *shared_;
+  }
   redis::port_access& access() override {
     return access_;
   }
@@ -116,7 +142,7 @@ public:
   const std::vector<std::string>& databases() const override {
     return *databases_;
   }
-  core::script_cache& scripts() override {
+  redis::known_scripts& scripts() override {
     return scripts_;
   }
   std::map<std::string, std::string> figures() const override {
@@ -203,6 +229,8 @@ private:
     return result;
   }
 
+  std::shared_ptr<redis::shared_port_state> shared_;
+  redis::port_workers workers_;
   std::map<std::string, core::value_state> values_;
   std::map<std::string, uint64_t> versions_;
   std::shared_ptr<std::vector<std::string>> databases_
@@ -212,16 +240,16 @@ private:
     *this,
     {std::make_shared<core::access_policy>(), nullptr, databases_},
     access_services()};
-  core::script_cache scripts_;
+  redis::known_scripts scripts_{*shared_};
   redis::blocked_clients blocked_{*this, [] {
                                     return uint64_t{0};
                                   }};
   std::unordered_map<uint64_t, redis::redis_session*> sessions_;
-  redis::pubsub_hub pubsub_{*this, 48 << 20, [this] {
+  redis::pubsub_hub pubsub_{*this, *shared_, workers_.index(), [this] {
                               return is_fan_out_busy;
                             }};
   redis::port_monitor monitor_{*this};
-  core::client_memory memory_{256 << 20, 16 << 20};
+  core::client_memory memory_{shared_->client_buffers, 16 << 20};
   uint64_t slicer_clock_us_ = 0;
   core::time_slicer slicer_{[this] {
                               return slicer_clock_us_ += slicer_step_us;

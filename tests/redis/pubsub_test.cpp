@@ -21,7 +21,7 @@ struct fixture : test::session_fixture {
   }
   void publish_mb(const std::string& channel, int count) {
     for (auto i = 0; i < count; ++i)
-      host.pubsub().publish(0, channel, std::string(1 << 20, 'x'), false);
+      host.publish(channel, std::string(1 << 20, 'x'));
   }
 };
 
@@ -31,12 +31,12 @@ CAF_TEST_FIXTURE_SCOPE(tests, fixture)
 
 CAF_TEST(replies stay behind the messages before them) {
   run("SUBSCRIBE a b");
-  host.pubsub().publish(0, "a", "x", false);
+  host.publish("a", "x");
   send("UNSUBSCRIBE");
-  host.pubsub().publish(0, "a", "y", false);
+  host.publish("a", "y");
   CAF_CHECK_EQUAL(replies(), "*3 $7 message $1 a $1 x *3 $11 unsubscribe $1 a "
                              ":1 *3 $11 unsubscribe $1 b :0");
-  CAF_CHECK_EQUAL(host.pubsub().backlog_bytes(), 0U);
+  CAF_CHECK_EQUAL(host.pubsub().subscribers().backlog.own(), 0U);
 }
 
 CAF_TEST(PUBLISH waits for the earlier commands of its connection) {
@@ -52,12 +52,13 @@ CAF_TEST(PUBLISH waits for the earlier commands of its connection) {
 }
 
 CAF_TEST(PUBLISH waits while the node is busy with earlier messages) {
+  auto subscriber = subscribe("a");
   host.is_fan_out_busy = true;
   CAF_CHECK_EQUAL(run("PUBLISH a x"), "");
   CAF_CHECK(!host.pubsub().resume());
   host.is_fan_out_busy = false;
   CAF_CHECK(host.pubsub().resume());
-  CAF_CHECK_EQUAL(replies(), ":0");
+  CAF_CHECK_EQUAL(replies(), ":1");
 }
 
 CAF_TEST(committed messages are published in time slices and in order) {
@@ -80,6 +81,7 @@ CAF_TEST(committed messages are published in time slices and in order) {
     CAF_CHECK_EQUAL(replies(), std::string{"*3 $7 message $1 a $1 "} + payload);
     CAF_CHECK_EQUAL(completed, expected);
     CAF_CHECK_EQUAL(host.memory().held() > 0, completed.size() < 3);
+    host.pubsub().resume();
     host.slicer().next_slice();
   }
 }
@@ -89,7 +91,7 @@ CAF_TEST(subscribers share one copy of a message) {
   for (auto& x : all)
     x = subscribe("a");
   publish_mb("a", 8);
-  CAF_CHECK_LESS(host.pubsub().backlog_bytes(), 9U << 20);
+  CAF_CHECK_LESS(host.pubsub().subscribers().backlog.own(), 9U << 20);
   CAF_CHECK_LESS(host.memory().held(), 1U << 20);
   CAF_CHECK(!all.back()->kill_reason());
 }
@@ -103,7 +105,7 @@ CAF_TEST(the largest backlog goes when the node has no more room) {
   CAF_CHECK(!slow->kill_reason());
   publish_mb("b", 13);
   CAF_CHECK(slow->kill_reason());
-  CAF_CHECK_EQUAL(host.pubsub().backlog_bytes(), 0U);
+  CAF_CHECK_EQUAL(host.pubsub().subscribers().backlog.own(), 0U);
 }
 
 CAF_TEST(PUBSUB stops waiting for a silent peer) {
@@ -111,7 +113,7 @@ CAF_TEST(PUBSUB stops waiting for a silent peer) {
   host.pubsub().bus().connect(1);
   CAF_CHECK_EQUAL(run("PUBSUB NUMSUB a"), "");
   host.clock_us += 1'000'000;
-  host.pubsub().tick();
+  host.pubsub().surveys().tick();
   CAF_CHECK_EQUAL(replies(), "*2 $1 a :1");
 }
 

@@ -1,0 +1,51 @@
+// Runs PUBSUB over all workers and all nodes.
+
+#pragma once
+
+#include "covey/actors/redis/redis_host.hpp"
+#include "covey/core/pubsub/message_bus.hpp"
+#include "covey/core/pubsub/subscription_survey.hpp"
+
+#include <set>
+
+namespace covey::redis {
+
+/// Only the worker that has the bus uses it.
+class cluster_surveys {
+public:
+  using peer_id = core::message_bus::peer_id;
+
+  cluster_surveys(redis_host& host, core::message_bus& bus)
+    : host_(host), bus_(bus) {}
+
+  /// Unless `keyspace` is empty, it covers only the subscriptions made there.
+  void run(const std::vector<std::string>& line, const std::string& keyspace,
+           bool asks_peers, reply_to done);
+  void handle_query(peer_id from, const core::bus_record& x);
+  void handle_response(peer_id from, const core::bus_record& x);
+  /// Whether a peer's query waits for the other workers.
+  bool is_responding() const {
+    return is_responding_;
+  }
+  void tick();
+
+private:
+  struct open_survey {
+    core::subscription_survey survey;
+    std::set<peer_id> awaited;
+    uint64_t deadline_us = 0;
+    reply_to done;
+  };
+
+  /// Passes this node's report to `done`.
+  void report(const std::vector<std::string>& line, const std::string& keyspace,
+              reply_to done);
+  void finish(uint64_t id);
+
+  redis_host& host_;
+  core::message_bus& bus_;
+  std::unordered_map<uint64_t, open_survey> surveys_;
+  bool is_responding_ = false;
+};
+
+} // namespace covey::redis

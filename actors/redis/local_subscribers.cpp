@@ -1,0 +1,148 @@
+#include "covey/actors/redis/local_subscribers.hpp"
+
+#include "covey/actors/redis/redis_session.hpp"
+#include "covey/actors/redis/shared_port_state.hpp"
+#include "covey/core/redis/resp_writer.hpp"
+
+#include <algorithm>
+
+namespace covey::redis {
+
+namespace {
+
+using core::channel_kind;
+using core::reply;
+
+/// Counts one worker's subscriptions against the limits of the node.
+class worker_subscriptions final : public core::subscription_counter {
+public:
+  worker_subscriptions(shared_port_state& node, uint32_t worker)
+    : node_(node), worker_(worker) {}
+
+  bool add(channel_kind kind, std::string_view name) override {
+    if (!node_.subscriptions.lock()->add(kind, name))
+      return false;
+    if (count_++ == 0)
+      node_.has_subscribers[worker_] = true;
+    return true;
+  }
+  void remove(channel_kind kind, std::string_view name) override {
+    node_.subscriptions.lock()->remove(kind, name);
+    if (--count_ == 0)
+      node_.has_subscribers[worker_] = false;
+  }
+
+private:
+  shared_port_state& node_;
+  uint32_t worker_;
+  size_t count_ = 0;
+};
+
+reply message_for(const core::subscription_table::match& match,
+                  std::string_view channel, std::string_view payload) {
+  auto result = reply::push(
+    {reply::bulk(match.kind == channel_kind::plain     ? "message"
+                 : match.kind == channel_kind::pattern ? "pmessage"
+                                                       : "smessage")});
+  if (match.kind == channel_kind::pattern)
+    result.items.push_back(reply::bulk(match.entry->first));
+  result.items.push_back(reply::bulk(std::string{channel}));
+  result.items.push_back(reply::bulk(std::string{payload}));
+  return result;
+}
+
+core::shared_message_ptr share_message(const reply& message, int protocol,
+                                       core::answer_charge charge) {
+  auto result = std::make_shared<core::shared_message>();
+  core::write_reply(message, protocol, result->bytes);
+  result->bytes.shrink_to_fit();
+  result->charge = std::move(charge);
+  result->charge.resize(result->bytes.size() + sizeof(*result));
+  return result;
+}
+
+bool may_receive(const redis_session& session, std::string_view keyspace) {
+  return session.state().client.rights->may().has(core::keyspace_right::read,
+                                                  keyspace);
+}
+
+} // namespace
+
+local_subscribers::local_subscribers(redis_host& host, shared_port_state& node,
+                                     uint32_t worker)
+  : table(std::make_unique<worker_subscriptions>(node, worker)),
+    backlog(node.unsent_messages), host_(host) {}
+
+std::string_view local_subscribers::name_of(uint32_t keyspace) const {
+  const auto* found = host_.view().find_keyspace(keyspace);
+  return found != nullptr ? std::string_view{found->name} : core::all_keyspaces;
+}
+
+int64_t local_subscribers::count_receivers(const publication& x) const {
+  const auto& [channel, payload, is_sharded] = x.message;
+  auto source = name_of(x.keyspace);
+  int64_t result = 0;
+  for (const auto& match : table.matches(channel, is_sharded))
+    for (auto id : match.entry->second)
+      result += may_receive(*host_.sessions().at(id), source) ? 1 : 0;
+  return result;
+}
+
+int64_t local_subscribers::deliver(const publication& x) {
+  const auto& [channel, payload, is_sharded] = x.message;
+  auto source = name_of(x.keyspace);
+  int64_t count = 0;
+  // Closing a session changes the table, so that has to wait.
+  std::set<redis_session*> slow;
+  auto max_backlog = host_.most_answer_bytes();
+  for (const auto& match : table.matches(channel, is_sharded)) {
+    std::array<core::shared_message_ptr, 2> by_protocol;
+    for (auto id : match.entry->second) {
+      auto* session = host_.sessions().at(id);
+      if (!may_receive(*session, source))
+        continue;
+      auto protocol = session->state().client.protocol;
+      auto& message = by_protocol[protocol == 3 ? 1 : 0];
+      // Each pattern needs its own copy of the message.
+      if (session->unsent().backlog() >= max_backlog
+          || (!message && backlog.exceeds(2 * backlog.limit()))) {
+        slow.insert(session);
+        continue;
+      }
+      if (!message)
+        message = share_message(message_for(match, channel, payload), protocol,
+                                backlog.charge());
+      session->deliver(message);
+      ++count;
+    }
+  }
+  for (auto* session : slow)
+    session->kill("the subscriber has too many unread messages");
+  limit_backlog();
+  return count;
+}
+
+void local_subscribers::limit_backlog() {
+  backlog.report();
+  if (!backlog.exceeds(backlog.limit()))
+    return;
+  std::vector<std::pair<size_t, uint64_t>> backlogs;
+  for (const auto& [id, session] : host_.sessions())
+    if (session->unsent().backlog() > 0)
+      backlogs.emplace_back(session->unsent().backlog(), id);
+  std::sort(backlogs.rbegin(), backlogs.rend());
+  for (const auto& [bytes, id] : backlogs)
+    if (backlog.exceeds(backlog.limit() / 4 * 3))
+      host_.sessions().at(id)->kill("unsent messages exceed limits.answers-mb");
+}
+
+reply local_subscribers::report(const core::subscription_survey& survey,
+                                std::string_view keyspace) const {
+  if (keyspace.empty())
+    return survey.report(table);
+  return survey.report(table, [this, keyspace](uint64_t id) {
+    return host_.sessions().at(id)->state().subscribed_keyspace == keyspace;
+  });
+}
+
+} // namespace covey::redis

@@ -1,0 +1,44 @@
+// The subscribers of one worker, and their unsent messages.
+
+#pragma once
+
+#include "covey/actors/redis/redis_host.hpp"
+#include "covey/core/flow/budget_share.hpp"
+#include "covey/core/pubsub/subscription_survey.hpp"
+
+namespace covey::redis {
+
+struct publication {
+  /// Only subscribers who may read the keyspace with this ID get the message.
+  uint32_t keyspace = 0;
+  core::published_message message;
+};
+
+class local_subscribers {
+public:
+  local_subscribers(redis_host& host, shared_port_state& node, uint32_t worker);
+
+  /// Returns the number of deliveries.
+  int64_t deliver(const publication& x);
+  /// What `deliver` would return.
+  int64_t count_receivers(const publication& x) const;
+  /// Unless `keyspace` is empty, it covers only the subscriptions made there.
+  core::reply report(const core::subscription_survey& survey,
+                     std::string_view keyspace) const;
+
+  /// Reports the backlog to the other workers, and disconnects the subscribers
+  /// that are furthest behind if the node holds too much.
+  void limit_backlog();
+
+  core::subscription_table table;
+  /// The budget of unsent messages.
+  core::budget_share backlog;
+
+private:
+  /// core::all_keyspaces if the ID is unknown.
+  std::string_view name_of(uint32_t keyspace) const;
+
+  redis_host& host_;
+};
+
+} // namespace covey::redis

@@ -1,0 +1,45 @@
+// What the workers of a Redis port share without messages.
+
+#pragma once
+
+#include "covey/actors/frontend/guarded.hpp"
+#include "covey/core/access/login_limiter.hpp"
+#include "covey/core/flow/budget_share.hpp"
+#include "covey/core/pubsub/subscription_quota.hpp"
+#include "covey/core/redis/script_cache.hpp"
+
+#include <atomic>
+#include <memory>
+#include <vector>
+
+namespace covey::redis {
+
+struct login_limits {
+  /// The same limits as the authenticator has.
+  core::login_limiter file_guesses{10, 5'000};
+  core::login_limiter log_lines{30, 1'000};
+};
+
+/// Thread-safe. Only logins, changes of subscriptions and new scripts take a
+/// lock.
+struct shared_port_state {
+  shared_port_state(uint32_t workers, uint64_t client_bytes,
+                    uint64_t message_bytes)
+    : client_buffers(
+      std::make_shared<core::node_budget>(client_bytes, workers)),
+      unsent_messages(
+        std::make_shared<core::node_budget>(message_bytes, workers)),
+      has_subscribers(workers) {}
+
+  const std::shared_ptr<core::node_budget> client_buffers;
+  const std::shared_ptr<core::node_budget> unsent_messages;
+  /// By worker.
+  std::vector<std::atomic<bool>> has_subscribers;
+  /// Increases whenever `scripts` may have lost an entry.
+  std::atomic<uint64_t> scripts_version{0};
+  alignas(64) guarded<core::script_cache> scripts;
+  guarded<core::subscription_quota> subscriptions;
+  guarded<login_limits> logins;
+};
+
+} // namespace covey::redis

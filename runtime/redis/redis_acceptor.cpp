@@ -1,0 +1,29 @@
+#include "covey/runtime/redis/redis_acceptor.hpp"
+
+#include <caf/send.hpp>
+
+#include <utility>
+
+namespace covey::runtime {
+
+redis_acceptor::redis_acceptor(worker_actors brokers, size_t max_clients)
+  : brokers_(std::move(brokers)), max_clients_(max_clients),
+    balance_(static_cast<uint32_t>(brokers_.by_worker.size())) {}
+
+void redis_acceptor::accept(int socket) {
+  auto chosen = balance_.assign();
+  accepted_client x;
+  x.socket = std::make_shared<caf::detail::socket_guard>(socket);
+  if (*clients_ < max_clients_) {
+    ++*clients_;
+    x.id = ++last_id_;
+    x.admission
+      = {clients_.get(), [clients = clients_, counted = chosen.counted](void*) {
+           --*clients;
+         }};
+  }
+  caf::anon_send(caf::actor_cast<caf::actor>(brokers_.by_worker[chosen.worker]),
+                 std::move(x));
+}
+
+} // namespace covey::runtime

@@ -1,0 +1,39 @@
+// Carries tasks between the brokers of a Redis port.
+
+#pragma once
+
+#include "covey/actors/redis/port_workers.hpp"
+#include "covey/messages/handles.hpp"
+
+#include <caf/allowed_unsafe_message_type.hpp>
+
+#include <vector>
+
+namespace covey::runtime {
+
+struct worker_tasks {
+  std::vector<redis::worker_task> tasks;
+};
+
+class worker_mail {
+public:
+  worker_mail(redis::redis_host& host, uint32_t index, uint32_t count)
+    : workers(host, index, count), host_(host) {}
+
+  /// Tasks wait until the brokers are known.
+  void connect(worker_actors brokers);
+  /// Sends one message to each broker that has tasks.
+  void flush();
+  /// Runs the tasks in time slices.
+  void receive(worker_tasks x);
+
+  redis::port_workers workers;
+
+private:
+  redis::redis_host& host_;
+  worker_actors brokers_;
+};
+
+} // namespace covey::runtime
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::runtime::worker_tasks)
