@@ -246,6 +246,11 @@ int run(covey::runtime::node_config config, char** arguments) {
   if (next != next_step::serve)
     return next == next_step::stop ? 0 : fail(error);
   auto node = covey::runtime::node::start(config, node_events(), error, loop);
+  // A stop request cancels a rewrite of the store.
+  if (!node && error.kind == failure_kind::passing && !wait_for({})) {
+    spdlog::info("node {} has stopped: {}", config.node.name, error.text);
+    return 0;
+  }
   if (!node)
     return removed && config.founders
              ? rejoin_or_idle(config, arguments)

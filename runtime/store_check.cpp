@@ -9,6 +9,8 @@
 #include "covey/core/versions/record.hpp"
 #include "covey/storage/directory_lock.hpp"
 #include "covey/storage/layout.hpp"
+#include "covey/storage/reshard/reshard.hpp"
+#include "covey/storage/wiredtiger_files.hpp"
 
 #include <spdlog/spdlog.h>
 
@@ -172,15 +174,16 @@ bool check_partitions(storage::engine& engine) {
 /// In a process of its own, which the engine ends at a damaged page.
 int check_here(const node_config& config) {
   const auto& directory = config.node.data_directory;
-  storage::failure error;
+  auto error = storage::recover_from_reshard(directory);
   // The engine would make one.
-  if (!std::filesystem::exists(directory + "/WiredTiger"))
+  if (error.empty() && !std::filesystem::exists(directory + "/WiredTiger"))
     error = {"there is no store in " + directory
              + ": check node.data-directory, and that its disk is mounted"};
   auto lock = error.empty() ? storage::directory_lock::acquire(directory, error)
                             : nullptr;
   auto options = engine_options_of(config);
   options.compacts = false;
+  options.shards = storage::stored_shards(directory).value_or(1);
   auto store = lock ? storage::open_wiredtiger(options, error) : nullptr;
   if (!store) {
     std::fprintf(stderr, "coveyd: %s\n", storage::advise(error).c_str());

@@ -175,6 +175,26 @@ failure other_layout(const wiredtiger_options& options, const std::string& knob,
          + ", or use a different data directory";
 }
 
+std::optional<uint32_t> stored_shards(const std::string& directory) {
+  failure ignored;
+  // MARKERS has a checksum, but a store gets it only after LAYOUT.
+  if (auto marks = marker_file::open(directory, ignored);
+      marks && marks->read())
+    return static_cast<uint32_t>(marks->read()->flushed.size());
+  std::istringstream in{read_file(directory + "/LAYOUT", ignored).value_or("")};
+  uint32_t shards = 0;
+  for (std::string word; in >> word;)
+    if (word == "storage.shards" && in >> shards && shards > 0
+        && shards <= max_marked_shards)
+      return shards;
+  return std::nullopt;
+}
+
+table_type stored_table_type(const std::string& directory) {
+  failure ignored;
+  return stored_type(read_file(directory + "/LAYOUT", ignored).value_or(""));
+}
+
 std::optional<store_state> prepare_store(wiredtiger_options& options,
                                          failure& error) {
   const auto& directory = options.directory;

@@ -24,6 +24,13 @@ enum class store_state : uint8_t {
 std::optional<store_state> prepare_store(wiredtiger_options& options,
                                          failure& error);
 
+/// The number of shards of the store in `directory`. Nothing if there is no
+/// store, or if its files do not tell: opening it then reports the reason.
+std::optional<uint32_t> stored_shards(const std::string& directory);
+
+/// The table type of the store in `directory`, or `runs` if there is none.
+table_type stored_table_type(const std::string& directory);
+
 /// The store was created with `created`, and `knob` says `value`.
 failure other_layout(const wiredtiger_options& options, const std::string& knob,
                      const std::string& value, const std::string& created);

@@ -117,6 +117,17 @@ class ConversionTest(ProcessTest):
         self.restart(COVEYD)
         self.write_and_read()
 
+    def test_a_store_of_the_release_is_rewritten_after_a_crash(self) -> None:
+        self.restart(self.release)
+        self.write({f"key {i}": f"value {i}" for i in range(KEYS)})
+        self.node.kill()
+        self.node.knobs["storage.shards"] = 3
+        # The table type stays, so the release can still open the store.
+        for program in COVEYD, self.release:
+            self.restart(program)
+            self.write_and_read()
+        self.assertEqual(len(list(self.node.data.glob("data.*"))), 3)
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -49,7 +49,6 @@ class StartTest(ProcessTest):
         wrong = [
             ("storage.cash-mb", "64", "storage.cash-mb"),
             ("storge.cache-mb", "64", "storge"),
-            ("storage.shards", "0", "storage.shards"),
             ("storage.shards", "65", "storage.shards"),
             ("storage.shards", "many", "storage.shards"),
             ("storage.table-type", "hash", "storage.table-type"),
@@ -63,7 +62,7 @@ class StartTest(ProcessTest):
             with self.subTest(knob=knob, value=value, given_in="the command line"):
                 self.refused_to_start(node, name, **{knob: value})
         right = node.config.read_text()
-        for line, word in [("cash-mb = 64", "storage.cash-mb"), ("shards = 0", "storage.shards")]:
+        for line, word in [("cash-mb = 64", "storage.cash-mb"), ("shards = 65", "storage.shards")]:
             with self.subTest(line=line, given_in="the file"):
                 node.config.write_text(f"{right}[storage]\n{line}\n")
                 self.refused_to_start(node, word)
@@ -72,7 +71,7 @@ class StartTest(ProcessTest):
     def test_every_wrong_knob_is_named_at_once(self):
         cluster = Cluster(1)
         self.own(cluster)
-        knobs = {"storage.cash-mb": 64, "storage.shards": 0, "limits.siblings": 1}
+        knobs = {"storage.cash-mb": 64, "storage.shards": 65, "limits.siblings": 1}
         outcome = cluster["n1"].start_refused(**knobs)
         self.assertEqual(outcome.code, 1)
         for knob in knobs:
@@ -110,7 +109,6 @@ class StartTest(ProcessTest):
         cluster = self.one_node()
         cluster["n1"].terminate()
         for knob, value in [
-            ("storage.shards", 2),
             ("storage.table-type", "btree"),
             ("storage.table-type", "lsm"),
             ("storage.compression", "snappy"),

@@ -10,6 +10,8 @@ add_executable(covey_crash_test crash_main.cpp)
 target_link_libraries(covey_crash_test PRIVATE covey_crash_parts)
 add_executable(covey_crash_steps steps_main.cpp scenario.cpp)
 target_link_libraries(covey_crash_steps PRIVATE covey_crash_parts)
+add_executable(covey_crash_reshard reshard_main.cpp)
+target_link_libraries(covey_crash_reshard PRIVATE covey_crash_parts)
 
 function(covey_crash_test mode rounds)
   add_test(NAME storage.crash.${mode}
@@ -35,6 +37,12 @@ foreach(scenario flush merge recovery from_btree from_lsm)
   add_test(NAME storage.crash.steps.${scenario}
            COMMAND covey_crash_steps ${scenario} 2 $<TARGET_FILE:covey_power_loss>)
   list(APPEND many_starts storage.crash.steps.${scenario})
+endforeach()
+
+foreach(type runs btree)
+  add_test(NAME storage.crash.reshard.${type}
+           COMMAND covey_crash_reshard ${type} $<TARGET_FILE:covey_power_loss>)
+  list(APPEND many_starts storage.crash.reshard.${type})
 endforeach()
 
 get_directory_property(tests TESTS)

@@ -13,13 +13,13 @@
 
 #define REAL(name) ((__typeof__(&name))dlsym(RTLD_NEXT, #name))
 
-enum { call_count = 6, kind_count = 5 };
+enum { call_count = 6, kind_count = 6 };
 
 static const char* const calls[call_count]
   = {"create", "write", "sync", "rename", "unlink", "truncate"};
 /* Prefixes of file names. */
 static const char* const kinds[kind_count]
-  = {"run", "log", "data", "LAYOUT", "WiredTigerLog"};
+  = {"run", "log", "data", "LAYOUT", "MARKERS", "WiredTigerLog"};
 static __thread unsigned passed[call_count][kind_count];
 
 static int index_of(const char* name, const char* const* prefixes, int count) {

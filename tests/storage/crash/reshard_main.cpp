@@ -1,0 +1,199 @@
+// Crashes the rewrite of a store from two shards to three, before the first and
+// the last file system call of each kind and at each step of the swap. After
+// kill -9 and after a power loss, the old or the new store must be complete.
+
+#include "covey/storage/file_system.hpp"
+#include "covey/storage/reshard/reshard.hpp"
+#include "covey/storage/reshard/store_swap.hpp"
+#include "covey/storage/wiredtiger_files.hpp"
+#include "covey/tests/storage/crash/crash_point.h"
+#include "covey/tests/storage/crash/power_loss.h"
+#include "covey/tests/storage/crash/power_loss_undo.hpp"
+#include "covey/tests/storage/sample_store.hpp"
+#include "covey/tests/storage/temporary_directory.hpp"
+
+#include <csignal>
+#include <fstream>
+#include <iostream>
+#include <set>
+#include <sys/wait.h>
+#include <unistd.h>
+
+namespace covey::storage::crash {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr uint32_t old_shards = 2;
+constexpr uint32_t new_shards = 3;
+
+void require(bool holds, const std::string& what) {
+  if (!holds)
+    throw std::runtime_error(what);
+}
+
+void rewrite(const std::string& directory) {
+  auto error = reshard(test::sample_options(directory, new_shards), {});
+  require(error.empty(), error.text);
+}
+
+/// Starts as a node does, checks every row, and returns the number of shards.
+uint32_t recover_and_check(const std::string& directory) {
+  auto error = recover_from_reshard(directory);
+  require(error.empty(), error.text);
+  require(!has_unfinished_swap(directory), "the staging directory is left");
+  auto shards = stored_shards(directory).value_or(0);
+  auto store
+    = data_directory::open(test::sample_options(directory, shards), error);
+  require(store != nullptr, error.text);
+  require(test::holds_exactly(
+            store->engine(),
+            test::sample_rows(shards, shards == old_shards ? 42 : 0)),
+          "wrong rows");
+  require(store->flushed_commits()
+            == old_shards * test::sample_commits_per_shard
+                 + test::sample_raft_commits,
+          "wrong number of commits");
+  return shards;
+}
+
+class reshard_driver {
+public:
+  explicit reshard_driver(std::string library) : library_(std::move(library)) {}
+
+  void run(table_type type) {
+    prepare(type);
+    auto trace = place_ / "trace";
+    require(run_child(CRASH_POINT_TRACE, trace) == 0,
+            "the run without a crash");
+    require(recover_and_check(store_) == new_shards, "nothing was rewritten");
+    for (const auto& point : choose_points(trace))
+      crash_at(point);
+    for (const auto& [state, count] : states_)
+      std::cout << count << " crashes in state: " << state << '\n';
+    // The old store, both phases of the swap, and the writes that were undone.
+    require(states_.size() >= 3 && undone_ > 0, "a phase had no crash");
+  }
+
+private:
+  /// Leaves a store that was not closed.
+  void prepare(table_type type) {
+    auto options = test::sample_options(prepared_, old_shards);
+    options.engine.type = type;
+    auto child = ::fork();
+    if (child == 0) {
+      failure error;
+      test::write_sample(*data_directory::open(options, error).release());
+      ::_exit(0);
+    }
+    require(wait_for(child) == 0, "the preparation");
+  }
+
+  static int wait_for(pid_t child) {
+    int code = 0;
+    ::waitpid(child, &code, 0);
+    return code;
+  }
+
+  static void copy_tree(const std::string& from, const std::string& to) {
+    fs::remove_all(to);
+    fs::copy(from, to, fs::copy_options::recursive);
+  }
+
+  /// Rewrites a fresh copy of the store, and returns the wait status.
+  int run_child(const char* variable, const std::string& value) {
+    copy_tree(prepared_, store_);
+    auto child = ::fork();
+    if (child == 0) {
+      ::setenv("LD_PRELOAD", library_.c_str(), 1);
+      ::setenv(POWER_LOSS_JOURNAL, journal_.c_str(), 1);
+      ::setenv(variable, value.c_str(), 1);
+      ::_exit(::execl("/proc/self/exe", "crash_reshard", "rewrite",
+                      store_.c_str(), nullptr));
+    }
+    return wait_for(child);
+  }
+
+  static std::set<std::string> choose_points(const std::string& trace) {
+    auto wants_all = std::getenv("COVEY_EVERY_CRASH_POINT") != nullptr;
+    std::set<std::string> result;
+    std::map<std::string, std::string> last_of_kind;
+    std::ifstream in{trace};
+    for (std::string point; std::getline(in, point);) {
+      auto has = [&point](const char* word) {
+        return point.find(word) != std::string::npos;
+      };
+      if (!has("main "))
+        continue;
+      if (wants_all || has("LAYOUT"))
+        result.insert(point);
+      auto kind = point.substr(0, point.rfind(' '));
+      if (has("rename") || has("unlink"))
+        result.insert(kind + " 1");
+      if (!has("create") && !has("truncate"))
+        last_of_kind[kind] = point;
+    }
+    for (const auto& [kind, point] : last_of_kind)
+      result.insert(point);
+    return result;
+  }
+
+  void crash_at(const std::string& point) {
+    auto code = run_child(CRASH_POINT, point);
+    // The number of calls varies a little from run to run.
+    std::cout << point << (code == 0 ? ": not reached" : "") << std::endl;
+    if (code == 0)
+      return;
+    require(WIFSIGNALED(code) && WTERMSIG(code) == SIGKILL, "the rewrite");
+    failure error;
+    auto layout = read_file(store_ + "/LAYOUT", error).value_or("");
+    auto is_first_in_state
+      = states_[layout.substr(0, layout.find('\n'))]++ == 0;
+    copy_tree(store_, killed_);
+    auto undone = undo_unsynced_writes(journal_);
+    undone_ += undone;
+    if (undone > 0)
+      recover_and_check(killed_);
+    if (recover_and_check(store_) == old_shards && is_first_in_state) {
+      rewrite(store_);
+      require(recover_and_check(store_) == new_shards, "the second rewrite");
+    }
+  }
+
+  std::string library_;
+  test::temporary_directory place_;
+  std::string prepared_ = place_ / "prepared";
+  std::string store_ = place_ / "store";
+  std::string killed_ = place_ / "killed";
+  std::string journal_ = place_ / "journal";
+  /// Crashes by the first line of LAYOUT.
+  std::map<std::string, uint64_t> states_;
+  uint64_t undone_ = 0;
+};
+
+} // namespace
+
+} // namespace covey::storage::crash
+
+int main(int argc, char** argv) {
+  using namespace covey::storage;
+  const std::map<std::string, table_type> types{{"runs", table_type::runs},
+                                                {"btree", table_type::btree},
+                                                {"lsm", table_type::lsm}};
+  std::string first = argc == 3 ? argv[1] : "";
+  if (first != "rewrite" && types.count(first) == 0) {
+    std::cerr << "usage: crash_reshard runs|btree|lsm POWER_LOSS_LIBRARY\n";
+    return 2;
+  }
+  try {
+    if (first == "rewrite")
+      crash::rewrite(argv[2]);
+    else
+      crash::reshard_driver{argv[2]}.run(types.at(first));
+  } catch (const std::exception& error) {
+    std::cout << "FAILED: " << error.what() << '\n';
+    return 1;
+  }
+  return 0;
+}
