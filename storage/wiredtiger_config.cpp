@@ -90,10 +90,12 @@ uint64_t memtable_limit(const wiredtiger_options& options) {
 }
 
 std::string connection_config(const wiredtiger_options& options) {
+  // A shard and its readers have up to three sessions.
+  auto sessions = 256 + 3 * options.shards;
   // recover=on and log=(enabled=true) are the defaults we cannot live without:
   // one open without the log loses what was not checkpointed, for good.
-  auto result = "create,session_max=256,cache_size="
-                + std::to_string(wiredtiger_cache_mb(options))
+  auto result = "create,session_max=" + std::to_string(sessions)
+                + ",cache_size=" + std::to_string(wiredtiger_cache_mb(options))
                 + "MB,eviction=(threads_min=1,threads_max=2)"
                   // Mapped pages are read without verifying their checksums.
                   ",mmap=false"

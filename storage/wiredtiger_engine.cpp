@@ -156,6 +156,10 @@ public:
   }
 
   bool disk_is_full() override {
+    // All shards ask on the same tick, and must not wait for each other.
+    std::unique_lock<std::mutex> lock{space_mutex_, std::try_to_lock};
+    if (!lock)
+      return connection_->disk_full;
     auto free = free_bytes(options_.directory);
     auto full = free && !has_room(*free);
     if (connection_->disk_full.exchange(full) != full)
@@ -346,6 +350,8 @@ private:
   bool stopping_ = false;
   std::condition_variable wake_;
   std::thread syncer_;
+  /// Held while free space is checked.
+  std::mutex space_mutex_;
   std::mutex upkeep_mutex_;
   /// For what never takes long.
   WT_SESSION* upkeep_session_;

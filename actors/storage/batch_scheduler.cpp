@@ -121,10 +121,13 @@ void batch_scheduler::start_disk_reads(answer_groups& ready) {
 }
 
 void batch_scheduler::send_fetches() {
+  const auto& readers = readers_.keys;
+  // Each shard starts at another reader, or all would queue at the first.
+  auto first = context_.config.shard * readers.size() / context_.node->shards;
   while (auto fetch = parked_.next_fetch())
     self_
-      ->request(readers_.keys[fetch->reader], caf::infinite,
-                std::move(fetch->query))
+      ->request(readers[(first + fetch->reader) % readers.size()],
+                caf::infinite, std::move(fetch->query))
       .then(
         [this, reader = fetch->reader](uint64_t count) {
           parked_.fetched(reader, count);

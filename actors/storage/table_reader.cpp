@@ -15,6 +15,7 @@ rows_page table_reader_state::read(const rows_query& query) {
     std::exchange(config.begin, nullptr)();
   if (!session)
     session = config.engine->open_session();
+  auto& filter = filters[query.table];
   if (query.filter && (query.from.empty() || !filter))
     filter = std::make_shared<core::bloom_filter>();
   for (auto hash : query.written)

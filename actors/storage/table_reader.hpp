@@ -12,6 +12,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -77,7 +78,8 @@ struct table_reader_state {
 
   table_reader_config config;
   std::unique_ptr<storage::session> session;
-  std::shared_ptr<core::bloom_filter> filter;
+  /// The unfinished filters. Several shards may share one reader.
+  std::map<storage::table_id, std::shared_ptr<core::bloom_filter>> filters;
 
   static inline constexpr const char* name = "table-reader";
 };

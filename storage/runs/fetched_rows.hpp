@@ -12,9 +12,14 @@
 namespace covey::storage {
 
 /// Hands a row from the thread that read it from disk to the event loop.
-/// Segments never change, so no entry can become stale. Thread-safe.
+/// Segments never change, so no entry can become stale. Thread-safe. Each table
+/// has its own, so that shards share no lock.
 class fetched_rows {
 public:
+  /// `tables`: how many there are in the store.
+  explicit fetched_rows(uint32_t tables)
+    : rows_(tables == 1 ? 4 << 20 : 2 << 20) {}
+
   /// Sets `value` if the row is present. Nothing if the read is not cached.
   std::optional<presence> find(const segment& file, std::string_view key,
                                std::string& value) {
@@ -43,7 +48,7 @@ private:
   }
 
   std::mutex mutex_;
-  row_cache rows_{4 << 20};
+  row_cache rows_;
   std::string key_;
   std::string entry_;
 };

@@ -12,7 +12,7 @@ class run_session final : public session {
 public:
   run_session(std::unique_ptr<wiredtiger_session> trees,
               const std::vector<std::unique_ptr<run_table>>& tables,
-              fetched_rows& fetched)
+              std::deque<fetched_rows>& fetched)
     : trees_(std::move(trees)), tables_(tables), fetched_(fetched),
       batches_(tables.size()) {}
 
@@ -121,20 +121,21 @@ private:
       if (info == nullptr)
         continue;
       const auto& file = *view->runs->files.at(info->id);
-      auto found = fetched_.find(file, key, buffer_);
+      auto found = fetched_[table].find(file, key, buffer_);
       if (!found && may_read)
-        found = fetch(file, key);
+        found = fetch(table, file, key);
       if (found != presence::absent)
         return found;
     }
     return presence::absent;
   }
 
-  std::optional<presence> fetch(const segment& file, std::string_view key) {
+  std::optional<presence> fetch(table_id table, const segment& file,
+                                std::string_view key) {
     auto found = presence::absent;
     if (file.get(trees_->handle(), key, found, buffer_) != 0)
       return std::nullopt;
-    fetched_.keep(file, key, found, buffer_);
+    fetched_[table].keep(file, key, found, buffer_);
     return found;
   }
 
@@ -170,7 +171,7 @@ private:
 
   std::unique_ptr<wiredtiger_session> trees_;
   const std::vector<std::unique_ptr<run_table>>& tables_;
-  fetched_rows& fetched_;
+  std::deque<fetched_rows>& fetched_;
   /// By table.
   std::vector<table_batch> batches_;
   /// The tables that the open transaction has written to.
@@ -183,7 +184,7 @@ private:
 std::unique_ptr<session>
 make_run_session(std::unique_ptr<wiredtiger_session> trees,
                  const std::vector<std::unique_ptr<run_table>>& tables,
-                 fetched_rows& fetched) {
+                 std::deque<fetched_rows>& fetched) {
   return std::make_unique<run_session>(std::move(trees), tables, fetched);
 }
 

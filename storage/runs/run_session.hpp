@@ -6,6 +6,7 @@
 #include "covey/storage/runs/run_table.hpp"
 #include "covey/storage/wiredtiger_session.hpp"
 
+#include <deque>
 #include <memory>
 #include <vector>
 
@@ -17,6 +18,6 @@ namespace covey::storage {
 std::unique_ptr<session>
 make_run_session(std::unique_ptr<wiredtiger_session> trees,
                  const std::vector<std::unique_ptr<run_table>>& tables,
-                 fetched_rows& fetched);
+                 std::deque<fetched_rows>& fetched);
 
 } // namespace covey::storage

@@ -90,6 +90,7 @@ failure run_store::recover(store_state state) {
                                   memtable_limit(context_.options), [this] {
                                     flush_thread_.wake();
                                   }));
+    fetched_.emplace_back(context_.options.shards);
     // Otherwise a writer would wait for a flush that never comes.
     if (!context_.options.compacts)
       tables_.back()->set_flush_status(status::failed);

@@ -9,6 +9,7 @@
 #include "covey/storage/runs/table_watch.hpp"
 #include "covey/storage/wiredtiger_files.hpp"
 
+#include <deque>
 #include <memory>
 #include <vector>
 
@@ -43,9 +44,9 @@ private:
   bool merge_table(run_table& table, table_watch& watch);
 
   compaction_context context_;
-  fetched_rows fetched_;
   std::vector<std::unique_ptr<run_table>> tables_;
-  /// By table.
+  // By table.
+  std::deque<fetched_rows> fetched_;
   std::vector<table_watch> watches_;
   background_worker flush_thread_;
   background_worker merge_thread_;

@@ -64,7 +64,7 @@ class ColdCase(ProcessTest):
         return self.log.read_text().splitlines() if self.log.exists() else []
 
     def assert_no_read_on_the_loop(self) -> None:
-        self.assertEqual([name for name in self.reads() if "multiplexer" in name], [])
+        self.assertEqual([name for name in self.reads() if "covey.worker" in name], [])
 
 
 class ColdReadsTest(ColdCase):
@@ -128,7 +128,7 @@ class ColdPartitionsTest(ColdCase):
         self.assertEqual(self.get_strong(199).decode(), value_of(199))
         exported = self.done(self.cluster.covey("export", "--keyspace", "strong"))
         self.assertEqual(len(json_lines(exported)), 200)
-        self.assertTrue(any("multiplexer" in name for name in self.reads()))
+        self.assertTrue(any("covey.worker" in name for name in self.reads()))
 
 
 if __name__ == "__main__":

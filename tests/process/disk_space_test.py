@@ -21,7 +21,7 @@ def disk_bytes(node: Any, *patterns: str) -> int:
 
 class DiskSpaceTest(RedisCase):
     def test_an_empty_node_takes_under_40_mb(self) -> None:
-        cluster = Cluster(1)
+        cluster = Cluster(1, knobs={"storage.shards": 8})
         self.own(cluster)
         node = cluster["n1"]
         # Other tests run with smaller log files than users do.

@@ -9,7 +9,7 @@ from cluster import ProcessTest, wait_until
 class LsmDamageTest(ProcessTest):
     def test_a_value_damaged_on_disk_is_not_served(self) -> None:
         cluster = self.start_cluster(
-            1, {"default": {"replication": 1}}, {"storage.table-type": "lsm"}
+            1, {"default": {"replication": 1}}, {"storage.table-type": "lsm", "storage.shards": 1}
         )
         node = cluster["n1"]
         self.done(cluster.covey("put", "account", "balance=100"))

@@ -34,7 +34,7 @@ class OpeningTest(ProcessTest):
     def test_a_setting_that_the_engine_refuses(self):
         cluster = self.stopped_cluster(**{"storage.table-type": "lsm"})
         for _ in range(2):
-            outcome = cluster["n1"].start_refused(**{"storage.cache-mb": 16})
+            outcome = cluster["n1"].start_refused(**{"storage.cache-mb": 16, "storage.shards": 2})
             self.refused(outcome, 1, "too small", "[storage]")
         self.check_untouched(cluster)
 
@@ -52,7 +52,7 @@ class OpeningTest(ProcessTest):
                 self.check_verify(table_type, files)
 
     def check_verify(self, table_type, files):
-        # With this cache, the records fill one memtable.
+        # With this cache, the records fill a memtable.
         knobs = {"storage.table-type": table_type, "storage.cache-mb": 16}
         cluster = self.start_cluster(3, knobs=knobs)
         lines = b"\n".join(b'{"key":"k%d","value":"%s"}' % (i, b"v" * 900) for i in range(3000))
