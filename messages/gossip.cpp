@@ -22,6 +22,45 @@ void set_id(const core::uuid& id, Message& out) {
   out.set_member_low(id.low);
 }
 
+template <class Message>
+core::told_load load_of(const Message& in) {
+  return {in.tells_load(), in.busy_permille(), in.requests_per_s(), in.p99_us(),
+          in.disk_used(),  in.disk_free(),     in.may_scale()};
+}
+
+template <class Message>
+void set_load(const core::told_load& in, Message& out) {
+  out.set_tells_load(in.known);
+  out.set_busy_permille(in.busy_permille);
+  out.set_requests_per_s(in.requests_per_s);
+  out.set_p99_us(in.p99_us);
+  out.set_disk_used(in.disk_used);
+  out.set_disk_free(in.disk_free);
+  out.set_may_scale(in.may_scale);
+}
+
+void to_wire(const core::row_delta& in, wire::RowDelta& out) {
+  out.set_member(in.of.member);
+  out.set_fingerprint(in.of.fingerprint);
+  out.set_version(in.of.version);
+  out.set_heartbeat(in.heartbeat);
+  out.set_unflushed_ms(in.unflushed_ms);
+  out.set_load(in.load);
+  out.set_carriers_ms(in.carriers_ms);
+  out.set_written(in.written);
+  set_load(in.told, out);
+}
+
+core::row_delta from_wire(const wire::RowDelta& in) {
+  return {{in.member(), in.fingerprint(), in.version()},
+          in.heartbeat(),
+          in.unflushed_ms(),
+          in.load(),
+          in.carriers_ms(),
+          in.written(),
+          load_of(in)};
+}
+
 void to_wire(const core::member_row& in, wire::MemberRow& out) {
   set_id(in.id, out);
   out.set_run(in.run);
@@ -43,18 +82,13 @@ void to_wire(const core::member_row& in, wire::MemberRow& out) {
   out.set_token_format(in.token_format);
   out.set_epoch_format(in.epoch_format);
   out.set_disk_full(in.disk_full);
-  out.set_tells_load(in.told.known);
-  out.set_busy_permille(in.told.busy_permille);
-  out.set_requests_per_s(in.told.requests_per_s);
-  out.set_p99_us(in.told.p99_us);
-  out.set_disk_used(in.told.disk_used);
-  out.set_disk_free(in.told.disk_free);
-  out.set_may_scale(in.told.may_scale);
+  set_load(in.told, out);
   out.set_redis_port(in.redis_port);
   out.set_redis_host(in.redis_host);
   out.set_build(in.build);
   out.set_host(in.host);
   out.set_port(in.port);
+  out.set_reads_deltas(in.reads_deltas);
   for (const auto& x : in.accuses) {
     auto* to = out.add_accuses();
     set_id(x.member, *to);
@@ -80,9 +114,7 @@ core::member_row from_wire(const wire::MemberRow& in) {
   out.token_format = in.token_format();
   out.epoch_format = in.epoch_format();
   out.disk_full = in.disk_full();
-  out.told
-    = {in.tells_load(), in.busy_permille(), in.requests_per_s(), in.p99_us(),
-       in.disk_used(),  in.disk_free(),     in.may_scale()};
+  out.told = load_of(in);
   out.redis_port = static_cast<uint16_t>(in.redis_port());
   if (core::is_host(in.redis_host()))
     out.redis_host = in.redis_host();
@@ -90,6 +122,7 @@ core::member_row from_wire(const wire::MemberRow& in) {
     out.build = in.build();
   out.host = in.host();
   out.port = static_cast<uint16_t>(in.port());
+  out.reads_deltas = in.reads_deltas();
   for (const auto& x : in.accuses())
     out.accuses.push_back({id_of(x), x.run(), x.heartbeat()});
   return out;
@@ -117,12 +150,25 @@ void to_wire(const core::gossip_message& in, wire::Gossip& out) {
     to->set_run(digest.run);
     to->set_version(digest.version);
   }
+  for (const auto& delta : in.deltas)
+    to_wire(delta, *out.add_deltas());
+  for (const auto& digest : in.short_digests) {
+    out.add_members(digest.member);
+    out.add_fingerprints(digest.fingerprint);
+    out.add_versions(digest.version);
+  }
 }
 
 std::optional<core::gossip_message> from_wire(const wire::Gossip& in) {
   auto sound
     = static_cast<size_t>(in.rows_size()) <= core::max_gossip_rows
-      && static_cast<size_t>(in.digests_size()) <= core::max_gossip_digests;
+      && static_cast<size_t>(in.digests_size()) <= core::max_gossip_digests
+      && static_cast<size_t>(in.deltas_size()) <= core::max_gossip_rows
+      && static_cast<size_t>(in.members_size()) <= core::max_gossip_digests
+      && in.fingerprints_size() == in.members_size()
+      && in.versions_size() == in.members_size();
+  for (const auto& x : in.deltas())
+    sound = sound && x.version() < max_count && x.heartbeat() < max_count;
   for (const auto& row : in.rows())
     sound = sound && plausible(row);
   if (!sound)
@@ -132,6 +178,11 @@ std::optional<core::gossip_message> from_wire(const wire::Gossip& in) {
     out.rows.push_back(from_wire(row));
   for (const auto& x : in.digests())
     out.digests.push_back({id_of(x), x.run(), x.version()});
+  for (const auto& delta : in.deltas())
+    out.deltas.push_back(from_wire(delta));
+  for (int i = 0; i < in.members_size(); ++i)
+    out.short_digests.push_back(
+      {in.members(i), in.fingerprints(i), in.versions(i)});
   return out;
 }
 

@@ -188,8 +188,10 @@ void gossiper_state::tick() {
   for (const auto& x : out.letters)
     send(x.to, frame_kind::gossip, serialize(x.what));
   for (auto m : reachable)
-    tell_owed(m);
+    if (owed->is_owed(m))
+      tell_owed(m);
   publish();
+  show_heartbeat_ages();
   log_far_changes();
 }
 
@@ -233,6 +235,8 @@ void gossiper_state::take(const gossip_frame& in) {
 void gossiper_state::publish() {
   auto changed = membership->refresh(now_ms(), node->wall_us());
   count();
+  for (auto m : membership->refreshed())
+    share_row(m);
   if (!changed && published.epoch == view->id().number)
     return;
   log_changes();
@@ -281,42 +285,49 @@ void gossiper_state::count() {
   to.pauses += from.pauses - counted.pauses;
   to.gossip_refused += from.refused_rows - counted.refused_rows;
   counted = from;
+}
+
+void gossiper_state::show_heartbeat_ages() {
   auto now = now_ms();
-  for (size_t i = 0; i < links.size(); ++i) {
-    auto m = static_cast<core::member_index>(i);
-    // Others may have its place already, by a view that is on its way.
-    if (view->at(m).state == core::member_state::removed)
-      continue;
+  for (core::member_index m = 0; m < view->members(); ++m) {
     const auto& life = membership->table().life_of(m);
-    auto& shown = node->statistics.peers[i];
-    shown.heartbeat = life.heartbeat;
-    shown.heartbeat_age_ms
-      = life.run == 0 || m == node->self ? 0 : now - life.learnt_ms;
-    const auto& row = membership->table().row(m);
-    shown.load = row.load;
-    shown.unflushed_ms = row.unflushed_ms;
-    shown.slots_to_copy = row.moving.slots;
-    shown.slots_copied = row.moving.slots_done;
-    shown.bytes_copied = row.moving.bytes;
-    shown.copy_mb_per_s = row.moving.set_mb_per_s;
-    if (!row.host.empty() && m != node->self)
-      node->cluster.addresses.tell(m, {row.id, row.host, row.port});
-    // Before it goes by our epoch it cannot know which slots it has left over.
-    auto knows = row.moving.adopted >= view->id().number;
-    auto& peer = node->cluster.peers[i];
-    peer.carriers_ms = knows ? row.carriers_ms : 0;
-    if (m == node->self)
-      continue;
-    peer.health = static_cast<uint8_t>(membership->view().state_of(m));
-    // Until it is heard from, the format stored by an earlier run applies.
-    // The first version of a row is blank.
-    if (row.version > 1
-        && peer.epoch_format.exchange(row.epoch_format) != row.epoch_format
-        && node->hooks.on_epoch_format_met)
-      node->hooks.on_epoch_format_met(row.id, row.epoch_format);
-    peer.told.set(row.told);
-    note_redis_address(row, peer);
+    auto age = life.run == 0 || m == node->self ? 0 : now - life.learnt_ms;
+    if (view->at(m).state != core::member_state::removed)
+      node->statistics.peers[m].heartbeat_age_ms.store(
+        age, std::memory_order_relaxed);
   }
+}
+
+void gossiper_state::share_row(core::member_index m) {
+  // Others may have its place already, by a view that is on its way.
+  if (view->at(m).state == core::member_state::removed)
+    return;
+  auto& shown = node->statistics.peers[m];
+  shown.heartbeat = membership->table().life_of(m).heartbeat;
+  const auto& row = membership->table().row(m);
+  shown.load = row.load;
+  shown.unflushed_ms = row.unflushed_ms;
+  shown.slots_to_copy = row.moving.slots;
+  shown.slots_copied = row.moving.slots_done;
+  shown.bytes_copied = row.moving.bytes;
+  shown.copy_mb_per_s = row.moving.set_mb_per_s;
+  // Before it goes by our epoch it cannot know which slots it has left over.
+  auto knows = row.moving.adopted >= view->id().number;
+  auto& peer = node->cluster.peers[m];
+  peer.carriers_ms = knows ? row.carriers_ms : 0;
+  if (m == node->self)
+    return;
+  if (!row.host.empty())
+    node->cluster.addresses.tell(m, {row.id, row.host, row.port});
+  peer.health = static_cast<uint8_t>(membership->view().state_of(m));
+  // Until it is heard from, the format stored by an earlier run applies.
+  // The first version of a row is blank.
+  if (row.version > 1
+      && peer.epoch_format.exchange(row.epoch_format) != row.epoch_format
+      && node->hooks.on_epoch_format_met)
+    node->hooks.on_epoch_format_met(row.id, row.epoch_format);
+  peer.told.set(row.told);
+  note_redis_address(row, peer);
 }
 
 gossiper_actor::behavior_type

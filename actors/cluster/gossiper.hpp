@@ -90,6 +90,9 @@ private:
   /// back.
   void remember(core::member_index m, const core::member_row& row);
   void count();
+  void show_heartbeat_ages();
+  /// Copies what is known of a member to where other actors read it.
+  void share_row(core::member_index m);
 
   // gossiper_log.cpp
   /// The name, with the ID while a member and its replacement share that name.

@@ -13,12 +13,16 @@ void gossiper_state::watch_clocks() {
   for (core::member_index m = 0; m < view->members(); ++m)
     if (m != node->self && view->at(m).state != core::member_state::removed)
       others.push_back(m);
-  node->cluster.clocks.judge(others, node->machine_ahead_us());
+  auto& clocks = node->cluster.clocks;
+  auto ours_us = node->machine_ahead_us();
+  clocks.judge(others, ours_us);
+  auto time_us = clocks.time(ours_us);
   clocks_off.resize(view->members());
   others.push_back(node->self);
   for (auto m : others) {
-    auto ahead_us = node->clock_ahead_us(m);
-    if (node->cluster.clocks.is_off(ahead_us) == clocks_off[m])
+    auto ahead_us
+      = m == node->self ? clocks.ahead(ours_us) : clocks.ahead_of(time_us, m);
+    if (clocks.is_off(ahead_us) == clocks_off[m])
       continue;
     clocks_off[m] = !clocks_off[m];
     log_clock(m, ahead_us);

@@ -112,6 +112,8 @@ struct member_row {
   /// The address for Redis clients, if not the member's own. Nodes that drop
   /// `build` drop this too.
   std::string redis_host{};
+  /// It reads short digests and deltas. Older nodes drop this too.
+  bool reads_deltas = false;
 };
 
 /// Which version of a row the sender has.
@@ -121,14 +123,38 @@ struct member_digest {
   uint64_t version = 0;
 };
 
+/// A digest that names the row by its index and its `fingerprint`
+/// (row_delta.hpp).
+struct short_digest {
+  uint32_t member = 0;
+  uint32_t fingerprint = 0;
+  uint64_t version = 0;
+};
+
+/// The fields of a row that may change with every heartbeat. They apply to an
+/// earlier version with the same fingerprint.
+struct row_delta {
+  short_digest of;
+  uint64_t heartbeat = 0;
+  uint64_t unflushed_ms = 0;
+  uint32_t load = 0;
+  uint64_t carriers_ms = 0;
+  uint64_t written = 0;
+  told_load told;
+};
+
 /// Rows for the receiver to merge, and digests for it to compare: it answers
 /// with rows where it has newer ones and with digests where it has older ones.
 struct gossip_message {
   std::vector<member_row> rows;
   std::vector<member_digest> digests;
+  /// Only for a receiver that `reads_deltas`.
+  std::vector<row_delta> deltas{};
+  std::vector<short_digest> short_digests{};
 
   bool empty() const {
-    return rows.empty() && digests.empty();
+    return rows.empty() && digests.empty() && deltas.empty()
+           && short_digests.empty();
   }
 };
 

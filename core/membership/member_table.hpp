@@ -3,10 +3,13 @@
 #pragma once
 
 #include "covey/core/membership/gossip.hpp"
+#include "covey/core/membership/member_set.hpp"
+#include "covey/core/membership/recent_changes.hpp"
 #include "covey/core/ring/epoch.hpp"
 
-#include <map>
 #include <optional>
+#include <set>
+#include <unordered_map>
 #include <vector>
 
 namespace covey::core {
@@ -42,6 +45,8 @@ public:
   };
 
   outcome merge(const member_row& in, uint64_t now_ms);
+  /// `old` also if it does not apply to the row that is known.
+  outcome merge(const row_delta& in, uint64_t now_ms);
   /// Evidence without a row: an answered probe, a hello. True for a new run.
   bool lived(member_index m, uint64_t run, uint64_t heartbeat, uint64_t now_ms);
 
@@ -66,24 +71,48 @@ public:
   }
   std::optional<member_index> find(const uuid& id) const;
 
-  /// What to send to a peer of one's own accord: our row, rows with news, and
-  /// digests of as many members as fit; each call goes on where the last one
-  /// ended.
-  gossip_message offer();
+  /// The members whose rows have failure reports.
+  const std::set<member_index>& reporters() const {
+    return reporters_;
+  }
+  /// Rises when a failure report or a boot generation changes.
+  uint64_t revision() const {
+    return revision_;
+  }
+  /// The members whose rows or lives have changed since the last call.
+  std::vector<member_index> take_changed() {
+    return changed_.take();
+  }
+
+  /// What to send to `to` in a round: our row, rows with news, and digests of
+  /// as many members as fit; each call goes on where the last one ended.
+  gossip_message offer(member_index to);
   /// What the sender of this should be told, and be asked for.
   gossip_message answer(const gossip_message& in) const;
 
 private:
-  std::map<uuid, member_index> index_;
+  struct uuid_hash {
+    size_t operator()(const uuid& x) const noexcept {
+      return x.high ^ x.low;
+    }
+  };
+
+  void store(member_index m, const member_row& row);
+  member_digest digest_of(member_index m) const;
+  void compare(const member_digest& theirs, gossip_message& out) const;
+  void compare(const short_digest& theirs, gossip_message& out) const;
+
+  std::unordered_map<uuid, member_index, uuid_hash> index_;
   std::vector<member_row> rows_;
+  std::vector<short_digest> short_digests_;
   std::vector<life> lives_;
   std::vector<uint64_t> renewed_ms_;
-  /// Offers that shall still carry the row, because of a new run, or because
-  /// something changed that others act by.
-  std::vector<uint8_t> news_;
+  std::set<member_index> reporters_;
+  uint64_t revision_ = 0;
+  member_set changed_;
+  recent_changes news_;
   member_index self_;
   size_t next_;
-  uint8_t repeats_;
 };
 
 } // namespace covey::core

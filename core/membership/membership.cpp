@@ -21,6 +21,7 @@ membership::membership(const membership_config& config,
   own.id = members[self];
   own.run = run;
   own.version = 1;
+  own.reads_deltas = true;
   table_.set_own(own, true);
   view_.members[self].run = run;
 }
@@ -38,6 +39,10 @@ void membership::grow(const std::vector<uuid>& members,
   detector_.watch_only(circle_.watched_by(table_.self()), now_ms);
   refuted_.resize(members.size());
   view_.members.resize(members.size());
+  most_heard_until_ms_ = 0;
+  // Reports may name members that were unknown until now.
+  for (auto m : table_.reporters())
+    read_reports(table_.row(m), now_ms);
 }
 
 uint64_t membership::own_heartbeat(uint64_t now_ms) const {
@@ -45,8 +50,11 @@ uint64_t membership::own_heartbeat(uint64_t now_ms) const {
 }
 
 void membership::wake(uint64_t now_ms) {
-  if (detector_.awake(now_ms))
-    ++counters_.pauses;
+  if (!detector_.awake(now_ms))
+    return;
+  ++counters_.pauses;
+  for (size_t i = 0; i < table_.size(); ++i)
+    stale_.insert(static_cast<member_index>(i));
 }
 
 membership::output
@@ -63,7 +71,7 @@ membership::tick(uint64_t now_ms, const own_state& own,
   last_round_ms_ = now_ms;
   urgent_ = false;
   for (auto to : pick(reachable))
-    out.letters.push_back({to, table_.offer()});
+    out.letters.push_back({to, table_.offer(to)});
   return out;
 }
 
@@ -76,15 +84,16 @@ std::vector<member_index> membership::pick(std::vector<member_index> from) {
 }
 
 void membership::update_own(uint64_t now_ms, const own_state& own) {
-  auto row = table_.row(table_.self());
+  const auto& old = table_.row(table_.self());
   auto heartbeat = own_heartbeat(now_ms);
   auto accuses = accusations(now_ms);
-  auto news = accuses != row.accuses || own.catching_up != row.catching_up
-              || own.disk_full != row.disk_full || own.host != row.host
-              || own.port != row.port || own.build != row.build
-              || is_news(row.moving, own.moving);
-  if (!news && heartbeat == row.heartbeat)
+  auto news = accuses != old.accuses || own.catching_up != old.catching_up
+              || own.disk_full != old.disk_full || own.host != old.host
+              || own.port != old.port || own.build != old.build
+              || is_news(old.moving, own.moving);
+  if (!news && heartbeat == old.heartbeat)
     return;
+  auto row = old;
   for (const auto& x : accuses)
     if (std::find(row.accuses.begin(), row.accuses.end(), x)
         == row.accuses.end())
@@ -141,33 +150,42 @@ gossip_message membership::receive(const gossip_message& in, uint64_t now_ms) {
       case member_table::outcome::newer:
         break;
     }
-    // Whoever accuses a run has met it; others may not have, if it was short.
-    for (const auto& x : row.accuses)
-      if (auto m = table_.find(x.member); m && m != table_.self()
-                                          && x.run > table_.life_of(*m).run
-                                          && is_plausible_run(x.run))
-        learn(*m, x.run, 0, now_ms);
-    defend(row);
+    read_reports(row, now_ms);
   }
+  for (const auto& delta : in.deltas)
+    table_.merge(delta, now_ms);
   return table_.answer(in);
+}
+
+void membership::read_reports(const member_row& row, uint64_t now_ms) {
+  if (row.accuses.empty())
+    return;
+  // Whoever accuses a run has met it; others may not have, if it was short.
+  for (const auto& x : row.accuses)
+    if (auto m = table_.find(x.member); m && m != table_.self()
+                                        && x.run > table_.life_of(*m).run
+                                        && is_plausible_run(x.run))
+      learn(*m, x.run, 0, now_ms);
+  defend(row);
 }
 
 // Shows a later heartbeat to whoever accuses us, and a later version to whoever
 // knows one that we have forgotten.
 void membership::defend(const member_row& row) {
-  auto own = table_.row(table_.self());
+  const auto& old = table_.row(table_.self());
   uint64_t seen = 0;
   for (const auto& x : row.accuses)
-    if (x.member == own.id && x.run == own.run)
+    if (x.member == old.id && x.run == old.run)
       seen = std::max(seen, x.heartbeat);
-  auto refuted = seen >= own.heartbeat && seen > 0;
+  auto refuted = seen >= old.heartbeat && seen > 0;
   counters_.refutations += refuted ? 1 : 0;
   auto forgotten
-    = row.id == own.id && row.run == own.run && row.version > own.version;
+    = row.id == old.id && row.run == old.run && row.version > old.version;
   if (forgotten)
     seen = std::max(seen, row.heartbeat);
   if (!refuted && !forgotten)
     return;
+  auto own = old;
   if (seen >= own.heartbeat) {
     extra_ += seen + 1 - own.heartbeat;
     own.heartbeat = seen + 1;
@@ -194,19 +212,20 @@ void membership::answered(member_index from, const probe_answer& in,
 void membership::connected(member_index m, uint64_t run, uint64_t now_ms) {
   learn(m, run, 0, now_ms);
   detector_.connected(m);
+  stale_.insert(m);
 }
 
 void membership::refused(member_index m, bool is_refused) {
   // Who was never met may not have been started yet.
   detector_.refused(m, is_refused && table_.life_of(m).run != 0);
+  stale_.insert(m);
 }
 
-bool membership::holds(member_index accuser, const accusation& x,
-                       uint64_t now_ms) const {
-  auto m = table_.find(x.member);
-  if (!m || !circle_.watches(accuser, *m))
+bool membership::holds(member_index accuser, member_index m,
+                       const accusation& x, uint64_t now_ms) const {
+  if (!circle_.watches(accuser, m))
     return false;
-  const auto& life = table_.life_of(*m);
+  const auto& life = table_.life_of(m);
   auto renewed
     = accuser == table_.self()
       || now_ms <= table_.renewed_ms(accuser) + config_.accusation_ms;
@@ -216,7 +235,8 @@ bool membership::holds(member_index accuser, const accusation& x,
 std::vector<member_index> membership::witnesses(member_index m) const {
   auto out = circle_.watchers_of(m);
   auto is_none = [this](member_index w) {
-    return w != table_.self() && (accused_[w] || table_.life_of(w).run == 0);
+    return w != table_.self()
+           && (accused_.contains(w) || table_.life_of(w).run == 0);
   };
   out.erase(std::remove_if(out.begin(), out.end(), is_none), out.end());
   return out;
@@ -265,46 +285,70 @@ member_liveness membership::judge(member_index m,
   return out;
 }
 
+void membership::collect_reports(uint64_t now_ms) {
+  // Only the expiry of a report depends on the time.
+  reports_due_ms_ = now_ms + config_.heartbeat_ms;
+  reports_revision_ = table_.revision();
+  reports_.clear();
+  for (auto accuser : table_.reporters())
+    for (const auto& x : table_.row(accuser).accuses)
+      if (auto m = table_.find(x.member); m && holds(accuser, *m, x, now_ms))
+        reports_.emplace_back(*m, accuser);
+  std::sort(reports_.begin(), reports_.end());
+  // Who accuses twice is one accuser.
+  reports_.erase(std::unique(reports_.begin(), reports_.end()), reports_.end());
+  for (auto m : accused_.take())
+    stale_.insert(m);
+  for (const auto& x : reports_) {
+    accused_.insert(x.first);
+    stale_.insert(x.first);
+  }
+}
+
+bool membership::refresh_member(member_index m, uint64_t now_ms,
+                                uint64_t wall_us) {
+  std::vector<member_index> accusers;
+  for (auto i = std::lower_bound(reports_.begin(), reports_.end(),
+                                 std::pair{m, member_index{0}});
+       i != reports_.end() && i->first == m; ++i)
+    accusers.push_back(i->second);
+  auto& old = view_.members[m];
+  auto now = judge(m, std::move(accusers), now_ms);
+  if (now.state != old.state || now.run != old.run || old.since_us == 0)
+    now.since_us = wall_us;
+  if (now.state != old.state) {
+    counters_.downs += now.state == health::down ? 1 : 0;
+    counters_.suspects += now.state == health::suspect ? 1 : 0;
+  }
+  auto changed
+    = old.since_us == 0 || now.state != old.state || now.run != old.run
+      || now.stalled != old.stalled || now.catching_up != old.catching_up
+      || now.token_format != old.token_format
+      || now.epoch_format != old.epoch_format || now.disk_full != old.disk_full
+      || now.build != old.build || is_news(old.moving, now.moving)
+      || now.accusers != old.accusers;
+  old = std::move(now);
+  return changed;
+}
+
 bool membership::refresh(uint64_t now_ms, uint64_t wall_us) {
   wake(now_ms);
-  // Who is accused, by whom.
-  std::vector<std::pair<member_index, member_index>> held;
-  for (size_t i = 0; i < table_.size(); ++i) {
-    auto accuser = static_cast<member_index>(i);
-    for (const auto& x : table_.row(accuser).accuses)
-      if (holds(accuser, x, now_ms))
-        held.emplace_back(*table_.find(x.member), accuser);
+  auto collect
+    = now_ms >= reports_due_ms_ || table_.revision() != reports_revision_;
+  for (auto m : table_.take_changed()) {
+    stale_.insert(m);
+    // A later heartbeat may refute a report.
+    collect = collect || accused_.contains(m);
   }
-  std::sort(held.begin(), held.end());
-  // Who accuses twice is one accuser.
-  held.erase(std::unique(held.begin(), held.end()), held.end());
-  accused_.assign(table_.size(), false);
-  for (const auto& x : held)
-    accused_[x.first] = true;
-  auto next = held.begin();
+  if (collect)
+    collect_reports(now_ms);
+  // Silence changes the health of these.
+  for (auto m : detector_.watched())
+    stale_.insert(m);
+  refreshed_ = stale_.take();
   auto changed = false;
-  for (size_t i = 0; i < table_.size(); ++i) {
-    auto& old = view_.members[i];
-    std::vector<member_index> accusers;
-    for (; next != held.end() && next->first == i; ++next)
-      accusers.push_back(next->second);
-    auto now = judge(static_cast<member_index>(i), std::move(accusers), now_ms);
-    if (now.state != old.state || now.run != old.run || old.since_us == 0)
-      now.since_us = wall_us;
-    if (now.state != old.state) {
-      counters_.downs += now.state == health::down ? 1 : 0;
-      counters_.suspects += now.state == health::suspect ? 1 : 0;
-    }
-    changed = changed || old.since_us == 0 || now.state != old.state
-              || now.run != old.run || now.stalled != old.stalled
-              || now.catching_up != old.catching_up
-              || now.token_format != old.token_format
-              || now.epoch_format != old.epoch_format
-              || now.disk_full != old.disk_full || now.build != old.build
-              || is_news(old.moving, now.moving)
-              || now.accusers != old.accusers;
-    old = std::move(now);
-  }
+  for (auto m : refreshed_)
+    changed = refresh_member(m, now_ms, wall_us) || changed;
   return changed;
 }
 

@@ -82,11 +82,13 @@ public:
   /// most of those. Others may join and be lost in any number.
   void count_only(std::vector<bool> voters) {
     detector_.count_only(std::move(voters));
+    most_heard_until_ms_ = 0;
   }
 
   /// By member, the data centre that it is in.
   void place(std::vector<std::string> data_centres) {
     testimony_.place(std::move(data_centres));
+    reports_due_ms_ = 0;
   }
 
   struct letter {
@@ -109,8 +111,13 @@ public:
   /// Whether its machine refuses connections to its port.
   void refused(member_index m, bool is_refused);
 
-  /// Brings the view up to date; true if it is another than before.
+  /// Brings the view up to date; true if it is another than before. The cost
+  /// depends on what has changed, not on the size of the cluster.
   bool refresh(uint64_t now_ms, uint64_t wall_us);
+  /// The members whose rows or health the last refresh may have changed.
+  const std::vector<member_index>& refreshed() const {
+    return refreshed_;
+  }
   const liveness_view& view() const {
     return view_;
   }
@@ -136,10 +143,18 @@ private:
   bool watches_all() const;
   /// So long heartbeats of members that live may take.
   uint64_t patience_ms() const;
-  /// Whether those of most members have come within that.
-  bool hears_most(uint64_t now_ms) const;
-  bool holds(member_index accuser, const accusation& x, uint64_t now_ms) const;
+  /// Until when those of most members will have come within that, if no more
+  /// arrive.
+  uint64_t most_heard_until_ms() const;
+  bool holds(member_index accuser, member_index m, const accusation& x,
+             uint64_t now_ms) const;
+  /// Acts on the failure reports in a row that has just been merged.
+  void read_reports(const member_row& row, uint64_t now_ms);
   void defend(const member_row& row);
+  /// Finds the reports that hold. Their subjects, past and present, are stale.
+  void collect_reports(uint64_t now_ms);
+  /// True if the member's entry in the view has changed.
+  bool refresh_member(member_index m, uint64_t now_ms, uint64_t wall_us);
   /// Watchers of `m` who are not missed themselves, as far as this node knows.
   std::vector<member_index> witnesses(member_index m) const;
   member_liveness judge(member_index m, std::vector<member_index> accusers,
@@ -152,13 +167,23 @@ private:
   watch_circle circle_;
   failure_detector detector_;
   testimony testimony_;
-  /// By member: whether an accusation of it holds.
-  std::vector<bool> accused_;
+  /// The reports that hold, as sorted pairs of subject and reporter.
+  std::vector<std::pair<member_index, member_index>> reports_;
+  member_set accused_;
+  /// They are collected again at this time, or when the table's revision
+  /// changes.
+  uint64_t reports_due_ms_ = 0;
+  uint64_t reports_revision_ = 0;
+  /// Members that the next refresh must judge again.
+  member_set stale_;
+  std::vector<member_index> refreshed_;
   /// Whether the node reaches a majority of those it watches, and since when.
   bool among_most_ = false;
   uint64_t most_changed_ms_;
   /// When heartbeats of most were missing last.
   uint64_t unheard_ms_;
+  /// Computed again only once it has passed.
+  uint64_t most_heard_until_ms_ = 0;
   /// Our accusation was refuted: the next one waits.
   std::vector<bool> refuted_;
   liveness_view view_;

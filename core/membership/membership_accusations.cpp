@@ -20,7 +20,10 @@ void membership::note_majority(uint64_t now_ms) {
     = std::exchange(among_most_, detector_.reaches_most(table_.self(), now_ms));
   if (among_most_ != before)
     most_changed_ms_ = now_ms;
-  if (!watches_all() && !hears_most(now_ms))
+  if (watches_all() || now_ms <= most_heard_until_ms_)
+    return;
+  most_heard_until_ms_ = most_heard_until_ms();
+  if (now_ms > most_heard_until_ms_)
     unheard_ms_ = now_ms;
 }
 
@@ -42,26 +45,30 @@ bool membership::may_accuse(uint64_t now_ms) const {
   // Who comes back from a minority has not met all the others again yet.
   if (among_most_)
     return now_ms >= most_changed_ms_ + config_.watching.accuse_pause_ms
-           && (watches_all() || hears_most(now_ms));
+           && (watches_all() || now_ms <= most_heard_until_ms_);
   // In a large cluster those watched are a sample, most of which may be dead:
   // heartbeats that go on arriving tell of the rest.
   return !watches_all()
          && now_ms >= std::max(most_changed_ms_, unheard_ms_) + patience_ms();
 }
 
-bool membership::hears_most(uint64_t now_ms) const {
-  size_t all = detector_.counts(table_.self()) ? 1 : 0;
-  auto heard = all;
+uint64_t membership::most_heard_until_ms() const {
   auto patience = patience_ms();
+  std::vector<uint64_t> until;
   for (size_t i = 0; i < table_.size(); ++i) {
     auto m = static_cast<member_index>(i);
-    if (m == table_.self() || !circle_.contains(m) || !detector_.counts(m))
-      continue;
     const auto& life = table_.life_of(m);
-    ++all;
-    heard += life.run != 0 && now_ms <= life.learnt_ms + patience ? 1 : 0;
+    if (m == table_.self() && detector_.counts(m))
+      until.push_back(UINT64_MAX);
+    else if (circle_.contains(m) && detector_.counts(m))
+      until.push_back(life.run == 0 ? 0 : life.learnt_ms + patience);
   }
-  return 2 * heard > all;
+  if (until.empty())
+    return 0;
+  // More than half of the times are at least this one.
+  auto median = until.begin() + static_cast<ptrdiff_t>((until.size() - 1) / 2);
+  std::nth_element(until.begin(), median, until.end());
+  return *median;
 }
 
 std::vector<accusation> membership::accusations(uint64_t now_ms) {

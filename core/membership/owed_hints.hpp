@@ -27,6 +27,10 @@ public:
   /// A session with `m` has begun, for which `keeps` hints are here.
   void connected(member_index m, bool keeps);
   void disconnected(member_index m);
+  /// False if `word_for` has nothing to say to `m`.
+  bool is_owed(member_index m) const {
+    return rows_[m].owed;
+  }
   /// What to tell `m` now, if anything: whether there are hints for it.
   std::optional<bool> word_for(member_index m, bool keeps, uint64_t now_ms);
 

@@ -1,5 +1,6 @@
 #define CAF_SUITE core.member_table
 
+#include "covey/core/membership/row_delta.hpp"
 #include "covey/core/membership/watch_circle.hpp"
 #include "covey/tests/core/membership_fixture.hpp"
 
@@ -66,7 +67,7 @@ CAF_TEST(a table of a thousand members travels in bounded messages) {
     ++messages;
   };
   for (int i = 0; i < 5; ++i) {
-    auto offer = full.offer();
+    auto offer = full.offer(999);
     give(offer);
     for (const auto& row : offer.rows)
       empty.merge(row, 1);
@@ -88,7 +89,7 @@ CAF_TEST(news go with offers unasked and not for ever) {
   auto row = row_of(ids[5], 5, 1);
   table.merge(row, 1);
   auto carries = [&] {
-    for (const auto& x : table.offer().rows)
+    for (const auto& x : table.offer(1).rows)
       if (x.id == ids[5])
         return true;
     return false;
@@ -105,6 +106,86 @@ CAF_TEST(news go with offers unasked and not for ever) {
   row.accuses.push_back({ids[6], 5, 1});
   table.merge(row, 1);
   CAF_CHECK(carries());
+}
+
+CAF_TEST(a failure report is pushed although every row has changed) {
+  auto ids = member_ids(1000);
+  member_table table{ids, 0};
+  auto report = row_of(ids[500], 5, 1);
+  report.accuses.push_back({ids[6], 5, 1});
+  table.merge(report, 1);
+  table.offer(1);
+  for (size_t i = 1; i < 1000; ++i)
+    table.merge(row_of(ids[i], 5, 1), 1);
+  auto rows = table.offer(1).rows;
+  CAF_REQUIRE_EQUAL(rows.size(), 1 + recent_changes::max_per_offer);
+  CAF_CHECK(rows[1].id == ids[500]);
+}
+
+CAF_TEST(short digests go only to a boot generation that reads them) {
+  auto ids = member_ids(3);
+  member_table table{ids, 0};
+  auto row = row_of(ids[1], 5, 1);
+  CAF_CHECK(table.offer(1).short_digests.empty());
+  row.reads_deltas = true;
+  table.merge(row, 1);
+  CAF_CHECK_EQUAL(table.offer(1).short_digests.size(), 2u);
+  CAF_CHECK(table.offer(1).digests.empty());
+  table.lived(1, 6, 0, 1);
+  CAF_CHECK(table.offer(1).short_digests.empty());
+  CAF_CHECK_EQUAL(table.offer(1).digests.size(), 2u);
+}
+
+CAF_TEST(a new heartbeat travels as a delta and other changes as a row) {
+  auto ids = member_ids(3);
+  member_table ahead{ids, 0};
+  member_table behind{ids, 1};
+  auto row = row_of(ids[2], 5, 1);
+  for (auto* table : {&ahead, &behind})
+    table->merge(row, 1);
+  auto request = [&] {
+    gossip_message in;
+    in.short_digests = {{2, fingerprint(behind.row(2)), behind.row(2).version}};
+    return ahead.answer(in);
+  };
+  CAF_CHECK(request().empty());
+  row.version = row.heartbeat = 2;
+  row.carriers_ms = 77;
+  row.told.disk_free = 78;
+  ahead.merge(row, 1);
+  auto reply = request();
+  CAF_REQUIRE(reply.rows.empty() && reply.deltas.size() == 1);
+  CAF_CHECK(behind.merge(reply.deltas[0], 9) == member_table::outcome::newer);
+  CAF_CHECK_EQUAL(behind.row(2).carriers_ms, 77u);
+  CAF_CHECK_EQUAL(behind.row(2).told.disk_free, 78u);
+  CAF_CHECK_EQUAL(behind.life_of(2).heartbeat, 2u);
+  CAF_CHECK_EQUAL(behind.renewed_ms(2), 9u);
+  CAF_CHECK(behind.merge(reply.deltas[0], 9) == member_table::outcome::old);
+  row.version = 3;
+  row.moving.adopted = 4;
+  ahead.merge(row, 1);
+  auto misfit = delta_of(row, {2, fingerprint(row), 3});
+  CAF_CHECK(behind.merge(misfit, 9) == member_table::outcome::old);
+  misfit.of.member = 3;
+  CAF_CHECK(behind.merge(misfit, 9) == member_table::outcome::refused);
+  reply = ahead.answer(behind.answer(request()));
+  CAF_REQUIRE(reply.deltas.empty() && reply.rows.size() == 1);
+  CAF_CHECK_EQUAL(reply.rows[0].moving.adopted, 4u);
+}
+
+CAF_TEST(a row that lost fields in an older node is replaced whole) {
+  covey::core::test::small_world world{20};
+  world.own.build = "0.3.0-1a2b3c4";
+  world.run_for(30'000);
+  auto row = world.at(1).table().row(1);
+  row.build.clear();
+  row.reads_deltas = false;
+  ++row.version;
+  world.at(0).receive({{row}, {}}, world.now_ms);
+  CAF_REQUIRE(world.at(0).table().row(1).build.empty());
+  world.cut_both({0}, {1});
+  world.run_for(6'000);
+  CAF_CHECK_EQUAL(world.at(0).table().row(1).build, world.own.build);
 }
 
 CAF_TEST(who is given the place of another begins with nothing) {

@@ -230,6 +230,24 @@ CAF_TEST(a run that only one has met before it died is down for all) {
   CAF_CHECK_EQUAL(world.at(1).view().members[2].run, 101u);
 }
 
+CAF_TEST(a refresh judges only the members that are watched or have changed) {
+  small_world world{40};
+  world.run_for(10'000);
+  auto& aut = world.at(0);
+  aut.refresh(world.now_ms, world.wall_us());
+  CAF_CHECK_EQUAL(aut.refreshed().size(), max_watchers);
+  member_index unwatched = 1;
+  while (watch_circle{test::member_ids(40)}.watches(0, unwatched))
+    ++unwatched;
+  aut.refused(unwatched, true);
+  CAF_CHECK(aut.refresh(world.now_ms, world.wall_us()));
+  CAF_CHECK_EQUAL(aut.refreshed().size(), max_watchers + 1);
+  CAF_CHECK(world.state(0, unwatched) == health::suspect);
+  aut.connected(unwatched, 100, world.now_ms);
+  CAF_CHECK(aut.refresh(world.now_ms, world.wall_us()));
+  CAF_CHECK(world.state(0, unwatched) == health::up);
+}
+
 CAF_TEST(gossip creates no members) {
   small_world world{3};
   member_row stranger;

@@ -60,6 +60,27 @@ CAF_TEST(everything that members tell each other travels) {
   CAF_CHECK(probe && probe->sequence == 9);
 }
 
+CAF_TEST(deltas and short digests travel) {
+  core::gossip_message in;
+  in.rows.push_back(full_row());
+  in.rows[0].reads_deltas = true;
+  in.short_digests.push_back({1, 2, 3});
+  in.deltas.push_back(
+    {{4, 5, 6}, 7, 8, 9, 10, 11, {true, 12, 13, 14, 15, 16, true}});
+  auto out = parse_gossip(serialize(in));
+  CAF_REQUIRE(out && out->deltas.size() == 1 && out->short_digests.size() == 1);
+  CAF_CHECK(out->rows[0].reads_deltas);
+  CAF_CHECK_EQUAL(out->short_digests[0].fingerprint, 2u);
+  CAF_CHECK_EQUAL(out->deltas[0].carriers_ms, 10u);
+  CAF_CHECK_EQUAL(serialize(*out), serialize(in));
+  wire::Gossip uneven;
+  to_wire(in, uneven);
+  uneven.add_members(9);
+  CAF_CHECK(!from_wire(uneven));
+  in.deltas[0].heartbeat = most + 1;
+  CAF_CHECK(!parse_gossip(serialize(in)));
+}
+
 CAF_TEST(numbers that would wrap around are refused) {
   auto refuses = [](auto spoil) {
     core::gossip_message in;
