@@ -71,6 +71,7 @@ class UpgradeTest(unittest.TestCase):
         self.running: dict[int, subprocess.Popen[bytes]] = {}
         self.addCleanup(self.kill_all)
         self.old = self.home / "old"
+        self.flags: list[str] = []
         subprocess.run(["tar", "-xf", self.store / "data.tar.xz", "-C", self.home], check=True)
 
     def tearDown(self) -> None:
@@ -86,7 +87,7 @@ class UpgradeTest(unittest.TestCase):
         with open(self.home / f"n{number}.log", "ab") as log:
             self.running[number] = subprocess.Popen(
                 ["setpriv", "--pdeathsig", "KILL", programs / "coveyd",
-                 f"--config-file=n{number}.conf"],
+                 f"--config-file=n{number}.conf", *self.flags],
                 cwd=self.home, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
             )  # fmt: skip
 
@@ -133,6 +134,12 @@ class UpgradeTest(unittest.TestCase):
             replies = run_program(["redis-cli", "-p", REDIS_PORT], commands.read_bytes())
             self.assertEqual(replies.out, (self.store / "redis.expected").read_bytes())
 
+    def test_a_store_of_the_release_reads_the_same_with_more_shards(self) -> None:
+        self.flags = ["--storage.shards=5"]
+        self.test_a_store_of_the_release_reads_the_same()
+        for log in self.home.glob("n?.log"):
+            self.assertIn("rewrote the store with 5 shards", log.read_text())
+
     def test_nodes_are_upgraded_and_rolled_back_under_load(self) -> None:
         try:
             releases.install(self.release, self.old)
@@ -172,9 +179,10 @@ class UpgradeTest(unittest.TestCase):
 
 def load_tests(*_: object) -> unittest.TestSuite:
     store = UpgradeTest.test_a_store_of_the_release_reads_the_same.__name__
+    rewritten = UpgradeTest.test_a_store_of_the_release_reads_the_same_with_more_shards.__name__
     rolling = UpgradeTest.test_nodes_are_upgraded_and_rolled_back_under_load.__name__
     return unittest.TestSuite(
-        [UpgradeTest(store, release) for release in releases.RELEASES]
+        [UpgradeTest(test, release) for test in (store, rewritten) for release in releases.RELEASES]
         + [UpgradeTest(rolling, release) for release in releases.selected()]
     )
 
