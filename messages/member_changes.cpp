@@ -3,6 +3,7 @@
 #include "covey/core/base/name.hpp"
 
 #include <algorithm>
+#include <set>
 
 namespace covey {
 
@@ -56,6 +57,35 @@ core::uuid changed_with(const core::epoch& now, const core::uuid& id) {
     if (c.kind == core::change_kind::replace && c.other == id)
       return c.member;
   return id;
+}
+
+/// A member that is named twice counts once.
+core::change_members change_all(core::change_members::verb what,
+                                const std::vector<core::uuid>& named,
+                                const core::epoch& now) {
+  std::set<core::uuid> ids;
+  for (const auto& id : named)
+    ids.insert(
+      what == core::change_members::verb::cancel ? changed_with(now, id) : id);
+  return {what, {ids.begin(), ids.end()}, now.id};
+}
+
+void add_name(wire::MemberChange& row, const std::string& name) {
+  *row.mutable_member() += (row.members().empty() ? "" : ", ") + name;
+  row.add_members(name);
+}
+
+/// The kind of a batch that has entries of both kinds; 0 if there is none.
+uint32_t common_kind(uint32_t x, core::change_kind y) {
+  constexpr auto leave = static_cast<uint32_t>(core::change_kind::leave);
+  auto goes = [](uint32_t kind) {
+    return kind == leave
+           || kind == static_cast<uint32_t>(core::change_kind::remove);
+  };
+  auto other = static_cast<uint32_t>(y);
+  if (x == other)
+    return x;
+  return goes(x) && goes(other) ? leave : 0;
 }
 
 /// Those that hold data and are none of `gone`.
@@ -122,12 +152,14 @@ std::optional<core::epoch_change> change_of(const wire::MemberRequest& in,
     if (!error.empty())
       return std::nullopt;
     if (in.verb() == verb::JOIN)
-      return core::add_member{from_wire(in.who())};
+      return core::add_member{from_wire(in.who()), {}, in.epoch_format()};
   }
   if (in.verb() == verb::PAUSE_SCALING || in.verb() == verb::RESUME_SCALING)
     return core::pause_scaling{in.verb() == verb::PAUSE_SCALING};
   if (in.verb() == verb::END_SCALING)
     return core::name_scaler{{}, now.scales.who};
+  if (in.verb() == verb::HOLD_JOINS || in.verb() == verb::START_JOINS)
+    return core::hold_joins{in.verb() == verb::HOLD_JOINS, now.id};
   auto named = members_named(in, now, error);
   if (!named)
     return std::nullopt;
@@ -142,7 +174,8 @@ std::optional<core::epoch_change> change_of(const wire::MemberRequest& in,
     case verb::REMOVE:
       return core::remove_member{id};
     case verb::REPLACE:
-      return core::replace_member{id, from_wire(in.who())};
+      return core::replace_member{
+        id, from_wire(in.who()), {}, in.epoch_format()};
     case verb::WEIGHT:
       if (is_weight(in.weight()))
         return core::set_weight{id, in.weight()};
@@ -153,8 +186,15 @@ std::optional<core::epoch_change> change_of(const wire::MemberRequest& in,
       if (in.has_who() && problem_of(in.who()).empty()
           && now.members[*now.find_member(id)].state
                == core::member_state::joining)
-        return core::replace_member{id, from_wire(in.who())};
+        return core::replace_member{
+          id, from_wire(in.who()), {}, in.epoch_format()};
       return core::cancel_change{changed_with(now, id)};
+    case verb::LEAVE_SEVERAL:
+      return change_all(core::change_members::verb::leave, *named, now);
+    case verb::REMOVE_SEVERAL:
+      return change_all(core::change_members::verb::remove, *named, now);
+    case verb::CANCEL_SEVERAL:
+      return change_all(core::change_members::verb::cancel, *named, now);
     case verb::FORCE:
       return core::force_generation{others_than(*named, now)};
     default:
@@ -231,9 +271,17 @@ void to_wire(const core::epoch& x, wire::StatusReply& out) {
     auto m = x.find_member(id);
     return m ? x.members[*m].name : std::string{};
   };
-  for (const auto& c : x.changes) {
+  for (size_t i = 0; i < x.changes.size(); i = core::end_of_batch(x, i)) {
+    const auto& c = x.changes[i];
     auto* row = out.add_changes();
     row->set_kind(static_cast<uint32_t>(c.kind));
+    if (auto end = core::end_of_batch(x, i); end > i + 1) {
+      for (auto k = i; k < end; ++k) {
+        add_name(*row, name_of(x.changes[k].member));
+        row->set_kind(common_kind(row->kind(), x.changes[k].kind));
+      }
+      continue;
+    }
     row->set_member(name_of(c.member));
     row->set_other(name_of(c.other));
     row->set_weight(c.weight);
@@ -247,6 +295,14 @@ void to_wire(const core::epoch& x, wire::StatusReply& out) {
     row->set_member(names);
     row->set_replication(core::to_string(c.replication));
   }
+  if (auto waiting = core::waiting_members(x); !waiting.empty()) {
+    auto* row = out.add_changes();
+    row->set_kind(static_cast<uint32_t>(core::change_kind::join));
+    row->set_waiting(true);
+    for (auto m : waiting)
+      add_name(*row, x.members[m].name);
+  }
+  out.set_joins_held(x.holds_joins);
   if (!x.scales.who)
     return;
   auto* scales = out.mutable_scaling();

@@ -21,7 +21,7 @@ bool waiting_notice::open(storage::failure& error) {
   if (config_.http.port == 0 || http_)
     return true;
   std::string why;
-  http_ = operator_port::open(config_, std::make_shared<request_latencies>(),
+  http_ = operator_port::open(config_, worker_latencies{},
                               std::make_shared<loop_monitor>(), why);
   if (!http_)
     error = why_not_listening(config_.http);

@@ -1,5 +1,6 @@
 #include "covey/actors/admin/member_planner.hpp"
 
+#include "covey/actors/admin/keyspace_changes.hpp"
 #include "covey/core/changes/change_guard.hpp"
 #include "covey/core/changes/change_moves.hpp"
 #include "covey/core/ring/epoch_codec.hpp"
@@ -27,9 +28,45 @@ void explain_failed_join(const wire::MemberRequest& in,
     // Tells the joining node that its ID has already been used.
     out.set_member_id(core::to_string(id));
   } else if (outcome.code == errc::change_refused
-             && epoch.changes.size() >= core::max_changes) {
+             && core::count_changes(epoch) >= core::max_changes) {
     // A refusal would make the new node exit, but a full queue drains.
     out.set_code(static_cast<uint32_t>(errc::unavailable));
+  }
+}
+
+bool is_batch_verb(const wire::MemberRequest& in) {
+  return in.verb() >= wire::MemberRequest::LEAVE_SEVERAL
+         && in.verb() <= wire::MemberRequest::START_JOINS;
+}
+
+/// What moves when the waiting members join, after all listed changes.
+core::move_counts moves_of_waiting(const core::epoch& x) {
+  auto then = x;
+  while (!then.changes.empty())
+    core::apply_first_change(then);
+  core::start_joins all;
+  for (auto m : core::waiting_members(then))
+    all.ids.push_back(then.members[m].id);
+  auto started = core::make_next(then, all).next;
+  return started ? core::moves_of_change(*started, all.ids.front())
+                 : core::move_counts{};
+}
+
+void describe_batch(const wire::MemberRequest& in, const core::epoch& before,
+                    member_change_result& out) {
+  const auto& epoch = *out.epoch;
+  if (in.verb() == wire::MemberRequest::START_JOINS) {
+    for (auto m : core::waiting_members(epoch))
+      out.reply.add_member_ids(core::to_string(epoch.members[m].id));
+    out.moves = moves_of_waiting(epoch);
+    return;
+  }
+  std::string error;
+  for (const auto& id :
+       members_named(in, before, error).value_or(std::vector<core::uuid>{})) {
+    out.reply.add_member_ids(core::to_string(id));
+    if (out.moves.empty())
+      out.moves = core::moves_of_change(epoch, id);
   }
 }
 
@@ -78,8 +115,11 @@ change_plan member_planner::plan(const wire::MemberRequest& in,
     return unchanged;
   }
   auto joins = brings_a_node(in);
-  // Versions that report no format can read all formats before this one.
-  auto format = core::format_of(epoch);
+  // Versions that report no format can read all formats before this one. An
+  // older node only has to wait for batches to finish.
+  auto format = core::uses_batches(epoch)
+                  ? core::format_of(core::target_of(epoch))
+                  : core::format_of(epoch);
   if (joins && format >= core::replication_epoch_format
       && in.epoch_format() < format)
     return epoch_failure(errc::change_refused,
@@ -97,6 +137,10 @@ change_plan member_planner::plan(const wire::MemberRequest& in,
     change = core::accepted_loss(cluster.view, cluster.liveness, *named, error);
   if (change)
     error = core::objection(epoch, *change, cluster.liveness);
+  auto no_batches = why_unsupported(core::batch_epoch_format, cluster);
+  if (error.empty() && is_batch_verb(in)
+      && in.verb() != wire::MemberRequest::CANCEL_SEVERAL)
+    error = no_batches;
   if (!change || !error.empty())
     return epoch_failure(errc::change_refused, error);
   if (joins) {
@@ -108,10 +152,13 @@ change_plan member_planner::plan(const wire::MemberRequest& in,
         "the member table is nearly full; waiting for "
           + member_blocking_reuse(cluster)
           + " to acknowledge a removal, which frees an entry");
-    if (auto* join = std::get_if<core::add_member>(&*change))
+    if (auto* join = std::get_if<core::add_member>(&*change)) {
       join->place = entry;
-    else
+      if (no_batches.empty() && join->format >= core::batch_epoch_format)
+        join->checked = epoch.id;
+    } else {
       std::get<core::replace_member>(*change).place = entry;
+    }
   }
   return std::move(*change);
 }
@@ -141,6 +188,10 @@ member_change_result describe_member_change(const wire::MemberRequest& in,
   if (in.verb() >= wire::MemberRequest::PAUSE_SCALING
       && in.verb() <= wire::MemberRequest::END_SCALING)
     return result;
+  if (is_batch_verb(in)) {
+    describe_batch(in, *outcome.before, result);
+    return result;
+  }
   if (brings_a_node(in) && !in.dry_run()) {
     out.set_epoch(core::encode(*epoch));
     out.set_seed_hash(seed_hash);

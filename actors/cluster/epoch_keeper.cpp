@@ -155,10 +155,19 @@ void epoch_keeper_state::adopt() {
   proposer_.reset();
   acceptor_ = core::acceptor{next_id(), acceptor_.state()};
   open_since_ms_ = 0;
+  promised_value_.clear();
+  next_relay_ms_ = 0;
+  delta_word_
+    = serialize(epoch_word{newest->id, core::encode_delta(*before, *newest),
+                           *node->cluster.history()});
+  // It may be waiting for this (learn_chosen), and its link is about to close.
+  if (auto m = std::exchange(sender_, std::nullopt);
+      m && newest->members[*m].state == core::member_state::removed)
+    send_news(*m);
   for (const auto& sink : sinks)
     publish(sink);
   for (size_t m = 0; ours && m < links_.size(); ++m)
-    send_word(static_cast<core::member_index>(m), true);
+    send_news(static_cast<core::member_index>(m));
   settle_attempt();
   work_queue();
 }
@@ -196,10 +205,33 @@ void epoch_keeper_state::send(core::member_index to, frame_kind kind,
 }
 
 void epoch_keeper_state::send_word(core::member_index to, bool with_epoch) {
+  if (to >= links_.size() || !links_[to])
+    return;
   send(to, frame_kind::epoch_word,
        serialize(with_epoch ? epoch_word{newest->id, core::encode(*newest),
                                          *node->cluster.history()}
                             : epoch_word{newest->id, {}, {}}));
+}
+
+bool epoch_keeper_state::reads_deltas(core::member_index m) const {
+  return node->cluster.peers[m].epoch_format >= core::batch_epoch_format;
+}
+
+void epoch_keeper_state::send_news(core::member_index to) {
+  if (reads_deltas(to) && !delta_word_.empty())
+    send(to, frame_kind::epoch_word, delta_word_);
+  else
+    send_word(to, true);
+}
+
+void epoch_keeper_state::poll_peers(size_t count) {
+  for (size_t i = 0; i < links_.size() && count > 0; ++i) {
+    last_word_to_ = (last_word_to_ + 1) % links_.size();
+    if (!links_[last_word_to_])
+      continue;
+    send_word(static_cast<core::member_index>(last_word_to_), false);
+    --count;
+  }
 }
 
 void epoch_keeper_state::take(const gossip_frame& in) {
@@ -210,6 +242,10 @@ void epoch_keeper_state::take(const gossip_frame& in) {
   if (in.kind == frame_kind::paxos) {
     auto message = parse_paxos(in.message);
     sound = message.has_value();
+    if (sound && message->verb == core::paxos_verb::accept
+        && message->instance == next_id())
+      if (auto value = core::expand_delta(*newest, message->value))
+        message->value = std::move(*value);
     if (sound)
       on_paxos(in.peer, *message);
   } else if (auto word = parse_epoch_word(in.message)) {
@@ -227,15 +263,22 @@ void epoch_keeper_state::on_word(core::member_index from,
                                  const epoch_word& in) {
   if (in.id < newest->id)
     send_word(from, true);
-  else if (newest->id < in.id && in.epoch.empty())
+  if (!(newest->id < in.id) || (saving_ && !(saving_->id < in.id)))
+    return;
+  auto bytes = core::expand_delta(*newest, in.epoch);
+  if (!bytes || bytes->empty()) {
     send_word(from, false);
+    return;
+  }
   // Links let in nobody else than those of this cluster.
-  else if (newest->id < in.id
-           && core::compare(*node->cluster.history(), in.history)
-                != core::kinship::fork)
-    if (auto next = successor(in.epoch, newest->members[from].name.c_str());
-        next && next->id == in.id)
-      decided(std::move(*next), in.history);
+  if (core::compare(*node->cluster.history(), in.history)
+      == core::kinship::fork)
+    return;
+  auto next = successor(*bytes, newest->members[from].name.c_str());
+  if (!next || next->id != in.id)
+    return;
+  sender_ = from;
+  decided(std::move(*next), in.history);
 }
 
 std::optional<core::epoch>

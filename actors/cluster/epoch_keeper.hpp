@@ -100,6 +100,11 @@ private:
                                        const char* what) const;
   void send(core::member_index to, frame_kind kind, std::string message);
   void send_word(core::member_index to, bool with_epoch);
+  bool reads_deltas(core::member_index m) const;
+  /// Sends the newest epoch to a member that is in the previous one.
+  void send_news(core::member_index to);
+  /// Asks the next `count` connected peers for a newer epoch.
+  void poll_peers(size_t count);
   void on_word(core::member_index from, const epoch_word& in);
   /// `led_to`: what another node knows of the epochs before.
   void decided(core::epoch next, const core::epoch_history& led_to = {});
@@ -127,6 +132,10 @@ private:
   /// Sends what the proposer has to say, and sees whether it is done.
   void pump();
   void send(core::member_index to, const core::paxos_message& what);
+  void send_to_voters(const core::paxos_message& what);
+  /// Adopts what this node's round has chosen, or relays it to the members that
+  /// remain if they could not complete the round alone.
+  void learn_chosen();
   core::proposer& current_proposer();
   void work_queue();
   void answer_front(epoch_outcome outcome);
@@ -167,6 +176,13 @@ private:
   epoch_ptr saving_;
   core::epoch_history saving_history_;
   bool asking_save_ = false;
+  /// The peer that sent the epoch that is being saved.
+  std::optional<core::member_index> sender_;
+  /// A word with the newest epoch as a delta; empty until one is adopted.
+  std::string delta_word_;
+  /// The last value in a promise that was found valid.
+  std::string promised_value_;
+  uint64_t next_relay_ms_ = 0;
   std::deque<waiting> queue_;
   /// By member; null while down.
   std::vector<gossip_link_actor> links_;

@@ -21,6 +21,14 @@ epoch_outcome success(epoch_ptr before, epoch_ptr made) {
   return result;
 }
 
+epoch_outcome refusal(const core::changed_epoch& x) {
+  return epoch_failure(
+    x.is_temporary ? errc::unavailable : errc::change_refused, x.error);
+}
+
+/// Each may respond with a whole epoch.
+constexpr size_t peers_asked_when_behind = 8;
+
 } // namespace
 
 core::epoch_id epoch_keeper_state::next_id() const {
@@ -57,7 +65,9 @@ void epoch_keeper_state::on_paxos(core::member_index from,
   }
   if (in.instance != next_id()) {
     // Who is behind is told; who is ahead tells us.
-    if (from != node->self)
+    if (from != node->self && in.instance == newest->id)
+      send_news(from);
+    else if (from != node->self)
       send_word(from, in.instance < next_id());
     return;
   }
@@ -67,9 +77,13 @@ void epoch_keeper_state::on_paxos(core::member_index from,
     return;
   }
   const auto& voter = newest->members[from];
-  if (!proposer_
-      || (!in.value.empty() && !successor(in.value, "a Paxos promise")))
+  if (!proposer_)
     return;
+  if (!in.value.empty() && in.value != promised_value_) {
+    if (!successor(in.value, "a Paxos promise"))
+      return;
+    promised_value_ = in.value;
+  }
   proposer_->receive(voter.id, in, now_ms());
 }
 
@@ -125,13 +139,48 @@ void epoch_keeper_state::pump() {
   if (!proposer_)
     return;
   while (auto out = proposer_->take())
-    for (const auto& voter : proposer_->voters())
-      if (auto to = newest->find_member(voter))
-        send(*to, *out);
-  if (!proposer_->decided() || saving_)
+    send_to_voters(*out);
+  if (proposer_->decided() && !saving_)
+    learn_chosen();
+}
+
+void epoch_keeper_state::send_to_voters(const core::paxos_message& what) {
+  auto full = serialize(what);
+  auto brief = what;
+  if (what.verb == core::paxos_verb::accept)
+    if (auto value = core::decode_epoch(what.value))
+      brief.value = core::encode_delta(*newest, *value);
+  auto delta = serialize(brief);
+  for (size_t i = 0; i < newest->members.size(); ++i) {
+    auto m = static_cast<core::member_index>(i);
+    if (!core::votes(newest->members[m]))
+      continue;
+    if (m == node->self)
+      on_paxos(m, what);
+    else
+      send(m, frame_kind::paxos, reads_deltas(m) ? delta : full);
+  }
+}
+
+void epoch_keeper_state::learn_chosen() {
+  if (now_ms() < next_relay_ms_)
     return;
-  if (auto next = successor(*proposer_->decided(), "this node's Paxos round"))
+  auto next = successor(*proposer_->decided(), "this node's Paxos round");
+  if (!next)
+    return;
+  auto heirs = core::must_adopt_first(*newest, *next, node->self);
+  if (heirs.empty()) {
     decided(std::move(*next));
+    return;
+  }
+  next_relay_ms_ = now_ms() + config.retry_ms;
+  epoch_word word{next->id, *proposer_->decided(),
+                  core::follow(*node->cluster.history(), {}, *next)};
+  auto full = serialize(word);
+  word.epoch = core::encode_delta(*newest, *next);
+  auto delta = serialize(word);
+  for (auto m : heirs)
+    send(m, frame_kind::epoch_word, reads_deltas(m) ? delta : full);
 }
 
 epoch_keeper_state::promise epoch_keeper_state::propose(epoch_proposal& what) {
@@ -151,7 +200,7 @@ epoch_keeper_state::promise epoch_keeper_state::propose(epoch_proposal& what) {
   if (!made.next || what.dry_run) {
     auto out = made.next ? success(newest, std::make_shared<const core::epoch>(
                                              std::move(*made.next)))
-                         : epoch_failure(errc::change_refused, made.error);
+                         : refusal(made);
     out.before = newest;
     done.deliver(std::move(out));
     return done;
@@ -196,7 +245,7 @@ void epoch_keeper_state::work_queue() {
           errc::timed_out,
           "the change may have been applied already; retrying it failed: "
             + made.error)
-                : epoch_failure(errc::change_refused, made.error));
+                : refusal(made));
       continue;
     }
     auto majority = voters().size() / 2 + 1;
@@ -279,13 +328,11 @@ void epoch_keeper_state::tick() {
   // our word with it.
   if (auto missed = node->cluster.epochs_missed.load(); missed != missed_) {
     missed_ = missed;
-    for (size_t m = 0; m < links_.size(); ++m)
-      send_word(static_cast<core::member_index>(m), false);
+    poll_peers(peers_asked_when_behind);
   }
   if (now >= next_word_ms_ && !links_.empty()) {
     next_word_ms_ = now + config.word_ms;
-    last_word_to_ = (last_word_to_ + 1) % links_.size();
-    send_word(static_cast<core::member_index>(last_word_to_), false);
+    poll_peers(1);
   }
 }
 

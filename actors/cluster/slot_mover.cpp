@@ -8,7 +8,7 @@ namespace covey {
 
 namespace {
 
-/// Of a proposal to end a change.
+/// Of a proposal to start or end a change.
 constexpr auto keeper_timeout = std::chrono::seconds(10);
 
 } // namespace
@@ -28,6 +28,7 @@ void slot_mover_state::adopt(view_ptr next) {
     lost_.erase(m);
     slowed_.erase(m);
   }
+  joins_.adopt(view->epoch(), now_ms());
   auto moves = core::moves_of(*view);
   auto same_gone = moves.gone == moves_.gone;
   auto same_handovers = moves.handovers == moves_.handovers;
@@ -83,44 +84,55 @@ core::move_state slot_mover_state::told_by(core::member_index m) const {
   return own;
 }
 
-void slot_mover_state::end_change() {
-  if (view->change() == nullptr || ending_)
-    return;
+std::optional<core::epoch_change> slot_mover_state::due_step() {
+  auto batch = joins_.due(
+    [this](core::member_index m) {
+      return may_ask(m) && liveness->is_met(m);
+    },
+    now_ms());
+  if (view->change() == nullptr)
+    return batch;
   auto told = [this](core::member_index m) {
     return told_by(m);
   };
-  auto ends = core::may_end(*view, moves_, told);
-  if (!core::votes(view->at(node->self))
-      || (!ends && !core::has_to_make_way(*view, moves_, told))) {
-    end_not_before_ms_ = 0;
+  if (core::may_end(*view, moves_, told))
+    return core::finish_change{change().member, change().since};
+  if (core::has_to_make_way(*view, moves_, told))
+    return core::make_way{change().member, change().since};
+  return std::nullopt;
+}
+
+void slot_mover_state::propose_step() {
+  if (proposing_)
+    return;
+  auto step = core::votes(view->at(node->self)) ? due_step() : std::nullopt;
+  if (!step) {
+    propose_at_ms_ = 0;
     return;
   }
   // One after the other, since two would only get in each other's way: the
   // first may be cut off from a majority.
-  if (end_not_before_ms_ == 0) {
-    end_not_before_ms_ = now_ms();
+  if (propose_at_ms_ == 0) {
+    propose_at_ms_ = now_ms();
     for (core::member_index m = 0; m < node->self; ++m)
       if (core::votes(view->at(m)) && may_ask(m))
-        end_not_before_ms_ += config.retry_ms;
+        propose_at_ms_ += config.retry_ms;
   }
-  if (now_ms() < end_not_before_ms_)
+  if (now_ms() < propose_at_ms_)
     return;
-  ending_ = true;
+  proposing_ = true;
   epoch_proposal what;
-  if (ends)
-    what.change = core::finish_change{change().member, change().since};
-  else
-    what.change = core::make_way{change().member, change().since};
+  what.change = std::move(*step);
   auto done = [this] {
-    ending_ = false;
-    end_not_before_ms_ = now_ms() + 4 * config.retry_ms;
+    proposing_ = false;
+    propose_at_ms_ = now_ms() + 4 * config.retry_ms;
   };
   self->request(with.keeper, keeper_timeout, std::move(what))
     .then(
       [this, done](const epoch_outcome& outcome) {
         if (outcome.code != errc::none)
           node->log->info(
-            "slot-mover: cannot complete the cluster change yet: {}",
+            "slot-mover: cannot advance the cluster change yet: {}",
             outcome.text);
         done();
       },
@@ -157,7 +169,7 @@ void slot_mover_state::tick() {
   pump();
   save();
   publish();
-  end_change();
+  propose_step();
   look_for_leavings();
   remove_some();
 }
@@ -170,6 +182,7 @@ slot_mover(loop_pointer<slot_mover_actor, slot_mover_state> self,
   st.config = config;
   st.node = node;
   st.with = collaborators;
+  st.joins_ = core::join_gatherer{config.join_window_ms};
   st.keep_pace();
   st.adopt(node->newest_view());
   return {

@@ -6,6 +6,7 @@
 #include "covey/actors/node/node_context.hpp"
 #include "covey/actors/node/planted_bug.hpp"
 #include "covey/core/changes/copy_pace.hpp"
+#include "covey/core/changes/join_gatherer.hpp"
 #include "covey/core/changes/move_plan.hpp"
 #include "covey/core/changes/slot_copier.hpp"
 #include "covey/core/flow/foreground.hpp"
@@ -45,6 +46,8 @@ struct slot_mover_config {
   uint64_t save_ms = 2'000;
   /// How often is looked for slots that are not this node's any more.
   uint64_t look_ms = 5'000;
+  /// How long new members must have been up before they join as one batch.
+  uint64_t join_window_ms = 3'000;
   planted_bug planted = planted_bug::none;
 };
 
@@ -113,9 +116,10 @@ private:
   /// Whether clients ask `m` for something, and how often their requests have
   /// become slower there.
   void heed(core::member_index m, bool asked, uint32_t slowed);
-  /// Ends the change under way, or has it make way for another, if that is this
-  /// node's turn.
-  void end_change();
+  /// Starts waiting joins, or finishes or postpones the change under way.
+  std::optional<core::epoch_change> due_step();
+  /// Proposes the step that is due, if it is this node's turn.
+  void propose_step();
 
   // slot_mover_sources.cpp
   core::slot_sources sources_of(const group_slot& what) const;
@@ -170,8 +174,9 @@ private:
   bool busy_ = false;
   /// What pages have lately.
   uint64_t usual_page_ = 0;
-  bool ending_ = false;
-  uint64_t end_not_before_ms_ = 0;
+  core::join_gatherer joins_;
+  bool proposing_ = false;
+  uint64_t propose_at_ms_ = 0;
   /// Slots that this node is no home of, and what was told to become of them.
   std::set<group_slot> leavings_;
   std::set<group_slot> given_;

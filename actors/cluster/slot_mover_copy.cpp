@@ -298,8 +298,12 @@ void slot_mover_state::publish() {
   shown.stuck = progress.stuck;
   auto all = saved_ == gained_.size();
   // Who leaves takes nothing with it that others lack.
-  if (all && change().kind == core::change_kind::leave
-      && change().member == node->me().id)
+  const auto& changes = view->epoch().changes;
+  auto is_own_leave = [this](const core::member_change& c) {
+    return c.kind == core::change_kind::leave && c.member == node->me().id
+           && c.since == change().since;
+  };
+  if (all && std::any_of(changes.begin(), changes.end(), is_own_leave))
     // Known once all shards have told of theirs.
     all = std::none_of(node->disk.oldest_hint_ms.begin(),
                        node->disk.oldest_hint_ms.end(),

@@ -107,7 +107,7 @@ slot_mover_state::copy_sources_of(const group_slot& what) const {
   if (config.planted == planted_bug::copy_from_any)
     return {any_but(what, displaced)};
   auto gone = displaced
-              && (displaced == core::given_up(view->epoch(), change())
+              && (moves_.removed.count(*displaced) != 0
                   || lost_.count(*displaced) != 0);
   if (displaced && !gone && may_ask(*displaced))
     return {{*displaced}};

@@ -3,6 +3,7 @@
 #include "covey/client/command/table.hpp"
 
 #include <algorithm>
+#include <set>
 
 namespace covey::client {
 
@@ -21,9 +22,31 @@ const wire::MemberStatus* member_of(const wire::StatusReply& s,
   return nullptr;
 }
 
+const char* batch_text(const wire::MemberChange& x) {
+  switch (static_cast<core::change_kind>(x.kind())) {
+    case core::change_kind::join:
+      return " join";
+    case core::change_kind::leave:
+      return " leave";
+    case core::change_kind::remove:
+      return " are removed";
+    default:
+      return " are changed";
+  }
+}
+
+/// The kind of an entry in a batch changes if its member dies.
+bool includes(const wire::MemberChange& x, const std::string& name,
+              core::change_kind kind) {
+  return std::count(x.members().begin(), x.members().end(), name) != 0
+         || (x.member() == name && x.kind() == static_cast<uint32_t>(kind));
+}
+
 } // namespace
 
 std::string change_text(const wire::MemberChange& x) {
+  if (x.members_size() > 1)
+    return x.member() + batch_text(x);
   switch (static_cast<core::change_kind>(x.kind())) {
     case core::change_kind::join:
       return x.member() + " joins";
@@ -47,10 +70,19 @@ std::string change_text(const wire::MemberChange& x) {
   return x.member() + " is changed";
 }
 
+std::string change_state_text(const wire::StatusReply& s, int index) {
+  if (s.changes(index).waiting() && s.joins_held())
+    return "held until 'covey joins start'";
+  if (index > 0)
+    return "queued behind the change to " + s.changes(0).member();
+  return s.changes(0).waiting() ? "waiting for all new nodes to be up"
+                                : copied_text(copied_in(s));
+}
+
 change_progress::change_progress(std::string keyspace,
                                  const std::string& replication,
                                  core::epoch_id decided)
-  : kind_(core::change_kind::replication), id_(std::move(keyspace)),
+  : kind_(core::change_kind::replication), ids_{std::move(keyspace)},
     newest_(decided) {
   if (auto spec = core::parse_replication(replication))
     replication_ = core::to_string(*spec);
@@ -81,11 +113,11 @@ change_progress::phase
 change_progress::look_at_replication(const wire::StatusReply& s) const {
   for (int i = 0; i < s.changes_size(); ++i) {
     const auto& names = s.changes(i).keyspaces();
-    if (std::find(names.begin(), names.end(), id_) != names.end())
+    if (std::find(names.begin(), names.end(), ids_.front()) != names.end())
       return i == 0 ? phase::moves : phase::waits;
   }
   auto has_it = [&](const wire::KeyspaceStatus& x) {
-    return x.name() == id_ && x.replication() == replication_;
+    return x.name() == ids_.front() && x.replication() == replication_;
   };
   return std::any_of(s.keyspaces().begin(), s.keyspaces().end(), has_it)
            ? phase::finished
@@ -101,11 +133,24 @@ change_progress::phase change_progress::look(const wire::StatusReply& s) const {
                && s.changes(0).kind() == static_cast<uint32_t>(kind_)
              ? phase::moves
              : phase::finished;
-  const auto* m = member_of(s, id_);
+  std::set<phase> found;
+  for (const auto& id : ids_)
+    found.insert(look_at_member(s, id));
+  for (auto x : {phase::moves, phase::waits, phase::given_up})
+    if (found.count(x) != 0)
+      return x;
+  return phase::finished;
+}
+
+change_progress::phase
+change_progress::look_at_member(const wire::StatusReply& s,
+                                const std::string& id) const {
+  const auto* m = member_of(s, id);
   for (int i = 0; m != nullptr && i < s.changes_size(); ++i)
-    if (s.changes(i).member() == m->name()
-        && s.changes(i).kind() == static_cast<uint32_t>(kind_))
+    if (includes(s.changes(i), m->name(), kind_))
       return i == 0 ? phase::moves : phase::waits;
+  if (kind_ == core::change_kind::join)
+    return m != nullptr ? phase::finished : phase::given_up;
   if (kind_ == core::change_kind::weight)
     return m != nullptr && m->weight() == weight_ ? phase::finished
                                                   : phase::given_up;

@@ -7,11 +7,16 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 namespace covey::client {
 
 /// "n4 leaves", "n5 is replacing n2", "n4 is changing to weight 2".
 std::string change_text(const wire::MemberChange& x);
+
+/// The state of the change at this index of the status, such as "queued behind
+/// the change to n4".
+std::string change_state_text(const wire::StatusReply& s, int index);
 
 /// Slots that members take over for the change under way.
 struct copied_slots {
@@ -47,7 +52,12 @@ public:
   /// `id` as a status tells it. Only of leave, remove, weight and recover.
   change_progress(core::change_kind kind, std::string id, uint32_t weight,
                   core::epoch_id decided)
-    : kind_(kind), id_(std::move(id)), weight_(weight), newest_(decided) {}
+    : kind_(kind), ids_{std::move(id)}, weight_(weight), newest_(decided) {}
+  /// Of members that join, leave or are removed together. It counts as given up
+  /// if the change was cancelled for any of them, once the others are done.
+  change_progress(core::change_kind kind, std::vector<std::string> ids,
+                  core::epoch_id decided)
+    : kind_(kind), ids_(std::move(ids)), newest_(decided) {}
 
   /// What one more status says, `now_ms` on any clock; older ones than the
   /// newest known say nothing.
@@ -58,12 +68,13 @@ public:
 
 private:
   phase look(const wire::StatusReply& s) const;
+  phase look_at_member(const wire::StatusReply& s, const std::string& id) const;
   phase look_at_replication(const wire::StatusReply& s) const;
   void measure(const copied_slots& now, uint64_t now_ms);
 
   core::change_kind kind_;
-  /// Of a member, or the name of a keyspace.
-  std::string id_;
+  /// Of members, or the name of a keyspace.
+  std::vector<std::string> ids_;
   uint32_t weight_ = 0;
   std::string replication_;
   core::epoch_id newest_;

@@ -1,5 +1,5 @@
-// covey decommission, remove, weight and cancel: says what moves, and waits for
-// it.
+// covey decommission, remove, weight, joins and cancel: says what moves, and
+// waits for it.
 
 #include "covey/client/command/change_waiting.hpp"
 #include "covey/client/command/commands.hpp"
@@ -92,13 +92,24 @@ std::string plan_json(const wire::MemberReply& r, bool dry) {
   return json_text(object) + '\n';
 }
 
-core::change_kind kind_of(const wire::MemberRequest& in) {
-  if (in.verb() == wire::MemberRequest::LEAVE)
-    return core::change_kind::leave;
-  if (in.verb() == wire::MemberRequest::FORCE)
-    return core::change_kind::recover;
-  return in.verb() == wire::MemberRequest::REMOVE ? core::change_kind::remove
-                                                  : core::change_kind::weight;
+/// Nothing if the request starts no rebalancing to wait for.
+std::optional<core::change_kind> kind_of(const wire::MemberRequest& in) {
+  switch (in.verb()) {
+    case wire::MemberRequest::LEAVE:
+    case wire::MemberRequest::LEAVE_SEVERAL:
+      return core::change_kind::leave;
+    case wire::MemberRequest::REMOVE:
+    case wire::MemberRequest::REMOVE_SEVERAL:
+      return core::change_kind::remove;
+    case wire::MemberRequest::START_JOINS:
+      return core::change_kind::join;
+    case wire::MemberRequest::FORCE:
+      return core::change_kind::recover;
+    case wire::MemberRequest::WEIGHT:
+      return core::change_kind::weight;
+    default:
+      return std::nullopt;
+  }
 }
 
 } // namespace
@@ -109,15 +120,19 @@ int run_member_change(const options& opts, client& kv) {
   if (auto code = static_cast<errc>(r.code()); code != errc::none)
     return report(opts.command, {code, r.text(), false, false});
   print(opts.json ? plan_json(r, in.dry_run()) : plan_text(r, in.dry_run()));
-  if (in.dry_run() || opts.no_wait || in.verb() == wire::MemberRequest::CANCEL
-      || in.verb() == wire::MemberRequest::ACCEPT_LOSS)
+  auto kind = kind_of(in);
+  if (in.dry_run() || opts.no_wait || !kind)
     return exits::done;
+  core::epoch_id decided{r.epoch_generation(), r.epoch_number()};
+  if (r.member_id().empty())
+    return wait_for_change(
+      opts, kv,
+      change_progress{
+        *kind, {r.member_ids().begin(), r.member_ids().end()}, decided},
+      {"covey cancel", "the change was cancelled for at least one member; run "
+                       "'covey members' to see the result"});
   return wait_for_change(
-    opts, kv,
-    {kind_of(in),
-     r.member_id(),
-     in.weight(),
-     {r.epoch_generation(), r.epoch_number()}},
+    opts, kv, {*kind, r.member_id(), in.weight(), decided},
     {"covey cancel", "the change to " + in.member()
                        + " was cancelled; the member is unchanged"});
 }

@@ -63,13 +63,14 @@ ordered_json members_json(const wire::StatusReply& s) {
   for (auto& c : s.changes())
     changes.push_back({{"member", c.member()},
                        {"change", change_text(c)},
-                       {"under_way", changes.empty()}});
+                       {"under_way", changes.empty() && !c.waiting()}});
   return {
     {"node", s.node()},
     {"epoch",
      {{"generation", s.epoch_generation()}, {"number", s.epoch_number()}}},
     {"members", members},
     {"changes", changes},
+    {"joins_held", s.joins_held()},
     {"data_centres", data_centres_json(data_centres_of(s, is_healthy))}};
 }
 
@@ -103,14 +104,10 @@ std::string state_text(const wire::MemberStatus& m) {
 
 std::string changes_text(const wire::StatusReply& s) {
   std::string result;
-  for (auto& c : s.changes()) {
-    auto under_way = result.empty();
-    result
-      += change_text(c) + ": "
-         + (under_way ? copied_text(copied_in(s))
-                      : "queued behind the change to " + s.changes(0).member())
-         + '\n';
-  }
+  for (int i = 0; i < s.changes_size(); ++i)
+    result += change_text(s.changes(i)) + ": " + change_state_text(s, i) + '\n';
+  if (s.joins_held())
+    result += "joins are held: new nodes wait for 'covey joins start'\n";
   return result.empty() ? result : '\n' + result;
 }
 

@@ -57,6 +57,7 @@ int run(const options& opts) {
     {"remove", run_member_change},
     {"decommission", run_member_change},
     {"weight", run_member_change},
+    {"joins", run_member_change},
     {"cancel", run_member_change},
     {"accept-loss", run_member_change},
   };

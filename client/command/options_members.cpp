@@ -9,6 +9,8 @@ namespace covey::client {
 
 namespace {
 
+using request = wire::MemberRequest;
+
 std::optional<uint32_t> parse_rate(const std::string& text) {
   uint32_t result = 0;
   const auto* end = text.data() + text.size();
@@ -30,20 +32,9 @@ void add_dry_run(CLI::App& cmd, options& out) {
     ->option_text(" ");
 }
 
-CLI::App& add_member_change(CLI::App& app, options& out, const char* name,
-                            wire::MemberRequest::Verb verb, const char* help,
-                            const std::string& details) {
-  auto& cmd = add_command(app, name, help, details.c_str());
-  cmd
-    .add_option("NAME", *out.member_change.mutable_member(),
-                "Member name or ID, as shown by 'covey members'")
-    ->required()
-    ->option_text(" ");
-  add_dry_run(cmd, out);
-  cmd.callback([&out, verb] {
-    out.member_change.set_verb(verb);
-  });
-  return cmd;
+void add_no_wait(CLI::App& cmd, options& out) {
+  cmd.add_flag("--no-wait", out.no_wait,
+               "Exit once the change is committed, before rebalancing ends");
 }
 
 /// One or several members, or none.
@@ -60,38 +51,114 @@ CLI::Option& add_names(CLI::App& cmd, options& out, const char* help) {
             ->option_text(" ");
 }
 
-CLI::App& add_remove(CLI::App& app, options& out, const std::string& waits) {
-  auto& cmd
-    = add_command(app, "remove", "Remove a member that is permanently down",
-                  ("The member's slots are rebuilt from the remaining "
-                   "replicas. To remove a running\n"
-                   "member, use 'covey decommission'.\n"
-                   + waits
-                   + "  covey remove n4 --dry-run\n"
-                     "  covey remove n4\n"
-                     "If a majority of members is permanently lost, the "
-                     "cluster cannot commit changes.\n"
-                     "Name all lost members and add --force to continue "
-                     "without them. Data stored only\n"
-                     "on those members is lost; --dry-run shows how much.\n"
-                     "  covey remove n3 n4 n5 --force --dry-run\n"
-                     "  covey remove n3 n4 n5 --force")
-                    .c_str());
-  add_names(cmd, out, "Member name or ID, as shown by 'covey members'")
+/// A command that takes one or several members.
+CLI::App& add_member_change(CLI::App& app, options& out, const char* name,
+                            const char* help, const std::string& details) {
+  auto& cmd = add_command(app, name, help, details.c_str());
+  add_names(cmd, out, "Member names or IDs, as shown by 'covey members'")
     .required();
   add_dry_run(cmd, out);
+  return cmd;
+}
+
+void choose_verb(options& out, request::Verb for_one,
+                 request::Verb for_several) {
+  out.member_change.set_verb(out.member_change.others().empty() ? for_one
+                                                                : for_several);
+}
+
+void add_decommission(CLI::App& app, options& out, const std::string& waits) {
+  auto& cmd = add_member_change(
+    app, out, "decommission",
+    "Move the slots of running members to the others and remove them",
+    "Several members leave as one change, so each record moves only once.\n"
+    "The nodes exit automatically afterwards. Their IDs cannot be reused.\n"
+      + waits
+      + "  covey decommission n4 --dry-run\n  covey decommission n4 n5 n6");
+  add_no_wait(cmd, out);
+  cmd.callback([&out] {
+    choose_verb(out, request::LEAVE, request::LEAVE_SEVERAL);
+  });
+}
+
+void add_weight(CLI::App& app, options& out, const std::string& waits) {
+  auto& cmd = add_command(
+    app, "weight", "Give a member a larger or smaller share of the slots",
+    ("A member with weight 2 gets about twice as many slots as one with weight "
+     "1.\n"
+     + waits + "  covey weight n4 2 --dry-run\n  covey weight n4 2")
+      .c_str());
+  cmd
+    .add_option("NAME", *out.member_change.mutable_member(),
+                "Member name or ID, as shown by 'covey members'")
+    ->required()
+    ->option_text(" ");
+  add_dry_run(cmd, out);
+  // CLI11 fills plain numbers only.
+  cmd
+    .add_option_function<uint32_t>(
+      "W",
+      [&out](uint32_t w) {
+        out.member_change.set_weight(w);
+      },
+      "New weight, from 1 to 64")
+    ->check(CLI::Range(1u, 64u))
+    ->required()
+    ->option_text(" ");
+  add_no_wait(cmd, out);
+  cmd.callback([&out] {
+    out.member_change.set_verb(request::WEIGHT);
+  });
+}
+
+void add_joins(CLI::App& app, options& out, const std::string& waits) {
+  auto& cmd = add_command(
+    app, "joins", "Hold new nodes, then let them join as one change",
+    ("Nodes that start within a few seconds of each other join as one change\n"
+     "automatically. If they may start further apart, hold joins first.\n"
+     + waits
+     + "  covey joins hold\n  covey joins start --dry-run\n  covey joins start")
+      .c_str());
+  cmd
+    .add_option_function<std::string>(
+      "ACTION",
+      [&out](const std::string& action) {
+        out.member_change.set_verb(action == "hold" ? request::HOLD_JOINS
+                                                    : request::START_JOINS);
+      },
+      "'hold' keeps new nodes waiting; 'start' lets them join")
+    ->check(CLI::IsMember({"hold", "start"}))
+    ->required()
+    ->option_text(" ");
+  add_dry_run(cmd, out);
+  add_no_wait(cmd, out);
+}
+
+void add_remove(CLI::App& app, options& out, const std::string& waits) {
+  auto& cmd = add_member_change(
+    app, out, "remove", "Remove members that are permanently down",
+    "The member's slots are rebuilt from the remaining "
+    "replicas. To remove a running\n"
+    "member, use 'covey decommission'.\n"
+      + waits
+      + "  covey remove n4 --dry-run\n"
+        "  covey remove n4 n5\n"
+        "If a majority of members is permanently lost, the "
+        "cluster cannot commit changes.\n"
+        "Name all lost members and add --force to continue "
+        "without them. Data stored only\n"
+        "on those members is lost; --dry-run shows how much.\n"
+        "  covey remove n3 n4 n5 --force --dry-run\n"
+        "  covey remove n3 n4 n5 --force");
   auto* force = cmd.add_flag(
     "--force", "Continue with the remaining members even without a majority");
   cmd.callback([&out, force] {
-    auto forced = force->count() > 0;
-    if (!forced && out.member_change.others_size() > 0)
-      throw CLI::ValidationError(
-        "NAME", "remove one member at a time; if a majority is permanently "
-                "lost, use --force to remove several at once");
-    out.member_change.set_verb(forced ? wire::MemberRequest::FORCE
-                                      : wire::MemberRequest::REMOVE);
+    if (force->count() > 0)
+      out.member_change.set_verb(request::FORCE);
+    else
+      choose_verb(out, request::REMOVE, request::REMOVE_SEVERAL);
   });
-  return cmd;
+  add_no_wait(cmd, out);
 }
 
 void add_accept_loss(CLI::App& app, options& out) {
@@ -126,7 +193,6 @@ void add_accept_loss(CLI::App& app, options& out) {
 } // namespace
 
 void add_member_changes(CLI::App& app, options& out) {
-  using verb = wire::MemberRequest;
   const std::string waits
     = "A majority of members must agree to the change. The cluster then "
       "rebalances\n"
@@ -136,44 +202,25 @@ void add_member_changes(CLI::App& app, options& out) {
       "Exit codes: 0 success, 3 change cancelled or wait interrupted, 5 "
       "rejected.\n"
       "Examples:\n";
-  auto add_no_wait = [&](CLI::App& cmd) {
-    cmd.add_flag("--no-wait", out.no_wait,
-                 "Exit once the change is committed, before rebalancing ends");
-  };
-  add_no_wait(add_member_change(
-    app, out, "decommission", verb::LEAVE,
-    "Move a running member's slots to other members and remove it",
-    "The node exits automatically afterwards. Its ID cannot be reused.\n"
-      + waits + "  covey decommission n4 --dry-run\n  covey decommission n4"));
-  add_no_wait(add_remove(app, out, waits));
-  auto& weight = add_member_change(
-    app, out, "weight", verb::WEIGHT,
-    "Give a member a larger or smaller share of the slots",
-    "A member with weight 2 gets about twice as many slots as one with weight "
-    "1.\n"
-      + waits + "  covey weight n4 2 --dry-run\n  covey weight n4 2");
-  // CLI11 fills plain numbers only.
-  weight
-    .add_option_function<uint32_t>(
-      "W",
-      [&out](uint32_t w) {
-        out.member_change.set_weight(w);
-      },
-      "New weight, from 1 to 64")
-    ->check(CLI::Range(1u, 64u))
-    ->required()
-    ->option_text(" ");
-  add_no_wait(weight);
-  add_member_change(app, out, "cancel", verb::CANCEL,
-                    "Cancel a pending membership change",
-                    "A joining member is removed, a leaving member stays, and "
-                    "a weight change is\n"
-                    "reverted. Copies made for the change are deleted. A "
-                    "change cannot be cancelled\n"
-                    "after data loss has been accepted. For a dead member, use "
-                    "'covey remove'.\n"
-                    "Examples:\n"
-                    "  covey cancel n4");
+  add_decommission(app, out, waits);
+  add_remove(app, out, waits);
+  add_weight(app, out, waits);
+  add_joins(app, out, waits);
+  add_member_change(
+    app, out, "cancel", "Cancel the pending change of one or more members",
+    "A joining member is removed, a leaving member stays, and a weight change "
+    "is\n"
+    "reverted. Copies made for the change are deleted. Other members of the "
+    "same\n"
+    "change continue, and copy their slots again. A change cannot be "
+    "cancelled\n"
+    "after data loss has been accepted. For a dead member, use 'covey "
+    "remove'.\n"
+    "Examples:\n"
+    "  covey cancel n4 n5")
+    .callback([&out] {
+      choose_verb(out, request::CANCEL, request::CANCEL_SEVERAL);
+    });
   add_accept_loss(app, out);
 }
 

@@ -26,6 +26,24 @@ public:
            + " is down and cannot transfer its slots; start it, or use 'covey "
              "remove' if it is permanently lost";
   }
+  std::string operator()(const change_members& change) const {
+    std::string result;
+    for (size_t i = 0; i < change.ids.size() && result.empty(); ++i)
+      if (change.what == change_members::verb::leave)
+        result = (*this)(leave_member{change.ids[i]});
+      else if (change.what == change_members::verb::remove)
+        result = (*this)(remove_member{change.ids[i]});
+    return result;
+  }
+  std::string operator()(const hold_joins& change) const {
+    for (auto m : waiting_members(epoch_))
+      if (!change.holds && seen_.state_of(m) == health::down)
+        return "member " + epoch_.members[m].name
+               + " is down and cannot join with the others; start it, or run "
+                 "'covey cancel "
+               + epoch_.members[m].name + "'";
+    return {};
+  }
   std::string operator()(const force_generation& change) const {
     std::string away;
     for (size_t i = 0; i < epoch_.members.size(); ++i) {

@@ -38,13 +38,14 @@ move_counts moves_of_change(const epoch& x, const uuid& member) {
   };
   if (std::none_of(at.changes.begin(), at.changes.end(), is_it))
     return {};
-  while (!is_it(at.changes.front())) {
-    at.members = members_after_change(at);
-    at.keyspaces = keyspaces_after_change(at);
-    at.changes.erase(at.changes.begin());
-    at.lost.clear();
-  }
-  auto gone = given_up(at, at.changes.front());
+  for (auto batch = active_batch(at);
+       std::none_of(batch.begin(), batch.end(), is_it);
+       batch = active_batch(at))
+    apply_first_change(at);
+  std::set<member_index> gone;
+  for (const auto& c : active_batch(at))
+    if (auto m = given_up(at, c))
+      gone.insert(*m);
   auto after = members_after_change(at);
   move_counts result;
   for (const auto& [group, ks] : groups_of(at)) {
@@ -56,7 +57,7 @@ move_counts moves_of_change(const epoch& x, const uuid& member) {
           : plan_moves(old, next, after);
     leave_out_homes(plan, old);
     for (auto& move : plan)
-      if (move.displaced == gone)
+      if (move.displaced && gone.count(*move.displaced) != 0)
         move.displaced.reset();
     for (const auto& [way, slots] : count_moves(plan))
       result[way] += slots;

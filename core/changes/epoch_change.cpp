@@ -11,10 +11,16 @@
 
 #include <algorithm>
 #include <memory>
+#include <set>
+#include <utility>
 
 namespace covey::core {
 
 namespace {
+
+constexpr const char* too_many_replicas_move
+  = "too many replicas of one slot would change at once; change fewer "
+    "members, racks, weights or replicas at a time";
 
 /// Makes the changes to `next`; each returns what is wrong, or nothing.
 class changer {
@@ -35,7 +41,14 @@ public:
   }
 
   std::string operator()(const add_member& x) {
-    return join(x.who, x.place, {change_kind::join, x.who.id, {}, 0, next.id});
+    joiner_format = x.format;
+    checked = x.checked;
+    auto error = admit(x.who, x.place);
+    if (!error.empty())
+      return error;
+    if (!x.checked)
+      next.changes.push_back({change_kind::join, x.who.id, {}, 0, next.id});
+    return x.checked && !can_join({x.who.id}) ? too_many_replicas_move : "";
   }
 
   std::string operator()(const leave_member& x) {
@@ -43,6 +56,8 @@ public:
   }
 
   std::string operator()(const remove_member& x) {
+    if (drop_if_waiting(x.id))
+      return {};
     auto error = give_up(x.id);
     if (!error.empty())
       return error;
@@ -52,13 +67,55 @@ public:
   }
 
   std::string operator()(const replace_member& x) {
+    joiner_format = x.format;
+    if (drop_if_waiting(x.old))
+      return admit(x.who, x.place);
     auto error = give_up(x.old);
     if (error.empty())
-      error = join(x.who, x.place,
-                   {change_kind::replace, x.who.id, x.old, 0, next.id});
-    if (error.empty())
-      take_over(next);
-    return error;
+      error = admit(x.who, x.place);
+    if (!error.empty())
+      return error;
+    next.changes.push_back({change_kind::replace, x.who.id, x.old, 0, next.id});
+    take_over(next);
+    return {};
+  }
+
+  std::string operator()(const change_members& x) {
+    checked = x.checked;
+    for (const auto& id : x.ids) {
+      auto error
+        = x.what == change_members::verb::leave    ? (*this)(leave_member{id})
+          : x.what == change_members::verb::remove ? (*this)(remove_member{id})
+                                                   : (*this)(cancel_change{id});
+      if (!error.empty())
+        return error;
+    }
+    return x.ids.empty() ? "no member was specified" : "";
+  }
+
+  std::string operator()(const hold_joins& x) {
+    checked = x.checked;
+    if (std::exchange(next.holds_joins, x.holds) != x.holds)
+      return {};
+    return x.holds ? "joins are already held"
+                   : "joins are not held; new members join automatically";
+  }
+
+  std::string operator()(const start_joins& x) {
+    // A queued batch would start later, when its members may be down.
+    if (next.holds_joins || !next.changes.empty())
+      return "joins are held, or another change is in progress";
+    std::set<uuid> wanted{x.ids.begin(), x.ids.end()};
+    std::vector<uuid> ids;
+    for (auto m : waiting_members(next))
+      if (wanted.count(next.members[m].id) != 0)
+        ids.push_back(next.members[m].id);
+    if (ids.empty())
+      return "none of these members is waiting to join";
+    while (ids.size() > 1 && !can_join(ids))
+      ids.resize(ids.size() / 2);
+    next.changes = joins_of(ids);
+    return {};
   }
 
   std::string operator()(const set_weight& x) {
@@ -102,11 +159,8 @@ public:
     if (auto error = need_under_way(x.id, x.since); !error.empty())
       return error;
     auto behind = left_behind(next);
-    auto members = members_after_change(next);
-    next.keyspaces = keyspaces_after_change(next);
-    next.members = std::move(members);
-    next.changes.erase(next.changes.begin());
-    begin_next();
+    apply_first_change(next);
+    restart_first_change(next);
     next.lost = std::move(behind);
     return {};
   }
@@ -114,25 +168,23 @@ public:
   std::string operator()(const make_way& x) {
     if (auto error = need_under_way(x.id, x.since); !error.empty())
       return error;
-    auto i = std::find_if(next.changes.begin() + 1, next.changes.end(),
-                          [&](const member_change& c) {
-                            return given_up(next, c).has_value();
-                          });
-    if (i == next.changes.end()
-        || !can_make_way(cluster_view{std::make_shared<const epoch>(next)}))
+    if (!can_make_way(cluster_view{std::make_shared<const epoch>(next)})
+        || !put_removal_first(next))
       return "wait for the current change to finish first";
-    std::rotate(next.changes.begin(), i, i + 1);
+    restart_first_change(next);
     // With one member less there may be too few once others leave as well: who
     // joins comes before them.
-    std::stable_partition(next.changes.begin() + 1, next.changes.end(),
-                          [](const member_change& c) {
+    std::stable_partition(next.changes.begin()
+                            + static_cast<ptrdiff_t>(end_of_batch(next)),
+                          next.changes.end(), [](const member_change& c) {
                             return c.kind == change_kind::join;
                           });
-    next.changes.front().since = next.id;
     return {};
   }
 
   std::string operator()(const cancel_change& x) {
+    if (drop_if_waiting(x.id))
+      return {};
     auto i = std::find_if(next.changes.begin(), next.changes.end(),
                           [&](const member_change& c) {
                             return c.member == x.id;
@@ -146,12 +198,13 @@ public:
       return "member " + find(x.id)->name
              + " was removed by force, which cannot be undone";
     auto c = *i;
-    auto under_way = i == next.changes.begin();
+    auto under_way
+      = static_cast<size_t>(i - next.changes.begin()) < end_of_batch(next);
     if (auto error = need_whole(c, under_way); !error.empty())
       return error;
     next.changes.erase(i);
     if (under_way)
-      begin_next();
+      restart_first_change(next);
     if (c.kind == change_kind::replication)
       return {};
     auto& m = *find(c.member);
@@ -256,19 +309,48 @@ public:
   }
 
   epoch next;
+  /// The newest format that an admitted member reads.
+  uint32_t joiner_format = newest_epoch_format;
+  /// The epoch whose members are known to read batches.
+  std::optional<epoch_id> checked;
 
 private:
+  std::vector<member_change> joins_of(const std::vector<uuid>& ids) const {
+    std::vector<member_change> result;
+    result.reserve(ids.size());
+    for (const auto& id : ids)
+      result.push_back({change_kind::join, id, {}, 0, next.id});
+    return result;
+  }
+
+  /// Whether preference lists have room for these members to join at once.
+  bool can_join(const std::vector<uuid>& ids) const {
+    auto trial = next;
+    trial.changes = joins_of(ids);
+    trial.lost.clear();
+    return !validate(trial).empty() || !moves_too_much(trial);
+  }
+
+  /// A waiting member has no data, so it is removed without a change.
+  bool drop_if_waiting(const uuid& id) {
+    auto* m = find(id);
+    if (m == nullptr || m->state != member_state::joining || has_change(id))
+      return false;
+    m->state = member_state::removed;
+    return true;
+  }
+
+  bool has_change(const uuid& id) const {
+    return std::any_of(next.changes.begin(), next.changes.end(),
+                       [&](const member_change& c) {
+                         return c.member == id || c.other == id;
+                       });
+  }
+
   void sort_lost() {
     auto& xs = next.lost;
     std::sort(xs.begin(), xs.end());
     xs.erase(std::unique(xs.begin(), xs.end()), xs.end());
-  }
-
-  /// Slots begin to move for what is the first change now.
-  void begin_next() {
-    next.lost.clear();
-    if (!next.changes.empty())
-      next.changes.front().since = next.id;
   }
 
   static std::string unknown(const uuid& id) {
@@ -308,11 +390,7 @@ private:
   }
 
   std::string need_up(const member& m) const {
-    auto waits = std::any_of(next.changes.begin(), next.changes.end(),
-                             [&](const member_change& c) {
-                               return c.member == m.id || c.other == m.id;
-                             });
-    if (m.state == member_state::up && !waits)
+    if (m.state == member_state::up && !has_change(m.id))
       return {};
     if (m.state == member_state::removed)
       return "member " + m.name + " was removed";
@@ -333,8 +411,7 @@ private:
     return {};
   }
 
-  std::string join(const member& who, const std::optional<vacancy>& place,
-                   const member_change& change) {
+  std::string admit(const member& who, const std::optional<vacancy>& place) {
     // An id that comes back would bring old votes and old data with it.
     if (auto* known = find(who.id))
       return "id " + to_string(who.id) + " has already been used by member "
@@ -345,7 +422,6 @@ private:
       at = &next.members.emplace_back();
     *at = who;
     at->state = member_state::joining;
-    next.changes.push_back(change);
     return {};
   }
 
@@ -364,6 +440,21 @@ private:
   size_t was_lost_;
 };
 
+/// Empty if every member can read the new epoch. Requests are checked when they
+/// arrive, but another epoch may be committed before theirs.
+std::string why_unreadable(const epoch& from, const changer& made) {
+  auto format = format_of(made.next);
+  // Versions that report no format can read all formats before this one.
+  if (format >= replication_epoch_format && made.joiner_format < format)
+    return "the joining node runs an older version, which cannot read the "
+           "cluster's configuration until pending changes have finished and "
+           "joins are not held";
+  if (made.checked && *made.checked != from.id && uses_batches(made.next)
+      && format_of(from) < batch_epoch_format)
+    return "another cluster change was committed first; try again";
+  return {};
+}
+
 } // namespace
 
 changed_epoch make_next(const epoch& from, const epoch_change& change) {
@@ -371,6 +462,10 @@ changed_epoch make_next(const epoch& from, const epoch_change& change) {
   changed_epoch result;
   result.error = std::visit(with, change);
   if (!result.error.empty())
+    return result;
+  result.error = why_unreadable(from, with);
+  result.is_temporary = !result.error.empty();
+  if (result.is_temporary)
     return result;
   auto problems = validate(with.next);
   auto check_homes = [&](const epoch& step) {
@@ -384,16 +479,10 @@ changed_epoch make_next(const epoch& from, const epoch_change& change) {
   // Every epoch on the way has to hold all keyspaces, not only the last one.
   for (auto step = with.next; problems.empty() && !step.changes.empty();) {
     if (moves_too_much(step)) {
-      problems.emplace_back(
-        "too many replicas of one slot would change at once; change fewer "
-        "racks, weights or replicas at a time");
+      problems.emplace_back(too_many_replicas_move);
       break;
     }
-    auto members = members_after_change(step);
-    step.keyspaces = keyspaces_after_change(step);
-    step.members = std::move(members);
-    step.changes.erase(step.changes.begin());
-    step.lost.clear();
+    apply_first_change(step);
     problems = validate(step);
     check_homes(step);
   }
@@ -405,6 +494,25 @@ changed_epoch make_next(const epoch& from, const epoch_change& change) {
   COVEY_CHECK(continues(from, with.next));
   result.next = std::move(with.next);
   return result;
+}
+
+std::vector<member_index> must_adopt_first(const epoch& from, const epoch& to,
+                                           member_index learner) {
+  std::vector<member_index> heirs;
+  if (to.members[learner].state != member_state::removed)
+    return heirs;
+  size_t voters = 0;
+  size_t remaining = 0;
+  for (size_t i = 0; i < from.members.size(); ++i) {
+    voters += votes(from.members[i]) ? 1 : 0;
+    if (!votes(to.members[i]))
+      continue;
+    remaining += votes(from.members[i]) ? 1 : 0;
+    heirs.push_back(static_cast<member_index>(i));
+  }
+  if (2 * remaining > voters)
+    heirs.clear();
+  return heirs;
 }
 
 } // namespace covey::core

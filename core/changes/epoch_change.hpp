@@ -55,6 +55,11 @@ struct add_member {
   member who;
   /// None: after all others.
   std::optional<vacancy> place{};
+  /// The newest epoch format that it reads.
+  uint32_t format = newest_epoch_format;
+  /// An epoch whose members all read batches. If given, the member waits for
+  /// `start_joins`; otherwise its join is a change of its own.
+  std::optional<epoch_id> checked{};
 };
 
 /// It hands over its slots, then goes.
@@ -73,6 +78,7 @@ struct replace_member {
   uuid old;
   member who;
   std::optional<vacancy> place{};
+  uint32_t format = newest_epoch_format;
 };
 
 struct set_weight {
@@ -105,10 +111,35 @@ struct make_way {
 };
 
 /// Gives up the change of this member or replication group (`id_of_group`),
-/// under way or waiting: who was joining is removed, who was leaving is up.
+/// under way or waiting: who was joining is removed, who was leaving is up. The
+/// rest of its batch starts again.
 /// Refused where data is done without.
 struct cancel_change {
   uuid id;
+};
+
+/// Does the same to several members in one epoch, or to none of them. Leaving
+/// and removed members form one batch.
+struct change_members {
+  enum class verb : uint8_t { leave, remove, cancel };
+  verb what = verb::leave;
+  std::vector<uuid> ids;
+  /// An epoch whose members all read batches.
+  epoch_id checked;
+};
+
+/// Keeps waiting members from joining, or ends that.
+struct hold_joins {
+  bool holds = true;
+  /// An epoch whose members all read batches.
+  epoch_id checked;
+};
+
+/// Those of `ids` that are waiting join as one batch. If the preference list of
+/// some slot could not hold all old and new replicas, the later ones keep
+/// waiting.
+struct start_joins {
+  std::vector<uuid> ids;
 };
 
 /// Starts the next generation among these alone; all others are removed, and
@@ -160,23 +191,31 @@ struct replace_voter {
   uint64_t voter = 0;
 };
 
-using epoch_change
-  = std::variant<add_keyspace, alter_keyspace, empty_keyspace, add_member,
-                 leave_member, remove_member, replace_member, set_weight,
-                 set_addresses, begin_votes_anew, finish_change, make_way,
-                 cancel_change, force_generation, accept_loss, name_scaler,
-                 pause_scaling, order_scaling, end_scaling, found_keyspace,
-                 replace_voter, access_change>;
+using epoch_change = std::variant<
+  add_keyspace, alter_keyspace, empty_keyspace, add_member, leave_member,
+  remove_member, replace_member, set_weight, set_addresses, begin_votes_anew,
+  finish_change, make_way, cancel_change, force_generation, accept_loss,
+  name_scaler, pause_scaling, order_scaling, end_scaling, found_keyspace,
+  replace_voter, access_change, change_members, hold_joins, start_joins>;
 
 /// The next epoch, or one line that says why there is none.
 struct changed_epoch {
   std::optional<epoch> next;
   std::string error;
+  /// The same request may succeed later.
+  bool is_temporary = false;
 };
 
 /// Pure. `from` is sound (`validate`); then `next` is, and so is what it will
 /// be once its changes are finished, and it continues `from`.
 changed_epoch make_next(const epoch& from, const epoch_change& change);
+
+/// Removed members exit once they adopt `to`. If the voters that remain are no
+/// majority of `from`, they could then never learn that `to` was chosen. In
+/// that case, a removed `learner` must not adopt it before one of them has, and
+/// they are returned. Otherwise the result is empty.
+std::vector<member_index> must_adopt_first(const epoch& from, const epoch& to,
+                                           member_index learner);
 
 /// What `to` has that `from` had not, in a few words for logs and plans:
 /// "keyspace carts of replication 3; member n4 is joining".

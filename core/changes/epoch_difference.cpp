@@ -47,6 +47,19 @@ std::string names_of(const epoch& x, const member_change& c) {
   return result + (names.size() == 1 ? " is" : " are");
 }
 
+std::string joins_difference(const epoch& from, const epoch& to) {
+  if (from.holds_joins != to.holds_joins)
+    return to.holds_joins ? "joins are held" : "joins are no longer held";
+  auto still = waiting_members(to);
+  std::string names;
+  for (auto m : waiting_members(from))
+    if (m < to.members.size() && to.members[m].id == from.members[m].id
+        && to.members[m].state == member_state::joining
+        && !std::binary_search(still.begin(), still.end(), m))
+      names += (names.empty() ? "" : ", ") + to.members[m].name;
+  return names.empty() ? names : "rebalancing starts for the join of " + names;
+}
+
 } // namespace
 
 std::string scaling_difference(const epoch& from, const epoch& to) {
@@ -138,6 +151,8 @@ std::string difference(const epoch& from, const epoch& to) {
                         }))
       add(names_of(to, c) + " changing to replication "
           + to_string(c.replication));
+  if (auto joins = joins_difference(from, to); !joins.empty())
+    add(joins);
   for (auto& id : to.lost)
     if (auto i = to.find_member(id);
         i && to.members[*i].state != member_state::removed

@@ -8,20 +8,17 @@ namespace covey::core {
 
 namespace {
 
+bool gives_up(const member_change& c) {
+  return c.kind == change_kind::remove || c.kind == change_kind::replace;
+}
+
 /// Whether the members that are left without the next one to be given up can
 /// hold all keyspaces as they are.
 bool can_go_first(const epoch& x) {
   auto next = x;
-  auto i = std::find_if(next.changes.begin() + 1, next.changes.end(),
-                        [&](const member_change& c) {
-                          return given_up(next, c).has_value();
-                        });
-  if (i == next.changes.end())
+  if (!put_removal_first(next))
     return true;
-  std::rotate(next.changes.begin(), i, i + 1);
-  next.members = members_after_change(next);
-  next.changes.erase(next.changes.begin());
-  next.lost.clear();
+  apply_first_change(next);
   return validate(next).empty();
 }
 
@@ -71,9 +68,31 @@ std::set<member_index> given_up_since(const epoch& x, size_t first) {
   return result;
 }
 
+void restart_first_change(epoch& x) {
+  for (size_t i = 0, end = end_of_batch(x); i < end; ++i)
+    x.changes[i].since = x.id;
+}
+
+bool put_removal_first(epoch& x) {
+  auto at = [&](size_t i) {
+    return x.changes.begin() + static_cast<ptrdiff_t>(i);
+  };
+  for (auto i = end_of_batch(x); i < x.changes.size(); i = end_of_batch(x, i))
+    if (auto end = at(end_of_batch(x, i)); std::any_of(at(i), end, gives_up)) {
+      std::rotate(at(0), at(i), end);
+      return true;
+    }
+  return false;
+}
+
 bool can_make_way(const cluster_view& view) {
   const auto& change = *view.change();
-  if (change.kind == change_kind::recover || given_up(view.epoch(), change)
+  auto batch = active_batch(view.epoch());
+  auto restores_replicas
+    = std::any_of(batch.begin(), batch.end(), [](const member_change& c) {
+        return c.kind == change_kind::recover || gives_up(c);
+      });
+  if (restores_replicas
       || ((change.kind == change_kind::replication
            || !view.epoch().lost.empty())
           && !can_go_first(view.epoch())))
@@ -87,7 +106,7 @@ bool can_make_way(const cluster_view& view) {
 
 std::set<member_index> left_behind(const cluster_view& view) {
   const auto& x = view.epoch();
-  auto later = given_up_since(x, 1);
+  auto later = given_up_since(x, end_of_batch(x));
   if (later.empty() || can_make_way(view))
     return {};
   auto result = gaining(view, later);
@@ -104,7 +123,7 @@ std::set<member_index> left_behind(const cluster_view& view) {
 std::vector<uuid> left_behind(const epoch& x) {
   std::vector<uuid> result;
   // A view takes milliseconds.
-  if (given_up_since(x, 1).empty())
+  if (given_up_since(x, end_of_batch(x)).empty())
     return result;
   for (auto m : left_behind(cluster_view{std::make_shared<const epoch>(x)}))
     result.push_back(x.members[m].id);
@@ -124,14 +143,18 @@ void take_over(epoch& x) {
   x.changes.pop_back();
   auto& member = x.members[*gone];
   auto replaced = last.kind == change_kind::replace;
-  auto under_way = own == x.changes.begin();
+  auto under_way
+    = static_cast<size_t>(own - x.changes.begin()) < end_of_batch(x);
+  auto is_batched
+    = (own != x.changes.begin() && in_one_batch(*(own - 1), *own))
+      || (own + 1 != x.changes.end() && in_one_batch(*own, *(own + 1)));
   if (own->kind == change_kind::join && !replaced
       && (!under_way || x.lost.empty())) {
     // It has taken nobody's place: nothing is left to do.
     member.state = member_state::removed;
     x.changes.erase(own);
-    if (under_way && !x.changes.empty())
-      x.changes.front().since = x.id;
+    if (under_way)
+      restart_first_change(x);
     return;
   }
   if (own->kind == change_kind::join || own->kind == change_kind::replace) {
@@ -143,9 +166,12 @@ void take_over(epoch& x) {
       last.member = std::exchange(last.other, {});
   }
   // What others have copied of a member that was leaving is as good as before.
-  if (own->kind == change_kind::leave && !replaced)
+  auto goes_on = own->kind == change_kind::leave && !replaced;
+  if (goes_on || is_batched)
     last.since = own->since;
   *own = last;
+  if (under_way && !goes_on)
+    restart_first_change(x);
 }
 
 } // namespace covey::core

@@ -15,6 +15,14 @@ namespace covey::core {
 /// nothing, and do not come back.
 std::set<member_index> given_up_since(const epoch& x, size_t first);
 
+/// Slots start moving for the first change of `x` in this epoch. Earlier copies
+/// do not count, because the replicas after the change may be others.
+void restart_first_change(epoch& x);
+
+/// Moves the first queued change that gives up a member to the front. False if
+/// there is none.
+bool put_removal_first(epoch& x);
+
 /// Whether the change under way may begin anew after another one. Not if it
 /// gives up a member: of two such changes each may wait for the other's. Nor if
 /// slots have begun empty for it, since they would do so again.

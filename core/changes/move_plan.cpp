@@ -189,8 +189,11 @@ moves_under_way moves_of(const cluster_view& view) {
       if (change->kind != change_kind::replication)
         plan_handovers(ks, view.epoch(), result);
     }
-  if (change->kind == change_kind::leave)
-    result.awaited.insert(view.member_of(change->member).value());
+  for (const auto& c : active_batch(view.epoch()))
+    if (c.kind == change_kind::leave)
+      result.awaited.insert(view.member_of(c.member).value());
+    else if (auto m = given_up(view.epoch(), c))
+      result.removed.insert(*m);
   return result;
 }
 

@@ -80,6 +80,8 @@ struct moves_under_way {
   /// By receiver and slot: `handover_sources`. Receivers are awaited, too.
   std::map<member_index, std::map<group_slot, std::vector<member_index>>>
     handovers{};
+  /// The part of `gone` that this change itself gives up.
+  std::set<member_index> removed{};
 };
 /// Nothing moves, and nobody is awaited, if no change is under way.
 moves_under_way moves_of(const cluster_view& view);

@@ -40,8 +40,15 @@ partition_placement::partition_placement(const cluster_view& view)
 partition_members partition_placement::members(const placed_keyspace& ks,
                                                uint32_t index) const {
   auto slot = placement_slot(ks, ks.id, index);
+  const auto& changes = view_.epoch().changes;
   auto joins
-    = view_.change() != nullptr && view_.change()->kind == change_kind::join;
+    = !changes.empty()
+      && std::all_of(changes.begin(),
+                     changes.begin()
+                       + static_cast<ptrdiff_t>(end_of_batch(view_.epoch())),
+                     [](const member_change& c) {
+                       return c.kind == change_kind::join;
+                     });
   auto after = ks.slots->after->at(slot);
   auto voters = joins ? ks.slots->before->at(slot) : after;
   partition_members result;

@@ -113,6 +113,7 @@ proposer::proposer(const proposer_config& config, const epoch_id& instance,
                    std::vector<uuid> voters, const uuid& self, uint64_t life)
   : config_(config), instance_(instance), voters_(std::move(voters)),
     backoff_(config.retry_min_ms, config.retry_max_ms), random_(life) {
+  std::sort(voters_.begin(), voters_.end());
   number_.member = self;
   number_.life = life;
 }
@@ -144,7 +145,7 @@ void proposer::receive(const uuid& from, const paxos_message& in,
                        uint64_t now_ms) {
   auto running = phase_ == phase::preparing || phase_ == phase::accepting;
   if (!running || in.instance != instance_ || in.number != number_
-      || std::find(voters_.begin(), voters_.end(), from) == voters_.end())
+      || !std::binary_search(voters_.begin(), voters_.end(), from))
     return;
   heard_.insert(from);
   if (in.verb == paxos_verb::refused) {

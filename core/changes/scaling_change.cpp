@@ -73,7 +73,11 @@ std::string change(epoch& next, const order_scaling& x) {
     return somebody_else;
   if (now.paused)
     return "autoscaling was paused by an operator";
-  if (now.order.what != scaling::stay || !next.changes.empty())
+  // The next node of a step replaces the order for one that is waiting to join.
+  auto follows = x.what.what == scaling::add && awaits_ordered_nodes(next)
+                 && x.what.ticket != now.order.ticket
+                 && !waiting_members(next).empty();
+  if ((now.order.what != scaling::stay && !follows) || !next.changes.empty())
     return "another change is in progress";
   now.order = x.what;
   now.order.since = next.id;
@@ -93,6 +97,15 @@ std::string change(epoch& next, const end_scaling& x) {
   if (!frees)
     now.order = {};
   return {};
+}
+
+bool awaits_ordered_nodes(const epoch& x) {
+  uint32_t members = 0;
+  for (const auto& m : x.members)
+    if (m.state == member_state::up || m.state == member_state::joining)
+      ++members;
+  return x.scales.order.what == scaling::add && !x.scales.failed
+         && members < x.scales.order.members;
 }
 
 } // namespace covey::core

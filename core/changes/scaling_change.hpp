@@ -14,4 +14,7 @@ std::string change(epoch& next, const pause_scaling& x);
 std::string change(epoch& next, const order_scaling& x);
 std::string change(epoch& next, const end_scaling& x);
 
+/// Whether some nodes of the autoscaler's current step are not admitted yet.
+bool awaits_ordered_nodes(const epoch& x);
+
 } // namespace covey::core

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <set>
 
 namespace covey::core {
 
@@ -120,6 +121,8 @@ uint32_t group_of(const keyspace& x) {
 uint32_t format_of(const epoch& x) {
   if (!x.access.empty())
     return access_epoch_format;
+  if (uses_batches(x))
+    return batch_epoch_format;
   if (std::any_of(x.keyspaces.begin(), x.keyspaces.end(),
                   [](const keyspace& ks) {
                     return ks.is_linearizable() || ks.read_only;
@@ -209,6 +212,8 @@ uint64_t epoch_hash(const epoch& x) {
     mix(out, x.scales);
   if (!x.access.empty())
     write_policy(out, x.access);
+  if (x.holds_joins)
+    out.u8(1);
   return hash64(text);
 }
 
@@ -274,27 +279,78 @@ std::vector<keyspace> keyspaces_after_change(const epoch& x) {
   return result;
 }
 
+bool in_one_batch(const member_change& x, const member_change& y) {
+  auto stands_alone = [](const member_change& c) {
+    return c.kind == change_kind::weight || c.kind == change_kind::replication;
+  };
+  return x.since == y.since && !stands_alone(x) && !stands_alone(y);
+}
+
+size_t end_of_batch(const epoch& x, size_t first) {
+  auto end = std::min(first + 1, x.changes.size());
+  while (end < x.changes.size()
+         && in_one_batch(x.changes[end - 1], x.changes[end]))
+    ++end;
+  return end;
+}
+
+std::vector<member_change> active_batch(const epoch& x) {
+  return {x.changes.begin(),
+          x.changes.begin() + static_cast<ptrdiff_t>(end_of_batch(x))};
+}
+
+size_t count_changes(const epoch& x) {
+  size_t result = 0;
+  for (size_t i = 0; i < x.changes.size(); i = end_of_batch(x, i))
+    ++result;
+  return result;
+}
+
+std::vector<member_index> waiting_members(const epoch& x) {
+  std::set<uuid> named;
+  for (const auto& c : x.changes)
+    named.insert(c.member);
+  std::vector<member_index> result;
+  for (size_t i = 0; i < x.members.size(); ++i)
+    if (x.members[i].state == member_state::joining
+        && named.count(x.members[i].id) == 0)
+      result.push_back(static_cast<member_index>(i));
+  return result;
+}
+
+bool uses_batches(const epoch& x) {
+  return x.holds_joins || count_changes(x) != x.changes.size()
+         || !waiting_members(x).empty();
+}
+
 std::vector<member> members_after_change(const epoch& x) {
+  std::map<uuid, member_change> entries;
+  for (const auto& c : active_batch(x)) {
+    entries.emplace(c.member, c);
+    if (c.kind == change_kind::replace)
+      entries.emplace(c.other, c);
+  }
   auto result = x.members;
-  if (x.changes.empty() || x.changes.front().kind == change_kind::replication)
-    return result;
-  const auto& c = x.changes.front();
-  auto& m = result[x.find_member(c.member).value()];
-  switch (c.kind) {
-    case change_kind::replace:
-      result[x.find_member(c.other).value()].state = member_state::removed;
+  for (auto& m : result) {
+    auto i = entries.find(m.id);
+    if (i == entries.end() || i->second.kind == change_kind::replication)
+      continue;
+    if (i->second.kind == change_kind::weight)
+      m.weight = i->second.weight;
+    else if (m.state == member_state::joining)
       m.state = member_state::up;
-      break;
-    case change_kind::join:
-      m.state = member_state::up;
-      break;
-    case change_kind::weight:
-      m.weight = c.weight;
-      break;
-    default:
+    else
       m.state = member_state::removed;
   }
   return result;
+}
+
+void apply_first_change(epoch& x) {
+  x.members = members_after_change(x);
+  x.keyspaces = keyspaces_after_change(x);
+  x.changes.erase(x.changes.begin(),
+                  x.changes.begin() + static_cast<ptrdiff_t>(end_of_batch(x)));
+  x.lost.clear();
 }
 
 std::vector<member> members_before_change(const epoch& x) {
@@ -329,6 +385,7 @@ epoch target_of(const epoch& x) {
         set_replication(ks, c.replication);
   result.changes.clear();
   result.lost.clear();
+  result.holds_joins = false;
   return result;
 }
 

@@ -32,7 +32,8 @@ inline constexpr size_t members_before_reuse = 256;
 /// DO NOT REORDER: these numbers travel and are stored.
 enum class member_state : uint8_t {
   up = 0,
-  /// Decided to become one; holds no slots yet, and has no vote.
+  /// Admitted, but holds no slots yet and has no vote. Until a change names it,
+  /// it is waiting to join.
   joining = 1,
   /// Still holds its slots and votes, until its change is finished.
   leaving = 2,
@@ -203,6 +204,8 @@ inline constexpr uint32_t scaling_epoch_format = 4;
 inline constexpr uint32_t linearizable_epoch_format = 5;
 /// Epochs with users.
 inline constexpr uint32_t access_epoch_format = 6;
+/// Epochs with batches, members that are waiting to join, or held joins.
+inline constexpr uint32_t batch_epoch_format = 6;
 inline constexpr uint32_t newest_epoch_format = access_epoch_format;
 
 struct epoch;
@@ -222,13 +225,16 @@ struct epoch {
   std::vector<member> members;
   /// Sorted by name.
   std::vector<keyspace> keyspaces;
-  /// Unfinished: the first is under way, the others wait for it.
+  /// Unfinished: the first is under way, the others wait for it. Consecutive
+  /// entries with the same `since` are a batch, which counts as one change.
   std::vector<member_change> changes;
   /// Members whose replicas the change under way does without, since an
   /// operator has accepted that they are gone: sorted ids.
   std::vector<uuid> lost;
   scaling_duty scales;
   access_policy access{};
+  /// An operator keeps new members waiting, so that they join as one batch.
+  bool holds_joins = false;
 
   const keyspace* find_keyspace(std::string_view name) const;
   const keyspace* find_keyspace(uint32_t id) const;
@@ -247,6 +253,21 @@ uint64_t epoch_hash(const epoch& x);
 /// same cluster in which every member kept its index and removed ones stayed so
 /// or have made room for others.
 bool continues(const epoch& from, const epoch& to);
+
+/// Whether `y`, which follows `x` in the list of changes, is in its batch.
+bool in_one_batch(const member_change& x, const member_change& y);
+/// The index after the last entry of the batch that includes entry `first`.
+size_t end_of_batch(const epoch& x, size_t first = 0);
+/// The entries of the change that is under way.
+std::vector<member_change> active_batch(const epoch& x);
+/// The number of unfinished changes, counting each batch once.
+size_t count_changes(const epoch& x);
+/// The joining members that no change names yet.
+std::vector<member_index> waiting_members(const epoch& x);
+/// Whether `x` needs `batch_epoch_format`.
+bool uses_batches(const epoch& x);
+/// Applies the first change of `x`, and drops it and the lost members.
+void apply_first_change(epoch& x);
 
 /// `x` as it will be once all its changes are finished; its id stays.
 epoch target_of(const epoch& x);

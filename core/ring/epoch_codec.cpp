@@ -1,9 +1,11 @@
 #include "covey/core/ring/epoch_codec.hpp"
 
 #include "covey/core/base/bytes.hpp"
+#include "covey/core/base/hash.hpp"
 #include "covey/core/base/name.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace covey::core {
 
@@ -14,6 +16,12 @@ constexpr uint8_t epoch_format = 1;
 constexpr uint8_t scaled_format = 2;
 /// Added to the format if the users follow.
 constexpr uint8_t with_users = 2;
+/// Added to the format if joins are held.
+constexpr uint8_t with_held_joins = 4;
+constexpr uint8_t delta_format = 128;
+/// In the kind of a change: it is in the batch of the previous entry. Releases
+/// that would run the entries one by one reject it as an unknown kind.
+constexpr uint8_t flag_batched = 128;
 constexpr uint8_t flag_paused = 1;
 constexpr uint8_t flag_failed = 2;
 constexpr uint8_t flag_hash_tags = 1;
@@ -88,8 +96,8 @@ void append(byte_writer& out, const keyspace& x) {
     out.u64(voter);
 }
 
-void append(byte_writer& out, const member_change& x) {
-  out.u8(static_cast<uint8_t>(x.kind));
+void append(byte_writer& out, const member_change& x, bool is_batched) {
+  out.u8(static_cast<uint8_t>(x.kind) | (is_batched ? flag_batched : 0));
   append(out, x.member);
   append(out, x.other);
   out.u32(x.weight);
@@ -194,7 +202,7 @@ bool read(byte_reader& in, keyspace& x) {
 }
 
 bool read(byte_reader& in, member_change& x) {
-  x.kind = static_cast<change_kind>(in.u8());
+  x.kind = static_cast<change_kind>(in.u8() & ~flag_batched);
   x.member = read_uuid(in);
   x.other = read_uuid(in);
   x.weight = in.u32();
@@ -238,40 +246,15 @@ bool read_all(byte_reader& in, std::vector<T>& xs) {
   return in.ok();
 }
 
-} // namespace
-
-std::string encode(const epoch& x) {
-  std::string result;
-  byte_writer out{result};
-  out.u8((x.scales.who ? scaled_format : epoch_format)
-         + (x.access.empty() ? 0 : with_users));
-  append(out, x.id);
-  out.bytes(x.cluster);
-  out.varint(x.members.size());
-  for (auto& m : x.members)
-    append(out, m);
-  out.varint(x.keyspaces.size());
-  for (auto& k : x.keyspaces)
-    append(out, k);
-  out.varint(x.changes.size());
-  for (auto& c : x.changes)
-    append(out, c);
-  if (x.scales.who)
-    append(out, x.scales);
-  if (!x.access.empty())
-    write_policy(out, x.access);
-  // Nearly always there are none, and then nothing is written.
-  for (auto& id : x.lost)
-    append(out, id);
-  return result;
-}
-
-std::optional<epoch> decode_epoch(std::string_view bytes) {
+/// Does not validate.
+std::optional<epoch> parse(std::string_view bytes) {
   if (bytes.size() > max_epoch_bytes)
     return std::nullopt;
   byte_reader in{bytes};
   epoch result;
   int version = in.u8();
+  result.holds_joins = version > with_held_joins;
+  version -= result.holds_joins ? with_held_joins : 0;
   auto has_users = version > scaled_format;
   version -= has_users ? with_users : 0;
   result.id = read_id(in);
@@ -286,8 +269,93 @@ std::optional<epoch> decode_epoch(std::string_view bytes) {
     result.lost.push_back(read_uuid(in));
   if (!in.done())
     return std::nullopt;
+  return result;
+}
+
+std::string bytes_of(const member& x) {
+  std::string result;
+  byte_writer out{result};
+  append(out, x);
+  return result;
+}
+
+} // namespace
+
+std::string encode(const epoch& x) {
+  std::string result;
+  byte_writer out{result};
+  out.u8((x.scales.who ? scaled_format : epoch_format)
+         + (x.access.empty() ? 0 : with_users)
+         + (x.holds_joins ? with_held_joins : 0));
+  append(out, x.id);
+  out.bytes(x.cluster);
+  out.varint(x.members.size());
+  for (auto& m : x.members)
+    append(out, m);
+  out.varint(x.keyspaces.size());
+  for (auto& k : x.keyspaces)
+    append(out, k);
+  out.varint(x.changes.size());
+  for (size_t i = 0; i < x.changes.size(); ++i)
+    append(out, x.changes[i],
+           i > 0 && in_one_batch(x.changes[i - 1], x.changes[i]));
+  if (x.scales.who)
+    append(out, x.scales);
+  if (!x.access.empty())
+    write_policy(out, x.access);
+  // Nearly always there are none, and then nothing is written.
+  for (auto& id : x.lost)
+    append(out, id);
+  return result;
+}
+
+std::optional<epoch> decode_epoch(std::string_view bytes) {
+  auto result = parse(bytes);
   // Sizes and orders have other spellings.
-  if (encode(result) != bytes || !validate(result).empty())
+  if (!result || encode(*result) != bytes || !validate(*result).empty())
+    return std::nullopt;
+  return result;
+}
+
+std::string encode_delta(const epoch& base, const epoch& next) {
+  std::string result;
+  byte_writer out{result};
+  out.u8(delta_format);
+  out.u64(hash64(encode(next)));
+  auto rest = next;
+  rest.members.clear();
+  std::vector<member_index> indexes;
+  for (size_t i = 0; i < next.members.size(); ++i)
+    if (i >= base.members.size()
+        || bytes_of(base.members[i]) != bytes_of(next.members[i])) {
+      indexes.push_back(static_cast<member_index>(i));
+      rest.members.push_back(next.members[i]);
+    }
+  out.bytes(encode(rest));
+  for (auto i : indexes)
+    out.u16(i);
+  return result;
+}
+
+std::optional<std::string> expand_delta(const epoch& base,
+                                        std::string_view bytes) {
+  byte_reader in{bytes};
+  if (in.u8() != delta_format)
+    return std::string{bytes};
+  auto hash = in.u64();
+  auto next = parse(in.bytes());
+  if (!next)
+    return std::nullopt;
+  auto changed = std::exchange(next->members, base.members);
+  for (auto& m : changed) {
+    size_t i = in.u16();
+    if (i > next->members.size())
+      return std::nullopt;
+    next->members.resize(std::max(next->members.size(), i + 1));
+    next->members[i] = std::move(m);
+  }
+  auto result = encode(*next);
+  if (!in.done() || hash64(result) != hash)
     return std::nullopt;
   return result;
 }

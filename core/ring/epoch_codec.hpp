@@ -21,4 +21,13 @@ std::string encode(const epoch& x);
 /// Nothing if the bytes are malformed, or of an epoch that `validate` refuses.
 std::optional<epoch> decode_epoch(std::string_view bytes);
 
+/// `next`, which continues `base`, without the members that are unchanged. Only
+/// for peers that read `batch_epoch_format`.
+std::string encode_delta(const epoch& base, const epoch& next);
+
+/// The full encoding for a delta; other bytes are returned unchanged. Nothing
+/// if the delta is malformed or does not fit `base`.
+std::optional<std::string> expand_delta(const epoch& base,
+                                        std::string_view bytes);
+
 } // namespace covey::core

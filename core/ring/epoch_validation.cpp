@@ -115,7 +115,7 @@ private:
   }
 
   void check_changes() {
-    if (epoch_.changes.size() > max_changes)
+    if (count_changes(epoch_) > max_changes)
       problem("more than " + std::to_string(max_changes)
               + " membership changes are pending; wait for some to finish");
     std::map<uuid, member_state> expected;
@@ -150,8 +150,10 @@ private:
     for (auto& m : epoch_.members) {
       auto i = expected.find(m.id);
       auto state = i != expected.end() ? i->second : m.state;
-      auto idle
-        = m.state == member_state::up || m.state == member_state::removed;
+      // Only a later epoch can have members that are waiting to join.
+      auto idle = m.state == member_state::up
+                  || m.state == member_state::removed
+                  || (m.state == member_state::joining && epoch_.id.number > 1);
       if (state != m.state || (i == expected.end() && !idle))
         problem("member " + m.name
                 + ": its state does not match the pending changes; the epoch "

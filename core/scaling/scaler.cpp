@@ -20,6 +20,32 @@ constexpr uint64_t usual_bytes_per_s = 10'000'000;
 constexpr uint64_t start_s = 300;
 constexpr uint64_t day_s = 86'400;
 
+/// The expected load once the waiting members have taken their share.
+std::vector<node_load>
+load_after_joins(const scaling_look& x,
+                 const std::vector<member_index>& waiting) {
+  auto result = x.load;
+  if (result.empty() || waiting.empty())
+    return result;
+  double weight = 0;
+  double work = 0;
+  for (const auto& n : x.load) {
+    weight += x.now.members[n.who].weight;
+    work += n.busy * x.now.members[n.who].weight;
+  }
+  auto new_weight = weight;
+  for (auto m : waiting) {
+    new_weight += x.now.members[m].weight;
+    result.push_back(x.load.front());
+    result.back().who = m;
+    result.back().busy = work / weight;
+    result.back().disk_used = 0;
+  }
+  for (auto& n : result)
+    n.busy *= weight / new_weight;
+  return result;
+}
+
 } // namespace
 
 scaling_step scaler::look(const scaling_look& x) {
@@ -137,10 +163,16 @@ scaling_step scaler::decide(const scaling_look& x) {
     why_ = what_to_do(*lost);
     return {};
   }
-  auto advice = advise(x.now, x.load, policy_.goals, outlook(x));
+  auto waiting = waiting_members(x.now);
+  auto advice
+    = advise(x.now, load_after_joins(x, waiting), policy_.goals, outlook(x));
   if (more_ > 0 && advice.what != scaling::add) {
     more_ = 0;
     patience_.changed(scaling::add, x.now_s);
+  }
+  if (!waiting.empty() && more_ == 0) {
+    why_ = "new members are waiting to join";
+    return {};
   }
   auto goes_on = more_ > 0;
   if (!goes_on)
@@ -170,8 +202,9 @@ scaling_step scaler::decide(const scaling_look& x) {
     order.what.data_centre = advice.data_centre;
     order.what.rack = advice.rack;
     order.what.weight = advice.weight;
-    order.what.members = static_cast<uint32_t>(nodes_that_stay(x.now)) + 1;
     more_ = (goes_on ? std::min(more_, advice.nodes) : advice.nodes) - 1;
+    order.what.members = static_cast<uint32_t>(nodes_that_stay(x.now)
+                                               + waiting.size() + 1 + more_);
     pending_.text = "a node will be added: " + advice.why;
   } else {
     order.what.member = x.now.members[advice.who].id;

@@ -1,6 +1,7 @@
 // How an order is carried out, from the epoch that has it to the one that ends
 // it.
 
+#include "covey/core/changes/scaling_change.hpp"
 #include "covey/core/ring/member_address.hpp"
 #include "covey/core/scaling/scaler.hpp"
 
@@ -58,8 +59,19 @@ std::optional<scaling_step> scaler::wait_for_slots(const scaling_look& x) {
   const auto* lost = lost_while_joining(x);
   if (lost == nullptr)
     at_.down_s = 0;
-  if (x.now.changes.empty())
-    return std::nullopt;
+  const auto* who = newcomer(x.now);
+  auto is_waiting = who != nullptr && who->state == member_state::joining;
+  if (x.now.changes.empty() && lost == nullptr) {
+    if (!is_waiting)
+      return std::nullopt;
+    // The nodes of one step are requested in turn, and then join as one batch.
+    if (awaits_ordered_nodes(x.now)) {
+      auto next = decide(x);
+      return next.change
+               ? next
+               : end(x, false, {"no more nodes will be added for now"});
+    }
+  }
   scaling_step result;
   why_ = lost == nullptr ? "rebalancing is in progress" : what_to_do(*lost);
   if (lost == nullptr)
@@ -71,7 +83,8 @@ std::optional<scaling_step> scaler::wait_for_slots(const scaling_look& x) {
   pending_
     = {lost->name
          + " is being removed: it failed while joining and has been down for "
-         + std::to_string(x.now_s - at_.down_s) + " s",
+         + std::to_string(x.now_s - at_.down_s) + " s"
+         + (lost != who ? "; release its machine manually" : ""),
        true};
   result.change = cancel_change{lost->id};
   return result;

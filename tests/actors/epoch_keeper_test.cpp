@@ -52,6 +52,46 @@ CAF_TEST(a change is decided by a majority saved and told to all) {
   CAF_CHECK_EQUAL(node->worker.counters.epoch_number.load(), 2u);
 }
 
+CAF_TEST(only peers that read deltas are sent them) {
+  node->cluster.peers[0].epoch_format = core::batch_epoch_format;
+  connect(0);
+  connect(2);
+  propose(add("photos"));
+  promise(0);
+  auto next = after(add("photos"));
+  auto delta = core::encode_delta(*first, next);
+  CAF_CHECK(heard(0, paxos_verb::accept).value().value == delta);
+  CAF_CHECK(heard(2, paxos_verb::accept).value().value == core::encode(next));
+  accept(0);
+  CAF_CHECK(word(0).value().epoch == delta);
+  CAF_CHECK(word(2).value().epoch == core::encode(next));
+}
+
+CAF_TEST(a leaving proposer adopts its removal after the voters that remain) {
+  auto leaving = *first;
+  for (auto& k : leaving.keyspaces)
+    k.replication.total = 1;
+  leaving = after(
+    leaving, core::change_members{core::change_members::verb::leave,
+                                  {first->members[0].id, first->members[1].id},
+                                  first->id});
+  shard.rows = {{epoch_keeper_state::epoch_name, core::encode(leaving)}};
+  restart();
+  connect(0);
+  connect(2);
+  core::finish_change finish{first->members[0].id, second};
+  auto last = after(leaving, finish);
+  propose(finish);
+  promise(0);
+  accept(0);
+  CAF_CHECK(on_disk().value().id == second);
+  CAF_CHECK(word(0).value().id == second);
+  CAF_CHECK(word(2).value().epoch == core::encode(last));
+  give(2, word_of(last));
+  CAF_CHECK(on_disk().value().id == last.id);
+  CAF_CHECK(word(0).value().id == last.id);
+}
+
 CAF_TEST(nothing is decided by a minority and the client is told so) {
   connect(0);
   propose(add("photos"));

@@ -159,7 +159,7 @@ CAF_TEST(wrong usage exits with 2) {
          {"export", "f"},
          {"status", "now"},
          {"decommission"},
-         {"remove", "n1", "n2"},
+         {"joins", "stop"},
          {"weight", "n1"},
          {"weight", "n1", "0"},
          {"weight", "n1", "65"},
@@ -187,6 +187,12 @@ CAF_TEST(changes of members name the member and what becomes of it) {
   CAF_CHECK_EQUAL(o.member_change.weight(), 2u);
   CAF_CHECK(o.no_wait);
   CAF_CHECK(parsed({"cancel", "n4"}).member_change.verb() == verb::CANCEL);
+  for (auto [command, several] :
+       {std::pair{"decommission", verb::LEAVE_SEVERAL},
+        {"remove", verb::REMOVE_SEVERAL},
+        {"cancel", verb::CANCEL_SEVERAL}})
+    CAF_CHECK(parsed({command, "n3", "n4"}).member_change.verb() == several);
+  CAF_CHECK(parsed({"joins", "hold"}).member_change.verb() == verb::HOLD_JOINS);
   o = parsed({"remove", "n3", "n4", "n5", "--force"});
   CAF_CHECK(o.member_change.verb() == verb::FORCE);
   CAF_CHECK_EQUAL(o.member_change.member(), "n3");

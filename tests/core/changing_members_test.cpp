@@ -38,7 +38,8 @@ struct write {
 class run {
 public:
   /// `mixed`: every other member is of 0.1.0.
-  run(uint64_t seed, bool mixed) : random_(seed), mixed_(mixed) {
+  run(uint64_t seed, bool mixed, bool batches = false)
+    : random_(seed), mixed_(mixed), batches_(batches) {
     auto shape = random_cluster(random_);
     text_ = "seed " + std::to_string(seed) + ": " + describe(shape);
     now_.id = {1, 1};
@@ -152,6 +153,8 @@ private:
   void ask_for_changes() {
     std::vector<member_index> order{dead_.begin(), dead_.end()};
     std::shuffle(order.begin(), order.end(), random_);
+    if (batches_)
+      ask_for_batch(order);
     ask_for_another();
     for (auto m : order) {
       auto old = now_.members[m];
@@ -168,6 +171,36 @@ private:
       who.data_centre = old.data_centre;
       require(done || ask(replace_member{old.id, who}), "none can be replaced");
       ask_for_another();
+    }
+  }
+
+  /// Up to as many members as there are join, or about half leave, or all of
+  /// `dead` are removed, which empties it.
+  void ask_for_batch(std::vector<member_index>& dead) {
+    using verb = change_members::verb;
+    auto members = now_.members;
+    std::vector<uuid> ids;
+    auto dice = random_() % 5;
+    if (dice == 0) {
+      for (auto m : dead)
+        ids.push_back(members[m].id);
+      if (ask(change_members{verb::remove, ids, now_.id}))
+        dead.clear();
+    } else if (dice < 3) {
+      // Some of them may turn out to be dead.
+      for (const auto& m : members)
+        if (random_() % 2 == 0)
+          ids.push_back(m.id);
+      while (!ids.empty() && !ask(change_members{verb::leave, ids, now_.id}))
+        ids.pop_back();
+    } else {
+      for (size_t i = 0; i < members.size(); ++i) {
+        auto who = placed(members[random_() % members.size()]);
+        who.name = "x" + std::to_string(last_id_);
+        if (ask(add_member{who, {}, newest_epoch_format, now_.id}))
+          ids.push_back(who.id);
+      }
+      ask(start_joins{ids});
     }
   }
 
@@ -298,6 +331,7 @@ private:
 
   std::mt19937_64 random_;
   bool mixed_;
+  bool batches_;
   std::string text_;
   uint64_t last_id_ = 0;
   epoch now_;
@@ -312,6 +346,11 @@ private:
 CAF_TEST(changes come to an end without the dead and lose nothing) {
   for (uint64_t i = 0; i < runs; ++i)
     run{base_seed() + i, false}.play();
+}
+
+CAF_TEST(batches come to an end without the dead and lose nothing) {
+  for (uint64_t i = 0; i < runs; ++i)
+    run{base_seed() + i, false, true}.play();
 }
 
 CAF_TEST(a data centre that loses a replica keeps its local writes) {

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/core/changes/join_gatherer.hpp"
 #include "covey/core/scaling/scaler.hpp"
 #include "covey/tests/core/epoch_changes.hpp"
 
@@ -101,6 +102,14 @@ public:
         news.push_back(std::move(event.text));
       }
     }
+    joins_.adopt(*now, t * 1000);
+    auto is_up = [this](member_index m) {
+      return !dead[m];
+    };
+    if (auto batch = joins_.due(is_up, t * 1000)) {
+      decide(*batch);
+      batches.push_back(batch->ids.size());
+    }
     if (!now->changes.empty() && slots_move == 0)
       decide(finish(*now));
     slots_move -= slots_move > 0 ? 1 : 0;
@@ -118,7 +127,10 @@ public:
   std::string start_machine(const std::string& id) {
     if (machines.insert(id).second) {
       auto who = node(now->members.size());
-      if (decide(add_member{who}).empty()) {
+      add_member admission{who};
+      if (gathers_joins)
+        admission.checked = now->id;
+      if (decide(admission).empty()) {
         scalers.emplace_back(policy_);
         dead.push_back(false);
         joined[id] = who.id;
@@ -172,6 +184,10 @@ public:
   double work = 1;
   uint64_t t = 1000;
   size_t slots_move = 0;
+  /// Otherwise some member is too old for batches.
+  bool gathers_joins = true;
+  /// The sizes of the batches that have started.
+  std::vector<size_t> batches;
   size_t calls = 0;
   scaling_call last;
   std::set<std::string> machines;
@@ -187,6 +203,7 @@ public:
 
 private:
   scaling_policy policy_;
+  join_gatherer joins_;
 };
 
 } // namespace covey::core::test

@@ -226,10 +226,28 @@ CAF_TEST(nodes of one go follow each other without rest) {
   policy.goals.step = 3;
   policy.goals.least_nodes = 6;
   policy.patience.rest_s = 10'000;
+  for (auto gathers_joins : {false, true}) {
+    cluster c{3, policy};
+    c.gathers_joins = gathers_joins;
+    c.run(40);
+    CAF_CHECK_EQUAL(c.up(), 6u);
+    CAF_CHECK_EQUAL(c.machines.size(), 3u);
+    CAF_CHECK(!gathers_joins || c.batches == std::vector<size_t>{3});
+  }
+}
+
+CAF_TEST(the first nodes of a step join although the next cannot be added) {
+  auto policy = quick();
+  policy.goals.step = 3;
+  policy.goals.least_nodes = 6;
   cluster c{3, policy};
+  c.program = [&](const scaling_call& x) {
+    return c.machines.size() < 2 ? c.start_machine(x.at("COVEY_SCALING_ID"))
+                                 : std::string{"failed"};
+  };
   c.run(40);
-  CAF_CHECK_EQUAL(c.up(), 6u);
-  CAF_CHECK_EQUAL(c.machines.size(), 3u);
+  CAF_CHECK_EQUAL(c.up(), 5u);
+  CAF_CHECK(c.batches == std::vector<size_t>{2});
 }
 
 } // namespace scaling_orders_test

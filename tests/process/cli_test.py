@@ -42,6 +42,7 @@ COMMANDS = {
     "decommission": ["NAME", "--dry-run", "--no-wait"],
     "remove": ["NAME", "--dry-run", "--no-wait"],
     "weight": ["NAME", "W", "--dry-run", "--no-wait"],
+    "joins": ["ACTION", "--dry-run", "--no-wait"],
     "cancel": ["NAME", "--dry-run"],
     "watch": ["--once", "--only-given", "--for-s", "--silence-ms", "node_restarted"],
 }

@@ -15,7 +15,7 @@ using verb = wire::MemberRequest;
 
 constexpr host home = first_client + 199;
 /// Beyond the nodes of the beginning, at a time.
-constexpr size_t most_more = 2;
+constexpr size_t most_more = 3;
 /// Each takes some seconds.
 constexpr size_t most_changes = 3;
 constexpr auto change_patience = std::chrono::seconds(8);
@@ -52,13 +52,18 @@ member_operator::~member_operator() {
 }
 
 void member_operator::command(wire::MemberRequest::Verb what,
-                              const core::uuid& member) {
+                              const std::vector<core::uuid>& members) {
   wire::MemberRequest request;
   request.set_verb(what);
-  request.set_member(core::to_string(member));
+  std::string names;
+  for (const auto& id : members) {
+    *(names.empty() ? request.mutable_member() : request.add_others())
+      = core::to_string(id);
+    names += " " + core::to_string(id);
+  }
   auto through = static_cast<host>(net_.random()() % cluster_.size());
   net_.note("the operator asks " + std::to_string(through) + " to "
-            + wire::MemberRequest::Verb_Name(what) + " " + request.member());
+            + wire::MemberRequest::Verb_Name(what) + names);
   caf::anon_send(actor_, std::move(request), through);
 }
 
@@ -72,11 +77,12 @@ void member_operator::act() {
   auto view = cluster_.newest_view();
   auto dice = net_.random()() % 10;
   auto may_more
-    = view->epoch().changes.size() + newcomers_.size() < most_changes;
+    = core::count_changes(view->epoch()) + newcomers_.size() < most_changes;
   if (dice < 6 && !may_more)
     return;
   if (dice < 4)
-    join();
+    for (auto n = 1 + net_.random()() % most_more; n > 0; --n)
+      join();
   else if (dice < 6)
     part();
   else if (dice < 7)
@@ -101,16 +107,26 @@ void member_operator::join() {
 }
 
 void member_operator::part() {
-  auto n = static_cast<host>(net_.random()() % cluster_.size());
-  if (cluster_.fate_of(n) == fate::stays)
-    command(verb::LEAVE, cluster_.member(n).id);
+  std::vector<core::uuid> ids;
+  for (auto i = 1 + net_.random()() % most_more; i > 0; --i) {
+    auto n = static_cast<host>(net_.random()() % cluster_.size());
+    if (cluster_.fate_of(n) == fate::stays)
+      ids.push_back(cluster_.member(n).id);
+  }
+  if (!ids.empty())
+    command(ids.size() > 1 ? verb::LEAVE_SEVERAL : verb::LEAVE, ids);
 }
 
 void member_operator::cancel(const core::epoch& known) {
-  if (known.changes.empty())
-    return;
-  const auto& change = known.changes[net_.random()() % known.changes.size()];
-  command(verb::CANCEL, change.member);
+  std::vector<core::uuid> ids;
+  for (const auto& change : known.changes)
+    ids.push_back(change.member);
+  for (auto m : core::waiting_members(known))
+    ids.push_back(known.members[m].id);
+  if (ids.size() > 1 && net_.chance(25))
+    command(verb::CANCEL_SEVERAL, ids);
+  else if (!ids.empty())
+    command(verb::CANCEL, {ids[net_.random()() % ids.size()]});
 }
 
 void member_operator::lose() {
@@ -206,7 +222,7 @@ void member_operator::tidy() {
     if (!is_lost(known, m) || given_up.count(m) != 0 || has_process(who.port))
       continue;
     if (core::make_next(known, core::remove_member{who.id}).next)
-      command(verb::REMOVE, who.id);
+      command(verb::REMOVE, {who.id});
     else
       newcomers_.push_back(
         std::make_unique<newcomer>(sys_, net_, cluster_, begun_++, who, false));
@@ -221,7 +237,7 @@ bool member_operator::settled() const {
   for (core::member_index m = 0; m < view->members(); ++m)
     if (is_lost(view->epoch(), m))
       return false;
-  return cluster_.agrees();
+  return core::waiting_members(view->epoch()).empty() && cluster_.agrees();
 }
 
 } // namespace covey::simulation

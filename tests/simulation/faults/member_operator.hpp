@@ -23,7 +23,7 @@ public:
   member_operator(const member_operator&) = delete;
   member_operator& operator=(const member_operator&) = delete;
 
-  /// Has a node join or leave, gives up a change, or has a disk lost: perhaps.
+  /// Has nodes join or leave, gives up a change, or has a disk lost: perhaps.
   void act();
   /// Starts who has found a place, has those look for one whose disks are gone,
   /// and gives up members that have no process, and changes that wait for them.
@@ -41,7 +41,8 @@ private:
   bool has_process(uint16_t port) const;
   /// Whether `x` is a member of now that never answers again.
   bool is_lost(const core::epoch& known, core::member_index m) const;
-  void command(wire::MemberRequest::Verb verb, const core::uuid& member);
+  void command(wire::MemberRequest::Verb verb,
+               const std::vector<core::uuid>& members);
 
   caf::actor_system& sys_;
   sim_net& net_;
