@@ -2,6 +2,7 @@
 
 #include "covey/core/base/bytes.hpp"
 #include "covey/core/base/check.hpp"
+#include "covey/core/consensus/host_share.hpp"
 #include "covey/core/membership/run.hpp"
 #include "covey/storage/directory_lock.hpp"
 #include "covey/storage/file_system.hpp"
@@ -40,9 +41,10 @@ std::string encode(const identity& x) {
 struct inside_marks {
   std::optional<identity> owner;
   /// Last commit of each shard; zero if it never committed. The first includes
-  /// `partition_sequence`, so that the marker file needs no further field.
+  /// `partition_sequences`, so that the marker file needs no further field.
   std::vector<uint64_t> sequences;
-  uint64_t partition_sequence = 0;
+  /// Of every possible worker, since an earlier process may have had more.
+  std::vector<uint64_t> partition_sequences;
   /// Row `runs`.
   std::vector<uint64_t> runs;
   /// The newest run that others have met of this member, if they told of one
@@ -79,10 +81,11 @@ failure read_inside(session& from, uint32_t shards, const core::uuid& member,
     error = read_integers(from, sequence_row(shard), row);
     out.sequences.push_back(row.empty() ? 0 : row[0]);
   }
-  if (error.empty())
-    error = read_integers(from, partition_sequence_row(), row);
-  if (error.empty() && !row.empty())
-    out.sequences.front() += out.partition_sequence = row[0];
+  for (uint32_t i = 0; error.empty() && i < core::max_partition_hosts; ++i) {
+    error = read_integers(from, partition_sequence_row(i), row);
+    out.partition_sequences.push_back(row.empty() ? 0 : row[0]);
+    out.sequences.front() += out.partition_sequences.back();
+  }
   if (error.empty())
     error = read_integers(from, runs_row(), out.runs);
   if (error.empty())
@@ -162,8 +165,8 @@ struct data_directory::impl {
   std::optional<marker_file> outside;
   std::unique_ptr<storage::engine> inside;
   markers marks;
-  /// The part of the first shard's mark that counts Raft commits.
-  uint64_t partition_sequence = 0;
+  /// The parts of the first shard's mark that count Raft commits, by worker.
+  std::vector<uint64_t> partition_sequences;
   uint64_t previous_run = 0;
   /// That others have met: later than the previous one if this is an old copy.
   uint64_t newest_run = 0;
@@ -228,7 +231,7 @@ struct data_directory::impl {
     for (auto run : held.met)
       newest_run = std::max(newest_run, run);
     marks.flushed = std::move(held.sequences);
-    partition_sequence = held.partition_sequence;
+    partition_sequences = std::move(held.partition_sequences);
     earlier_runs = std::move(held.runs);
     // Of an earlier version, or new.
     if (earlier_runs.empty())
@@ -307,13 +310,15 @@ void data_directory::note_flushed(const std::vector<uint64_t>& sequences,
                                   uint64_t now_ms) {
   auto& x = *impl_;
   auto& flushed = x.marks.flushed;
-  COVEY_CHECK(x.inside && sequences.size() >= flushed.size());
-  flushed.front() -= x.partition_sequence;
-  for (size_t shard = 0; shard < flushed.size(); ++shard)
-    flushed[shard] = std::max(flushed[shard], sequences[shard]);
-  if (sequences.size() > flushed.size())
-    x.partition_sequence = std::max(x.partition_sequence, sequences.back());
-  flushed.front() += x.partition_sequence;
+  auto& hosts = x.partition_sequences;
+  COVEY_CHECK(x.inside && sequences.size() >= flushed.size()
+              && sequences.size() <= flushed.size() + hosts.size());
+  flushed.front() -= std::accumulate(hosts.begin(), hosts.end(), uint64_t{0});
+  for (size_t i = 0; i < sequences.size(); ++i) {
+    auto& mark = i < flushed.size() ? flushed[i] : hosts[i - flushed.size()];
+    mark = std::max(mark, sequences[i]);
+  }
+  flushed.front() += std::accumulate(hosts.begin(), hosts.end(), uint64_t{0});
   bool sync = !x.ever_synced || now_ms - x.synced_ms >= sync_period_ms;
   x.write_marks(sync);
   if (sync) {

@@ -50,8 +50,8 @@ public:
   const std::vector<uint64_t>& earlier_runs() const;
 
   /// Notes outside the engine that the commits of each shard up to
-  /// `sequences[shard]` are flushed. A further element, if any, is the sequence
-  /// of the Raft replicas. Called by the flusher after each flush;
+  /// `sequences[shard]` are flushed. Further elements are the sequences of the
+  /// partition hosts, by worker. Called by the flusher after each flush;
   /// synced at most once a second (`now_ms` is any monotonic clock).
   void note_flushed(const std::vector<uint64_t>& sequences, uint64_t now_ms);
 

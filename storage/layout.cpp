@@ -84,8 +84,9 @@ std::string sequence_row(uint32_t shard) {
   return "sequence/" + std::to_string(shard);
 }
 
-std::string partition_sequence_row() {
-  return "sequence/raft";
+std::string partition_sequence_row(uint32_t worker) {
+  return worker == 0 ? "sequence/raft"
+                     : "raft-sequence/" + std::to_string(worker);
 }
 
 std::string manifest_row(uint32_t shard) {

@@ -47,8 +47,9 @@ std::string kept_row(std::string_view name);
 std::string met_name(const core::uuid& member);
 /// Sequence of a shard's last commit, written in the same transaction.
 std::string sequence_row(uint32_t shard);
-/// Sequence of the last commit of the Raft replicas that needed a flush.
-std::string partition_sequence_row();
+/// Sequence of the last commit of a worker's Raft replicas that needed a flush.
+/// The row of worker 0 exists if any Raft replica has committed.
+std::string partition_sequence_row(uint32_t worker = 0);
 /// The list of a shard's sorted runs.
 std::string manifest_row(uint32_t shard);
 /// This disk's Raft voter id, once the member's first one has been replaced.

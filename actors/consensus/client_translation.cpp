@@ -1,6 +1,6 @@
 #include "covey/actors/consensus/client_translation.hpp"
 
-#include "covey/core/changes/partition_placement.hpp"
+#include "covey/actors/node/operation_slot.hpp"
 #include "covey/core/redis/value_command.hpp"
 
 namespace covey {
@@ -234,16 +234,12 @@ translate(client_op& op, const core::keyspace& ks, uint64_t date_ms) {
   const auto* write = op.find<client_write>();
   result.request.writes = write != nullptr;
   if (const auto* encoded = op.find<partition_operation>()) {
-    result.partition = core::partition_of(ks, encoded->slot);
     result.request.item.operation = encoded->operation;
     return result;
   }
   const auto* scan = op.find<client_scan>();
-  uint32_t slot
-    = scan != nullptr ? scan->slot : core::slot_of(op.key, ks.hash_tags);
-  result.partition = core::partition_of(ks, slot);
   if (const auto* transact = op.find<client_transact>()) {
-    if (ks.partitions > 1 && crosses_slots(transact->body, slot))
+    if (ks.partitions > 1 && crosses_slots(transact->body, slot_of(op, ks)))
       return translation_error(errc::bad_message,
                                "the keys of a transaction must be in one slot, "
                                "because the keyspace has several partitions; "

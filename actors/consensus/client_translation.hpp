@@ -20,7 +20,6 @@ enum class result_form : uint8_t {
 };
 
 struct translated_op {
-  uint32_t partition = 0;
   result_form form = result_form::encoded;
   /// Without its ticket and deadline.
   core::routed_request request;

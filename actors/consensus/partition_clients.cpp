@@ -1,5 +1,7 @@
 #include "covey/actors/consensus/partition_clients.hpp"
 
+#include "covey/actors/node/operation_slot.hpp"
+
 namespace covey {
 
 namespace {
@@ -56,6 +58,14 @@ void partition_clients::add(const client_asker_actor& from, client_op op,
     return refuse(errc::unavailable,
                   "the keyspace has not been created yet, which needs a "
                   "majority of the members; start them");
+  auto partition = partition_of(op, *ks);
+  if (auto worker = core::worker_of(partition, node_->worker.count());
+      worker != node_->worker.index) {
+    // Two hosts with different views would pass the operation back and forth.
+    if (node_->cluster.newest_view != &view)
+      return waiting_.push_back({from, std::move(op)});
+    return misdirected[worker].add(from, std::move(op));
+  }
   auto translated = translate(op, *ks, node_->date_us() / 1000);
   if (auto* error = std::get_if<client_answer>(&translated))
     return respond(request, std::move(*error));
@@ -69,7 +79,7 @@ void partition_clients::add(const client_asker_actor& from, client_op op,
   x.request.deadline_ms
     = now_ms + (op.deadline_us - std::min(op.deadline_us, now_us)) / 1000;
   open_.emplace(last_ticket_, std::move(request));
-  submit_({ks->instance, x.partition}, std::move(x.request));
+  submit_(partition, std::move(x.request));
 }
 
 void partition_clients::retry_waiting(const core::cluster_view& view,

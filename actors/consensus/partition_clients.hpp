@@ -7,6 +7,7 @@
 #include "covey/actors/node/node_context.hpp"
 #include "covey/messages/handles.hpp"
 
+#include <map>
 #include <unordered_map>
 
 namespace covey {
@@ -28,11 +29,15 @@ public:
   /// `now_ms` is on the router's clock.
   void add(const client_asker_actor& from, client_op op,
            const core::cluster_view& view, uint64_t now_ms);
-  /// Submits or fails the requests that wait for their keyspace to be founded.
+  /// Submits or fails the requests that wait for their keyspace to be founded,
+  /// or for a newer view.
   void retry_waiting(const core::cluster_view& view, uint64_t now_ms);
   void complete(core::routed_completion x);
 
   grouped<client_asker_actor, client_answer> responses;
+  /// Operations that a gateway with another view has sent here, by the worker
+  /// that has their partition and by sender.
+  std::map<uint32_t, grouped<client_asker_actor, client_op>> misdirected;
 
 private:
   struct open_request {

@@ -1,6 +1,7 @@
 #include "covey/actors/consensus/partition_host.hpp"
 
 #include "covey/actors/node/outbox.hpp"
+#include "covey/core/consensus/frame_routing.hpp"
 
 namespace covey {
 
@@ -52,20 +53,30 @@ bool partition_host_state::awaits_greetings() const {
 
 void partition_host_state::supervise_replicas() {
   const auto& me = view_->at(node_->self);
-  auto may_vote = identity_->update(
-    {me.voter, node_->disk.doubts, node_->disk.lost, has_partitions_},
-    random_());
-  if (!may_vote || me.state == core::member_state::removed)
+  auto& permit = node_->cluster.partition_hosts.permit;
+  auto doubts = node_->disk.doubts.load();
+  auto may_vote
+    = identity_ ? identity_->update(
+        {me.voter, doubts, node_->disk.lost, has_partitions_}, random_())
+                : permit.allows(me.voter, node_->disk.doubts);
+  if (!may_vote || me.state == core::member_state::removed) {
+    if (identity_)
+      permit.revoke();
     partitions_->stop_replicas();
-  else if (has_partitions_ && partitions_->replicas() == nullptr
-           && now_us() / 1000 >= times_.next_load && !drained_.pending()
-           && !awaits_greetings())
+    return;
+  }
+  if (has_partitions_ && partitions_->replicas() == nullptr
+      && now_us() / 1000 >= times_.next_load && !drained_.pending()
+      && !(identity_ && awaits_greetings()))
     partitions_->start_replicas();
+  if (identity_ && partitions_->replicas() != nullptr)
+    permit.grant(me.voter, doubts);
 }
 
 void partition_host_state::propose_changes() {
   auto now_ms = now_us() / 1000;
-  if (!has_partitions_ || is_proposing_ || now_ms < times_.next_proposal)
+  if (!identity_ || !has_partitions_ || is_proposing_
+      || now_ms < times_.next_proposal)
     return;
   const auto& keyspaces = view_->epoch().keyspaces;
   // Members take turns, so that they do not preempt each other's proposals.
@@ -97,23 +108,53 @@ void partition_host_state::propose_changes() {
 
 void partition_host_state::publish() {
   auto* replicas = partitions_->replicas();
-  auto& signals = node_->cluster;
+  auto& signals = node_->cluster.partition_hosts;
+  auto& worker = node_->worker;
   if (replicas != nullptr) {
     auto activity = replicas->take_activity();
-    node_->worker.counters.raft_elections += activity.elections;
-    node_->worker.counters.raft_snapshot_bytes += activity.snapshot_bytes;
-    if (signals.moves.configured != view_->id().number
-        && replicas->is_configured())
-      signals.moves.configured = view_->id().number;
+    worker.counters.raft_elections += activity.elections;
+    worker.counters.raft_snapshot_bytes += activity.snapshot_bytes;
+    auto epoch = view_->id().number;
+    auto& configured = node_->cluster.moves.configured;
+    if (configured != epoch && replicas->is_configured()
+        && signals.note_configured(worker.index, worker.count(), epoch))
+      configured = epoch;
   }
   auto now_ms = now_us() / 1000;
   if (now_ms < times_.next_report)
     return;
   times_.next_report = now_ms + report_period_ms;
   if (replicas == nullptr)
-    signals.replace_partitions({});
+    signals.replace_replicas(worker.index, {});
   else if (replicas->take_changed())
-    signals.replace_partitions(replicas->report());
+    signals.replace_replicas(worker.index, replicas->report());
+}
+
+void partition_host_state::receive(partition_frame frame) {
+  auto size = frame.bytes.size();
+  auto is_valid = true;
+  auto is_from_host
+    = std::any_of(hosts_.begin(), hosts_.end(), [this](const auto& x) {
+        return self_->current_sender().get()
+               == caf::actor_cast<caf::actor_control_block*>(x);
+      });
+  if (is_from_host) {
+    is_valid = partitions_->receive(frame.peer, std::move(frame.bytes));
+  } else {
+    auto parts
+      = core::route_frame(std::move(frame.bytes), node_->worker.count());
+    is_valid = !parts.empty();
+    for (auto& [worker, bytes] : parts)
+      if (worker == node_->worker.index)
+        is_valid = partitions_->receive(frame.peer, std::move(bytes));
+      else
+        self_->send(hosts_.at(worker),
+                    partition_frame{frame.peer, std::move(bytes)});
+  }
+  if (!is_valid)
+    node_->log->warn(
+      "partition-host: dropped a malformed frame of {} bytes from {}", size,
+      view_->at(frame.peer).name);
 }
 
 void partition_host_state::tick() {
@@ -143,7 +184,8 @@ void partition_host_state::run_turn() {
   auto start_us = now_us();
   auto out = partitions_->run_turn(conditions());
   if (out.flush != 0)
-    self_->send(flusher_, flush_atom::value, node_->shards, out.flush);
+    self_->send(flusher_, flush_atom::value,
+                node_->shards + node_->worker.index, out.flush);
   for (auto& [peer, bytes] : out.frames)
     if (auto link = links_.find(peer); link != links_.end())
       self_->send(link->second, partition_frame{peer, std::move(bytes)});
@@ -152,11 +194,16 @@ void partition_host_state::run_turn() {
   clients_->responses.take_all([this](const auto& to, auto responses) {
     self_->send(to, client_answers{std::move(responses)});
   });
+  for (auto& [worker, ops] : std::exchange(clients_->misdirected, {}))
+    ops.take_all(
+      [this, &host = hosts_.at(worker)](const auto& from, auto batch) {
+        self_->send(host, client_ops{from, std::move(batch)});
+      });
   if (out.failure != storage::status::ok) {
     node_->log->error(
-      "partition-host: a storage operation failed ({}); this node's Raft "
-      "replicas are stopped and will be reloaded; check the disk",
-      to_string(out.failure));
+      "partition-host: a storage operation failed ({}); the Raft replicas of "
+      "worker {} are stopped and will be reloaded; check the disk",
+      to_string(out.failure), node_->worker.index);
     times_.next_load = now_us() / 1000 + config_.retry_ms;
   }
   const auto* replicas = partitions_->replicas();
@@ -180,18 +227,17 @@ partition_host_actor::behavior_type partition_host_state::handlers() {
       schedule_turn();
     },
     [this](partition_frame& frame) {
-      auto size = frame.bytes.size();
-      if (!partitions_->receive(frame.peer, std::move(frame.bytes)))
-        node_->log->warn(
-          "partition-host: dropped a malformed frame of {} bytes from {}", size,
-          view_->at(frame.peer).name);
+      receive(std::move(frame));
       schedule_turn();
     },
     [this](flushed_atom, uint64_t sequence) {
       partitions_->flushed(sequence);
       schedule_turn();
     },
-    [](const worker_actors&) {},
+    [this](const worker_actors& all) {
+      for (const auto& host : all.by_worker)
+        hosts_.push_back(caf::actor_cast<partition_host_actor>(host));
+    },
     [this](peer_up_atom, uint16_t peer, const partition_link_actor& link) {
       links_[peer] = link;
     },
@@ -230,16 +276,21 @@ partition_host_actor::behavior_type partition_host_state::start(
   keeper_ = keeper;
   view_ = node->newest_view();
   random_.seed(config.seed);
-  auto& execution = config_.partitions.replicas.execution;
+  auto& replicas = config_.partitions.replicas;
+  replicas.share = {node->worker.index, node->worker.count()};
+  replicas.budget = node->cluster.partition_hosts.budget;
+  auto& execution = replicas.execution;
   execution.now_us = [this] {
     return now_us();
   };
   times_.started = now_us() / 1000;
-  identity_.emplace(*config.engine);
+  if (node->worker.index == 0)
+    identity_.emplace(*config.engine);
   partitions_.emplace(
     *config.engine, config_.partitions, view_, node->self,
     [node] {
-      return core::batch_number{node->run, ++node->cluster.last_batch};
+      return core::batch_number{node->run,
+                                ++node->cluster.partition_hosts.last_batch};
     },
     random_());
   clients_.emplace(

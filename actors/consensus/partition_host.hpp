@@ -1,4 +1,4 @@
-// The partition host: the actor that serves linearizable keyspaces.
+// The partition host: serves one worker's share of the linearizable keyspaces.
 
 #pragma once
 
@@ -15,7 +15,7 @@ namespace covey {
 struct partition_host_config {
   /// Outlives the actor.
   storage::engine* engine = nullptr;
-  /// The actor supplies the clock.
+  /// The actor supplies the clock, the share and the budget.
   partition_node_options partitions;
   /// Ticks that arrive sooner after the last one were queued behind a stall of
   /// this node, and say nothing about its peers.
@@ -49,6 +49,7 @@ private:
   void supervise_replicas();
   bool awaits_greetings() const;
   void propose_changes();
+  void receive(partition_frame frame);
   void tick();
   void publish();
   void schedule_turn();
@@ -61,8 +62,12 @@ private:
   epoch_keeper_actor keeper_;
   view_ptr view_;
   std::mt19937_64 random_;
-  // Constructed by `start`.
+  /// By worker, including this one.
+  std::vector<partition_host_actor> hosts_;
+  /// Only the first host has one. It decides for the whole node when to vote,
+  /// and what to propose.
   std::optional<voter_identity> identity_;
+  // Constructed by `start`.
   std::optional<partition_node> partitions_;
   std::optional<partition_clients> clients_;
   std::map<core::member_index, partition_link_actor> links_;

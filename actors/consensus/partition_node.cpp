@@ -1,6 +1,19 @@
 #include "covey/actors/consensus/partition_node.hpp"
 
+#include "covey/core/base/check.hpp"
+
 namespace covey {
+
+namespace {
+
+template <class Item>
+bool are_all_in(const core::host_share& share, const std::vector<Item>& items) {
+  return std::all_of(items.begin(), items.end(), [&](const Item& x) {
+    return share.has(x.partition);
+  });
+}
+
+} // namespace
 
 partition_node::partition_node(storage::engine& engine,
                                const partition_node_options& options,
@@ -39,10 +52,11 @@ void partition_node::stop_replicas() {
     return;
   replicas_.reset();
   life_ = 0;
-  router_.peer_lost(self_, now_ms());
+  router_.peer_lost(self_, {}, now_ms());
   // Tells the peers at once, so that they need not wait for a timeout.
-  for (auto peer : std::exchange(peers_, {}))
-    frames_[peer].messages.clear();
+  heartbeats_ = std::exchange(peers_, {});
+  for (auto& [peer, frame] : frames_)
+    frame.messages.clear();
 }
 
 void partition_node::adopt(replica_set::view_handle view) {
@@ -61,6 +75,7 @@ void partition_node::adopt(replica_set::view_handle view) {
 
 void partition_node::submit(const core::partition_id& partition,
                             core::routed_request x) {
+  COVEY_CHECK(options_.replicas.share.has(partition));
   router_.submit(partition, std::move(x), now_ms());
 }
 
@@ -84,9 +99,9 @@ void partition_node::take_batch(core::member_index from, core::batch x) {
                    {}});
 }
 
-void partition_node::peer_lost(core::member_index peer) {
-  router_.peer_lost(peer, now_ms());
-  if (replicas_ && peer < view_->members())
+void partition_node::peer_lost(const core::peer_host& peer) {
+  router_.peer_lost(peer.member, peer.share, now_ms());
+  if (replicas_ && peer.member < view_->members())
     replicas_->peer_changed(peer, true);
 }
 
@@ -95,11 +110,17 @@ bool partition_node::receive(core::member_index from,
   auto x = core::decode_host_frame(frame);
   if (!x || from >= view_->members())
     return x.has_value();
+  // A second replica of another host's partition would vote under the same ID.
+  const auto& share = options_.replicas.share;
+  if (!are_all_in(share, x->messages) || !are_all_in(share, x->batches)
+      || !are_all_in(share, x->responses))
+    return false;
+  core::peer_host sender{from, x->header.sender};
   auto news = monitor_.heard(from, x->header);
   if (news == core::host_monitor::news::lost)
-    peer_lost(from);
+    peer_lost(sender);
   else if (news == core::host_monitor::news::changed && replicas_)
-    replicas_->peer_changed(from, false);
+    replicas_->peer_changed(sender, false);
   if (replicas_)
     for (auto& message : x->messages)
       replicas_->receive(from, std::move(message));
@@ -112,26 +133,23 @@ bool partition_node::receive(core::member_index from,
 
 void partition_node::disconnected(core::member_index peer) {
   monitor_.disconnected(peer);
-  peer_lost(peer);
+  peer_lost({peer, {}});
 }
 
 void partition_node::tick(const node_conditions& now) {
   router_.tick(now_ms());
   // A host that shares no group with this one may just have nothing to say.
-  for (auto peer : monitor_.tick())
-    if (peers_.count(peer) != 0)
+  for (const auto& peer : monitor_.tick())
+    if (peers_.count(peer.member) != 0)
       peer_lost(peer);
   if (!replicas_)
     return;
-  replicas_->tick(now, [this](core::member_index peer) {
-    return monitor_.is_alive(peer);
-  });
+  replicas_->tick(now, monitor_);
   if (!monitor_.is_heartbeat_due())
     return;
   if (std::exchange(peers_are_stale_, false))
     peers_ = replicas_->peers();
-  for (auto peer : peers_)
-    frames_[peer];
+  heartbeats_ = peers_;
 }
 
 void partition_node::flushed(uint64_t sequence) {
@@ -173,8 +191,12 @@ partition_node::output partition_node::run_turn(const node_conditions& now) {
   }
   send_batches();
   out.completions = router_.take_completions();
+  core::frame_header header{life_, view_->id().number, options_.replicas.share};
+  for (auto to : std::exchange(heartbeats_, {}))
+    out.frames.emplace_back(to,
+                            core::encode(core::host_frame{header, {}, {}, {}}));
   for (auto& [to, frame] : frames_) {
-    frame.header = {life_, view_->id().number};
+    frame.header = header;
     out.frames.emplace_back(to, core::encode(frame));
   }
   frames_.clear();

@@ -1,4 +1,4 @@
-// A node's part in linearizable keyspaces, without actors.
+// One worker's part in linearizable keyspaces, without actors.
 
 #pragma once
 
@@ -13,8 +13,9 @@ struct partition_node_options {
   core::router_options router;
 };
 
-/// Connects the node's router and replicas with each other and with the hosts
-/// of other nodes. The router works while the replicas are stopped.
+/// Connects a host's router and replicas with each other and with the hosts
+/// of other nodes. It handles only the partitions of its share. The router
+/// works while the replicas are stopped.
 class partition_node {
 public:
   struct output {
@@ -45,8 +46,10 @@ public:
 
   /// The caller must stop the replicas first if the voter id changes.
   void adopt(replica_set::view_handle view);
+  /// `partition` must be in the share.
   void submit(const core::partition_id& partition, core::routed_request x);
-  /// Returns false if the frame is malformed.
+  /// Takes a result of `core::route_frame`. Returns false if the frame is
+  /// malformed or concerns a partition outside the share.
   bool receive(core::member_index from, const core::shared_bytes& frame);
   void disconnected(core::member_index peer);
   void tick(const node_conditions& now);
@@ -65,7 +68,7 @@ private:
   std::vector<core::member_index> holders(const core::partition_id& id) const;
   void take_batch(core::member_index from, core::batch x);
   void respond(core::member_index to, core::batch_response x);
-  void peer_lost(core::member_index peer);
+  void peer_lost(const core::peer_host& peer);
   void run_replicas(const node_conditions& now, output& out);
 
   storage::engine& engine_;
@@ -83,6 +86,9 @@ private:
   std::set<core::member_index> peers_;
   bool peers_are_stale_ = true;
   std::map<core::member_index, core::host_frame> frames_;
+  /// Heartbeats are frames of their own, because the peer may have to pass them
+  /// to several hosts.
+  std::set<core::member_index> heartbeats_;
 };
 
 } // namespace covey

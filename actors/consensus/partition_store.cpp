@@ -32,12 +32,22 @@ std::string entry_key(uint32_t space, uint64_t index) {
   return result;
 }
 
-std::string state_key(const core::partition_id& id) {
-  std::string result(1, state_tag);
+std::string encode_partition_id(const core::partition_id& id) {
+  std::string result;
   core::byte_writer out{result};
   out.u64(id.instance);
   out.u32(id.index);
   return result;
+}
+
+/// Empty bytes give partition 0 of instance 0.
+core::partition_id decode_partition_id(std::string_view bytes) {
+  core::byte_reader in{bytes};
+  return {in.u64(), in.u32()};
+}
+
+std::string state_key(const core::partition_id& id) {
+  return state_tag + encode_partition_id(id);
 }
 
 } // namespace
@@ -63,7 +73,9 @@ void partition_store::rows::scan(std::string_view from, std::string_view to,
               });
 }
 
-partition_store::partition_store(storage::engine& engine) : engine_(engine) {
+partition_store::partition_store(storage::engine& engine,
+                                 core::host_share share)
+  : engine_(engine), share_(share) {
   check(engine.add_partition_tables());
   session_ = engine.open_session();
 }
@@ -71,6 +83,12 @@ partition_store::partition_store(storage::engine& engine) : engine_(engine) {
 void partition_store::check(storage::status result) {
   if (!failed())
     failure_ = result;
+}
+
+bool partition_store::require(bool is_valid) {
+  if (!is_valid)
+    check(storage::status::failed);
+  return is_valid;
 }
 
 std::string_view partition_store::key_in(uint32_t space, std::string_view key) {
@@ -86,53 +104,90 @@ void partition_store::scan(storage::table_id table, std::string_view from,
     check(session_->scan(table, from, to, visit));
 }
 
+void partition_store::load_sequence() {
+  std::string_view bytes;
+  auto found
+    = session_->get(storage::system_table,
+                    storage::partition_sequence_row(share_.worker), bytes);
+  if (found == storage::status::ok) {
+    sequence_ = core::byte_reader{bytes}.u64();
+  } else if (found != storage::status::not_found) {
+    check(found);
+  } else if (share_.worker == 0) {
+    // Offline tools learn from this row that the store has partition tables.
+    put_sequence(0);
+    commit();
+  }
+}
+
+std::vector<partition_store::stored_replica> partition_store::load_states() {
+  std::vector<stored_replica> result;
+  std::string prefix{state_tag};
+  scan(raft_log, prefix, core::prefix_end(prefix),
+       [&](std::string_view key, std::string_view value) {
+         stored_replica x;
+         x.id = decode_partition_id(key.substr(1));
+         core::byte_reader in{value};
+         auto format = in.u8();
+         x.space = in.u32();
+         last_space_ = std::max(last_space_, x.space);
+         auto is_valid
+           = format == state_format && core::raft::read_state(in, x.state);
+         if (share_.has(x.id))
+           result.push_back(std::move(x));
+         return require(is_valid);
+       });
+  return result;
+}
+
+void partition_store::load_garbage() {
+  std::string prefix{garbage_tag};
+  scan(raft_log, prefix, core::prefix_end(prefix),
+       [this](std::string_view key, std::string_view value) {
+         auto space = core::byte_reader{key.substr(1)}.u32();
+         last_space_ = std::max(last_space_, space);
+         if (share_.has(decode_partition_id(value)))
+           garbage_.push_back(space);
+         return true;
+       });
+}
+
+void partition_store::load_entries(stored_replica& x) {
+  auto last = x.state.base.index;
+  scan(raft_log, entry_key(x.space, last + 1), entry_key(x.space, UINT64_MAX),
+       [&](std::string_view, std::string_view value) {
+         core::shared_bytes buffer{std::string{value}};
+         core::byte_reader in{buffer.view()};
+         auto& entry = x.entries.emplace_back();
+         return require(core::raft::read_entry(in, buffer, entry)
+                        && entry.index == ++last);
+       });
+  require(x.state.applied >= x.state.base.index && x.state.applied <= last);
+}
+
 std::vector<partition_store::stored_replica> partition_store::load() {
   engine_.sync();
-  std::string_view bytes;
-  auto found = session_->get(storage::system_table,
-                             storage::partition_sequence_row(), bytes);
-  if (found == storage::status::ok)
-    sequence_ = core::byte_reader{bytes}.u64();
-  else if (found != storage::status::not_found)
-    check(found);
-  auto require = [this](bool is_valid) {
-    if (!is_valid)
-      check(storage::status::failed);
-    return is_valid;
-  };
-  auto scan_prefix = [this](const std::string& prefix, auto visit) {
-    scan(raft_log, prefix, core::prefix_end(prefix), visit);
-  };
-  scan_prefix({garbage_tag}, [&](std::string_view key, std::string_view) {
-    garbage_.push_back(core::byte_reader{key.substr(1)}.u32());
-    last_space_ = std::max(last_space_, garbage_.back());
-    return true;
-  });
-  std::vector<stored_replica> result;
-  scan_prefix({state_tag}, [&](std::string_view key, std::string_view value) {
-    auto& x = result.emplace_back();
-    core::byte_reader name{key.substr(1)};
-    x.id = {name.u64(), name.u32()};
-    core::byte_reader in{value};
-    auto format = in.u8();
-    x.space = in.u32();
-    last_space_ = std::max(last_space_, x.space);
-    return require(format == state_format
-                   && core::raft::read_state(in, x.state));
-  });
-  for (auto& x : result) {
-    auto last = x.state.base.index;
-    scan(raft_log, entry_key(x.space, last + 1), entry_key(x.space, UINT64_MAX),
-         [&](std::string_view, std::string_view value) {
-           core::shared_bytes buffer{std::string{value}};
-           core::byte_reader in{buffer.view()};
-           auto& entry = x.entries.emplace_back();
-           return require(core::raft::read_entry(in, buffer, entry)
-                          && entry.index == ++last);
-         });
-    require(x.state.applied >= x.state.base.index && x.state.applied <= last);
-  }
+  load_sequence();
+  // In this order, a space that another host discards meanwhile is not missed.
+  auto result = load_states();
+  load_garbage();
+  for (auto& x : result)
+    load_entries(x);
   return result;
+}
+
+uint32_t partition_store::new_space() {
+  ++last_space_;
+  while (last_space_ % share_.workers != share_.worker)
+    ++last_space_;
+  return last_space_;
+}
+
+void partition_store::put_sequence(uint64_t value) {
+  std::string row;
+  core::byte_writer{row}.u64(value);
+  put(storage::system_table, storage::partition_sequence_row(share_.worker),
+      row);
 }
 
 void partition_store::put(storage::table_id table, std::string_view key,
@@ -156,19 +211,18 @@ void partition_store::apply(uint32_t space, std::string_view effects,
       if (end.empty() || key < end)
         put(raft_rows, key_in(space, key), value);
     });
-  if (!is_valid)
-    check(storage::status::failed);
+  require(is_valid);
 }
 
-void partition_store::discard(uint32_t space) {
-  put(raft_log, space_key(garbage_tag, space), "");
+void partition_store::discard(const core::partition_id& id, uint32_t space) {
+  put(raft_log, space_key(garbage_tag, space), encode_partition_id(id));
   garbage_.push_back(space);
 }
 
 void partition_store::write(const core::partition_id& id, uint32_t& space,
                             const core::raft::output& out) {
   if (out.copy.discard)
-    discard(std::exchange(space, new_space()));
+    discard(id, std::exchange(space, new_space()));
   for (const auto& step : out.copy.steps) {
     for (const auto& entry : step.entries)
       apply(space, entry.effects.view(), step.cursor);
@@ -198,16 +252,13 @@ void partition_store::write(const core::partition_id& id, uint32_t& space,
 
 void partition_store::remove(const core::partition_id& id, uint32_t space) {
   put(raft_log, state_key(id), std::nullopt);
-  discard(space);
+  discard(id, space);
 }
 
 void partition_store::commit() {
   auto counts = std::exchange(needs_flush_, false);
-  if (counts) {
-    std::string row;
-    core::byte_writer{row}.u64(sequence_ + 1);
-    put(storage::system_table, storage::partition_sequence_row(), row);
-  }
+  if (counts)
+    put_sequence(sequence_ + 1);
   if (!std::exchange(in_transaction_, false))
     return;
   if (failed())

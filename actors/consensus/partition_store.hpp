@@ -1,4 +1,4 @@
-// The logs and rows of a node's Raft replicas, in the storage engine
+// The logs and rows of a host's Raft replicas, in the storage engine
 // (docs/internals/format/partitions.md).
 
 #pragma once
@@ -15,6 +15,10 @@ namespace covey {
 /// Each replica keeps its log and rows under a prefix of its own, its `space`.
 /// Discarding a replica's data takes a new space, and deletes the old one in
 /// the background.
+///
+/// The stores of a node's hosts use the same tables at the same time, and never
+/// write the same row. Which store a row belongs to follows from its partition,
+/// so the number of hosts may change at a restart.
 ///
 /// A failure is permanent: the owner must drop all replicas and this store, and
 /// load them again.
@@ -47,13 +51,14 @@ public:
   };
 
   /// `engine` outlives the store.
-  explicit partition_store(storage::engine& engine);
+  explicit partition_store(storage::engine& engine,
+                           core::host_share share = {});
 
-  /// Syncs the engine first, because Raft takes what it loads to be durable.
+  /// Returns the replicas of the share. Syncs the engine first, because Raft
+  /// takes what it loads to be durable.
   std::vector<stored_replica> load();
-  uint32_t new_space() {
-    return ++last_space_;
-  }
+  /// Returns a space that is not in use, and that no other host can choose.
+  uint32_t new_space();
 
   /// Adds a replica's output to the open transaction. May change `space`.
   void write(const core::partition_id& id, uint32_t& space,
@@ -82,17 +87,25 @@ public:
 
 private:
   void check(storage::status result);
+  /// Fails the store unless `is_valid`, which it returns.
+  bool require(bool is_valid);
+  void load_sequence();
+  std::vector<stored_replica> load_states();
+  void load_garbage();
+  void load_entries(stored_replica& x);
+  void put_sequence(uint64_t value);
   void scan(storage::table_id table, std::string_view from, std::string_view to,
             const core::row_visitor& visit);
   void put(storage::table_id table, std::string_view key,
            std::optional<std::string_view> value);
   /// Skips the rows from `end` on, unless `end` is empty.
   void apply(uint32_t space, std::string_view effects, std::string_view end);
-  void discard(uint32_t space);
+  void discard(const core::partition_id& id, uint32_t space);
   /// Valid until the next call.
   std::string_view key_in(uint32_t space, std::string_view key);
 
   storage::engine& engine_;
+  core::host_share share_;
   std::unique_ptr<storage::session> session_;
   storage::status failure_ = storage::status::ok;
   bool in_transaction_ = false;

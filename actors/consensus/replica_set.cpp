@@ -5,8 +5,8 @@ namespace covey {
 namespace {
 
 constexpr size_t chores_per_tick = 2000;
+/// Of all hosts together, unless there are more hosts.
 constexpr size_t max_pages_per_turn = 16;
-constexpr uint64_t min_retained_share = 64 << 10;
 
 bool involves(const core::raft::group_state& group, core::raft::voter_id id) {
   return group.entries.config().has_voter(id) || group.wanted.includes(id);
@@ -18,9 +18,8 @@ replica_set::replica_set(storage::engine& engine,
                          const replica_set_options& options, view_handle view,
                          core::member_index self, uint64_t seed)
   : options_(options), self_(self), voter_(core::voter_of(view->at(self))),
-    random_(seed), store_(engine),
-    snapshot_budget_(options.snapshot_bytes_per_s),
-    retained_share_(options.retained_bytes) {
+    random_(seed), store_(engine, options.share),
+    retention_(*options.budget, options.retained_bytes) {
   store_.page_bytes = options.snapshot_page_bytes;
   auto stored = store_.load();
   if (store_.failed())
@@ -48,7 +47,7 @@ replica_set::hosted& replica_set::add(partition_store::stored_replica stored) {
   x.replica = std::make_unique<partition_replica>(store_, options_.execution,
                                                   std::move(stored), voter_,
                                                   options_.raft, random_());
-  x.replica->raft().set_retained_bytes(retained_share_);
+  x.replica->raft().set_retained_bytes(retention_.per_replica());
   if (draining_)
     x.replica->raft().drain();
   return x;
@@ -94,7 +93,8 @@ void replica_set::adopt(view_handle view) {
   store_.commit();
   for (auto [instance, ks] : instances_)
     for (uint32_t index = 0; index < ks->partitions; ++index)
-      if (replicas_.count({instance, index}) == 0
+      if (options_.share.has({instance, index})
+          && replicas_.count({instance, index}) == 0
           && (core::raft::contains(ks->founders, voter_)
               || placement_->target(*ks, index).includes(voter_)))
         create({instance, index}, *ks);
@@ -123,11 +123,12 @@ void replica_set::submit(core::member_index from, core::batch x) {
   reports_.push_back({from, {x.partition, x.lane, x.number, what, 0, {}, {}}});
 }
 
-void replica_set::peer_changed(core::member_index peer, bool is_lost) {
-  auto id = core::voter_of(view_->at(peer));
+void replica_set::peer_changed(const core::peer_host& peer, bool is_lost) {
+  auto id = core::voter_of(view_->at(peer.member));
   for (auto& [partition, x] : replicas_) {
     auto& raft = x.replica->raft();
-    if (!involves(raft.group(), id) && raft.leader_id() != id)
+    if (!peer.share.has(partition)
+        || (!involves(raft.group(), id) && raft.leader_id() != id))
       continue;
     if (is_lost)
       raft.peer_lost(id);
@@ -136,30 +137,22 @@ void replica_set::peer_changed(core::member_index peer, bool is_lost) {
   }
 }
 
-/// A replica may retain the whole budget while the others need none of it.
 void replica_set::share_retained_bytes() {
   uint64_t total = 0;
   for (const auto& [id, x] : replicas_) {
     const auto& group = x.replica->raft().group();
     total += group.entries.bytes_between(0, group.applied);
   }
-  auto share = retained_share_;
-  if (total > options_.retained_bytes)
-    share = std::max(share - share / 8,
-                     std::min(min_retained_share, options_.retained_bytes));
-  else if (total < options_.retained_bytes / 2)
-    share = std::min(share + share / 8, options_.retained_bytes);
-  if (std::exchange(retained_share_, share) != share)
+  retention_.report(total);
+  if (std::exchange(log_has_grown_, false) && retention_.adjust())
     for (auto& [id, x] : replicas_)
-      x.replica->raft().set_retained_bytes(share);
+      x.replica->raft().set_retained_bytes(retention_.per_replica());
 }
 
-void replica_set::tick(
-  const node_conditions& now,
-  const std::function<bool(core::member_index)>& is_alive) {
+void replica_set::tick(const node_conditions& now,
+                       const core::host_monitor& hosts) {
   chores_ = chores_per_tick;
-  if (std::exchange(log_has_grown_, false))
-    share_retained_bytes();
+  share_retained_bytes();
   for (auto& [id, x] : replicas_) {
     auto& raft = x.replica->raft();
     if (!raft.is_asleep()) {
@@ -171,7 +164,7 @@ void replica_set::tick(
     } else if (raft.leader_id() != 0) {
       // The leader's voter id may have been replaced, or its member removed.
       auto leader = member_of(raft.leader_id());
-      if (!leader || !is_alive(*leader))
+      if (!leader || !hosts.is_alive(*leader, id))
         raft.peer_lost(raft.leader_id());
     }
   }
@@ -231,7 +224,9 @@ void replica_set::finish(const core::partition_id& id, hosted& x,
   for (auto& message : messages) {
     if (auto* step
         = std::get_if<core::raft::snapshot_step>(&message.body.body)) {
-      snapshot_budget_.take(step->page.size());
+      options_.budget->note_snapshot_page(step->page.size(),
+                                          options_.snapshot_bytes_per_s,
+                                          options_.execution.now_us());
       activity_.snapshot_bytes += step->page.size();
     }
     if (auto to = member_of(message.body.to))
@@ -266,15 +261,17 @@ turn_output replica_set::run_turn(const node_conditions& now) {
                                        start_us + options_.turn_us, chores_);
     chores_ -= std::min(chores_, deleted);
   }
-  auto may_send_pages = snapshot_budget_.open(start_us);
+  auto may_send_pages = options_.budget->may_send_snapshot_page(start_us);
   // A page for each of many partitions at once would exceed the budget.
+  auto max_senders
+    = std::max<size_t>(1, max_pages_per_turn / options_.share.workers);
   size_t senders = 0;
   for (auto [id, x] : active) {
     const auto& raft = x->replica->raft();
     const auto* leader = raft.as_leader();
     senders += leader != nullptr && leader->has_snapshot_step_due() ? 1 : 0;
     auto applied = raft.group().applied;
-    x->replica->write(may_send_pages && senders <= max_pages_per_turn);
+    x->replica->write(may_send_pages && senders <= max_senders);
     log_has_grown_ = log_has_grown_ || raft.group().applied > applied;
   }
   store_.commit();

@@ -1,11 +1,12 @@
-// All Raft replicas of one node.
+// The Raft replicas of one partition host.
 
 #pragma once
 
 #include "covey/actors/consensus/partition_replica.hpp"
 #include "covey/actors/node/partition_report.hpp"
 #include "covey/core/changes/partition_placement.hpp"
-#include "covey/core/flow/token_bucket.hpp"
+#include "covey/core/consensus/host_monitor.hpp"
+#include "covey/core/consensus/replica_budget.hpp"
 
 #include <random>
 #include <unordered_map>
@@ -16,6 +17,11 @@ struct replica_set_options {
   core::raft::options raft;
   core::executor_options execution;
   core::operation_limits limits;
+  /// The partitions of this host.
+  core::host_share share;
+  /// The hosts of a node share one, so that the next two limits are per node.
+  std::shared_ptr<core::replica_budget> budget
+    = std::make_shared<core::replica_budget>();
   /// Of the applied entries that all replicas together retain.
   uint64_t retained_bytes = 128 << 20;
   uint64_t snapshot_bytes_per_s = 100 << 20;
@@ -55,13 +61,12 @@ public:
               view_handle view, core::member_index self, uint64_t seed);
 
   void adopt(view_handle view);
+  // The partition must be in the share.
   void receive(core::member_index from, core::group_message x);
   void submit(core::member_index from, core::batch x);
-  /// `is_lost`: the replicas of the peer have stopped or restarted.
-  void peer_changed(core::member_index peer, bool is_lost);
-  /// `is_alive` tells whether a peer's host is sending heartbeats.
-  void tick(const node_conditions& now,
-            const std::function<bool(core::member_index)>& is_alive);
+  /// `is_lost`: the replicas of the peer's host have stopped or restarted.
+  void peer_changed(const core::peer_host& peer, bool is_lost);
+  void tick(const node_conditions& now, const core::host_monitor& hosts);
   /// The store is durable up to this sequence.
   void flushed(uint64_t sequence);
   void drain();
@@ -79,7 +84,7 @@ public:
   bool is_configured() const;
   /// Whether a replica leads that has other voters to hand over to.
   bool must_hand_over() const;
-  /// The members that share a group with this node.
+  /// The members that share a group with this host.
   std::set<core::member_index> peers() const;
   std::vector<replica_report> report() const;
   /// Since the last call.
@@ -127,8 +132,7 @@ private:
   /// Responses that need no replica.
   std::vector<addressed_response> reports_;
   std::deque<pending_flush> unflushed_;
-  core::token_bucket snapshot_budget_;
-  uint64_t retained_share_;
+  core::log_retention retention_;
   /// Rows that sweepers may still delete in this tick.
   size_t chores_ = 0;
   bool draining_ = false;

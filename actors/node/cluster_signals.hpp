@@ -4,7 +4,7 @@
 
 #include "covey/actors/node/address_book.hpp"
 #include "covey/actors/node/member_clocks.hpp"
-#include "covey/actors/node/partition_report.hpp"
+#include "covey/actors/node/partition_signals.hpp"
 #include "covey/actors/node/scaling_report.hpp"
 #include "covey/actors/node/shared_load.hpp"
 #include "covey/core/ring/epoch_history.hpp"
@@ -102,9 +102,7 @@ struct cluster_signals {
   std::atomic<uint64_t> epochs_missed{0};
   /// The newest context format that all members are known to read.
   std::atomic<uint32_t> token_format{0};
-  /// The sequence of the last batch sent to a partition. It outlasts a restart
-  /// of the partition host.
-  std::atomic<uint64_t> last_batch{0};
+  partition_signals partition_hosts;
 
   /// The ancestors of the newest epoch on disk.
   std::shared_ptr<const core::epoch_history> history() const {
@@ -124,17 +122,11 @@ struct cluster_signals {
   }
   /// This node's Raft replicas, at most a moment ago.
   std::shared_ptr<const std::vector<replica_report>> partitions() const {
-    return std::atomic_load(&partitions_);
-  }
-  void replace_partitions(std::vector<replica_report> next) {
-    std::atomic_store(
-      &partitions_,
-      std::make_shared<const std::vector<replica_report>>(std::move(next)));
+    return std::make_shared<const std::vector<replica_report>>(
+      partition_hosts.replicas());
   }
 
 private:
-  std::shared_ptr<const std::vector<replica_report>> partitions_
-    = std::make_shared<const std::vector<replica_report>>();
   std::shared_ptr<const scaling_report> scaling_
     = std::make_shared<const scaling_report>();
   std::shared_ptr<const core::epoch_history> history_

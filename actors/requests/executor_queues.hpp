@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/actors/node/batch.hpp"
+#include "covey/actors/node/operation_slot.hpp"
 #include "covey/core/ring/cluster_view.hpp"
 #include "covey/messages/client_operations.hpp"
 #include "covey/messages/handles.hpp"
@@ -12,8 +13,8 @@
 
 namespace covey {
 
-/// The partition host executes the requests of linearizable keyspaces. The
-/// coordinators share the others by slot.
+/// The partition hosts share the requests of linearizable keyspaces by
+/// partition. The coordinators share the others by slot.
 class executor_queues {
 public:
   executor_queues(const std::vector<coordinator_actor>& coordinators,
@@ -26,11 +27,10 @@ public:
   }
 
   void add(client_op&& op, const core::keyspace& ks) {
-    const auto* scan = op.find<client_scan>();
-    auto slot
-      = scan != nullptr ? scan->slot : core::slot_of(op.key, ks.hash_tags);
-    auto i = ks.is_linearizable() ? coordinators_
-                                  : core::shard_of(slot, coordinators_);
+    auto hosts = static_cast<uint32_t>(queues_.size()) - coordinators_;
+    auto i = ks.is_linearizable()
+               ? coordinators_ + core::worker_of(partition_of(op, ks), hosts)
+               : core::shard_of(slot_of(op, ks), coordinators_);
     queues_.at(i).ops.push_back(std::move(op));
   }
 

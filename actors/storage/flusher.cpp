@@ -2,6 +2,8 @@
 
 #include "covey/actors/node/outbox.hpp"
 
+#include <algorithm>
+
 namespace covey {
 
 void flusher_state::flush() {
@@ -9,7 +11,8 @@ void flusher_state::flush() {
     return;
   auto covered = wanted;
   // Raft relies on its votes and entries whatever storage.durability says.
-  auto on_disk = covered.back() != done.back();
+  auto on_disk = !std::equal(covered.begin() + node->shards, covered.end(),
+                             done.begin() + node->shards);
   if (on_disk)
     config.engine->sync();
   else
@@ -31,9 +34,10 @@ flusher(flusher_actor::stateful_pointer<flusher_state> self,
   auto& st = self->state;
   st.config = config;
   st.node = node;
-  st.askers.resize(node->shards + 1);
-  st.wanted.resize(node->shards + 1);
-  st.done.resize(node->shards + 1);
+  auto writers = node->shards + node->worker.count();
+  st.askers.resize(writers);
+  st.wanted.resize(writers);
+  st.done.resize(writers);
   return {
     [&st, self](flush_atom, uint32_t shard, uint64_t sequence) {
       // What was flushed in earlier runs is not counted again.

@@ -17,7 +17,7 @@ namespace covey {
 struct flusher_config {
   /// Outlives the actor.
   storage::engine* engine = nullptr;
-  /// Told after each flush how far each shard, and then the partition host, is
+  /// Told after each flush how far each shard, and then each partition host, is
   /// on disk; may be empty.
   std::function<void(const std::vector<uint64_t>& sequences)> flushed;
 };
@@ -31,7 +31,7 @@ struct flusher_state {
   flusher_actor::pointer self;
   flusher_config config;
   node_context_ptr node;
-  /// By shard, then for the partition host: who asked, up to where, and what is
+  /// By shard, then by partition host: who asked, up to where, and what is
   /// on disk.
   std::vector<flush_listener_actor> askers;
   std::vector<uint64_t> wanted;

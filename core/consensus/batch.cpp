@@ -65,6 +65,19 @@ void read_response(byte_reader& in, const shared_bytes& buffer,
   x.results = buffer.slice(in.bytes());
 }
 
+std::optional<frame_header> read_frame_header(byte_reader& in) {
+  auto life = in.u64();
+  auto epoch = in.varint();
+  auto worker = in.varint();
+  auto workers = in.varint();
+  if (!in.ok() || worker >= workers || workers > max_partition_hosts)
+    return std::nullopt;
+  return frame_header{
+    life,
+    epoch,
+    {static_cast<uint32_t>(worker), static_cast<uint32_t>(workers)}};
+}
+
 } // namespace
 
 std::string encode(const host_frame& x) {
@@ -72,6 +85,8 @@ std::string encode(const host_frame& x) {
   byte_writer out{result};
   out.u64(x.header.life);
   out.varint(x.header.epoch);
+  out.varint(x.header.sender.worker);
+  out.varint(x.header.sender.workers);
   out.varint(x.messages.size());
   for (const auto& item : x.messages) {
     write_partition(out, item.partition);
@@ -86,10 +101,18 @@ std::string encode(const host_frame& x) {
   return result;
 }
 
+std::optional<frame_header> decode_frame_header(std::string_view bytes) {
+  byte_reader in{bytes};
+  return read_frame_header(in);
+}
+
 std::optional<host_frame> decode_host_frame(const shared_bytes& bytes) {
   byte_reader in{bytes.view()};
+  auto header = read_frame_header(in);
+  if (!header)
+    return std::nullopt;
   host_frame result;
-  result.header = {in.u64(), in.varint()};
+  result.header = *header;
   for (auto n = in.varint(); n > 0; --n) {
     auto partition = read_partition(in);
     auto body = raft::read_message(in, bytes);

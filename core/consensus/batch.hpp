@@ -3,21 +3,12 @@
 
 #pragma once
 
+#include "covey/core/consensus/host_share.hpp"
 #include "covey/core/raft/message.hpp"
 #include "covey/core/ring/epoch.hpp"
 #include "covey/core/versions/request_id.hpp"
 
 namespace covey::core {
-
-struct partition_id {
-  /// The keyspace's instance.
-  uint64_t instance = 0;
-  uint32_t index = 0;
-};
-
-inline bool operator<(const partition_id& x, const partition_id& y) {
-  return std::tie(x.instance, x.index) < std::tie(y.instance, y.index);
-}
 
 /// Orders the batches of one node, across its restarts.
 struct batch_number {
@@ -80,14 +71,17 @@ struct group_message {
   raft::message body;
 };
 
-/// Starts every frame, so that every frame is also a heartbeat.
+/// Starts every frame, so that every frame is also a sign of life.
 struct frame_header {
   /// Changes when the sender's replicas restart; 0 while they are stopped.
   uint64_t life = 0;
   /// The number of the sender's epoch.
   uint64_t epoch = 0;
+  /// The frame concerns no other partitions.
+  host_share sender;
 };
 
+/// Without any items, it is a heartbeat.
 struct host_frame {
   frame_header header;
   std::vector<group_message> messages;
@@ -96,6 +90,8 @@ struct host_frame {
 };
 
 std::string encode(const host_frame& x);
+/// Ignores the rest of the frame.
+std::optional<frame_header> decode_frame_header(std::string_view bytes);
 /// The result shares `bytes`.
 std::optional<host_frame> decode_host_frame(const shared_bytes& bytes);
 

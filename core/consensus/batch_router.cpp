@@ -61,9 +61,10 @@ void batch_router::on_leader(const partition_id& partition, member_index leader,
   ready_.insert(partition);
 }
 
-void batch_router::peer_lost(member_index peer, uint64_t now_ms) {
+void batch_router::peer_lost(member_index peer, const host_share& share,
+                             uint64_t now_ms) {
   for (auto& [partition, r] : routes_)
-    if (r.leader == peer)
+    if (r.leader == peer && share.has(partition))
       lose_leader(partition, r, now_ms);
 }
 

@@ -1,4 +1,4 @@
-// Takes a node's operations to the leaders of their partitions.
+// Takes a host's operations to the leaders of their partitions.
 
 #pragma once
 
@@ -62,7 +62,8 @@ public:
   /// `leader` itself has claimed to lead in `term`.
   void on_leader(const partition_id& partition, member_index leader,
                  uint64_t term, uint64_t now_ms);
-  void peer_lost(member_index peer, uint64_t now_ms);
+  /// `peer` no longer leads the partitions of `share`.
+  void peer_lost(member_index peer, const host_share& share, uint64_t now_ms);
   /// Fails the requests of every keyspace instance for which `exists` is false.
   void forget_instances(const std::function<bool(uint64_t)>& exists);
   void tick(uint64_t now_ms);

@@ -8,8 +8,21 @@
 
 namespace covey::core {
 
+/// One of a peer's partition hosts, or with the default share all of them.
+struct peer_host {
+  member_index member = 0;
+  host_share share;
+};
+
+/// The default share comes first among those of a member.
+inline bool operator<(const peer_host& x, const peer_host& y) {
+  return std::tie(x.member, x.share.workers, x.share.worker)
+         < std::tie(y.member, y.share.workers, y.share.worker);
+}
+
 /// Idle groups have no timers. Instead, hosts that share any group exchange one
-/// heartbeat, and every frame counts as one.
+/// heartbeat, and every frame counts as one. Each host of a peer is watched
+/// separately, because it may stall or fail while the others run.
 class host_monitor {
 public:
   enum class news : uint8_t {
@@ -24,14 +37,11 @@ public:
     : heartbeat_ticks_(heartbeat_ticks), timeout_ticks_(timeout_ticks) {}
 
   news heard(member_index peer, const frame_header& header);
-  void disconnected(member_index peer) {
-    heard_.erase(peer);
-  }
-  bool is_alive(member_index peer) const {
-    return heard_.count(peer) != 0;
-  }
-  /// Returns the peers that have just fallen silent.
-  std::vector<member_index> tick();
+  void disconnected(member_index peer);
+  /// Whether the host that drives `partition` at `peer` is sending frames.
+  bool is_alive(member_index peer, const partition_id& partition) const;
+  /// Returns the hosts that have just fallen silent.
+  std::vector<peer_host> tick();
   /// Whether this tick sends heartbeats.
   bool is_heartbeat_due() const {
     return ticks_ % heartbeat_ticks_ == 0;
@@ -46,7 +56,7 @@ private:
   uint32_t heartbeat_ticks_;
   uint32_t timeout_ticks_;
   uint64_t ticks_ = 0;
-  std::map<member_index, contact> heard_;
+  std::map<peer_host, contact> heard_;
 };
 
 } // namespace covey::core

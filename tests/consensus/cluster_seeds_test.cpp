@@ -154,6 +154,10 @@ private:
   }
 
   void change_faults() {
+    // With one partition, further workers would have nothing to do.
+    if (cluster_.newest().keyspaces().front().partitions > 1)
+      for (auto& node : cluster_.nodes)
+        node.worker_count = static_cast<uint32_t>(1 + cluster_.random() % 3);
     if (cluster_.chance(45))
       heal();
     auto leader = cluster_.leader_of(histories_[0].journal_key());
@@ -198,6 +202,10 @@ private:
         break;
       case 12:
         node.clock_ahead_ms = cluster_.random() % 2 * 2000;
+        break;
+      case 13:
+        cluster_.worker_of(victim, histories_[0].journal_key()).paused_until_ms
+          = cluster_.now_ms + cluster_.random() % 3000;
         break;
       default:
         break;
@@ -300,7 +308,7 @@ CAF_TEST(the seeds find planted bugs) {
   CAF_CHECK(is_found(planted_bug::expire_unlogged));
   CAF_CHECK(is_found(planted_bug::forget_failed_cas));
   // About one seed in a hundred finds it, so the search starts at such a seed.
-  CAF_CHECK(is_found(planted_bug::keep_voter_id, 112));
+  CAF_CHECK(is_found(planted_bug::keep_voter_id, 116));
 }
 
 } // namespace cluster_seeds_test

@@ -47,6 +47,14 @@ struct cluster : test::partition_cluster {
   node_index follower(size_t offset = 1) {
     return static_cast<node_index>((leader() + offset) % 3);
   }
+  void restart_with_workers(const std::vector<uint32_t>& counts) {
+    for (node_index i = 0; i < counts.size(); ++i) {
+      crash(i);
+      nodes[i].worker_count = counts[i];
+      start(i);
+    }
+    run(10'000);
+  }
   size_t stored_rows(node_index i) {
     nodes[i].engine->sync();
     return nodes[i].disk->durable[storage::partition_rows_table].size();
@@ -124,6 +132,62 @@ CAF_TEST(idle traffic does not grow with the number of partitions) {
     return x.bytes_sent - before;
   };
   CAF_CHECK_EQUAL(idle_bytes(64), idle_bytes(1));
+}
+
+CAF_TEST(
+  each replica has one worker and its rows survive any change of workers) {
+  cluster x{3, 16};
+  int rounds = 0;
+  for (uint32_t workers : {4, 3, 1, 8}) {
+    x.restart_with_workers({workers, 2, workers + 1});
+    std::multiset<uint32_t> driven;
+    for (auto& w : x.nodes[0].workers) {
+      auto replicas = w.host->replicas()->report();
+      CAF_CHECK_GREATER_OR_EQUAL(replicas.size(), 16 / workers);
+      for (const auto& replica : replicas)
+        driven.insert(replica.partition);
+    }
+    for (uint32_t i = 0; i < 16; ++i)
+      CAF_CHECK_EQUAL(driven.count(i), 1U);
+    ++rounds;
+    for (int key = 0; key < 40; ++key) {
+      auto via = static_cast<node_index>(key % 3);
+      auto done = x.call(via, {"incr", std::to_string(key)});
+      auto replies = core::decode_reply(done.result.bytes).value();
+      CAF_CHECK_EQUAL(replies.items.at(0).number, rounds);
+    }
+  }
+}
+
+CAF_TEST(groups stay asleep among nodes with different numbers of workers) {
+  cluster x{3, 16};
+  x.restart_with_workers({1, 4, 6});
+  auto before = x.bytes_sent;
+  x.run(5000);
+  // 11 hosts send 50 heartbeats to each of 2 peers, and nothing else.
+  auto heartbeat = core::encode(core::host_frame{}).size();
+  CAF_CHECK_EQUAL(x.bytes_sent - before, 11 * 50 * 2 * heartbeat);
+}
+
+CAF_TEST(
+  a stalled worker loses its leadership while the rest of its node runs) {
+  cluster x{3, 16};
+  x.restart_with_workers({2, 3, 4});
+  auto via = x.follower();
+  x.worker_of(x.leader(), "k").paused_until_ms = x.now_ms + 5000;
+  auto result = x.call(via, {"incr", "k"});
+  CAF_CHECK(result.what == outcome::done);
+  CAF_CHECK_LESS(result.elapsed_ms, 1500U);
+}
+
+CAF_TEST(a host refuses a frame about a partition of another worker) {
+  cluster x{3, 16};
+  x.restart_with_workers({2});
+  core::host_frame frame;
+  frame.batches.emplace_back().partition = x.partition_of("k");
+  auto& owner = x.worker_of(0, "k");
+  for (auto& w : x.nodes[0].workers)
+    CAF_CHECK_EQUAL(w.host->receive(1, core::encode(frame)), &w == &owner);
 }
 
 CAF_TEST(emptying a keyspace deletes its rows and raises its versions) {

@@ -4,6 +4,7 @@
 
 #include "covey/actors/consensus/partition_node.hpp"
 #include "covey/core/changes/epoch_change.hpp"
+#include "covey/core/consensus/frame_routing.hpp"
 #include "covey/storage/memory_engine.hpp"
 #include "covey/tests/core/epochs.hpp"
 
@@ -16,18 +17,27 @@ public:
   using index = core::member_index;
   static constexpr uint64_t step_ms = 5;
 
+  struct worker {
+    std::unique_ptr<partition_node> host;
+    std::deque<std::pair<index, std::string>> mailbox;
+    uint64_t unflushed = 0;
+    uint64_t paused_until_ms = 0;
+    uint64_t next_tick_ms = 0;
+  };
+
   struct node {
     std::shared_ptr<storage::memory_disk> disk
       = std::make_shared<storage::memory_disk>();
     std::unique_ptr<storage::memory_engine> engine;
-    std::unique_ptr<partition_node> host;
+    /// Empty while the node is down.
+    std::deque<worker> workers;
+    /// Takes effect at the next start.
+    uint32_t worker_count = 1;
     /// Among `views`.
     size_t view = 0;
     uint64_t run = 0;
     uint64_t batches = 0;
-    uint64_t unflushed = 0;
     uint64_t paused_until_ms = 0;
-    uint64_t next_tick_ms = 0;
     uint64_t clock_ahead_ms = 0;
     /// The side of the network partition.
     int side = 0;
@@ -63,7 +73,7 @@ public:
     return *views.back();
   }
   bool is_up(index i) const {
-    return nodes[i].host != nullptr;
+    return !nodes[i].workers.empty();
   }
   bool is_member(index i) const {
     return newest().at(i).state != core::member_state::removed;
@@ -72,9 +82,16 @@ public:
     const auto& ks = newest().keyspaces().front();
     return {ks.instance, core::partition_of(ks, core::slot_of(key, true))};
   }
+  /// The worker of a running node that has the key's partition.
+  worker& worker_of(index i, std::string_view key) {
+    auto& all = nodes[i].workers;
+    return all[core::worker_of(partition_of(key),
+                               static_cast<uint32_t>(all.size()))];
+  }
   std::optional<index> leader_of(std::string_view key) {
     for (index i = 0; i < nodes.size(); ++i)
-      if (auto* replicas = is_up(i) ? nodes[i].host->replicas() : nullptr)
+      if (auto* replicas
+          = is_up(i) ? worker_of(i, key).host->replicas() : nullptr)
         for (const auto& x : replicas->report())
           if (x.partition == partition_of(key).index && x.leader == i)
             return i;
@@ -84,19 +101,24 @@ public:
   void start(index i) {
     auto& x = nodes[i];
     x.engine = std::make_unique<storage::memory_engine>(x.disk);
-    x.unflushed = x.paused_until_ms = x.batches = 0;
+    x.paused_until_ms = x.batches = 0;
     ++x.run;
-    x.host = std::make_unique<partition_node>(
-      *x.engine, options_, views[x.view], i,
-      [&x] {
-        return core::batch_number{x.run, ++x.batches};
-      },
-      random());
-    x.host->start_replicas();
+    auto options = options_;
+    options.replicas.budget = std::make_shared<core::replica_budget>();
+    for (uint32_t w = 0; w < x.worker_count; ++w) {
+      options.replicas.share = {w, x.worker_count};
+      x.workers.emplace_back().host = std::make_unique<partition_node>(
+        *x.engine, options, views[x.view], i,
+        [&x] {
+          return core::batch_number{x.run, ++x.batches};
+        },
+        random());
+      x.workers.back().host->start_replicas();
+    }
   }
   /// Loses everything that is not flushed.
   void crash(index i) {
-    nodes[i].host.reset();
+    nodes[i].workers.clear();
     nodes[i].engine.reset();
     for (index other = 0; other < nodes.size(); ++other)
       disconnect(i, other);
@@ -105,8 +127,9 @@ public:
   void disconnect(index x, index y) {
     for (auto [from, to] : {std::pair{x, y}, std::pair{y, x}}) {
       links_.erase({from, to});
-      if (from != to && is_up(from))
-        nodes[from].host->disconnected(to);
+      if (from != to)
+        for (auto& w : nodes[from].workers)
+          w.host->disconnected(to);
     }
   }
   /// Returns false if the change is not valid now.
@@ -125,9 +148,12 @@ public:
   bool is_configured() {
     return core::partition_placement{newest()}.all_partitions_have(
       [&](index i) {
-        auto* replicas = is_up(i) ? nodes[i].host->replicas() : nullptr;
-        return nodes[i].view + 1 == views.size() && replicas != nullptr
-               && replicas->is_configured();
+        auto& all = nodes[i].workers;
+        return nodes[i].view + 1 == views.size() && is_up(i)
+               && std::all_of(all.begin(), all.end(), [](worker& w) {
+                    auto* replicas = w.host->replicas();
+                    return replicas != nullptr && replicas->is_configured();
+                  });
       });
   }
 
@@ -136,7 +162,7 @@ public:
   void submit(index i, std::string_view key, const core::operation& operation,
               bool writes, core::request_id id, callback done) {
     waiting_.emplace(++last_ticket_, std::move(done));
-    nodes[i].host->submit(
+    worker_of(i, key).host->submit(
       partition_of(key),
       {last_ticket_, writes, now_ms + 3000, {id, encode_operation(operation)}});
   }
@@ -172,14 +198,15 @@ private:
   void adopt_next_view(index i) {
     auto& x = nodes[i];
     const auto& next = views[++x.view];
-    if (next->at(i).voter != views[x.view - 1]->at(i).voter)
-      x.host->stop_replicas();
-    x.host->adopt(next);
+    for (auto& w : x.workers) {
+      if (next->at(i).voter != views[x.view - 1]->at(i).voter)
+        w.host->stop_replicas();
+      w.host->adopt(next);
+    }
   }
 
   void run_node(index i) {
     auto& x = nodes[i];
-    node_conditions conditions{now_ms + x.clock_ahead_ms, true, x.disk_full};
     if (x.view + 1 < views.size() && chance(5))
       adopt_next_view(i);
     if (views[x.view]->at(i).state == core::member_state::removed) {
@@ -189,21 +216,37 @@ private:
     for (index from = 0; from < nodes.size(); ++from)
       for (auto& queue = links_[{from, i}]; !queue.empty() && chance(80);
            queue.pop_front())
-        COVEY_CHECK(x.host->receive(from, std::move(queue.front())));
-    if (x.unflushed != 0 && chance(50)) {
+        for (auto& part :
+             core::route_frame(std::move(queue.front()),
+                               static_cast<uint32_t>(x.workers.size())))
+          x.workers.at(part.worker)
+            .mailbox.emplace_back(from, std::move(part.bytes));
+    for (auto& w : x.workers)
+      if (w.paused_until_ms <= now_ms)
+        run_worker(i, w);
+  }
+
+  void run_worker(index i, worker& w) {
+    auto& x = nodes[i];
+    node_conditions conditions{now_ms + x.clock_ahead_ms, true, x.disk_full};
+    for (; !w.mailbox.empty(); w.mailbox.pop_front()) {
+      auto& [from, frame] = w.mailbox.front();
+      COVEY_CHECK(w.host->receive(from, std::move(frame)));
+    }
+    if (w.unflushed != 0 && chance(50)) {
       x.engine->sync();
-      x.host->flushed(std::exchange(x.unflushed, 0));
+      w.host->flushed(std::exchange(w.unflushed, 0));
     }
-    if (now_ms >= x.next_tick_ms) {
-      x.next_tick_ms = now_ms + 50;
-      if (x.host->replicas() == nullptr && chance(20)) {
-        x.host->start_replicas();
-        x.unflushed = 0;
+    if (now_ms >= w.next_tick_ms) {
+      w.next_tick_ms = now_ms + 50;
+      if (w.host->replicas() == nullptr && chance(20)) {
+        w.host->start_replicas();
+        w.unflushed = 0;
       }
-      x.host->tick(conditions);
+      w.host->tick(conditions);
     }
-    auto out = x.host->run_turn(conditions);
-    x.unflushed = std::max(x.unflushed, out.flush);
+    auto out = w.host->run_turn(conditions);
+    w.unflushed = std::max(w.unflushed, out.flush);
     for (auto& [to, frame] : out.frames) {
       bytes_sent += frame.size();
       if (is_up(to) && nodes[to].side == x.side && !chance(loss_percent))

@@ -69,16 +69,24 @@ class CounterTest(ProcessTest):
     cluster: Cluster
     clients: list[Incrementer]
 
-    def start(self, size: int, keyspaces: Any = None, **settings: Any) -> Cluster:
+    def start(
+        self, size: int, keyspaces: Any = None, workers: tuple[int, ...] = (), **settings: Any
+    ) -> Cluster:
         self.cluster = Cluster(size, keyspaces or KEYSPACES, settings)
         self.own(self.cluster)
         self.clients = []
         for node in self.cluster:
             node.knobs["redis.port"] = PORT_POOL.take()
             node.knobs["redis.databases"] = json.dumps(list(KEYSPACES))
+        self.set_workers(*workers)
         self.cluster.start()
         self.wait_until_healthy()
         return self.cluster
+
+    def set_workers(self, *counts: int) -> None:
+        """Takes effect when each node next starts."""
+        for node, count in zip(self.cluster, counts):
+            node.knobs["runtime.workers"] = count
 
     def start_load(self, via: str) -> None:
         for name in via.split():

@@ -240,6 +240,34 @@ CAF_TEST(marks never go back) {
               failure_kind::damage);
 }
 
+CAF_TEST(the marks count the Raft commits of workers that no longer exist) {
+  auto commit_raft
+    = [](data_directory& to, uint32_t worker, uint64_t sequence) {
+        auto s = to.engine().open_session();
+        std::string row;
+        core::byte_writer{row}.u64(sequence);
+        s->begin();
+        s->put(system_table, partition_sequence_row(worker), row);
+        CAF_REQUIRE(s->commit() == status::ok);
+      };
+  {
+    auto three_workers = must_open();
+    commit_raft(*three_workers, 0, 10);
+    commit_raft(*three_workers, 2, 100);
+    three_workers->note_flushed({0, 0, 10, 0, 100}, 0);
+  }
+  {
+    auto one_worker = must_open();
+    commit_raft(*one_worker, 0, 11);
+    one_worker->note_flushed({0, 0, 11}, 0);
+    CAF_CHECK_EQUAL(one_worker->flushed_commits(), 111U);
+  }
+  // As if commit 1 of a second worker had been lost after its flush.
+  must_open()->note_flushed({0, 0, 0, 1}, 0);
+  must_refuse("shard 0 holds commits up to 111, 112 were flushed",
+              failure_kind::damage);
+}
+
 CAF_TEST(an engine from before the last run is refused) {
   must_open();
   fs::copy(options.engine.directory, directory / "old",

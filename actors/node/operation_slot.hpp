@@ -1,0 +1,24 @@
+// The slot and the partition that a client operation concerns.
+
+#pragma once
+
+#include "covey/core/changes/partition_placement.hpp"
+#include "covey/core/consensus/host_share.hpp"
+#include "covey/messages/client_operations.hpp"
+
+namespace covey {
+
+inline uint32_t slot_of(const client_op& op, const core::keyspace& ks) {
+  if (const auto* encoded = op.find<partition_operation>())
+    return encoded->slot;
+  const auto* scan = op.find<client_scan>();
+  return scan != nullptr ? scan->slot : core::slot_of(op.key, ks.hash_tags);
+}
+
+/// `ks` is linearizable.
+inline core::partition_id partition_of(const client_op& op,
+                                       const core::keyspace& ks) {
+  return {ks.instance, core::partition_of(ks, slot_of(op, ks))};
+}
+
+} // namespace covey

@@ -1,0 +1,58 @@
+#include "covey/actors/node/partition_signals.hpp"
+
+#include "covey/core/consensus/host_share.hpp"
+#include "covey/core/consensus/replica_budget.hpp"
+
+#include <algorithm>
+#include <tuple>
+
+namespace covey {
+
+void voting_permit::grant(uint64_t voter, uint64_t doubts) {
+  if (voter_ == voter && doubts_ == doubts)
+    return;
+  // `allows` reads in the opposite order, so it never pairs a new number of
+  // doubts with an old voter ID.
+  voter_ = voter;
+  doubts_ = doubts;
+}
+
+bool voting_permit::allows(uint64_t voter,
+                           const std::atomic<uint64_t>& doubts) const {
+  auto granted_at = doubts_.load();
+  return voter_ == voter && doubts == granted_at;
+}
+
+partition_signals::partition_signals()
+  : budget(std::make_shared<core::replica_budget>()),
+    hosts_(core::max_partition_hosts) {}
+
+std::vector<replica_report> partition_signals::replicas() const {
+  std::vector<replica_report> result;
+  for (const auto& x : hosts_)
+    if (auto part = std::atomic_load(&x.replicas))
+      result.insert(result.end(), part->begin(), part->end());
+  std::sort(result.begin(), result.end(), [](const auto& x, const auto& y) {
+    return std::tie(x.keyspace, x.partition)
+           < std::tie(y.keyspace, y.partition);
+  });
+  return result;
+}
+
+void partition_signals::replace_replicas(uint32_t worker,
+                                         std::vector<replica_report> next) {
+  std::atomic_store(
+    &hosts_.at(worker).replicas,
+    std::make_shared<const std::vector<replica_report>>(std::move(next)));
+}
+
+bool partition_signals::note_configured(uint32_t worker, uint32_t workers,
+                                        uint64_t epoch) {
+  hosts_.at(worker).configured = epoch;
+  return std::all_of(hosts_.begin(), hosts_.begin() + workers,
+                     [epoch](const host& x) {
+                       return x.configured == epoch;
+                     });
+}
+
+} // namespace covey

@@ -1,0 +1,66 @@
+// What the partition hosts of a node share with each other and with its status.
+
+#pragma once
+
+#include "covey/actors/node/partition_report.hpp"
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+namespace covey {
+
+namespace core {
+class replica_budget;
+} // namespace core
+
+/// The first host decides whether the node's disk may take part in Raft, and
+/// tells the others through this. Any thread may call `allows`.
+class voting_permit {
+public:
+  /// `voter` is as in core::member, and `doubts` as in disk_signals.
+  void grant(uint64_t voter, uint64_t doubts);
+  void revoke() {
+    doubts_ = revoked;
+  }
+  /// False as soon as there is a new doubt, whether the first host has seen it
+  /// or not.
+  bool allows(uint64_t voter, const std::atomic<uint64_t>& doubts) const;
+
+private:
+  static constexpr uint64_t revoked = UINT64_MAX;
+
+  std::atomic<uint64_t> voter_{0};
+  std::atomic<uint64_t> doubts_{revoked};
+};
+
+/// Thread-safe. It outlasts a restart of the hosts.
+class partition_signals {
+public:
+  partition_signals();
+
+  /// The replicas of all hosts, ordered by keyspace and partition.
+  std::vector<replica_report> replicas() const;
+  void replace_replicas(uint32_t worker, std::vector<replica_report> next);
+
+  /// Notes that the replicas of a host have the configuration of `epoch`.
+  /// Returns whether those of all `workers` hosts do.
+  bool note_configured(uint32_t worker, uint32_t workers, uint64_t epoch);
+
+  voting_permit permit;
+  const std::shared_ptr<core::replica_budget> budget;
+  /// The sequence of the last batch sent to any partition.
+  std::atomic<uint64_t> last_batch{0};
+
+private:
+  struct host {
+    /// Use std::atomic_load and atomic_store.
+    std::shared_ptr<const std::vector<replica_report>> replicas;
+    std::atomic<uint64_t> configured{0};
+  };
+
+  std::vector<host> hosts_;
+};
+
+} // namespace covey
