@@ -168,6 +168,15 @@ performance: setup-all configure ## Measure the figures of docs/reference/perfor
 	@cmake --build --preset release -j $(JOBS) --target coveyd covey covey_bench
 	@bench/summary.py
 
+.PHONY: hundred-nodes
+hundred-nodes: build ## Run 100 local nodes: load, kill a rack, add ten, verify every key [NODES=100]
+	@bench/hundred_nodes.py --nodes $(or $(NODES),100)
+
+.PHONY: thousand-members
+thousand-members: setup-all configure ## Simulate links, gossip and epochs of a large cluster [MEMBERS=1000 SEED=1]
+	@cmake --build --preset release -j $(JOBS) --target covey_members_sim
+	@build/release/covey_members_sim --members $(or $(MEMBERS),1000) --seeds $(or $(SEED),1)
+
 .PHONY: format
 format: ## Format the C++ sources
 	@clang-format -i $(sources)

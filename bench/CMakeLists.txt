@@ -45,3 +45,13 @@ file(GLOB sources CONFIGURE_DEPENDS gossip/*.cpp)
 add_executable(covey_gossip_sim ${sources})
 target_link_libraries(covey_gossip_sim PRIVATE covey_messages CLI11::CLI11
                       nlohmann_json::nlohmann_json covey_options)
+
+# Links, gossip and epochs of a large cluster in virtual time (docs/reference/sizing.md).
+file(GLOB sources CONFIGURE_DEPENDS members/*.cpp)
+add_executable(covey_members_sim ${sources})
+set_target_properties(covey_members_sim PROPERTIES UNITY_BUILD ${COVEY_UNITY})
+target_link_libraries(covey_members_sim PRIVATE covey_messages CLI11::CLI11 covey_options)
+if(NOT COVEY_SANITIZE)
+  target_link_options(covey_members_sim PRIVATE -Wl,--no-as-needed)
+  target_link_libraries(covey_members_sim PRIVATE ${MIMALLOC})
+endif()

@@ -124,6 +124,8 @@ endforeach()
 # Gossip of many members; `covey_gossip_sim` alone runs a thousand.
 covey_simulation_test(simulation.gossip
   $<TARGET_FILE:covey_gossip_sim> --members 2,10,100 --loss 0,5 --seconds 60 --check)
+# `make thousand-members` runs it with a thousand.
+covey_simulation_test(simulation.members $<TARGET_FILE:covey_members_sim> --members 60 --seeds 1,2,3)
 
 covey_suites(messages covey_messages covey_test_actor_main)
 covey_suites(actors covey_actors covey_storage covey_test_actor_main)

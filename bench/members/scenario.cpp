@@ -1,0 +1,289 @@
+#include "covey/bench/members/scenario.hpp"
+
+#include "covey/bench/members/simulated_cluster.hpp"
+
+#include <algorithm>
+#include <cstdio>
+#include <iterator>
+#include <stdexcept>
+
+namespace covey::bench {
+
+namespace {
+
+using core::health;
+using core::member_index;
+using group = std::vector<member_index>;
+
+/// Two ping intervals of an idle link.
+constexpr uint64_t measure_ms = 2 * core::max_idle_ping_ms;
+
+void show(const char* what, double value, const char* unit) {
+  std::printf("  %-58s %8.1f %s\n", what, value, unit);
+  std::fflush(stdout);
+}
+
+void require(bool holds, const char* what) {
+  if (!holds)
+    throw std::runtime_error{std::string{"check failed: "} + what};
+}
+
+template <class Predicate>
+group select(const group& from, Predicate wanted) {
+  group result;
+  std::copy_if(from.begin(), from.end(), std::back_inserter(result), wanted);
+  return result;
+}
+
+bool contains(const group& sorted, member_index m) {
+  return std::binary_search(sorted.begin(), sorted.end(), m);
+}
+
+group without(const group& all, const group& some) {
+  return select(all, [&some](member_index m) {
+    return !contains(some, m);
+  });
+}
+
+group in_racks(const group& all, size_t first, size_t last) {
+  return select(all, [first, last](member_index m) {
+    auto rack = m % simulated_cluster::racks;
+    return rack >= first && rack <= last;
+  });
+}
+
+core::add_keyspace new_keyspace(const char* name) {
+  core::add_keyspace result;
+  result.what.name = name;
+  result.what.replication.total = 3;
+  return result;
+}
+
+class scenario {
+public:
+  scenario(size_t members, uint64_t seed) : cluster_(members, seed) {}
+
+  void form();
+  void stay_idle();
+  void isolate_one();
+  void kill_rack();
+  void add_members();
+  void partition_and_heal();
+
+private:
+  /// Whether the predicate holds for each observer's view of each subject.
+  template <class Predicate>
+  bool all_views(const group& observers, const group& subjects,
+                 Predicate holds) {
+    for (auto observer : observers)
+      for (auto m : subjects)
+        if (!holds(cluster_.at(observer).membership().view(), m))
+          return false;
+    return true;
+  }
+  bool all_see(const group& observers, const group& subjects, health state) {
+    return all_views(observers, subjects,
+                     [state](const auto& view, member_index m) {
+                       return view.is_met(m) && view.state_of(m) == state;
+                     });
+  }
+  bool have_epoch(const group& members, const decided_epoch& x);
+  /// Those of `failed` with two watchers among `observers`. Only these can be
+  /// marked down.
+  group reportable(const group& failed, const group& observers) const;
+  double wait_until_whole();
+  void move_to_side(const group& members, uint8_t side);
+  uint64_t downs();
+
+  simulated_cluster cluster_;
+  group killed_;
+};
+
+bool scenario::have_epoch(const group& members, const decided_epoch& x) {
+  return std::all_of(members.begin(), members.end(),
+                     [this, &x](member_index m) {
+                       return &cluster_.at(m).voter().newest() == &x;
+                     });
+}
+
+group scenario::reportable(const group& failed, const group& observers) const {
+  std::vector<core::uuid> ids;
+  for (const auto& x : cluster_.newest().view.epoch().members)
+    ids.push_back(x.id);
+  const core::watch_circle circle{ids};
+  return select(failed, [&circle, &observers](member_index m) {
+    return without(circle.watchers_of(m), observers).size() + 2
+           <= core::max_watchers;
+  });
+}
+
+double scenario::wait_until_whole() {
+  auto all = cluster_.running();
+  auto dead = reportable(killed_, all);
+  auto is_linked = [this, &all](member_index m) {
+    return cluster_.at(m).links().connected().size() + 1 == all.size();
+  };
+  return cluster_.run_until("all members are linked and agree", [&] {
+    return std::all_of(all.begin(), all.end(), is_linked)
+           && have_epoch(all, cluster_.newest())
+           && all_see(all, all, health::up) && all_see(all, dead, health::down);
+  });
+}
+
+void scenario::move_to_side(const group& members, uint8_t side) {
+  for (auto m : members)
+    cluster_.net().set_side(m, side);
+}
+
+uint64_t scenario::downs() {
+  uint64_t result = 0;
+  for (auto m : cluster_.running())
+    result += cluster_.at(m).membership().counters().downs;
+  return result;
+}
+
+void scenario::form() {
+  // Spread over one second, so that gossip rounds are not in step.
+  auto n = cluster_.newest().view.members();
+  for (size_t m = 0; m < n; ++m) {
+    cluster_.start(static_cast<member_index>(m));
+    cluster_.run_for((m + 1) * 1000 / n - m * 1000 / n);
+  }
+  show("form: all links are up after", 1 + wait_until_whole(), "s");
+  cluster_.run_for(measure_ms);
+  wait_until_whole();
+}
+
+void scenario::stay_idle() {
+  auto& net = cluster_.net();
+  auto before = net.sent();
+  auto downs_before = downs();
+  net.counts_gossip_bytes = true;
+  cluster_.run_for(measure_ms);
+  net.counts_gossip_bytes = false;
+  auto rate = [this](uint64_t total) {
+    return static_cast<double>(total) * 1000
+           / static_cast<double>(measure_ms * cluster_.running().size());
+  };
+  const auto& after = net.sent();
+  show("idle: frames sent per node", rate(after.all - before.all), "/s");
+  show("idle: pings and pongs among them",
+       rate(after.pings_and_pongs - before.pings_and_pongs), "/s");
+  show("idle: gossip payload per node",
+       rate(after.gossip_bytes - before.gossip_bytes) / 1000, "kB/s");
+  require(after.dials == before.dials, "idle links stay up");
+  require(downs() == downs_before, "no idle member is marked down");
+}
+
+void scenario::isolate_one() {
+  const group silent{7};
+  auto others = without(cluster_.running(), silent);
+  move_to_side(silent, 1);
+  auto seconds = cluster_.run_until("the silent member is down", [&] {
+    return all_see(others, silent, health::down);
+  });
+  show("one silent member: down on all nodes after", seconds, "s");
+  move_to_side(silent, 0);
+  show("one silent member: linked and up again after", wait_until_whole(), "s");
+}
+
+void scenario::kill_rack() {
+  killed_ = in_racks(cluster_.running(), 0, 0);
+  for (auto m : killed_)
+    cluster_.kill(m);
+  auto all = cluster_.running();
+  auto downs_before = downs();
+  auto avoided = cluster_.run_until("the killed rack is avoided", [&] {
+    return all_views(all, killed_, [](const auto& view, member_index m) {
+      return view.state_of(m) != health::up;
+    });
+  });
+  show("killed rack: suspect or down on all nodes after", avoided, "s");
+  show("killed rack: down on all nodes after", avoided + wait_until_whole(),
+       "s");
+  require(downs() - downs_before
+            == all.size() * reportable(killed_, all).size(),
+          "only killed members are marked down, and each only once");
+}
+
+void scenario::add_members() {
+  auto old = cluster_.running();
+  auto first = cluster_.newest().view.members();
+  auto bytes_before = cluster_.net().sent().epoch_bytes;
+  auto number_before = cluster_.newest().view.id().number;
+  for (auto m = first; m < first + joining_members; ++m)
+    cluster_.at(old.back())
+      .voter()
+      .propose(core::add_member{simulated_cluster::describe(m)});
+  auto listed = cluster_.run_until("all nodes list the new members", [&] {
+    return cluster_.newest().view.members() == first + joining_members
+           && have_epoch(old, cluster_.newest());
+  });
+  show("join: new members are in the epoch of all nodes after", listed, "s");
+  for (auto m = first; m < first + joining_members; ++m)
+    cluster_.start(static_cast<member_index>(m));
+  auto finished = cluster_.run_until("the join is finished", [this] {
+    const auto& members = cluster_.newest().view.epoch().members;
+    return std::all_of(members.begin(), members.end(), core::votes);
+  });
+  show("join: finished on all nodes after",
+       listed + finished + wait_until_whole(), "s");
+  auto epochs
+    = static_cast<double>(cluster_.newest().view.id().number - number_before);
+  auto bytes
+    = static_cast<double>(cluster_.net().sent().epoch_bytes - bytes_before);
+  require(epochs == joining_members + 2, "the new members join as one change");
+  show("join: epochs decided", epochs, "");
+  show("join: size of an epoch",
+       static_cast<double>(cluster_.newest().bytes.size()) / 1000, "kB");
+  show("join: sent by all nodes per epoch", bytes / epochs / 1e6, "MB");
+}
+
+void scenario::partition_and_heal() {
+  auto minority = in_racks(cluster_.running(), 1, 2);
+  auto majority = without(cluster_.running(), minority);
+  auto lost = reportable(minority, majority);
+  const auto& before = cluster_.newest();
+  move_to_side(minority, 1);
+  cluster_.at(minority.front()).voter().propose(new_keyspace("minority"));
+  // Two proposers compete for the same epoch.
+  cluster_.at(majority.front()).voter().propose(new_keyspace("first"));
+  cluster_.at(majority.back()).voter().propose(new_keyspace("second"));
+  auto has = [this](const char* name) {
+    return cluster_.newest().view.find_keyspace(name) != nullptr;
+  };
+  auto seconds
+    = cluster_.run_until("the majority sees the minority as down", [&] {
+        return all_see(majority, lost, health::down);
+      });
+  show("partition: two racks are down on the majority side after", seconds,
+       "s");
+  cluster_.run_until("the majority has decided both changes", [&] {
+    return has("first") && has("second")
+           && have_epoch(majority, cluster_.newest());
+  });
+  require(all_see(majority, majority, health::up),
+          "the majority sees itself as up");
+  require(have_epoch(minority, before) && !has("minority"),
+          "a minority decides nothing");
+  move_to_side(minority, 0);
+  seconds = cluster_.run_until("the minority's change is decided", [&has] {
+    return has("minority");
+  });
+  show("healed: all nodes are linked, up and in one epoch after",
+       seconds + wait_until_whole(), "s");
+}
+
+} // namespace
+
+void run_scenario(size_t members, uint64_t seed) {
+  scenario x{members, seed};
+  x.form();
+  x.stay_idle();
+  x.isolate_one();
+  x.kill_rack();
+  x.add_members();
+  x.partition_and_heal();
+}
+
+} // namespace covey::bench
