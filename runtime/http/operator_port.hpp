@@ -28,11 +28,6 @@ public:
                                              worker_latencies latencies,
                                              std::shared_ptr<loop_monitor> loop,
                                              std::string& error);
-  static std::unique_ptr<operator_port>
-  open(const node_config& settings, std::shared_ptr<request_latencies> one,
-       std::shared_ptr<loop_monitor> loop, std::string& error) {
-    return open(settings, worker_latencies{one}, std::move(loop), error);
-  }
 
   /// Says why the node does not serve yet.
   void waits(std::string why);
