@@ -229,6 +229,8 @@ class IdleSubscriberTest(RedisCase):
             waiter.send(["BLPOP", "a", "0"])
             idle.run(["PING"])
             self.assertEqual(idle.replies.read(), b"")
+            # This connection has been idle too, and may be about to close.
+            client.connection_pool.disconnect()
             client.publish("a", "x")
             client.rpush("a", "y")
             self.assertEqual([subscriber.read()[-1], waiter.read()[-1]], [b"x", b"y"])
