@@ -209,6 +209,8 @@ std::string serialize(const exchange_end& in) {
     out.add_slots(slot);
     out.add_watermarks_ms(watermark_ms);
   }
+  if (!in.hint_report.empty())
+    out.set_hint_report(in.hint_report);
   return out.SerializeAsString();
 }
 
@@ -278,6 +280,7 @@ std::optional<exchange_end> parse_exchange_end(std::string_view bytes) {
                                 in.watermarks_ms(i));
   out.exchange = in.exchange();
   out.over = in.over();
+  out.hint_report = in.hint_report();
   return out;
 }
 

@@ -41,6 +41,8 @@ struct exchange_end {
   bool over = false;
   /// As in core::equal_slots; sorted.
   std::vector<std::pair<uint16_t, uint64_t>> watermarks;
+  /// An encoded core::hint_report, which is sent outside any exchange.
+  std::string hint_report{};
 };
 
 std::string serialize(const exchange_ask& in);

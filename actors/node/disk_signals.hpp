@@ -6,9 +6,14 @@
 
 #include <atomic>
 #include <cstdint>
+#include <memory>
 #include <vector>
 
 namespace covey {
+
+namespace core {
+struct hint_report;
+} // namespace core
 
 /// The hints that all shards store for one member.
 struct kept_hints {
@@ -22,7 +27,8 @@ struct kept_hints {
 struct disk_signals {
   explicit disk_signals(uint32_t shards)
     : hints(core::max_members), incarnations(shards),
-      unflushed_since_us(shards), oldest_hint_ms(shards) {}
+      unflushed_since_us(shards), oldest_hint_ms(shards), hint_reports(shards) {
+  }
 
   /// This node refuses writes; other replicas may accept them.
   std::atomic<bool> full{false};
@@ -50,6 +56,9 @@ struct disk_signals {
   /// When the oldest hint was stored, or when the shard last had none, in
   /// milliseconds since 1970. 0 until reported; survives a crash of the shard.
   std::vector<std::atomic<uint64_t>> oldest_hint_ms;
+  /// The slots that have hints; null until reported. Use std::atomic_load and
+  /// std::atomic_store.
+  std::vector<std::shared_ptr<const core::hint_report>> hint_reports;
 };
 
 } // namespace covey

@@ -44,6 +44,11 @@ enum class planted_bug : uint8_t {
   /// Prove watermarks without a look at hints: one that is older than a purge
   /// brings back what was deleted.
   purge_despite_hints,
+  /// Purge although a fallback node of the slot is down with a hint.
+  purge_despite_fallback,
+  /// Purge although a member that was a fallback node in an earlier epoch is
+  /// down with a hint.
+  purge_despite_former,
   /// While slots move, gets meet their level among the homes of after alone,
   /// who may not have been given everything yet.
   read_ahead,

@@ -47,10 +47,16 @@ void anti_entropy_state::start(const anti_entropy_config& cfg,
   random_.seed(config.seed);
   last_op_ = random_() >> 1;
   budget_ = core::token_bucket{config.bytes_per_s};
-  adopt(node->newest_view());
+  auto first = node->newest_view();
+  purge_ = std::make_unique<purge_driver>(
+    self,
+    purge_driver_config{config.purge_margin_ms, config.proofs_per_tick,
+                        config.planted},
+    node, with.shards, first);
+  adopt(std::move(first));
 }
 
-/// Exchanges, comparisons and purge proofs are valid for one set of replicas.
+/// Exchanges and comparisons are valid for one set of replicas.
 /// The slot mover's requests are valid for one epoch.
 void anti_entropy_state::adopt(view_ptr next) {
   auto keeps_progress = view != nullptr && core::same_replicas(*view, *next);
@@ -60,9 +66,10 @@ void anti_entropy_state::adopt(view_ptr next) {
     sessions_.clear();
     marks_.clear();
     compared.clear();
-    proofs_.clear();
   }
   view = std::move(next);
+  purge_->adopt(view);
+  next_due_ms_ = 0;
   links_.resize(std::max(links_.size(), view->members()));
   for (auto m : view->renewed()) {
     down(m);
@@ -86,6 +93,12 @@ void anti_entropy_state::adopt(view_ptr next) {
 void anti_entropy_state::up(core::member_index m,
                             const exchange_link_actor& link) {
   links_.at(m) = link;
+  next_due_ms_ = 0;
+}
+
+void anti_entropy_state::see(liveness_ptr next) {
+  liveness = std::move(next);
+  next_due_ms_ = 0;
 }
 
 void anti_entropy_state::down(core::member_index m) {
@@ -146,6 +159,8 @@ void anti_entropy_state::choose() {
       || begin_marked())
     return;
   auto now = now_ms();
+  if (now < next_due_ms_)
+    return;
   std::optional<group_and_peer> next;
   for (core::member_index m = 0; m < links_.size(); ++m) {
     if (m == node->self || !reachable(m) || !begins_with(m))
@@ -155,7 +170,7 @@ void anti_entropy_state::choose() {
       // The first ones are spread.
       auto due = due_ms_.emplace(x, now + random_() % config.interval_ms)
                    .first->second;
-      if (due > now || settled_with(x)->empty())
+      if (settled_with(x)->empty())
         continue;
       // Exchanges may take longer than the interval: who has waited longest is
       // next, or the others would never be.
@@ -163,7 +178,8 @@ void anti_entropy_state::choose() {
         next = x;
     }
   }
-  if (!next)
+  next_due_ms_ = next ? due_ms_[*next] : UINT64_MAX;
+  if (!next || now < next_due_ms_)
     return;
   due_ms_[*next] = now + config.interval_ms;
   begin(*next, reason::due, *settled_with(*next));
@@ -224,6 +240,27 @@ void anti_entropy_state::begin_answered(const exchange_answer& in) {
   pump();
 }
 
+void anti_entropy_state::send_hint_reports() {
+  reporter_.tick(*node, view->members(), config.purge_margin_ms,
+                 [this](core::member_index to, const std::string& report) {
+                   exchange_end out;
+                   out.hint_report = report;
+                   if (to == node->self)
+                     take_hint_report(to, report);
+                   else
+                     send(to, frame_kind::exchange_end, serialize(out));
+                 });
+}
+
+bool anti_entropy_state::take_hint_report(core::member_index from,
+                                          std::string_view bytes) {
+  auto report = core::decode_hint_report(bytes);
+  if (!report)
+    return false;
+  purge_->take(from, std::move(*report));
+  return true;
+}
+
 void anti_entropy_state::tick() {
   auto rate = clients_.look(node->worker.operations()) ? config.busy_bytes_per_s
                                                        : config.bytes_per_s;
@@ -241,7 +278,8 @@ void anti_entropy_state::tick() {
   sweep_command();
   read_marks();
   settle_doubt();
-  prove();
+  send_hint_reports();
+  purge_->tick(*liveness, compared);
   if (running_ && running_->exchange) {
     sweep_repairs();
     running_->exchange->tick(now_ms());
@@ -263,7 +301,9 @@ void anti_entropy_state::take(const exchange_frame& in) {
   } else if (in.kind == frame_kind::exchange_end) {
     auto word = parse_exchange_end(in.message);
     sound = word.has_value();
-    if (sound)
+    if (sound && !word->hint_report.empty())
+      sound = take_hint_report(in.peer, word->hint_report);
+    else if (sound)
       take_end(in.peer, *word);
   } else {
     auto answer = parse_exchange_answer(in.message);
@@ -317,7 +357,7 @@ anti_entropy(loop_pointer<anti_entropy_actor, anti_entropy_state> self,
       st.down(member);
     },
     [&st](liveness_atom, liveness_ptr& liveness) {
-      st.liveness = std::move(liveness);
+      st.see(std::move(liveness));
     },
     [&st](view_atom, view_ptr& next) {
       st.adopt(std::move(next));

@@ -4,6 +4,8 @@
 
 #include "covey/actors/node/node_context.hpp"
 #include "covey/actors/node/planted_bug.hpp"
+#include "covey/actors/repair/hint_reporter.hpp"
+#include "covey/actors/repair/purge_driver.hpp"
 #include "covey/actors/repair/tree_reader.hpp"
 #include "covey/core/flow/foreground.hpp"
 #include "covey/core/flow/token_bucket.hpp"
@@ -19,6 +21,7 @@
 #include <caf/typed_event_based_actor.hpp>
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <random>
 #include <set>
@@ -82,6 +85,7 @@ struct anti_entropy_state {
   void adopt(view_ptr next);
   void up(core::member_index m, const exchange_link_actor& link);
   void down(core::member_index m);
+  void see(liveness_ptr next);
   void tick();
   void take(const exchange_frame& in);
 
@@ -185,6 +189,9 @@ private:
   void choose();
   void begin(const group_and_peer& x, reason why, std::vector<uint16_t> wanted);
   void begin_answered(const exchange_answer& in);
+  void send_hint_reports();
+  /// False if the bytes are malformed.
+  bool take_hint_report(core::member_index from, std::string_view bytes);
 
   // anti_entropy_moves.cpp: slots that move
   /// Those that do not move: what is compared without being wished for.
@@ -232,12 +239,6 @@ private:
   void settle_doubt();
   bool begin_doubted();
 
-  // anti_entropy_purge.cpp: watermarks
-  void prove();
-  void raise_watermarks(
-    uint32_t group,
-    const std::vector<std::pair<uint16_t, uint64_t>>& watermarks);
-
   std::vector<exchange_link_actor> links_;
   std::map<uint32_t, std::shared_ptr<const core::slot_group>> groups_;
   /// By group and member; what no other home has changed stays with an epoch.
@@ -255,14 +256,11 @@ private:
   core::comparison_wishes wishes_;
   comparison_asker_actor wisher_;
   std::set<core::member_index> other_trees_;
-  /// By group and slot: how far the proof of its watermark has come, and the
-  /// last one that its shard was told.
-  struct proof {
-    core::watermark_proof way;
-    uint64_t told_ms = 0;
-  };
-  std::map<uint32_t, std::vector<proof>> proofs_;
-  uint32_t next_proof_ = 0;
+  /// No periodic exchange is due before this time.
+  uint64_t next_due_ms_ = 0;
+  /// Set by `start`.
+  std::unique_ptr<purge_driver> purge_;
+  hint_reporter reporter_;
   core::token_bucket budget_{0, 0};
   core::foreground clients_;
   std::mt19937_64 random_;

@@ -182,7 +182,7 @@ void anti_entropy_state::note_equal() {
     for (auto slot : found.slots)
       compared.equal(r.scope.group, r.peer, slot, began_us);
     forget_marks(found.slots, began_us);
-    raise_watermarks(r.scope.group, found.watermarks);
+    purge_->raise(r.scope.group, found.watermarks);
     tell_equal(found, false);
   }
 }

@@ -114,7 +114,7 @@ void anti_entropy_state::take_end(core::member_index from,
   watermarks.erase(
     std::remove_if(watermarks.begin(), watermarks.end(), foreign),
     watermarks.end());
-  raise_watermarks(s.scope.group, watermarks);
+  purge_->raise(s.scope.group, watermarks);
   if (in.over) {
     sessions_.erase(i);
     publish(from);

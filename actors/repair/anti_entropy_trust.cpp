@@ -47,9 +47,11 @@ bool anti_entropy_state::begin_doubted() {
     return false;
   for (const auto& group : groups_)
     for (core::member_index m = 0; m < links_.size(); ++m) {
+      if (m == node->self || !reachable(m))
+        continue;
       group_and_peer x{group.first, m};
       auto& due = doubt_due_ms_[x];
-      if (m == node->self || now_ms() < due || !reachable(m))
+      if (now_ms() < due)
         continue;
       due = now_ms() + config.retry_ms;
       std::vector<uint16_t> slots;

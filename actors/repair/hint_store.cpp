@@ -13,6 +13,8 @@ namespace {
 /// until the next epoch: a write of the epoch before may still be under way
 /// during the first.
 constexpr uint32_t clean_looks = 2;
+/// Members that a tick checks for new hints.
+constexpr size_t members_per_tick = 64;
 
 /// Of an operation: member, page and row.
 uint64_t operation_id(core::member_index m, uint32_t page, size_t row) {
@@ -244,7 +246,10 @@ uint64_t hint_store_state::oldest_of_all_ms() const {
 void hint_store_state::tell_age(core::member_index m, uint64_t oldest_ms) {
   auto& x = transfers_[m].waiting;
   auto now = now_ms();
-  x.look(node->disk.hints[m].rows > 0, now, oldest_ms);
+  // A new hint may have waited since the last tick that looked at the member.
+  auto visited_ms = transfers_[m].visited_ms;
+  x.look(node->disk.hints[m].rows > 0,
+         visited_ms < last_tick_ms_ ? visited_ms : now, oldest_ms);
   node->disk.hints[m].since_ms
     = x.since_ms() == 0 ? 0 : node->wall_us() / 1000 - (now - x.since_ms());
 }
@@ -280,14 +285,24 @@ void hint_store_state::tick() {
   auto rate = busy_ ? config.busy_bytes_per_s : config.bytes_per_s;
   budget_.set_rate(rate);
   auto oldest = oldest_of_all_ms();
-  for (core::member_index m = 0; m < transfers_.size(); ++m) {
-    if (m == node->self)
-      continue;
+  auto now = now_ms();
+  for (size_t i = 0; i < std::min(members_per_tick, transfers_.size()); ++i) {
+    auto m
+      = static_cast<core::member_index>(next_member_++ % transfers_.size());
+    if (m != node->self)
+      active_.insert(m);
+  }
+  for (auto i = active_.begin(); i != active_.end();) {
+    auto m = *i;
     give_up_late(m);
     go_on(m);
     tell_age(m, oldest);
     sweep(m);
+    transfers_[m].visited_ms = now;
+    auto is_idle = node->disk.hints[m].rows == 0 && transfers_[m].open == 0;
+    i = is_idle ? active_.erase(i) : std::next(i);
   }
+  last_tick_ms_ = now;
 }
 
 hint_store_state::transfer hint_store_state::new_transfer(uint32_t page) const {

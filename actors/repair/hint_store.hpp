@@ -14,6 +14,7 @@
 #include <caf/typed_event_based_actor.hpp>
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -115,6 +116,8 @@ private:
     core::backoff wait{0, 0};
     uint64_t not_before_ms = 0;
     uint64_t last_sweep_ms = 0;
+    /// The last tick that looked at this member.
+    uint64_t visited_ms = 0;
   };
 
   uint64_t now_ms() const;
@@ -147,6 +150,11 @@ private:
   void sweep_shard(core::member_index m, uint32_t shard, std::string after);
 
   std::vector<transfer> transfers_;
+  /// Members with hints or a page in flight. A tick looks at these, and at a
+  /// few others in turn, starting at `next_member_`.
+  std::set<core::member_index> active_;
+  size_t next_member_ = 0;
+  uint64_t last_tick_ms_ = 0;
   core::token_bucket budget_{0, 0};
   /// By data centre.
   std::map<std::string, core::token_bucket> far_budgets_;

@@ -127,8 +127,11 @@ void hint_keeper::publish_oldest(durability_queue& durability) {
   if (!durability.is_flushed(pending_sequence_))
     return;
   const auto& node = context_.node;
-  if (pending_oldest_ms_ != 0)
-    node->disk.oldest_hint_ms[context_.config.shard] = pending_oldest_ms_;
+  if (pending_oldest_ms_ != 0) {
+    auto shard = context_.config.shard;
+    node->disk.oldest_hint_ms[shard] = pending_oldest_ms_;
+    std::atomic_store(&node->disk.hint_reports[shard], pending_report_);
+  }
   if (hints_.removals() != covered_removals_) {
     // Removals have no sequence number. The flush of an otherwise empty commit
     // covers them.
@@ -142,7 +145,10 @@ void hint_keeper::publish_oldest(durability_queue& durability) {
     covered_removals_ = hints_.removals();
   }
   pending_sequence_ = transaction_.sequence();
-  pending_oldest_ms_ = hints_.oldest_ms(node->date_us() / 1000);
+  auto now_ms = node->date_us() / 1000;
+  pending_oldest_ms_ = hints_.oldest_ms(now_ms);
+  pending_report_ = std::make_shared<const core::hint_report>(
+    core::hint_report{now_ms, hints_.slots()});
 }
 
 replica_answer hint_keeper::limit_error(uint64_t id) const {

@@ -7,14 +7,16 @@
 #include "covey/actors/storage/shard_request.hpp"
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 
 namespace covey {
 
-/// Maps operations to rows of the hint_table, and publishes the age of the
-/// oldest hint. Functions that return a status require an open transaction.
+/// Maps operations to rows of the hint_table, and publishes the age and the
+/// slots of the hints. Functions that return a status require an open
+/// transaction.
 class hint_keeper {
 public:
   hint_keeper(const shard_context& context, shard_transaction& transaction,
@@ -39,7 +41,7 @@ public:
 
   /// The next hints to replay, with their records.
   hint_page read(const hint_query& query);
-  /// Called at each tick. Other nodes purge based on the published age, so a
+  /// Called at each tick. Other nodes purge based on what is published, so a
   /// removed hint counts until its removal is on disk.
   void publish_oldest(durability_queue& durability);
 
@@ -52,8 +54,9 @@ private:
   hint_table& hints_;
   peer_counters& peers_;
   record_store& records_;
-  /// The time to publish once `pending_sequence_` is on disk.
+  /// What to publish once `pending_sequence_` is on disk.
   uint64_t pending_oldest_ms_ = 0;
+  std::shared_ptr<const core::hint_report> pending_report_;
   uint64_t pending_sequence_ = 0;
   /// hint_table::removals when a flush was last requested for them.
   uint64_t covered_removals_ = 0;

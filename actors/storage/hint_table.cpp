@@ -23,6 +23,17 @@ const std::string no_row(8, '\xff');
 constexpr uint64_t renewal_us = 1'000'000;
 constexpr size_t max_marks = 65'536;
 
+/// Like `node_context::member_of`, but takes a lock only after a new epoch.
+std::optional<core::member_index> find_member(const node_context& node,
+                                              const core::uuid& id) {
+  static thread_local std::shared_ptr<const core::cluster_view> view;
+  if (view.get() != node.cluster.newest_view)
+    view = node.newest_view();
+  return view->member_of(id);
+}
+/// At startup, per target. Beyond it, every slot counts as having hints.
+constexpr size_t max_slot_seeks = 1024;
+
 /// When the mark was made or renewed, milliseconds since 1970.
 uint64_t since_ms(std::string_view row) {
   return core::byte_reader{row}.u64();
@@ -56,8 +67,34 @@ bool hint_table::load(storage::session& session,
   }
   if (!in.done() || format != 2)
     return false;
+  for (const auto& entry : totals_)
+    load_slots(session, entry.first);
   publish();
   return true;
+}
+
+void hint_table::load_slots(storage::session& session,
+                            const core::uuid& target) {
+  auto prefix = storage::hint_prefix(config_.shard, target);
+  std::string next;
+  for (size_t seeks = 0; seeks < max_slot_seeks; ++seeks) {
+    std::optional<std::string> row;
+    auto result = session.scan(
+      storage::system_table, prefix + next, storage::end_of_prefix(prefix),
+      [&](std::string_view key, std::string_view /*value*/) {
+        row.emplace(key.substr(prefix.size()));
+        return false;
+      });
+    if (result == status::ok && !row)
+      return;
+    storage::record_position at;
+    if (result != status::ok || !storage::parse_record_key(*row, at)
+        || at.slot >= core::slot_count)
+      break;
+    slots_.add(target, at.slot);
+    next = storage::slot_begin(at.group, at.slot + 1u);
+  }
+  slots_.add(target, core::slot_set::all());
 }
 
 status hint_table::before_commit(storage::session& session) {
@@ -110,8 +147,10 @@ void hint_table::rolled_back() {
 /// Gauges are sums over shards: unsigned differences wrap as they should.
 void hint_table::publish() {
   for (const auto& [target, total] : totals_) {
+    if (total.rows == 0)
+      slots_.forget(target);
     // Of a member that the epoch does not have: kept, and handed to nobody.
-    auto member = node_->member_of(target);
+    auto member = find_member(*node_, target);
     if (!member)
       continue;
     auto& before = committed_[target];
@@ -128,7 +167,7 @@ uint64_t hint_table::bytes_for(const core::uuid& target) const {
   auto now = totals_.find(target);
   auto before = committed_.find(target);
   auto result = now != totals_.end() ? now->second.bytes : 0;
-  auto member = node_->member_of(target);
+  auto member = find_member(*node_, target);
   if (member)
     result += node_->disk.hints[*member].bytes
               - (before != committed_.end() ? before->second.bytes : 0);
@@ -192,6 +231,7 @@ status hint_table::keep(storage::session& session, const hint_key& at,
     add(at.target, found == status::ok ? 0 : 1, growth);
     if (found == status::not_found)
       ages_.add(h.since_ms);
+    slots_.add(at.target, at.slot);
     if (auto i = first_rows_.find(at.target); i != first_rows_.end())
       i->second = std::min(i->second, row);
     ++stored_;

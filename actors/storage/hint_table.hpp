@@ -8,6 +8,7 @@
 #include "covey/core/base/uuid.hpp"
 #include "covey/core/repair/hint.hpp"
 #include "covey/core/repair/hint_ages.hpp"
+#include "covey/core/repair/hint_report.hpp"
 #include "covey/core/versions/dot.hpp"
 #include "covey/core/versions/record.hpp"
 #include "covey/messages/local.hpp"
@@ -90,6 +91,10 @@ public:
   uint64_t oldest_ms(uint64_t now_ms) const {
     return committed_ages_.oldest_ms(now_ms);
   }
+  /// Includes every slot that has a hint.
+  const core::slot_set& slots() const {
+    return slots_.all();
+  }
   /// Rises whenever hints have gone.
   uint64_t removals() const {
     return removals_;
@@ -109,6 +114,8 @@ private:
   uint64_t bytes_for(const core::uuid& target) const;
   void add(const core::uuid& target, int64_t rows, int64_t bytes);
   void publish();
+  /// Finds the slots of the stored hints, with one seek per slot.
+  void load_slots(storage::session& session, const core::uuid& target);
   /// Goes on to the first row that is left, after some were removed: the store
   /// passes over those one by one, each time.
   void find_first(storage::session& session, const core::uuid& target);
@@ -134,6 +141,7 @@ private:
   std::map<core::uuid, std::string> first_rows_;
   uint64_t marks_ = 0;
   core::hint_ages ages_;
+  core::hinted_slots slots_;
   /// As of the last commit.
   std::map<core::uuid, core::hint_total> committed_;
   uint64_t committed_marks_ = 0;

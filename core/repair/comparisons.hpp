@@ -33,13 +33,6 @@ public:
     return i == rows_.end() ? 0 : uint64_t{i->second[slot]} * 1'000'000;
   }
 
-  /// By slot, in seconds since 1970, zero: never. Null if none ever was. Valid
-  /// until the next change.
-  const std::vector<uint32_t>* row(uint32_t group, member_index peer) const {
-    auto i = rows_.find({group, peer});
-    return i == rows_.end() ? nullptr : &i->second;
-  }
-
   /// The oldest of these slots; zero if one was never found equal.
   uint64_t oldest_us(uint32_t group, member_index peer,
                      const std::vector<uint16_t>& slots) const {

@@ -105,7 +105,7 @@ uint64_t watermark_proof::advance(const purge_evidence& x, uint64_t margin_ms) {
         go(step::expiring, x.now_ms);
       break;
     case step::expiring:
-      if (x.now_ms >= since_ms_ + margin_ms) {
+      if (std::min(x.now_ms, x.epoch_ms) >= since_ms_ + margin_ms) {
         proven_ms_ = std::max(proven_ms_, candidate_ms_);
         go(step::idle, x.now_ms);
       }

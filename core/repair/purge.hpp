@@ -71,14 +71,16 @@ admission admit(const record* stored, const record& incoming,
 /// What an owner of a slot knows of the others now.
 struct purge_evidence {
   uint64_t now_ms = 0;
-  /// The least of what the members that are not removed say: when their oldest
-  /// hint was stored, or that they had none when they said so. Zero if one has
-  /// said nothing.
+  /// No carrier of the slot has a hint of it from before this time. Zero if a
+  /// carrier has not reported.
   uint64_t carriers_ms = 0;
   /// The least, over all other owners, of the time at which the last comparison
   /// began, on this node's clock, that found the slot equal on both disks. Zero
   /// if one is missing; `now_ms` if there are no other owners.
   uint64_t equal_ms = 0;
+  /// A majority of the voters still used this node's epoch at this time. A
+  /// later epoch could have carriers that this node does not know.
+  uint64_t epoch_ms = 0;
 };
 
 /// One owner's way to the watermark of one slot, a step at a time: it is told
@@ -89,7 +91,7 @@ public:
   /// Proven so far; zero if nothing is. `margin_ms` is longer than any request
   /// or background write may take, with twice the drift of clocks.
   uint64_t advance(const purge_evidence& x, uint64_t margin_ms);
-  /// The owners have changed, or this one has lost something: starts anew.
+  /// Call when the carriers have changed, or this replica has lost data.
   void restart() {
     *this = {};
   }

@@ -1,4 +1,4 @@
-// Whether repair and purge progress stays valid in a new epoch.
+// Whether repair progress stays valid in a new epoch.
 
 #pragma once
 

@@ -20,6 +20,16 @@ struct fixture : test::exchange_fixture {
   /// Time passes, and every member says that it keeps no hints, but for those
   /// that say what `said_ms` has.
   void run_told(uint64_t ms) {
+    auto liveness = std::make_shared<core::liveness_view>();
+    liveness->members.resize(3);
+    for (auto& x : liveness->members) {
+      x.state = core::health::up;
+      x.moving.adopted = view->id().number;
+    }
+    for (auto& n : nodes) {
+      n.context->cluster.moves.adopted[0] = view->id().number;
+      tell(n.aut, liveness_atom::value, liveness_ptr{liveness});
+    }
     for (uint64_t passed = 0; passed < ms; passed += 200) {
       for (auto& n : nodes)
         for (core::member_index m = 0; m < 3; ++m)
@@ -171,12 +181,38 @@ CAF_TEST(skipped epochs restart proofs) {
   CAF_CHECK(nodes[0].shard->watermarks.empty());
 }
 
-CAF_TEST(epochs that move slots restart proofs) {
+CAF_TEST(epochs restart the proofs of the slots that they move) {
+  auto first = view;
   start();
-  run_epochs(30, [](core::epoch& x) {
+  run_epochs(31, [](core::epoch& x) {
     x.members[2].weight = x.members[2].weight == 1 ? 2 : 1;
   });
-  CAF_CHECK(nodes[0].shard->watermarks.empty());
+  CAF_REQUIRE(!nodes[0].shard->watermarks.empty());
+  for (const auto& x : nodes[0].shard->watermarks)
+    CAF_REQUIRE(core::same_homes(first->find_keyspace("pair")->at(x.slot),
+                                 keyspace("pair").at(x.slot)));
+}
+
+CAF_TEST(a reported hint holds up its own slot only) {
+  uint16_t hinted = 0;
+  while (!is_theirs({keyspace("pair").group, hinted, 0}))
+    ++hinted;
+  said_ms[1] = now_us / 1000;
+  auto& holder = *nodes[1].context;
+  holder.cluster.moves.left_over_since_ms = 0;
+  holder.disk.oldest_hint_ms[0] = said_ms[1];
+  start();
+  for (int i = 0; i < 30; ++i) {
+    core::hint_report report{now_us / 1000, {}};
+    report.slots.insert(hinted);
+    holder.disk.hint_reports[0] = std::make_shared<core::hint_report>(report);
+    run_told(1'000);
+  }
+  for (const auto& n : nodes) {
+    CAF_REQUIRE(!n.shard->watermarks.empty());
+    for (const auto& x : n.shard->watermarks)
+      CAF_REQUIRE(x.slot != hinted);
+  }
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

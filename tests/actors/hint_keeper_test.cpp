@@ -58,6 +58,31 @@ CAF_TEST(a removed hint counts until its removal is flushed) {
   CAF_CHECK(published_ms() > stored_ms);
 }
 
+CAF_TEST(the slot of a hint is reported until its removal is flushed) {
+  auto is_reported = [this] {
+    published_ms();
+    return node->disk.hint_reports[0]->slots.contains(
+      core::slot_of("k", false));
+  };
+  store_hint(encoded("v"));
+  durability.flushed(transaction.sequence(), ready);
+  CAF_CHECK(is_reported());
+  auto row = page().rows.at(0);
+  metadata.hints.remove(transaction, {target, {{row.row, row.version}}});
+  CAF_CHECK(is_reported());
+  durability.flushed(flush_requests.at(0), ready);
+  CAF_CHECK(!is_reported());
+}
+
+CAF_TEST(the slots of stored hints are found after a restart) {
+  store_hint(encoded("v"));
+  hint_table loaded;
+  CAF_REQUIRE(loaded.load(transaction.session(), {}, node));
+  auto slot = core::slot_of("k", false);
+  CAF_CHECK(loaded.slots().contains(slot));
+  CAF_CHECK(!loaded.slots().contains(slot ^ 1));
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()
 
 } // namespace hint_keeper_test

@@ -1,8 +1,10 @@
-// Three owners of a key and a fourth member that keeps hints, with every way
-// in which a record may be late: the model that purging is checked against.
+// The model that purging is checked against: three replicas of a key, a
+// fallback node that changes with each epoch, a member that never carries the
+// key, and every way in which a record may be late.
 
 #pragma once
 
+#include "covey/core/repair/carrier_ledger.hpp"
 #include "covey/core/repair/purge.hpp"
 
 #include <algorithm>
@@ -20,6 +22,8 @@ enum class purge_rule : uint8_t {
   // Each of these is a mistake.
   time_alone,
   without_hints,
+  /// Only the carriers of the current epoch count.
+  without_former,
   /// The oldest of the last comparisons and of the hints, as of now.
   one_look,
 };
@@ -27,7 +31,10 @@ enum class purge_rule : uint8_t {
 class purge_model {
 public:
   static constexpr size_t owners = 3;
-  static constexpr size_t members = 4;
+  static constexpr size_t members = 7;
+  /// The member that is never a fallback.
+  static constexpr size_t bystander = members - 1;
+  static constexpr uint16_t slot = 0;
   // Milliseconds.
   static constexpr uint64_t deadline = 60;
   static constexpr uint64_t linger = 20;
@@ -42,16 +49,26 @@ public:
     constexpr std::array<uint64_t, 3> rates{60, 12, 4};
     compares_ = rates[below(rates.size())];
     handed_over_ = chance(50) ? 30 : 2;
+    for (size_t m = 0; m < members; ++m) {
+      all_[m].has_other_hint = chance(30);
+      if (m < owners)
+        assume_any_carrier(all_[m]);
+    }
   }
 
   /// Bursts of writes with silence between them.
   void live() {
+    pass(1'000);
+    if (chance(30))
+      all_[bystander].frozen_until = UINT64_MAX;
     for (int burst = 0; burst < 4; ++burst) {
       auto writes = 1 + below(6);
       for (uint64_t i = 0; i < writes; ++i) {
         write();
         pass(below(30));
       }
+      for (auto n = below(3); n > 0; --n)
+        fallbacks_.push_back(owners + below(bystander - owners));
       remove_what_is_seen();
       pass(300 + below(3'000));
     }
@@ -61,8 +78,16 @@ public:
   uint64_t purged() const {
     return purged_;
   }
+  /// Of those, while the bystander was down for good.
+  uint64_t purged_without_bystander() const {
+    return purged_without_bystander_;
+  }
   uint64_t resurrected() const {
     return resurrected_;
+  }
+  /// Replaced values that were still in hints at a purge.
+  uint64_t stale_hints() const {
+    return stale_hints_;
   }
   /// Records that were taken for outdated: none is.
   uint64_t refused() const {
@@ -84,10 +109,14 @@ private:
     std::optional<core::record> record;
     uint64_t counter = 0;
     uint64_t watermark = 0;
+    uint64_t epoch = 0;
     core::watermark_proof proof;
+    core::carrier_ledger ledger;
     std::vector<hint> hints;
+    /// It keeps a hint of another slot for ever.
+    bool has_other_hint = false;
     /// What each member has said, as far as it has got here.
-    std::array<uint64_t, members> said{};
+    std::array<core::carrier_status, members> said{};
     std::array<uint64_t, owners> equal{};
   };
   struct message {
@@ -157,7 +186,7 @@ private:
     for (size_t i = 0; i < owners; ++i) {
       if (i == c || chance(20))
         continue;
-      auto keeper = below(members);
+      auto keeper = chance(50) ? below(owners) : fallbacks_[home.epoch];
       if (chance(50) || keeper == i)
         send({i, 0, now_ + deadline, r, {}});
       else
@@ -189,7 +218,8 @@ private:
     }
     for (size_t m = 0; m < members; ++m) {
       if (chance(1) && chance(20))
-        all_[m].frozen_until = now_ + below(400);
+        all_[m].frozen_until
+          = std::max(all_[m].frozen_until, now_ + below(400));
       if (!frozen(m))
         work(m);
     }
@@ -199,6 +229,8 @@ private:
   void take(message& m) {
     auto& to = all_[m.to];
     if (m.deadline < clock(m.to))
+      return;
+    if (m.keep_for && m.to >= owners && m.to != fallbacks_[to.epoch])
       return;
     if (m.keep_for) {
       auto wait = chance(30) ? below(3'000) : 0;
@@ -229,6 +261,8 @@ private:
       if (h.not_before <= now_)
         send({h.target, 0, now_ + patience, h.record, {}, h.id, m});
     }
+    if (me.epoch + 1 < fallbacks_.size() && chance(3))
+      adopt(me);
     if (chance(20))
       report(m);
     if (m >= owners)
@@ -241,18 +275,65 @@ private:
       core::expire(*me.record, clock(m));
     if (chance(20) && me.record && core::may_purge(*me.record, me.watermark)) {
       dead_.push_back(me.record->seen);
+      search_hints(me.record->seen);
       me.record.reset();
       ++purged_;
+      purged_without_bystander_
+        += me.watermark > me.said[bystander].carriers_ms + margin
+               && all_[bystander].frozen_until == UINT64_MAX
+             ? 1
+             : 0;
+    }
+  }
+
+  /// A hint with a value that a purged record replaced could bring it back.
+  void search_hints(const core::context& purged) {
+    for (const auto& keeper : all_)
+      for (const auto& h : keeper.hints)
+        for (const auto& s : h.record.siblings)
+          if (!s.tombstone && s.expires_at_ms == 0 && purged.covers(s.id))
+            ++stale_hints_;
+  }
+
+  static core::slot_set the_slot() {
+    core::slot_set result;
+    result.insert(slot);
+    return result;
+  }
+
+  static void assume_any_carrier(member& me) {
+    me.ledger = {};
+    for (core::member_index m = 0; m < members; ++m)
+      me.ledger.add_former(m, the_slot(), me.epoch);
+  }
+
+  /// The next epoch, or now and then the newest.
+  void adopt(member& me) {
+    auto before = me.epoch;
+    me.epoch = chance(20) ? fallbacks_.size() - 1 : before + 1;
+    if (me.epoch != before + 1) {
+      assume_any_carrier(me);
+      me.proof.restart();
+    } else if (fallbacks_[me.epoch] != fallbacks_[before]) {
+      me.ledger.add_former(static_cast<core::member_index>(fallbacks_[before]),
+                           the_slot(), me.epoch);
+      me.proof.restart();
     }
   }
 
   void report(size_t m) {
-    auto oldest = clock(m);
-    for (const auto& h : all_[m].hints)
+    const auto& me = all_[m];
+    auto oldest = me.has_other_hint ? 1 : clock(m);
+    for (const auto& h : me.hints)
       oldest = std::min(oldest, h.since);
-    for (size_t i = 0; i < owners; ++i)
+    for (size_t i = 0; i < owners; ++i) {
       if (i == m || chance(70))
-        all_[i].said[m] = oldest;
+        all_[i].said[m] = {me.epoch, oldest};
+      if (oldest + margin / 4 < clock(m) && chance(20))
+        all_[i].ledger.take(
+          static_cast<core::member_index>(m),
+          {clock(m), me.hints.empty() ? core::slot_set{} : the_slot()});
+    }
   }
 
   /// The two sides are read at different times, and what differs travels.
@@ -289,7 +370,17 @@ private:
     auto& me = all_[m];
     core::purge_evidence x;
     x.now_ms = clock(m);
-    x.carriers_ms = *std::min_element(me.said.begin(), me.said.end());
+    auto status_of = [&me](core::member_index i) {
+      return me.said[i];
+    };
+    me.ledger.review(status_of, x.now_ms, margin);
+    x.carriers_ms = x.epoch_ms = x.now_ms;
+    for (core::member_index i = 0; i < members; ++i)
+      if (i < owners || i == fallbacks_[me.epoch])
+        x.carriers_ms = std::min(x.carriers_ms,
+                                 me.ledger.clear_since_ms(i, me.said[i], slot));
+    if (me.ledger.blocked().contains(slot) && rule_ == purge_rule::proof)
+      me.proof.restart();
     x.equal_ms = x.now_ms;
     for (size_t i = 0; i < owners; ++i)
       if (i != m)
@@ -324,6 +415,8 @@ private:
   uint64_t handed_over_ = 0;
   uint64_t now_ = 1'000;
   std::array<member, members> all_;
+  /// By epoch.
+  std::vector<size_t> fallbacks_{owners};
   std::array<std::optional<exchange>, owners> open_;
   std::vector<message> wire_;
   std::vector<core::context> contexts_;
@@ -331,7 +424,9 @@ private:
   uint64_t hint_ids_ = 0;
   std::vector<core::context> dead_;
   uint64_t purged_ = 0;
+  uint64_t purged_without_bystander_ = 0;
   uint64_t resurrected_ = 0;
+  uint64_t stale_hints_ = 0;
   uint64_t refused_ = 0;
 };
 

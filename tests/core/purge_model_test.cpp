@@ -16,7 +16,9 @@ namespace {
 
 struct outcome {
   uint64_t purged = 0;
+  uint64_t purged_without_bystander = 0;
   uint64_t resurrected = 0;
+  uint64_t stale_hints = 0;
   uint64_t refused = 0;
 };
 
@@ -26,10 +28,15 @@ outcome of_many(purge_rule rule, uint64_t seeds) {
     purge_model x{seed, rule};
     x.live();
     result.purged += x.purged();
+    result.purged_without_bystander += x.purged_without_bystander();
     result.resurrected += x.resurrected() > 0 ? 1 : 0;
+    result.stale_hints += x.stale_hints();
     result.refused += x.refused();
-    if (rule == purge_rule::proof && x.resurrected() + x.refused() > 0)
+    if (rule == purge_rule::proof
+        && x.resurrected() + x.stale_hints() + x.refused() > 0)
       CAF_MESSAGE("seed " << seed);
+    if (rule != purge_rule::proof && result.resurrected > 0)
+      break;
   }
   return result;
 }
@@ -38,11 +45,14 @@ outcome of_many(purge_rule rule, uint64_t seeds) {
 
 CAF_TEST(below a proven watermark nothing comes back and nothing is refused) {
   auto x = of_many(purge_rule::proof, 1'000);
-  CAF_MESSAGE(x.purged << " purged");
+  CAF_MESSAGE(x.purged << " purged, " << x.purged_without_bystander
+                       << " of them with a member down");
   CAF_CHECK_EQUAL(x.resurrected, 0u);
+  CAF_CHECK_EQUAL(x.stale_hints, 0u);
   CAF_CHECK_EQUAL(x.refused, 0u);
   // All of this is about something.
   CAF_CHECK_GREATER(x.purged, 1'000u);
+  CAF_CHECK_GREATER(x.purged_without_bystander, 100u);
 }
 
 CAF_TEST(purging by time alone brings deleted values back) {
@@ -51,6 +61,10 @@ CAF_TEST(purging by time alone brings deleted values back) {
 
 CAF_TEST(purging without a look at hints brings deleted values back) {
   CAF_CHECK_GREATER(of_many(purge_rule::without_hints, 1'000).resurrected, 0u);
+}
+
+CAF_TEST(ignoring the fallbacks of earlier epochs leaves old values in hints) {
+  CAF_CHECK_GREATER(of_many(purge_rule::without_former, 300).stale_hints, 0u);
 }
 
 CAF_TEST(one equal comparison with each owner does not suffice) {

@@ -99,7 +99,7 @@ CAF_TEST(only values that no owner can have are outdated) {
 CAF_TEST(a watermark needs hints and comparisons in their order) {
   watermark_proof proof;
   auto step = [&](uint64_t now, uint64_t carriers, uint64_t equal) {
-    return proof.advance({now, carriers, equal}, margin);
+    return proof.advance({now, carriers, equal, now}, margin);
   };
   CAF_CHECK_EQUAL(step(1'000, 999, 999), 0u);
   // Hints of before, then none.
@@ -122,8 +122,8 @@ CAF_TEST(a member that is silent holds up the watermark for ever) {
   watermark_proof silent;
   watermark_proof down;
   for (uint64_t now = 1'000; now < 100'000; now += 10) {
-    CAF_CHECK_EQUAL(silent.advance({now, 0, now}, margin), 0u);
-    CAF_CHECK_EQUAL(down.advance({now, now, 900}, margin), 0u);
+    CAF_CHECK_EQUAL(silent.advance({now, 0, now, now}, margin), 0u);
+    CAF_CHECK_EQUAL(down.advance({now, now, 900, now}, margin), 0u);
   }
 }
 

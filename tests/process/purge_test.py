@@ -94,6 +94,7 @@ class PurgeTest(ProcessTest):
                 f"{name} has no new watermarks",
             )
         self.assertEqual(self.records(cluster), {"n1": KEPT, "n2": KEPT})
+        self.assertRegex(cluster["n1"].log_text(), r"purging waits in .*n3 \(16384 slots\)")
         cluster["n3"].start()
         cluster.wait_until_whole()
         self.wait_for_records(cluster, KEPT - DELETED)

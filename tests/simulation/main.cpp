@@ -33,6 +33,8 @@ const std::map<std::string, planted_bug> bugs{
   {"drop-hint", planted_bug::drop_hint},
   {"purge-by-time", planted_bug::purge_by_time},
   {"purge-despite-hints", planted_bug::purge_despite_hints},
+  {"purge-despite-fallback", planted_bug::purge_despite_fallback},
+  {"purge-despite-former", planted_bug::purge_despite_former},
   {"read-ahead", planted_bug::read_ahead},
   {"write-one-set", planted_bug::write_one_set},
   {"copy-from-any", planted_bug::copy_from_any},
@@ -136,6 +138,8 @@ int simulate(int argc, char** argv) {
                "Five nodes, and nothing happens to them");
   app.add_flag("--purge", scenario.purge,
                "Deleted records leave the disks in every seed, not in a few");
+  app.add_flag("--absent-carrier", scenario.absent_carrier,
+               "Run only the purge scenario with 22 members, one of them down");
   app.add_flag("--moves", scenario.moves,
                "Slots move in every seed, not in some");
   app.add_flag("--replications", scenario.replications,

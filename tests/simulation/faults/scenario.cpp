@@ -1,6 +1,7 @@
 #include "covey/tests/simulation/faults/scenario.hpp"
 
 #include "covey/messages/registration.hpp"
+#include "covey/tests/simulation/faults/absent_carrier.hpp"
 #include "covey/tests/simulation/faults/deletions.hpp"
 #include "covey/tests/simulation/faults/draws.hpp"
 #include "covey/tests/simulation/faults/epoch_operator.hpp"
@@ -66,6 +67,8 @@ public:
   }
 
   scenario_result go() {
+    if (options_.absent_carrier || breaks_carriers(options_.planted))
+      return run_absent_carrier(sys_, net_, options_);
     if (options_.rounds || breaks_updates(options_.planted))
       return run_update_scenario(sys_, net_, options_);
     auto shape = draw_cluster(net_, options_);

@@ -27,6 +27,8 @@ struct scenario_options {
   bool updates = false;
   /// Runs the read-modify-write scenario instead of the general one.
   bool rounds = false;
+  /// Runs the scenario of absent_carrier.hpp instead of the general one.
+  bool absent_carrier = false;
   /// Transactions run in a linearizable keyspace, beside the other clients.
   bool linearizable = false;
   planted_bug planted = planted_bug::none;

@@ -16,7 +16,8 @@ std::shared_ptr<const core::epoch> make_epoch(uint32_t nodes, bool racks,
   result->cluster = "simulated";
   for (uint32_t i = 0; i < nodes; ++i) {
     core::member m;
-    m.name = "n" + std::to_string(i + 1);
+    // The first epoch is sorted by name.
+    m.name = (nodes > 9 && i < 9 ? "n0" : "n") + std::to_string(i + 1);
     m.id = core::initial_member_id(result->cluster, m.name);
     m.host = "host";
     m.port = static_cast<uint16_t>(i + 1);

@@ -183,6 +183,9 @@ public:
   bool missed(host n) const;
   /// True when every hint was handed over.
   bool no_hints() const;
+  bool has_hints(host n, host target) const;
+  /// True when every node that is up has a purge watermark for some slot.
+  bool all_have_watermarks() const;
   /// Who keeps how many for whom.
   std::string hints() const;
   bool is_home(host n, const std::string& key) const;

@@ -184,6 +184,16 @@ bool sim_cluster::no_hints() const {
   return true;
 }
 
+bool sim_cluster::has_hints(host n, host target) const {
+  return is_up(n) && nodes_[n].context->disk.hints[target].rows > 0;
+}
+
+bool sim_cluster::all_have_watermarks() const {
+  return std::all_of(nodes_.begin(), nodes_.end(), [](const sim_node& x) {
+    return !x.context || x.context->statistics.watermarks[0].slots > 0;
+  });
+}
+
 std::string sim_cluster::hints() const {
   std::string result;
   for (host n = 0; n < nodes_.size(); ++n)
