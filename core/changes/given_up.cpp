@@ -16,6 +16,7 @@ bool gives_up(const member_change& c) {
 /// hold all keyspaces as they are.
 bool can_go_first(const epoch& x) {
   auto next = x;
+  ++next.id.number;
   if (!put_removal_first(next))
     return true;
   apply_first_change(next);
@@ -77,6 +78,11 @@ bool put_removal_first(epoch& x) {
   auto at = [&](size_t i) {
     return x.changes.begin() + static_cast<ptrdiff_t>(i);
   };
+  auto rest = std::stable_partition(at(0), at(end_of_batch(x)), gives_up);
+  for (auto i = at(0); i != rest; ++i)
+    i->since = x.id;
+  if (rest != at(0))
+    return true;
   for (auto i = end_of_batch(x); i < x.changes.size(); i = end_of_batch(x, i))
     if (auto end = at(end_of_batch(x, i)); std::any_of(at(i), end, gives_up)) {
       std::rotate(at(0), at(i), end);
@@ -88,10 +94,11 @@ bool put_removal_first(epoch& x) {
 bool can_make_way(const cluster_view& view) {
   const auto& change = *view.change();
   auto batch = active_batch(view.epoch());
-  auto restores_replicas
-    = std::any_of(batch.begin(), batch.end(), [](const member_change& c) {
-        return c.kind == change_kind::recover || gives_up(c);
-      });
+  auto restores_replicas = std::any_of(batch.begin(), batch.end(),
+                                       [](const member_change& c) {
+                                         return c.kind == change_kind::recover;
+                                       })
+                           || std::all_of(batch.begin(), batch.end(), gives_up);
   if (restores_replicas
       || ((change.kind == change_kind::replication
            || !view.epoch().lost.empty())

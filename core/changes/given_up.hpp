@@ -19,8 +19,8 @@ std::set<member_index> given_up_since(const epoch& x, size_t first);
 /// do not count, because the replicas after the change may be others.
 void restart_first_change(epoch& x);
 
-/// Moves the first queued change that gives up a member to the front. False if
-/// there is none.
+/// Splits the removals off the active batch, or else moves the first queued
+/// removal to the front. False if there is none.
 bool put_removal_first(epoch& x);
 
 /// Whether the change under way may begin anew after another one. Not if it

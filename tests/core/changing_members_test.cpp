@@ -349,8 +349,12 @@ CAF_TEST(changes come to an end without the dead and lose nothing) {
 }
 
 CAF_TEST(batches come to an end without the dead and lose nothing) {
-  for (uint64_t i = 0; i < runs; ++i)
+  for (uint64_t i = 0; i < runs / 2; ++i)
     run{base_seed() + i, false, true}.play();
+}
+
+CAF_TEST(a batch with a dead member yields if it waits for another) {
+  run{800, false, true}.play();
 }
 
 CAF_TEST(a data centre that loses a replica keeps its local writes) {

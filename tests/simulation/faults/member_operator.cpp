@@ -72,6 +72,7 @@ void member_operator::act() {
   if (!options.joins)
     return;
   look_after();
+  hurry_joins();
   if (!net_.chance(25))
     return;
   auto view = cluster_.newest_view();
@@ -104,6 +105,20 @@ void member_operator::join() {
   who.weight = static_cast<uint32_t>(1 + net_.random()() % 3);
   newcomers_.push_back(
     std::make_unique<newcomer>(sys_, net_, cluster_, begun_++, who, false));
+}
+
+void member_operator::hurry_joins() {
+  auto view = cluster_.newest_view();
+  core::start_joins batch;
+  for (auto m : core::waiting_members(view->epoch()))
+    batch.ids.push_back(view->at(m).id);
+  auto through = static_cast<host>(net_.random()() % cluster_.size());
+  if (batch.ids.empty() || !newcomers_.empty() || !cluster_.serves(through))
+    return;
+  if (view->change() == nullptr)
+    cluster_.propose(through, batch);
+  else if (view->change()->kind == core::change_kind::weight)
+    command(verb::CANCEL, {view->change()->member});
 }
 
 void member_operator::part() {

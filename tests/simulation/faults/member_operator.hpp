@@ -33,6 +33,9 @@ public:
 
 private:
   void join();
+  /// Starts waiting members early, so that batches run while there are faults.
+  /// Safety must not depend on the members being up.
+  void hurry_joins();
   void part();
   void cancel(const core::epoch& known);
   void lose();
