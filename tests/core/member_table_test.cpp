@@ -174,18 +174,19 @@ CAF_TEST(a new heartbeat travels as a delta and other changes as a row) {
 }
 
 CAF_TEST(a row that lost fields in an older node is replaced whole) {
-  covey::core::test::small_world world{20};
-  world.own.build = "0.3.0-1a2b3c4";
-  world.run_for(30'000);
-  auto row = world.at(1).table().row(1);
-  row.build.clear();
-  row.reads_deltas = false;
-  ++row.version;
-  world.at(0).receive({{row}, {}}, world.now_ms);
-  CAF_REQUIRE(world.at(0).table().row(1).build.empty());
-  world.cut_both({0}, {1});
-  world.run_for(6'000);
-  CAF_CHECK_EQUAL(world.at(0).table().row(1).build, world.own.build);
+  auto ids = member_ids(3);
+  member_table complete{ids, 0};
+  member_table stripped{ids, 1};
+  auto row = row_of(ids[2], 5, 1);
+  stripped.merge(row, 1);
+  row.version = 2;
+  row.build = "0.3.0-1a2b3c4";
+  complete.merge(row, 1);
+  gossip_message in;
+  in.short_digests = {{2, fingerprint(stripped.row(2)), 1}};
+  auto reply = complete.answer(stripped.answer(complete.answer(in)));
+  CAF_REQUIRE_EQUAL(reply.rows.size(), 1u);
+  CAF_CHECK_EQUAL(reply.rows[0].build, row.build);
 }
 
 CAF_TEST(who is given the place of another begins with nothing) {
