@@ -14,6 +14,8 @@ constexpr uint64_t lane_dial_timeout_ms = 5'000;
 } // namespace
 
 void peer_lane_state::dial(const connector_actor& connector) {
+  // A link between actors does not keep either alive.
+  connector_ = connector;
   self_->link_to(connector);
   self_
     ->request(connector, std::chrono::milliseconds{lane_dial_timeout_ms},

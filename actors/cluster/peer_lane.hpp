@@ -50,6 +50,7 @@ private:
   peer_lane_actor::pointer self_;
   peer_lane_config config_;
   node_context_ptr node_;
+  connector_actor connector_;
   /// Constructed by `start`.
   std::optional<peer_channel> channel_;
   uint64_t handshake_deadline_ms_ = 0;

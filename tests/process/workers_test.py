@@ -99,6 +99,13 @@ class Workers(ProcessTest):
         cluster.wait_until_whole()
         self.check("paused", via="n3")
 
+    def test_idle_lanes_stay_open(self):
+        cluster = self.start([2, 2, 2])
+        # Longer than the dial timeouts and the 15 s after which CAF closes a silent connection.
+        wait_until(lambda: cluster.status("n3")["uptime_s"] > 17, NOTICE_SECONDS, "time passes")
+        for node in cluster:
+            self.assertEqual(self.lanes_opened(node.name), 4, node.log_text())
+
     def test_connections_that_name_no_valid_lane_do_no_harm(self):
         cluster = self.start([2, 2, 2])
         for preface in b"", b"L", b"L\x01", b"L\x02", b"L\xff" + bytes(64), b"L\x00" + bytes(64):
