@@ -42,6 +42,14 @@ void router_state::settle(call&& c, outcome&& o, const node_session* by) {
 }
 
 bool router_state::repeat(call& c, const outcome& o, const node_session* by) {
+  // All replicas of a key may leave at once. Such a node has done no work, and
+  // gets no more calls, so trying the next one does not count as a retry.
+  if (o.code == errc::shutting_down && by != nullptr && !c.was_tried(by->id)
+      && sessions_.size() > 1 && c.retries > 0 && c.deadline > now()) {
+    c.tried.push_back(by->id);
+    route(std::move(c));
+    return true;
+  }
   auto safe = o.code == errc::connection_lost || o.code == errc::unavailable
               || o.code == errc::shutting_down || o.code == errc::behind
               || o.code == errc::quorum_not_met;
