@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <functional>
 #include <map>
 #include <tuple>
 
@@ -338,25 +339,28 @@ private:
     uint32_t replicas = 0;
     for (const auto& ks : epoch_.keyspaces)
       replicas = std::max(replicas, ks.replication.replicas());
-    const node_load* result = nullptr;
-    std::tuple<int, bool, uint32_t, size_t, std::string> best;
+    using rank = std::tuple<int, bool, uint32_t, size_t, std::string_view>;
+    std::multimap<rank, const node_load*, std::greater<>> candidates;
     for (const auto& x : load_) {
       const auto& m = member_of(x);
       auto in_rack = racks[{m.data_centre, m.rack}];
       auto scales = m.id == epoch_.scales.who;
-      // "n10" comes after "n9".
-      decltype(best) rank{in_rack, !scales, m.weight, m.name.size(), m.name};
       // Somebody has to free the machine of who goes.
       if ((scales && standby_scaler(epoch_, load_) == nullptr)
-          || (result != nullptr && rank < best) || !is_spared(m.weight)
-          || would_leave_gap(m)
-          || (in_rack == 1 && racks_in[m.data_centre] <= replicas)
-          || !make_next(epoch_, leave_member{m.id}).next)
+          || (in_rack == 1 && racks_in[m.data_centre] <= replicas))
         continue;
-      result = &x;
-      best = rank;
+      // "n10" comes after "n9".
+      candidates.emplace(
+        rank{in_rack, !scales, m.weight, m.name.size(), m.name}, &x);
     }
-    return result;
+    // Each of these checks visits all members, so try the best candidate first.
+    for (const auto& candidate : candidates) {
+      const auto& m = member_of(*candidate.second);
+      if (is_spared(m.weight) && !would_leave_gap(m)
+          && make_next(epoch_, leave_member{m.id}).next)
+        return candidate.second;
+    }
+    return nullptr;
   }
 
   const epoch& epoch_;
