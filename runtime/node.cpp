@@ -129,7 +129,7 @@ bool node::impl::open_http(storage::failure& error) {
   if (config.http.port == 0)
     return true;
   std::string why;
-  http = operator_port::open(config, latencies.front(), loop, why);
+  http = operator_port::open(config, latencies, loop, why);
   if (!http)
     error = why_not_listening(config.http);
   return http != nullptr;

@@ -15,6 +15,10 @@ namespace covey::runtime {
 
 namespace {
 
+// Each is a thread, so further shards share them.
+constexpr uint32_t max_table_readers = 2;
+constexpr uint32_t max_range_readers = 4;
+
 /// The context and the event loop of each worker. Thread-safe.
 class worker_places {
 public:
@@ -98,15 +102,20 @@ public:
            = spawn(options_.detached_flusher, flusher, options_.flusher, node_);
   }
 
-  table_reader_actor start_reader(uint32_t shard) {
+  table_reader_actor start_reader(uint32_t number) {
     auto config = options_.reader;
     config.engine = options_.shard.engine;
-    return readers_[shard].table
-           = spawn(options_.detached_readers, table_reader, config);
+    auto reader = spawn(options_.detached_readers, table_reader, config);
+    for (auto i = number; i < node_->shards; i += max_table_readers)
+      readers_[i].table = reader;
+    return reader;
   }
 
-  disk_reader_actor start_range_reader(uint32_t shard) {
-    return readers_[shard].ranges = spawn_disk_reader();
+  disk_reader_actor start_range_reader(uint32_t number) {
+    auto reader = spawn_disk_reader();
+    for (auto i = number; i < node_->shards; i += max_range_readers)
+      readers_[i].ranges = reader;
+    return reader;
   }
 
   disk_reader_actor start_key_reader() {
@@ -377,10 +386,10 @@ supervisor_config wire_node(caf::actor_system& sys,
     }
   };
   add("flusher", &node_actors::start_flusher);
-  for (uint32_t i = 0; i < node->shards; ++i)
+  for (uint32_t i = 0; i < std::min(node->shards, max_table_readers); ++i)
     add("table-reader/" + std::to_string(i), &node_actors::start_reader, i);
   if (options.shard.engine->has_sorted_runs()) {
-    for (uint32_t i = 0; i < node->shards; ++i)
+    for (uint32_t i = 0; i < std::min(node->shards, max_range_readers); ++i)
       add("range-reader/" + std::to_string(i), &node_actors::start_range_reader,
           i);
     for (uint32_t i = 0; i < options.key_readers; ++i)

@@ -19,9 +19,9 @@ inline uint64_t idle_ping_ms(uint64_t heartbeat_ms, uint64_t peers) {
 }
 
 /// The longest delay between connection attempts. It keeps the attempts of a
-/// node below about 70 per second, however many members are unreachable.
+/// node below about 30 per second, however many members are unreachable.
 inline uint64_t max_redial_ms(uint64_t configured_ms, uint64_t unreachable) {
-  return std::max(configured_ms, 20 * unreachable);
+  return std::max(configured_ms, 50 * unreachable);
 }
 
 /// Silence counts only while a ping is unanswered, so each end chooses its own

@@ -81,8 +81,8 @@ CAF_TEST(only large clusters change the configured intervals) {
   CAF_CHECK_EQUAL(idle_ping_ms(500, 20), 2'500U);
   CAF_CHECK_EQUAL(idle_ping_ms(500, 999), max_idle_ping_ms);
   CAF_CHECK_EQUAL(idle_ping_ms(8'000, 999), 8'000U);
-  CAF_CHECK_EQUAL(max_redial_ms(2'000, 100), 2'000U);
-  CAF_CHECK_EQUAL(max_redial_ms(2'000, 1'000), 20'000U);
+  CAF_CHECK_EQUAL(max_redial_ms(2'000, 40), 2'000U);
+  CAF_CHECK_EQUAL(max_redial_ms(2'000, 1'000), 50'000U);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
