@@ -214,7 +214,9 @@ void epoch_keeper_state::send_word(core::member_index to, bool with_epoch) {
 }
 
 bool epoch_keeper_state::reads_deltas(core::member_index m) const {
-  return node->cluster.peers[m].epoch_format >= core::batch_epoch_format;
+  // Members may have started from different versions of the first epoch.
+  return !core::is_configured(newest->id)
+         && node->cluster.peers[m].epoch_format >= core::batch_epoch_format;
 }
 
 void epoch_keeper_state::send_news(core::member_index to) {

@@ -53,18 +53,30 @@ CAF_TEST(a change is decided by a majority saved and told to all) {
 }
 
 CAF_TEST(only peers that read deltas are sent them) {
+  auto base = after(add("albums"));
+  shard.rows = {{epoch_keeper_state::epoch_name, core::encode(base)}};
+  restart();
   node->cluster.peers[0].epoch_format = core::batch_epoch_format;
   connect(0);
   connect(2);
   propose(add("photos"));
   promise(0);
-  auto next = after(add("photos"));
-  auto delta = core::encode_delta(*first, next);
+  auto next = after(base, add("photos"));
+  auto delta = core::encode_delta(base, next);
   CAF_CHECK(heard(0, paxos_verb::accept).value().value == delta);
   CAF_CHECK(heard(2, paxos_verb::accept).value().value == core::encode(next));
   accept(0);
   CAF_CHECK(word(0).value().epoch == delta);
   CAF_CHECK(word(2).value().epoch == core::encode(next));
+}
+
+CAF_TEST(the second epoch is proposed whole because first epochs may differ) {
+  node->cluster.peers[0].epoch_format = core::batch_epoch_format;
+  connect(0);
+  propose(add("photos"));
+  promise(0);
+  CAF_CHECK(heard(0, paxos_verb::accept).value().value
+            == core::encode(after(add("photos"))));
 }
 
 CAF_TEST(a leaving proposer adopts its removal after the voters that remain) {
