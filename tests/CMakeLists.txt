@@ -109,6 +109,7 @@ set(simulate $<TARGET_FILE:covey_simulate>)
 covey_simulation_test(simulation.seeds ${simulate} --seeds 110)
 covey_simulation_test(simulation.rounds ${simulate} --rounds --seeds 30)
 covey_simulation_test(simulation.linearizable ${simulate} --linearizable --seeds 30)
+covey_simulation_test(simulation.absent_carrier ${simulate} --absent-carrier --seeds 1)
 covey_simulation_test(simulation.replay ${simulate} --seed 7)
 set_tests_properties(simulation.seeds PROPERTIES COST 10)
 

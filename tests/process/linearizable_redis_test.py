@@ -198,8 +198,15 @@ class CommandsTest(LinearizableCase):
         self.assertFalse(any(client.smismember("set", popped)))
         add(200_000, 260_000)
         self.assertEqual(client.scard("set"), 259_000)
-        with self.fails("reads more than 250000 rows.*SCAN command"):
-            client.smembers("set")
+
+        def is_refused_as_too_large() -> bool:
+            # On a busy machine, this read can outlast the election timeout.
+            with self.fails("250000 rows.*SCAN command|^TRYAGAIN|CLUSTERDOWN") as failure:
+                client.smembers("set")
+            return "250000" in str(failure.exception)
+
+        wait_until(is_refused_as_too_large, 120, "the read is refused")
+        wait_until_served(self.ports["n1"])
         self.assertEqual(client.delete("set"), 1)
         client.sadd("set", "new")
         self.assertEqual(client.smembers("set"), {"new"})

@@ -81,7 +81,8 @@ class OpeningTest(ProcessTest):
         self.assertIn("the store is damaged", damaged.err)
 
     def test_damage_waits_for_others_who_can_refill_the_node(self):
-        cluster = self.stopped_cluster()
+        # The record must be in the log of shard 0.
+        cluster = self.stopped_cluster(**{"runtime.workers": 1})
         n1 = cluster["n1"]
         for name in "n2", "n3":
             cluster[name].terminate()

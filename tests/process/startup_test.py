@@ -7,7 +7,6 @@ import unittest
 from cluster import COVEYD, PORT_POOL, START_SECONDS, Cluster, ProcessTest, run_program, wait_until
 
 RESTART_ME = 70
-MAX_QUEUED_CHANGES = 16
 NO_NETWORK = ["unshare", "--net"] + ([] if os.geteuid() == 0 else ["--map-root-user"])
 # Until an interface is up, Linux lets a process bind any address.
 NO_NETWORK += ["sh", "-c", 'ip link set lo up && exec "$@"', "-"]
@@ -71,22 +70,21 @@ class StartupTest(ProcessTest):
                     self.assertEqual(outcome.code, RESTART_ME, outcome.err)
                     self.assertIn(reason, outcome.err)
 
-    def test_a_joiner_waits_while_the_queue_of_changes_is_full(self) -> None:
-        cluster = self.start_cluster(1)
+    def test_joiners_that_died_while_waiting_do_not_block_another(self) -> None:
+        cluster = self.start_cluster(1, knobs={"moves.join-window-ms": 1000})
+        self.done(cluster.covey("joins", "hold"))
 
         def wait_for_log(name: str, words: str) -> None:
             wait_until(lambda: words in cluster[name].log_text(), START_SECONDS, words)
 
-        # Each is killed before it has copied its slots, so its join stays queued.
-        for i in range(MAX_QUEUED_CHANGES):
+        for i in range(3):
             joiner = cluster.add_joiner(f"j{i}", via="n1")
             joiner.start()
             wait_for_log(joiner.name, "is a member")
             joiner.kill()
+        self.done(cluster.covey("joins", "start", "--no-wait"))
         cluster.add_joiner("last", via="n1").start()
-        wait_for_log("last", "cannot join cluster")
-        self.done(cluster.covey("cancel", "j5"))
-        wait_for_log("last", "is ready at")
+        wait_for_log("n1", "member last is up")
 
 
 if __name__ == "__main__":

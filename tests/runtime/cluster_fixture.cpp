@@ -10,6 +10,7 @@
 #include <condition_variable>
 #include <netinet/in.h>
 #include <sys/socket.h>
+#include <thread>
 #include <unistd.h>
 
 namespace covey::test {
@@ -197,12 +198,25 @@ void load::stop() {
 }
 
 std::vector<std::string> load::lost() {
+  // One read at a time would take much longer than the writes did.
+  constexpr size_t readers = 32;
+  std::vector<std::string> keys{acked_.begin(), acked_.end()};
   std::vector<std::string> result;
-  for (const auto& key : acked_) {
-    auto r = client_.get(key, at_quorum());
-    if (!r.ok() || r.values.size() != 1 || r.values[0] != "value of " + key)
-      result.push_back(key);
-  }
+  auto read_from = [&](size_t first) {
+    for (auto i = first; i < keys.size(); i += readers) {
+      auto r = client_.get(keys[i], at_quorum());
+      if (r.ok() && r.values == std::vector<std::string>{"value of " + keys[i]})
+        continue;
+      std::lock_guard<std::mutex> guard{mutex_};
+      result.push_back(keys[i]);
+    }
+  };
+  std::vector<std::thread> threads;
+  threads.reserve(readers);
+  for (size_t i = 0; i < readers; ++i)
+    threads.emplace_back(read_from, i);
+  for (auto& thread : threads)
+    thread.join();
   return result;
 }
 

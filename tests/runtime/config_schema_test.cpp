@@ -110,7 +110,7 @@ CAF_TEST(types that no knob has are named) {
                   "plain whole number, 1 to 3600000 (milliseconds)\n");
   CAF_CHECK_EQUAL(problems("[storage]\nshards = 1.5\n"),
                   "storage.shards is a fraction; write a plain whole number, "
-                  "1 to 64\n");
+                  "0 to 64\n");
   CAF_CHECK_EQUAL(problems("[storage]\ntable-type = 'lsm'\n"),
                   "storage.table-type is a word in single quotes; write btree, "
                   "lsm, runs or auto, in double quotes\n");

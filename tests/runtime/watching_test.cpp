@@ -85,8 +85,14 @@ CAF_TEST(the crash of any child is reported from outside) {
     crash(cluster.at(1), i->name);
     CAF_REQUIRE(w.reports(kind::child_restarted, "n2", i->name));
     CAF_CHECK_EQUAL(w.last().child.restarts, 1u);
+    // The actors of the earlier workers in its group restart too.
+    auto base = i->name.substr(0, i->name.find('/'));
+    auto group = std::find_if(i, children.rend(), [&base](const auto& x) {
+      return x.name == base;
+    });
+    auto first = group != children.rend() ? group : i;
     CAF_CHECK_EQUAL(w.last().followers,
-                    static_cast<uint32_t>(i - children.rbegin()));
+                    static_cast<uint32_t>(first - children.rbegin()));
   }
   crash(cluster.at(1), "flusher");
   CAF_REQUIRE(w.reports(kind::child_crashed, "n2", "flusher"));
