@@ -28,7 +28,7 @@ test-long: everything ## Run the soak tests and seed sweeps that are too slow fo
 	build/release/tests/covey_simulate --linearizable --seeds 500
 	COVEY_BIN=build/release COVEY_LONG_TESTS=1 python3 -B tests/process/package_test.py
 	COVEY_BIN=build/release python3 -B tests/process/tls_soak.py
-	$(MAKE) -j1 test-sanitizers test-upgrades histories chaos chaos-datacentres
+	$(MAKE) -j1 test-sanitizers test-threads test-upgrades histories chaos chaos-datacentres
 	$(MAKE) -j1 test-containers LONG=1
 
 # The simulation exercises the actors, whose unit tests would take minutes longer to build.
@@ -39,6 +39,13 @@ test-sanitizers: setup-all ## Run unit tests and the simulation under ASan and U
 	@ctest --preset asan -L unit -R '^(core|storage|messages)\.' $(if $(EXCLUDE),-E '$(EXCLUDE)')
 	@build/asan/tests/covey_simulate --seeds $(SANITIZER_SEEDS)
 	@build/asan/tests/covey_simulate --linearizable --seeds 5
+
+.PHONY: test-threads
+test-threads: setup-all build ## Run nodes with several workers under ThreadSanitizer
+	@JOBS=$(JOBS) scripts/build-caf-tsan.sh
+	@cmake --preset tsan
+	@cmake --build --preset tsan -j $(JOBS)
+	@COVEY_BIN=build/release COVEY_TSAN_NODE=build/tsan/coveyd python3 -B tests/process/thread_sanitizer.py
 
 .PHONY: update-seeds
 update-seeds: setup-all configure ## Record a seed that finds each planted bug, which speeds up make test
