@@ -26,6 +26,10 @@ set_tests_properties(process.upgrade process.conversion PROPERTIES
   DEPENDS process.release_from_git_history TIMEOUT 900)
 # It compares what is served in one phase with another one.
 set_tests_properties(process.overload PROPERTIES RUN_SERIAL ON)
+# Waiting for a processor counts as utilisation, so a busy machine never retires a node.
+set_tests_properties(process.autoscale PROPERTIES RUN_SERIAL ON)
+# Its largest read must end within the election timeout, or the leader is replaced.
+set_tests_properties(process.linearizable_redis PROPERTIES RUN_SERIAL ON)
 
 # Seconds: the longest begin first, so that none is left alone at the end.
 foreach(long data_centres:60 purge:70 availability:60 durability:60 join:60 overload:40 membership:30
