@@ -166,7 +166,7 @@ CAF_TEST(groups stay asleep among nodes with different numbers of workers) {
   x.run(5000);
   // 11 hosts send 50 heartbeats to each of 2 peers, and nothing else.
   auto heartbeat = core::encode(core::host_frame{}).size();
-  CAF_CHECK_EQUAL(x.bytes_sent - before, 11 * 50 * 2 * heartbeat);
+  CAF_CHECK_EQUAL(x.bytes_sent - before, heartbeat * 11 * 50 * 2);
 }
 
 CAF_TEST(
