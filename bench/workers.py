@@ -3,14 +3,17 @@
 
 usage: bench/workers.py [--rounds N] [--requests N] [--baseline DIR] [speedup] [threads]
 
-speedup: one node under pipelined load, with one worker and with two, in
-alternating runs. With --baseline, also the coveyd in DIR, a build without workers.
+speedup: one node under load, with one worker and with two, in alternating runs.
+Two independent nodes with half of the load each show the limit of the machine.
+With --baseline, also the coveyd in DIR, a build without workers.
 threads: three nodes with eight workers each and TLS between them. Prints the
 busiest threads' shares of their node's CPU time.
 """
 
 import argparse
 import collections
+import contextlib
+import itertools
 import json
 import pathlib
 import statistics
@@ -20,13 +23,13 @@ from typing import Any
 
 from nodes import PORT_POOL, Certificates, Cluster
 
-PIPELINED = ["-c", "48", "-P", "16"]
-UNPIPELINED = ["-c", "64"]
+# Command, connections and pipeline depth.
 LOADS = {
-    "SET, pipelined": ["-t", "set", *PIPELINED],
-    "GET, pipelined": ["-t", "get", *PIPELINED],
-    "SET": ["-t", "set", *UNPIPELINED],
+    "SET, pipelined": ("set", 48, 16),
+    "GET, pipelined": ("get", 48, 16),
+    "SET": ("set", 64, 1),
 }
+Load = tuple[str, int, int]
 
 
 def start(size: int, workers: int, certificates: Any = None, program: str = "") -> Any:
@@ -48,15 +51,19 @@ def start(size: int, workers: int, certificates: Any = None, program: str = "") 
     return cluster
 
 
-def load(node: Any, arguments: list[str], requests: int) -> "subprocess.Popen[bytes]":
-    command = ["redis-benchmark", "-h", "127.0.0.1", "-p", str(node.knobs["redis.port"]), "-q"]
-    command += ["-r", "100000", "-d", "100", "-n", str(requests), *arguments]
-    return subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-
-
-def finish(loads: "list[subprocess.Popen[bytes]]") -> None:
-    if any([x.wait(timeout=600) for x in loads]):
-        raise SystemExit("redis-benchmark failed; run it by hand to see the error")
+def run_load(nodes: list[Any], load: Load, requests: int, tls: list[str]) -> None:
+    """Divides the connections and requests among the nodes."""
+    name, connections, depth = load
+    running = []
+    for node in nodes:
+        command = ["redis-benchmark", "-h", "127.0.0.1", "-p", node.knobs["redis.port"], *tls]
+        command += ["-q", "-r", 100_000, "-d", 100, "-t", name, "-P", depth]
+        command += ["-c", connections // len(nodes), "-n", requests // len(nodes)]
+        words = [str(x) for x in command]
+        running.append(subprocess.Popen(words, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE))
+    errors = [x.communicate(timeout=600)[1] for x in running]
+    if any(x.returncode != 0 for x in running):
+        raise SystemExit(f"redis-benchmark failed: {b''.join(errors).decode()}")
 
 
 def thread_micros(node: Any) -> "collections.Counter[str]":
@@ -68,30 +75,36 @@ def thread_micros(node: Any) -> "collections.Counter[str]":
     return result
 
 
-def requests_for(arguments: list[str], requests: int) -> int:
-    return requests if "-P" in arguments else requests // 4
+def requests_for(load: Load, requests: int) -> int:
+    return requests if load[2] > 1 else requests // 4
+
+
+def measure(nodes: list[Any], load: Load, requests: int) -> tuple[float, float]:
+    """Requests per second, and the nodes' CPU microseconds per request."""
+    before, began = [thread_micros(x) for x in nodes], time.monotonic()
+    run_load(nodes, load, requests, [])
+    seconds = time.monotonic() - began
+    used = sum(sum((thread_micros(x) - y).values()) for x, y in zip(nodes, before))
+    return requests / seconds, used / requests
 
 
 def speedup(given: argparse.Namespace) -> None:
-    setups = {"1 worker": (1, ""), "2 workers": (2, "")}
-    if given.baseline:
-        setups["baseline"] = 1, str(pathlib.Path(given.baseline) / "coveyd")
     rates = collections.defaultdict(list)
     costs = collections.defaultdict(list)
-    for number in range(given.rounds):
-        print(f"round {number + 1} of {given.rounds}", flush=True)
-        for setup, (workers, program) in setups.items():
-            cluster = start(1, workers, program=program)
-            try:
-                for name, arguments in LOADS.items():
-                    count = requests_for(arguments, given.requests)
-                    before, began = thread_micros(cluster["n1"]), time.monotonic()
-                    finish([load(cluster["n1"], arguments, count)])
-                    rates[name, setup].append(count / (time.monotonic() - began))
-                    used = thread_micros(cluster["n1"]) - before
-                    costs[name, setup].append(sum(used.values()) / count)
-            finally:
-                cluster.close()
+    with contextlib.ExitStack() as stack:
+
+        def node(workers: int, program: str = "") -> Any:
+            return stack.enter_context(contextlib.closing(start(1, workers, None, program)))["n1"]
+
+        setups = {"1 worker": [node(1)], "2 workers": [node(2)], "2 nodes": [node(1), node(1)]}
+        if given.baseline:
+            setups["baseline"] = [node(1, str(pathlib.Path(given.baseline) / "coveyd"))]
+        for number in range(given.rounds):
+            print(f"round {number + 1} of {given.rounds}", flush=True)
+            for (name, load), (setup, nodes) in itertools.product(LOADS.items(), setups.items()):
+                rate, cost = measure(nodes, load, requests_for(load, given.requests))
+                rates[name, setup].append(rate)
+                costs[name, setup].append(cost)
     for name in LOADS:
         for setup in setups:
             ratios = sorted(x / y for x, y in zip(rates[name, setup], rates[name, "1 worker"]))
@@ -108,10 +121,9 @@ def threads(given: argparse.Namespace) -> None:
     try:
         files = "--cert", "client.crt", "--key", "client.key", "--cacert", "ca.crt"
         tls = ["--tls", *(x if x.startswith("--") else certificates.path(x) for x in files)]
-        for name, arguments in LOADS.items():
+        for name, load in LOADS.items():
             before = {x.name: thread_micros(x) for x in cluster}
-            count = requests_for(arguments, given.requests) // 10
-            finish([load(x, [*arguments, *tls], count) for x in cluster])
+            run_load(list(cluster), load, requests_for(load, given.requests), tls)
             for node in cluster:
                 used = thread_micros(node) - before[node.name]
                 total = sum(used.values())
@@ -128,8 +140,8 @@ def main() -> None:
     )
     parts = {"speedup": speedup, "threads": threads}
     parser.add_argument("parts", nargs="*", default=list(parts))
-    parser.add_argument("--rounds", type=int, default=5)
-    parser.add_argument("--requests", type=int, default=500_000)
+    parser.add_argument("--rounds", type=int, default=9)
+    parser.add_argument("--requests", type=int, default=100_000)
     parser.add_argument("--baseline", metavar="DIR")
     given = parser.parse_args()
     if unknown := set(given.parts) - set(parts):

@@ -57,6 +57,8 @@ spec:
             - {name: COVEYD_NODE_ADDRESS, value: "$(POD_NAME).$(DOMAIN)"}
             - {name: COVEYD_NODE_LISTEN_ADDRESS, value: 0.0.0.0}
             - {name: COVEYD_NODE_DATA_DIRECTORY, value: /var/lib/covey/data}
+            # Raise it with the CPU request. Without a CPU limit, the default is every core of the machine.
+            - {name: COVEYD_RUNTIME_WORKERS, value: "2"}
             - {name: COVEYD_HTTP_ADDRESS, value: 0.0.0.0}
             - {name: COVEYD_SECURITY_CERTIFICATE, value: /etc/covey/tls/tls.crt}
             - {name: COVEYD_SECURITY_KEY, value: /etc/covey/tls/tls.key}
