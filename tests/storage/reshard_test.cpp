@@ -46,7 +46,7 @@ struct fixture {
 
   void change_to(uint32_t shards) {
     CAF_REQUIRE_EQUAL(reshard(sample_options(path, shards), {}).text, "");
-    CAF_REQUIRE_EQUAL(stored_shards(path).value(), shards);
+    CAF_REQUIRE(stored_shards(path) == shards);
   }
 
   store_rows with_prefix(const std::string& prefix) {
@@ -215,7 +215,7 @@ CAF_TEST(lost writes are detected before and after a rewrite) {
   create(2);
   lose_a_commit(sample_commits_per_shard);
   CAF_CHECK(reshard(sample_options(path, 3), {}).kind == failure_kind::damage);
-  CAF_CHECK_EQUAL(stored_shards(path).value(), 2U);
+  CAF_CHECK(stored_shards(path) == 2U);
   create(2);
   change_to(3);
   failure error;
