@@ -16,12 +16,18 @@ std::string_view client_op::payload() const {
   return "";
 }
 
+std::string_view client_op::context() const {
+  if (const auto* x = find<client_put>())
+    return x->context;
+  if (const auto* x = find<client_mutate>())
+    return x->context;
+  return "";
+}
+
 size_t client_op::size() const {
   if (const auto* transact = find<client_transact>())
     return transact->bytes;
-  const auto* put = find<client_put>();
-  return key.size() + payload().size()
-         + (put != nullptr ? put->context.size() : 0);
+  return key.size() + payload().size() + context().size();
 }
 
 } // namespace covey

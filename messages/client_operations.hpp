@@ -83,6 +83,11 @@ struct client_mutate : value_write {
   /// Encoded arguments. Unused if there is a `transaction`.
   core::shared_bytes command;
   std::shared_ptr<const core::key_transaction> transaction;
+  // Only in a mergeable keyspace.
+  /// Limits a remove to the entries that the client has read.
+  std::string context;
+  /// `command` is a core::merge_form::batch.
+  bool is_batch = false;
 };
 
 /// Merges a record from a backup.
@@ -141,6 +146,8 @@ struct client_op
   }
   /// The value, command, record or prefix in the body; empty for a get.
   std::string_view payload() const;
+  /// The encoded context of a put or mutation; otherwise empty.
+  std::string_view context() const;
   /// Bytes of key, payload and context.
   size_t size() const;
 };

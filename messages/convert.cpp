@@ -129,6 +129,11 @@ wire::PutRequest to_wire(const client_op& op, const core::keyspace& ks) {
   if (const auto* restore = op.find<client_restore>()) {
     out.set_restored_keyspace(ks.name);
     out.set_revives(restore->revives);
+  } else if (const auto* mutate = op.find<client_mutate>()) {
+    out.set_updated_keyspace(ks.name);
+    out.set_context(mutate->context);
+    out.set_is_batch(mutate->is_batch);
+    out.set_expires_at_ms(mutate->expires_at_ms);
   } else {
     const auto& put = op.as<client_put>();
     out.set_keyspace(ks.name);
@@ -179,6 +184,8 @@ client_write& from_wire(wire::PutRequest& in, client_op& out) {
     auto& mutate = out.emplace<client_mutate>();
     mutate.command = std::move(payload);
     mutate.replaces = in.replaces();
+    mutate.context = std::move(*in.mutable_context());
+    mutate.is_batch = in.is_batch();
     in.set_keyspace(std::move(*in.mutable_updated_keyspace()));
   } else {
     auto& put = out.emplace<client_put>();

@@ -119,7 +119,7 @@ std::optional<core::epoch_change> change_of(const wire::KeyspaceRequest& in,
   }
   asked.policy = core::parse_policy(in.policy());
   if (!asked.policy && !in.policy().empty())
-    error = "the policy must be siblings, lww or linearizable";
+    error = "the policy must be siblings, lww, mergeable or linearizable";
   if (in.read_only() != 0)
     asked.read_only = in.read_only() == 2;
   if (in.partitions() != 0)

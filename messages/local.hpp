@@ -47,6 +47,7 @@ struct replica_answer {
   answer_kind kind = answer_kind::failed;
   errc code = errc::none;
   /// failed: one line about why, empty if the code says it all.
+  /// committed: the encoded reply to a command in a mergeable keyspace.
   std::string text;
   /// What `kind` says.
   std::string bytes;

@@ -17,6 +17,8 @@ std::string_view replica_op::payload() const {
     return x->value.view();
   if (const auto* x = find<replica_restore>())
     return x->record.view();
+  if (const auto* x = find<replica_edit>())
+    return x->payload.view();
   if (const auto* x = find<replica_hint>())
     return x->record.view();
   if (const auto* x = find<replica_forward>())

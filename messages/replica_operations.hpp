@@ -4,6 +4,7 @@
 
 #include "covey/core/base/shared_bytes.hpp"
 #include "covey/core/base/uuid.hpp"
+#include "covey/core/mergeable/merge_form.hpp"
 #include "covey/core/ring/epoch_id.hpp"
 #include "covey/core/versions/context.hpp"
 #include "covey/core/versions/request_id.hpp"
@@ -31,6 +32,7 @@ enum class replica_verb : uint8_t {
   accept = 9,
   release = 10,
   restore = 11,
+  edit = 12,
 };
 
 /// Returns the record of a key.
@@ -86,6 +88,19 @@ struct replica_restore : local_write {
   static constexpr auto verb = replica_verb::restore;
   core::shared_bytes record;
   bool revives = false;
+};
+
+/// Executes a client's write in a mergeable keyspace.
+struct replica_edit : local_write {
+  static constexpr auto verb = replica_verb::edit;
+  core::merge_form form = core::merge_form::put;
+  core::shared_bytes payload;
+  /// The other replicas' records of the key, to merge first.
+  std::vector<std::string> records;
+  /// From the client's context.
+  core::context observed;
+  /// Of a put; for a command, the default for a new value.
+  uint64_t expires_at_ms = 0;
 };
 
 /// A record to merge into the stored one.
@@ -158,7 +173,8 @@ struct replica_release : round_step {
 struct replica_op
   : operation_body<replica_read, replica_scan, replica_put, replica_restore,
                    replica_write, replica_forward, replica_hint, replica_mark,
-                   replica_prepare, replica_accept, replica_release> {
+                   replica_prepare, replica_accept, replica_release,
+                   replica_edit> {
   /// Chosen by the sender, and returned in the response.
   uint64_t id = 0;
   core::epoch_id epoch;

@@ -76,6 +76,8 @@ void add_keyspace_knobs(std::vector<knob>& out) {
     "How concurrent writes are resolved. `siblings` keeps all of them until a "
     "client reads and merges them. `lww` (last write wins) needs no merging: "
     "it keeps the write with the latest timestamp and discards the others. "
+    "`mergeable` stores counters, sets, maps and registers whose concurrent "
+    "changes merge automatically, also across a network partition. "
     "`linearizable` orders all requests with Raft and supports transactions, "
     "but needs a majority of the replicas for every request, and ignores "
     "consistency levels.",
@@ -87,7 +89,7 @@ void add_keyspace_knobs(std::vector<knob>& out) {
     [](const keyspace& k) -> std::string {
       return core::to_string(k.policy);
     });
-  policy.choices = {"siblings", "lww", "linearizable"};
+  policy.choices = {"siblings", "lww", "mergeable", "linearizable"};
   auto& partitions = add(
     out, "partitions", knob_type::number,
     "Number of Raft groups of a linearizable keyspace: a power of two that "

@@ -69,6 +69,7 @@ size_t rows_per_tick(uint64_t rows_per_s, caf::timespan period,
 wiring_options wiring_of(const node_config& config) {
   wiring_options out;
   out.shard.max_siblings = config.limits.siblings;
+  out.shard.max_value_bytes = config.limits.value_bytes;
   out.shard.max_record_bytes = config.limits.record_bytes;
   out.shard.max_drift_us = micros(config.limits.clock_drift);
   out.replica.max_key_bytes = config.limits.key_bytes;

@@ -83,13 +83,16 @@ keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& request,
       effect = keyspace_effect::changes_replication;
   }
   const auto* added = std::get_if<core::add_keyspace>(&*change);
-  auto format
-    = (added != nullptr && added->what.is_linearizable()) || in.read_only() != 0
-        ? core::linearizable_epoch_format
-      : effect == keyspace_effect::empties ? core::emptied_epoch_format
-      : effect == keyspace_effect::changes_replication
-        ? core::replication_epoch_format
-        : 0;
+  auto format = added != nullptr && added->what.is_mergeable()
+                  ? core::mergeable_epoch_format
+                : (added != nullptr && added->what.is_linearizable())
+                    || in.read_only() != 0
+                  ? core::linearizable_epoch_format
+                : effect == keyspace_effect::empties
+                  ? core::emptied_epoch_format
+                : effect == keyspace_effect::changes_replication
+                  ? core::replication_epoch_format
+                  : 0;
   if (error = why_unsupported(format, cluster); !error.empty())
     return {epoch_failure(errc::change_refused, error)};
   return {std::move(*change), effect};

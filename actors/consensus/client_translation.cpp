@@ -1,6 +1,7 @@
 #include "covey/actors/consensus/client_translation.hpp"
 
 #include "covey/actors/node/operation_slot.hpp"
+#include "covey/core/mergeable/visible_entries.hpp"
 #include "covey/core/redis/value_command.hpp"
 
 namespace covey {
@@ -32,6 +33,18 @@ restore_operation(const client_op& op, uint64_t date_ms) {
   auto record = core::decode_record(op.payload());
   if (!record)
     return translation_error(errc::bad_message, "the record is damaged");
+  core::value_state merged;
+  if (core::has_entries(*record)) {
+    merged = core::visible_value(*record, {date_ms, 0});
+    if (!merged.value)
+      return client_answer{};
+    record->siblings.assign(1, {record->siblings.front().id,
+                                0,
+                                merged.expires_at_ms,
+                                {},
+                                false,
+                                *merged.value});
+  }
   std::optional<core::restore_request> result;
   for (const auto& x : record->siblings) {
     if (x.tombstone || (x.expires_at_ms != 0 && x.expires_at_ms <= date_ms))

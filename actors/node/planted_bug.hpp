@@ -100,6 +100,16 @@ enum class planted_bug : uint8_t {
   ignore_contested_read,
   /// Plain writes are acknowledged although such a round may undo them.
   ignore_contested_write,
+  /// A remove in a mergeable keyspace adds the client's context to the record,
+  /// which drops other elements that the replica has not received yet.
+  join_context,
+  /// Entries carry a request id, so a merge keeps one entry per command.
+  collapse_entries,
+  /// Adding a member that is present writes nothing, so a concurrent remove
+  /// wins.
+  skip_readd,
+  /// A mergeable write whose outcome is unknown is executed again.
+  retry_increment,
 };
 
 } // namespace covey

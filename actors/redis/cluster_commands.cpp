@@ -1,7 +1,7 @@
 // What clients that know the slots of a Redis Cluster ask: they then send each
 // key to a home of it. Any other node answers it as well.
 
-#include "covey/actors/redis/redis_commands.hpp"
+#include "covey/actors/redis/leaderless_rules.hpp"
 #include "covey/core/changes/partition_placement.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/requests/slot_availability.hpp"
@@ -27,8 +27,10 @@ struct slot_run {
 
 /// As few runs as can be, since clients ask for them again and again: any home
 /// will do. Of those that a run could name it is the one with the fewest slots.
+/// With `local`, only replicas in this node's data centre are named.
 std::vector<slot_run> runs_of(const redis_host& host,
-                              const core::placed_keyspace& ks) {
+                              const core::placed_keyspace& ks, bool local) {
+  const auto& data_centre = host.view().at(host.self()).data_centre;
   std::vector<slot_run> result;
   std::vector<uint32_t> slots(host.view().members());
   std::vector<member_index> common;
@@ -36,7 +38,8 @@ std::vector<slot_run> runs_of(const redis_host& host,
     auto list = ks.at(static_cast<uint16_t>(slot));
     std::vector<member_index> homes;
     for (uint32_t i = 0; i < list.homes; ++i)
-      if (host.redis_port(list[i]) != 0)
+      if (host.redis_port(list[i]) != 0
+          && (!local || host.view().at(list[i]).data_centre == data_centre))
         homes.push_back(list[i]);
     // Every node answers for every key.
     if (homes.empty())
@@ -100,8 +103,9 @@ std::vector<slot_run> runs_of(const redis_call& call) {
   const auto* ks = call.host.view().find_keyspace(name);
   if (ks == nullptr)
     return {};
-  return ks->is_linearizable() ? partition_runs(call.host, *ks)
-                               : runs_of(call.host, *ks);
+  return ks->is_linearizable()
+           ? partition_runs(call.host, *ks)
+           : runs_of(call.host, *ks, uses_local_level(call.client, *ks));
 }
 
 void append(std::string& out, std::initializer_list<std::string_view> parts) {

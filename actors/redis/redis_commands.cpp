@@ -2,6 +2,7 @@
 
 #include "covey/actors/redis/blocked_clients.hpp"
 #include "covey/actors/redis/connection_state.hpp"
+#include "covey/actors/redis/leaderless_rules.hpp"
 #include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/pack_arguments.hpp"
@@ -148,6 +149,8 @@ void run_command(const core::command_spec& spec, redis_call call) {
   } else if (!spec.is_value_command()) {
     core::value_state none;
     call.done(spec.run({call.arguments, none, context_of(call.host)}));
+  } else if (deletes_locally(call.host, call.client, spec, call.arguments)) {
+    delete_locally(call);
   } else if (spec.has(flag::per_key)) {
     sum_over_keys(call);
   } else if (spec.is_blind_write(call.arguments)) {

@@ -1,6 +1,7 @@
 #include "covey/actors/redis/redis_session.hpp"
 
 #include "covey/actors/redis/blocked_clients.hpp"
+#include "covey/actors/redis/leaderless_rules.hpp"
 #include "covey/actors/redis/port_access.hpp"
 #include "covey/actors/redis/pubsub_commands.hpp"
 #include "covey/actors/redis/pubsub_hub.hpp"
@@ -203,6 +204,12 @@ bool redis_session::is_ordered_by_leader(const redis_request& request) const {
          && linearizable_keyspace(host_, state_->client.database) != nullptr;
 }
 
+bool redis_session::is_pipelined(const redis_request& request) const {
+  return update_pipeline::accepts(request) && !is_ordered_by_leader(request)
+         && !deletes_locally(host_, state_->client, *request.spec,
+                             request.arguments);
+}
+
 bool redis_session::is_exclusive(const redis_request& request) const {
   const auto& spec = *request.spec;
   return spec.has(flag::exclusive | flag::blocking | flag::spans_workers)
@@ -228,7 +235,7 @@ bool redis_session::may_start(const redis_request& request) const {
   for (auto key : request.keys()) {
     auto i = holds_.find(core::hash64(key));
     if (i != holds_.end() && (spec.writes || i->second.writes > 0))
-      return i->second.pipelined && update_pipeline::accepts(request);
+      return i->second.pipelined && is_pipelined(request);
   }
   return true;
 }
@@ -259,28 +266,33 @@ void redis_session::start(redis_request request) {
   scripts_in_flight_ += entry.is_script ? 1 : 0;
   entry.publishes = spec.has(flag::publishes);
   publishing_slots_ += entry.publishes ? 1 : 0;
+  auto pipelined = is_pipelined(request);
   if (!state_->multi.is_open() && !is_ordered_by_leader(request)) {
     entry.writes = spec.writes;
     for (auto key : request.keys()) {
       entry.keys.push_back(core::hash64(key));
       auto& held = holds_[entry.keys.back()];
       ++held.all;
-      held.pipelined = update_pipeline::accepts(request);
+      held.pipelined = pipelined;
       held.writes += entry.writes ? 1 : 0;
     }
   }
   if (is_exclusive(request))
     alone_ = number;
-  run(std::move(request), [weak = weak_from_this(), number](const reply& x) {
-    if (auto self = weak.lock())
-      self->finish(number, x);
-  });
+  run(std::move(request), pipelined,
+      [weak = weak_from_this(), number](const reply& x) {
+        if (auto self = weak.lock())
+          self->finish(number, x);
+      });
 }
 
 std::optional<reply> redis_session::intercept(const redis_request& request) {
   const auto& client = state_->client;
-  if (auto error
-      = host_.access().refusal(client, request, state_->next_database())) {
+  auto database = state_->next_database();
+  auto error = host_.access().refusal(client, request, database);
+  if (!error && request.is_valid())
+    error = merge_refusal(host_, database, request);
+  if (error) {
     state_->multi.abort();
     return error;
   }
@@ -290,7 +302,7 @@ std::optional<reply> redis_session::intercept(const redis_request& request) {
   return std::nullopt;
 }
 
-void redis_session::run(redis_request request, reply_to done) {
+void redis_session::run(redis_request request, bool pipelined, reply_to done) {
   const auto& spec = *request.spec;
   if (auto result = intercept(request)) {
     slots_.back().trace.is_rejected = result->is_error();
@@ -311,8 +323,6 @@ void redis_session::run(redis_request request, reply_to done) {
   } else {
     host_.access().audit(state_->client, request, state_->client.database);
   }
-  auto pipelined
-    = update_pipeline::accepts(request) && !is_ordered_by_leader(request);
   redis_call call{host_, state_->client, std::move(request.arguments),
                   std::move(done), state_.get()};
   if (pipelined)

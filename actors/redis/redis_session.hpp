@@ -144,13 +144,15 @@ private:
   /// Whether the command goes to a linearizable keyspace, whose pipeline keeps
   /// such commands in order.
   bool is_ordered_by_leader(const redis_request& request) const;
+  /// Whether the command runs through `updates_`.
+  bool is_pipelined(const redis_request& request) const;
   bool is_exclusive(const redis_request& request) const;
   bool may_start(const redis_request& request) const;
   bool may_publish() const;
   void start(redis_request request);
   /// The reply to a command that this connection cannot run as usual.
   std::optional<core::reply> intercept(const redis_request& request);
-  void run(redis_request request, reply_to done);
+  void run(redis_request request, bool pipelined, reply_to done);
   void finish(uint64_t slot, const core::reply& x);
 
   redis_host& host_;

@@ -1,5 +1,7 @@
 #include "covey/actors/requests/admission.hpp"
 
+#include "covey/core/mergeable/merge_form.hpp"
+#include "covey/core/updates/update_command.hpp"
 #include "covey/messages/client_rules.hpp"
 
 #include <algorithm>
@@ -20,6 +22,26 @@ constexpr uint64_t guaranteed_backlog_bytes = 64 << 10;
 std::string size_and_limit(size_t bytes, size_t limit) {
   return std::to_string(bytes) + " bytes, the limit is "
          + std::to_string(limit);
+}
+
+/// Encodes the commands of a transaction for a mergeable keyspace, where they
+/// may have to be forwarded.
+errc convert_to_batch(client_mutate& mutation, size_t max_bytes,
+                      std::string& text) {
+  auto transaction = std::exchange(mutation.transaction, nullptr);
+  if (transaction->expected_version) {
+    text = "WATCH needs a keyspace with the policy 'linearizable'";
+    return errc::bad_message;
+  }
+  mutation.command = core::encode_batch(transaction->steps);
+  mutation.is_batch = true;
+  if (transaction->steps.size() <= core::max_batch_commands
+      && mutation.command.size() <= max_bytes)
+    return errc::none;
+  text = "a transaction in a mergeable keyspace is limited to "
+         + std::to_string(core::max_batch_commands) + " commands and "
+         + std::to_string(max_bytes) + " bytes; split it";
+  return errc::value_too_large;
 }
 
 } // namespace
@@ -58,7 +80,10 @@ errc admission::check_sizes(const client_op& op, const core::keyspace& ks,
   }
   // A restored record includes siblings, and a command may carry two values.
   auto limit = config_.max_value_bytes;
-  if (op.is<client_restore>())
+  // A mergeable set or hash may be as large as a record; the shard checks it.
+  if (op.is<client_restore>()
+      || (ks.is_mergeable() && op.is<client_put>()
+          && core::kind_of(op.payload()) != core::value_kind::string))
     limit += config_.max_record_bytes + max_context_bytes;
   else if (op.is<client_mutate>())
     limit += config_.max_value_bytes + max_context_bytes;
@@ -66,8 +91,7 @@ errc admission::check_sizes(const client_op& op, const core::keyspace& ks,
     text = size_and_limit(payload_bytes, limit);
     return errc::value_too_large;
   }
-  const auto* put = op.find<client_put>();
-  if (put != nullptr && put->context.size() > max_context_bytes) {
+  if (op.context().size() > max_context_bytes) {
     text = "the context is too long; pass the context from a get unchanged";
     return errc::bad_context;
   }
@@ -106,6 +130,12 @@ errc admission::validate(client_op& op, const core::cluster_view& view,
   op.keyspace = ks->id;
   if (auto code = check_sizes(op, *ks, text); code != errc::none)
     return code;
+  if (auto* mutation = op.find<client_mutate>();
+      mutation != nullptr && mutation->transaction && ks->is_mergeable())
+    if (auto code
+        = convert_to_batch(*mutation, config_.max_transaction_bytes, text);
+        code != errc::none)
+      return code;
   if (op.level.level > core::consistency_level::number
       || (op.level.level == core::consistency_level::number
           && op.level.count == 0)) {

@@ -19,7 +19,7 @@ bool needs_newer_epoch(const pending_request& r, const ticket& sent,
     return r.as<pending_put>().committed() && !r.as<pending_put>().parked;
   if (r.is<pending_get>())
     return !r.as<pending_get>().progress.answered();
-  return r.is<pending_scan>();
+  return r.is<pending_scan>() || r.is<reading_put>();
 }
 
 /// Adds a failure for each operation that `r` may have sent to `place`.
@@ -31,6 +31,8 @@ void add_lost_operations(const pending_request& r, uint8_t place,
   };
   if (r.is<pending_put>() && r.as<pending_put>().committed())
     add(place < r.home_count() ? op_purpose::request : op_purpose::remote_hint);
+  if (r.is<reading_put>())
+    add(op_purpose::prior_read);
   if (r.is<forwarded_put>())
     add(op_purpose::forward);
   if (r.is<pending_get>() || r.is<pending_scan>())
@@ -43,6 +45,8 @@ void add_lost_operations(const pending_request& r, uint8_t place,
 client_op take_unexecuted_write(pending_request& r) {
   if (r.is<early_put>())
     return std::move(r.as<early_put>().op);
+  if (r.is<reading_put>())
+    return std::move(r.as<reading_put>().op);
   auto& put = r.as<forwarded_put>();
   r.maybe_written = r.maybe_written || put.awaited != 0;
   return std::move(put.op);
@@ -119,15 +123,22 @@ next_step coordinator_state::begin(pending_request& r, client_op& op) {
   if (write == nullptr)
     return scan != nullptr ? scans_.start(r, *scan, *need)
                            : reads_.start(r, *need);
-  if (auto* mutation = op.find<client_mutate>()) {
+  auto mergeable = r.keyspace->is_mergeable();
+  if (auto* mutation = op.find<client_mutate>();
+      mutation != nullptr && !mergeable) {
     updates_.start(r, *mutation);
     return next_step::finish;
   }
+  // Clients retry neither this error nor its Redis form.
+  if (write->repeated && !cx_.may_repeat(r, op))
+    return reject(errc::timed_out,
+                  "an earlier attempt of this write may have been applied, and "
+                  "a mergeable keyspace never repeats one; read the key");
   auto deletes = op.is<client_put>() && op.as<client_put>().tombstone;
-  auto executes_here
-    = r.list.is_home(cx_.node->self)
-        ? write->forwarded || deletes || !cx_.node->disk.full
-        : write->forwarded && write->parked && cx_.router.own_place(r.list);
+  auto executes_here = r.list.is_home(cx_.node->self)
+                         ? write->forwarded || deletes || !cx_.node->disk.full
+                         : write->forwarded && write->parked && !mergeable
+                             && cx_.router.own_place(r.list);
   if (executes_here)
     return writes_.start(r, op, *need);
   return write->forwarded ? reject(errc::not_owner) : forwards_.start(r, op);
@@ -196,7 +207,7 @@ next_step coordinator_state::dispatch(pending_request& r, const ticket& sent,
   if (a.kind == answer_kind::failed && a.code != errc::none
       && sent.place < r.home_count() && sent.purpose != op_purpose::local_hint)
     r.failures[sent.place] = a.code;
-  if (r.is<pending_put>())
+  if (r.is<pending_put>() || r.is<reading_put>())
     return writes_.on_response(r, sent, a);
   if (r.is<pending_get>())
     return reads_.on_response(r, sent, a);
@@ -230,6 +241,8 @@ next_step coordinator_state::tick_request(pending_request& r) {
   ++r.impatient;
   if (r.is<pending_get>())
     return reads_.hedge(r);
+  if (r.is<reading_put>())
+    return writes_.hedge(r);
   if (r.is<forwarded_put>())
     return forwards_.hedge(r);
   return r.is<pending_scan>() ? scans_.hedge(r) : next_step::wait;
@@ -239,7 +252,7 @@ next_step coordinator_state::expire(pending_request& r) {
   for (uint8_t i = 0; i < r.home_count(); ++i)
     if (r.failures[i] == errc::none && cx_.router.reachable(r.list[i]))
       r.failures[i] = errc::timed_out;
-  if (r.is<pending_put>())
+  if (r.is<pending_put>() || r.is<reading_put>())
     return writes_.on_deadline(r);
   if (r.is<pending_scan>())
     return scans_.fail(r, errc::timed_out);
@@ -262,10 +275,11 @@ next_step coordinator_state::expire(pending_request& r) {
 }
 
 next_step coordinator_state::replan(pending_request& r) {
-  // A write at the local shard is planned again when the shard responds. A
+  // A write that a shard may be executing is planned again when it responds. A
   // request that has used up its plans ends at its deadline.
   if ((r.is<pending_put>() && !r.as<pending_put>().committed())
-      || r.plan == ticket::max_plan)
+      || r.plan == ticket::max_plan
+      || (r.is<forwarded_put>() && forwards_.must_await_response(r)))
     return next_step::wait;
   ++cx_.node->worker.counters.replanned;
   if (r.is<pending_put>()) {

@@ -28,7 +28,14 @@ next_step forward_path::start(pending_request& r, client_op& op) {
   return next_step::finish;
 }
 
+bool forward_path::must_await_response(const pending_request& r) const {
+  const auto& put = r.as<forwarded_put>();
+  return put.awaited != 0 && !cx_.may_repeat(r, put.op);
+}
+
 next_step forward_path::hedge(pending_request& r) {
+  if (must_await_response(r))
+    return next_step::wait;
   auto next = next_candidate(r, r.as<forwarded_put>().sent);
   return next ? send_to(r, *next) : next_step::wait;
 }
@@ -44,6 +51,9 @@ forward_path::next_candidate(const pending_request& r,
     tried |= core::only(i);
     return i;
   }
+  // Each incarnation of a fallback would leave a total in a mergeable counter.
+  if (r.keyspace->is_mergeable())
+    return std::nullopt;
   // Fallbacks must not bypass a live replica that has refused the write.
   const auto& put = r.as<forwarded_put>();
   if (is_strict(put.op.as<client_write>(), *r.keyspace) || put.home_spoke)
@@ -64,7 +74,8 @@ forward_path::next_candidate(const pending_request& r,
 uint64_t forward_path::start_limit_us(const pending_request& r) const {
   const auto& put = r.as<forwarded_put>();
   auto limit_us = put.op.as<client_write>().begin_by_us;
-  if (auto tried = put.sent; !next_candidate(r, tried))
+  if (auto tried = put.sent;
+      !cx_.may_repeat(r, put.op) || !next_candidate(r, tried))
     return limit_us;
   auto hedge_us = r.started_us + cx_.config.patience_us * (r.impatient + 1);
   return limit_us == 0 ? hedge_us : std::min(hedge_us, limit_us);
@@ -116,6 +127,8 @@ next_step forward_path::on_response(pending_request& r, const ticket& sent,
     = result.code == errc::deadline_expired && cx_.now_us < r.deadline_us;
   auto may_retry = is_retryable(result.code) || result.code == errc::clock_skew
                    || missed_start;
+  if (result.maybe_written && !cx_.may_repeat(r, put.op))
+    may_retry = false;
   // A coordinator that has missed the quorum has already tried all replicas.
   if (may_retry && result.code != errc::quorum_not_met) {
     r.maybe_written = r.maybe_written || result.maybe_written;

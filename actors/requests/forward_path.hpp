@@ -19,6 +19,8 @@ public:
                         const replica_answer& a);
   /// Also tries the next candidate, because the earlier ones are silent.
   next_step hedge(pending_request& r);
+  /// Whether a replica may be executing a write that must not be repeated.
+  bool must_await_response(const pending_request& r) const;
 
 private:
   /// Adds the candidates that it has considered to `tried`.

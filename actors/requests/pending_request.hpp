@@ -39,6 +39,8 @@ struct op_purpose {
     forward = 4,
     /// A write that another replica relays.
     relay = 5,
+    /// The read that precedes a write in a mergeable keyspace.
+    prior_read = 6,
   };
 };
 
@@ -84,6 +86,16 @@ struct pending_put {
   core::context seen;
   std::vector<core::executed_request> seen_requests;
   uint64_t stamp = 0;
+  /// The encoded reply to a command in a mergeable keyspace.
+  std::string reply;
+};
+
+/// A write in a mergeable keyspace that waits for the records of other
+/// replicas.
+struct reading_put {
+  client_op op;
+  core::replica_poll progress;
+  std::vector<std::string> records;
 };
 
 /// A write that no path owns: it waits for an epoch or a replica, or is being
@@ -142,8 +154,8 @@ struct pending_scan {
 
 /// Nothing while it is planned; it does not stay so.
 using request_kind
-  = std::variant<std::monostate, pending_put, early_put, forwarded_put,
-                 pending_get, joined_get, pending_scan>;
+  = std::variant<std::monostate, pending_put, reading_put, early_put,
+                 forwarded_put, pending_get, joined_get, pending_scan>;
 
 /// What every request has, and its kind.
 struct pending_request {

@@ -1,5 +1,6 @@
 #include "covey/actors/requests/read_results.hpp"
 
+#include "covey/core/mergeable/visible_entries.hpp"
 #include "covey/core/repair/purge.hpp"
 #include "covey/core/updates/lineage.hpp"
 
@@ -26,8 +27,17 @@ core::record only_oldest_sibling(core::record record) {
 template <class Out>
 void add_live_values(const path_context& cx, const pending_request& r,
                      const core::record& record, Out& out) {
-  const auto* latest = r.latest_only ? core::latest_sibling(record) : nullptr;
   auto now_ms = cx.node->expired_us() / 1000;
+  if (r.keyspace->is_mergeable()) {
+    auto state = core::visible_entries{record, {now_ms, r.keyspace->emptied_us}}
+                   .render();
+    if (state.value)
+      out.values.push_back(std::move(*state.value));
+    if (state.expires_at_ms != 0)
+      out.expires_at_ms.push_back(state.expires_at_ms);
+    return;
+  }
+  const auto* latest = r.latest_only ? core::latest_sibling(record) : nullptr;
   auto expires = false;
   for (const auto& s : record.siblings)
     if ((latest == nullptr || &s == latest)

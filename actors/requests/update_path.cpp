@@ -122,6 +122,9 @@ update_route update_path::route(uint32_t keyspace, const std::string& key,
       need = &plan.need;
     }
     result.text = cx_.planner.explain(r, *need, plan.reachable, "reachable");
+    if (core::is_local(command.level) && !cx_.router.one_data_centre())
+      result.text += "; this command needs a majority of all data centres' "
+                     "replicas, unless the keyspace has the policy 'mergeable'";
   }
   return result;
 }

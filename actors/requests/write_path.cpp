@@ -13,6 +13,12 @@ namespace {
 /// A replica is slow once it takes this multiple of its mean write latency.
 constexpr uint64_t slow_write_factor = 4;
 
+/// A client that knows nothing of siblings has no use for a context. In a
+/// mergeable keyspace, only a read tells which entries a client has seen.
+bool returns_context(const pending_request& r) {
+  return !r.latest_only && !r.keyspace->is_mergeable();
+}
+
 /// Computes the context that the client receives for a committed write.
 void extend_client_context(pending_put& put, const replica_answer& a) {
   auto record = core::decode_record(a.bytes);
@@ -57,9 +63,31 @@ void count_local_flush(pending_put& put, uint8_t place, bool durable) {
       progress.kept(i);
 }
 
+core::merge_form form_of(const client_op& op) {
+  using form = core::merge_form;
+  if (const auto* restore = op.find<client_restore>())
+    return restore->revives ? form::revive : form::restore;
+  if (const auto* mutation = op.find<client_mutate>())
+    return mutation->is_batch ? form::batch : form::command;
+  return op.as<client_put>().tombstone ? form::remove : form::put;
+}
+
+replica_edit edit_of(const client_op& op, local_write common) {
+  replica_edit result;
+  static_cast<local_write&>(result) = std::move(common);
+  result.form = form_of(op);
+  result.payload = op.is<client_put>()      ? op.as<client_put>().value
+                   : op.is<client_mutate>() ? op.as<client_mutate>().command
+                                            : op.as<client_restore>().record;
+  if (const auto* value = op.find<value_write>())
+    result.expires_at_ms = value->expires_at_ms;
+  return result;
+}
+
 /// Queues `op` for the local shard.
 void send_local_write(path_context& cx, const pending_request& r,
-                      const client_op& op, core::token token) {
+                      const client_op& op, core::token token,
+                      std::vector<std::string> records) {
   const auto& put = r.as<pending_put>();
   const auto& write = op.as<client_write>();
   local_write common{write.request, write.begin_by_us, put.parked, {}};
@@ -67,6 +95,13 @@ void send_local_write(path_context& cx, const pending_request& r,
     if (core::contains(put.absent, i))
       common.absent.push_back(cx.member(r, i).id);
   auto place = *cx.router.own_place(r.list);
+  if (r.keyspace->is_mergeable()) {
+    auto edit = edit_of(op, std::move(common));
+    edit.records = std::move(records);
+    edit.observed = std::move(token.seen);
+    cx.send(r, place, op_purpose::request, std::move(edit));
+    return;
+  }
   if (const auto* restore = op.find<client_restore>()) {
     cx.send(
       r, place, op_purpose::request,
@@ -91,10 +126,25 @@ next_step write_path::start(pending_request& r, client_op& op,
                             const core::requirement& need) {
   if (r.plan == 0)
     ++cx_.node->worker.counters.puts;
+  return r.keyspace->is_mergeable() ? after_read(r, reader_.start(r, op, need))
+                                    : execute(r, op, need, {});
+}
+
+next_step write_path::after_read(pending_request& r,
+                                 std::optional<next_step> step) {
+  if (step)
+    return *step;
+  auto read = std::move(r.as<reading_put>());
+  r.failures.fill(errc::none);
+  return execute(r, read.op, read.progress.need(), std::move(read.records));
+}
+
+next_step write_path::execute(pending_request& r, client_op& op,
+                              const core::requirement& need,
+                              std::vector<std::string> records) {
   const auto* value = op.find<client_put>();
-  auto token
-    = core::decode_token(value != nullptr ? value->context : std::string_view{},
-                         {cx_.node->token_key, r.keyspace->id, r.key});
+  auto token = core::decode_token(op.context(),
+                                  {cx_.node->token_key, r.keyspace->id, r.key});
   if (!token) {
     cx_.responses.reject(r, errc::bad_context);
     return next_step::finish;
@@ -104,6 +154,7 @@ next_step write_path::start(pending_request& r, client_op& op,
   put.parked = !r.list.is_home(cx_.node->self);
   // Any other put becomes a sibling of a concurrent update.
   if (value != nullptr && !value->repeated && !put.parked
+      && !r.keyspace->is_mergeable()
       && (value->replaces || r.keyspace->policy == core::conflict_policy::lww))
     put.reorder_by_us
       = value->begin_by_us != 0 ? value->begin_by_us : op.deadline_us;
@@ -120,18 +171,21 @@ next_step write_path::start(pending_request& r, client_op& op,
   }
   put.seen = token->seen;
   put.seen_requests = token->requests;
-  send_local_write(cx_, r, op, std::move(*token));
+  send_local_write(cx_, r, op, std::move(*token), std::move(records));
   std::get<pending_put::executing>(put.phase).op = std::move(op);
   return next_step::wait;
 }
 
 next_step write_path::on_response(pending_request& r, const ticket& sent,
                                   replica_answer& a) {
+  if (r.is<reading_put>())
+    return after_read(r, reader_.on_response(r, sent, a));
   auto& progress = r.as<pending_put>().progress;
   auto durable = a.kind == answer_kind::durable;
   switch (sent.purpose) {
     case op_purpose::forward:
-      // Sent before this node took over as the coordinator.
+    case op_purpose::prior_read:
+      // Sent before this node started to execute the write.
       return next_step::wait;
     case op_purpose::remote_hint:
       if (durable)
@@ -192,8 +246,8 @@ next_step write_path::on_local_response(pending_request& r, uint8_t place,
 next_step write_path::on_commit(pending_request& r, replica_answer& a) {
   auto& put = r.as<pending_put>();
   put.stamp = a.stamp;
-  // A client that knows nothing of siblings has no use for a context.
-  if (!r.latest_only)
+  put.reply = std::move(a.text);
+  if (returns_context(r))
     extend_client_context(put, a);
   if (a.executed)
     put.reorder_by_us = 0;
@@ -265,7 +319,8 @@ next_step write_path::conclude(pending_request& r) {
       a.answered = core::count(progress.counted());
       a.needed = progress.need().needed();
       a.homes = progress.met_by_homes();
-      if (!r.latest_only)
+      a.reply = std::move(put.reply);
+      if (returns_context(r))
         a.context = encode_context(
           cx_, r, {put.seen, put.stamp, std::move(put.seen_requests)});
       cx_.respond(r, std::move(a));
@@ -309,6 +364,8 @@ next_step write_path::on_tick(pending_request& r) {
 }
 
 next_step write_path::on_deadline(pending_request& r) {
+  if (r.is<reading_put>())
+    return reader_.fail(r, errc::timed_out);
   auto& progress = r.as<pending_put>().progress;
   if (progress.answered()) {
     hints_.mark_unsettled(r);

@@ -1,9 +1,10 @@
-// Puts and restores: committed on this node first, then replicated.
+// Puts, edits and restores: committed on this node first, then replicated.
 
 #pragma once
 
 #include "covey/actors/requests/hint_sender.hpp"
 #include "covey/actors/requests/path_context.hpp"
+#include "covey/actors/requests/prior_reader.hpp"
 #include "covey/actors/requests/update_path.hpp"
 
 namespace covey {
@@ -13,7 +14,7 @@ namespace covey {
 class write_path {
 public:
   write_path(path_context& cx, update_path& updates)
-    : cx_(cx), updates_(updates), hints_(cx) {}
+    : cx_(cx), updates_(updates), hints_(cx), reader_(cx) {}
 
   /// Consumes `op`. This node must be a replica or a fallback of the key.
   next_step start(pending_request& r, client_op& op,
@@ -23,12 +24,21 @@ public:
   /// `from` has stored the record, as requested by an earlier plan.
   next_step on_earlier_ack(pending_request& r, core::member_index from);
   next_step on_tick(pending_request& r);
+  /// For a `reading_put`: reads from one more replica.
+  next_step hedge(pending_request& r) {
+    return reader_.hedge(r);
+  }
   next_step on_deadline(pending_request& r);
   /// Sends a committed record to the replicas of the newest view. Nothing if
   /// they cannot meet the consistency level.
   std::optional<next_step> replan(pending_request& r);
 
 private:
+  /// `records`: those that other replicas have of a mergeable key.
+  next_step execute(pending_request& r, client_op& op,
+                    const core::requirement& need,
+                    std::vector<std::string> records);
+  next_step after_read(pending_request& r, std::optional<next_step> step);
   next_step on_local_response(pending_request& r, uint8_t place,
                               replica_answer& a);
   next_step on_commit(pending_request& r, replica_answer& a);
@@ -43,6 +53,7 @@ private:
   path_context& cx_;
   update_path& updates_;
   hint_sender hints_;
+  prior_reader reader_;
 };
 
 } // namespace covey

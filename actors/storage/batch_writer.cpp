@@ -75,6 +75,8 @@ status batch_writer::write_one(const replica_op& op, uint64_t now_us,
     return local_.put(at, *body, out);
   if (const auto* body = op.find<replica_write>())
     return replicated_.merge(at, *body, {}, out);
+  if (const auto* body = op.find<replica_edit>())
+    return local_.edit(at, *body, out);
   if (const auto* body = op.find<replica_prepare>())
     return replicated_.prepare(at, *body, out);
   if (const auto* body = op.find<replica_accept>())

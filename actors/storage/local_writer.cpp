@@ -1,5 +1,6 @@
 #include "covey/actors/storage/local_writer.hpp"
 
+#include "covey/core/mergeable/merge_write.hpp"
 #include "covey/core/repair/purge.hpp"
 #include "covey/core/versions/request_memory.hpp"
 #include "covey/core/versions/restored.hpp"
@@ -39,6 +40,20 @@ std::string in_mb(size_t bytes) {
   auto tenths = bytes * 10 >> 20;
   return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10)
          + " MB";
+}
+
+core::edit_defect edit_defect_of(planted_bug x) {
+  return x == planted_bug::join_context ? core::edit_defect::join_context
+         : x == planted_bug::collapse_entries
+           ? core::edit_defect::collapse_entries
+         : x == planted_bug::skip_readd ? core::edit_defect::skip_readd
+                                        : core::edit_defect::none;
+}
+
+errc code_of_refusal(core::merge_refusal x) {
+  return x == core::merge_refusal::over_limit      ? errc::value_too_large
+         : x == core::merge_refusal::context_ahead ? errc::behind
+                                                   : errc::bad_message;
 }
 
 } // namespace
@@ -206,15 +221,16 @@ status local_writer::apply(const put_attempt& attempt, loaded_record& base,
   return status::ok;
 }
 
+uint64_t local_writer::lowest_timestamp(const located_op& at) const {
+  // Purged records had timestamps below the watermark.
+  return std::max(metadata_.watermarks.of(at.slot()) * core::us_per_ms,
+                  at.keyspace.emptied_us);
+}
+
 uint64_t local_writer::next_timestamp(const put_attempt& attempt,
                                       const core::record& record) {
   const auto& keyspace = attempt.at.keyspace;
-  // Whatever the local clock says, the value must be newer than purged records
-  // and than the last time the keyspace was emptied.
-  auto floor
-    = std::max({attempt.body.floor_stamp,
-                metadata_.watermarks.of(attempt.at.slot()) * core::us_per_ms,
-                keyspace.emptied_us});
+  auto floor = std::max(attempt.body.floor_stamp, lowest_timestamp(attempt.at));
   if (attempt.follows_stored)
     floor = std::max(floor, record.highest_stamp());
   return keyspace.policy == core::conflict_policy::lww
@@ -257,6 +273,11 @@ status local_writer::restore(const located_op& at, const replica_restore& body,
   auto incoming = core::decode_record(body.record.view());
   if (!incoming || incoming->siblings.empty())
     return out.reject(malformed_record(id));
+  if (core::has_entries(*incoming))
+    return out.reject(
+      refusal(id, errc::bad_message,
+              "the record is from a mergeable keyspace; restore "
+              "it into a keyspace with the policy 'mergeable'"));
   // A fallback node does not know what the replicas have stored.
   if (body.parked)
     return out.reject(
@@ -301,9 +322,8 @@ core::record local_writer::combine(const located_op& at,
                                    const core::record& base,
                                    core::record&& incoming) {
   const auto& keyspace = at.keyspace;
-  auto stamp = std::max({context_.node->date_us() - restore_backdating_us,
-                         metadata_.watermarks.of(at.slot()) * core::us_per_ms,
-                         keyspace.emptied_us})
+  auto stamp = std::max(context_.node->date_us() - restore_backdating_us,
+                        lowest_timestamp(at))
                + 1;
   if (base.empty()) {
     core::restamp(incoming, base, keyspace.policy, stamp);
@@ -325,6 +345,73 @@ core::record local_writer::combine(const located_op& at,
                       [this] {
                         return metadata_.identity.next();
                       });
+}
+
+status local_writer::edit(const located_op& at, const replica_edit& body,
+                          write_outcome& out) {
+  auto id = at.op.id;
+  loaded_record base;
+  if (auto found = records_.load(at.key, base); found != status::ok)
+    return found;
+  if (!base.record)
+    return out.reject(records_.corruption_error(id));
+  if (body.begin_by_us != 0 && body.begin_by_us < context_.node->wall_us())
+    return out.reject(late_start_error(id));
+  auto& record = *base.record;
+  auto old_version = records_.version_of(base.bytes, record);
+  for (const auto& bytes : body.records) {
+    auto other = core::decode_record(bytes);
+    if (!other)
+      return out.reject(malformed_record(id));
+    metadata_.peers.observe(other->seen);
+    record = core::merge(record, *other, at.keyspace.policy);
+  }
+  auto known = record.seen;
+  known.join(body.observed);
+  if (core::is_restore(body.form))
+    if (auto saved = core::decode_record(body.payload.view()))
+      known.join(saved->seen);
+  if (metadata_.identity.is_behind(known))
+    return out.abort_for_lost_dots();
+  auto author = author_of(at, body, record);
+  core::merge_settings settings;
+  settings.limits.value_bytes = context_.config.max_value_bytes;
+  settings.limits.record_bytes = context_.config.max_record_bytes;
+  settings.date_ms = context_.node->date_us() / core::us_per_ms;
+  settings.default_expiry_ms = body.expires_at_ms;
+  settings.random = body.request.low;
+  core::merge_write write{record, author, settings};
+  auto outcome = write.execute(body.form, body.payload.view());
+  if (outcome.refusal != core::merge_refusal::none)
+    return out.reject(
+      refusal(id, code_of_refusal(outcome.refusal), std::move(outcome.text)));
+  auto result = store(at, body, old_version, record);
+  if (result != status::ok)
+    return result;
+  out.committed.text = std::move(outcome.text);
+  acknowledge(id, records_.last_encoded(), out);
+  return status::ok;
+}
+
+core::edit_author local_writer::author_of(const located_op& at,
+                                          const replica_edit& body,
+                                          const core::record& record) {
+  core::edit_author result;
+  // The clock that reads use: a key that they hide must start again.
+  result.when
+    = {context_.node->expired_us() / core::us_per_ms, at.keyspace.emptied_us};
+  result.writer = metadata_.identity.incarnation();
+  result.next_dot = [this] {
+    return metadata_.identity.next();
+  };
+  auto date_us = context_.node->date_us();
+  auto floor = std::max(lowest_timestamp(at), record.highest_stamp());
+  result.stamp = core::is_restore(body.form)
+                   ? std::max(date_us - restore_backdating_us, floor) + 1
+                   : clock_.next(date_us, floor);
+  result.observed = body.observed;
+  result.defect = edit_defect_of(context_.config.planted);
+  return result;
 }
 
 status local_writer::store(const located_op& at, const local_write& body,

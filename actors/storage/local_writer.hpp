@@ -1,10 +1,11 @@
-// Writes that this node coordinates: puts and restores.
+// Writes that this node coordinates: puts, edits and restores.
 
 #pragma once
 
 #include "covey/actors/storage/hint_keeper.hpp"
 #include "covey/actors/storage/record_store.hpp"
 #include "covey/actors/storage/shard_request.hpp"
+#include "covey/core/mergeable/record_editor.hpp"
 #include "covey/core/versions/hybrid_clock.hpp"
 
 #include <cstddef>
@@ -27,6 +28,8 @@ public:
                       write_outcome& out);
   storage::status restore(const located_op& at, const replica_restore& body,
                           write_outcome& out);
+  storage::status edit(const located_op& at, const replica_edit& body,
+                       write_outcome& out);
 
 private:
   struct put_attempt;
@@ -41,6 +44,10 @@ private:
                         write_outcome& out);
   uint64_t next_timestamp(const put_attempt& attempt,
                           const core::record& record);
+  /// New timestamps must exceed this, whatever the local clock says.
+  uint64_t lowest_timestamp(const located_op& at) const;
+  core::edit_author author_of(const located_op& at, const replica_edit& body,
+                              const core::record& record);
   /// Returns an error text if the record has grown too large, else nothing.
   std::string check_size(const located_op& at, const core::record& record,
                          size_t old_bytes);

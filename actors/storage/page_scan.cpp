@@ -34,7 +34,11 @@ std::string with_types_only(std::string_view bytes) {
   std::vector<std::string> values;
   values.reserve(record->siblings.size());
   for (auto& x : record->siblings) {
-    auto kind = core::kind_of(x.value);
+    if (x.entry == core::entry_kind::expiry)
+      continue;
+    // The kind of an entry already tells its type.
+    auto kind = x.entry == core::entry_kind::none ? core::kind_of(x.value)
+                                                  : core::value_kind::string;
     x.value = values.emplace_back(
       kind == core::value_kind::string ? "" : core::encode_items({}, kind));
     x.lineage = {};

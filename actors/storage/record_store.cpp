@@ -92,7 +92,8 @@ replica_answer record_store::corruption_error(uint64_t id) const {
 void record_store::schedule_sweep(const std::string& key,
                                   const core::record& record) {
   auto needs_sweep = [](const core::sibling& sibling) {
-    return sibling.tombstone || sibling.expires_at_ms != 0;
+    return sibling.tombstone || sibling.expires_at_ms != 0
+           || sibling.entry == core::entry_kind::expiry;
   };
   storage::record_position at;
   if (std::any_of(record.siblings.begin(), record.siblings.end(), needs_sweep)

@@ -28,6 +28,8 @@ struct storage_shard_config {
   size_t max_waiting = 16'384;
   size_t max_waiting_bytes = 64 << 20;
   uint32_t max_siblings = 64;
+  /// Limit on one value in a mergeable keyspace.
+  size_t max_value_bytes = 1 << 20;
   /// Limit on the total size of a key's siblings.
   size_t max_record_bytes = 4 << 20;
   /// After this delay, a put may have been retried on another replica.

@@ -2,6 +2,7 @@
 
 #include "covey/actors/storage/system_rows.hpp"
 #include "covey/core/base/bytes.hpp"
+#include "covey/core/mergeable/key_expiry.hpp"
 #include "covey/core/repair/purge.hpp"
 #include "covey/core/ring/slot.hpp"
 
@@ -15,6 +16,8 @@ void slot_watermarks::due_times::add(const core::record& r) {
   if (auto at_ms = core::next_expiry(r))
     expired_ms = std::min(expired_ms, *at_ms);
   if (auto at_ms = core::gone_at(r))
+    gone_ms = std::min(gone_ms, *at_ms);
+  if (auto at_ms = core::expired_entries_removable_ms(r))
     gone_ms = std::min(gone_ms, *at_ms);
 }
 

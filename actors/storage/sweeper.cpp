@@ -1,5 +1,6 @@
 #include "covey/actors/storage/sweeper.hpp"
 
+#include "covey/core/mergeable/key_expiry.hpp"
 #include "covey/core/repair/purge.hpp"
 #include "covey/storage/layout.hpp"
 
@@ -24,7 +25,8 @@ constexpr size_t max_planned_slots = 256;
 struct sweeper::row_change {
   core::group_slot at;
   std::string key;
-  uint64_t version = 0;
+  /// The stored version; only set if the change ends it.
+  std::optional<uint64_t> version;
   /// The new encoding; empty to purge the record.
   std::string record;
 };
@@ -163,8 +165,15 @@ void sweeper::check_record(uint32_t keyspace_id, core::record& record,
     = keyspace != nullptr && core::annul(record, keyspace->emptied_us);
   if (auto delay_ms = context_.config.expiry_delay_ms; now_ms > delay_ms)
     changed = core::expire(record, now_ms - delay_ms) || changed;
-  if (changed) {
-    changes.push_back({cursor.at, cursor.last_key, 0, {}});
+  std::optional<uint64_t> ended_version;
+  if (core::expired_entries_removable_ms(record)) {
+    auto version = core::version_hash(record);
+    if (core::remove_expired_entries(record, watermarks_.of(cursor.at),
+                                     context_.node->date_us()))
+      ended_version = version;
+  }
+  if (changed || ended_version) {
+    changes.push_back({cursor.at, cursor.last_key, ended_version, {}});
     core::encode(record, changes.back().record);
   }
   cursor.remaining.add(record);
@@ -189,11 +198,14 @@ bool sweeper::commit(const std::vector<row_change>& changes) {
 }
 
 status sweeper::apply(const row_change& change) {
-  if (!change.record.empty())
+  if (!change.version)
     return records_.rewrite(change.key, change.record);
+  if (!change.record.empty())
+    return records_.store(change.key, change.version,
+                          core::decode_record(change.record).value());
   // Storing the watermark with the purge keeps older writes out after a crash.
   auto result = watermarks_.keep(transaction_.session(), change.at);
-  return result == status::ok ? records_.remove(change.key, change.version)
+  return result == status::ok ? records_.remove(change.key, *change.version)
                               : result;
 }
 

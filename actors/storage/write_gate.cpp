@@ -15,6 +15,8 @@ namespace {
 bool may_use_reserve(const replica_op& op) {
   if (const auto* put = op.find<replica_put>())
     return put->tombstone;
+  if (const auto* edit = op.find<replica_edit>())
+    return core::only_deletes(edit->form, edit->payload.view());
   if (const auto* accept = op.find<replica_accept>())
     return accept->uses_reserve;
   if (const auto* write = op.find<replica_write>()) {

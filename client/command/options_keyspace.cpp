@@ -24,9 +24,10 @@ void add_keyspace_options(CLI::App& cmd, options& out,
        "keyspace has up to 3 by default")
     ->option_text("N or DC:N,...");
   text("--policy", out.change.mutable_policy(),
-       "Keep siblings, let the last write win, or order all requests with Raft")
-    ->check(CLI::IsMember({"siblings", "lww", "linearizable"}))
-    ->option_text("siblings|lww|linearizable");
+       "Keep siblings, let the last write win, merge counters, sets and maps, "
+       "or order all requests with Raft")
+    ->check(CLI::IsMember({"siblings", "lww", "mergeable", "linearizable"}))
+    ->option_text("siblings|lww|mergeable|linearizable");
   text("--read", &raw.read_level, "Default consistency level for reads")
     ->option_text("LEVEL");
   text("--write", &raw.write_level, "Default consistency level for writes")

@@ -10,56 +10,40 @@ namespace covey::core {
 
 scan_core::action scan_core::start() {
   // Views point into the pages, which must not move.
-  pages_.reserve(order_.size());
+  pages_.reserve(home_order::capacity);
   return ask();
 }
 
 scan_core::action scan_core::ask() {
-  home_order candidates;
-  for (auto home : order_)
-    if ((failed_ >> home & 1) == 0)
-      candidates.push_back(home);
   action result;
-  auto wanted = need_.choose(candidates);
-  if (wanted == 0) {
-    closed_ = true;
-    result.fail = true;
-    return result;
-  }
-  result.read = wanted & ~asked_;
-  asked_ |= result.read;
+  result.fail = closed_ = !poll_.is_possible();
+  result.read = poll_.ask();
   return result;
 }
 
 scan_core::action scan_core::failed(uint8_t home) {
-  auto bit = only(home);
-  if (closed_ || (asked_ & bit) == 0 || ((answered_ | failed_) & bit) != 0)
+  if (closed_ || !poll_.awaits(home))
     return {};
-  failed_ |= bit;
+  poll_.failed(home);
   return ask();
 }
 
 scan_core::action scan_core::slow() {
   action result;
-  for (auto home : order_)
-    if (auto bit = only(home); !closed_ && (asked_ & bit) == 0) {
-      asked_ |= bit;
-      result.read = bit;
-      break;
-    }
+  if (!closed_)
+    result.read = poll_.hedge();
   return result;
 }
 
 scan_core::action scan_core::page_from(uint8_t home, std::string bytes) {
-  auto bit = only(home);
-  if (closed_ || (asked_ & bit) == 0 || ((answered_ | failed_) & bit) != 0)
+  if (closed_ || !poll_.awaits(home))
     return {};
   if (!decode_page(bytes))
     return failed(home);
-  answered_ |= bit;
+  poll_.answered(home);
   pages_.push_back(std::move(bytes));
   action result;
-  if (!need_.met(answered_))
+  if (!poll_.is_met())
     return result;
   closed_ = true;
   result.answer = conclude();

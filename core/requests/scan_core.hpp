@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/core/requests/consistency.hpp"
+#include "covey/core/requests/replica_poll.hpp"
 #include "covey/core/versions/record.hpp"
 
 #include <cstddef>
@@ -31,8 +31,7 @@ public:
   /// failed. `hash_tags`: the keyspace's rule, for the slots of keys.
   scan_core(requirement need, const home_order& order, conflict_policy policy,
             bool hash_tags)
-    : need_(std::move(need)), order_(order), policy_(policy),
-      hash_tags_(hash_tags) {}
+    : poll_(std::move(need), order), policy_(policy), hash_tags_(hash_tags) {}
 
   action start();
   action page_from(uint8_t home, std::string bytes);
@@ -57,23 +56,19 @@ public:
     return next_after_key_;
   }
   home_set answers() const {
-    return answered_;
+    return poll_.answers();
   }
   const requirement& need() const {
-    return need_;
+    return poll_.need();
   }
 
 private:
   action ask();
   bool conclude();
 
-  requirement need_;
-  home_order order_;
+  replica_poll poll_;
   conflict_policy policy_;
   bool hash_tags_;
-  home_set asked_ = 0;
-  home_set answered_ = 0;
-  home_set failed_ = 0;
   bool closed_ = false;
   std::vector<std::string> pages_;
   std::vector<row> rows_;

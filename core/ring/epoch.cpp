@@ -119,6 +119,9 @@ uint32_t group_of(const keyspace& x) {
 }
 
 uint32_t format_of(const epoch& x) {
+  if (std::any_of(x.keyspaces.begin(), x.keyspaces.end(),
+                  std::mem_fn(&keyspace::is_mergeable)))
+    return mergeable_epoch_format;
   if (!x.access.empty())
     return access_epoch_format;
   if (uses_batches(x))

@@ -184,6 +184,9 @@ struct keyspace {
   bool is_linearizable() const {
     return policy == conflict_policy::linearizable;
   }
+  bool is_mergeable() const {
+    return policy == conflict_policy::mergeable;
+  }
 };
 
 inline constexpr uint32_t max_partitions = 1024;
@@ -206,7 +209,9 @@ inline constexpr uint32_t linearizable_epoch_format = 5;
 inline constexpr uint32_t access_epoch_format = 6;
 /// Epochs with batches, members that are waiting to join, or held joins.
 inline constexpr uint32_t batch_epoch_format = 6;
-inline constexpr uint32_t newest_epoch_format = access_epoch_format;
+/// Epochs with mergeable keyspaces.
+inline constexpr uint32_t mergeable_epoch_format = 7;
+inline constexpr uint32_t newest_epoch_format = mergeable_epoch_format;
 
 struct epoch;
 /// What a node has to read to go by `x`.

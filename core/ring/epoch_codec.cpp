@@ -198,7 +198,7 @@ bool read(byte_reader& in, keyspace& x) {
     for (auto n = in.varint(); n > 0 && in.ok(); --n)
       x.founders.push_back(in.u64());
   }
-  return in.ok() && x.policy <= conflict_policy::linearizable;
+  return in.ok() && x.policy <= conflict_policy::mergeable;
 }
 
 bool read(byte_reader& in, member_change& x) {

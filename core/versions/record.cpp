@@ -248,7 +248,7 @@ record merge(const record& x, const record& y, conflict_policy policy,
   result.seen = x.seen;
   result.seen.join(y.seen);
   result.executed = join_executed(x, y, policy);
-  if (policy == conflict_policy::siblings) {
+  if (policy != conflict_policy::lww) {
     result.siblings = join_siblings(x, y);
     collapse(result);
   } else {
@@ -328,14 +328,13 @@ void strip_values(record& r) {
 }
 
 const char* to_string(conflict_policy x) {
-  return x == conflict_policy::linearizable ? "linearizable"
-         : x == conflict_policy::lww        ? "lww"
-                                            : "siblings";
+  constexpr std::array names{"siblings", "lww", "linearizable", "mergeable"};
+  return names.at(static_cast<size_t>(x));
 }
 
 std::optional<conflict_policy> parse_policy(std::string_view name) {
   for (auto x : {conflict_policy::siblings, conflict_policy::lww,
-                 conflict_policy::linearizable})
+                 conflict_policy::linearizable, conflict_policy::mergeable})
     if (name == to_string(x))
       return x;
   return std::nullopt;

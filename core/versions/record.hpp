@@ -21,11 +21,26 @@ enum class conflict_policy : uint8_t {
   lww = 1,
   /// Raft orders all writes, and the keyspace stores no records.
   linearizable = 2,
+  /// Each sibling is an entry of a counter, set, map or register, and
+  /// concurrent writes merge (docs/internals/design/mergeable.md).
+  mergeable = 3,
 };
 
 /// The name in configuration files and on the command line.
 const char* to_string(conflict_policy x);
 std::optional<conflict_policy> parse_policy(std::string_view name);
+
+/// What a sibling holds in a mergeable keyspace. DO NOT REORDER: stored.
+enum class entry_kind : uint8_t {
+  /// A whole value, as in keyspaces with other policies.
+  none = 0,
+  string = 1,
+  counter = 2,
+  member = 3,
+  field = 4,
+  field_counter = 5,
+  expiry = 6,
+};
 
 /// One value of a key. `value` points into the bytes that the record was
 /// decoded from, or into the request that writes it.
@@ -40,6 +55,7 @@ struct sibling {
   std::string_view value;
   /// Only under `update_incarnation`: an encoded core::lineage, or empty.
   std::string_view lineage{};
+  entry_kind entry = entry_kind::none;
 };
 
 /// A request that this record has executed under one dot, so that a retry finds

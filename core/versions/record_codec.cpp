@@ -17,6 +17,8 @@ constexpr uint8_t record_format = 1;
 constexpr uint8_t tombstone_bit = 1;
 constexpr uint8_t request_bit = 2;
 constexpr uint8_t expiry_bit = 4;
+/// The remaining bits hold the `entry_kind`.
+constexpr int entry_shift = 3;
 
 // DO NOT REORDER: bits of stored executed requests.
 constexpr uint8_t superseded_bit = 1;
@@ -43,7 +45,8 @@ void encode_sibling(const sibling& s, const context& seen, byte_writer& out) {
   out.varint(s.stamp);
   out.u8(static_cast<uint8_t>((s.tombstone ? tombstone_bit : 0)
                               | (s.request ? request_bit : 0)
-                              | (s.expires_at_ms != 0 ? expiry_bit : 0)));
+                              | (s.expires_at_ms != 0 ? expiry_bit : 0)
+                              | static_cast<int>(s.entry) << entry_shift));
   if (s.request)
     encode_request(s.request, out);
   if (s.expires_at_ms != 0)
@@ -59,7 +62,8 @@ std::optional<sibling> decode_sibling(byte_reader& in, const context& seen) {
   result.id = *id;
   result.stamp = in.varint();
   auto flags = in.u8();
-  if ((flags & ~(tombstone_bit | request_bit | expiry_bit)) != 0)
+  result.entry = static_cast<entry_kind>(flags >> entry_shift);
+  if (result.entry > entry_kind::expiry)
     return std::nullopt;
   result.tombstone = (flags & tombstone_bit) != 0;
   if ((flags & request_bit) != 0) {

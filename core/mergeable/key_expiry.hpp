@@ -1,0 +1,32 @@
+// When the entries of a mergeable key expire, and how they are removed.
+
+#pragma once
+
+#include "covey/core/versions/record.hpp"
+
+#include <cstdint>
+#include <optional>
+
+namespace covey::core {
+
+/// Orders entries by timestamp, then by dot.
+bool is_older(const sibling& x, const sibling& y);
+
+/// The newest expiry entry, unless a SET is newer still. Null if there is none.
+/// Entries with a timestamp up to `emptied_us` do not count.
+const sibling* find_expiry(const record& r, uint64_t emptied_us);
+
+/// Entries with a timestamp up to this one expire with `expiry`. Later ones
+/// were written by a replica that had not seen it, and start a new value.
+uint64_t last_expiring_stamp(const sibling& expiry);
+
+/// The purge watermark must pass this time, in milliseconds, before the expired
+/// entries may be removed. Until then, a partition may hide an extension.
+std::optional<uint64_t> expired_entries_removable_ms(const record& r);
+
+/// Removes the expired entries if the watermark allows it, and turns the expiry
+/// entry into a tombstone dated `now_us`. Every replica arrives at the same
+/// version on its own. Returns true if the record has changed.
+bool remove_expired_entries(record& r, uint64_t watermark_ms, uint64_t now_us);
+
+} // namespace covey::core
