@@ -173,7 +173,7 @@ CAF_TEST(epochs that no node would go by are refused) {
   x.members[3].host = std::string(256, 'a');
   CAF_CHECK(refused(x));
   x = full_epoch();
-  x.keyspaces[0].policy = static_cast<conflict_policy>(3);
+  x.keyspaces[0].policy = static_cast<conflict_policy>(4);
   CAF_CHECK(refused(x));
   x = full_epoch();
   x.keyspaces[0].default_ttl_s = max_default_ttl_s + 1;

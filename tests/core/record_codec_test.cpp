@@ -239,11 +239,11 @@ CAF_TEST(siblings that break their promises are refused) {
   };
   CAF_CHECK(decode_record(one(1, 9, 0)).has_value());
   CAF_CHECK(decode_record(two(1, 2)).has_value());
-  // Not in seen, counter zero, no such vector entry, unknown flag.
+  // Not in seen, counter zero, no such vector entry, unknown entry kind.
   CAF_CHECK(!decode_record(one(1, 10, 0)));
   CAF_CHECK(!decode_record(one(1, 0, 0)));
   CAF_CHECK(!decode_record(one(3, 1, 0)));
-  CAF_CHECK(!decode_record(one(1, 9, 8)));
+  CAF_CHECK(!decode_record(one(1, 9, 7 << 3)));
   // Unsorted, duplicate.
   CAF_CHECK(!decode_record(two(2, 1)));
   CAF_CHECK(!decode_record(two(1, 1)));
