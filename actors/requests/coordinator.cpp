@@ -134,11 +134,11 @@ next_step coordinator_state::begin(pending_request& r, client_op& op) {
     return reject(errc::timed_out,
                   "an earlier attempt of this write may have been applied, and "
                   "a mergeable keyspace never repeats one; read the key");
-  auto deletes = op.is<client_put>() && op.as<client_put>().tombstone;
-  auto executes_here = r.list.is_home(cx_.node->self)
-                         ? write->forwarded || deletes || !cx_.node->disk.full
-                         : write->forwarded && write->parked && !mergeable
-                             && cx_.router.own_place(r.list);
+  auto executes_here
+    = r.list.is_home(cx_.node->self)
+        ? write->forwarded || !cx_.node->disk.full || only_deletes(op)
+        : write->forwarded && write->parked && !mergeable
+            && cx_.router.own_place(r.list);
   if (executes_here)
     return writes_.start(r, op, *need);
   return write->forwarded ? reject(errc::not_owner) : forwards_.start(r, op);

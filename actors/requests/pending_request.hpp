@@ -95,6 +95,7 @@ struct pending_put {
 struct reading_put {
   client_op op;
   core::replica_poll progress;
+  core::home_set asked_first = 0;
   std::vector<std::string> records;
 };
 

@@ -12,9 +12,12 @@ std::optional<next_step> prior_reader::start(pending_request& r, client_op& op,
   // The shard reads its own record when it writes.
   progress.answered(*cx_.router.own_place(r.list));
   auto possible = progress.is_possible();
-  r.kind = reading_put{std::move(op), std::move(progress), {}};
-  if (possible)
+  auto first = progress.ask();
+  r.kind = reading_put{std::move(op), std::move(progress), first, {}};
+  if (possible) {
+    read_from(r, first);
     return proceed(r);
+  }
   if (cx_.router.expects_replica(r.list, cx_.now_us))
     return next_step::await_replicas;
   auto reachable
@@ -35,6 +38,7 @@ std::optional<next_step> prior_reader::on_response(pending_request& r,
     put.progress.failed(sent.place);
     return proceed(r);
   }
+  record_latency(r, sent.place);
   put.progress.answered(sent.place);
   r.held.absorb(std::move(a.charge));
   if (!a.bytes.empty())
@@ -53,8 +57,19 @@ std::optional<next_step> prior_reader::proceed(pending_request& r) {
 }
 
 next_step prior_reader::hedge(pending_request& r) {
-  read_from(r, r.as<reading_put>().progress.hedge());
+  auto& put = r.as<reading_put>();
+  // The silent replicas have taken at least this long.
+  for (uint8_t i = 0; i < r.home_count(); ++i)
+    if (put.progress.awaits(i))
+      record_latency(r, i);
+  read_from(r, put.progress.hedge());
   return next_step::wait;
+}
+
+void prior_reader::record_latency(const pending_request& r, uint8_t replica) {
+  // Only the first reads were sent at the start of the request.
+  if (core::contains(r.as<reading_put>().asked_first, replica))
+    cx_.router.latencies().add_read(r.list[replica], cx_.elapsed_us(r));
 }
 
 next_step prior_reader::fail(const pending_request& r, errc code) {

@@ -28,6 +28,8 @@ public:
 
 private:
   std::optional<next_step> proceed(pending_request& r);
+  /// Later reads avoid a slow replica.
+  void record_latency(const pending_request& r, uint8_t replica);
   void read_from(const pending_request& r, core::home_set replicas);
 
   path_context& cx_;

@@ -122,6 +122,10 @@ void send_local_write(path_context& cx, const pending_request& r,
 
 } // namespace
 
+bool only_deletes(const client_op& write) {
+  return core::only_deletes(form_of(write), write.payload());
+}
+
 next_step write_path::start(pending_request& r, client_op& op,
                             const core::requirement& need) {
   if (r.plan == 0)

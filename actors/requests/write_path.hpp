@@ -9,6 +9,9 @@
 
 namespace covey {
 
+/// Whether a node with a nearly full disk can execute this write.
+bool only_deletes(const client_op& write);
+
 /// After its response, a write stays in the request table until every replica
 /// has the record or a hint.
 class write_path {

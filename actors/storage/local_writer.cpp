@@ -364,6 +364,8 @@ status local_writer::edit(const located_op& at, const replica_edit& body,
     if (!other)
       return out.reject(malformed_record(id));
     metadata_.peers.observe(other->seen);
+    // That replica may not have swept an emptied keyspace yet.
+    core::annul(*other, at.keyspace.emptied_us);
     record = core::merge(record, *other, at.keyspace.policy);
   }
   auto known = record.seen;

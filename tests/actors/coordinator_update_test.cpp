@@ -16,7 +16,7 @@ struct fixture : test::coordinator_fixture {
     auto op
       = request(client_verb::put, "k", core::encode({"append", "k", "!"}));
     const auto put = op.as<client_put>();
-    op.body = client_mutate{put, put.value, nullptr};
+    op.body = client_mutate{put, put.value, nullptr, {}};
     return op;
   }
   void promise_all() {
