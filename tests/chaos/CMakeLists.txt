@@ -28,6 +28,8 @@ function(covey_chaos_run name script)
     ENVIRONMENT "COVEY_BIN=$<TARGET_FILE_DIR:coveyd>")
 endfunction()
 covey_chaos_run(hindrances hindrance_test.py)
+covey_chaos_run(merge_checks merge_checks_test.py)
+set_tests_properties(chaos.merge_checks PROPERTIES COST 1)
 covey_chaos_run(short chaos.py --short)
 covey_chaos_run(datacentres datacentres.py --short --refused-percent 1)
 # It needs root, and a kernel with network namespaces and tap devices.

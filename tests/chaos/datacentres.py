@@ -3,11 +3,13 @@
 
 Prints what is injected and when, the requests of each second and data centre, and how long
 recovery took. Exit code 1 if something must not be: a request that fails in another data centre,
-nodes that do not become equal, or an answer that the history of a key cannot explain. 77 if this
-machine cannot have networks of its own. See docs/internals/chaos.md.
+nodes that do not become equal, an answer that the history of a key cannot explain, or a counter,
+set or map that merged wrongly. 77 if this machine cannot have networks of its own. See
+docs/internals/chaos.md.
 """
 
 import argparse
+import contextlib
 import pathlib
 import random
 import shutil
@@ -16,11 +18,13 @@ import sys
 import time
 
 import far_report
+import merge_checks
 import wide_area
 from clients import Load
 from far_cluster import CENTRES, FarCluster
 from far_faults import KINDS, FarFault
 from faults import be_quick, wait_until
+from merge_load import MergeLoad
 
 SKIPPED = 77
 # Nodes without their disks copy one after the other.
@@ -34,6 +38,9 @@ class Run:
         self.options = options
         self.random = random.Random(options.seed)
         self.loads: dict[str, Load] = {}
+        self.merging = MergeLoad(cluster, options.seed)
+        self.isolations: list[merge_checks.Period] = []
+        self.outages: list[merge_checks.Period] = []
         self.windows: list[far_report.Window] = []
         # When the last client was connected, by the time of each load.
         self.began: dict[str, float] = {}
@@ -61,17 +68,19 @@ class Run:
         self.start_loads()
         wait_until(self.is_served, RECOVERY_SECONDS, "the clients have their connections")
         self.began = self.times()
+        self.merging.start()
         self.hold(self.options.calm_s)
         kinds = self.options.only or list(KINDS)
         for _ in range(self.options.rounds):
             for kind in self.random.sample(kinds, len(kinds)):
-                self.step(KINDS[kind](self.cluster, self.loads, self.random))
+                self.step(KINDS[kind](self.cluster, self.loads, self.merging, self.random))
                 self.hold(self.options.calm_s)
         self.times("pause")
+        self.merging.stop()
         began = time.monotonic()
         wait_until(self.cluster.is_equal, EQUAL_SECONDS, "all nodes have the same")
         tell(f"all nodes have the same, {time.monotonic() - began:.1f} s after the last request")
-        return [*self.failures(), *self.verdicts()]
+        return [*self.failures(), *self.merge_violations(), *self.verdicts()]
 
     def is_served(self) -> bool:
         return all(x and x[-1]["ok"] and not x[-1]["failed"] for x in self.seconds.values())
@@ -79,13 +88,21 @@ class Run:
     def step(self, fault: FarFault) -> None:
         tell(fault.text)
         injected = self.times()
+        before = time.monotonic()
         fault.inject()
+        in_effect = time.monotonic()
         self.hold(self.options.hold_s)
+        self.merging.use_new_collections()
+        if fault.isolates:
+            self.isolations.append(merge_checks.Period(fault.centre, in_effect, time.monotonic()))
         fault.heal()
         tell("healed")
         healed = time.monotonic()
         wait_until(self.is_whole, RECOVERY_SECONDS, "all nodes serve again")
         recovered = self.times("resume")
+        if fault.silences:
+            self.outages.append(merge_checks.Period(fault.centre, before, time.monotonic()))
+        self.merging.resume()
         tell(f"recovered, {time.monotonic() - healed:.1f} s later")
         silenced = fault.centre if fault.silences else ""
         self.windows.append(far_report.Window(fault.text, silenced, injected, recovered))
@@ -126,6 +143,30 @@ class Run:
             f"requests failed in {centre}, second {second}: {failed}"
             for centre, second, _, failed in counted
             if set(failed) - ({"overloaded"} if forgiven else set())
+        ]
+
+    def merge_violations(self) -> list[str]:
+        """Waits for the mergeable keys to converge, and checks them."""
+        replicas: dict[str, merge_checks.Contents] = {}
+
+        def have_converged() -> bool:
+            replicas.update(self.merging.read_replicas() or {})
+            return bool(replicas) and not merge_checks.differences(replicas)
+
+        with contextlib.suppress(AssertionError):
+            wait_until(have_converged, EQUAL_SECONDS, "the mergeable keys converge")
+        if not replicas:
+            return ["the mergeable keys cannot be read on all nodes"]
+        commands = self.merging.commands
+        print(
+            f"mergeable: {len(commands)} commands, {sum(bool(x.error) for x in commands)} failed, "
+            f"{merge_checks.contested_elements(commands, self.isolations)} elements were added "
+            "and then removed on the other side of a partition"
+        )
+        return [
+            *merge_checks.differences(replicas),
+            *merge_checks.value_violations(commands, replicas["n1"], self.isolations),
+            *merge_checks.failures(commands, self.outages, self.options.refused_percent),
         ]
 
     def verdicts(self) -> list[str]:
@@ -194,6 +235,10 @@ def main() -> int:
         violations = [str(failure)]
         print(cluster.tails())
     finally:
+        run.merging.stop()
+        (cluster.home / "history-mergeable.txt").write_text(
+            "".join(f"{x}\n" for x in [*run.isolations, *run.merging.commands])
+        )
         for load in run.loads.values():
             load.close()
         cluster.close()

@@ -11,6 +11,7 @@ from faults import COVEY, HERE, LOAD, Certificates, Cluster, Node, run_program
 from wide_area import Place, WideArea
 
 PORT = 7101
+REDIS_PORT = 6379
 # One way, in milliseconds.
 DELAYS_MS = {("dc1", "dc2"): 20, ("dc1", "dc3"): 40, ("dc2", "dc3"): 75}
 CENTRES = "dc1", "dc2", "dc3"
@@ -48,8 +49,11 @@ class FarCluster(Cluster):
         replication = ",".join(f"{x}:{each}" for x in CENTRES)
         super().__init__(
             len(names),
-            {"default": {"policy": "siblings", "replication": replication}},
-            knobs,
+            {
+                "default": {"policy": "siblings", "replication": replication},
+                "merged": {"policy": "mergeable", "replication": replication},
+            },
+            {"redis.port": REDIS_PORT, "redis.databases": '["merged"]'} | knobs,
             self.certificates,
         )
 

@@ -8,6 +8,7 @@ from typing import Any
 from clients import Load
 from faults import wait_until
 from far_cluster import CENTRES, FarCluster
+from merge_load import MergeLoad
 
 # Until the others have what a data centre has acknowledged.
 COPY_SECONDS = 60
@@ -17,10 +18,15 @@ class FarFault:
     words = ""
     # Whether clients of the data centre have nobody to ask meanwhile.
     silences = False
+    # Whether no data enters or leaves the data centre.
+    isolates = False
 
-    def __init__(self, cluster: FarCluster, loads: dict[str, Load], choice: random.Random):
+    def __init__(
+        self, cluster: FarCluster, loads: dict[str, Load], merging: MergeLoad, choice: random.Random
+    ):
         self.cluster = cluster
         self.loads = loads
+        self.merging = merging
         self.centre = choice.choice(CENTRES)
         self.lines = cluster.area.lines_of(self.centre)
         self.line = choice.choice(self.lines)
@@ -39,6 +45,7 @@ class FarFault:
 
 class CutOff(FarFault):
     words = "{} is cut off from the others"
+    isolates = True
 
     def inject(self) -> None:
         for line in self.lines:
@@ -68,11 +75,24 @@ class LoseDisks(FarFault):
         self.loads[self.centre].time("pause")
         nodes = self.cluster.nodes_of(self.centre)
         wait_until(self.others_have_it, COPY_SECONDS, f"the others have what {self.centre} has")
+        self.copy_mergeable_keys()
         for node in nodes:
             node.signal(signal.SIGKILL)
         for node in nodes:
             node.wait()
             shutil.rmtree(node.data)
+
+    def copy_mergeable_keys(self) -> None:
+        """All data centres write these keys, so the nodes are equal only while all pause."""
+        self.merging.pause()
+        other = next(x for x in self.cluster if x.place.name != self.centre)
+
+        def is_copied() -> bool:
+            merged = self.merging.read(other, "ALL")
+            return merged is not None and merged == self.merging.read(other, "LOCAL_ONE")
+
+        wait_until(is_copied, COPY_SECONDS, f"{other.name} has all mergeable writes")
+        self.merging.resume(but=self.centre)
 
     def others_have_it(self) -> bool:
         """The keys that clients of this data centre write."""

@@ -6,11 +6,14 @@ kernel has netem. All of it ends with this process: a namespace lives as long as
 switches and filters end with their standard input.
 """
 
+import ctypes
 import itertools
 import os
 import pathlib
 import shutil
+import socket
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from faults import wait_until
@@ -20,6 +23,7 @@ REACTION_SECONDS = 20
 LOSS_PERCENT = 0.5
 # Of the one-way delay, in milliseconds.
 JITTER_MS = 3
+CLONE_NEWNET = 0x40000000
 WITH_US = ["setpriv", "--pdeathsig", "KILL"]
 
 
@@ -66,6 +70,18 @@ class Place:
         """
         return ["setsid", "nsenter", f"--net=/proc/{self.holder.pid}/ns/net", *map(str, command)]
 
+    def socket(self) -> socket.socket:
+        """A new TCP socket in this network. Only a temporary thread enters the namespace."""
+
+        def create() -> socket.socket:
+            with open(f"/proc/{self.holder.pid}/ns/net", "rb") as namespace:
+                if ctypes.CDLL(None, use_errno=True).setns(namespace.fileno(), CLONE_NEWNET) != 0:
+                    raise OSError(ctypes.get_errno(), f"cannot enter the network of {self.name}")
+            return socket.socket()
+
+        with ThreadPoolExecutor(1) as thread:
+            return thread.submit(create).result()
+
     def ip(self, *arguments: str) -> None:
         subprocess.run(self.inside("ip", *arguments), check=True)
 
@@ -82,10 +98,10 @@ class Line:
         self.delay_ms = delay_ms
         self.processes: list[subprocess.Popen[bytes]] = []
         sockets = [home / f"line-{x.name}-{y.name}" for x, y in (ends, ends[::-1])]
-        for place, other, socket in zip(ends, ends[::-1], sockets):
+        for place, other, switch in zip(ends, ends[::-1], sockets):
             device = f"to-{other.name}"
-            self.start(place.inside("vde_switch", "-s", socket, "-tap", device), socket)
-            wait_until((socket / "ctl").exists, REACTION_SECONDS, f"{device} is there")
+            self.start(place.inside("vde_switch", "-s", switch, "-tap", device), switch)
+            wait_until((switch / "ctl").exists, REACTION_SECONDS, f"{device} is there")
             place.ip("link", "set", device, "up")
             source = place.address(1)
             place.ip("route", "add", f"10.77.{other.number}.0/24", "dev", device, "src", source)

@@ -1,0 +1,63 @@
+"""Two data centres on loopback, with links between them that can be cut or delayed."""
+
+import itertools
+from typing import Any
+
+from faults import HINDRANCE, PORT_POOL, Cluster, wait_until
+from links import Links
+
+# Importing faults has put tests/process on the path.
+from centres import spread
+
+NOTICE_SECONDS = 60
+
+
+class SplitCluster(Cluster):
+    """Every node is a replica of every key and has a Redis port. It needs no privileges."""
+
+    def __init__(self, each: int, policies: dict[str, str], settings: dict[str, Any]) -> None:
+        """`policies` has the policy of each keyspace. All of them default to LOCAL_QUORUM."""
+        local = {"read": "LOCAL_QUORUM", "write": "LOCAL_QUORUM"}
+        local["replication"] = f"dc1:{each},dc2:{each}"
+        keyspaces = {name: local | {"policy": policy} for name, policy in policies.items()}
+        super().__init__(2 * each, keyspaces, settings)
+        spread(self, each)
+        names = list(self.nodes)
+        self.sides = names[:each], names[each:]
+        self.far_pairs = [*itertools.product(*self.sides), *itertools.product(*self.sides[::-1])]
+        self.links = Links({x.name: x.port for x in self}, PORT_POOL.take)
+        for node in self:
+            self.links.listen(node.name, True)
+            node.knobs["redis.port"] = PORT_POOL.take()
+            far = [pair for pair in self.far_pairs if pair[0] == node.name]
+            node.environment = {
+                "LD_PRELOAD": str(HINDRANCE),
+                "COVEY_CHAOS_LINKS": ",".join(
+                    f"{self[pair[1]].port}={self.links.entries[pair]}" for pair in far
+                ),
+                "ASAN_OPTIONS": "verify_asan_link_order=0:detect_leaks=0",
+            }
+
+    def set_round_trip(self, milliseconds: float) -> None:
+        self.links.slow(milliseconds / 2000, *self.far_pairs)
+
+    def cut(self) -> None:
+        self.links.cut(*self.far_pairs)
+
+    def wait_until_split(self) -> None:
+        """Until then, writes wait in the cut connections and could still arrive."""
+        wait_until(
+            lambda: all(self.members_up(x) == set(side) for side in self.sides for x in side),
+            NOTICE_SECONDS,
+            "each data centre sees that the other is down",
+        )
+
+    def heal(self) -> None:
+        self.links.heal(*self.far_pairs)
+        self.wait_until_whole()
+
+    def close(self) -> None:
+        try:
+            super().close()
+        finally:
+            self.links.close()
