@@ -88,11 +88,17 @@ merge_result merge_write::restore(std::string_view payload, bool revives) {
   auto predates_emptying = [this](const sibling& s) {
     return s.stamp <= author_.when.emptied_us;
   };
+  auto is_known = [this](const sibling& s) {
+    return !s.tombstone && target_.seen.covers(s.id);
+  };
+  const auto& entries = saved->siblings;
+  // Merging could bring back only some of the entries of a deleted key.
+  auto was_deleted = visible_entries{target_, author_.when}.elements.empty()
+                     && std::any_of(entries.begin(), entries.end(), is_known);
   // Entries keep their dots, so that no total can count twice.
   auto keeps_entries
     = has_entries(*saved)
-      && std::none_of(saved->siblings.begin(), saved->siblings.end(),
-                      predates_emptying);
+      && std::none_of(entries.begin(), entries.end(), predates_emptying);
   auto is_unwritten = std::all_of(target_.siblings.begin(),
                                   target_.siblings.end(), predates_emptying);
   auto gains_entries = false;
@@ -103,6 +109,8 @@ merge_result merge_write::restore(std::string_view payload, bool revives) {
     author_.stamp = std::max(author_.stamp, target_.highest_stamp() + 1);
   }
   auto& editor = editor_.emplace(target_, author_);
+  if (keeps_entries && was_deleted)
+    editor.clear();
   if (state.value && !editor.exists()
       && (revives || (!keeps_entries && is_unwritten))) {
     // Counters return as registers, of which only one counts if several

@@ -261,6 +261,19 @@ CAF_TEST(a deleted counter returns once and only if asked) {
   CAF_CHECK_EQUAL(east.state().expires_at_ms, saved.state().expires_at_ms);
 }
 
+CAF_TEST(a purged counter returns whole or not at all) {
+  east.run("incrby 5");
+  west.run("incrby 3");
+  heal();
+  auto saved = east.bytes;
+  for (auto form : {merge_form::restore, merge_form::revive}) {
+    east.bytes.clear();
+    east.run("del");
+    east.write(form, saved);
+    CAF_CHECK_EQUAL(east.show(), form == merge_form::revive ? "8" : "");
+  }
+}
+
 CAF_TEST(a restore fills an emptied keyspace but keeps later deletes) {
   east.run("incrby 5");
   auto saved = east.bytes;
