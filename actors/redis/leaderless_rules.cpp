@@ -18,6 +18,10 @@ const core::consistency& level_or(const redis_client& client,
            : client.level;
 }
 
+bool needs_merging(const core::command_spec& spec) {
+  return spec.keys.first != 0 && (spec.writes || spec.name == "watch");
+}
+
 bool lacks_majority(const redis_host& host, const core::preference_list& list) {
   auto up = std::count_if(list.begin(), list.begin() + list.homes,
                           [&host](core::member_index m) {
@@ -28,19 +32,23 @@ bool lacks_majority(const redis_host& host, const core::preference_list& list) {
 
 } // namespace
 
+bool is_mergeable(const core::command_spec& spec,
+                  const std::vector<std::string>& arguments) {
+  // The named commands consist of puts and deletes.
+  return !needs_merging(spec) || core::can_merge(arguments)
+         || spec.name == "mset" || spec.name == "covey.put"
+         || spec.name == "covey.del";
+}
+
 std::optional<core::reply> merge_refusal(const redis_host& host,
                                          size_t database,
                                          const redis_request& request) {
   const auto& spec = *request.spec;
-  if (!spec.writes && spec.name != "watch")
+  if (!needs_merging(spec))
     return std::nullopt;
   const auto* ks = host.view().find_keyspace(host.databases()[database]);
   if (ks == nullptr || !ks->is_mergeable() || spec.needs_linearizable()
-      || core::can_merge(request.arguments) || request.keys().empty())
-    return std::nullopt;
-  // These consist of puts and deletes.
-  if (spec.name == "mset" || spec.name == "covey.put"
-      || spec.name == "covey.del")
+      || is_mergeable(spec, request.arguments) || request.keys().empty())
     return std::nullopt;
   return core::reply::error(core::cannot_merge_text(spec.name));
 }

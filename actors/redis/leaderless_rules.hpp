@@ -9,6 +9,11 @@
 
 namespace covey::redis {
 
+/// Whether a mergeable keyspace has this command of the leaderless policies.
+/// `arguments` must hold at least its name.
+bool is_mergeable(const core::command_spec& spec,
+                  const std::vector<std::string>& arguments);
+
 /// The error for a valid request that `database` refuses because it is
 /// mergeable.
 std::optional<core::reply> merge_refusal(const redis_host& host,
