@@ -53,11 +53,11 @@ CLI::App& add_user_verb(CLI::App& user, user_request& out, const char* name,
 }
 
 void add_user_properties(CLI::App& command, options& out) {
-  auto& change = out.user_change;
+  auto& wanted = out.user_change;
   command.add_flag_callback(
     "--certificate",
-    [&change] {
-      change.set_certificate(true);
+    [&wanted] {
+      wanted.set_certificate(true);
     },
     "Accept client certificates whose common name (CN) is NAME");
   command.add_flag("--password-stdin", out.value_from_stdin,
@@ -65,30 +65,30 @@ void add_user_properties(CLI::App& command, options& out) {
   command
     .add_option_function<std::string>(
       "--role",
-      [&change](const std::string& text) {
-        parse_role(change, text);
+      [&wanted](const std::string& text) {
+        parse_role(wanted, text);
       },
       "Cluster role; admin includes all rights on all keyspaces")
     ->option_text("none, monitor, admin");
   command
     .add_option_function<std::vector<std::string>>(
       "--grant",
-      [&change](const std::vector<std::string>& texts) {
+      [&wanted](const std::vector<std::string>& texts) {
         for (const auto& text : texts)
-          parse_grant(change, text);
+          parse_grant(wanted, text);
       },
       "Right on a keyspace, or on all with '*'; may be repeated")
     ->allow_extra_args(false)
     ->option_text("KEYSPACE=read|write|admin");
 }
 
-void add_user_removals(CLI::App& alter, user_request& change) {
+void add_user_removals(CLI::App& alter, user_request& wanted) {
   alter
     .add_option_function<std::vector<std::string>>(
       "--revoke",
-      [&change](const std::vector<std::string>& keyspaces) {
+      [&wanted](const std::vector<std::string>& keyspaces) {
         for (const auto& keyspace : keyspaces)
-          add_grant(change, keyspace, core::keyspace_right::none);
+          add_grant(wanted, keyspace, core::keyspace_right::none);
       },
       "Remove the grant on a keyspace; may be repeated")
     ->allow_extra_args(false)
@@ -96,14 +96,14 @@ void add_user_removals(CLI::App& alter, user_request& change) {
   alter
     .add_flag_callback(
       "--no-certificate",
-      [&change] {
-        change.set_certificate(false);
+      [&wanted] {
+        wanted.set_certificate(false);
       },
       "Stop accepting certificates for this user")
     ->excludes("--certificate");
-  auto keep = [&change](uint32_t passwords) {
-    return [&change, passwords] {
-      change.set_kept_passwords(passwords);
+  auto keep = [&wanted](uint32_t passwords) {
+    return [&wanted, passwords] {
+      wanted.set_kept_passwords(passwords);
     };
   };
   alter
@@ -135,22 +135,22 @@ void add_user_command(CLI::App& app, options& out) {
     "  covey user alter shop --grant prices=read --revoke carts\n"
     "  covey user enable");
   user.require_subcommand(1);
-  auto& change = out.user_change;
-  add_user_verb(user, change, "list", user_request::LIST,
+  auto& wanted = out.user_change;
+  add_user_verb(user, wanted, "list", user_request::LIST,
                 "List the users and their rights");
-  add_user_verb(user, change, "whoami", user_request::IDENTIFY,
+  add_user_verb(user, wanted, "whoami", user_request::IDENTIFY,
                 "Show who the cluster takes this command for");
   add_user_properties(
-    add_user_verb(user, change, "add", user_request::ADD, "Add a user"), out);
-  auto& alter = add_user_verb(user, change, "alter", user_request::ALTER,
+    add_user_verb(user, wanted, "add", user_request::ADD, "Add a user"), out);
+  auto& alter = add_user_verb(user, wanted, "alter", user_request::ALTER,
                               "Change a user's credentials or rights");
   add_user_properties(alter, out);
-  add_user_removals(alter, change);
-  add_user_verb(user, change, "remove", user_request::REMOVE,
+  add_user_removals(alter, wanted);
+  add_user_verb(user, wanted, "remove", user_request::REMOVE,
                 "Remove a user and close its connections");
-  add_user_verb(user, change, "enable", user_request::ENABLE,
+  add_user_verb(user, wanted, "enable", user_request::ENABLE,
                 "Switch access control on");
-  add_user_verb(user, change, "disable", user_request::DISABLE,
+  add_user_verb(user, wanted, "disable", user_request::DISABLE,
                 "Switch access control off; the users are kept");
 }
 

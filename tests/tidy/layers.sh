@@ -52,7 +52,7 @@ allow actors/redis    'actors/(frontend|redis)/|messages/([^/]*"|network/digest)
 allow runtime  '(runtime|actors|messages|storage|core)/' 'wiredtiger|openssl'
 
 # The command is built on the client library, which knows nothing of it.
-api='(client|scanner|transaction|watcher|messages)\.hpp"'
+api='(client|mergeable|scanner|transaction|watcher|messages)\.hpp"'
 allow client            "(core|messages|client)/|$api"                'wiredtiger|spdlog|openssl'
 allow client/connection '(core|messages|client/connection)/'          'CLI|nlohmann'
 allow client/router     '(core|messages|client/(connection|router))/' 'CLI|nlohmann'
