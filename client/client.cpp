@@ -23,19 +23,6 @@ std::mt19937_64 seeded_rng() {
   return std::mt19937_64{seed};
 }
 
-wire::PutRequest put_request(std::string&& key,
-                             const request_options& options) {
-  wire::PutRequest request;
-  request.set_keyspace(options.keyspace);
-  request.set_key(std::move(key));
-  request.set_context(options.context);
-  request.set_level(static_cast<uint32_t>(options.level.level));
-  request.set_level_count(options.level.count);
-  request.set_quorum(static_cast<uint32_t>(options.quorum));
-  request.set_ttl_ms(wire_ttl_ms(options.time_to_live));
-  return request;
-}
-
 /// What an update has answered.
 void take(const core::reply& x, result& r) {
   using kind = core::reply::kind;
@@ -62,6 +49,31 @@ void take_steps(wire::TransactionResult& x, result& r) {
     taken.version = version_from_wire(step.version());
     taken.expires_at_ms = step.expires_at_ms();
   }
+}
+
+template <class Reply>
+Reply to_reply(outcome& o) {
+  Reply reply;
+  if (auto* found = std::get_if<Reply>(&o.reply))
+    reply = std::move(*found);
+  reply.set_code(static_cast<uint32_t>(o.code));
+  reply.set_text(o.text);
+  return reply;
+}
+
+} // namespace
+
+wire::PutRequest put_request(std::string&& key,
+                             const request_options& options) {
+  wire::PutRequest request;
+  request.set_keyspace(options.keyspace);
+  request.set_key(std::move(key));
+  request.set_context(options.context);
+  request.set_level(static_cast<uint32_t>(options.level.level));
+  request.set_level_count(options.level.count);
+  request.set_quorum(static_cast<uint32_t>(options.quorum));
+  request.set_ttl_ms(wire_ttl_ms(options.time_to_live));
+  return request;
 }
 
 result to_result(outcome& o) {
@@ -94,18 +106,6 @@ result to_result(outcome& o) {
   }
   return r;
 }
-
-template <class Reply>
-Reply to_reply(outcome& o) {
-  Reply reply;
-  if (auto* found = std::get_if<Reply>(&o.reply))
-    reply = std::move(*found);
-  reply.set_code(static_cast<uint32_t>(o.code));
-  reply.set_text(o.text);
-  return reply;
-}
-
-} // namespace
 
 client::impl::impl(settings given)
   : options(std::move(given)), rng(seeded_rng()),

@@ -42,6 +42,12 @@ inline uint64_t wire_ttl_ms(std::chrono::milliseconds x) {
   return x.count() < 0 ? 1 : static_cast<uint64_t>(x.count());
 }
 
+/// Has no value and no request id yet.
+wire::PutRequest put_request(std::string&& key, const request_options& options);
+
+/// Moves the texts and values out of `o`.
+result to_result(outcome& o);
+
 /// Makes one value of siblings, if there are any and somebody says how.
 void resolve_siblings(result& r, const resolver& resolve);
 

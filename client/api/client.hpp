@@ -74,7 +74,8 @@ struct request_options {
   /// value has expired already.
   std::chrono::milliseconds time_to_live{0};
   /// Writes only: of the earlier attempt, if this one repeats it. None given: a
-  /// new one.
+  /// new one. A mergeable keyspace does not recognize repeats, and applies
+  /// each call.
   core::request_id request;
   /// Gets only: siblings arrive as the one value that this makes of them. A put
   /// with the get's context then stores it in their place.
@@ -101,9 +102,9 @@ struct result {
   std::vector<uint64_t> expires_at_ms;
   /// That of the node which answered; empty if none did.
   std::string data_centre;
-  /// Of writes with a condition: whether it held.
+  /// Of writes with a condition: whether it held. See also `edit`.
   bool applied = true;
-  /// Of an increment.
+  /// Of an increment or an `edit`.
   int64_t number = 0;
   /// In a linearizable keyspace: of the value that a get found, or of what a
   /// write changed. Otherwise zero.
@@ -207,6 +208,9 @@ using many_callback = std::function<void(std::vector<result>&&)>;
 /// What a key's values, none or one or siblings, are to become.
 using change = std::function<std::string(std::vector<std::string>&&)>;
 
+/// Defined in covey/mergeable.hpp.
+class edit;
+
 /// Every request is answered, latest some 20 ms after its deadline.
 /// Thread-safe. The destructor answers what is in flight with `shutting_down`;
 /// callbacks are to start nothing then: it would not be answered.
@@ -255,10 +259,20 @@ public:
   result update(const std::string& key, const change& f,
                 const request_options& options);
 
+  /// Changes a counter, set or map. Fails with `bad_message` if the key has
+  /// another type, and with `value_too_large` at a limit. In a mergeable
+  /// keyspace, `options.context` limits a remove to what that get saw,
+  /// `options.time_to_live` applies if the edit creates the key, and an edit
+  /// that may have been applied is never applied again automatically.
+  result apply(std::string key, edit what, const request_options& options);
+  void apply(std::string key, edit what, const request_options& options,
+             callback done);
+
   // Atomic read-modify-write on a quorum (docs/internals/design/updates.md). A
   // condition that does not hold is not an error: `applied` is false. After an
   // error with `maybe_written`, read the key before you retry. Nodes of release
-  // 6568954 refuse these calls.
+  // 6568954 refuse these calls. A mergeable keyspace refuses the conditions,
+  // and runs `increment` as `edit::increment`.
 
   /// Stores the value unless the key has one.
   result put_if_absent(std::string key, std::string value,

@@ -88,6 +88,8 @@ struct call {
   /// Set if the last attempt found no quorum. Reported if no retry is sent.
   errc last_code = errc::none;
   std::string last_text;
+  /// The error of the first attempt that may have been written.
+  std::string uncertain_attempt;
   /// Gets of the same that get this one's answer.
   std::vector<call> joined;
   /// This is one of the copies of a get (client/router/hedge.hpp).

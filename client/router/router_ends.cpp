@@ -34,6 +34,13 @@ void explain_unsent(const call& c, const node_session* at, outcome& o) {
 void router_state::settle(call&& c, outcome&& o, const node_session* by) {
   if (!decides(c, o, by))
     return;
+  // A mergeable keyspace refuses such a retry with `timed_out`, which would
+  // hide the cause.
+  if (o.code == errc::timed_out && !c.uncertain_attempt.empty())
+    o.text += " (the earlier attempt failed with " + c.uncertain_attempt + ")";
+  else if (o.maybe_written && c.uncertain_attempt.empty())
+    c.uncertain_attempt
+      = to_string(o.code) + (o.text.empty() ? "" : ": " + o.text);
   c.maybe_written = c.maybe_written || o.maybe_written;
   for (auto& j : std::exchange(c.joined, {}))
     settle(std::move(j), outcome{o}, by);

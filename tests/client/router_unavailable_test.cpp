@@ -50,6 +50,28 @@ CAF_TEST(a new request that is not sent names the missing replicas) {
   CAF_CHECK(result.text.find("n2 and n3") != std::string::npos);
 }
 
+CAF_TEST(a refused retry names the error of the attempt before it) {
+  start(2);
+  submit(put("a"), milliseconds{2000}, 2);
+  sched.run();
+  for (auto [code, text] : {std::pair{errc::quorum_not_met, "n3 is down"},
+                            std::pair{errc::timed_out, "not repeated"}}) {
+    pass(milliseconds{100});
+    wire::PutReply reply;
+    reply.set_id(w->puts.back().second.id());
+    reply.set_text(text);
+    reply.set_maybe_written(true);
+    answer(frame_kind::put_reply, reply, code, w->puts.back().first);
+  }
+  CAF_REQUIRE_EQUAL(w->puts.size(), 2u);
+  CAF_CHECK(w->puts.back().second.repeated());
+  CAF_REQUIRE(outcomes.back() != nullptr);
+  CAF_CHECK(outcomes.back()->maybe_written);
+  CAF_CHECK_EQUAL(outcomes.back()->text,
+                  "not repeated (the earlier attempt failed with "
+                    + to_string(errc::quorum_not_met) + ": n3 is down)");
+}
+
 CAF_TEST(a node that is slow to succeed is overloaded) {
   answer_late(errc::none, 0);
   submit(put("b"));

@@ -4,6 +4,7 @@
 #include "core/epoch.hpp"
 
 #include <covey/client.hpp>
+#include <covey/mergeable.hpp>
 #include <covey/messages.hpp>
 #include <covey/scanner.hpp>
 #include <covey/watcher.hpp>

@@ -66,6 +66,19 @@ class ExamplesTest(ProcessTest):
         wrong = run_program([EXAMPLES / "leader_election", "carol", "lww", cluster.addresses()])
         self.refused(wrong, 1, "policy linearizable")
 
+    def test_an_actor_edits_and_reads_a_mergeable_map(self):
+        cluster = self.start_cluster(1, {"default": {"policy": "mergeable"}})
+
+        def view(page):
+            node = "127.0.0.1", str(cluster["n1"].port)
+            return run_program([EXAMPLES / "counting_actor", *node, "default", page])
+
+        self.done(view("home"))
+        self.done(view("about"))
+        self.assertEqual(self.done(view("home")), b"view 2 of home\nabout: 1\nhome: 2\n")
+        self.done(cluster.covey("put", "views", "text"))
+        self.refused(view("home"), 1, "bad_message: the key holds a value that is not a map")
+
     def test_a_cart_without_a_cluster_says_so(self):
         self.assertEqual(run_program([EXAMPLES / "shopping_cart"]).code, 2)
         self.assertEqual(run_program([EXAMPLES / "shopping_cart", "nowhere"]).code, 2)
