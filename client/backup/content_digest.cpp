@@ -1,5 +1,6 @@
 #include "covey/client/backup/content_digest.hpp"
 
+#include "covey/client/backup/record_parts.hpp"
 #include "covey/core/base/hash.hpp"
 #include "covey/core/redis/collection.hpp"
 #include "covey/core/versions/record.hpp"
@@ -17,7 +18,8 @@ constexpr uint64_t tracked_lifetime_ms = ms_per_minute * 60 * 24 * 30;
 } // namespace
 
 void content_digest::add(const backup_row& row) {
-  auto record = core::decode_record(row.record);
+  auto plain = without_entries(row.record, start_ms_);
+  auto record = core::decode_record(plain);
   if (!record)
     return;
   for (const auto& x : record->siblings) {

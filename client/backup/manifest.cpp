@@ -120,7 +120,7 @@ backup_manifest::find(const std::string& keyspace) const {
 
 uint32_t backup_manifest::format() const {
   for (const auto& x : keyspaces)
-    if (is_linearizable(x.settings))
+    if (is_linearizable(x.settings) || is_mergeable(x.settings))
       return newest_manifest_format;
   return 1;
 }

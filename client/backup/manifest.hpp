@@ -39,13 +39,17 @@ struct backup_manifest {
   std::vector<backup_keyspace> keyspaces;
 
   const backup_keyspace* find(const std::string& keyspace) const;
-  /// 1 unless it has a linearizable keyspace, so that older releases can read
-  /// it.
+  /// 1 unless it has a linearizable or mergeable keyspace, so that older
+  /// releases can read it.
   uint32_t format() const;
 };
 
 inline bool is_linearizable(const wire::KeyspaceStatus& x) {
   return x.policy() == "linearizable";
+}
+
+inline bool is_mergeable(const wire::KeyspaceStatus& x) {
+  return x.policy() == "mergeable";
 }
 
 /// Null if the cluster has no such keyspace.

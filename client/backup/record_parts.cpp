@@ -1,6 +1,7 @@
 #include "covey/client/backup/record_parts.hpp"
 
 #include "covey/core/base/check.hpp"
+#include "covey/core/mergeable/visible_entries.hpp"
 #include "covey/core/versions/record.hpp"
 
 #include <algorithm>
@@ -10,7 +11,7 @@ namespace covey::client {
 namespace {
 
 core::sibling* only_value(std::optional<core::record>& x) {
-  if (!x)
+  if (!x || core::has_entries(*x))
     return nullptr;
   auto& all = x->siblings;
   auto is_value = [](const core::sibling& s) {
@@ -60,6 +61,19 @@ std::string part_record(std::string_view value, uint64_t expires_at_ms,
   std::string result;
   core::encode(record, result);
   return result;
+}
+
+std::string without_entries(std::string record, uint64_t now_ms) {
+  auto decoded = core::decode_record(record);
+  if (!decoded || !core::has_entries(*decoded))
+    return record;
+  auto state = core::visible_value(*decoded, {now_ms, 0});
+  if (state.value)
+    return part_record(*state.value, state.expires_at_ms,
+                       {core::version_hash(*decoded) | 1, 0});
+  std::string empty;
+  core::encode(core::record{}, empty);
+  return empty;
 }
 
 bool is_last_part(std::string_view record) {

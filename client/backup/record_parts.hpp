@@ -12,8 +12,8 @@ struct record_elements {
   core::collection_items items;
 };
 
-/// Nothing unless the record has one value, which is a collection. The views
-/// point into `record`.
+/// Nothing unless the record has one value, which is a packed collection. The
+/// views point into `record`.
 std::optional<record_elements> elements_of(std::string_view record);
 
 /// A copy of a record for which `elements_of` succeeds, with these elements.
@@ -24,6 +24,11 @@ std::string with_elements(std::string_view record,
 /// `origin`, a random number.
 std::string part_record(std::string_view value, uint64_t expires_at_ms,
                         core::request_id origin);
+
+/// The value that a record of a mergeable keyspace has at `now_ms`, as a record
+/// of the other policies; it has no siblings if the key has expired. Returns
+/// any other record unchanged.
+std::string without_entries(std::string record, uint64_t now_ms);
 
 /// Whether a part is the one that completes its key.
 bool is_last_part(std::string_view record);

@@ -23,13 +23,6 @@ namespace {
 constexpr auto settle_time = std::chrono::milliseconds{1500};
 constexpr auto survey_interval = std::chrono::milliseconds{250};
 
-uint64_t wall_clock_ms() {
-  return static_cast<uint64_t>(
-    std::chrono::duration_cast<std::chrono::milliseconds>(
-      std::chrono::system_clock::now().time_since_epoch())
-      .count());
-}
-
 bool has_several_values(const backup_row& row) {
   auto record = core::decode_record(row.record);
   return record

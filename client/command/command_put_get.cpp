@@ -1,9 +1,11 @@
 // covey put, get and delete.
 
+#include "covey/client/backup/manifest.hpp"
 #include "covey/client/command/base64.hpp"
 #include "covey/client/command/commands.hpp"
 #include "covey/client/command/json_lines.hpp"
 #include "covey/client/command/report.hpp"
+#include "covey/client/command/value_output.hpp"
 
 #include <cerrno>
 #include <cstdio>
@@ -37,12 +39,22 @@ bool forbids(const result& r) {
              || r.text.compare(0, 10, "WRONGTYPE ") == 0);
 }
 
-/// Linearizable keyspaces have versions instead of contexts.
-void set_version_or_context(nlohmann::ordered_json& object, const result& r) {
-  if (r.version || r.linearizable)
-    object["version"] = to_string(r.version);
+/// False if the node does not respond.
+bool has_mergeable_policy(const options& opts, client& kv) {
+  auto status = kv.describe(opts.request);
+  const auto* keyspace = find_keyspace(status, opts.request.keyspace);
+  return keyspace != nullptr && is_mergeable(*keyspace);
+}
+
+/// Scripts written for the other policies may copy the stored bytes.
+void print_value(const options& opts, client& kv, const result& r) {
+  typed_value value{r.values};
+  auto has_elements = !value.members.empty() || !value.fields.empty();
+  if (has_elements
+      && (::isatty(STDOUT_FILENO) == 1 || has_mergeable_policy(opts, kv)))
+    print(element_lines(value));
   else
-    object["context"] = base64_encode(r.context);
+    print_bytes(r.values.front());
 }
 
 int finish_write(const options& opts, const std::string& key, const result& r) {
@@ -174,7 +186,13 @@ int run_delete(const options& opts, client& kv) {
       return delete_failed(opts, keys[i], 0, seen);
     linearizable = seen.linearizable;
   }
+  // In a mergeable keyspace, the context would spare the whole total of a
+  // counter that is incremented after the read.
+  auto ignores_reads = opts.request.context.empty() && !linearizable
+                       && has_mergeable_policy(opts, kv);
   for (size_t i = 0; i < keys.size(); ++i) {
+    if (ignores_reads)
+      how[i].context.clear();
     auto r = kv.remove(keys[i], how[i]);
     if (!r.ok())
       return delete_failed(opts, keys[i], i, r);
@@ -196,11 +214,7 @@ int run_get(const options& opts, client& kv) {
       object["context"] = base64_encode(r.context);
       print(json_text(object) + '\n');
     }
-    std::fprintf(stderr,
-                 "covey: get: not found: the key has no value in keyspace "
-                 "'%s'.\n",
-                 opts.request.keyspace.c_str());
-    return exits::not_found;
+    return report_no_value(opts.command, opts.request.keyspace);
   }
   auto code = r.values.size() == 1 ? exits::done : exits::siblings;
   if (opts.json) {
@@ -208,14 +222,13 @@ int run_get(const options& opts, client& kv) {
       nlohmann::ordered_json object;
       set_bytes(object, "key", opts.key);
       set_bytes(object, "value", value);
+      set_elements(object, typed_value{std::vector{value}});
       set_version_or_context(object, r);
       object["data_centre"] = r.data_centre;
       print(json_text(object) + '\n');
     }
   } else if (code == exits::done) {
-    print(r.values.front());
-    if (::isatty(STDOUT_FILENO) == 1)
-      print("\n");
+    print_value(opts, kv, r);
   } else {
     std::fprintf(stderr,
                  "covey: get: %zu siblings: use --json, then put with "

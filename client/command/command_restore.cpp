@@ -20,6 +20,15 @@ std::string text(uint64_t n) {
   return std::to_string(n);
 }
 
+/// Siblings and mergeable entries have a meaning only under their own policy. A
+/// linearizable keyspace takes the value, and refuses keys that have several.
+bool can_restore(const wire::KeyspaceStatus& saved,
+                 const wire::KeyspaceStatus& target) {
+  return saved.policy() == target.policy() || is_linearizable(saved)
+         || is_linearizable(target)
+         || (saved.policy() == "lww" && is_mergeable(target));
+}
+
 class restore_run {
 public:
   restore_run(const options& opts, client& kv) : opts_(opts), kv_(kv) {}
@@ -128,9 +137,7 @@ int restore_run::make_ready(const backup_keyspace& ks,
   const auto* found = find_keyspace(status, name);
   if (found == nullptr)
     return make(ks);
-  // Several values of a key would stay where the last write wins.
-  if (found->policy() != ks.settings.policy() && !is_linearizable(*found)
-      && !is_linearizable(ks.settings))
+  if (!can_restore(ks.settings, *found))
     return stop(
       "keyspace " + name + " has policy " + found->policy()
         + " in the cluster but " + ks.settings.policy()

@@ -15,6 +15,8 @@ int run_set(const options& opts, client& kv);
 int run_keys(const options& opts, client& kv);
 int run_get(const options& opts, client& kv);
 int run_delete(const options& opts, client& kv);
+/// counter, map, set-add, set-remove, set-members, expire and persist.
+int run_mergeable(const options& opts, client& kv);
 int run_transact(const options& opts, client& kv);
 int run_import(const options& opts, client& kv);
 int run_export(const options& opts, client& kv);

@@ -4,6 +4,7 @@
 #include "covey/client/connection/retry_pause.hpp"
 #include "covey/core/base/bytes.hpp"
 #include "covey/core/base/hash.hpp"
+#include "covey/core/mergeable/visible_entries.hpp"
 #include "covey/core/versions/record.hpp"
 
 #include <algorithm>
@@ -46,15 +47,21 @@ uint64_t mark_of(const record_fields& x) {
   return core::hash64(x.value, core::hash64(rest));
 }
 
+uint64_t wall_clock_ms() {
+  return static_cast<uint64_t>(
+    std::chrono::duration_cast<std::chrono::milliseconds>(
+      std::chrono::system_clock::now().time_since_epoch())
+      .count());
+}
+
 bool has_expired(uint64_t expires_at_ms) {
-  auto now = std::chrono::duration_cast<std::chrono::milliseconds>(
-    std::chrono::system_clock::now().time_since_epoch());
-  return expires_at_ms != 0
-         && expires_at_ms <= static_cast<uint64_t>(now.count());
+  return expires_at_ms != 0 && expires_at_ms <= wall_clock_ms();
 }
 
 bool has_expired(const std::string& record) {
   auto r = core::decode_record(record);
+  if (r && core::has_entries(*r))
+    return core::visible_entries{*r, {wall_clock_ms(), 0}}.elements.empty();
   return r
          && std::all_of(r->siblings.begin(), r->siblings.end(),
                         [](const core::sibling& s) {

@@ -40,6 +40,8 @@ struct import_counts {
 /// in every version.
 uint64_t mark_of(const record_fields& x);
 
+/// Milliseconds since 1970, by this machine's clock.
+uint64_t wall_clock_ms();
 /// By this machine's clock; zero means no expiry.
 bool has_expired(uint64_t expires_at_ms);
 /// Whether an encoded record has no readable value left.

@@ -5,6 +5,7 @@
 #include "covey/client/command/options.hpp"
 
 #include <CLI/CLI.hpp>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -20,6 +21,26 @@ void read_decimals(CLI::App& app);
 
 /// A number of seconds, or as 90s, 15m, 12h, 7d.
 void take_time(CLI::Option& option, uint64_t max_s);
+
+/// Adds the options that the commands for one key have in common.
+struct key_option_adders {
+  using adder = std::function<void(CLI::App&)>;
+
+  /// KEY and --key64.
+  adder key;
+  /// --strict and --sloppy.
+  adder quorum;
+  /// --ttl-s.
+  adder ttl;
+  /// --context.
+  adder context;
+};
+
+inline constexpr uint64_t max_ttl_s = 100ull * 366 * 24 * 3600;
+
+/// counter, map, set-add, set-remove, set-members, expire and persist.
+void add_mergeable_commands(CLI::App& app, options& out,
+                            const key_option_adders& add);
 
 /// decommission, remove, weight, cancel and accept-loss.
 void add_member_changes(CLI::App& app, options& out);

@@ -36,6 +36,7 @@ Examples:
   covey put picture - < picture.png
   covey get cart --json               # siblings: one line each, exit code 4
   covey put cart merged --context TOKEN
+  covey --keyspace carts set-add cart:7 apples pears
   covey --keyspace accounts transact transfer.json
   covey import records.jsonl --ack-log acked.log
   covey export > records.jsonl
@@ -65,8 +66,6 @@ struct raw_options {
   bool strict = false;
   bool sloppy = false;
 };
-
-constexpr uint64_t max_ttl_s = 100ull * 366 * 24 * 3600;
 
 void add_ttl(CLI::App& cmd, raw_options& raw) {
   take_time(
@@ -129,6 +128,19 @@ CLI::Option* add_if_version(CLI::App& cmd, raw_options& raw) {
                 "no value. Requires a linearizable keyspace")
     ->excludes("--context")
     ->option_text("VERSION");
+}
+
+key_option_adders adders_for(options& out, raw_options& raw) {
+  auto bound = [&raw](auto add) {
+    return [&raw, add](CLI::App& cmd) {
+      add(cmd, raw);
+    };
+  };
+  auto add_required_key = [&out, &raw](CLI::App& cmd) {
+    add_key(cmd, out, raw, true);
+  };
+  return {add_required_key, bound(add_quorum), bound(add_ttl),
+          bound(add_context)};
 }
 
 void add_transact(CLI::App& app, options& out) {
@@ -251,47 +263,55 @@ void add_commands(CLI::App& app, options& out, raw_options& raw) {
     app, "increment", "Increment a key's integer value and print the result",
     "Increments are atomic and applied at most once, even when nodes fail. "
     "They\n"
-    "require a majority of the key's replicas.\n"
+    "require a majority of the key's replicas, except in a mergeable "
+    "keyspace,\n"
+    "where this command has the same effect as 'counter add'.\n"
     "Examples:\n"
     "  covey increment visits\n"
     "  covey increment stock -- -3");
   add_key(increment, out, raw, true);
   increment.add_option("BY", out.by, "Amount to add (default 1)")
     ->option_text(" ");
-  auto& set = add_command(
-    app, "set", "Write a key, replacing all its current values",
-    "Reads the key first to get its context. A value written "
-    "concurrently by another\n"
-    "client remains as a sibling until the next 'set' or merge.\n"
-    "In a linearizable keyspace, 'set' has the same effect as 'put'.\n"
-    "Examples:\n"
-    "  covey set greeting hello\n"
-    "  covey set session - --ttl-s 12h < file");
+  auto& set
+    = add_command(app, "set", "Write a key, replacing all its current values",
+                  "Reads the key first to get its context. A value written "
+                  "concurrently by another\n"
+                  "client remains as a sibling until the next 'set' or merge.\n"
+                  "In a linearizable or mergeable keyspace, 'set' has the same "
+                  "effect as 'put'.\n"
+                  "To add members to a set, use 'set-add'.\n"
+                  "Examples:\n"
+                  "  covey set greeting hello\n"
+                  "  covey set session - --ttl-s 12h < file");
   add_key(set, out, raw, true);
   set.add_option("VALUE", out.value, "The value; '-' reads it from stdin")
     ->required()
     ->option_text(" ");
   add_quorum(set, raw);
   add_ttl(set, raw);
-  auto& get
-    = add_command(app, "get", "Print the value of a key",
-                  "Examples:\n  covey get greeting\n"
-                  "  covey get cart --json   # with its context or version");
+  auto& get = add_command(
+    app, "get", "Print the value of a key",
+    "On a terminal, and always in a mergeable keyspace, a set or map is "
+    "printed as\n"
+    "by 'set-members' or 'map get'. Otherwise its stored bytes are printed.\n"
+    "Examples:\n  covey get greeting\n"
+    "  covey get cart --json   # with its context or version");
   add_key(get, out, raw, true);
-  auto& remove = add_command(app, "delete",
-                             "Delete the current values of one or more keys",
-                             "Without --context, the key is read first. Values "
-                             "written after that read are\n"
-                             "not deleted, except in a linearizable keyspace.\n"
-                             "Examples:\n"
-                             "  covey delete greeting\n"
-                             "  covey delete greeting --context TOKEN");
+  auto& remove = add_command(
+    app, "delete", "Delete the current values of one or more keys",
+    "Without --context, the key is read first. Values "
+    "written after that read are\n"
+    "not deleted, except in a linearizable or mergeable keyspace.\n"
+    "Examples:\n"
+    "  covey delete greeting\n"
+    "  covey delete greeting --context TOKEN");
   add_key(remove, out, raw, true);
   remove.add_option("MORE", out.more_keys, "Additional keys to delete")
     ->option_text("...");
   add_context(remove, raw);
   add_quorum(remove, raw);
   add_if_version(remove, raw);
+  add_mergeable_commands(app, out, adders_for(out, raw));
   add_transact(app, out);
   add_import(app, out, raw);
   auto& dump
@@ -402,7 +422,8 @@ void check_if_version(options& out, const std::string& text) {
 // Translates what CLI11 filled; throws CLI::ValidationError.
 void check(options& out, const raw_options& raw) {
   check_cluster_options(out, raw.cluster);
-  out.request.time_to_live = std::chrono::seconds{raw.ttl_s};
+  if (raw.ttl_s != 0)
+    out.request.time_to_live = std::chrono::seconds{raw.ttl_s};
   if (raw.strict)
     out.request.quorum = core::quorum_kind::strict;
   else if (raw.sloppy)

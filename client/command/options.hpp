@@ -50,8 +50,12 @@ struct options : cluster_options {
   std::optional<std::string> if_equal;
   // put and delete only.
   std::optional<key_version> if_version;
-  // increment only.
+  // increment, counter add and map increment only.
   int64_t by = 1;
+  /// Of the commands for sets and maps: the words after the key.
+  std::vector<std::string> elements;
+  /// Of counter and map: the subcommand.
+  std::string verb;
   // delete only: beside the first.
   std::vector<std::string> more_keys;
   // keyspace only.

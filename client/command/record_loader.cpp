@@ -42,6 +42,9 @@ void record_loader::put(std::string key, std::string record) {
 }
 
 void record_loader::add_whole(std::string key, std::string record) {
+  // A set or map may have grown too large for one operation.
+  if (takes_parts_)
+    record = without_entries(std::move(record), wall_clock_ms());
   auto elements = elements_of(record);
   if (elements && !takes_parts_
       && !leaderless_refusal(elements->kind).empty()) {

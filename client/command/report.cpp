@@ -24,6 +24,17 @@ bool lacks_majority(const failure& f) {
          && f.text.find("majority") != std::string::npos;
 }
 
+/// Errors of mergeable keyspaces that say what to do themselves, and for which
+/// the usual advice for their code is wrong.
+bool has_own_advice(const failure& f) {
+  auto mentions = [&f](const char* words) {
+    return f.text.find(words) != std::string::npos;
+  };
+  return (f.code == errc::behind && mentions("read the key again"))
+         || ((f.code == errc::value_too_large || f.code == errc::bad_message)
+             && mentions("a keyspace with the policy"));
+}
+
 } // namespace
 
 int exit_code(errc code) {
@@ -128,7 +139,8 @@ std::string error_line(const std::string& command, const failure& f) {
     line += f.maybe_written
               ? "; the write may have been applied: read the key to check"
               : "; nothing was written";
-  line += lacks_majority(f) ? "." : ". " + advice(f.code) + '.';
+  line += lacks_majority(f) || has_own_advice(f) ? "."
+                                                 : ". " + advice(f.code) + '.';
   for (auto& c : line)
     if (c == '\n' || c == '\r')
       c = ' ';
