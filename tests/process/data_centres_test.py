@@ -10,11 +10,13 @@ from typing import Any
 
 from centres import spread
 from cluster import BIN, Cluster, ProcessTest, wait_until
+from mergeable_case import MergeableCase
 
 KEYS = 4000
 FEW = 100
 VALUE_SIZE = 1000
 PATIENCE = 60
+POLICIES = "siblings", "lww", "mergeable"
 
 
 def value(i: int) -> str:
@@ -199,6 +201,57 @@ class DataCentresTest(ProcessTest):
             PATIENCE,
             "it has been given what it missed",
         )
+
+
+class LocalRedisTest(MergeableCase):
+    """Redis clients at LOCAL_QUORUM, with one node in each data centre."""
+
+    def setUp(self) -> None:
+        databases = {"redis.databases": json.dumps(POLICIES)}
+        self.cluster = self.start_split(1, dict(zip(POLICIES, POLICIES)), **databases)
+
+    def test_del_works_while_the_other_data_centre_is_down(self) -> None:
+        keys = [f"k{i}" for i in range(20)]
+        everywhere, east = self.client(self.cluster["n1"], "ALL"), self.client(self.cluster["n1"])
+        for database in range(len(POLICIES)):
+            self.write(everywhere, f"SELECT {database}", *(f"SET {x} old" for x in keys))
+        self.cluster["n2"].kill()
+        wait_until(lambda: self.cluster.members_up("n1") == {"n1"}, PATIENCE, "n2 is down")
+        for database, policy in enumerate(POLICIES):
+            with self.subTest(policy):
+                self.write(east, f"SELECT {database}")
+                self.assertEqual([east("DEL k0"), east("DEL k0"), east("UNLINK k1")], [1, 0, 1])
+                self.assertEqual(east("DEL k2 k3 k3 missing k4"), 3)
+                self.assertEqual(east.pipeline(*(f"DEL {x}" for x in keys[5:])), [1] * 15)
+                lines = ["SET k0 a", "DEL k0", "GET k0", "DEL k0 k1", "SET k0 new", "GET k0"]
+                self.assertEqual(east.pipeline(*lines), ["+OK", 1, None, 0, "+OK", "new"])
+                if policy == "mergeable":
+                    self.write(east, "INCR visits", "HSET user name x", "EXPIRE user 1000")
+                else:
+                    self.assertRegex(east("INCR visits"), "^-CLUSTERDOWN")
+                    self.assertNotRegex(east("INCR visits"), r"2 \w+ in dc")
+        self.cluster["n2"].start()
+        self.cluster.wait_until_whole()
+        west = self.client(self.cluster["n2"])
+        for database, policy in enumerate(POLICIES):
+            self.write(west, f"SELECT {database}")
+            wait_until(
+                lambda: west(f"MGET {' '.join(keys)}") == ["new"] + [None] * 19,
+                PATIENCE,
+                f"the deletes in {policy} reach dc2",
+            )
+
+    def test_cluster_clients_stay_in_their_data_centre(self) -> None:
+        ports = {node.knobs["redis.port"] for node in self.cluster}
+        for node in self.cluster:
+            client, port = self.client(node), node.knobs["redis.port"]
+            ranges = client("CLUSTER SLOTS")
+            self.assertEqual({server[1] for x in ranges for server in x[2:]}, {port})
+            self.assertEqual(sum(last - first + 1 for first, last, *_ in ranges), 16384)
+            owners = re.findall(r"(?m):(\d+)@.* connected \d", client("CLUSTER NODES"))
+            self.assertEqual(owners, [str(port)])
+            ranges = self.client(node, "QUORUM")("CLUSTER SLOTS")
+            self.assertEqual({x[2][1] for x in ranges}, ports)
 
 
 if __name__ == "__main__":

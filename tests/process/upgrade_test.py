@@ -24,6 +24,8 @@ STORES = releases.ROOT / "tests/released"
 NODES = ["127.0.0.1:27101", "127.0.0.1:27102", "127.0.0.1:27103"]
 REDIS_PORT = "27111"
 NEW = pathlib.Path(BIN)
+# No release has these, so they are refused until all members are upgraded.
+NEW_POLICIES = "linearizable", "mergeable"
 Record = tuple[str, str]
 
 
@@ -154,8 +156,8 @@ class UpgradeTest(unittest.TestCase):
         for client in clients:
             client.start()
             self.addCleanup(client.over.set)
-        add_linearizable = [NEW / "covey", "--node", NODES[0], "keyspace", "add", "locks"]
-        add_linearizable += ["--policy", "linearizable", "--replication", "3"]
+        add = [NEW / "covey", "--node", NODES[0], "keyspace", "add", "--replication", "3"]
+        additions = [[*add, x, "--policy", x] for x in NEW_POLICIES]
         for number, programs in (1, NEW), (2, NEW), (2, self.old), (2, NEW), (3, NEW):
             # As the page for operators says.
             asked = ["may-stop", f"n{number}", "--wait-s", str(START_SECONDS)]
@@ -163,8 +165,9 @@ class UpgradeTest(unittest.TestCase):
                 [NEW / "covey", "--node", ",".join(NODES), *asked], seconds=2 * START_SECONDS
             )
             self.assertEqual(may.code, 0, may.err)
-            refusal = run_program(add_linearizable)
-            self.assertEqual(refusal.code, 5, refusal)
+            for addition in additions:
+                refusal = run_program(addition)
+                self.assertEqual(refusal.code, 5, refusal)
             self.stop(number)
             self.start(number, programs)
             self.wait_until_whole()
@@ -173,8 +176,9 @@ class UpgradeTest(unittest.TestCase):
             client.over.set()
             client.join()
             self.assertEqual(client.failures, [], self.logs())
-        wait_until(lambda: run_program(add_linearizable).code == 0, START_SECONDS, "it is added")
-        self.covey("locks", "put", "key", "value")
+        for policy, addition in zip(NEW_POLICIES, additions):
+            wait_until(lambda: run_program(addition).code == 0, START_SECONDS, f"{policy} is added")
+            self.covey(policy, "put", "key", "value")
 
 
 def load_tests(*_: object) -> unittest.TestSuite:
