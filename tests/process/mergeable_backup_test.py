@@ -46,7 +46,8 @@ class MergeableBackupTest(ProcessTest):
     def setUp(self):
         self.backups = pathlib.Path(tempfile.mkdtemp(prefix="covey-backup-"))
         self.addCleanup(shutil.rmtree, self.backups)
-        self.connect("default").flushall()
+        for keyspace in KEYSPACES:
+            self.delete_keys(keyspace)
 
     def covey(self, keyspace, *arguments, **options):
         return self.cluster.covey("--keyspace", keyspace, *arguments, **options)
@@ -55,6 +56,12 @@ class MergeableBackupTest(ProcessTest):
         client = redis.Redis("127.0.0.1", self.ports[node], [*KEYSPACES].index(keyspace))
         self.addCleanup(client.close)
         return client
+
+    def delete_keys(self, keyspace):
+        """FLUSHDB can take seconds."""
+        client = self.connect(keyspace)
+        for key in client.keys():
+            client.delete(key)
 
     def fill(self, keyspace):
         """Both nodes write, so that counters have two totals."""
@@ -188,7 +195,7 @@ class MergeableBackupTest(ProcessTest):
         self.backup("strict")
         self.restore("strict", "copy")
         self.assertEqual(self.contents("copy"), {b"large": members})
-        self.connect("strict").flushdb()
+        self.delete_keys("strict")
         self.done(self.covey("copy", "backup", self.backups / "back"))
         self.done(self.covey("copy", "restore", self.backups / "back", "--as", "strict"))
         self.assertEqual(self.contents("strict"), {b"large": members})
