@@ -30,7 +30,8 @@ public:
     : self_(self), table_reader_(std::move(reader)), records_(x.records),
       scheduler_(x.scheduler),
       ranges_(x.ranges), sweeper_{x.context, x.transaction,
-                                  x.metadata.watermarks, x.records},
+                                  x.metadata.watermarks, x.records,
+                                  x.durability},
       remover_{x.context, x.transaction, x.records, x.durability},
       rebuilder_{x.context.config.shard, x.metadata.filter, x.metadata.trees} {}
 

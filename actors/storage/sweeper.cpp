@@ -192,6 +192,8 @@ bool sweeper::commit(const std::vector<row_change>& changes) {
   };
   if (transaction_.run(apply_all) != status::ok)
     return false;
+  // Purging waits until each new version is on disk.
+  durability_.request_flush(transaction_.sequence());
   context_.node->worker.counters.purged += purged;
   context_.node->worker.counters.expired += changes.size() - purged;
   return true;

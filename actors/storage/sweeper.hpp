@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/actors/storage/durability_queue.hpp"
 #include "covey/actors/storage/range_query.hpp"
 #include "covey/actors/storage/record_store.hpp"
 #include "covey/actors/storage/slot_watermarks.hpp"
@@ -19,9 +20,10 @@ namespace covey {
 class sweeper {
 public:
   sweeper(const shard_context& context, shard_transaction& transaction,
-          slot_watermarks& watermarks, record_store& records)
+          slot_watermarks& watermarks, record_store& records,
+          durability_queue& durability)
     : context_(context), transaction_(transaction), watermarks_(watermarks),
-      records_(records) {}
+      records_(records), durability_(durability) {}
 
   /// Plans and sweeps, on an engine whose scans need no reader.
   void tick();
@@ -69,6 +71,7 @@ private:
   shard_transaction& transaction_;
   slot_watermarks& watermarks_;
   record_store& records_;
+  durability_queue& durability_;
   /// The planned slots. Only the first may have been scanned in part.
   std::deque<slot_cursor> cursors_;
   /// Since when work has been due without a break; 0 when idle.

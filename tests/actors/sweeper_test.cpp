@@ -17,7 +17,8 @@ struct fixture : test::shard_parts_fixture {
                                 now_us / 1000 + 1'000}}});
   }
 
-  sweeper subject{context, transaction, metadata.watermarks, records};
+  sweeper subject{context, transaction, metadata.watermarks, records,
+                  durability};
 };
 
 } // namespace
