@@ -56,6 +56,10 @@ const std::map<std::string, planted_bug> bugs{
   {"trust-unsettled", planted_bug::trust_unsettled},
   {"ignore-contested-read", planted_bug::ignore_contested_read},
   {"ignore-contested-write", planted_bug::ignore_contested_write},
+  {"join-context", planted_bug::join_context},
+  {"collapse-entries", planted_bug::collapse_entries},
+  {"skip-readd", planted_bug::skip_readd},
+  {"retry-increment", planted_bug::retry_increment},
   {"repair-backwards", planted_bug::repair_backwards},
 };
 
@@ -156,6 +160,8 @@ int simulate(int argc, char** argv) {
   app.add_flag(
     "--rounds", scenario.rounds,
     "Run only read-modify-write commands, and check linearizability");
+  app.add_flag("--mergeable", scenario.mergeable,
+               "Run only counters, sets and maps in a mergeable keyspace");
   app.add_flag("--linearizable", scenario.linearizable,
                "Also run transactions in a linearizable keyspace, and check "
                "strict serializability");

@@ -10,7 +10,9 @@
 #include "covey/tests/simulation/faults/identities.hpp"
 #include "covey/tests/simulation/faults/lost_disk.hpp"
 #include "covey/tests/simulation/faults/member_operator.hpp"
+#include "covey/tests/simulation/faults/merge_scenario.hpp"
 #include "covey/tests/simulation/faults/moved_slots.hpp"
+#include "covey/tests/simulation/faults/recovery.hpp"
 #include "covey/tests/simulation/faults/refused_writes.hpp"
 #include "covey/tests/simulation/faults/replacements.hpp"
 #include "covey/tests/simulation/faults/update_scenario.hpp"
@@ -71,6 +73,8 @@ public:
       return run_absent_carrier(sys_, net_, options_);
     if (options_.rounds || breaks_updates(options_.planted))
       return run_update_scenario(sys_, net_, options_);
+    if (options_.mergeable || breaks_merges(options_.planted))
+      return run_merge_scenario(sys_, net_, options_);
     auto shape = draw_cluster(net_, options_);
     auto load = draw_workload(net_, options_);
     // Fewer copies than a majority may be lost with a disk, and be left out by
@@ -213,25 +217,9 @@ private:
 
   void hand_over(sim_cluster& cluster, faults& storm, history& log,
                  const std::string& otherwise) {
-    auto whole = [&] {
-      return cluster.connected() && members_->settled() && cluster.no_hints();
-    };
-    auto limit = net_.now() + settling_time(cluster);
-    // Nodes that give up only now are started again.
-    for (; !whole() && net_.now() < limit; cluster.bury()) {
-      storm.calm();
-      net_.run_for(milliseconds(100));
-      members_->look_after();
-    }
-    if (!whole())
+    if (!await_recovery(net_, cluster, storm, *members_))
       out_.violations.push_back(otherwise + cluster.hints());
     log.handed_over(net_.now_us());
-  }
-
-  /// Slots may have to move for several members, one after the other.
-  static std::chrono::seconds settling_time(const sim_cluster& cluster) {
-    const auto& options = cluster.options();
-    return std::chrono::seconds(options.joins || options.losses ? 240 : 60);
   }
 
   /// The first from `n` on that was not removed.
@@ -334,15 +322,7 @@ private:
 
   /// Replicas must become equal without being read.
   void become_equal(sim_cluster& cluster, faults& storm) {
-    auto limit = net_.now() + std::chrono::seconds(30);
-    auto different = cluster.divergence();
-    for (; !different.empty() && net_.now() < limit; cluster.bury()) {
-      storm.calm();
-      net_.run_for(milliseconds(200));
-      if (cluster.connected())
-        different = cluster.divergence();
-    }
-    for (const auto& key : different)
+    for (const auto& key : await_convergence(net_, cluster, storm))
       out_.violations.push_back("replicas of " + key
                                 + " differ after all were "
                                   "compared for half a minute");

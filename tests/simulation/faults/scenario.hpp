@@ -27,6 +27,8 @@ struct scenario_options {
   bool updates = false;
   /// Runs the read-modify-write scenario instead of the general one.
   bool rounds = false;
+  /// Runs the scenario of merge_scenario.hpp instead of the general one.
+  bool mergeable = false;
   /// Runs the scenario of absent_carrier.hpp instead of the general one.
   bool absent_carrier = false;
   /// Transactions run in a linearizable keyspace, beside the other clients.

@@ -176,6 +176,8 @@ public:
   bool serves(host n) const {
     return !nodes_[n].gateways.empty();
   }
+  /// A random node that serves clients, if there is one.
+  std::optional<host> pick_serving();
   /// True when every node that has not ended is up to stay, and has a link to
   /// every other.
   bool connected() const;

@@ -145,6 +145,16 @@ uint64_t sim_cluster::replanned() const {
   return result;
 }
 
+std::optional<host> sim_cluster::pick_serving() {
+  auto first = net_.random()() % size();
+  for (host i = 0; i < size(); ++i) {
+    auto n = static_cast<host>((first + i) % size());
+    if (is_up(n) && serves(n))
+      return n;
+  }
+  return std::nullopt;
+}
+
 bool sim_cluster::connected() const {
   for (host n = 0; n < size(); ++n) {
     const auto& node = nodes_[n];

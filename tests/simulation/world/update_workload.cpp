@@ -63,16 +63,6 @@ void update_workload::begin_history() {
   self_->delayed_send(self_, mix_.interval, go_atom::value);
 }
 
-std::optional<host> update_workload::pick_node() {
-  auto first = net_.random()() % cluster_.size();
-  for (host i = 0; i < cluster_.size(); ++i) {
-    auto node = static_cast<host>((first + i) % cluster_.size());
-    if (cluster_.is_up(node) && cluster_.serves(node))
-      return node;
-  }
-  return std::nullopt;
-}
-
 void update_workload::act(key_log& log) {
   auto dice = net_.random()() % 100;
   // With plain writes a native get would return siblings.
@@ -125,7 +115,7 @@ void update_workload::write(key_log& log, const key_event& event,
     request.set_repeated(true);
     write(log, event, request);
   };
-  auto node = pick_node();
+  auto node = cluster_.pick_serving();
   if (!node) {
     if (request.repeated())
       on_unknown();
@@ -161,7 +151,7 @@ void update_workload::write(key_log& log, const key_event& event,
 }
 
 void update_workload::read(key_log& log, core::consistency_level level) {
-  auto node = pick_node();
+  auto node = cluster_.pick_serving();
   if (!node)
     return;
   wire::GetRequest request;

@@ -53,7 +53,6 @@ private:
 
   void begin_history();
   void act(key_log& log);
-  std::optional<host> pick_node();
   void write(key_log& log, const key_event& event, wire::PutRequest request);
   void read(key_log& log, core::consistency_level level);
 
