@@ -26,6 +26,7 @@ test-long: everything ## Run the soak tests and seed sweeps that are too slow fo
 	build/release/tests/covey_simulate --seeds 1000
 	build/release/tests/covey_simulate --rounds --seeds 250
 	build/release/tests/covey_simulate --linearizable --seeds 500
+	build/release/tests/covey_simulate --mergeable --seeds 300
 	COVEY_BIN=build/release COVEY_LONG_TESTS=1 python3 -B tests/process/package_test.py
 	COVEY_BIN=build/release python3 -B tests/process/tls_soak.py
 	$(MAKE) -j1 test-sanitizers test-threads test-upgrades histories chaos chaos-datacentres
@@ -39,6 +40,7 @@ test-sanitizers: setup-all ## Run unit tests and the simulation under ASan and U
 	@ctest --preset asan -L unit -R '^(core|storage|messages)\.' $(if $(EXCLUDE),-E '$(EXCLUDE)')
 	@build/asan/tests/covey_simulate --seeds $(SANITIZER_SEEDS)
 	@build/asan/tests/covey_simulate --linearizable --seeds 5
+	@build/asan/tests/covey_simulate --mergeable --seeds 3
 
 .PHONY: test-threads
 test-threads: setup-all build ## Run nodes with several workers under ThreadSanitizer

@@ -266,6 +266,9 @@ replica_op node_fixture::operation(replica_verb verb, const std::string& key,
     case replica_verb::restore:
       op.emplace<replica_restore>().record = bytes;
       break;
+    case replica_verb::edit:
+      op.emplace<replica_edit>().payload = bytes;
+      break;
     case replica_verb::write:
       op.emplace<replica_write>().record = bytes;
       break;

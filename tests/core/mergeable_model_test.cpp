@@ -13,7 +13,6 @@
 
 namespace mergeable_model_test {
 
-using namespace covey;
 using namespace covey::core;
 
 namespace {
@@ -123,7 +122,7 @@ private:
       known |= other.known;
     }
 
-    test::mergeable_replica replica;
+    covey::test::mergeable_replica replica;
     operation_set known;
   };
 
@@ -198,7 +197,7 @@ private:
   std::mt19937_64 random_;
   value_kind type_;
   bool resets_;
-  test::mergeable_world world_;
+  covey::test::mergeable_world world_;
   operation_log log_;
   std::vector<tracked_replica> replicas_;
   /// Earlier states, as hints and slow readers have them.
@@ -211,7 +210,7 @@ private:
 
 CAF_TEST(replicas agree with the model at every step and converge) {
   std::string errors;
-  for (uint64_t seed = 0; seed < test::random_cases(600); ++seed)
+  for (uint64_t seed = 0; seed < covey::test::random_cases(600); ++seed)
     if (auto x = random_history{seed, edit_defect::none}.run(); !x.empty())
       errors += "seed " + std::to_string(seed) + ": " + x + "\n";
   CAF_CHECK_EQUAL(errors, "");
@@ -228,12 +227,12 @@ CAF_TEST(the model finds each planted defect) {
 }
 
 CAF_TEST(a record does not grow over a million adds and removes) {
-  test::mergeable_world world;
-  test::mergeable_replica east{world, 1};
-  test::mergeable_replica west{world, 2};
+  covey::test::mergeable_world world;
+  covey::test::mergeable_replica east{world, 1};
+  covey::test::mergeable_replica west{world, 2};
   east.run("sadd kept");
   size_t early_bytes = 0;
-  for (uint64_t i = 0; i < test::random_cases(500'000); ++i) {
+  for (uint64_t i = 0; i < covey::test::random_cases(500'000); ++i) {
     auto member = std::to_string(i + 1'000'000);
     east.write(merge_form::command, encode({"sadd", "key", member}));
     west.receive(east);

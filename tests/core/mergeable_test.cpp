@@ -9,7 +9,6 @@
 
 namespace mergeable_test {
 
-using namespace covey;
 using namespace covey::core;
 
 namespace {
@@ -26,7 +25,7 @@ struct two_replicas {
     CAF_CHECK_EQUAL(east.show(), west.show());
     return east.show();
   }
-  bool sweep(test::mergeable_replica& at, uint64_t watermark_ms) {
+  bool sweep(covey::test::mergeable_replica& at, uint64_t watermark_ms) {
     auto r = at.record();
     auto changed = remove_expired_entries(r, watermark_ms, ++world.now_us);
     at.store(r);
@@ -39,9 +38,9 @@ struct two_replicas {
     return result;
   }
 
-  test::mergeable_world world;
-  test::mergeable_replica east{world, 1};
-  test::mergeable_replica west{world, 2};
+  covey::test::mergeable_world world;
+  covey::test::mergeable_replica east{world, 1};
+  covey::test::mergeable_replica west{world, 2};
 };
 
 } // namespace
@@ -173,6 +172,17 @@ CAF_TEST(an unseen expiry spares what was written after it was due) {
   CAF_CHECK_EQUAL(heal(), "new");
 }
 
+CAF_TEST(a write after the expiry spares a concurrent earlier add) {
+  east.run("sadd old");
+  east.run("expire 10");
+  heal();
+  west.run("sadd unseen");
+  world.pass_s(20);
+  east.run("sadd new");
+  CAF_CHECK_EQUAL(heal(), "new unseen");
+  CAF_CHECK_EQUAL(east.state().expires_at_ms, 0U);
+}
+
 CAF_TEST(a newer SET does not inherit a concurrent expiry) {
   east.run("set one ex 10");
   west.run("set two");
@@ -237,7 +247,7 @@ CAF_TEST(an increment ignores the totals of an emptied keyspace) {
 }
 
 CAF_TEST(restoring at several replicas counts each total once) {
-  test::mergeable_replica source{world, 3};
+  covey::test::mergeable_replica source{world, 3};
   source.run("incrby 5");
   east.write(merge_form::revive, source.bytes);
   west.write(merge_form::revive, source.bytes);
