@@ -35,7 +35,8 @@ errc convert_to_batch(client_mutate& mutation, size_t max_bytes,
   }
   mutation.command = core::encode_batch(transaction->steps);
   mutation.is_batch = true;
-  if (transaction->steps.size() <= core::max_batch_commands
+  // The Redis port adds one step of its own.
+  if (transaction->steps.size() <= core::max_batch_commands + 1
       && mutation.command.size() <= max_bytes)
     return errc::none;
   text = "a transaction in a mergeable keyspace is limited to "

@@ -67,14 +67,23 @@ counter_total decode_total(std::string_view value) {
   return static_cast<counter_total>((zigzag & 1U) != 0 ? ~half : half);
 }
 
-std::string encode_expiry(uint64_t at_ms) {
+std::string encode_expiry(uint64_t at_ms, bool elapsed) {
   std::string result;
   byte_writer{result}.varint(at_ms);
+  // The longer payload wins when two states of one entry are merged.
+  if (elapsed)
+    byte_writer{result}.u8(1);
   return result;
 }
 
 uint64_t expiry_of(const sibling& entry) {
   return byte_reader{entry.value}.varint();
+}
+
+bool has_elapsed(const sibling& expiry) {
+  byte_reader in{expiry.value};
+  in.varint();
+  return in.u8() == 1;
 }
 
 value_kind type_of(entry_kind x) {

@@ -32,9 +32,11 @@ entry_payload decode_entry(const sibling& entry);
 std::string encode_total(counter_total x);
 counter_total decode_total(std::string_view value);
 
-/// Milliseconds since 1970.
-std::string encode_expiry(uint64_t at_ms);
+/// `at_ms`: milliseconds since 1970. `elapsed`: a write has found the key
+/// expired, and has started a new value.
+std::string encode_expiry(uint64_t at_ms, bool elapsed = false);
 uint64_t expiry_of(const sibling& entry);
+bool has_elapsed(const sibling& expiry);
 
 inline bool is_counter(entry_kind x) {
   return x == entry_kind::counter || x == entry_kind::field_counter;

@@ -11,21 +11,54 @@ namespace {
 
 constexpr uint64_t stamps_per_ms = 1000;
 
+/// Whether `s` decides the expiry time of the key, unless a newer entry does.
+bool sets_expiry(const sibling& s) {
+  if (s.entry == entry_kind::expiry)
+    return !s.value.empty() && !has_elapsed(s);
+  return s.entry == entry_kind::string && !s.tombstone;
+}
+
+/// Whether a concurrent write had replaced the expiry time before it was due.
+bool was_overridden(const sibling& expiry, const record& r) {
+  return std::any_of(r.siblings.begin(), r.siblings.end(),
+                     [&expiry](const sibling& s) {
+                       return sets_expiry(s) && is_older(expiry, s)
+                              && s.stamp <= last_expiring_stamp(expiry);
+                     });
+}
+
+/// The expiry entry whose entries the sweeper must remove next; null if none.
+const sibling* next_to_sweep(const record& r) {
+  key_expiry found{r, 0};
+  auto is_hidden = [&found](const sibling& s) {
+    return !s.tombstone && s.stamp <= last_expiring_stamp(*found.elapsed);
+  };
+  return found.elapsed != nullptr
+             && std::any_of(r.siblings.begin(), r.siblings.end(), is_hidden)
+           ? found.elapsed
+           : found.current;
+}
+
 } // namespace
 
 bool is_older(const sibling& x, const sibling& y) {
   return std::tie(x.stamp, x.id) < std::tie(y.stamp, y.id);
 }
 
-const sibling* find_expiry(const record& r, uint64_t emptied_us) {
-  const sibling* newest = nullptr;
+key_expiry::key_expiry(const record& r, uint64_t emptied_us) {
+  auto hidden_until = emptied_us;
   for (const auto& s : r.siblings)
-    if ((s.entry == entry_kind::expiry || s.entry == entry_kind::string)
-        && !s.tombstone && s.stamp > emptied_us
-        && (newest == nullptr || is_older(*newest, s)))
-      newest = &s;
-  return newest != nullptr && newest->entry == entry_kind::expiry ? newest
-                                                                  : nullptr;
+    if (s.entry == entry_kind::expiry && has_elapsed(s) && s.stamp > emptied_us
+        && last_expiring_stamp(s) > hidden_until && !was_overridden(s, r)) {
+      elapsed = &s;
+      hidden_until = last_expiring_stamp(s);
+    }
+  for (const auto& s : r.siblings)
+    if (sets_expiry(s) && s.stamp > hidden_until
+        && (current == nullptr || is_older(*current, s)))
+      current = &s;
+  if (current != nullptr && current->entry != entry_kind::expiry)
+    current = nullptr;
 }
 
 uint64_t last_expiring_stamp(const sibling& expiry) {
@@ -35,7 +68,7 @@ uint64_t last_expiring_stamp(const sibling& expiry) {
 }
 
 std::optional<uint64_t> expired_entries_removable_ms(const record& r) {
-  const auto* expiry = find_expiry(r, 0);
+  const auto* expiry = next_to_sweep(r);
   if (expiry == nullptr)
     return std::nullopt;
   return last_expiring_stamp(*expiry) / stamps_per_ms;
@@ -45,7 +78,7 @@ bool remove_expired_entries(record& r, uint64_t watermark_ms, uint64_t now_us) {
   auto removable_ms = expired_entries_removable_ms(r);
   if (!removable_ms || *removable_ms >= watermark_ms)
     return false;
-  auto expiry = *find_expiry(r, 0);
+  auto expiry = *next_to_sweep(r);
   auto last_stamp = last_expiring_stamp(expiry);
   auto is_expired = [&](const sibling& s) {
     return s.stamp <= last_stamp && s.id != expiry.id;

@@ -12,9 +12,19 @@ namespace covey::core {
 /// Orders entries by timestamp, then by dot.
 bool is_older(const sibling& x, const sibling& y);
 
-/// The newest expiry entry, unless a SET is newer still. Null if there is none.
-/// Entries with a timestamp up to `emptied_us` do not count.
-const sibling* find_expiry(const record& r, uint64_t emptied_us);
+/// The expiry entries of a record that are in effect. Either may be null, and
+/// either may be a tombstone, which does not keep a deleted key from being
+/// purged.
+struct key_expiry {
+  /// Entries with a timestamp up to `emptied_us` do not count.
+  key_expiry(const record& r, uint64_t emptied_us);
+
+  /// That of the key's previous value. It hides the entries of that value which
+  /// were still on their way when the next value began.
+  const sibling* elapsed = nullptr;
+  /// The newest of the others, unless a SET is newer still. It may be due.
+  const sibling* current = nullptr;
+};
 
 /// Entries with a timestamp up to this one expire with `expiry`. Later ones
 /// were written by a replica that had not seen it, and start a new value.
@@ -24,9 +34,9 @@ uint64_t last_expiring_stamp(const sibling& expiry);
 /// entries may be removed. Until then, a partition may hide an extension.
 std::optional<uint64_t> expired_entries_removable_ms(const record& r);
 
-/// Removes the expired entries if the watermark allows it, and turns the expiry
-/// entry into a tombstone dated `now_us`. Every replica arrives at the same
-/// version on its own. Returns true if the record has changed.
+/// Removes the expired entries if the watermark allows it, and turns their
+/// expiry entry into an empty tombstone dated `now_us`. Every replica arrives
+/// at the same version on its own. Returns true if the record has changed.
 bool remove_expired_entries(record& r, uint64_t watermark_ms, uint64_t now_us);
 
 } // namespace covey::core

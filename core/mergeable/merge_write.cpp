@@ -63,7 +63,8 @@ merge_result merge_write::run_batch(std::string_view payload,
                                     merge_commands& commands) {
   byte_reader in{payload};
   auto count = in.varint();
-  if (!in.ok() || count > max_batch_commands)
+  // The Redis port adds one command to a transaction.
+  if (!in.ok() || count > max_batch_commands + 1)
     return malformed("batch");
   std::string replies;
   size_t reply_bytes = 0;

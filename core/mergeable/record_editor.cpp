@@ -8,7 +8,10 @@
 namespace covey::core {
 
 record_editor::record_editor(record& target, const edit_author& author)
-  : target_(target), author_(author), entries_(target, author.when) {
+  : target_(target), author_(author), entries_(target, author.when),
+    stamp_(author.stamp) {
+  if (entries_.elapsed)
+    stamp_ = std::max(stamp_, last_expiring_stamp(*entries_.elapsed) + 1);
   for (const auto& element : entries_.elements)
     for (const auto& s : element.second)
       bytes_ += s.value.size();
@@ -23,7 +26,7 @@ const std::vector<sibling>& record_editor::find(std::string_view name) const {
 sibling record_editor::make_entry(entry_kind kind, std::string payload) {
   sibling result;
   result.id = author_.next_dot();
-  result.stamp = author_.stamp;
+  result.stamp = stamp_;
   result.entry = kind;
   result.value = payloads_.emplace_back(std::move(payload));
   if (author_.defect == edit_defect::collapse_entries)
@@ -66,6 +69,8 @@ void record_editor::put(entry_kind kind, const entry_payload& payload) {
   if (author_.defect == edit_defect::skip_readd && kind == entry_kind::member
       && !find(payload.name).empty())
     return;
+  if (!exists())
+    entries_.expiry.reset();
   // A member that is present needs a new dot too, to survive concurrent
   // removes.
   drop(payload.name, [](const sibling&) {
@@ -79,6 +84,8 @@ void record_editor::increment(entry_kind kind, std::string_view name,
   auto is_own_total = [this](const sibling& s) {
     return is_counter(s.entry) && s.id.inc == author_.writer;
   };
+  if (!exists())
+    entries_.expiry.reset();
   counter_total total = amount;
   for (const auto& s : find(name))
     if (is_own_total(s))
@@ -89,6 +96,7 @@ void record_editor::increment(entry_kind kind, std::string_view name,
 
 void record_editor::assign(std::string_view packed) {
   clear();
+  entries_.expiry.reset();
   auto type = kind_of(packed);
   if (type == value_kind::string)
     return insert(entry_kind::string, {{}, packed});
@@ -99,12 +107,9 @@ void record_editor::assign(std::string_view packed) {
 }
 
 bool record_editor::remove(std::string_view name) {
-  auto removed = drop(name, [this](const sibling& s) {
+  return drop(name, [this](const sibling& s) {
     return is_observed(s);
   });
-  if (!exists())
-    entries_.expiry.reset();
-  return removed;
 }
 
 void record_editor::remove_all() {
@@ -114,14 +119,11 @@ void record_editor::remove_all() {
     names.push_back(element.first);
   for (auto name : names)
     remove(name);
-  if (entries_.expiry && is_observed(*entries_.expiry))
-    entries_.expiry.reset();
 }
 
 void record_editor::clear() {
   changed_ = true;
   entries_.elements.clear();
-  entries_.expiry.reset();
   bytes_ = 0;
 }
 
@@ -134,20 +136,35 @@ void record_editor::set_expiry(uint64_t at_ms) {
     entries_.expiry = make_entry(entry_kind::expiry, encode_expiry(at_ms));
 }
 
+void record_editor::append_expiry_entries() {
+  auto& all = target_.siblings;
+  if (entries_.expiry) {
+    // Entries must expire even if their timestamp is ahead of the expiry time.
+    auto last_stamp = last_expiring_stamp(*entries_.expiry);
+    for (auto& s : all)
+      if (s.stamp == stamp_)
+        s.stamp = std::min(s.stamp, last_stamp);
+    all.push_back(*entries_.expiry);
+    all.back().tombstone = all.back().tombstone || !exists();
+  }
+  if (entries_.elapsed) {
+    all.push_back(*entries_.elapsed);
+    all.back().tombstone = true;
+    all.back().value
+      = payloads_.emplace_back(encode_expiry(expiry_of(all.back()), true));
+  }
+}
+
 void record_editor::finish() {
   if (!changed_ && !target_.siblings.empty())
     return;
-  // Entries whose timestamp is ahead of the expiry time must expire as well.
-  if (entries_.expiry && author_.stamp > last_expiring_stamp(*entries_.expiry))
-    set_expiry(entries_.expires_at_ms());
   auto& all = target_.siblings;
   all.clear();
   for (const auto& element : entries_.elements)
     all.insert(all.end(), element.second.begin(), element.second.end());
-  if (entries_.expiry)
-    all.push_back(*entries_.expiry);
+  append_expiry_entries();
   // Purging and the order of later writes rely on the newest timestamp.
-  if (target_.highest_stamp() < author_.stamp) {
+  if (target_.highest_stamp() < stamp_) {
     all.push_back(make_entry(entry_kind::none, {}));
     all.back().tombstone = true;
   }

@@ -64,9 +64,9 @@ public:
   void assign(std::string_view packed);
   /// Returns true if that has removed the element.
   bool remove(std::string_view name);
-  /// Removes all elements and the expiry, subject to `observed`.
+  /// Removes all elements, subject to `observed`.
   void remove_all();
-  /// Drops everything, whatever the client has observed.
+  /// Removes all elements, whatever the client has observed.
   void clear();
   /// 0 removes the expiry. A time that is due deletes the key.
   void set_expiry(uint64_t at_ms);
@@ -84,11 +84,14 @@ private:
   /// Returns true if the element existed and has no entries left.
   bool drop(std::string_view name,
             const std::function<bool(const sibling&)>& selects);
+  void append_expiry_entries();
   bool is_observed(const sibling& entry) const;
 
   record& target_;
   const edit_author& author_;
   visible_entries entries_;
+  /// Of new entries.
+  uint64_t stamp_;
   size_t bytes_ = 0;
   /// The payloads of new entries.
   std::deque<std::string> payloads_;

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <utility>
 
 namespace covey::core {
 
@@ -44,12 +45,14 @@ struct element_summary {
 } // namespace
 
 visible_entries::visible_entries(const record& r, const visibility& when) {
-  auto hidden_until = when.emptied_us;
-  const auto* found = find_expiry(r, when.emptied_us);
-  if (found != nullptr && expiry_of(*found) <= when.now_ms) {
-    hidden_until = last_expiring_stamp(*found);
-    found = nullptr;
-  }
+  key_expiry found{r, when.emptied_us};
+  if (found.current != nullptr && expiry_of(*found.current) <= when.now_ms)
+    found.elapsed = std::exchange(found.current, nullptr);
+  if (found.elapsed != nullptr)
+    elapsed = *found.elapsed;
+  if (found.current != nullptr)
+    expiry = *found.current;
+  auto hidden_until = elapsed ? last_expiring_stamp(*elapsed) : when.emptied_us;
   auto is_data = [hidden_until](const sibling& s) {
     return !s.tombstone && s.stamp > hidden_until && s.entry != entry_kind::none
            && s.entry != entry_kind::expiry;
@@ -64,8 +67,6 @@ visible_entries::visible_entries(const record& r, const visibility& when) {
   for (const auto& s : r.siblings)
     if (is_data(s) && type_of(s.entry) == type)
       elements[decode_entry(s).name].push_back(s);
-  if (found != nullptr)
-    expiry = *found;
 }
 
 value_state visible_entries::render() const {

@@ -27,7 +27,7 @@ struct visible_entries {
   visible_entries(const record& r, const visibility& when);
 
   uint64_t expires_at_ms() const {
-    return expiry ? expiry_of(*expiry) : 0;
+    return expiry && !elements.empty() ? expiry_of(*expiry) : 0;
   }
   /// The packed value (core/redis/collection.hpp) and its expiry time.
   value_state render() const;
@@ -37,7 +37,10 @@ struct visible_entries {
   /// By member or field; a string has one element with an empty name. An
   /// element has one entry for each concurrent write and for each total.
   std::map<std::string_view, std::vector<sibling>> elements;
+  /// Not due. A key without elements keeps it for concurrent adds.
   std::optional<sibling> expiry;
+  /// The latest expiry that is due.
+  std::optional<sibling> elapsed;
 };
 
 /// The value of a string or field: the newest register plus all totals. A

@@ -172,15 +172,63 @@ CAF_TEST(an unseen expiry spares what was written after it was due) {
   CAF_CHECK_EQUAL(heal(), "new");
 }
 
-CAF_TEST(a write after the expiry spares a concurrent earlier add) {
-  east.run("sadd old");
-  east.run("expire 10");
+CAF_TEST(a total from before the expiry stays gone if it arrives late) {
+  west.run("incrby 100");
+  west.run("expire 10");
   heal();
-  west.run("sadd unseen");
+  west.run("incr");
+  auto late = west;
   world.pass_s(20);
-  east.run("sadd new");
-  CAF_CHECK_EQUAL(heal(), "new unseen");
-  CAF_CHECK_EQUAL(east.state().expires_at_ms, 0U);
+  CAF_CHECK_EQUAL(east.run("incr"), "1");
+  east.run("expire 10");
+  CAF_CHECK_EQUAL(heal(), "1");
+  world.pass_s(20);
+  east.run("del");
+  east.receive(late);
+  CAF_CHECK_EQUAL(east.show(), "");
+}
+
+CAF_TEST(the sweeper removes entries that arrived after a new value began) {
+  west.run("sadd old");
+  west.run("expire 10");
+  heal();
+  west.run("sadd late");
+  world.pass_s(20);
+  east.run("del");
+  CAF_CHECK_EQUAL(heal(), "");
+  CAF_CHECK(sweep(east, world.when().now_ms - 1000));
+  CAF_CHECK(may_purge(east.record(), world.when().now_ms + 1));
+}
+
+CAF_TEST(an elapsed expiry spares a SET that had replaced it in time) {
+  east.run("set 1 ex 10");
+  west.run("set 50");
+  world.pass_s(20);
+  east.run("incr");
+  CAF_CHECK_EQUAL(heal(), "51");
+}
+
+CAF_TEST(an add that survives a remove keeps the expiry time) {
+  for (const auto* remove : {"srem a", "del"}) {
+    east.run("sadd a");
+    east.run("expire 10");
+    heal();
+    east.run(remove);
+    CAF_CHECK(may_purge(east.record(), world.when().now_ms + 1));
+    west.run("sadd b");
+    CAF_CHECK_EQUAL(heal(), "b");
+    world.pass_s(20);
+    CAF_CHECK_EQUAL(heal(), "");
+  }
+}
+
+CAF_TEST(a new value does not inherit the expiry of a deleted one) {
+  for (const auto* write : {"incr", "sadd a", "set a", "set a keepttl"}) {
+    east.run("set 1 ex 10");
+    east.run("del");
+    east.run(write);
+    CAF_CHECK_EQUAL(east.state().expires_at_ms, 0U);
+  }
 }
 
 CAF_TEST(a newer SET does not inherit a concurrent expiry) {
