@@ -16,7 +16,7 @@ foreach(file IN LISTS files)
     LABELS process TIMEOUT 450
     ENVIRONMENT "COVEY_BIN=$<TARGET_FILE_DIR:coveyd>")
 endforeach()
-set_tests_properties(process.package PROPERTIES TIMEOUT 900)
+set_tests_properties(process.package process.moves PROPERTIES TIMEOUT 900)
 # Compiles in the background unless it is cached. Skipped if the history lacks the commit.
 add_test(NAME process.release_from_git_history
   COMMAND ${low_priority} ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/releases.py)
