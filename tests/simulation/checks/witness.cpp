@@ -110,11 +110,12 @@ void witness::stored(uint64_t now_us, core::incarnation own,
     if (!after.seen.covers(s.id) && !(after.empty() && is_dead(s, now_us)))
       complain("loses " + std::string{s.value} + " without a trace");
   for (const auto& s : after.siblings) {
-    // Ballots are unique only within a key.
+    // Ballots are unique only within a key. The incarnation must not seed the
+    // hash: short keys collide under consecutive seeds.
     auto id = s.id;
     if (id.inc == core::update_incarnation
         || id.inc == core::carried_incarnation)
-      id.inc = core::hash64(key, id.inc);
+      id.inc += core::hash64(key);
     auto known = values_.emplace(id, s.value).first;
     stamps_[known->second].emplace(s.stamp, now_us);
     if (!s.tombstone && known->second != s.value)
