@@ -96,8 +96,11 @@ operation_of(client_op& op, uint64_t date_ms, result_form& form) {
     auto line = core::decode_arguments(mutate->command.view());
     if (!line || core::find_value_command(line->front()) == nullptr)
       return translation_error(errc::bad_message, "the command is malformed");
-    return core::command_list{
-      core::command_mode::atomic, {}, {std::move(*line)}};
+    return core::command_list{core::command_mode::atomic,
+                              {},
+                              {std::move(*line)},
+                              0,
+                              ttl_of(*mutate, date_ms)};
   }
   if (auto* transact = op.find<client_transact>()) {
     form = result_form::transaction;

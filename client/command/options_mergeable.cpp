@@ -7,8 +7,8 @@ namespace covey::client {
 namespace {
 
 constexpr const char* creation_ttl_help
-  = "In a mergeable keyspace, the time to live if the command creates\n"
-    "the key, in seconds or as 90s, 15m, 12h or 7d";
+  = "Time to live if the command creates the key, in seconds or as\n"
+    "90s, 15m, 12h or 7d";
 
 class mergeable_options {
 public:

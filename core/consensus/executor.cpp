@@ -189,11 +189,15 @@ operation_result executor::run_operation(operation x,
     return run_page(*page, context);
   if (list != nullptr) {
     operation_events events;
+    auto keyspace_ttl_ms = context.default_ttl_ms;
+    if (list->default_ttl_ms != 0)
+      context.default_ttl_ms = list->default_ttl_ms;
     auto result = run_atomically(rows_, context, [&](database& db) {
       auto bytes = encode(run_atomic(db, *list));
       take_events(db, *list, events);
       return bytes;
     });
+    context.default_ttl_ms = keyspace_ttl_ms;
     result.events = encode_if_any(events);
     return result;
   }

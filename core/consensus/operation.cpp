@@ -16,7 +16,7 @@ void with_operation_fields(T& x, F f) {
   else if constexpr (std::is_same_v<type, watched_key>)
     f(x.key, x.token);
   else if constexpr (std::is_same_v<type, command_list>)
-    f(x.mode, x.watched, x.commands, x.waiter);
+    f(x.mode, x.watched, x.commands, x.waiter, x.default_ttl_ms);
   else if constexpr (std::is_same_v<type, published_message>)
     f(x.channel, x.payload, x.is_sharded);
   else if constexpr (std::is_same_v<type, wake_notice>)

@@ -37,6 +37,8 @@ struct command_list {
   std::vector<std::vector<std::string>> commands;
   /// For `blocking`: the member to wake.
   uint32_t waiter = 0;
+  /// Not 0: replaces the keyspace's default TTL. Unused in a `pipeline`.
+  uint64_t default_ttl_ms = 0;
 };
 
 /// Reads a page of keys in the order of slot and key.

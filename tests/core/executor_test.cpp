@@ -310,8 +310,21 @@ CAF_TEST(a repeated script travels once per operation) {
   CAF_REQUIRE(decoded);
   CAF_CHECK(std::get<command_list>(*decoded).commands == list.commands);
   // One command, which refers to itself.
-  CAF_CHECK(!decode_operation({"\0\0\0\1\1\2\0\0\0", 9}));
-  CAF_CHECK(decode_operation({"\0\0\0\1\0\2\0\0\0", 9}));
+  CAF_CHECK(!decode_operation({"\0\0\0\1\1\2\0\0\0\0", 10}));
+  CAF_CHECK(decode_operation({"\0\0\0\1\0\2\0\0\0\0", 10}));
+}
+
+CAF_TEST(the ttl of a request applies only to the keys that it creates) {
+  auto increment = [&](const char* key, uint64_t ttl_ms) {
+    run_list({command_mode::atomic, {}, {{"incr", key}}, 0, ttl_ms});
+    return run_list({command_mode::atomic, {}, {{"pttl", key}}})
+      .items.at(0)
+      .number;
+  };
+  CAF_CHECK_EQUAL(increment("a", 5'000), 5'000);
+  CAF_CHECK_EQUAL(increment("a", 9'000), 5'000);
+  CAF_CHECK_EQUAL(increment("b", 0), -1);
+  CAF_CHECK_EQUAL(increment("b", 9'000), -1);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -99,6 +99,20 @@ class CommandsTest(ProcessTest):
         self.assertEqual(self.text("set-members", "seen"), "a\nd\n")
         self.fails(f"set-remove other a --context {context}", 5, "bad_context")
 
+    def test_every_policy_gives_a_time_to_live_only_to_a_new_key(self):
+        for keyspace in KEYSPACES:
+            for command, read in (
+                ("counter add new-n", "counter get new-n"),
+                ("set-add new-s a", "set-members new-s"),
+                ("map set new-m f 1", "map get new-m"),
+                ("map increment new-i f", "map get new-i"),
+            ):
+                with self.subTest(keyspace=keyspace, command=command):
+                    for ttl in "2h", "9h":
+                        self.text("--keyspace", keyspace, *command.split(), "--ttl-s", ttl)
+                    at_ms = self.parsed("--keyspace", keyspace, *read.split())["expires_at_ms"]
+                    self.assertEqual(round((at_ms / 1000 - time.time()) / 3600), 2)
+
     def test_a_time_to_live_applies_to_a_new_key_until_it_is_changed(self):
         for key in "abcdef":
 
