@@ -34,10 +34,11 @@ bool lacks_majority(const redis_host& host, const core::preference_list& list) {
 
 bool is_mergeable(const core::command_spec& spec,
                   const std::vector<std::string>& arguments) {
-  // The named commands consist of puts and deletes.
+  // The named commands consist of puts and deletes. COPY checks its
+  // destination itself.
   return !needs_merging(spec) || core::can_merge(arguments)
-         || spec.name == "mset" || spec.name == "covey.put"
-         || spec.name == "covey.del";
+         || spec.name == "copy" || spec.name == "mset"
+         || spec.name == "covey.put" || spec.name == "covey.del";
 }
 
 std::optional<core::reply> merge_refusal(const redis_host& host,

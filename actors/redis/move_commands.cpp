@@ -73,6 +73,13 @@ public:
   }
 
   void begin() {
+    if (only_absent_ && has_mergeable_destination()) {
+      fail(reply::error(
+        "ERR the destination has the policy 'mergeable', where replicas cannot "
+        "agree that a key is missing: use COPY with REPLACE, or a keyspace "
+        "with the policy 'linearizable'"));
+      return;
+    }
     auto get = call_.operations().get(from());
     call_.host.ask({std::move(get)},
                    [self = shared_from_this()](auto& answers) {
@@ -86,6 +93,13 @@ private:
   }
   const std::string& to() const {
     return call_.arguments[2];
+  }
+
+  bool has_mergeable_destination() const {
+    const auto& host = call_.host;
+    const auto* ks
+      = host.view().find_keyspace(host.databases()[there_.database]);
+    return ks != nullptr && ks->is_mergeable();
   }
 
   void found(client_answer& a) {

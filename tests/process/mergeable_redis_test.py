@@ -1,12 +1,13 @@
 """The Redis port on a mergeable keyspace, without faults."""
 
 import json
+import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from cluster import Cluster, wait_until
-from mergeable_case import WAIT_SECONDS, MergeableCase
+from mergeable_case import WAIT_SECONDS, Client, MergeableCase
 from redis_commands_basic import KEYS, LATER, TEXTS, normalize
 from redis_compare_test import COMMANDS, SEED, has_redis_7_0
 from redis_differential import NUMBERS, Author, DifferentialCase, Line
@@ -72,6 +73,7 @@ class MergeableRedisTest(MergeableCase):
     def setUpClass(cls) -> None:
         keyspaces: Any = {x: {"policy": "mergeable"} for x in ("default", "expiring", "whole")}
         keyspaces["expiring"]["ttl-s"] = DEFAULT_TTL
+        keyspaces["strict"] = {"policy": "linearizable"}
         cls.cluster = Cluster(3, keyspaces, {"redis.databases": json.dumps([*keyspaces])})
         cls.addClassCleanup(cls.cluster.close)
         cls.shared = [cls.cluster]
@@ -101,6 +103,25 @@ class MergeableRedisTest(MergeableCase):
         found = [self.n2.value(key) for key in ("text", "set", "hash", "new")]
         self.assertEqual(found, ["1", {"a"}, {"f": "1"}, None])
         self.assertEqual(self.n2("TTL text"), -1)
+
+    def test_copy_crosses_policies_and_needs_replace_to_enter(self) -> None:
+        for client in self.clients:
+            self.write(client, "INCRBY total 10", "HINCRBY totals f 10")
+        self.write(self.n1, "EXPIRE total 100")
+        copies = ["COPY total total DB 3", "COPY totals totals DB 3", "COPY total twin REPLACE"]
+        self.assertEqual(self.n1.pipeline(*copies, copies[0]), [1, 1, 1, 0])
+        self.assertEqual(self.n2("INCR twin"), 31)
+        self.assertRegex(self.n1("MOVE total 3"), "^-ERR .*'move'.*linearizable")
+
+        self.write(self.n3, "SELECT 3", "HINCRBY totals f 1", "LPUSH list a")
+        self.assertEqual([self.n3.value(x) for x in ("total", "totals")], ["30", {"f": "31"}])
+        self.assertIn(self.n3("TTL total"), range(1, 101))
+        for line in "COPY totals back DB 0", "MOVE totals 0":
+            self.assertRegex(self.n3(line), "^-ERR .*use COPY with REPLACE")
+        self.assertRegex(self.n3("COPY list back DB 0 REPLACE"), "^-ERR .*linearizable")
+        self.assertEqual([self.n3("EXISTS totals"), self.n2("EXISTS back")], [1, 0])
+        self.assertEqual(self.n3("COPY totals back DB 0 REPLACE"), 1)
+        self.assertEqual(self.n2("HINCRBY back f 1"), 32)
 
     def test_a_full_collection_refuses_only_growth(self) -> None:
         members = " ".join(f"m{i}" for i in range(ELEMENT_LIMIT))
@@ -179,6 +200,25 @@ class MergeableRedisTest(MergeableCase):
         wait_until(lambda: self.n2("GET expiring") is None, WAIT_SECONDS, "the key expires")
         self.assertEqual([client("INCR expiring") for client in self.clients], [1, 2, 3])
         self.assertEqual(self.n1("TTL expiring"), -1)
+
+    def test_increments_during_the_expiry_carry_nothing_into_the_next_value(self) -> None:
+        old_total = 1_000_000
+        writers = [self.client(node) for node in [*self.cluster] * 2]
+        everywhere = [self.client(node, "ALL") for node in self.cluster]
+
+        def increment_until_expired(client: Client, key: str) -> None:
+            deadline = time.monotonic() + WAIT_SECONDS
+            while client(f"INCR {key}") >= old_total:
+                self.assertLess(time.monotonic(), deadline, "the key does not expire")
+
+        with ThreadPoolExecutor(len(writers)) as pool:
+            for i in range(40):
+                key = f"window{i}"
+                for client in everywhere:
+                    self.write(client, f"INCRBY {key} {old_total}")
+                self.write(everywhere[0], f"PEXPIRE {key} 30")
+                list(pool.map(increment_until_expired, writers, [key] * len(writers)))
+                self.assertIn(int(everywhere[0](f"GET {key}")), range(1, old_total), key)
 
     def test_listing_shows_live_keys_and_flushdb_resets_counters(self) -> None:
         self.select(2)
