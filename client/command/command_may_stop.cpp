@@ -77,9 +77,9 @@ client& client_of(const options& opts, const std::string& address,
 }
 
 /// Asks every member itself: one node's view of the others is not theirs.
-objections look(const options& opts, client& kv, clients& all) {
+objections look(const options& opts, const wire::StatusReply& first,
+                clients& all) {
   objections out;
-  auto first = kv.status(opts.request);
   if (auto code = static_cast<errc>(first.code()); code != errc::none)
     return {
       {"cannot get the member list: " + to_string(code) + ", " + first.text(),
@@ -114,10 +114,15 @@ int run_may_stop(const options& opts, client& kv) {
   auto end = steady::now() + std::chrono::seconds{opts.for_s};
   // Not ended: the process is.
   auto& all = *new clients;
-  auto against = look(opts, kv, all);
-  while (!against.empty() && steady::now() < end) {
-    std::this_thread::sleep_for(look_pause);
-    against = look(opts, kv, all);
+  objections against;
+  for (;; std::this_thread::sleep_for(look_pause)) {
+    auto status = kv.status(opts.request);
+    // Waiting does not help against missing rights.
+    if (static_cast<errc>(status.code()) == errc::permission_denied)
+      return report("may-stop", {errc::permission_denied, status.text()});
+    against = look(opts, status, all);
+    if (against.empty() || steady::now() >= end)
+      break;
   }
   if (opts.json)
     print(json_text({{"node", opts.key},

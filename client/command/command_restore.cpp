@@ -302,6 +302,10 @@ int restore_run::tell(const backup_keyspace& ks,
     return stop("keys in the damaged parts are missing or have their values "
                 "from an older backup",
                 exits::unavailable);
+  if (counts.failed.count(errc::permission_denied) != 0)
+    return report("restore",
+                  {errc::permission_denied,
+                   "this user may not restore into keyspace " + name_of(ks)});
   if (counts.failures() > 0
       || counts.acknowledged + counts.deleted + expired_ != ks.keys)
     return stop("some keys were not restored. Retry with --continue",

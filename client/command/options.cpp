@@ -366,7 +366,8 @@ void add_commands(CLI::App& app, options& out, raw_options& raw) {
     "must\n"
     "keep a majority of its voters.\n"
     "Exit codes: 0 safe to stop, 3 not safe yet (reasons are printed to "
-    "stderr).\n"
+    "stderr),\n"
+    "5 permission denied.\n"
     "Example:\n"
     "  covey may-stop n2 --wait-s 300 && ssh n2 systemctl restart covey");
   may_stop.add_option("NAME", out.key, "Member name")

@@ -106,6 +106,7 @@ class PortAccessTest(RedisCase):
         self.check_http()
         self.check_pubsub(early)
         self.check_revocation(early)
+        self.check_http_login_limit()
 
     def check_scripts(self) -> None:
         app = self.client("n1", "app")
@@ -128,6 +129,15 @@ class PortAccessTest(RedisCase):
         self.assertEqual(self.http_status("/metrics", "viewer:wrong"), 401)
         self.assertIn("on the HTTP port", self.cluster["n1"].log_text())
         self.assertEqual(self.cluster.statistic("n1", "access.denied_requests"), 8)
+
+    def check_http_login_limit(self) -> None:
+        def attempt() -> int:
+            return self.http_status("/metrics", "stranger:wrong")
+
+        self.assertEqual({attempt() for _ in range(10)}, {401})
+        # One more attempt is allowed every five seconds.
+        wait_until(lambda: attempt() == 429, WAIT_SECONDS, "the logins are refused")
+        self.assertEqual(self.http_status("/metrics", f"viewer:{PASSWORD}"), 200)
 
     def check_pubsub(self, of_jobs: Any) -> None:
         of_cache = self.connection("n2", "viewer", CACHE, "SUBSCRIBE", "news", "private")

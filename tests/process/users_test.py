@@ -96,6 +96,14 @@ class UsersTest(ProcessTest):
         self.refused(self.covey_with(shop, "decommission", "n2"), REJECTED, "lacks the role")
         self.done(self.covey_with(shop, "--keyspace", "lww", "backup", cluster.home / "own"))
         self.refused(self.covey_with(shop, "backup", cluster.home / "all"), REJECTED, "lacks")
+        self.refused(self.covey_with(shop, "may-stop", "n2"), REJECTED, "lacks the role")
+        self.done(self.user("add", "reader", "--password-stdin", "--grant", "lww=read", password="r"))
+        restore = "restore", cluster.home / "own", "--continue"
+        self.done(self.covey_with(shop, "--keyspace", "lww", "delete", "k"))
+        denied = self.covey_with(self.password_options("reader", "r"), *restore)
+        self.assertEqual(denied.code, REJECTED, denied)
+        self.assertIn("may not restore into keyspace lww", denied.err)
+        self.done(self.user("remove", "reader"))
         self.assertIn("lww=write", self.done(self.covey_with(shop, "user", "whoami")).decode())
 
         keep = "--password-stdin", "--keep-old-password"
