@@ -97,7 +97,8 @@ class UsersTest(ProcessTest):
         self.done(self.covey_with(shop, "--keyspace", "lww", "backup", cluster.home / "own"))
         self.refused(self.covey_with(shop, "backup", cluster.home / "all"), REJECTED, "lacks")
         self.refused(self.covey_with(shop, "may-stop", "n2"), REJECTED, "lacks the role")
-        self.done(self.user("add", "reader", "--password-stdin", "--grant", "lww=read", password="r"))
+        reader = "reader", "--password-stdin", "--grant", "lww=read"
+        self.done(self.user("add", *reader, password="r"))
         restore = "restore", cluster.home / "own", "--continue"
         self.done(self.covey_with(shop, "--keyspace", "lww", "delete", "k"))
         denied = self.covey_with(self.password_options("reader", "r"), *restore)
