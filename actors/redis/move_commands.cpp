@@ -12,6 +12,11 @@ namespace {
 
 using core::reply;
 
+bool is_mergeable_database(const redis_host& host, size_t database) {
+  const auto* ks = host.view().find_keyspace(host.databases()[database]);
+  return ks != nullptr && ks->is_mergeable();
+}
+
 /// Sends a write to a linearizable keyspace. Replies with `on_success`, with
 /// nil if its conditions do not hold, or with an error.
 void write_if(const redis_call& call, core::transaction body,
@@ -46,6 +51,14 @@ void copy_to(redis_call call, const core::value_state& from,
     call.done(reply::error("ERR " + why + " as its destination"));
     return;
   }
+  // Unlike a command, a put can carry a hash or set as large as a record.
+  if (condition.empty()
+      && is_mergeable_database(call.host, call.client.database)) {
+    send_put(call.host,
+             call.operations().put(to, *from.value, from.expires_at_ms),
+             reply::ok(), std::move(call.done));
+    return;
+  }
   std::vector<std::string> set{"set", to, *from.value};
   if (from.expires_at_ms != 0)
     set.insert(set.end(), {"pxat", std::to_string(from.expires_at_ms)});
@@ -73,7 +86,7 @@ public:
   }
 
   void begin() {
-    if (only_absent_ && has_mergeable_destination()) {
+    if (only_absent_ && is_mergeable_database(call_.host, there_.database)) {
       fail(reply::error(
         "ERR the destination has the policy 'mergeable', where replicas cannot "
         "agree that a key is missing: use COPY with REPLACE, or a keyspace "
@@ -93,13 +106,6 @@ private:
   }
   const std::string& to() const {
     return call_.arguments[2];
-  }
-
-  bool has_mergeable_destination() const {
-    const auto& host = call_.host;
-    const auto* ks
-      = host.view().find_keyspace(host.databases()[there_.database]);
-    return ks != nullptr && ks->is_mergeable();
   }
 
   void found(client_answer& a) {

@@ -71,7 +71,8 @@ reply update_batch::run(const update_command& command) {
   if (!next.changed)
     return answer;
   if (next.value && next.value->size() > context_.max_value_bytes)
-    return reply::error("ERR the value would be too large");
+    return reply::error("ERR the value would be too large: split it, or raise "
+                        "limits.value-bytes");
   if (next.value && next.expires_at_ms == 0 && !next.keeps_expiry)
     next.expires_at_ms = command.default_expiry_ms;
   state_ = std::move(next);

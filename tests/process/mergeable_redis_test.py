@@ -123,6 +123,11 @@ class MergeableRedisTest(MergeableCase):
         self.assertEqual(self.n3("COPY totals back DB 0 REPLACE"), 1)
         self.assertEqual(self.n2("HINCRBY back f 1"), 32)
 
+    def test_copy_takes_a_set_that_is_larger_than_a_value(self) -> None:
+        self.write(self.n1, *(f"SADD large {x * (VALUE_LIMIT - 100)}" for x in "abc"))
+        self.assertEqual(self.n1("COPY large larger REPLACE"), 1)
+        self.assertEqual(self.n2("SCARD larger"), 3)
+
     def test_a_full_collection_refuses_only_growth(self) -> None:
         members = " ".join(f"m{i}" for i in range(ELEMENT_LIMIT))
         fields = members.replace(" ", " 1 ") + " 1"
