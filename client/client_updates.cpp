@@ -2,6 +2,7 @@
 
 #include "covey/client/client_impl.hpp"
 #include "covey/core/redis/reply.hpp"
+#include "covey/mergeable.hpp"
 
 namespace covey::client {
 
@@ -88,6 +89,24 @@ result client::remove_if_version(std::string key, key_version expected,
 result client::transact(transaction body, const request_options& options) {
   waiter<result> w;
   transact(std::move(body), options, w.done());
+  return w.wait();
+}
+
+void client::apply(std::string key, edit what, const request_options& options,
+                   callback done) {
+  auto request = what.to_request(std::move(key), options);
+  what.arguments_.clear();
+  impl_->write(std::move(request), options,
+               [what = std::move(what), done = std::move(done)](result&& r) {
+                 what.interpret(r);
+                 done(std::move(r));
+               });
+}
+
+result client::apply(std::string key, edit what,
+                     const request_options& options) {
+  waiter<result> w;
+  apply(std::move(key), std::move(what), options, w.done());
   return w.wait();
 }
 

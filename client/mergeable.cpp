@@ -89,24 +89,6 @@ void edit::interpret(result& r) const {
     r.text.erase(0, word.size());
 }
 
-void client::apply(std::string key, edit what, const request_options& options,
-                   callback done) {
-  auto request = what.to_request(std::move(key), options);
-  what.arguments_.clear();
-  impl_->write(std::move(request), options,
-               [what = std::move(what), done = std::move(done)](result&& r) {
-                 what.interpret(r);
-                 done(std::move(r));
-               });
-}
-
-result client::apply(std::string key, edit what,
-                     const request_options& options) {
-  waiter<result> w;
-  apply(std::move(key), std::move(what), options, w.done());
-  return w.wait();
-}
-
 typed_value::typed_value(const std::vector<std::string>& values) {
   if (values.size() == 1)
     decode(values.front());
