@@ -6,14 +6,16 @@ from cluster import ProcessTest
 from kill_run import KEYSPACES, run_through_kill
 
 RATE = 500
-SECONDS = 7
+# The load ends after these requests, however slowly the test reaches the kill.
+REQUESTS_AFTER_KILL = 5 * RATE
+MAX_SECONDS = 300
 
 
 class KillTest(ProcessTest):
     def check_nothing_fails(self, *options, held=0):
         cluster = self.start_cluster(5, KEYSPACES)
         report, killed_at = run_through_kill(
-            cluster, "n3", RATE, SECONDS, 2, *options, held=held
+            cluster, "n3", RATE, MAX_SECONDS, 2, *options, held=held, then=REQUESTS_AFTER_KILL
         )
         run = report["run"]
         told = f"killed after {killed_at:.1f} s; " + "; ".join(
@@ -24,7 +26,7 @@ class KillTest(ProcessTest):
         print(told)
         self.assertEqual(run["errors"], {}, told)
         self.assertEqual(run["unanswered"], 0, told)
-        self.assertGreaterEqual(run["latency_ms"]["all"]["count"], RATE * SECONDS, told)
+        self.assertGreaterEqual(run["latency_ms"]["all"]["count"], REQUESTS_AFTER_KILL, told)
         # What was loaded is still there.
         self.assertEqual(run["not_found"], 0, told)
         self.assertEqual(run["siblings"], 0, told)
