@@ -33,6 +33,8 @@ public:
   /// opened, it is an error that names the reason.
   void start_serving();
   bool panicked() const;
+  /// While opening: the first complaint was that the disk is full.
+  bool found_no_space() const;
 
   /// A session of snapshot isolation; nullptr only if there are too many.
   WT_SESSION* open_session();
@@ -62,8 +64,6 @@ private:
   };
 
   explicit wiredtiger_connection(const wiredtiger_options& options);
-  /// While opening: the first complaint was that the disk is full.
-  bool found_no_space() const;
   static int on_error(WT_EVENT_HANDLER* handler, WT_SESSION*, int code,
                       const char* message);
   static int on_message(WT_EVENT_HANDLER* handler, WT_SESSION*,

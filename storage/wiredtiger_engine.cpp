@@ -391,6 +391,11 @@ std::unique_ptr<engine> open_wiredtiger(const wiredtiger_options& requested,
   error = result->start(*state);
   if (error.empty())
     return result;
+  // A full disk can stop one of WiredTiger's own threads. Whichever step comes
+  // next then fails, without knowing the cause.
+  if (events.found_no_space())
+    error = events.explain(
+      "the store in " + options.directory + " cannot be opened", ENOSPC);
   if (events.panicked()) {
     // Closing it might hang, and its threads still run: leave it in memory.
     static_cast<void>(result.release());
