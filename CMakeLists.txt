@@ -114,6 +114,37 @@ function(covey_library name)
   endif()
 endfunction()
 
+# covey_plantable_library(<name> <source>... LINKS <library>...): a library with bugs that tests
+# can plant (core/base/planted.hpp). The sources that have such bugs are separate members of the
+# archive. A test links covey_<name>_planted, whose objects take the place of these members.
+function(covey_plantable_library name)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" LINKS)
+  set(plantable)
+  foreach(source IN LISTS arg_UNPARSED_ARGUMENTS)
+    if(EXISTS ${source})
+      file(STRINGS ${source} calls REGEX "is_planted\\(" LIMIT_COUNT 1)
+      if(NOT calls STREQUAL "")
+        list(APPEND plantable ${source})
+      endif()
+    endif()
+  endforeach()
+  list(REMOVE_ITEM arg_UNPARSED_ARGUMENTS ${plantable})
+  covey_library(${name} ${arg_UNPARSED_ARGUMENTS} $<TARGET_OBJECTS:covey_${name}_without_bugs>
+                LINKS ${arg_LINKS})
+  foreach(objects covey_${name}_without_bugs covey_${name}_with_bugs)
+    add_library(${objects} OBJECT EXCLUDE_FROM_ALL ${plantable})
+    target_include_directories(${objects} PRIVATE ${COVEY_INCLUDE})
+    target_link_libraries(${objects} PRIVATE ${arg_LINKS} covey_options)
+    set_target_properties(${objects} PROPERTIES UNITY_BUILD ${COVEY_UNITY})
+    target_compile_options(${objects} PRIVATE $<TARGET_PROPERTY:covey_${name},COMPILE_OPTIONS>)
+  endforeach()
+  target_compile_definitions(covey_${name}_with_bugs PRIVATE COVEY_PLANTED_BUGS)
+  add_library(covey_${name}_planted INTERFACE)
+  add_dependencies(covey_${name}_planted covey_${name}_with_bugs)
+  target_link_libraries(covey_${name}_planted
+    INTERFACE $<TARGET_OBJECTS:covey_${name}_with_bugs> covey_${name})
+endfunction()
+
 # Checked on every build. Only this one source is recompiled for a new commit.
 set(commit_source ${PROJECT_BINARY_DIR}/generated/commit.cpp)
 add_custom_target(covey_commit
@@ -122,7 +153,7 @@ add_custom_target(covey_commit
 set_source_files_properties(${commit_source} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS core/*.cpp)
-covey_library(core ${sources} ${commit_source} LINKS Threads::Threads)
+covey_plantable_library(core ${sources} ${commit_source} LINKS Threads::Threads)
 add_dependencies(covey_core covey_commit)
 target_include_directories(covey_core SYSTEM PRIVATE ${XXHASH_INCLUDE_DIR})
 
@@ -171,7 +202,9 @@ if(NOT COVEY_FUZZ AND NOT COVEY_CLIENT_ONLY)
 
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS actors/*.cpp)
   list(FILTER sources EXCLUDE REGEX "/actors/(frontend|redis)/[^/]*$")
-  covey_library(actors ${sources} LINKS covey_frontend covey_storage spdlog::spdlog ${ZSTD})
+  covey_plantable_library(actors ${sources}
+                          LINKS covey_frontend covey_storage spdlog::spdlog ${ZSTD})
+  target_link_libraries(covey_actors_planted INTERFACE covey_core_planted)
   target_include_directories(covey_actors SYSTEM PRIVATE ${ZSTD_INCLUDE_DIR})
 
   file(GLOB sources CONFIGURE_DEPENDS runtime/*.cpp runtime/http/*.cpp runtime/redis/*.cpp

@@ -74,7 +74,7 @@ target_link_libraries(covey_test_plain_main PUBLIC ${CAF_CORE} PRIVATE covey_opt
 add_library(covey_test_actor_main STATIC actor_main.cpp)
 target_link_libraries(covey_test_actor_main PUBLIC covey_messages PRIVATE covey_options)
 
-covey_suites(core covey_core covey_test_plain_main)
+covey_suites(core covey_core_planted covey_test_plain_main)
 covey_suites(storage covey_storage covey_test_plain_main)
 # They open hundreds of stores, and none loses power: syncs and log files are
 # what they wait for.
@@ -87,7 +87,8 @@ file(GLOB_RECURSE sources CONFIGURE_DEPENDS simulation/*.cpp)
 list(FILTER sources EXCLUDE REGEX "(_test|main)\\.cpp$")
 add_library(covey_simulation STATIC ${sources})
 set_target_properties(covey_simulation PROPERTIES UNITY_BUILD ${COVEY_UNITY})
-target_link_libraries(covey_simulation PUBLIC covey_runtime PRIVATE covey_options)
+target_link_libraries(covey_simulation PUBLIC covey_runtime covey_actors_planted
+                      PRIVATE covey_options)
 add_executable(covey_simulate simulation/main.cpp)
 target_link_libraries(covey_simulate PRIVATE covey_simulation CLI11::CLI11 covey_options)
 if(NOT COVEY_SANITIZE)
@@ -131,7 +132,7 @@ covey_simulation_test(simulation.members $<TARGET_FILE:covey_members_sim> --memb
 
 covey_suites(messages covey_messages covey_test_actor_main)
 covey_suites(actors covey_actors covey_storage covey_test_actor_main)
-covey_suites(consensus covey_actors covey_test_plain_main)
+covey_suites(consensus covey_actors_planted covey_test_plain_main)
 covey_suites(frontend covey_frontend covey_test_plain_main)
 covey_suites(redis covey_redis covey_test_plain_main)
 covey_suites(network covey_network covey_test_actor_main)

@@ -96,7 +96,7 @@ member_planner::reusable_entry(const cluster_snapshot& cluster) const {
   if (epoch.members.size() <= cluster.node.members_before_reuse)
     return std::nullopt;
   auto liveness = cluster.liveness;
-  if (planted_ == planted_bug::reuse_at_once)
+  if (is_planted(planted_, planted_bug::reuse_at_once))
     for (auto& member : liveness.members)
       member.moving.settled = UINT64_MAX;
   auto free = vacancies_.free_in(epoch, liveness);

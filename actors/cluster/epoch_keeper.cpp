@@ -60,7 +60,7 @@ void epoch_keeper_state::loaded(const kept_rows& found) {
   core::acceptor_state vote;
   for (const auto& [row, bytes] : found.rows) {
     if (row == vote_name || row == claim_name) {
-      if (config.planted == planted_bug::forget_votes)
+      if (is_planted(config.planted, planted_bug::forget_votes))
         continue;
       auto stored = core::decode_acceptor_state(bytes);
       if (stored && row == claim_name) {

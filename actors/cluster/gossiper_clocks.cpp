@@ -7,7 +7,7 @@
 namespace covey {
 
 void gossiper_state::watch_clocks() {
-  if (planted == planted_bug::believe_clock)
+  if (is_planted(planted, planted_bug::believe_clock))
     return;
   std::vector<core::member_index> others;
   for (core::member_index m = 0; m < view->members(); ++m)

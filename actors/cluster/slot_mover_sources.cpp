@@ -104,7 +104,7 @@ slot_mover_state::copy_sources_of(const group_slot& what) const {
   if (change().kind == core::change_kind::replication)
     return former_homes_of(what);
   auto displaced = gained_.at(what);
-  if (config.planted == planted_bug::copy_from_any)
+  if (is_planted(config.planted, planted_bug::copy_from_any))
     return {any_but(what, displaced)};
   auto gone = displaced
               && (moves_.removed.count(*displaced) != 0
@@ -125,7 +125,7 @@ slot_mover_state::copy_sources_of(const group_slot& what) const {
   };
   auto result = core::sources_without(homes_of(*view, what),
                                       view->epoch().members, node->self, when);
-  if (config.planted == planted_bug::copy_from_one && !result.empty())
+  if (is_planted(config.planted, planted_bug::copy_from_one) && !result.empty())
     result.resize(1);
   return {result, false, 1};
 }

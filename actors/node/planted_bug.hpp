@@ -2,6 +2,8 @@
 
 #pragma once
 
+#include "covey/core/base/planted.hpp"
+
 #include <cstdint>
 
 namespace covey {

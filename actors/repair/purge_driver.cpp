@@ -68,8 +68,8 @@ purge_driver::statuses(const core::liveness_view& liveness,
   const uint64_t adopted = *std::min_element(by_shard.begin(), by_shard.end());
   return [this, &liveness, believes_absent, adopted, ahead = ahead_ms(),
           now_ms = node_->wall_us() / 1000](core::member_index m) {
-    if (config_.planted == planted_bug::purge_despite_hints
-        || (config_.planted == believes_absent
+    if (is_planted(config_.planted, planted_bug::purge_despite_hints)
+        || (is_planted(config_.planted, believes_absent)
             && liveness.state_of(m) != core::health::up))
       return core::carrier_status{view_->id().number, now_ms};
     auto carriers_ms = shifted(node_->cluster.peers[m].carriers_ms, -ahead);

@@ -50,10 +50,7 @@ struct path_context {
   }
   /// Whether a write that may have been applied can be executed again. Entries
   /// of a mergeable key carry no request id that would reveal the duplicate.
-  bool may_repeat(const pending_request& r, const client_op& write) const {
-    return !r.keyspace->is_mergeable() || write.is<client_restore>()
-           || config.planted == planted_bug::retry_increment;
-  }
+  bool may_repeat(const pending_request& r, const client_op& write) const;
   template <class Body>
   void send(const pending_request& r, uint8_t place, op_purpose::type why,
             Body body) {

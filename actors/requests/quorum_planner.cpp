@@ -50,7 +50,7 @@ quorum_planner::compute(const pending_request& r, core::home_set before,
   for (size_t i = 0; i < r.home_count(); ++i)
     data_centres.push_back(router_.view()->at(r.list[i]).data_centre);
   std::string_view local = local_to(r);
-  if (planted_ == planted_bug::local_elsewhere)
+  if (is_planted(planted_, planted_bug::local_elsewhere))
     local = *std::find_if_not(data_centres.begin(), data_centres.end() - 1,
                               [&](const std::string& x) {
                                 return x == local_to(r);
@@ -65,9 +65,9 @@ const core::requirement* quorum_planner::requirement(const pending_request& r) {
   auto before = r.list.before;
   auto after = r.list.after;
   auto writes = r.verb == client_verb::put;
-  if (planted_ == planted_bug::read_ahead && !writes)
+  if (is_planted(planted_, planted_bug::read_ahead) && !writes)
     before = after;
-  if (planted_ == planted_bug::write_one_set && writes)
+  if (is_planted(planted_, planted_bug::write_one_set) && writes)
     after = before;
   if (!router_.one_data_centre()) {
     uncached_ = compute(r, before, after);

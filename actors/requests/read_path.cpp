@@ -35,7 +35,7 @@ bool read_path::join(pending_request& r) {
                             + (uint64_t(r.level.level) << 32));
   // A read that has been sent may precede a write that this client has seen.
   auto found
-    = unsent_.find(hash, cx_.config.planted == planted_bug::join_sent_read);
+    = unsent_.find(hash, is_planted(cx_.config.planted, planted_bug::join_sent_read));
   auto* leader = found ? requests_.find(*found) : nullptr;
   if (!is_reading(leader) || leader->keyspace != r.keyspace
       || leader->key != r.key || leader->latest_only != r.latest_only
@@ -157,7 +157,7 @@ void read_path::record_latency(const pending_request& r,
 void read_path::succeed(pending_request& r) {
   const auto& progress = r.as<pending_get>().progress;
   if (r.contested && updates_.orders(r, progress.need())
-      && cx_.config.planted != planted_bug::ignore_contested_read) {
+      && !is_planted(cx_.config.planted, planted_bug::ignore_contested_read)) {
     for (const auto& t : take_joined(r))
       if (const auto* other = requests_.find(t)) {
         updates_.settle_get(*other);

@@ -92,7 +92,7 @@ scan_entry visible_entry(const path_context& cx, const pending_request& r,
 
 void add_read_result(const path_context& cx, const pending_request& r,
                      const core::record& record, client_answer& response) {
-  if (cx.config.planted == planted_bug::older_sibling)
+  if (is_planted(cx.config.planted, planted_bug::older_sibling))
     add_live_values(cx, r, only_oldest_sibling(record), response);
   else
     add_live_values(cx, r, record, response);

@@ -37,10 +37,10 @@ void update_path::start(const pending_request& r, client_mutate& mutation) {
   ++cx_.node->worker.counters.puts;
   auto planted = cx_.config.planted;
   // Redis clients never learn the request id.
-  if (!r.latest_only && planted != planted_bug::rerun_retried
-      && planted != planted_bug::rerun_adopted)
+  if (!r.latest_only && !is_planted(planted, planted_bug::rerun_retried)
+      && !is_planted(planted, planted_bug::rerun_adopted))
     command.request = mutation.request;
-  command.retried = mutation.repeated && planted != planted_bug::rerun_retried;
+  command.retried = mutation.repeated && !is_planted(planted, planted_bug::rerun_retried);
   command.latest_only = mutation.replaces;
   command.default_expiry_ms = mutation.expires_at_ms;
   command.random = mutation.request.low;
@@ -64,7 +64,7 @@ bool update_path::settle_put(pending_request& r) {
   const auto& put = r.as<pending_put>();
   if (!r.contested || cx_.now_us >= put.reorder_by_us
       || !orders(r, put.progress.need()) || !put.progress.met_by_homes()
-      || cx_.config.planted == planted_bug::ignore_contested_write)
+      || is_planted(cx_.config.planted, planted_bug::ignore_contested_write))
     return false;
   auto bytes = put.record();
   auto stored = core::decode_record(bytes.view());

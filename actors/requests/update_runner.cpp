@@ -37,16 +37,13 @@ update_failure classify(errc code) {
 }
 
 core::update_defect defect_of(planted_bug bug) {
-  switch (bug) {
-    case planted_bug::rerun_adopted:
-      return core::update_defect::rerun_adopted;
-    case planted_bug::refuse_unknown:
-      return core::update_defect::refuse_unknown;
-    case planted_bug::trust_unsettled:
-      return core::update_defect::trust_unsettled;
-    default:
-      return core::update_defect::none;
-  }
+  if (is_planted(bug, planted_bug::rerun_adopted))
+    return core::update_defect::rerun_adopted;
+  if (is_planted(bug, planted_bug::refuse_unknown))
+    return core::update_defect::refuse_unknown;
+  if (is_planted(bug, planted_bug::trust_unsettled))
+    return core::update_defect::trust_unsettled;
+  return core::update_defect::none;
 }
 
 std::optional<uint8_t> place_among(const core::preference_list& replicas,

@@ -12,7 +12,7 @@ core::home_set remote_group(const path_context& cx, const pending_request& r,
                             core::home_set replicas, uint8_t first) {
   const auto& data_centre = cx.member(r, first).data_centre;
   if (cx.router.one_data_centre() || data_centre == cx.node->me().data_centre
-      || cx.config.planted == planted_bug::two_copies_cross)
+      || is_planted(cx.config.planted, planted_bug::two_copies_cross))
     return 0;
   core::home_set result = 0;
   for (auto i = first; i < r.home_count(); ++i)
@@ -64,7 +64,7 @@ void write_to_replicas(path_context& cx, pending_request& r,
       if (!core::contains(group, j) || j == *relay)
         continue;
       put.handed_on |= core::only(j);
-      if (cx.config.planted == planted_bug::trust_carrier)
+      if (is_planted(cx.config.planted, planted_bug::trust_carrier))
         put.progress.durable(j);
       write.hand_on.emplace_back(cx.member(r, j).id,
                                  r.ticket_for(j, op_purpose::relay).pack());

@@ -223,7 +223,7 @@ void write_path::on_remote_response(pending_request& r, const ticket& sent,
   if (durable) {
     put.progress.durable(sent.place);
     cx_.router.latencies().add_write(m, cx_.elapsed_us(r));
-    if (!relayed && cx_.config.planted == planted_bug::lose_hand_on)
+    if (!relayed && is_planted(cx_.config.planted, planted_bug::lose_hand_on))
       for (uint8_t i = 0; i < r.home_count(); ++i)
         if (core::contains(put.handed_on, i))
           put.progress.give_up(i);

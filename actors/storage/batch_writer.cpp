@@ -31,7 +31,7 @@ void batch_writer::write_batch(std::vector<shard_request>& batch,
       result = write_one(batch[i].op, now_us, outcomes[i]);
       lost_dots = outcomes[i].lost_dots;
     }
-    if (planted == planted_bug::send_before_commit) {
+    if (is_planted(planted, planted_bug::send_before_commit)) {
       report_committed();
       send_(ready);
     }
@@ -46,7 +46,7 @@ void batch_writer::write_batch(std::vector<shard_request>& batch,
     return;
   }
   gate_.succeeded();
-  if (planted != planted_bug::send_before_commit)
+  if (!is_planted(planted, planted_bug::send_before_commit))
     report_committed();
   auto sequence = transaction_.sequence();
   for (size_t i = 0; i < batch.size(); ++i) {
@@ -55,7 +55,7 @@ void batch_writer::write_batch(std::vector<shard_request>& batch,
       ready.add(batch[i].from, std::move(out.durable));
       continue;
     }
-    if (sequence > old_sequence && planted != planted_bug::ack_before_flush)
+    if (sequence > old_sequence && !is_planted(planted, planted_bug::ack_before_flush))
       durability_.written(sequence, out.key_hash, batch[i].op.payload().size());
     durability_.respond(out.key_hash, batch[i], std::move(out.durable), ready);
   }
@@ -69,7 +69,7 @@ status batch_writer::write_one(const replica_op& op, uint64_t now_us,
   // Checked just before a dot is assigned: a node that was paused must not
   // execute a write that its client has abandoned.
   if (op.deadline_us < now_us
-      && context_.config.planted != planted_bug::ignore_deadline)
+      && !is_planted(context_.config.planted, planted_bug::ignore_deadline))
     return out.reject(refusal(op.id, errc::deadline_expired));
   if (const auto* body = op.find<replica_put>())
     return local_.put(at, *body, out);

@@ -27,7 +27,7 @@ status hint_keeper::store(const located_op& at, const replica_hint& body,
   }
   out.durable.id = at.op.id;
   out.durable.kind = answer_kind::durable;
-  if (context_.config.planted == planted_bug::drop_hint)
+  if (is_planted(context_.config.planted, planted_bug::drop_hint))
     return status::ok;
   hint_table::outcome kept{};
   auto result
@@ -48,7 +48,7 @@ status hint_keeper::mark(const located_op& at, const replica_mark& body,
 
 status hint_keeper::store_for_absent(const located_op& at,
                                      const local_write& body) {
-  if (context_.config.planted == planted_bug::drop_hint)
+  if (is_planted(context_.config.planted, planted_bug::drop_hint))
     return status::ok;
   for (const auto& target : body.absent) {
     hint_table::outcome kept{};

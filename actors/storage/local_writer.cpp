@@ -43,10 +43,10 @@ std::string in_mb(size_t bytes) {
 }
 
 core::edit_defect edit_defect_of(planted_bug x) {
-  return x == planted_bug::join_context ? core::edit_defect::join_context
-         : x == planted_bug::collapse_entries
+  return is_planted(x, planted_bug::join_context) ? core::edit_defect::join_context
+         : is_planted(x, planted_bug::collapse_entries)
            ? core::edit_defect::collapse_entries
-         : x == planted_bug::skip_readd ? core::edit_defect::skip_readd
+         : is_planted(x, planted_bug::skip_readd) ? core::edit_defect::skip_readd
                                         : core::edit_defect::none;
 }
 
@@ -160,7 +160,7 @@ std::optional<core::executed_request>
 local_writer::find_execution(const put_attempt& attempt,
                              const core::record& record) const {
   const auto& request = attempt.body.request;
-  if (!request || context_.config.planted == planted_bug::forget_requests)
+  if (!request || is_planted(context_.config.planted, planted_bug::forget_requests))
     return std::nullopt;
   auto result = core::find_executed(record, request);
   if (!result
@@ -196,7 +196,7 @@ status local_writer::apply(const put_attempt& attempt, loaded_record& base,
     return out.abort_for_lost_dots();
   fresh.stamp = next_timestamp(attempt, record);
   fresh.expires_at_ms = body.expires_at_ms;
-  if (config.planted != planted_bug::forget_requests)
+  if (!is_planted(config.planted, planted_bug::forget_requests))
     fresh.request = body.request;
   fresh.tombstone = body.tombstone;
   fresh.value = body.value.view();

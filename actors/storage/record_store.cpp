@@ -19,7 +19,7 @@ status record_store::find(const std::string& key, std::string_view& bytes) {
   }
   auto found = session.get(context_.config.shard, key, bytes);
   if (found == status::failed
-      && context_.config.planted == planted_bug::error_is_absence)
+      && is_planted(context_.config.planted, planted_bug::error_is_absence))
     return status::not_found;
   return found;
 }

@@ -34,7 +34,7 @@ status replica_writer::merge(const located_op& at, const record_transfer& body,
     return out.reject(records_.corruption_error(op.id));
   auto promise = metadata_.promises.find(at.key);
   if (step.ballot != 0 && !core::may_accept(step.ballot, *stored, promise)
-      && context_.config.planted != planted_bug::accept_stale)
+      && !is_planted(context_.config.planted, planted_bug::accept_stale))
     return out.reject(
       ballot_refusal(op.id, core::promise_floor(*stored, promise)));
   out.durable.id = op.id;

@@ -22,12 +22,12 @@ bool shard_identity::start(shard_transaction& transaction,
     return false;
   if (found == status::ok)
     if (auto stored = core::decode_shard_state(bytes)) {
-      auto goes_on = stored->clean || planted_ == planted_bug::lease_counters
-                     || planted_ == planted_bug::reuse_incarnation;
+      auto goes_on = stored->clean || is_planted(planted_, planted_bug::lease_counters)
+                     || is_planted(planted_, planted_bug::reuse_incarnation);
       if (goes_on) {
         state_ = *stored;
         was_clean_ = stored->clean;
-        if (planted_ == planted_bug::lease_counters)
+        if (is_planted(planted_, planted_bug::lease_counters))
           state_.counter += leased;
         return save(transaction, engine);
       }
@@ -38,7 +38,7 @@ bool shard_identity::start(shard_transaction& transaction,
 bool shard_identity::renew(shard_transaction& transaction,
                            storage::engine& engine) {
   // Of the defect's two guards the second has to go as well.
-  if (planted_ == planted_bug::reuse_incarnation && state_.inc != 0)
+  if (is_planted(planted_, planted_bug::reuse_incarnation) && state_.inc != 0)
     return true;
   core::incarnation fresh = 0;
   while (fresh == 0 || fresh == state_.inc)

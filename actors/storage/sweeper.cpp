@@ -93,7 +93,7 @@ bool sweeper::plan_slot() {
 size_t sweeper::check_backlog() {
   const auto& config = context_.config;
   const auto& node = context_.node;
-  if (config.planted == planted_bug::purge_by_time)
+  if (is_planted(config.planted, planted_bug::purge_by_time))
     watermarks_.raise_all(node->date_us() / 1000 - planted_age_ms);
   auto behind_us = busy_since_us_ != 0 ? node->wall_us() - busy_since_us_ : 0;
   node->statistics.watermarks[config.shard].behind_ms = behind_us / 1000;

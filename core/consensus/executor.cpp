@@ -214,7 +214,7 @@ operation_result executor::run_operation(operation x,
 void executor::run_item(const batch_item& item, execution_context& context,
                         std::string& results) {
   auto is_remembered
-    = item.request && options_.planted != raft::planted_bug::forget_request_ids;
+    = item.request && !is_planted(options_.planted, raft::planted_bug::forget_request_ids);
   if (is_remembered)
     if (auto known = retries_.find_request(item.request)) {
       results += *known;
@@ -233,7 +233,7 @@ void executor::run_item(const batch_item& item, execution_context& context,
   }
   auto result = run_operation(std::move(*x), context);
   write_result(out, result);
-  if (options_.planted == raft::planted_bug::forget_failed_cas
+  if (is_planted(options_.planted, raft::planted_bug::forget_failed_cas)
       && !result.version)
     return;
   // A refusal is not stored, so that a retry can succeed once there is space.
@@ -244,7 +244,7 @@ void executor::run_item(const batch_item& item, execution_context& context,
 std::optional<std::string> executor::run(const uuid& sender, const batch& x,
                                          execution_context context) {
   auto is_remembered
-    = x.writes && options_.planted != raft::planted_bug::forget_replies;
+    = x.writes && !is_planted(options_.planted, raft::planted_bug::forget_replies);
   if (is_remembered) {
     auto last = retries_.last_batch(sender, x);
     if (x.number < last.number)

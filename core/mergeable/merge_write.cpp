@@ -31,7 +31,7 @@ merge_result merge_write::execute(merge_form form, std::string_view payload) {
     author_.observed = {};
   // The entries that the client wants to remove could arrive later.
   if (!target_.seen.covers(author_.observed)
-      && author_.defect != edit_defect::join_context)
+      && !is_planted(author_.defect, edit_defect::join_context))
     return {merge_refusal::context_ahead,
             "the replica does not have all writes that the context refers to; "
             "retry, or read the key again"};

@@ -29,7 +29,7 @@ sibling record_editor::make_entry(entry_kind kind, std::string payload) {
   result.stamp = stamp_;
   result.entry = kind;
   result.value = payloads_.emplace_back(std::move(payload));
-  if (author_.defect == edit_defect::collapse_entries)
+  if (is_planted(author_.defect, edit_defect::collapse_entries))
     result.request = {author_.writer, author_.stamp};
   target_.seen.advance(result.id);
   changed_ = true;
@@ -66,7 +66,7 @@ bool record_editor::is_observed(const sibling& entry) const {
 }
 
 void record_editor::put(entry_kind kind, const entry_payload& payload) {
-  if (author_.defect == edit_defect::skip_readd && kind == entry_kind::member
+  if (is_planted(author_.defect, edit_defect::skip_readd) && kind == entry_kind::member
       && !find(payload.name).empty())
     return;
   if (!exists())
@@ -171,7 +171,7 @@ void record_editor::finish() {
   std::sort(all.begin(), all.end(), [](const sibling& x, const sibling& y) {
     return x.id < y.id;
   });
-  if (author_.defect == edit_defect::join_context)
+  if (is_planted(author_.defect, edit_defect::join_context))
     target_.seen.join(author_.observed);
 }
 

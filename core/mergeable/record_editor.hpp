@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/core/base/planted.hpp"
 #include "covey/core/mergeable/visible_entries.hpp"
 
 #include <cstddef>

@@ -3,7 +3,7 @@
 namespace covey::core::raft {
 
 position follower::last() const {
-  if (missing_ && !group_.has_bug(planted_bug::forget_position))
+  if (missing_ && !is_planted(group_.settings.planted, planted_bug::forget_position))
     return missing_->last;
   return group_.entries.last();
 }
@@ -83,11 +83,11 @@ void follower::on_snapshot_step(voter_id from, snapshot_step& x) {
   follow(from, x.stream, 0);
   auto era = x.to.config.era;
   auto same_era = era == group_.era();
-  auto has_it = group_.has_bug(planted_bug::compare_positions)
+  auto has_it = is_planted(group_.settings.planted, planted_bug::compare_positions)
                   ? !(last() < position{era, x.to.term, x.to.index})
                   : group_.has_entry(x.to.index, x.to.term);
   if (!missing_ && same_era && has_it
-      && !group_.has_bug(planted_bug::late_snapshot)) {
+      && !is_planted(group_.settings.planted, planted_bug::late_snapshot)) {
     verify(x.to.index, x.to.index);
     session_.reply_due = true;
     return;
@@ -138,7 +138,7 @@ void follower::start_empty() {
 }
 
 void follower::flush() {
-  auto match = group_.has_bug(planted_bug::ack_before_flush)
+  auto match = is_planted(group_.settings.planted, planted_bug::ack_before_flush)
                  ? session_.verified
                  : std::min(session_.verified, group_.durable);
   if (!session_.reply_due && match <= session_.acknowledged)

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/core/base/planted.hpp"
 #include "covey/core/raft/message.hpp"
 
 namespace covey::core::raft {
@@ -71,9 +72,6 @@ struct group_state {
 
   uint64_t era() const {
     return entries.config().era;
-  }
-  bool has_bug(planted_bug x) const {
-    return settings.planted == x;
   }
   /// Whether the log matches a leader's log of this era up to that entry.
   bool has_entry(uint64_t index, uint64_t entry_term) const {

@@ -42,7 +42,7 @@ bool read_state(byte_reader& in, stored_state& x) {
 node::node(voter_id self, const options& settings, const stored_state& stored,
            std::vector<entry> entries, uint64_t seed)
   : follower_(group_, stored.missing),
-    vote_(settings.planted == planted_bug::forget_vote ? 0 : stored.vote),
+    vote_(is_planted(settings.planted, planted_bug::forget_vote) ? 0 : stored.vote),
     random_(seed) {
   group_.self = self;
   group_.settings = settings;
@@ -100,7 +100,7 @@ bool node::is_asleep() const {
 void node::peer_lost(voter_id peer) {
   wake();
   if (leader_ || peer != leader_id_
-      || (asleep_ && group_.has_bug(planted_bug::never_wake)))
+      || (asleep_ && is_planted(group_.settings.planted, planted_bug::never_wake)))
     return;
   leader_id_ = 0;
   restart_timer(1);
@@ -135,7 +135,7 @@ bool node::needs_recovery() const {
 /// A replica campaigns even outside its own configuration, because a learner
 /// with the newest log could otherwise block every election.
 bool node::may_campaign() const {
-  if (group_.has_bug(planted_bug::only_voters_campaign)
+  if (is_planted(group_.settings.planted, planted_bug::only_voters_campaign)
       && !group_.entries.config().has_voter(group_.self))
     return false;
   return !group_.draining && (!follower_.missing() || needs_recovery());
@@ -195,7 +195,7 @@ void node::on_vote_request(const message& from, const vote_request& x) {
   if (x.recovery && !(x.complete && complete))
     up_to_date = !complete;
   auto granted = up_to_date && from.term >= group_.term;
-  if (group_.has_bug(planted_bug::learner_never_votes))
+  if (is_planted(group_.settings.planted, planted_bug::learner_never_votes))
     granted = granted && group_.entries.config().has_voter(group_.self);
   if (x.pre_vote) {
     if (leader_)
@@ -355,7 +355,7 @@ void node::collect_writes(output& out) {
   auto copied = out.copy.discard || !out.copy.steps.empty();
   if (vote_changed_ || copied || base != stored_.base
       || (group_.applied != stored_.applied
-          && !group_.has_bug(planted_bug::apply_without_index)))
+          && !is_planted(group_.settings.planted, planted_bug::apply_without_index)))
     out.state = stored_state{group_.term, vote_, log.base(), group_.applied,
                              follower_.missing()};
   if (vote_changed_ || copied || !held_.empty() || !out.appended.empty()) {

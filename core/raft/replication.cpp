@@ -73,7 +73,7 @@ void replication::on_refusal(const append_refusal& x, group_state& group,
   cursor_ = resumes ? x.cursor : std::string{};
   // The no-op of this leader may need this replica's acknowledgement, so the
   // snapshot cannot wait for that to advance the commit index.
-  if (!group.has_bug(planted_bug::snapshot_after_noop))
+  if (!is_planted(group.settings.planted, planted_bug::snapshot_after_noop))
     group.commit = std::max(group.commit, snapshot_index_);
 }
 
@@ -122,7 +122,7 @@ void replication::send_snapshot_step(group_state& group, uint64_t& streams) {
     step.cursor = cursor_;
     step.entries = entries_for_message(group, snapshot_index_, group.applied);
     to = snapshot_index_ + step.entries.size();
-    if (group.has_bug(planted_bug::pages_without_entries))
+    if (is_planted(group.settings.planted, planted_bug::pages_without_entries))
       step.entries.clear();
   }
   step.to = {to, log.term_at(to), log.config_at(to)};

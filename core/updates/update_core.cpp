@@ -63,7 +63,7 @@ void update_core::fail_if(Predicate matches) {
       any_proposed = any_proposed || x.proposed;
       return false;
     }
-    auto unknown = (x.proposed && defect_ != update_defect::refuse_unknown)
+    auto unknown = (x.proposed && !is_planted(defect_, update_defect::refuse_unknown))
                    || x.command.retried
                    || x.command.kind == update_kind::plain_write;
     actions_.results.push_back(
@@ -155,7 +155,7 @@ bool update_core::open_batch(const update_context& context) {
       base = merge(base, x.parsed, round_.route.policy);
     }
   auto& batch = round_.batch.emplace(std::move(base), context);
-  if (open_.empty() || defect_ == update_defect::rerun_adopted)
+  if (open_.empty() || is_planted(defect_, update_defect::rerun_adopted))
     return true;
   // Only a chosen proposal decides the fate of the open ones.
   round_.settled = false;
@@ -189,7 +189,7 @@ void update_core::execute(const update_context& context, bool wrap_up) {
 
 void update_core::propose() {
   auto& batch = *round_.batch;
-  auto settled = round_.settled || defect_ == update_defect::trust_unsettled;
+  auto settled = round_.settled || is_planted(defect_, update_defect::trust_unsettled);
   if (settled && !batch.changed() && !batch.hides_value()) {
     std::string unchanged;
     encode(batch.base(), unchanged);

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/core/base/planted.hpp"
 #include "covey/core/requests/consistency.hpp"
 #include "covey/core/updates/update_batch.hpp"
 

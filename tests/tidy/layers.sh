@@ -64,4 +64,12 @@ grep -HnE '^#include "' bench/*.?pp | grep -vE "#include \"covey/((bench|client|
 
 # Within storage, only the WiredTiger engine and its parts know that API.
 grep -rlE '#include <wiredtiger' storage | grep -vE '^storage/(wiredtiger|runs/|tree_shrinker)' && bad=1
+
+# Planted bugs are compiled out only if source files test for them with is_planted.
+product='core storage messages actors runtime client'
+# shellcheck disable=SC2086 # A list of folders.
+{
+  grep -rnE '([=!]=|case) (\w+::)*(planted_bug|\w+_defect)::' $product && bad=1
+  grep -rn 'is_planted(' --include='*.hpp' --exclude=planted.hpp $product && bad=1
+}
 exit $bad
