@@ -92,7 +92,9 @@ size_t partition_replica::execute(core::execution_context context,
   else if (held_.size() > first_held)
     round = leader->request_round();
   auto reads_uncommitted
-    = round != 0 && is_planted(group.settings.planted, core::raft::planted_bug::read_uncommitted);
+    = round != 0
+      && is_planted(group.settings.planted,
+                    core::raft::planted_bug::read_uncommitted);
   for (auto i = first_held; i < held_.size(); ++i) {
     held_[i].index = reads_uncommitted ? 0 : group.entries.last_index();
     held_[i].round = round;
@@ -112,7 +114,8 @@ void partition_replica::end_leadership(
     x.response.second.results = {};
     responses.push_back(std::move(x.response));
   }
-  if (!is_planted(raft_.group().settings.planted, core::raft::planted_bug::keep_overlay))
+  if (!is_planted(raft_.group().settings.planted,
+                  core::raft::planted_bug::keep_overlay))
     executor_.reset();
   executor_term_ = raft_.group().term;
 }

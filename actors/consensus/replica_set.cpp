@@ -196,8 +196,8 @@ core::execution_context replica_set::context_for(const core::partition_id& id,
   core::execution_context result;
   result.now_ms = now.date_ms;
   result.may_expire = now.clock_is_trusted;
-  result.logs_expiry
-    = !is_planted(options_.raft.planted, core::raft::planted_bug::expire_unlogged);
+  result.logs_expiry = !is_planted(options_.raft.planted,
+                                   core::raft::planted_bug::expire_unlogged);
   result.disk_full = now.disk_full;
   result.random = random_();
   result.default_ttl_ms = ks.default_ttl_s * 1000;

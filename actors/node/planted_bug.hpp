@@ -112,6 +112,26 @@ enum class planted_bug : uint8_t {
   skip_readd,
   /// A mergeable write whose outcome is unknown is executed again.
   retry_increment,
+  /// A copy of a cleanly stopped node keeps its incarnation although its disk
+  /// is in doubt, and reuses dots.
+  keep_incarnation_in_doubt,
+  /// A disk in doubt counts in the read before a mergeable write, and the write
+  /// builds on its record.
+  build_on_doubt,
+  /// A re-created mergeable key gets the expiry of its deleted predecessor from
+  /// a replica that has not purged that yet.
+  inherit_expiry,
+  /// A linearizable keyspace is emptied or removed without closing its
+  /// partitions, so an isolated majority of a partition goes on serving.
+  empty_without_closing,
+  /// An operation whose reply is too large fails, but keeps its writes.
+  keep_effects_at_limit,
+  /// Two starts with the same boot generation get each other's stored replies.
+  share_boot_generation,
+  /// New TTLs start at the date of a slow clock that no majority confirms.
+  trust_slow_clock,
+  /// A restore refuses a record that grew beyond the write limit by merging.
+  limit_restores,
 };
 
 } // namespace covey

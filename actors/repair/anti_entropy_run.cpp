@@ -61,8 +61,9 @@ void anti_entropy_state::begin_repair(const core::exchange_repair& x) {
   auto& r = *running_;
   repair_row row;
   row.repair = x.id;
-  row.stale = is_planted(config.planted, planted_bug::repair_backwards) ? other(x.stale)
-                                                              : x.stale;
+  row.stale = is_planted(config.planted, planted_bug::repair_backwards)
+                ? other(x.stale)
+                : x.stale;
   row.keyspace = x.keyspace;
   row.slot = x.slot;
   row.key = x.key;

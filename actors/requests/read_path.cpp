@@ -34,8 +34,8 @@ bool read_path::join(pending_request& r) {
     = core::hash64(r.key, r.keyspace->id + (uint64_t{r.level.count} << 40)
                             + (uint64_t(r.level.level) << 32));
   // A read that has been sent may precede a write that this client has seen.
-  auto found
-    = unsent_.find(hash, is_planted(cx_.config.planted, planted_bug::join_sent_read));
+  auto found = unsent_.find(
+    hash, is_planted(cx_.config.planted, planted_bug::join_sent_read));
   auto* leader = found ? requests_.find(*found) : nullptr;
   if (!is_reading(leader) || leader->keyspace != r.keyspace
       || leader->key != r.key || leader->latest_only != r.latest_only

@@ -40,7 +40,8 @@ void update_path::start(const pending_request& r, client_mutate& mutation) {
   if (!r.latest_only && !is_planted(planted, planted_bug::rerun_retried)
       && !is_planted(planted, planted_bug::rerun_adopted))
     command.request = mutation.request;
-  command.retried = mutation.repeated && !is_planted(planted, planted_bug::rerun_retried);
+  command.retried
+    = mutation.repeated && !is_planted(planted, planted_bug::rerun_retried);
   command.latest_only = mutation.replaces;
   command.default_expiry_ms = mutation.expires_at_ms;
   command.random = mutation.request.low;

@@ -55,7 +55,8 @@ void batch_writer::write_batch(std::vector<shard_request>& batch,
       ready.add(batch[i].from, std::move(out.durable));
       continue;
     }
-    if (sequence > old_sequence && !is_planted(planted, planted_bug::ack_before_flush))
+    if (sequence > old_sequence
+        && !is_planted(planted, planted_bug::ack_before_flush))
       durability_.written(sequence, out.key_hash, batch[i].op.payload().size());
     durability_.respond(out.key_hash, batch[i], std::move(out.durable), ready);
   }

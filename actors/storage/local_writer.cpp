@@ -43,11 +43,13 @@ std::string in_mb(size_t bytes) {
 }
 
 core::edit_defect edit_defect_of(planted_bug x) {
-  return is_planted(x, planted_bug::join_context) ? core::edit_defect::join_context
+  return is_planted(x, planted_bug::join_context)
+           ? core::edit_defect::join_context
          : is_planted(x, planted_bug::collapse_entries)
            ? core::edit_defect::collapse_entries
-         : is_planted(x, planted_bug::skip_readd) ? core::edit_defect::skip_readd
-                                        : core::edit_defect::none;
+         : is_planted(x, planted_bug::skip_readd)
+           ? core::edit_defect::skip_readd
+           : core::edit_defect::none;
 }
 
 errc code_of_refusal(core::merge_refusal x) {
@@ -160,7 +162,8 @@ std::optional<core::executed_request>
 local_writer::find_execution(const put_attempt& attempt,
                              const core::record& record) const {
   const auto& request = attempt.body.request;
-  if (!request || is_planted(context_.config.planted, planted_bug::forget_requests))
+  if (!request
+      || is_planted(context_.config.planted, planted_bug::forget_requests))
     return std::nullopt;
   auto result = core::find_executed(record, request);
   if (!result

@@ -72,7 +72,8 @@ void read_queue::read(const shard_request& request, const replica_read& body,
       exists && promise.ballot != 0)
     if (auto record = core::decode_record(bytes))
       answer.contested = core::is_contested(*record, *record, promise);
-  if (body.flushed && !is_planted(context_.config.planted, planted_bug::read_unflushed))
+  if (body.flushed
+      && !is_planted(context_.config.planted, planted_bug::read_unflushed))
     durability_.respond(core::hash64(at.key), request, std::move(answer),
                         ready);
   else

@@ -22,7 +22,8 @@ bool shard_identity::start(shard_transaction& transaction,
     return false;
   if (found == status::ok)
     if (auto stored = core::decode_shard_state(bytes)) {
-      auto goes_on = stored->clean || is_planted(planted_, planted_bug::lease_counters)
+      auto goes_on = stored->clean
+                     || is_planted(planted_, planted_bug::lease_counters)
                      || is_planted(planted_, planted_bug::reuse_incarnation);
       if (goes_on) {
         state_ = *stored;

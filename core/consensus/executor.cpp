@@ -214,7 +214,8 @@ operation_result executor::run_operation(operation x,
 void executor::run_item(const batch_item& item, execution_context& context,
                         std::string& results) {
   auto is_remembered
-    = item.request && !is_planted(options_.planted, raft::planted_bug::forget_request_ids);
+    = item.request
+      && !is_planted(options_.planted, raft::planted_bug::forget_request_ids);
   if (is_remembered)
     if (auto known = retries_.find_request(item.request)) {
       results += *known;
@@ -244,7 +245,8 @@ void executor::run_item(const batch_item& item, execution_context& context,
 std::optional<std::string> executor::run(const uuid& sender, const batch& x,
                                          execution_context context) {
   auto is_remembered
-    = x.writes && !is_planted(options_.planted, raft::planted_bug::forget_replies);
+    = x.writes
+      && !is_planted(options_.planted, raft::planted_bug::forget_replies);
   if (is_remembered) {
     auto last = retries_.last_batch(sender, x);
     if (x.number < last.number)

@@ -66,8 +66,8 @@ bool record_editor::is_observed(const sibling& entry) const {
 }
 
 void record_editor::put(entry_kind kind, const entry_payload& payload) {
-  if (is_planted(author_.defect, edit_defect::skip_readd) && kind == entry_kind::member
-      && !find(payload.name).empty())
+  if (is_planted(author_.defect, edit_defect::skip_readd)
+      && kind == entry_kind::member && !find(payload.name).empty())
     return;
   if (!exists())
     entries_.expiry.reset();

@@ -3,7 +3,8 @@
 namespace covey::core::raft {
 
 position follower::last() const {
-  if (missing_ && !is_planted(group_.settings.planted, planted_bug::forget_position))
+  if (missing_
+      && !is_planted(group_.settings.planted, planted_bug::forget_position))
     return missing_->last;
   return group_.entries.last();
 }
@@ -83,9 +84,10 @@ void follower::on_snapshot_step(voter_id from, snapshot_step& x) {
   follow(from, x.stream, 0);
   auto era = x.to.config.era;
   auto same_era = era == group_.era();
-  auto has_it = is_planted(group_.settings.planted, planted_bug::compare_positions)
-                  ? !(last() < position{era, x.to.term, x.to.index})
-                  : group_.has_entry(x.to.index, x.to.term);
+  auto has_it
+    = is_planted(group_.settings.planted, planted_bug::compare_positions)
+        ? !(last() < position{era, x.to.term, x.to.index})
+        : group_.has_entry(x.to.index, x.to.term);
   if (!missing_ && same_era && has_it
       && !is_planted(group_.settings.planted, planted_bug::late_snapshot)) {
     verify(x.to.index, x.to.index);
@@ -138,9 +140,10 @@ void follower::start_empty() {
 }
 
 void follower::flush() {
-  auto match = is_planted(group_.settings.planted, planted_bug::ack_before_flush)
-                 ? session_.verified
-                 : std::min(session_.verified, group_.durable);
+  auto match
+    = is_planted(group_.settings.planted, planted_bug::ack_before_flush)
+        ? session_.verified
+        : std::min(session_.verified, group_.durable);
   if (!session_.reply_due && match <= session_.acknowledged)
     return;
   session_.reply_due = false;

@@ -13,7 +13,8 @@ leader::leader(group_state& group)
 bool leader::is_serving() const {
   return handover_to_ == 0
          && (group_.applied >= noop_index_
-             || is_planted(group_.settings.planted, planted_bug::serve_before_noop));
+             || is_planted(group_.settings.planted,
+                           planted_bug::serve_before_noop));
 }
 
 void leader::append(entry x) {
@@ -33,7 +34,9 @@ uint64_t leader::propose(shared_bytes effects) {
 uint64_t leader::request_round() {
   wake();
   round_wanted_ = true;
-  return is_planted(group_.settings.planted, planted_bug::reuse_read_round) ? round_ : round_ + 1;
+  return is_planted(group_.settings.planted, planted_bug::reuse_read_round)
+           ? round_
+           : round_ + 1;
 }
 
 uint64_t leader::confirmed_round() const {
@@ -71,7 +74,8 @@ void leader::advance_commit() {
   });
   // Counting replicas commits only entries of this term (thesis,
   // section 3.6.2).
-  if (index >= noop_index_ || is_planted(group_.settings.planted, planted_bug::commit_old_term))
+  if (index >= noop_index_
+      || is_planted(group_.settings.planted, planted_bug::commit_old_term))
     group_.commit = std::max(group_.commit, index);
 }
 
@@ -132,7 +136,8 @@ void leader::reconfigure() {
   // With the same voters, the new epoch alone fences off an older target.
   configuration next{now.era, group_.wanted.epoch, group_.wanted.voters, {}};
   std::sort(next.voters.begin(), next.voters.end());
-  if (next.voters != now.voters && !is_planted(group_.settings.planted, planted_bug::skip_joint))
+  if (next.voters != now.voters
+      && !is_planted(group_.settings.planted, planted_bug::skip_joint))
     next.outgoing = now.voters;
   append_configuration(std::move(next));
 }

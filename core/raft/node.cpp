@@ -42,7 +42,8 @@ bool read_state(byte_reader& in, stored_state& x) {
 node::node(voter_id self, const options& settings, const stored_state& stored,
            std::vector<entry> entries, uint64_t seed)
   : follower_(group_, stored.missing),
-    vote_(is_planted(settings.planted, planted_bug::forget_vote) ? 0 : stored.vote),
+    vote_(is_planted(settings.planted, planted_bug::forget_vote) ? 0
+                                                                 : stored.vote),
     random_(seed) {
   group_.self = self;
   group_.settings = settings;
@@ -100,7 +101,8 @@ bool node::is_asleep() const {
 void node::peer_lost(voter_id peer) {
   wake();
   if (leader_ || peer != leader_id_
-      || (asleep_ && is_planted(group_.settings.planted, planted_bug::never_wake)))
+      || (asleep_
+          && is_planted(group_.settings.planted, planted_bug::never_wake)))
     return;
   leader_id_ = 0;
   restart_timer(1);
@@ -355,7 +357,8 @@ void node::collect_writes(output& out) {
   auto copied = out.copy.discard || !out.copy.steps.empty();
   if (vote_changed_ || copied || base != stored_.base
       || (group_.applied != stored_.applied
-          && !is_planted(group_.settings.planted, planted_bug::apply_without_index)))
+          && !is_planted(group_.settings.planted,
+                         planted_bug::apply_without_index)))
     out.state = stored_state{group_.term, vote_, log.base(), group_.applied,
                              follower_.missing()};
   if (vote_changed_ || copied || !held_.empty() || !out.appended.empty()) {

@@ -63,9 +63,9 @@ void update_core::fail_if(Predicate matches) {
       any_proposed = any_proposed || x.proposed;
       return false;
     }
-    auto unknown = (x.proposed && !is_planted(defect_, update_defect::refuse_unknown))
-                   || x.command.retried
-                   || x.command.kind == update_kind::plain_write;
+    auto unknown
+      = (x.proposed && !is_planted(defect_, update_defect::refuse_unknown))
+        || x.command.retried || x.command.kind == update_kind::plain_write;
     actions_.results.push_back(
       {x.command.ticket,
        unknown ? update_outcome::unknown : update_outcome::not_applied,
@@ -189,7 +189,8 @@ void update_core::execute(const update_context& context, bool wrap_up) {
 
 void update_core::propose() {
   auto& batch = *round_.batch;
-  auto settled = round_.settled || is_planted(defect_, update_defect::trust_unsettled);
+  auto settled
+    = round_.settled || is_planted(defect_, update_defect::trust_unsettled);
   if (settled && !batch.changed() && !batch.hides_value()) {
     std::string unchanged;
     encode(batch.base(), unchanged);
