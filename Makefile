@@ -62,6 +62,7 @@ test-debian13: ## Run make demo and make test on the last commit in a Debian 13 
 test-upgrades: setup-all build ## Test a rolling upgrade from every release
 	@COVEY_RELEASES=all tests/process/releases.py
 	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B tests/process/upgrade_test.py
+	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B tests/process/conversion_test.py
 
 .PHONY: test-apps
 test-apps: build ## Test 17 Redis libraries, and four job queues during a failover [ONLY=sidekiq]

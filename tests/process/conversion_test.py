@@ -1,4 +1,4 @@
-"""A store of the last release without sorted runs: it stays as it is until the operator
+"""A store of a release, without sorted runs: it stays as it is until the operator
 converts it, and the conversion is online and survives kill -9."""
 
 import errno
@@ -10,7 +10,9 @@ import releases
 from cluster import BIN, COVEYD, START_SECONDS, Cluster, ProcessTest, json_lines, wait_until
 from node import Node
 
-RELEASE = "056316c"
+LAST_WITHOUT_RUNS = "056316c"
+# The same release as in the upgrade test, so that only one has to be built.
+RELEASE = LAST_WITHOUT_RUNS if LAST_WITHOUT_RUNS in releases.selected() else releases.RELEASES[-1]
 FAULT_LIBRARY = BIN / "tests/storage/faults/libcovey_fault.so"
 KEYS = 3000
 
@@ -46,6 +48,11 @@ class ConversionTest(ProcessTest):
         self.cluster.terminate_all()
         self.node.program = program
         self.cluster.start()
+
+    def create_store(self) -> None:
+        self.node.knobs["storage.table-type"] = "btree"
+        self.restart(self.release)
+        del self.node.knobs["storage.table-type"]
 
     def write(self, values: dict[str, str]) -> None:
         lines = (json.dumps({"key": key, "value": value}) for key, value in values.items())
@@ -86,15 +93,17 @@ class ConversionTest(ProcessTest):
         self.assertEqual((self.figure("unconverted_shards"), self.figure("segments")), (1, 3))
 
     def check_the_release_refuses(self) -> None:
-        self.node.program = self.release
         self.node.knobs.pop("storage.table-type", None)
+        if RELEASE != LAST_WITHOUT_RUNS:
+            return
+        self.node.program = self.release
         files = sorted(self.node.data.iterdir())
         outcome = self.node.start_refused()
         self.refused(outcome, 1, "covey store 2", "start the coveyd that wrote it")
         self.assertEqual(sorted(self.node.data.iterdir()), files)
 
     def test_a_store_can_go_back_until_it_is_converted(self) -> None:
-        self.restart(self.release)
+        self.create_store()
         self.write({f"key {i}": f"{i:04} " * 800 for i in range(KEYS)})
         layout = (self.node.data / "LAYOUT").read_text()
         for program in COVEYD, self.release:
@@ -118,7 +127,7 @@ class ConversionTest(ProcessTest):
         self.write_and_read()
 
     def test_a_store_of_the_release_is_rewritten_after_a_crash(self) -> None:
-        self.restart(self.release)
+        self.create_store()
         self.write({f"key {i}": f"value {i}" for i in range(KEYS)})
         self.node.kill()
         self.node.knobs["storage.shards"] = 3

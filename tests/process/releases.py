@@ -18,7 +18,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "covey/releases"
 # Oldest first.
-RELEASES = ["6568954", "056316c"]
+RELEASES = ["6568954", "056316c", "71a5e4d"]
 PROGRAMS = "coveyd", "covey"
 SKIPPED = 77
 
@@ -41,7 +41,7 @@ def extract(commit: str, source: Path) -> None:
             f"{commit}/coveyd and {commit}/covey"
         )
     subprocess.run(["tar", "-x", "-C", source], input=archive.stdout, check=True)
-    # Both releases log an atomic, which does not compile with the fmt of Debian 13.
+    # The first two releases log an atomic, which does not compile with the fmt of Debian 13.
     for file in source.glob("actors/**/supervisor.cpp"):
         text = file.read_text()
         file.write_text(text.replace("counters.inflight);", "counters.inflight.load());"))

@@ -2,8 +2,10 @@
 one by one while clients of both versions keep running.
 
 tests/released/ has a store written by each release: three nodes, one of them killed, with
-pending hints and deleted keys. releases.py provides the programs."""
+pending hints and deleted keys. From 71a5e4d on, it also has linearizable and mergeable keyspaces
+and a user. releases.py provides the programs."""
 
+import contextlib
 import itertools
 import json
 import lzma
@@ -24,8 +26,8 @@ STORES = releases.ROOT / "tests/released"
 NODES = ["127.0.0.1:27101", "127.0.0.1:27102", "127.0.0.1:27103"]
 REDIS_PORT = "27111"
 NEW = pathlib.Path(BIN)
-# No release has these, so they are refused until all members are upgraded.
-NEW_POLICIES = "linearizable", "mergeable"
+# The keyspaces of these policies in the configuration of a release that has them.
+COUNTER_KEYSPACES = {"linearizable": "jobs", "mergeable": "carts"}
 Record = tuple[str, str]
 
 
@@ -56,6 +58,25 @@ class Load(threading.Thread):
                 if outcome.code != 0 or said not in (None, outcome.out.decode().strip()):
                     self.failures.append(f"{command}: {outcome}")
             self.done += 1
+
+
+class Counting(threading.Thread):
+    """Increments one counter. An increment that fails may still have been applied."""
+
+    def __init__(self, programs: pathlib.Path, keyspace: str) -> None:
+        super().__init__(daemon=True)
+        self.command = [programs / "covey", "--node", ",".join(NODES), "--keyspace", keyspace]
+        self.keyspace = keyspace
+        self.over = threading.Event()
+        self.done = 0
+        self.failed = 0
+
+    def run(self) -> None:
+        while not self.over.wait(0.05):
+            if run_program([*self.command, "counter", "add", "counted", "1"]).code == 0:
+                self.done += 1
+            else:
+                self.failed += 1
 
 
 class UpgradeTest(unittest.TestCase):
@@ -122,6 +143,24 @@ class UpgradeTest(unittest.TestCase):
     def expected(self, keyspace: str) -> set[Record]:
         return records(lzma.decompress((self.store / f"expected.{keyspace}.jsonl.xz").read_bytes()))
 
+    def check_redis_replies(self, name: str) -> None:
+        commands = (self.store / f"{name}.commands").read_bytes()
+        expected = (self.store / f"{name}.expected").read_bytes()
+
+        def replies() -> bytes:
+            return bytes(run_program(["redis-cli", "-p", REDIS_PORT], commands).out)
+
+        # The commands only read, and fail until the partitions have elected leaders.
+        with contextlib.suppress(AssertionError):
+            wait_until(lambda: replies() == expected, START_SECONDS, "the replies match")
+        self.assertEqual(replies(), expected)
+
+    def check_counter(self, keyspace: str, clients: list[Counting]) -> None:
+        least = sum(x.done for x in clients)
+        most = least + sum(x.failed for x in clients)
+        value = int(self.covey(keyspace, "--consistency", "ALL", "counter", "get", "counted"))
+        self.assertTrue(least <= value <= most, f"{keyspace}: {least} <= {value} <= {most}")
+
     def test_a_store_of_the_release_reads_the_same(self) -> None:
         for number in 1, 2, 3:
             self.start(number, NEW)
@@ -132,9 +171,15 @@ class UpgradeTest(unittest.TestCase):
         if (self.home / "backups").exists():
             self.covey("lww", "restore", str(self.home / "backups"), "--as", "restored")
             self.assertEqual(records(self.covey("restored", "export")), self.expected("lww"))
-        if (commands := self.store / "redis.commands").exists():
-            replies = run_program(["redis-cli", "-p", REDIS_PORT], commands.read_bytes())
-            self.assertEqual(replies.out, (self.store / "redis.expected").read_bytes())
+        if (self.store / "redis.commands").exists():
+            self.check_redis_replies("redis")
+        if (restored := self.store / "restored.keyspaces").exists():
+            for name in restored.read_text().split():
+                self.covey(name, "restore", str(self.home / "backups"), "--as", f"{name}-restored")
+            self.check_redis_replies("restored")
+            for password, reply in ("released-password", b"OK"), ("wrong", b"WRONGPASS"):
+                login = run_program(["redis-cli", "-p", REDIS_PORT, "auth", "shop", password])
+                self.assertEqual(login.out.split()[0], reply)
 
     def test_a_store_of_the_release_reads_the_same_with_more_shards(self) -> None:
         self.flags = ["--storage.shards=5"]
@@ -153,11 +198,17 @@ class UpgradeTest(unittest.TestCase):
             self.start(number, self.old)
         self.wait_until_whole()
         clients = [Load(self.old, "old"), Load(NEW, "new")]
-        for client in clients:
-            client.start()
-            self.addCleanup(client.over.set)
+        configured = (self.home / "n1.conf").read_text()
+        counted = [name for policy, name in COUNTER_KEYSPACES.items() if policy in configured]
+        counters = [Counting(programs, name) for name in counted for programs in (self.old, NEW)]
+        threads: list[Load | Counting] = [*clients, *counters]
+        for thread in threads:
+            thread.start()
+            self.addCleanup(thread.over.set)
+        # A policy that the release lacks is refused until all members are upgraded.
+        new_policies = [x for x in COUNTER_KEYSPACES if x not in configured]
         add = [NEW / "covey", "--node", NODES[0], "keyspace", "add", "--replication", "3"]
-        additions = [[*add, x, "--policy", x] for x in NEW_POLICIES]
+        additions = [[*add, x, "--policy", x] for x in new_policies]
         for number, programs in (1, NEW), (2, NEW), (2, self.old), (2, NEW), (3, NEW):
             # As the page for operators says.
             asked = ["may-stop", f"n{number}", "--wait-s", str(START_SECONDS)]
@@ -171,12 +222,16 @@ class UpgradeTest(unittest.TestCase):
             self.stop(number)
             self.start(number, programs)
             self.wait_until_whole()
-        wait_until(lambda: all(x.done > 20 for x in clients), START_SECONDS, "clients progress")
+            goals = [(x, x.done + 5) for x in threads]
+            wait_until(lambda: all(x.done >= n for x, n in goals), START_SECONDS, "all progress")
+        for thread in threads:
+            thread.over.set()
+            thread.join()
+        for name in counted:
+            self.check_counter(name, [x for x in counters if x.keyspace == name])
         for client in clients:
-            client.over.set()
-            client.join()
             self.assertEqual(client.failures, [], self.logs())
-        for policy, addition in zip(NEW_POLICIES, additions):
+        for policy, addition in zip(new_policies, additions):
             wait_until(lambda: run_program(addition).code == 0, START_SECONDS, f"{policy} is added")
             self.covey(policy, "put", "key", "value")
 
