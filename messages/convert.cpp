@@ -47,6 +47,7 @@ void read_round(const wire::ReplicaRequest& in, round_step& out) {
 void read_transfer(wire::ReplicaRequest& in, record_transfer& out) {
   out.record = std::move(*in.mutable_record());
   out.watermark_ms = in.watermark_ms();
+  out.uses_reserve = in.uses_reserve();
   for (const auto& to : in.hand_on())
     out.hand_on.push_back({{to.member_high(), to.member_low()}, to.id()});
 }
@@ -58,7 +59,7 @@ bool read_body(wire::ReplicaRequest& in, replica_op& out) {
       if (in.round() == 0)
         out.emplace<replica_write>();
       else
-        out.emplace<replica_accept>().uses_reserve = in.uses_reserve();
+        out.emplace<replica_accept>();
       read_transfer(in, out.as<record_transfer>());
       break;
     case replica_verb::read:
@@ -369,8 +370,8 @@ void to_wire(const replica_op& op, wire::ReplicaRequest& out) {
     out.set_hint_for_low(hint->hint_for.low);
   } else if (const auto* prepare = op.find<replica_prepare>()) {
     out.set_executor(prepare->executor);
-  } else if (const auto* accept = op.find<replica_accept>()) {
-    out.set_uses_reserve(accept->uses_reserve);
+  } else if (const auto* transfer = op.find<record_transfer>()) {
+    out.set_uses_reserve(transfer->uses_reserve);
   }
   if (const auto* step = op.find<round_step>()) {
     out.set_round(step->round);

@@ -222,6 +222,9 @@ struct slot_watermark {
 
 struct watermark_list {
   std::vector<slot_watermark> slots;
+  /// The arguments of core::expiry_horizon::checked, by slot.
+  std::vector<slot_watermark> checked{};
+  uint64_t lag_ms = 0;
 };
 
 struct incarnation_list {

@@ -7,6 +7,7 @@
 #include "covey/core/mergeable/merge_form.hpp"
 #include "covey/core/ring/epoch_id.hpp"
 #include "covey/core/versions/context.hpp"
+#include "covey/core/versions/record.hpp"
 #include "covey/core/versions/request_id.hpp"
 #include "covey/messages/operation_body.hpp"
 
@@ -111,6 +112,8 @@ struct record_transfer {
   /// Replicas that the receiver relays the record to, each with the operation
   /// id of its response.
   std::vector<std::pair<core::uuid, uint64_t>> hand_on;
+  /// A read or a delete depends on the record, so a full disk accepts it.
+  bool uses_reserve = false;
 };
 
 /// Merges a record unconditionally.
@@ -160,8 +163,6 @@ struct replica_prepare : round_step {
 /// Merges the record unless a higher ballot was promised.
 struct replica_accept : round_step, record_transfer {
   static constexpr auto verb = replica_verb::accept;
-  /// The record adds no data, so a nearly full disk accepts it.
-  bool uses_reserve = false;
 };
 
 /// Ends a promise that is no longer needed.

@@ -149,6 +149,12 @@ public:
   /// refused. Cheap enough for once a second, not for every request.
   virtual bool disk_is_full() = 0;
 
+  /// Whether so little of the reserve was left at the last `disk_is_full` that
+  /// only writes that free space should use it.
+  virtual bool reserve_is_low() const {
+    return false;
+  }
+
   /// Writes a checkpoint, so that a restart has little to recover.
   virtual void checkpoint() = 0;
 

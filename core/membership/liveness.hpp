@@ -53,6 +53,9 @@ struct liveness_view {
   bool stalled(member_index m) const {
     return m < members.size() && members[m].stalled;
   }
+  bool disk_full(member_index m) const {
+    return m < members.size() && members[m].disk_full;
+  }
   bool catching_up(member_index m) const {
     return m < members.size() && members[m].catching_up;
   }
