@@ -1,6 +1,7 @@
 #include "covey/core/changes/paxos.hpp"
 
 #include "covey/core/base/bytes.hpp"
+#include "covey/core/base/check.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -19,6 +20,14 @@ void append(byte_writer& out, const ballot& x) {
 /// Of nobody, and above any that is ever tried. A version that does not know it
 /// goes on above it.
 const ballot no_vote{uint64_t{1} << 40, {}, 0};
+
+/// No real round gets this high. Larger ones from a peer would overflow.
+constexpr uint64_t max_followed_round = uint64_t{1} << 62;
+
+/// Nothing is accepted without a value, or above what was promised.
+bool is_consistent(const acceptor_state& x) {
+  return !(x.promised < x.accepted) && bool{x.accepted} != x.value.empty();
+}
 
 ballot read_ballot(byte_reader& in) {
   ballot result;
@@ -52,10 +61,8 @@ std::optional<acceptor_state> decode_acceptor_state(std::string_view bytes) {
   result.promised = read_ballot(in);
   result.accepted = read_ballot(in);
   result.value = in.bytes();
-  // Nothing is accepted without a value, or above what was promised.
   if (format != 1 || !in.done() || encode(result) != bytes
-      || result.promised < result.accepted
-      || bool{result.accepted} == result.value.empty())
+      || !is_consistent(result))
     return std::nullopt;
   return result;
 }
@@ -65,6 +72,7 @@ acceptor::acceptor(const epoch_id& instance, const acceptor_state& stored) {
     state_ = stored;
   else
     state_.instance = instance;
+  COVEY_CHECK(is_consistent(state_));
 }
 
 void acceptor::abstain() {
@@ -93,6 +101,8 @@ std::optional<acceptor::answer> acceptor::receive(const paxos_message& in) {
     return result;
   }
   result.save = true;
+  // The accepted ballot never falls.
+  COVEY_CHECK(!(in.number < state_.accepted));
   state_.promised = in.number;
   if (in.verb == paxos_verb::prepare) {
     out.verb = paxos_verb::promised;
@@ -105,6 +115,7 @@ std::optional<acceptor::answer> acceptor::receive(const paxos_message& in) {
     state_.accepted = in.number;
     state_.value = in.value;
   }
+  COVEY_CHECK(is_consistent(state_));
   out.verb = paxos_verb::accepted;
   return result;
 }
@@ -125,6 +136,8 @@ void proposer::propose(std::string value, uint64_t now_ms) {
 }
 
 void proposer::begin(uint64_t now_ms) {
+  // No ballot is used twice, and none after the decision.
+  COVEY_CHECK(!decided_ && number_.round < highest_round_ + 1);
   number_.round = ++highest_round_;
   phase_ = phase::preparing;
   until_ms_ = now_ms + config_.round_ms;
@@ -149,12 +162,14 @@ void proposer::receive(const uuid& from, const paxos_message& in,
     return;
   heard_.insert(from);
   if (in.verb == paxos_verb::refused) {
-    highest_round_ = std::max(highest_round_, in.other.round);
+    highest_round_
+      = std::max(highest_round_, std::min(in.other.round, max_followed_round));
     give_way(now_ms);
   } else if (in.verb == paxos_verb::promised && phase_ == phase::preparing) {
     promised(from, in, now_ms);
   } else if (in.verb == paxos_verb::accepted && phase_ == phase::accepting
              && learner_.accepted_by(from)) {
+    COVEY_CHECK(!decided_ && !value_.empty());
     decided_ = value_;
     phase_ = phase::decided;
   }
@@ -194,6 +209,10 @@ void proposer::tick(uint64_t now_ms) {
 }
 
 std::optional<paxos_message> proposer::take() {
+  // A ballot has one value, and offers it only after a majority has promised.
+  if (out_ && out_->verb == paxos_verb::accept)
+    COVEY_CHECK(out_->number == number_ && out_->value == value_
+                && promises_.size() > voters_.size() / 2);
   return std::exchange(out_, std::nullopt);
 }
 

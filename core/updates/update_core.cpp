@@ -11,6 +11,8 @@ namespace {
 
 /// A ballot is also a timestamp, so it must stay close to the date.
 constexpr uint64_t max_lead_us = 250'000;
+/// No real ballot gets this high. Larger ones from a peer would overflow.
+constexpr uint64_t max_followed_ballot = uint64_t{1} << 63;
 /// After so many conflicts in a row, the next round waits for a tick.
 constexpr uint32_t max_quick_retries = 16;
 
@@ -47,6 +49,8 @@ void update_core::start(plan next, uint64_t now_us) {
   // On a busy key the ballot of a distant executor is outdated when it arrives.
   auto lead_us = conflicts_ > 1 ? lead_us_ : 0;
   floor_ = std::max(round_.route.date_us + lead_us, floor_ + 1);
+  // No ballot of this executor stands for two proposals.
+  COVEY_CHECK(floor_ != 0 && (open_.empty() || open_.back().ballot < floor_));
   round_.ballot = floor_;
   state_ = state::preparing;
   actions_.prepare = round_.route.reachable;
@@ -144,7 +148,8 @@ void update_core::promised(uint8_t replica, std::string record_bytes,
 bool update_core::open_batch(const update_context& context) {
   // A flush would hide the proposal.
   if (round_.ballot <= context.emptied_us) {
-    floor_ = std::max(floor_, context.emptied_us);
+    floor_
+      = std::max(floor_, std::min(context.emptied_us, max_followed_ballot));
     end_round(state::ready);
     return false;
   }
@@ -189,6 +194,11 @@ void update_core::execute(const update_context& context, bool wrap_up) {
 
 void update_core::propose() {
   auto& batch = *round_.batch;
+  // A quorum has promised, and the proposal replaces all that it has accepted.
+  COVEY_CHECK(state_ == state::executing
+              && round_.route.need.met(round_.succeeded)
+              && round_.readings.size() == count(round_.succeeded));
+  COVEY_CHECK(ballot_floor(batch.base()) < round_.ballot);
   auto settled
     = round_.settled || is_planted(defect_, update_defect::trust_unsettled);
   if (settled && !batch.changed() && !batch.hides_value()) {
@@ -230,6 +240,10 @@ void update_core::accepted(uint8_t replica) {
 }
 
 void update_core::complete() {
+  // Replies need a quorum in which no replica counts twice or after a failure.
+  COVEY_CHECK(round_.route.need.met(round_.succeeded)
+              && (round_.succeeded & (round_.failed | ~round_.route.reachable))
+                   == 0);
   auto results = std::move(round_.batch->results());
   // The value may have changed again since an adopted proposal.
   auto is_current = open_.empty() || open_.back().ballot == round_.ballot;
@@ -266,7 +280,7 @@ void update_core::failed(uint8_t replica, failure why, uint64_t floor,
   r.failed |= only(replica);
   r.unusable |= why >= failure::permanent ? only(replica) : 0;
   r.full |= why == failure::no_space ? only(replica) : 0;
-  floor_ = std::max(floor_, floor);
+  floor_ = std::max(floor_, std::min(floor, max_followed_ballot));
   auto is_lost = !r.route.need.possible(r.failed | ~r.route.reachable);
   // A round that kept its other promises could deadlock with the higher one.
   if (why == failure::conflict && (state_ == state::preparing || is_lost)) {

@@ -119,6 +119,21 @@ CAF_TEST(damaged states are refused) {
 
 // -- the proposer
 
+CAF_TEST(the highest possible round from a peer does not wrap around) {
+  proposer x{{}, next, nodes(3), node(0), 1};
+  x.propose("mine", 0);
+  for (uint64_t now_ms : {10'000, 20'000}) {
+    auto b = x.take().value().number;
+    x.receive(node(1),
+              {paxos_verb::refused, next, b, {UINT64_MAX, node(1), 1}, {}},
+              now_ms - 5'000);
+    x.tick(now_ms);
+    CAF_CHECK_GREATER(round_of(x), b.round);
+    x.tick(now_ms + 1'000);
+    x.tick(now_ms + 4'000);
+  }
+}
+
 CAF_TEST(a proposer sends the highest value that was accepted before its own) {
   proposer x{{}, next, nodes(5), node(0), 1};
   x.propose("mine", 0);

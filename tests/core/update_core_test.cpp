@@ -81,6 +81,15 @@ struct executor {
 
 } // namespace
 
+CAF_TEST(the highest possible ballot from a peer does not wrap around) {
+  executor a{1, {increment()}};
+  a.prepare(10, "", "");
+  a.protocol.failed(1, update_core::failure::conflict, UINT64_MAX, 0);
+  a.lose();
+  a.prepare(10, "", "");
+  CAF_CHECK_GREATER(a.protocol.ballot(), 10U);
+}
+
 CAF_TEST(waiting commands share a round) {
   executor a{1, {increment(), increment(), increment()}};
   CAF_CHECK_EQUAL(values_in(a.prepare(10, "", "")), "3");
