@@ -140,6 +140,7 @@ public:
 
   replica_actor start_replica(uint32_t shard) {
     auto config = options_.replica;
+    config.planted = options_.shard.planted;
     config.shard = shard;
     return servers_.replicas[shard] = workers_->spawn(
              workers_->of_shard(shard), replica, config, shards_[shard]);

@@ -116,8 +116,12 @@ slot_mover_state::copy_sources_of(const group_slot& what) const {
       && liveness->state_of(*displaced) != core::health::down)
     return {};
   auto when = [&](core::member_index m) {
+    // A disk in doubt is gossiped as catching up, and only refuses to be read.
+    // A full node would never finish catching up on its hints.
+    auto may_lack_data
+      = liveness->catching_up(m) && !liveness->members[m].disk_full;
     // Those that are compared only must take nothing of before any more.
-    if (m != displaced && may_ask(m) && lost_.count(m) == 0
+    if (m != displaced && may_ask(m) && lost_.count(m) == 0 && !may_lack_data
         && told_by(m).adopted >= change().since.number)
       return core::answers::now;
     return moves_.gone.count(m) != 0 ? core::answers::never

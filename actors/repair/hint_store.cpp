@@ -1,5 +1,6 @@
 #include "covey/actors/repair/hint_store.hpp"
 
+#include "covey/actors/node/disk_trust.hpp"
 #include "covey/actors/node/timeouts.hpp"
 
 #include <algorithm>
@@ -129,7 +130,9 @@ void hint_store_state::send_page(core::member_index m, hint_page& page) {
     op.keyspace = found.keyspace;
     op.slot = found.slot;
     op.key = std::move(found.key);
-    op.emplace<replica_write>().record = std::move(found.record);
+    auto& write = op.emplace<replica_write>();
+    write.record = std::move(found.record);
+    write.watermark_ms = offered_watermark(node->disk, 0);
     // It names a record that is gone: nothing is owed.
     if (op.payload().empty()) {
       x.rows.back().durable = x.rows.back().needed = 1;

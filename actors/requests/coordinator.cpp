@@ -1,5 +1,6 @@
 #include "covey/actors/requests/coordinator.hpp"
 
+#include "covey/actors/node/disk_trust.hpp"
 #include "covey/actors/node/outbox.hpp"
 
 #include <algorithm>
@@ -134,11 +135,13 @@ next_step coordinator_state::begin(pending_request& r, client_op& op) {
     return reject(errc::timed_out,
                   "an earlier attempt of this write may have been applied, and "
                   "a mergeable keyspace never repeats one; read the key");
-  auto executes_here
-    = r.list.is_home(cx_.node->self)
-        ? write->forwarded || !cx_.node->disk.full || only_deletes(op)
-        : write->forwarded && write->parked && !mergeable
-            && cx_.router.own_place(r.list);
+  const auto& disk = cx_.node->disk;
+  if (!may_build_on_disk(disk, cx_.config.planted))
+    return write->forwarded ? reject(errc::disk_lost) : forwards_.start(r, op);
+  auto executes_here = r.list.is_home(cx_.node->self)
+                         ? write->forwarded || !disk.full || only_deletes(op)
+                         : write->forwarded && write->parked && !mergeable
+                             && cx_.router.own_place(r.list);
   if (executes_here)
     return writes_.start(r, op, *need);
   return write->forwarded ? reject(errc::not_owner) : forwards_.start(r, op);

@@ -19,7 +19,13 @@ next_step forward_path::start(pending_request& r, client_op& op) {
     return send_to(r, *next);
   if (cx_.router.expects_replica(r.list, cx_.now_us))
     return next_step::await_replicas;
-  if (is_replica)
+  if (is_replica && cx_.node->disk.lost)
+    cx_.responses.reject(
+      r, errc::disk_lost,
+      cx_.node->me().name
+        + " may have lost data, and no other replica of the key is reachable; "
+          "start the other replicas, so that they can repair it");
+  else if (is_replica)
     cx_.responses.reject(r, errc::disk_full);
   else
     cx_.responses.reject(
@@ -65,7 +71,8 @@ forward_path::next_candidate(const pending_request& r,
     if (core::contains(tried, i) || !cx_.router.takes_writes(r.list[i]))
       continue;
     tried |= core::only(i);
-    if (r.list[i] != cx_.node->self || !cx_.node->disk.full)
+    const auto& disk = cx_.node->disk;
+    if (r.list[i] != cx_.node->self || (!disk.full && !disk.lost))
       return i;
   }
   return std::nullopt;

@@ -1,10 +1,20 @@
 #include "covey/actors/requests/prior_reader.hpp"
 
 #include "covey/actors/requests/read_results.hpp"
+#include "covey/core/mergeable/merge_commands.hpp"
 
 #include <utility>
 
 namespace covey {
+
+core::merge_form form_of(const client_op& op) {
+  using form = core::merge_form;
+  if (const auto* restore = op.find<client_restore>())
+    return restore->revives ? form::revive : form::restore;
+  if (const auto* mutation = op.find<client_mutate>())
+    return mutation->is_batch ? form::batch : form::command;
+  return op.as<client_put>().tombstone ? form::remove : form::put;
+}
 
 std::optional<next_step> prior_reader::start(pending_request& r, client_op& op,
                                              const core::requirement& need) {
@@ -48,12 +58,26 @@ std::optional<next_step> prior_reader::on_response(pending_request& r,
 
 std::optional<next_step> prior_reader::proceed(pending_request& r) {
   auto& progress = r.as<reading_put>().progress;
+  if (!progress.is_possible())
+    skip_doubted_replicas(r);
   if (progress.is_met())
     return std::nullopt;
   if (!progress.is_possible())
     return fail(r, read_error_code(r, errc::unavailable));
   read_from(r, progress.ask());
   return next_step::wait;
+}
+
+void prior_reader::skip_doubted_replicas(pending_request& r) {
+  auto& put = r.as<reading_put>();
+  if (!core::only_overwrites(form_of(put.op), put.op.payload()))
+    return;
+  for (uint8_t i = 0; i < r.home_count(); ++i)
+    if (r.failures[i] == errc::disk_lost
+        && !core::contains(put.progress.answers(), i)) {
+      put.progress.answered(i);
+      put.records.emplace_back();
+    }
 }
 
 next_step prior_reader::hedge(pending_request& r) {

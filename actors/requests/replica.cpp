@@ -1,5 +1,6 @@
 #include "covey/actors/requests/replica.hpp"
 
+#include "covey/actors/node/disk_trust.hpp"
 #include "covey/actors/node/stale_operation.hpp"
 
 #include <algorithm>
@@ -18,14 +19,7 @@ errc replica_state::check(const replica_op& op, uint64_t now_us) const {
     return errc::deadline_expired;
   if (is_stale(op, *view, *ks))
     return errc::stale_epoch;
-  // An empty answer of a disk that has forgotten would be taken for the truth.
-  // A repair asks for what is there, and goes by what both have.
-  auto reads = (op.verb() == replica_verb::read && !op.background)
-               || op.verb() == replica_verb::scan;
-  // Such a disk may also have lost its promises.
-  auto votes
-    = op.verb() == replica_verb::prepare || op.verb() == replica_verb::accept;
-  if ((reads || votes) && node->disk.lost)
+  if (!disk_allows(node->disk, op, config.planted))
     return errc::disk_lost;
   if (op.key.size() > config.max_key_bytes)
     return errc::key_too_large;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/actors/node/node_context.hpp"
+#include "covey/actors/node/planted_bug.hpp"
 #include "covey/actors/requests/waiting_room.hpp"
 #include "covey/messages/handles.hpp"
 #include "covey/messages/loop_actor.hpp"
@@ -15,6 +16,7 @@ namespace covey {
 struct replica_config {
   uint32_t shard = 0;
   size_t max_key_bytes = 1024;
+  planted_bug planted = planted_bug::none;
 };
 
 struct replica_state {

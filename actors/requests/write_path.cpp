@@ -63,15 +63,6 @@ void count_local_flush(pending_put& put, uint8_t place, bool durable) {
       progress.kept(i);
 }
 
-core::merge_form form_of(const client_op& op) {
-  using form = core::merge_form;
-  if (const auto* restore = op.find<client_restore>())
-    return restore->revives ? form::revive : form::restore;
-  if (const auto* mutation = op.find<client_mutate>())
-    return mutation->is_batch ? form::batch : form::command;
-  return op.as<client_put>().tombstone ? form::remove : form::put;
-}
-
 replica_edit edit_of(const client_op& op, local_write common) {
   replica_edit result;
   static_cast<local_write&>(result) = std::move(common);
@@ -274,8 +265,8 @@ next_step write_path::on_local_refusal(pending_request& r, replica_answer& a) {
   if (put.progress.answered())
     return next_step::finish;
   auto op = std::move(std::get<pending_put::executing>(put.phase).op);
-  auto may_forward = a.code == errc::disk_full && !put.parked
-                     && !op.as<client_write>().forwarded;
+  auto may_forward = (a.code == errc::disk_full || a.code == errc::disk_lost)
+                     && !put.parked && !op.as<client_write>().forwarded;
   if (may_forward || a.code == errc::stale_epoch) {
     r.kind = early_put{std::move(op)};
     return may_forward ? next_step::forward : next_step::await_epoch;

@@ -23,6 +23,9 @@ constexpr uint64_t stamp_tolerance_us = 100'000;
 /// Comparing larger values would delay the rest of the batch.
 constexpr size_t max_compared_bytes = 64 << 10;
 
+/// The gateway's limits on requests cover a record up to this much larger.
+constexpr size_t max_uncounted_bytes = 4 << 10;
+
 /// Restored values are backdated so that concurrent client writes win. Must be
 /// well below the maximum duration of a write, which purging relies on.
 constexpr uint64_t restore_backdating_us = 60'000'000;
@@ -34,6 +37,19 @@ bool rewrites_sibling(const replica_put& put, const core::sibling& sibling) {
          && (put.expires_at_ms == 0
              || (sibling.expires_at_ms != 0
                  && put.expires_at_ms >= sibling.expires_at_ms));
+}
+
+/// Whether an element of replica_edit::records stands for a replica that could
+/// not be read.
+bool is_unread(const std::string& record) {
+  return record.empty();
+}
+
+size_t value_bytes(const core::record& record) {
+  size_t result = 0;
+  for (const auto& sibling : record.siblings)
+    result += sibling.value.size();
+  return result;
 }
 
 std::string in_mb(size_t bytes) {
@@ -213,6 +229,8 @@ status local_writer::apply(const put_attempt& attempt, loaded_record& base,
   if (auto error = check_size(at, record, base.bytes.size()); !error.empty())
     return out.reject(
       refusal(at.op.id, errc::too_many_siblings, std::move(error)));
+  if (!has_memory_for(at, record))
+    return out.reject(memory_error(at.op.id));
   auto result = body.parked
                   ? hints_.park(at, body, records_.encode(record), out)
                   : store(at, body, old_version, record);
@@ -245,9 +263,7 @@ std::string local_writer::check_size(const located_op& at,
                                      const core::record& record,
                                      size_t old_bytes) {
   auto limit = context_.config.max_record_bytes;
-  size_t bytes = 0;
-  for (const auto& sibling : record.siblings)
-    bytes += sibling.value.size();
+  auto bytes = value_bytes(record);
   // The gateway limits single values. Shrinking a record is always allowed.
   if (record.siblings.size() < 2 || bytes <= old_bytes || bytes <= limit / 2)
     return {};
@@ -266,6 +282,15 @@ std::string local_writer::check_size(const located_op& at,
       record.siblings.size(), in_mb(bytes), in_mb(limit));
   }
   return {};
+}
+
+bool local_writer::has_memory_for(const located_op& at,
+                                  const core::record& record) const {
+  // A dot and a timestamp.
+  constexpr size_t sibling_overhead = 24;
+  auto bytes = value_bytes(record) + sibling_overhead * record.siblings.size();
+  return bytes <= at.op.payload().size() + max_uncounted_bytes
+         || context_.node->worker.answers->admits(bytes);
 }
 
 status local_writer::restore(const located_op& at, const replica_restore& body,
@@ -307,6 +332,8 @@ status local_writer::restore(const located_op& at, const replica_restore& body,
                               "contradicts the stored record"));
   out.committed.dot = after.siblings.front().id;
   out.committed.stamp = after.highest_stamp();
+  if (!has_memory_for(at, after))
+    return out.reject(memory_error(id));
   if (core::same_version(after, before)) {
     // Other replicas may still lack the record.
     auto result = hints_.store_for_absent(at, body);
@@ -363,6 +390,8 @@ status local_writer::edit(const located_op& at, const replica_edit& body,
   auto& record = *base.record;
   auto old_version = records_.version_of(base.bytes, record);
   for (const auto& bytes : body.records) {
+    if (is_unread(bytes))
+      continue;
     auto other = core::decode_record(bytes);
     if (!other)
       return out.reject(malformed_record(id));
@@ -390,6 +419,8 @@ status local_writer::edit(const located_op& at, const replica_edit& body,
   if (outcome.refusal != core::merge_refusal::none)
     return out.reject(
       refusal(id, code_of_refusal(outcome.refusal), std::move(outcome.text)));
+  if (!has_memory_for(at, record))
+    return out.reject(memory_error(id));
   auto result = store(at, body, old_version, record);
   if (result != status::ok)
     return result;
@@ -415,6 +446,8 @@ core::edit_author local_writer::author_of(const located_op& at,
                    ? std::max(date_us - restore_backdating_us, floor) + 1
                    : clock_.next(date_us, floor);
   result.observed = body.observed;
+  result.blind
+    = std::any_of(body.records.begin(), body.records.end(), is_unread);
   result.defect = edit_defect_of(context_.config.planted);
   return result;
 }
@@ -432,6 +465,7 @@ void local_writer::acknowledge(uint64_t id, std::string record,
   out.durable.kind = answer_kind::durable;
   out.committed.kind = answer_kind::committed;
   out.committed.charge = {context_.node->worker.answers, record.size()};
+  out.record_bytes = record.size();
   out.committed.bytes = std::move(record);
 }
 
@@ -439,6 +473,14 @@ replica_answer local_writer::late_start_error(uint64_t id) const {
   return refusal(id, errc::deadline_expired,
                  context_.node->me().name
                    + " did not start the write in time; retry the request");
+}
+
+replica_answer local_writer::memory_error(uint64_t id) const {
+  ++context_.node->worker.counters.answers_refused;
+  return refusal(id, errc::overloaded,
+                 context_.node->me().name
+                   + " has reached its memory limit for records in flight "
+                     "(limits.answers-mb); retry later");
 }
 
 } // namespace covey

@@ -51,6 +51,8 @@ private:
   /// Returns an error text if the record has grown too large, else nothing.
   std::string check_size(const located_op& at, const core::record& record,
                          size_t old_bytes);
+  /// Whether the node may keep `record` in memory until it is replicated.
+  bool has_memory_for(const located_op& at, const core::record& record) const;
   /// The record that results from restoring `incoming` over `base`.
   core::record combine(const located_op& at, const replica_restore& body,
                        const core::record& base, core::record&& incoming);
@@ -60,6 +62,7 @@ private:
                         const core::record& record);
   void acknowledge(uint64_t id, std::string record, write_outcome& out) const;
   replica_answer late_start_error(uint64_t id) const;
+  replica_answer memory_error(uint64_t id) const;
 
   const shard_context& context_;
   shard_metadata& metadata_;

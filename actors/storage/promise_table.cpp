@@ -2,6 +2,7 @@
 
 #include "covey/actors/storage/system_rows.hpp"
 #include "covey/core/base/bytes.hpp"
+#include "covey/core/base/check.hpp"
 
 namespace covey {
 
@@ -50,14 +51,18 @@ status promise_table::write(storage::session& session, const std::string& key,
 
 status promise_table::add(storage::session& session, const std::string& key,
                           const core::promise& next, uint64_t round) {
-  return write(session, key, {next, find(key), round});
+  auto open = find(key);
+  COVEY_CHECK(next.ballot > open.ballot);
+  return write(session, key, {next, open, round});
 }
 
 status promise_table::release(storage::session& session, const std::string& key,
                               uint64_t round) {
   auto i = entries_.find(key);
-  if (i == entries_.end() || i->second.round != round)
+  // Round 0 marks a promise whose predecessor is unknown.
+  if (round == 0 || i == entries_.end() || i->second.round != round)
     return status::not_found;
+  COVEY_CHECK(i->second.previous.ballot < i->second.current.ballot);
   return write(session, key, {i->second.previous, {}, 0});
 }
 
@@ -81,6 +86,8 @@ void promise_table::rolled_back() {
 void promise_table::sweep(
   shard_transaction& transaction,
   const std::function<bool(const std::string&, uint64_t)>& is_obsolete) {
+  // Memory and disk agree between transactions.
+  COVEY_CHECK(undo_.empty());
   constexpr size_t checked_per_sweep = 64;
   std::vector<std::string> obsolete;
   auto i = entries_.lower_bound(swept_to_);

@@ -28,7 +28,16 @@ public:
 
   core::promise find(const std::string& key) const;
   bool has_room(const std::string& key) const;
+  /// Stands in for promises that the disk may have lost: the shard neither
+  /// promises nor accepts a ballot up to this one, for any key.
+  uint64_t fence() const {
+    return fence_;
+  }
+  void set_fence(uint64_t ballot) {
+    fence_ = ballot;
+  }
 
+  /// The ballot must be above that of the key's open promise.
   storage::status add(storage::session& session, const std::string& key,
                       const core::promise& next, uint64_t round);
   /// Restores the earlier promise if `round` holds the current one; returns
@@ -64,6 +73,7 @@ private:
   std::map<std::string, entry> entries_;
   std::vector<std::pair<std::string, entry>> undo_;
   std::string swept_to_;
+  uint64_t fence_ = 0;
 };
 
 } // namespace covey

@@ -32,6 +32,9 @@ status replica_writer::merge(const located_op& at, const record_transfer& body,
     = exists ? core::decode_record(bytes) : std::make_optional<core::record>();
   if (!stored)
     return out.reject(records_.corruption_error(op.id));
+  if (auto fence = metadata_.promises.fence();
+      step.ballot != 0 && step.ballot <= fence)
+    return out.reject(ballot_refusal(op.id, fence));
   auto promise = metadata_.promises.find(at.key);
   if (step.ballot != 0 && !core::may_accept(step.ballot, *stored, promise)
       && !is_planted(context_.config.planted, planted_bug::accept_stale))
@@ -71,7 +74,9 @@ status replica_writer::merge(const located_op& at, const record_transfer& body,
   if (core::same_version(merged, *stored))
     return status::ok;
   history.dropped(dropped, merged, keeps_siblings);
-  return records_.store(at.key, old_version, merged);
+  auto result = records_.store(at.key, old_version, merged);
+  out.record_bytes = records_.last_encoded().size();
+  return result;
 }
 
 status replica_writer::prepare(const located_op& at,
@@ -88,8 +93,9 @@ status replica_writer::prepare(const located_op& at,
     return out.reject(refusal(op.id, errc::stale_epoch));
   auto promise = metadata_.promises.find(at.key);
   // Purged records had timestamps too.
-  auto floor = std::max(core::promise_floor(*stored.record, promise),
-                        metadata_.watermarks.of(at.slot()) * core::us_per_ms);
+  auto floor = std::max({core::promise_floor(*stored.record, promise),
+                         metadata_.watermarks.of(at.slot()) * core::us_per_ms,
+                         metadata_.promises.fence()});
   if (body.ballot != 0 && body.ballot <= floor)
     return out.reject(ballot_refusal(op.id, floor));
   const auto& budget = context_.node->worker.answers;

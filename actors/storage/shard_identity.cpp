@@ -14,7 +14,7 @@ constexpr uint64_t leased = 1'000'000;
 } // namespace
 
 bool shard_identity::start(shard_transaction& transaction,
-                           storage::engine& engine) {
+                           storage::engine& engine, bool in_doubt) {
   std::string_view bytes;
   auto found = transaction.session().get(
     storage::system_table, storage::shard_state_row(shard_), bytes);
@@ -30,6 +30,9 @@ bool shard_identity::start(shard_transaction& transaction,
         was_clean_ = stored->clean;
         if (is_planted(planted_, planted_bug::lease_counters))
           state_.counter += leased;
+        if (in_doubt
+            && !is_planted(planted_, planted_bug::keep_incarnation_in_doubt))
+          return renew(transaction, engine);
         return save(transaction, engine);
       }
     }

@@ -27,8 +27,10 @@ public:
 
   /// At the start of a run: goes on under the stored incarnation if the last
   /// stop was clean, else starts a new one. The clean mark is gone from the
-  /// disk when it returns.
-  bool start(shard_transaction& transaction, storage::engine& engine);
+  /// disk when it returns. A disk `in_doubt` may be a copy of one that went on
+  /// after that stop, so it always gets a new incarnation.
+  bool start(shard_transaction& transaction, storage::engine& engine,
+             bool in_doubt);
   /// Starts a new incarnation; it is on disk when this returns.
   bool renew(shard_transaction& transaction, storage::engine& engine);
   /// Stores the counter with the clean mark, inside the caller's transaction.

@@ -23,13 +23,14 @@ shard_metadata::shard_metadata(const shard_context& context,
   // Slots may have moved away while the node was down.
   watermarks.adopt(transaction, *context.view);
   // Without an identity on disk, the shard could assign a dot twice.
-  COVEY_CHECK(identity.start(transaction, *config.engine));
+  COVEY_CHECK(identity.start(transaction, *config.engine, node->disk.lost));
+  fence_lost_promises();
   COVEY_CHECK(hints.load(session,
                          {config.shard, config.seed ^ 0x68696e7473,
                           config.hint_bytes, config.hint_age_ms},
                          node));
   node->disk.incarnations[config.shard] = identity.incarnation();
-  if (!identity.was_clean())
+  if (!identity.was_clean() || node->disk.lost)
     ++node->worker.counters.incarnations;
   filter.load(transaction, identity.was_clean());
   transaction.enlist(history);
@@ -48,6 +49,11 @@ void shard_metadata::renew_incarnation(const char* reason) {
   COVEY_CHECK(identity.renew(transaction_, *config.engine));
   node->disk.incarnations[config.shard] = identity.incarnation();
   ++node->worker.counters.incarnations;
+}
+
+void shard_metadata::fence_lost_promises() {
+  if (context_.node->disk.lost)
+    promises.set_fence(context_.node->date_us());
 }
 
 bool shard_metadata::close() {

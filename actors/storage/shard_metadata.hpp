@@ -28,6 +28,8 @@ public:
   /// Starts a new incarnation and logs the reason. Aborts the process if the
   /// store fails. No transaction may be open.
   void renew_incarnation(const char* reason);
+  /// While the disk is in doubt, keeps the fence of `promises` at the date.
+  void fence_lost_promises();
   /// Saves the filter, the trees and the clean-shutdown marker, and syncs.
   /// False if the store fails. The shard must not write afterwards.
   bool close();

@@ -63,6 +63,9 @@ struct write_outcome {
   /// Sent after the flush, or immediately if it is an error.
   replica_answer durable;
   uint64_t key_hash = 0;
+  /// The size of the record that the write has stored or returned. It can be
+  /// far larger than the request.
+  size_t record_bytes = 0;
   /// The write refers to dots of this shard's incarnation that the shard does
   /// not remember assigning. The shard must start a new incarnation.
   bool lost_dots = false;

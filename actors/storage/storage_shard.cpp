@@ -207,6 +207,7 @@ void shard_dispatcher::tick() {
   scheduler_.tick();
   if (scheduler_.is_closed())
     return;
+  metadata_.fence_lost_promises();
   writer_.remove_obsolete_promises();
   upkeep_.continue_rebuild();
   writer_.hints().publish_oldest(durability_);

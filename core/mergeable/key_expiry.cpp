@@ -11,11 +11,13 @@ namespace {
 
 constexpr uint64_t stamps_per_ms = 1000;
 
+/// DO NOT CHANGE: stored. A reserved incarnation whose dots no sibling carries.
+constexpr incarnation cleared_expiry_incarnation = 0x726d7702;
+
 /// Whether `s` decides the expiry time of the key, unless a newer entry does.
 bool sets_expiry(const sibling& s) {
-  if (s.entry == entry_kind::expiry)
-    return !s.value.empty() && !has_elapsed(s);
-  return s.entry == entry_kind::string && !s.tombstone;
+  return is_pending_expiry(s)
+         || (s.entry == entry_kind::string && !s.tombstone);
 }
 
 /// Whether a concurrent write had replaced the expiry time before it was due.
@@ -43,6 +45,10 @@ const sibling* next_to_sweep(const record& r) {
 
 bool is_older(const sibling& x, const sibling& y) {
   return std::tie(x.stamp, x.id) < std::tie(y.stamp, y.id);
+}
+
+bool is_pending_expiry(const sibling& s) {
+  return s.entry == entry_kind::expiry && !s.value.empty() && !has_elapsed(s);
 }
 
 key_expiry::key_expiry(const record& r, uint64_t emptied_us) {
@@ -90,6 +96,26 @@ bool remove_expired_entries(record& r, uint64_t watermark_ms, uint64_t now_us) {
       s.tombstone = true;
       s.value = {};
       // Purging must wait until every replica has dropped the entries too.
+      s.stamp = std::max(now_us, watermark_ms * stamps_per_ms + 1);
+    }
+  return true;
+}
+
+bool clear_deleted_expiry(record& r, uint64_t watermark_ms, uint64_t now_us) {
+  // New entries have timestamps above the watermark.
+  auto can_hide_new_entries = [watermark_ms](const sibling& s) {
+    return is_pending_expiry(s)
+           && last_expiring_stamp(s) / stamps_per_ms >= watermark_ms;
+  };
+  auto& all = r.siblings;
+  if (std::none_of(all.begin(), all.end(), can_hide_new_entries))
+    return false;
+  // Repair compares only dots, and the next watermark must prove that every
+  // replica has this change.
+  r.seen.advance({cleared_expiry_incarnation, r.highest_stamp()});
+  for (auto& s : all)
+    if (is_pending_expiry(s)) {
+      s.value = {};
       s.stamp = std::max(now_us, watermark_ms * stamps_per_ms + 1);
     }
   return true;

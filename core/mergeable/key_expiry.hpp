@@ -12,6 +12,10 @@ namespace covey::core {
 /// Orders entries by timestamp, then by dot.
 bool is_older(const sibling& x, const sibling& y);
 
+/// Whether `s` is an expiry entry that no write has marked as elapsed. Even as
+/// a tombstone, it applies to the entries that it is merged with.
+bool is_pending_expiry(const sibling& s);
+
 /// The expiry entries of a record that are in effect. Either may be null, and
 /// either may be a tombstone, which does not keep a deleted key from being
 /// purged.
@@ -38,5 +42,12 @@ std::optional<uint64_t> expired_entries_removable_ms(const record& r);
 /// expiry entry into an empty tombstone dated `now_us`. Every replica arrives
 /// at the same version on its own. Returns true if the record has changed.
 bool remove_expired_entries(record& r, uint64_t watermark_ms, uint64_t now_us);
+
+/// The step before purging a record that `may_purge` allows. Replicas purge at
+/// different times, so an expiry time that is left on one of them would apply
+/// to a key that another has created again. This clears such times, dates the
+/// record `now_us` and changes its version, in the same way on every replica.
+/// Returns true if it did, and a later watermark must then purge the record.
+bool clear_deleted_expiry(record& r, uint64_t watermark_ms, uint64_t now_us);
 
 } // namespace covey::core

@@ -69,6 +69,20 @@ bool can_merge(const std::vector<std::string>& arguments) {
   return action_of(arguments) != merge_action::refuse;
 }
 
+bool only_overwrites(merge_form form, std::string_view payload) {
+  if (form != merge_form::command)
+    return form == merge_form::put;
+  auto arguments = decode_arguments(payload);
+  auto keeps_expiry = [](const std::string& option) {
+    return lower(option) == "keepttl";
+  };
+  return arguments && arguments->size() >= 3
+         && action_of(*arguments) == merge_action::set_string
+         && (lower(arguments->front()) != "set"
+             || std::none_of(arguments->begin() + 3, arguments->end(),
+                             keeps_expiry));
+}
+
 std::string cannot_merge_text(std::string_view command) {
   auto name = lower(command.substr(0, 64));
   return "ERR the command '" + name + "'"

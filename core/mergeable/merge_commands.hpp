@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/core/mergeable/merge_form.hpp"
 #include "covey/core/mergeable/record_editor.hpp"
 #include "covey/core/redis/reply.hpp"
 
@@ -37,6 +38,10 @@ struct merge_settings {
 bool can_merge(const std::vector<std::string>& arguments);
 /// The error text for one that is not.
 std::string cannot_merge_text(std::string_view command);
+
+/// Whether the write replaces the key, and neither its effect nor its reply
+/// depends on the previous value.
+bool only_overwrites(merge_form form, std::string_view payload);
 
 /// Checks types and limits before it changes anything, so a command that fails
 /// has no effect.

@@ -1,5 +1,7 @@
 #include "covey/core/repair/purge.hpp"
 
+#include "covey/core/mergeable/key_expiry.hpp"
+
 #include <algorithm>
 
 namespace covey::core {
@@ -59,9 +61,7 @@ bool annul(record& r, uint64_t emptied_us) {
 admission admit(const record* stored, const record& incoming,
                 uint64_t watermark_ms, const carrier& by) {
   auto is_old = incoming.highest_stamp() / us_per_ms < watermark_ms;
-  if (!is_old || incoming.siblings.empty())
-    return admission::merge;
-  if (stored == nullptr && may_purge(incoming, watermark_ms))
+  if (is_old && stored == nullptr && may_purge(incoming, watermark_ms))
     return admission::purged;
   if (!by.background || by.watermark_ms >= watermark_ms)
     return admission::merge;
@@ -72,7 +72,15 @@ admission admit(const record* stored, const record& incoming,
     return !is_gone(s, watermark_ms);
   };
   const auto& all = incoming.siblings;
-  return std::any_of(all.begin(), all.end(), alive)
+  // A disk in doubt may have merged new writes into a record that was purged.
+  auto was_purged = [&](const sibling& s) {
+    return s.stamp / us_per_ms < watermark_ms && !known(s)
+           && (alive(s) || is_pending_expiry(s));
+  };
+  if (by.watermark_ms == carrier::in_doubt
+      && std::any_of(all.begin(), all.end(), was_purged))
+    return admission::outdated;
+  return is_old && std::any_of(all.begin(), all.end(), alive)
              && std::none_of(all.begin(), all.end(), known)
            ? admission::outdated
            : admission::merge;

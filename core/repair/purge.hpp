@@ -58,6 +58,10 @@ enum class admission : uint8_t {
 
 /// How a record comes.
 struct carrier {
+  /// The `watermark_ms` of a sender whose disk is in doubt. Older releases take
+  /// it for a very early watermark.
+  static constexpr uint64_t in_doubt = 1;
+
   /// Not by a request that a client waits for: a hint, an exchange, a stream.
   bool background = false;
   /// The sender is an owner and has this watermark itself.

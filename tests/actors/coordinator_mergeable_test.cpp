@@ -112,6 +112,54 @@ CAF_TEST(a full disk still executes a DEL) {
   CAF_CHECK(take(0).is<replica_edit>());
 }
 
+CAF_TEST(a replica whose disk is in doubt forwards its writes) {
+  node->disk.lost = true;
+  submit(at(increment(), core::consistency_level::one));
+  auto peer = busy_peer();
+  CAF_CHECK(take(peer).is<replica_forward>());
+}
+
+CAF_TEST(a write is forwarded if the doubt arises before the shard has it) {
+  submit(at(increment(), core::consistency_level::one));
+  refuse(0, take(0), errc::disk_lost);
+  auto peer = busy_peer();
+  CAF_CHECK(take(peer).is<replica_forward>());
+}
+
+CAF_TEST(a disk in doubt takes no write when it is the only replica left) {
+  node->disk.lost = true;
+  down(1);
+  down(2);
+  submit(at(increment(), core::consistency_level::one));
+  CAF_REQUIRE(answered(errc::disk_lost));
+  CAF_CHECK(!client.answers[0].maybe_written);
+  CAF_CHECK_EQUAL(asked(), 0U);
+}
+
+CAF_TEST(a peer in doubt does not count in the read before an increment) {
+  down(2);
+  submit(increment());
+  refuse(1, take(1), errc::disk_lost);
+  CAF_REQUIRE_EQUAL(client.answers.size(), 1U);
+  CAF_CHECK(client.answers[0].code != errc::none);
+  CAF_CHECK_EQUAL(asked(), 0U);
+}
+
+CAF_TEST(a put is blind only if no replica can replace the peer in doubt) {
+  for (auto code : {errc::none, errc::connection_lost}) {
+    submit(request(client_verb::put, "k", "value"));
+    auto doubted = busy_peer();
+    refuse(doubted, take(doubted), errc::disk_lost);
+    auto other = other_than(doubted);
+    if (code == errc::none)
+      reply(other, take(other), answer_kind::record);
+    else
+      refuse(other, take(other), code);
+    CAF_CHECK_EQUAL(take(0).as<replica_edit>().records.size(),
+                    code == errc::none ? 0U : 1U);
+  }
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()
 
 } // namespace coordinator_mergeable_test

@@ -3,6 +3,7 @@
 #define CAF_SUITE actors.hint_store
 
 #include "covey/actors/repair/hint_store.hpp"
+#include "covey/core/repair/purge.hpp"
 #include "covey/tests/actors/fixture.hpp"
 
 namespace hint_store_test {
@@ -153,6 +154,14 @@ CAF_TEST(it tells since when hints have waited) {
   answer(answer_kind::durable);
   tick_after_ms(50);
   CAF_CHECK_EQUAL(node->disk.hints[1].since_ms.load(), begun);
+}
+
+CAF_TEST(hints from a disk in doubt are marked for the receiver) {
+  node->disk.lost = true;
+  keep_hints(1);
+  member_up();
+  CAF_CHECK_EQUAL(link.ops.at(0).as<replica_write>().watermark_ms,
+                  core::carrier::in_doubt);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

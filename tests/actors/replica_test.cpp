@@ -235,6 +235,17 @@ CAF_TEST(a scan needs slots in order and may start without a key) {
   CAF_CHECK_EQUAL(verdict(op), errc::bad_message);
 }
 
+CAF_TEST(a disk in doubt only stores what others send) {
+  using verb = replica_verb;
+  node->disk.lost = true;
+  for (auto x : {verb::read, verb::prepare, verb::accept, verb::put, verb::edit,
+                 verb::restore, verb::hint})
+    CAF_CHECK_EQUAL(verdict(operation(x, key, "bytes")), errc::disk_lost);
+  CAF_CHECK_EQUAL(verdict(scan()), errc::disk_lost);
+  for (auto x : {verb::write, verb::release})
+    CAF_CHECK_EQUAL(verdict(operation(x, key, "bytes")), errc::none);
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()
 
 } // namespace replica_test

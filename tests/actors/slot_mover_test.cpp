@@ -165,6 +165,12 @@ CAF_TEST(what a member that is gone had comes from those that are left) {
   // Who might still take a write that was planned before is no witness.
   work(100);
   CAF_CHECK(read_from.empty());
+  // Nor is a member whose disk may be in doubt.
+  beliefs.members[1].catching_up = beliefs.members[3].catching_up = true;
+  all_adopt();
+  work(100);
+  CAF_CHECK(read_from.empty());
+  beliefs.members[1].catching_up = beliefs.members[3].catching_up = false;
   all_adopt();
   work(20'000);
   CAF_CHECK(read_from.size() > gained().size());

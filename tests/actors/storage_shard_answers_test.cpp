@@ -78,6 +78,18 @@ CAF_TEST(many large reads are answered over several turns) {
   CAF_CHECK_EQUAL(asker.froms.size(), 5u);
 }
 
+CAF_TEST(a small write of a large record counts towards the memory limit) {
+  put("k", std::string(10'000, 'v'));
+  asker.answers.clear();
+  node->worker.answers = std::make_shared<core::answer_budget>(15'000);
+  core::answer_charge others{node->worker.answers, 10'000};
+  put("k", "sibling");
+  CAF_CHECK(refused(errc::overloaded));
+  CAF_CHECK(put("small").at(0).kind == answer_kind::committed);
+  others = {};
+  CAF_CHECK_EQUAL(read("k").size(), 10'000u);
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()
 
 } // namespace storage_shard_answers_test

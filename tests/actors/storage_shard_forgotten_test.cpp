@@ -118,6 +118,16 @@ CAF_TEST(the context of a client that has seen more of us ends nothing) {
   CAF_CHECK(!gave_dot_of(before));
 }
 
+CAF_TEST(a cleanly stopped disk that is in doubt gets a new incarnation) {
+  auto before = incarnation();
+  CAF_REQUIRE(drain());
+  crash();
+  node->disk.lost = true;
+  start();
+  node->disk.lost = false;
+  CAF_CHECK_NOT_EQUAL(dot_of_put("k").inc, before);
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()
 
 } // namespace storage_shard_forgotten_test

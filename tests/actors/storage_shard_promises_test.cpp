@@ -99,6 +99,29 @@ CAF_TEST(an executor without ballots keeps its turn for the time of a lease) {
   CAF_CHECK(promised(2));
 }
 
+CAF_TEST(ballots from before a doubt has ended stay fenced) {
+  node->disk.lost = true;
+  wait_ms(100);
+  node->disk.lost = false;
+  auto fence = now_us;
+  wait_ms(100);
+  for (auto verb : {replica_verb::prepare, replica_verb::accept}) {
+    run(verb, 1, fence);
+    CAF_CHECK(refused(errc::ballot_too_low));
+  }
+  run(replica_verb::prepare, 2, fence + 1);
+  CAF_CHECK(promised(2));
+}
+
+CAF_TEST(no release ends a promise from before a restart) {
+  run(replica_verb::prepare, 2, 200);
+  crash();
+  start();
+  run(replica_verb::release, 0, 0);
+  run(replica_verb::accept, 1, 100);
+  CAF_CHECK(refused(errc::ballot_too_low));
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()
 
 } // namespace storage_shard_promises_test

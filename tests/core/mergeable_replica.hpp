@@ -60,6 +60,7 @@ struct mergeable_replica {
       = std::max({++world->now_us, r.highest_stamp(), world->emptied_us}) + 1;
     author.observed = observed;
     author.defect = world->defect;
+    author.blind = blind;
     world->settings.date_ms = world->now_us / 1000;
     core::merge_write operation{r, author, world->settings};
     auto result = operation.execute(form, payload);
@@ -117,6 +118,7 @@ struct mergeable_replica {
   mergeable_world* world;
   core::dot last;
   std::string bytes;
+  bool blind = false;
 };
 
 } // namespace covey::test

@@ -31,6 +31,17 @@ struct two_replicas {
     at.store(r);
     return changed;
   }
+  /// What the sweeper does with a deleted key. True if it has purged it.
+  bool purge(covey::test::mergeable_replica& at) {
+    auto watermark_ms = world.when().now_ms - 1;
+    auto r = at.record();
+    CAF_REQUIRE(may_purge(r, watermark_ms));
+    if (clear_deleted_expiry(r, watermark_ms, ++world.now_us))
+      at.store(r);
+    else
+      at.bytes.clear();
+    return at.bytes.empty();
+  }
   static std::string members(const char* prefix, int count) {
     std::string result;
     for (int i = 0; i < count; ++i)
@@ -342,6 +353,66 @@ CAF_TEST(a restore fills an emptied keyspace but keeps later deletes) {
   east.run("del");
   east.write(merge_form::restore, saved);
   CAF_CHECK_EQUAL(heal(), "");
+}
+
+CAF_TEST(a key that is created after a purge inherits no expiry) {
+  // The expiry entry is the only sibling.
+  east.write(merge_form::batch,
+             encode_batch({east.line("sadd old"), east.line("expire 1000"),
+                           east.line("del")}));
+  heal();
+  world.pass_s(60);
+  CAF_CHECK(!purge(east));
+  CAF_CHECK(!may_purge(east.record(), world.when().now_ms));
+  // So no watermark advances until the other replica has the change too.
+  CAF_CHECK(!same_version(east.record(), west.record()));
+  heal();
+  world.pass_s(60);
+  CAF_CHECK(purge(east));
+  east.run("sadd new");
+  CAF_CHECK_EQUAL(heal(), "new");
+  CAF_CHECK_EQUAL(east.state().expires_at_ms, 0U);
+}
+
+CAF_TEST(replicas clear the expiry of a deleted key to one version) {
+  east.run("sadd old");
+  east.run("expire 1000");
+  east.run("del");
+  heal();
+  world.pass_s(60);
+  CAF_CHECK(!purge(east) && !purge(west));
+  CAF_CHECK(same_version(east.record(), west.record()));
+}
+
+CAF_TEST(a deleted key whose expiry time has passed is purged in one step) {
+  east.run("set 1 ex 10");
+  east.run("del");
+  world.pass_s(60);
+  CAF_CHECK(purge(east));
+}
+
+CAF_TEST(a blind SET replaces what it has not read) {
+  west.run("incrby 20");
+  west.run("expire 10");
+  east.blind = true;
+  CAF_CHECK_EQUAL(east.run("set 5"), "OK");
+  CAF_CHECK_EQUAL(heal(), "5");
+  CAF_CHECK_EQUAL(west.run("incr"), "6");
+  world.pass_s(20);
+  CAF_CHECK_EQUAL(heal(), "6");
+}
+
+CAF_TEST(only a write that ignores the previous value may be blind) {
+  auto overwrites = [this](const char* text) {
+    return only_overwrites(merge_form::command, encode(east.line(text)));
+  };
+  for (const auto* text : {"set 1", "SET keepttl ex 5", "setex 5 keepttl"})
+    CAF_CHECK(overwrites(text));
+  for (const auto* text : {"set", "set 1 KEEPTTL", "set 1 get", "del", "incr",
+                           "sadd a", "srem a", "expire 5"})
+    CAF_CHECK(!overwrites(text));
+  CAF_CHECK(only_overwrites(merge_form::put, "value"));
+  CAF_CHECK(!only_overwrites(merge_form::remove, {}));
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -96,6 +96,21 @@ CAF_TEST(only values that no owner can have are outdated) {
   CAF_CHECK(admit(&knows, old, 61, {true, 0}) == admission::merge);
 }
 
+CAF_TEST(a new write on a disk in doubt does not bring back a purged value) {
+  const carrier doubted{true, carrier::in_doubt};
+  auto fresh = of({value({2, 1}, 70)});
+  auto mixed = of({value({1, 1}, 50), value({2, 1}, 70)});
+  CAF_CHECK(admit(nullptr, mixed, 61, doubted) == admission::outdated);
+  CAF_CHECK(admit(&fresh, mixed, 61, doubted) == admission::outdated);
+  CAF_CHECK(admit(&mixed, mixed, 61, doubted) == admission::merge);
+  CAF_CHECK(admit(&fresh, mixed, 50, doubted) == admission::merge);
+  CAF_CHECK(admit(nullptr, fresh, 61, doubted) == admission::merge);
+  mixed.siblings.front().tombstone = true;
+  CAF_CHECK(admit(&fresh, mixed, 61, doubted) == admission::merge);
+  mixed.siblings.front().entry = entry_kind::expiry;
+  CAF_CHECK(admit(&fresh, mixed, 61, doubted) == admission::outdated);
+}
+
 CAF_TEST(a watermark needs hints and comparisons in their order) {
   watermark_proof proof;
   auto step = [&](uint64_t now, uint64_t carriers, uint64_t equal) {

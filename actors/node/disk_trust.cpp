@@ -1,0 +1,33 @@
+#include "covey/actors/node/disk_trust.hpp"
+
+#include "covey/core/repair/purge.hpp"
+
+namespace covey {
+
+bool disk_allows(const disk_signals& disk, const replica_op& op,
+                 planted_bug planted) {
+  if (!disk.lost)
+    return true;
+  if (op.is<local_write>())
+    return may_build_on_disk(disk, planted);
+  // A hint with a record would be merged into an old hint for the same key.
+  if (op.is<replica_hint>())
+    return op.payload().empty();
+  if (op.is<replica_read>())
+    return op.background;
+  // Acknowledging a write vouches only for the record that was sent.
+  return op.is<replica_write>() || op.is<replica_mark>()
+         || op.is<replica_release>();
+}
+
+bool may_build_on_disk(const disk_signals& disk, planted_bug planted) {
+  // Only a write that this node coordinates can reuse a dot.
+  return !disk.lost || is_planted(planted, planted_bug::build_on_doubt)
+         || is_planted(planted, planted_bug::keep_incarnation_in_doubt);
+}
+
+uint64_t offered_watermark(const disk_signals& disk, uint64_t watermark_ms) {
+  return disk.lost ? core::carrier::in_doubt : watermark_ms;
+}
+
+} // namespace covey
