@@ -1,7 +1,5 @@
 #include "covey/core/repair/purge.hpp"
 
-#include "covey/core/mergeable/key_expiry.hpp"
-
 #include <algorithm>
 
 namespace covey::core {
@@ -75,7 +73,7 @@ admission admit(const record* stored, const record& incoming,
   // A disk in doubt may have merged new writes into a record that was purged.
   auto was_purged = [&](const sibling& s) {
     return s.stamp / us_per_ms < watermark_ms && !known(s)
-           && (alive(s) || is_pending_expiry(s));
+           && (alive(s) || (s.entry == entry_kind::expiry && !s.value.empty()));
   };
   if (by.watermark_ms == carrier::in_doubt
       && std::any_of(all.begin(), all.end(), was_purged))
