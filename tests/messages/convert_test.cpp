@@ -26,7 +26,8 @@ replica_op some_op(replica_verb verb) {
   op.background = true;
   const std::string record = "record";
   const round_step step{5, 6, {{1, 2}}};
-  const record_transfer transfer{record, 1'700'000'000'000, {{{8, 9}, 12}}};
+  const record_transfer transfer{
+    record, 1'700'000'000'000, {{{8, 9}, 12}}, true};
   switch (verb) {
     case replica_verb::write:
       op.body = replica_write{transfer};
@@ -41,7 +42,7 @@ replica_op some_op(replica_verb verb) {
       op.body = replica_prepare{step, 7};
       break;
     case replica_verb::accept:
-      op.body = replica_accept{step, transfer, true};
+      op.body = replica_accept{step, transfer};
       break;
     case replica_verb::release:
       op.body = replica_release{step};
@@ -87,7 +88,7 @@ CAF_TEST(an operation means the same at the peer) {
       CAF_CHECK(x->hint_for == op.as<replica_hint>().hint_for);
     if (const auto* x = copy.find<replica_prepare>())
       CAF_CHECK_EQUAL(x->executor, 7u);
-    if (const auto* x = copy.find<replica_accept>())
+    if (const auto* x = copy.find<record_transfer>())
       CAF_CHECK(x->uses_reserve);
     if (const auto* x = copy.find<round_step>())
       CAF_CHECK(x->ballot == 5 && x->round == 6
