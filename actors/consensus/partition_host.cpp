@@ -283,6 +283,13 @@ partition_host_actor::behavior_type partition_host_state::start(
   execution.now_us = [this] {
     return now_us();
   };
+  if (is_planted(config.planted, planted_bug::keep_effects_at_limit))
+    execution.planted = core::raft::planted_bug::keep_effects_at_limit;
+  // The first host that this process starts chooses for all.
+  uint64_t unset = 0;
+  if (!is_planted(config.planted, planted_bug::share_boot_generation))
+    node->cluster.partition_hosts.last_batch.compare_exchange_strong(
+      unset, core::first_batch_sequence(config.seed));
   times_.started = now_us() / 1000;
   if (node->worker.index == 0)
     identity_.emplace(*config.engine);

@@ -6,6 +6,7 @@
 #include "covey/actors/consensus/partition_node.hpp"
 #include "covey/actors/consensus/voter_identity.hpp"
 #include "covey/actors/node/movable_actor.hpp"
+#include "covey/actors/node/planted_bug.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
@@ -26,6 +27,7 @@ struct partition_host_config {
   /// After a storage failure, and between proposals for the epoch.
   uint64_t retry_ms = 1000;
   uint64_t seed = 0;
+  planted_bug planted = planted_bug::none;
 };
 
 class partition_host_state {

@@ -6,9 +6,6 @@ namespace {
 
 /// No batch runs while this much is waiting for a majority.
 constexpr uint64_t max_unapplied_bytes = 8 << 20;
-/// Rows that each executed operation allows the sweeper to delete, so that
-/// deletion keeps up with any rate of writes.
-constexpr size_t chores_per_operation = 2;
 
 } // namespace
 
@@ -68,11 +65,10 @@ size_t partition_replica::execute(core::execution_context context,
   context.era = group.era();
   auto first_held = held_.size();
   while (has_runnable_batch() && !executor_->is_entry_full()
-         && execution_.now_us() <= end_us) {
+         && !executor_->owes_chores() && execution_.now_us() <= end_us) {
     auto x = std::move(queue_.front());
     queue_.pop_front();
     ++context.random;
-    chores += x.batch.writes ? chores_per_operation * x.batch.items.size() : 0;
     if (auto results = executor_->run(x.sender, x.batch, context)) {
       held_.push_back(
         {0, 0, response_to(x, core::batch_response::kind::executed)});
@@ -80,9 +76,8 @@ size_t partition_replica::execute(core::execution_context context,
     }
   }
   size_t deleted = 0;
-  if (chores > 0 && has_chores(context.now_ms, context.may_expire)
-      && group.entries.bytes_between(group.applied, group.entries.last_index())
-           < max_unapplied_bytes)
+  if (group.entries.bytes_between(group.applied, group.entries.last_index())
+      < max_unapplied_bytes)
     deleted = executor_->do_chores(context, chores);
   auto effects = executor_->seal(group.entries.last_index() + 1);
   // A committed entry also proves that this replica led after the execution.

@@ -43,8 +43,9 @@ public:
     return executor_ && executor_->has_chores(date_ms, may_expire);
   }
 
-  /// Runs queued batches until `end_us`, deletes up to about `chores` rows, and
-  /// proposes the effects as one entry. Returns the number of deleted rows.
+  /// Runs queued batches until `end_us`, deletes about `chores` rows more than
+  /// they wrote, and proposes the effects as one entry. Returns the number of
+  /// deleted rows.
   size_t execute(core::execution_context context, uint64_t end_us,
                  size_t chores);
   void write(bool may_send_pages);

@@ -14,8 +14,20 @@ namespace covey::core {
 struct batch_number {
   /// The boot generation.
   uint64_t run = 0;
+  /// Begins at `first_batch_sequence`.
   uint64_t sequence = 0;
+
+  /// Tells apart two starts with the same boot generation, such as those of two
+  /// copies of a disk. Their batches have no order.
+  uint64_t start() const {
+    return sequence >> 40;
+  }
 };
+
+/// Leaves room for more batches than a process can send.
+inline uint64_t first_batch_sequence(uint64_t random) {
+  return random >> 1;
+}
 
 inline bool operator<(const batch_number& x, const batch_number& y) {
   return std::tie(x.run, x.sequence) < std::tie(y.run, y.sequence);

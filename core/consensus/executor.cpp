@@ -9,25 +9,13 @@ namespace covey::core {
 
 namespace {
 
-/// Leaves room for the errors that replace further replies.
-constexpr size_t max_transaction_reply_bytes = 28 << 20;
+/// Of the rows that one entry deletes to make up for writes.
+constexpr size_t max_owed_chores_per_entry = 16'384;
 
-/// Runs `f`, which returns the encoded result.
-template <class F>
-operation_result run_atomically(leader_rows& rows, execution_context& context,
-                                F f) {
-  operation_result result;
-  context.random = hash64({}, context.random);
-  rows.atomically(context, [&](database& db) {
-    auto counter = db.totals().counter;
-    result.bytes = f(db);
-    result.status = db.status();
-    if (result.status != operation_status::ok)
-      result.bytes = db.error();
-    else if (db.totals().counter != counter)
-      result.version = {context.era, db.totals().counter};
-  });
-  return result;
+std::string result_too_large(const operation_limits& limits) {
+  return "the reply would be larger than "
+         + std::to_string(limits.bytes_returned >> 20)
+         + " MB, so the operation was not applied; request less data at a time";
 }
 
 /// Moves the events of a successful operation of `x` to `out`. Returns the size
@@ -35,8 +23,6 @@ operation_result run_atomically(leader_rows& rows, execution_context& context,
 size_t take_events(database& db, const command_list& x, operation_events& out) {
   auto& events = db.events();
   auto& awaited = db.notes().awaited;
-  if (db.status() != operation_status::ok)
-    return 0;
   // An attempt that finds nothing wakes no one, or two would wake each other.
   if (x.mode == command_mode::blocking && !events.blocks.empty()) {
     for (const auto& key : events.blocks.front().keys)
@@ -72,6 +58,46 @@ executor::executor(row_reader& stored, const executor_options& options,
     retries_(rows_, options.request_retention_ms, now_ms(), last_index),
     sweeper_(rows_) {}
 
+void executor::limit_result(database& db, size_t bytes) const {
+  const auto& limits = db.context().limits;
+  if (bytes > limits.bytes_returned
+      && !is_planted(options_.planted,
+                     raft::planted_bug::keep_effects_at_limit))
+    db.fail(operation_status::too_large, result_too_large(limits));
+}
+
+/// `run` returns the encoded result. `on_success` is called after all limits
+/// have been checked, and only if the changes are kept.
+template <class Run, class Then>
+operation_result executor::run_atomically(execution_context& context, Run run,
+                                          Then on_success) {
+  operation_result result;
+  context.random = hash64({}, context.random);
+  rows_.atomically(context, [&](database& db) {
+    auto counter = db.totals().counter;
+    result.bytes = run(db);
+    limit_result(db, result.bytes.size());
+    result.status = db.status();
+    if (result.status != operation_status::ok) {
+      result.bytes = db.error();
+      return;
+    }
+    if (db.totals().counter != counter)
+      result.version = {context.era, db.totals().counter};
+    on_success(db);
+  });
+  if (is_planted(options_.planted, raft::planted_bug::keep_effects_at_limit)
+      && result.status == operation_status::ok
+      && result.bytes.size() > context.limits.bytes_returned)
+    return {operation_status::too_large, {}, result_too_large(context.limits)};
+  return result;
+}
+
+template <class Run>
+operation_result executor::run_atomically(execution_context& context, Run run) {
+  return run_atomically(context, std::move(run), [](const database&) {});
+}
+
 std::string executor::watch_token(database& db, const std::string& key) const {
   if (auto head = db.find(key))
     return make_token(true, head->version.era, head->version.counter);
@@ -88,27 +114,32 @@ bool executor::is_unchanged(database& db, const watched_key& x) const {
          && db.notes().watches.is_unchanged_since(x.key, token.u64());
 }
 
-reply executor::run_atomic(database& db, const command_list& x) const {
-  std::vector<reply> replies;
+std::string executor::run_atomic(database& db, const command_list& x) const {
+  std::string replies;
+  size_t count = 0;
+  auto add = [&](const reply& next) {
+    replies += encode(next);
+    ++count;
+    // An early check bounds the memory.
+    limit_result(db, replies.size());
+  };
   for (const auto& watched : x.watched)
     if (x.mode == command_mode::watch)
-      replies.push_back(reply::bulk(watch_token(db, watched.key)));
+      add(reply::bulk(watch_token(db, watched.key)));
     else if (!is_unchanged(db, watched))
-      return {};
+      return encode(reply{});
   auto end_us = options_.now_us() + options_.transaction_us;
-  size_t bytes = 0;
   for (const auto& line : x.commands) {
-    if (!replies.empty() && options_.now_us() > end_us)
+    if (count > 0 && options_.now_us() > end_us)
       db.fail(operation_status::too_large,
               "the transaction ran for more than "
                 + std::to_string(options_.transaction_us / 1000)
                 + " ms and was not applied; split it");
     if (db.status() != operation_status::ok)
       break;
-    replies.push_back(within_limit(options_.run_command(db, line), bytes,
-                                   max_transaction_reply_bytes));
+    add(options_.run_command(db, line));
   }
-  return reply::array(std::move(replies));
+  return encode_array(count, replies);
 }
 
 bool executor::must_stop(size_t result_bytes) const {
@@ -125,11 +156,14 @@ operation_result executor::run_pipeline(const command_list& x,
   for (; count < x.commands.size()
          && (count == 0 || !must_stop(replies.size() + event_bytes));
        ++count) {
-    auto result = run_atomically(rows_, context, [&](database& db) {
-      auto bytes = encode(options_.run_command(db, x.commands[count]));
-      event_bytes += take_events(db, x, events);
-      return bytes;
-    });
+    auto result = run_atomically(
+      context,
+      [&](database& db) {
+        return encode(options_.run_command(db, x.commands[count]));
+      },
+      [&](database& db) {
+        event_bytes += take_events(db, x, events);
+      });
     replies += result.status == operation_status::ok
                  ? result.bytes
                  : encode(redis_error(result.status, result.bytes));
@@ -144,8 +178,10 @@ operation_result executor::run_page(const page_request& x,
                                     execution_context context) {
   // Keys that a node with a higher limit has stored must be read, too.
   context.limits.key_bytes = SIZE_MAX;
+  // A page has its own size, and whatever is stored must fit into one.
+  context.limits.bytes_returned = SIZE_MAX;
   if (x.snapshot == 0)
-    return run_atomically(rows_, context, [&](database& db) {
+    return run_atomically(context, [&](database& db) {
       return encode(read_page(db, x));
     });
   auto totals = rows_.pins().use(x.snapshot, now_ms());
@@ -192,16 +228,19 @@ operation_result executor::run_operation(operation x,
     auto keyspace_ttl_ms = context.default_ttl_ms;
     if (list->default_ttl_ms != 0)
       context.default_ttl_ms = list->default_ttl_ms;
-    auto result = run_atomically(rows_, context, [&](database& db) {
-      auto bytes = encode(run_atomic(db, *list));
-      take_events(db, *list, events);
-      return bytes;
-    });
+    auto result = run_atomically(
+      context,
+      [&](database& db) {
+        return run_atomic(db, *list);
+      },
+      [&](database& db) {
+        take_events(db, *list, events);
+      });
     context.default_ttl_ms = keyspace_ttl_ms;
     result.events = encode_if_any(events);
     return result;
   }
-  return run_atomically(rows_, context, [&](database& db) {
+  return run_atomically(context, [&](database& db) {
     if (auto* steps = std::get_if<transaction>(&x))
       return encode(run_transaction(db, std::move(*steps)));
     if (const auto* pin = std::get_if<pin_request>(&x))
@@ -267,16 +306,24 @@ std::optional<std::string> executor::run(const uuid& sender, const batch& x,
 }
 
 bool executor::has_chores(uint64_t date_ms, bool may_expire) const {
-  return sweeper_.has_work(date_ms, may_expire)
-         || retries_.has_expired_requests(now_ms())
+  return sweeper_.has_work(date_ms, may_expire) || retries_.has_chores(now_ms())
          || rows_.pins().find_idle(now_ms());
 }
 
 size_t executor::do_chores(const execution_context& context, size_t budget) {
+  if (!has_chores(context.now_ms, context.may_expire)) {
+    owed_chores_ = 0;
+    return 0;
+  }
+  owed_chores_ += rows_.open_rows();
+  auto share = std::min(owed_chores_, max_owed_chores_per_entry);
+  owed_chores_ -= share;
+  budget += share;
+  if (budget == 0)
+    return 0;
   if (auto id = rows_.pins().find_idle(now_ms()))
     rows_.pins().release(*id);
-  return sweeper_.sweep(context, budget)
-         + retries_.forget_requests(now_ms(), budget);
+  return sweeper_.sweep(context, budget) + retries_.do_chores(now_ms(), budget);
 }
 
 std::string executor::seal(uint64_t index) {

@@ -41,9 +41,15 @@ public:
   std::optional<std::string> run(const uuid& sender, const batch& x,
                                  execution_context context);
   bool has_chores(uint64_t date_ms, bool may_expire) const;
-  /// Deletes up to about `budget` expired or unreachable rows; returns how
-  /// many.
+  /// Deletes up to about `budget` expired or unreachable rows, and one more for
+  /// each row of the open entry, so that deletion keeps up with any writes.
+  /// Returns how many it deleted. Call it once for each entry.
   size_t do_chores(const execution_context& context, size_t budget);
+  /// A large entry's chores are spread over several. No batch may run until
+  /// they are done.
+  bool owes_chores() const {
+    return owed_chores_ > 0;
+  }
 
   bool is_entry_full() const {
     return rows_.open_bytes() >= options_.batch_bytes;
@@ -59,6 +65,13 @@ private:
     return options_.now_us() / 1000;
   }
   bool must_stop(size_t result_bytes) const;
+  template <class Run, class Then>
+  operation_result run_atomically(execution_context& context, Run run,
+                                  Then on_success);
+  template <class Run>
+  operation_result run_atomically(execution_context& context, Run run);
+  /// Fails the operation if a result of this size is too large.
+  void limit_result(database& db, size_t bytes) const;
   void run_item(const batch_item& item, execution_context& context,
                 std::string& results);
   operation_result run_operation(operation x, execution_context& context);
@@ -66,7 +79,8 @@ private:
                                 execution_context& context);
   operation_result run_page(const page_request& x, execution_context context);
   std::string run_pin(database& db, const pin_request& x);
-  reply run_atomic(database& db, const command_list& x) const;
+  /// Returns the encoded reply.
+  std::string run_atomic(database& db, const command_list& x) const;
   std::string watch_token(database& db, const std::string& key) const;
   bool is_unchanged(database& db, const watched_key& x) const;
 
@@ -76,6 +90,7 @@ private:
   retry_memory retries_;
   row_sweeper sweeper_;
   uint64_t batch_end_us_ = 0;
+  size_t owed_chores_ = 0;
 };
 
 } // namespace covey::core

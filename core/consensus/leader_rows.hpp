@@ -48,6 +48,9 @@ public:
   size_t open_bytes() const {
     return open_bytes_;
   }
+  size_t open_rows() const {
+    return open_.size();
+  }
   /// Turns those changes into the effects of entry `index`, with the last value
   /// of each row. Empty if there are none.
   std::string seal(uint64_t index);

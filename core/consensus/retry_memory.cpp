@@ -9,6 +9,8 @@ namespace {
 constexpr size_t id_bytes = 16;
 /// Entries within this time share a deadline.
 constexpr uint64_t deadline_step_ms = 1000;
+/// How often an idle leader stores the clock within the retention time.
+constexpr uint64_t clock_stores_per_retention = 8;
 
 std::string id_row(std::string_view prefix, uint64_t high, uint64_t low) {
   return row_key::numbered(row_key::numbered(prefix, high), low);
@@ -19,33 +21,94 @@ std::string session_row(const uuid& sender, uint8_t lane) {
          + static_cast<char>(lane);
 }
 
+batch_number read_batch_number(byte_reader& in) {
+  return {in.varint(), in.varint()};
+}
+
+bool are_unordered(const batch_number& x, const batch_number& y) {
+  return x.run == y.run && x.start() != y.start();
+}
+
 } // namespace
 
 retry_memory::retry_memory(leader_rows& rows, uint64_t retention_ms,
                            uint64_t now_ms, uint64_t last_index)
-  : rows_(rows), retention_ms_(retention_ms), deadlines_{{now_ms + retention_ms,
-                                                          last_index}} {}
+  : rows_(rows), retention_ms_(retention_ms) {
+  auto& reader = rows_.reader();
+  if (auto clock = reader.get(row_key::request_clock))
+    stored_clock_ms_ = byte_reader{*clock}.u64();
+  clock_offset_ms_ = stored_clock_ms_ - now_ms;
+  reader.scan(
+    row_key::request_deadlines,
+    prefix_end(std::string{row_key::request_deadlines}),
+    [this](std::string_view key, std::string_view index) {
+      key.remove_prefix(row_key::request_deadlines.size());
+      deadlines_.push_back({byte_reader{key}.u64(), byte_reader{index}.u64()});
+      return true;
+    });
+  // The leaders of earlier releases store no deadlines.
+  auto lacks_deadline = false;
+  reader.scan(
+    row_key::numbered(row_key::request_lists,
+                      deadlines_.empty() ? 0 : deadlines_.back().index + 1),
+    prefix_end(std::string{row_key::request_lists}),
+    [&](std::string_view, std::string_view) {
+      lacks_deadline = true;
+      return false;
+    });
+  if (lacks_deadline)
+    set_deadline(last_index, now_ms);
+}
+
+// A lane's own row has its greatest number, as earlier releases expect. Each
+// other start with the same boot generation has a row after it.
 
 retry_memory::stored_batch retry_memory::last_batch(const uuid& sender,
                                                     const batch& x) {
-  stored_batch result;
-  if (auto row = rows_.reader().get(session_row(sender, x.lane))) {
-    byte_reader in{*row};
-    result.number = {in.varint(), in.varint()};
-    if (result.number == x.number)
-      result.results = in.raw(in.remaining());
-  }
+  auto load = [&](const std::string& key) {
+    stored_batch result;
+    if (auto row = rows_.reader().get(key)) {
+      byte_reader in{*row};
+      result.number = read_batch_number(in);
+      if (result.number == x.number)
+        result.results = in.raw(in.remaining());
+    }
+    return result;
+  };
+  auto key = session_row(sender, x.lane);
+  auto result = load(key);
+  if (are_unordered(result.number, x.number))
+    return load(row_key::numbered(key, x.number.start()));
   return result;
 }
 
 void retry_memory::remember_batch(const uuid& sender, const batch& x,
                                   std::string_view results) {
+  auto key = session_row(sender, x.lane);
+  auto old = rows_.reader().get(key).value_or("");
+  byte_reader in{old};
+  auto greatest = read_batch_number(in);
+  if (greatest.run < x.number.run) {
+    std::vector<std::string> obsolete;
+    rows_.reader().scan(key + '\0', prefix_end(key),
+                        [&](std::string_view other, std::string_view) {
+                          obsolete.emplace_back(other);
+                          return true;
+                        });
+    for (auto& other : obsolete)
+      rows_.put(std::move(other), std::nullopt);
+  } else if (are_unordered(greatest, x.number)) {
+    if (greatest < x.number)
+      rows_.put(row_key::numbered(key, greatest.start()), std::string{old});
+    else
+      key = row_key::numbered(key, x.number.start());
+  }
   std::string row;
   byte_writer out{row};
   out.varint(x.number.run);
   out.varint(x.number.sequence);
   out.raw(results);
-  rows_.put(session_row(sender, x.lane), std::move(row));
+  rows_.put(std::move(key), std::move(row));
 }
 
 std::optional<std::string_view>
@@ -63,17 +126,44 @@ void retry_memory::close_entry(uint64_t index, uint64_t now_ms) {
     return;
   rows_.put(row_key::numbered(row_key::request_lists, index),
             std::exchange(open_ids_, {}));
-  auto due_ms = now_ms + retention_ms_;
-  if (deadlines_.empty() || deadlines_.back().due_ms < due_ms)
+  set_deadline(index, now_ms);
+}
+
+void retry_memory::set_deadline(uint64_t index, uint64_t now_ms) {
+  auto due_ms = clock_ms(now_ms) + retention_ms_;
+  if (deadlines_.empty() || deadlines_.back().due_ms < due_ms) {
     deadlines_.push_back({due_ms + deadline_step_ms, index});
+    store_clock(now_ms);
+  }
   deadlines_.back().index = index;
+  rows_.put(
+    row_key::numbered(row_key::request_deadlines, deadlines_.back().due_ms),
+    row_key::numbered({}, index));
+}
+
+void retry_memory::store_clock(uint64_t now_ms) {
+  stored_clock_ms_ = clock_ms(now_ms);
+  rows_.put(std::string{row_key::request_clock},
+            row_key::numbered({}, stored_clock_ms_));
+}
+
+bool retry_memory::must_store_clock(uint64_t now_ms) const {
+  return !deadlines_.empty()
+         && clock_ms(now_ms) - stored_clock_ms_
+              > retention_ms_ / clock_stores_per_retention;
 }
 
 bool retry_memory::has_expired_requests(uint64_t now_ms) const {
-  return !deadlines_.empty() && deadlines_.front().due_ms <= now_ms;
+  return !deadlines_.empty() && deadlines_.front().due_ms <= clock_ms(now_ms);
 }
 
-size_t retry_memory::forget_requests(uint64_t now_ms, size_t budget) {
+bool retry_memory::has_chores(uint64_t now_ms) const {
+  return has_expired_requests(now_ms) || must_store_clock(now_ms);
+}
+
+size_t retry_memory::do_chores(uint64_t now_ms, size_t budget) {
+  if (has_chores(now_ms))
+    store_clock(now_ms);
   std::vector<std::string> doomed;
   while (doomed.size() < budget && has_expired_requests(now_ms)) {
     auto end
@@ -86,8 +176,11 @@ size_t retry_memory::forget_requests(uint64_t now_ms, size_t budget) {
                           cursor_ = doomed.emplace_back(key) + '\0';
                           return doomed.size() < budget;
                         });
-    if (doomed.size() < budget)
-      deadlines_.pop_front();
+    if (doomed.size() >= budget)
+      break;
+    doomed.push_back(
+      row_key::numbered(row_key::request_deadlines, deadlines_.front().due_ms));
+    deadlines_.pop_front();
   }
   for (auto& key : doomed)
     rows_.put(std::move(key), std::nullopt);

@@ -35,6 +35,7 @@ enum class planted_bug : uint8_t {
   forget_request_ids,
   forget_failed_cas,
   expire_unlogged,
+  keep_effects_at_limit,
   // The test itself restores an old disk without replacing its voter id.
   keep_voter_id,
 };

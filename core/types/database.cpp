@@ -185,7 +185,7 @@ void database::clear() {
   add_garbage(row_key::data(totals_.generation++));
   totals_.keys = 0;
   next_version();
-  notes_.watches.forget_all();
+  notes_.watches.flushed();
 }
 
 key_head database::new_collection(value_kind kind) {

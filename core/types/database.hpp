@@ -33,6 +33,8 @@ struct operation_limits {
   size_t bytes_read = 64 << 20;
   size_t bytes_written = 32 << 20;
   size_t bytes_published = 4 << 20;
+  /// Of the encoded result. The executor checks it.
+  size_t bytes_returned = 32 << 20;
 };
 
 /// Everything outside the rows that an operation depends on.

@@ -50,6 +50,8 @@ inline constexpr std::string_view totals = "m";
 inline constexpr std::string_view sessions = "s";
 inline constexpr std::string_view requests = "q";
 inline constexpr std::string_view request_lists = "r";
+inline constexpr std::string_view request_clock = "c";
+inline constexpr std::string_view request_deadlines = "t";
 /// Followed by a prefix whose rows are to be deleted.
 inline constexpr std::string_view garbage = "g";
 inline constexpr std::string_view pins = "p";

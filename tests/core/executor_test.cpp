@@ -154,6 +154,39 @@ CAF_TEST(a command error keeps earlier writes but a limit discards them) {
   CAF_CHECK_EQUAL(call({"get", "a"}).text, "x");
 }
 
+CAF_TEST(an operation whose reply is too large has no effect) {
+  std::string value(600, 'v');
+  call({"set", "a", value});
+  call({"set", "b", value + value});
+  context.limits.bytes_returned = 1000;
+  auto block = run(command_list{
+    command_mode::atomic, {}, {{"del", "b"}, {"get", "a"}, {"getdel", "a"}}});
+  CAF_CHECK(block.status == operation_status::too_large);
+  auto native
+    = run(transaction{{}, {{step::get, "b"}, {step::remove, "b"}}}, {1, 2});
+  CAF_CHECK(native.status == operation_status::too_large);
+  CAF_CHECK_EQUAL(call({"getdel", "b"}).text.substr(0, 13), "ERR the reply");
+  CAF_CHECK_EQUAL(call({"get", "a"}).text, value);
+  CAF_CHECK_EQUAL(call({"strlen", "b"}).number, 1200);
+  page_request all;
+  all.max_bytes = 10'000;
+  CAF_CHECK(run(all).status == operation_status::ok);
+}
+
+CAF_TEST(deletion keeps up with commands that replace many rows) {
+  for (auto size : {300, 20'000}) {
+    for (int round = 0; round < 4; ++round) {
+      call({"del", "s"});
+      fill_set("s", size);
+      do {
+        leader->do_chores(context, 0);
+        commit();
+      } while (leader->owes_chores());
+      CAF_CHECK_LESS(stored.count("d"), static_cast<size_t>(size) + 10);
+    }
+  }
+}
+
 CAF_TEST(a slow transaction is refused whole and a slow pipeline stops early) {
   us_per_look = 1000;
   command_list list{command_mode::atomic, {}, {1000, {"incr", "n"}}};
@@ -221,6 +254,26 @@ CAF_TEST(WATCH notices every kind of change) {
   CAF_CHECK(!exec_runs(absent));
 }
 
+CAF_TEST(a client that watches many keys aborts no other transaction) {
+  auto untouched = watch("untouched");
+  auto touched = watch("touched");
+  call({"set", "touched", "v"});
+  call({"del", "touched"});
+  for (int round = 0; round < 3; ++round) {
+    command_list many{command_mode::watch, {}, {}};
+    for (int i = 0; i < 35'000; ++i)
+      many.watched.push_back({std::to_string(round * 35'000 + i), {}});
+    CAF_REQUIRE(run(many).status == operation_status::ok);
+  }
+  CAF_CHECK(exec_runs(untouched));
+  CAF_CHECK(!exec_runs(touched));
+  call({"set", "untouched", "v"});
+  options.run_command = on_rows::flushdb;
+  call({"flushdb"});
+  watch("untouched");
+  CAF_CHECK(!exec_runs(untouched));
+}
+
 CAF_TEST(versions rise across deletes and serve for compare-and-set) {
   auto put_if = [this](write_version expected) {
     return transact({{{condition::has_version, "k", expected}},
@@ -255,6 +308,50 @@ CAF_TEST(a duplicate batch gets the stored result even if nothing changed) {
   CAF_CHECK_EQUAL(run_batch(first).bytes, result.bytes);
   CAF_CHECK_EQUAL(call({"exists", "k"}).number, 1);
   CAF_CHECK(!leader->run({1, 1}, first, context));
+}
+
+CAF_TEST(two starts with one boot generation each get their own results) {
+  auto increment = [this](uint64_t boot_generation, uint64_t random) {
+    auto x = batch_of(command_list{command_mode::atomic, {}, {{"incr", "n"}}});
+    x.number = {boot_generation, first_batch_sequence(random)};
+    auto result = decode_reply(run_batch(x).bytes).value().items.at(0).number;
+    commit();
+    elect();
+    return result;
+  };
+  // The second pass consists of duplicates.
+  for (int pass = 0; pass < 2; ++pass) {
+    CAF_CHECK_EQUAL(increment(5, UINT64_MAX / 2), 1);
+    CAF_CHECK_EQUAL(increment(5, UINT64_MAX / 4), 2);
+    CAF_CHECK_EQUAL(increment(5, UINT64_MAX), 3);
+  }
+  CAF_CHECK_EQUAL(increment(6, 0), 4);
+  CAF_CHECK_EQUAL(stored.count("s"), 1U);
+}
+
+CAF_TEST(request ids are deleted although no leader lasts their retention) {
+  transaction increment{{}, {{step::increment, "n", {}, 0, 0, 1}}};
+  auto change_leader = [this] {
+    now_us += options.request_retention_ms * 300;
+    finish_chores();
+    // Each node has its own monotonic clock.
+    now_us = term % 2 == 0 ? 0 : 1'000'000'000;
+    elect();
+  };
+  for (auto is_from_release : {false, true}) {
+    auto first = run(increment, {1, 2});
+    commit();
+    if (is_from_release) {
+      stored.rows.erase(stored.rows.lower_bound("t"), stored.rows.end());
+      elect();
+    }
+    for (int i = 0; i < 3; ++i)
+      change_leader();
+    CAF_CHECK_EQUAL(run(increment, {1, 2}).bytes, first.bytes);
+    change_leader();
+    CAF_CHECK_EQUAL(stored.count("q") + stored.count("r") + stored.count("t"),
+                    0U);
+  }
 }
 
 CAF_TEST(a request id is remembered for the retention time and no longer) {
