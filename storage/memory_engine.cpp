@@ -2,6 +2,7 @@
 
 #include "covey/core/base/check.hpp"
 
+#include <algorithm>
 #include <deque>
 #include <mutex>
 #include <optional>
@@ -15,15 +16,22 @@ using change = std::optional<std::string>;
 using row_id = std::pair<table_id, std::string>;
 using change_set = std::map<row_id, change>;
 
-void write_to(std::map<table_id, memory_disk::table>& tables,
-              const change_set& changes) {
+/// Returns the growth in bytes, modulo 2^64.
+uint64_t write_to(std::map<table_id, memory_disk::table>& tables,
+                  const change_set& changes) {
+  uint64_t growth = 0;
   for (const auto& [row, value] : changes) {
     auto& table = tables[row.first];
-    if (value)
-      table[row.second] = *value;
-    else
-      table.erase(row.second);
+    auto [stored, is_new] = table.try_emplace(row.second);
+    growth -= is_new ? 0 : row.second.size() + stored->second.size();
+    if (value) {
+      stored->second = *value;
+      growth += row.second.size() + value->size();
+    } else {
+      table.erase(stored);
+    }
   }
+  return growth;
 }
 
 /// What the engine and its sessions share. Kept alive by both, so that a
@@ -40,6 +48,9 @@ struct shared_state {
   uint32_t failing_commits = 0;
   uint32_t failing_reads = 0;
   bool disk_full = false;
+  uint64_t used_bytes = 0;
+  /// Bytes beyond the capacity, as of the last call of `disk_is_full`.
+  uint64_t excess_bytes = 0;
   uint64_t commits = 0;
   uint64_t flushes = 0;
 
@@ -68,6 +79,7 @@ public:
   status begin() override {
     COVEY_CHECK(!active_);
     active_ = true;
+    makes_room_ = false;
     outcome_ = status::ok;
     return status::ok;
   }
@@ -80,7 +92,7 @@ public:
       outcome_ = status::failed;
     }
     if (outcome_ == status::ok && !changes_.empty()) {
-      write_to(state_->committed, changes_);
+      state_->used_bytes += write_to(state_->committed, changes_);
       ++state_->commits;
       end_locked(true);
     } else {
@@ -94,6 +106,10 @@ public:
       return;
     guard lock{state_->mutex};
     end_locked(false);
+  }
+
+  void make_room() override {
+    makes_room_ = true;
   }
 
   status get(table_id table, std::string_view key,
@@ -179,6 +195,9 @@ private:
       return outcome_;
     if (state_->disk_full && holds_records(table))
       return outcome_ = status::disk_full;
+    if (table != system_table
+        && state_->excess_bytes > (makes_room_ ? state_->disk->reserve : 0))
+      return outcome_ = status::disk_full;
     row_id row{table, std::string{key}};
     auto owner = state_->locked.emplace(row, this).first;
     if (owner->second != this)
@@ -200,6 +219,7 @@ private:
   change_set changes_;
   std::string buffer_;
   bool active_ = false;
+  bool makes_room_ = false;
   /// The first failure of the transaction: it decides what commit answers.
   status outcome_ = status::ok;
 };
@@ -214,6 +234,9 @@ memory_engine::memory_engine(std::shared_ptr<memory_disk> disk)
   : impl_(std::make_unique<impl>()) {
   COVEY_CHECK(disk && disk->shards > 0);
   impl_->state->committed = disk->durable;
+  for (const auto& table : disk->durable)
+    for (const auto& [key, value] : table.second)
+      impl_->state->used_bytes += key.size() + value.size();
   impl_->state->disk = std::move(disk);
 }
 
@@ -244,7 +267,20 @@ uint32_t memory_engine::shards() const {
 
 bool memory_engine::disk_is_full() {
   guard lock{impl_->state->mutex};
-  return impl_->state->disk_full;
+  auto& state = *impl_->state;
+  state.excess_bytes
+    = state.used_bytes - std::min(state.used_bytes, state.disk->capacity);
+  return state.disk_full || state.excess_bytes > 0;
+}
+
+bool memory_engine::reserve_is_low() const {
+  guard lock{impl_->state->mutex};
+  return impl_->state->excess_bytes > impl_->state->disk->reserve / 2;
+}
+
+uint64_t memory_engine::used_bytes() const {
+  guard lock{impl_->state->mutex};
+  return impl_->state->used_bytes;
 }
 
 void memory_engine::checkpoint() {

@@ -18,6 +18,11 @@ struct memory_disk {
   uint32_t shards = 1;
   /// What `flush` has made durable.
   std::map<table_id, table> durable;
+  /// The disk counts as full while its keys and values have more bytes than
+  /// this. It then accepts only system rows and transactions that make room.
+  uint64_t capacity = UINT64_MAX;
+  /// Those transactions fail too once this many more bytes are used.
+  uint64_t reserve = 0;
 };
 
 /// Answers for a memory_engine that poses as one with sorted runs. The
@@ -40,6 +45,7 @@ public:
   bool has_sorted_runs() const override;
   uint32_t shards() const override;
   bool disk_is_full() override;
+  bool reserve_is_low() const override;
   void checkpoint() override;
   statistics read_statistics() override;
 
@@ -49,7 +55,10 @@ public:
   void fail_commits(uint32_t n);
   /// Makes the next `n` reads of records fail, as a damaged page would.
   void fail_reads(uint32_t n);
+  /// A disk that is full in this way has no reserve.
   void set_disk_full(bool full);
+  /// Of the committed keys and values.
+  uint64_t used_bytes() const;
   /// Commits not flushed yet.
   size_t unflushed() const;
 

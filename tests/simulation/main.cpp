@@ -60,6 +60,14 @@ const std::map<std::string, planted_bug> bugs{
   {"collapse-entries", planted_bug::collapse_entries},
   {"skip-readd", planted_bug::skip_readd},
   {"retry-increment", planted_bug::retry_increment},
+  {"keep-incarnation-in-doubt", planted_bug::keep_incarnation_in_doubt},
+  {"build-on-doubt", planted_bug::build_on_doubt},
+  {"inherit-expiry", planted_bug::inherit_expiry},
+  {"empty-without-closing", planted_bug::empty_without_closing},
+  {"keep-effects-at-limit", planted_bug::keep_effects_at_limit},
+  {"share-boot-generation", planted_bug::share_boot_generation},
+  {"trust-slow-clock", planted_bug::trust_slow_clock},
+  {"limit-restores", planted_bug::limit_restores},
   {"repair-backwards", planted_bug::repair_backwards},
 };
 
@@ -165,6 +173,14 @@ int simulate(int argc, char** argv) {
   app.add_flag("--linearizable", scenario.linearizable,
                "Also run transactions in a linearizable keyspace, and check "
                "strict serializability");
+  app.add_flag("--mixed", scenario.mixed,
+               "Draw policies, faults and administrative changes "
+               "independently, and report which pairs have met");
+  uint32_t least_coverage = 0;
+  app
+    .add_option("--coverage", least_coverage,
+                "With --mixed: fail unless this percentage of pairs has met")
+    ->check(CLI::Range(0, 100));
   std::string names;
   for (const auto& bug : bugs)
     names += (names.empty() ? "" : ", ") + bug.first;
@@ -189,6 +205,13 @@ int simulate(int argc, char** argv) {
   if (!result.complete) {
     std::printf("not all seeds were run: a process ended between them\n");
     return 1;
+  }
+  if (scenario.mixed) {
+    std::fputs(result.sum.covered.report().c_str(), stdout);
+    if (result.sum.covered.percent() < least_coverage) {
+      std::printf("too few pairs have met; run more seeds\n");
+      return 1;
+    }
   }
   if (at_least > 0)
     return result.failed.size() >= at_least ? 0 : 1;

@@ -28,6 +28,9 @@ public:
   void rollback() override {
     inner_->rollback();
   }
+  void make_room() override {
+    inner_->make_room();
+  }
   status get(storage::table_id table, std::string_view key,
              std::string_view& value) override {
     return inner_->get(table, key, value);

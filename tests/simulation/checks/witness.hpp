@@ -88,6 +88,9 @@ public:
   uint32_t shards() const override {
     return inner_.shards();
   }
+  bool reserve_is_low() const override {
+    return inner_.reserve_is_low();
+  }
   bool disk_is_full() override {
     return inner_.disk_is_full();
   }

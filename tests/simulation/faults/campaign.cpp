@@ -23,8 +23,8 @@ namespace {
 
 using steady = std::chrono::steady_clock;
 
-/// One line a seed when it starts, and one when it has ended, then one for each
-/// violation.
+/// Writes a line when a seed starts, one for each violation, one with its
+/// coverage, and one when it has ended.
 void run_share(const campaign_options& options, uint64_t first, uint64_t step,
                std::FILE* out) {
   auto scenario = options.scenario;
@@ -36,6 +36,8 @@ void run_share(const campaign_options& options, uint64_t first, uint64_t step,
     for (const auto& line : r.violations)
       std::fprintf(out, "violation %" PRIu64 " %s\n", scenario.seed,
                    line.c_str());
+    std::fprintf(out, "covered %" PRIu64 " %s\n", scenario.seed,
+                 r.covered.encode().c_str());
     std::fprintf(out,
                  "end %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64
                  " %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64
@@ -138,6 +140,10 @@ private:
       found_.clear();
     } else if (what == "violation") {
       found_.push_back(text.substr(text.find(' ', text.find(' ') + 1) + 1));
+    } else if (what == "covered") {
+      std::string pairs;
+      in >> pairs;
+      out.sum.covered.add_encoded(pairs);
     } else {
       scenario_result r;
       in >> r.digest >> r.steps >> r.virtual_us >> r.puts >> r.acknowledged

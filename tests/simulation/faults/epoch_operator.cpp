@@ -14,24 +14,28 @@ epoch_operator::epoch_operator(sim_net& net, sim_cluster& cluster, bool idle)
   idle_ = idle_ && !moves_ && !replicates_;
 }
 
-std::string epoch_operator::draw_replication() {
+core::alter_keyspace draw_replication(sim_net& net,
+                                      const sim_cluster& cluster) {
   static const std::vector<std::string> one{"1", "2", "3", "4", "5"};
   static const std::vector<std::string> two{
     "3", "5", "west:3", "east:2", "west:2", "east:2,west:3", "east:1,west:1"};
-  const auto& all = cluster_.shape().homes.size() == 3 ? one : two;
-  return all[net_.random()() % all.size()];
+  const auto& all = cluster.shape().homes.size() == 3 ? one : two;
+  core::alter_keyspace result;
+  result.name = siblings_keyspace;
+  result.together = true;
+  // With fewer than three replicas, a lost disk needs `covey accept-loss`.
+  while (!result.replication
+         || (cluster.options().losses && result.replication->replicas() < 3))
+    result.replication
+      = core::parse_replication(all[net.random()() % all.size()]);
+  return result;
 }
 
 std::optional<core::epoch_change>
 epoch_operator::draw(const core::epoch& known) {
   auto dice = net_.random()() % 10;
-  if (replicates_ && dice < 5 && known.changes.size() < 3) {
-    core::alter_keyspace altered;
-    altered.name = siblings_keyspace;
-    altered.replication = core::parse_replication(draw_replication());
-    altered.together = true;
-    return altered;
-  }
+  if (replicates_ && dice < 5 && known.changes.size() < 3)
+    return draw_replication(net_, cluster_);
   if (moves_ && dice < 8) {
     if (!known.changes.empty() && dice < 2)
       return core::cancel_change{known.changes.front().member};

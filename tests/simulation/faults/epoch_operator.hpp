@@ -9,6 +9,9 @@
 
 namespace covey::simulation {
 
+/// Another replication for the keyspaces of the first epoch.
+core::alter_keyspace draw_replication(sim_net& net, const sim_cluster& cluster);
+
 /// Asks the keeper of one node or another for changes: keyspaces are added and
 /// altered; in clusters that have more nodes than homes, weights change, so
 /// that slots move, the replication too, and some of these changes are
@@ -22,7 +25,6 @@ public:
 
 private:
   std::optional<core::epoch_change> draw(const core::epoch& known);
-  std::string draw_replication();
 
   sim_net& net_;
   sim_cluster& cluster_;

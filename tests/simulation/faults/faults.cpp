@@ -1,6 +1,7 @@
 #include "covey/tests/simulation/faults/faults.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace covey::simulation {
 
@@ -97,7 +98,44 @@ void faults::inflict(kind what, host n) {
     case kind::wrong_clock:
       cluster_.set_ahead(n);
       break;
+    case kind::split:
+      split_network();
+      break;
+    case kind::nearly_full:
+      nearly_full_.insert(n);
+      cluster_.disk(n).capacity = 0;
+      cluster_.disk(n).reserve = UINT64_MAX;
+      break;
+    case kind::slow_clock:
+      confuse_clocks(n);
+      break;
   }
+  // These two are in effect only once the power has failed.
+  if (what != kind::power_failure && what != kind::power_after_ack)
+    in_effect_.insert(what);
+}
+
+void faults::split_network() {
+  const auto& homes = cluster_.shape().homes;
+  std::vector<bool> sides;
+  for (host n = 0; n < cluster_.size(); ++n)
+    sides.push_back(homes.front() == homes.back()
+                      ? net_.chance(50)
+                      : cluster_.member(n).data_centre == homes.front());
+  net_.heal();
+  for (host from = 0; from < cluster_.size(); ++from)
+    for (host to = 0; to < cluster_.size(); ++to)
+      if (sides[from] != sides[to])
+        net_.cut(from, to);
+}
+
+void faults::confuse_clocks(host n) {
+  if (in_effect_.count(kind::slow_clock) == 0)
+    return cluster_.set_behind(n);
+  // After a restart, a node knows only the clocks of the nodes that are up.
+  crash(n);
+  if (cluster_.fate_of(n) == sim_cluster::fate::stays && net_.chance(60))
+    cluster_.start(n);
 }
 
 void faults::cut_off(host n) {
@@ -119,6 +157,8 @@ void faults::answered() {
 }
 
 void faults::fail_power() {
+  in_effect_.insert(power_is_failing_ ? kind::power_after_ack
+                                      : kind::power_failure);
   power_is_failing_ = false;
   for (host n = 0; n < cluster_.size(); ++n)
     crash(n);
@@ -136,6 +176,9 @@ void faults::crash(host n) {
 void faults::recover() {
   net_.heal();
   cluster_.set_clocks_right();
+  in_effect_.clear();
+  for (auto n : std::exchange(nearly_full_, {}))
+    cluster_.disk(n).capacity = UINT64_MAX;
   for (host n = 0; n < cluster_.size(); ++n) {
     cluster_.fill_disk(n, false);
     if (!cluster_.is_up(n) && cluster_.fate_of(n) == sim_cluster::fate::stays)

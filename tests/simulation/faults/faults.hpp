@@ -6,6 +6,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <set>
 #include <vector>
 
 namespace covey::simulation {
@@ -31,15 +32,31 @@ public:
     clean_stop,
     clock_jump,
     wrong_clock,
+    /// The network falls into two halves.
+    split,
+    /// A disk is below its floor, and still has its reserve.
+    nearly_full,
+    /// One clock is an hour behind, and other nodes restart beside it.
+    slow_clock,
   };
 
   /// `clement`: nothing ever happens.
   faults(sim_net& net, sim_cluster& cluster, bool clement);
+  /// Replaces the kinds that the seed has drawn.
+  void set_kinds(std::vector<kind> kinds) {
+    kinds_ = std::move(kinds);
+  }
+  /// The kinds that have struck since the last recovery.
+  const std::set<kind>& in_effect() const {
+    return in_effect_;
+  }
 
   bool strikes(kind x) const;
   /// Until the next strike.
   std::chrono::milliseconds pause();
   void strike();
+  /// Between the data centres, or at random if there is only one.
+  void split_network();
   /// A client was answered: its put is on disk, or these values are.
   void answered();
   /// True if all power is to fail now.
@@ -60,11 +77,15 @@ private:
   void inflict(kind what, host n);
   void cut_off(host n);
   void crash(host n);
+  void confuse_clocks(host n);
   std::chrono::milliseconds draw_ms(uint32_t least, uint32_t most);
 
   sim_net& net_;
   sim_cluster& cluster_;
   std::vector<kind> kinds_;
+  std::set<kind> in_effect_;
+  /// The disks that `nearly_full` has struck.
+  std::set<host> nearly_full_;
   uint32_t pause_ms_ = 300;
   uint32_t recovery_percent_ = 30;
   bool power_is_failing_ = false;

@@ -144,10 +144,10 @@ void member_operator::cancel(const core::epoch& known) {
     command(verb::CANCEL, {ids[net_.random()() % ids.size()]});
 }
 
-void member_operator::lose() {
+bool member_operator::lose() {
   // Its peers are about to tell it that its disk is lost.
   if (unmet_ && cluster_.fate_of(*unmet_) == fate::stays)
-    return;
+    return false;
   // When all nodes are down, too, one disk is lost at a time.
   auto view = cluster_.newest_ever();
   const auto& known = view->epoch();
@@ -156,13 +156,15 @@ void member_operator::lose() {
            || x.kind == core::change_kind::replace;
   };
   if (std::any_of(known.changes.begin(), known.changes.end(), refills))
-    return;
+    return false;
   for (core::member_index m = 0; m < known.members.size(); ++m)
     if (is_lost(known, m))
-      return;
+      return false;
   auto n = static_cast<host>(net_.random()() % cluster_.size());
-  if (cluster_.fate_of(n) == fate::stays)
-    cluster_.lose(n, net_.chance(30));
+  if (cluster_.fate_of(n) != fate::stays)
+    return false;
+  cluster_.lose(n, net_.chance(30));
+  return true;
 }
 
 bool member_operator::has_process(uint16_t port) const {

@@ -31,14 +31,17 @@ public:
   /// True when nothing is under way, and every member has its process.
   bool settled() const;
 
-private:
+  // The steps that `act` draws from.
   void join();
   /// Starts waiting members early, so that batches run while there are faults.
   /// Safety must not depend on the members being up.
   void hurry_joins();
   void part();
   void cancel(const core::epoch& known);
-  void lose();
+  /// Returns whether a disk was lost.
+  bool lose();
+
+private:
   void take_results();
   void tidy();
   bool has_process(uint16_t port) const;

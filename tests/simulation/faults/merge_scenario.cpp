@@ -89,28 +89,13 @@ private:
       if (power_fails)
         storm_.fail_power();
       else if (!options_.clement && net_.chance(15))
-        split_network();
+        storm_.split_network();
       else if (!options_.clement)
         storm_.strike();
       epochs_.act();
       members_.act();
     }
     load_.stop();
-  }
-
-  /// Between the data centres, or at random if there is only one.
-  void split_network() {
-    const auto& homes = cluster_.shape().homes;
-    std::vector<bool> sides;
-    for (host n = 0; n < cluster_.size(); ++n)
-      sides.push_back(homes.front() == homes.back()
-                        ? net_.chance(50)
-                        : cluster_.member(n).data_centre == homes.front());
-    net_.heal();
-    for (host from = 0; from < cluster_.size(); ++from)
-      for (host to = 0; to < cluster_.size(); ++to)
-        if (sides[from] != sides[to])
-          net_.cut(from, to);
   }
 
   /// Ends the faults and reads every key. False after a violation.

@@ -11,6 +11,7 @@
 #include "covey/tests/simulation/faults/lost_disk.hpp"
 #include "covey/tests/simulation/faults/member_operator.hpp"
 #include "covey/tests/simulation/faults/merge_scenario.hpp"
+#include "covey/tests/simulation/faults/mixed_scenario.hpp"
 #include "covey/tests/simulation/faults/moved_slots.hpp"
 #include "covey/tests/simulation/faults/recovery.hpp"
 #include "covey/tests/simulation/faults/refused_writes.hpp"
@@ -71,6 +72,8 @@ public:
   scenario_result go() {
     if (options_.absent_carrier || breaks_carriers(options_.planted))
       return run_absent_carrier(sys_, net_, options_);
+    if (options_.mixed || needs_mixed_scenario(options_.planted))
+      return run_mixed_scenario(sys_, net_, options_);
     if (options_.rounds || breaks_updates(options_.planted))
       return run_update_scenario(sys_, net_, options_);
     if (options_.mergeable || breaks_merges(options_.planted))

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/actors/node/planted_bug.hpp"
+#include "covey/tests/simulation/checks/coverage.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -29,6 +30,8 @@ struct scenario_options {
   bool rounds = false;
   /// Runs the scenario of merge_scenario.hpp instead of the general one.
   bool mergeable = false;
+  /// Runs the scenario of mixed_scenario.hpp instead of the general one.
+  bool mixed = false;
   /// Runs the scenario of absent_carrier.hpp instead of the general one.
   bool absent_carrier = false;
   /// Transactions run in a linearizable keyspace, beside the other clients.
@@ -55,6 +58,8 @@ struct scenario_result {
   uint64_t restarts = 0;
   /// Requests planned anew since an epoch came.
   uint64_t replanned = 0;
+  /// Only the mixed scenario fills this in.
+  coverage covered;
 };
 
 /// Equal options give equal results, digest included.

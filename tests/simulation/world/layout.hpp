@@ -9,6 +9,7 @@
 #include <memory>
 #include <random>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace covey::simulation {
@@ -17,6 +18,9 @@ namespace covey::simulation {
 /// siblings, one where the last write wins.
 inline constexpr auto siblings_keyspace = "default";
 inline constexpr auto lww_keyspace = "last";
+/// Keyspaces with this prefix may be emptied. Their records are neither
+/// witnessed nor compared between replicas.
+inline constexpr std::string_view scratch_prefix = "scratch-";
 
 /// A level as seen from a data centre: what an acknowledgement is worth.
 struct access {

@@ -32,11 +32,11 @@ core::value_kind draw_type(sim_net& net) {
 
 } // namespace
 
-merge_key::merge_key(sim_net& net, std::string name)
-  : name_(std::move(name)), type_(draw_type(net)),
+merge_key::merge_key(sim_net& net, const merge_mix& mix, std::string name)
+  : keyspace_(mix.keyspace), name_(std::move(name)), type_(draw_type(net)),
     is_counter_(type_ != core::value_kind::set && net.chance(60)),
     has_removes_(!is_counter_ || net.chance(40)),
-    expires_(has_removes_ && net.chance(30)),
+    expires_(has_removes_ && net.chance(30) && mix.expiry),
     has_deletes_(type_ == core::value_kind::string || net.chance(50)) {}
 
 merge_request
@@ -44,7 +44,7 @@ merge_key::to_request(merge_event event,
                       const std::vector<std::string>& command) const {
   merge_request result{std::move(event), {}};
   result.message.set_key(name_);
-  result.message.set_updated_keyspace(siblings_keyspace);
+  result.message.set_updated_keyspace(keyspace_);
   result.message.set_value(core::encode(command));
   return result;
 }
@@ -73,7 +73,7 @@ merge_request merge_key::draw_add(sim_net& net) {
       = to_request(event, {is_counter_ ? "incrby" : "set", name_, value});
     if (!is_counter_ && net.chance(50)) {
       result.message.clear_updated_keyspace();
-      result.message.set_keyspace(siblings_keyspace);
+      result.message.set_keyspace(keyspace_);
       result.message.set_value(value);
     }
     return result;
@@ -104,7 +104,7 @@ merge_request merge_key::draw_remove(sim_net& net) const {
   if (net.chance(50))
     return to_request(event, {"del", name_});
   merge_request result{event, {}};
-  result.message.set_keyspace(siblings_keyspace);
+  result.message.set_keyspace(keyspace_);
   result.message.set_key(name_);
   result.message.set_tombstone(true);
   return result;

@@ -5,6 +5,7 @@
 #include "covey/core/redis/collection.hpp"
 #include "covey/messages/client.pb.h"
 #include "covey/tests/simulation/checks/merge_history.hpp"
+#include "covey/tests/simulation/world/layout.hpp"
 #include "covey/tests/simulation/world/sim_net.hpp"
 
 #include <string>
@@ -19,10 +20,17 @@ struct merge_request {
   wire::PutRequest message;
 };
 
+struct merge_mix {
+  /// Must have the policy `mergeable`.
+  std::string keyspace = siblings_keyspace;
+  /// Keys expire. The checker then needs a bound on clock errors.
+  bool expiry = true;
+};
+
 /// A key with a random type and mix of commands. Its type never changes.
 class merge_key {
 public:
-  merge_key(sim_net& net, std::string name);
+  merge_key(sim_net& net, const merge_mix& mix, std::string name);
 
   const std::string& name() const {
     return name_;
@@ -42,6 +50,7 @@ private:
   merge_request to_request(merge_event event,
                            const std::vector<std::string>& command) const;
 
+  std::string keyspace_;
   std::string name_;
   core::value_kind type_;
   bool is_counter_;

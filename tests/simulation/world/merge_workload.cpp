@@ -22,8 +22,9 @@ constexpr uint32_t merge_retries = 2;
 
 merge_workload::merge_workload(caf::actor_system& sys, sim_net& net,
                                sim_cluster& cluster,
-                               std::function<void()> on_success)
+                               std::function<void()> on_success, merge_mix mix)
   : net_(net), cluster_(cluster), on_success_(std::move(on_success)),
+    mix_(std::move(mix)),
     // A timestamp from the fastest clock is compared with the slowest clock,
     // and both can jump.
     rules_{cluster.shape().overlaps, 4 * cluster.options().skew_us} {
@@ -91,7 +92,8 @@ void merge_workload::begin_history() {
     return;
   uint64_t index = next_log_++;
   if (index == logs_.size())
-    logs_.push_back({index, {net_, "m" + std::to_string(index)}, draw_level()});
+    logs_.push_back(
+      {index, {net_, mix_, "m" + std::to_string(index)}, draw_level()});
   // Some histories are a burst, and others span a fault.
   auto span_ms = uint64_t{20} << net_.random()() % 8;
   for (auto n = 3 + net_.random()() % 10; n > 0; --n, ++pending_)
@@ -192,7 +194,7 @@ void merge_workload::read(key_log& log, bool settled) {
   auto level = settled ? core::consistency{core::consistency_level::all, 0}
                        : level_for(log);
   wire::GetRequest request;
-  request.set_keyspace(siblings_keyspace);
+  request.set_keyspace(mix_.keyspace);
   request.set_key(log.key.name());
   request.set_level(static_cast<uint32_t>(level.level));
   request.set_level_count(level.count);

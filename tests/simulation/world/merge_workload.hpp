@@ -15,13 +15,12 @@
 namespace covey::simulation {
 
 /// Starts short histories at a fixed rate, each on its own key, so that no
-/// later write covers up what a fault has done. The cluster's
-/// `siblings_keyspace` must have the policy `mergeable`.
+/// later write covers up what a fault has done.
 class merge_workload {
 public:
   /// `on_success` is called after each acknowledged write.
   merge_workload(caf::actor_system& sys, sim_net& net, sim_cluster& cluster,
-                 std::function<void()> on_success);
+                 std::function<void()> on_success, merge_mix mix = {});
   ~merge_workload();
 
   /// After a stop, this continues the earlier histories before it starts more.
@@ -71,6 +70,7 @@ private:
   sim_net& net_;
   sim_cluster& cluster_;
   std::function<void()> on_success_;
+  merge_mix mix_;
   merge_rules rules_;
   caf::actor actor_;
   caf::event_based_actor* self_ = nullptr;

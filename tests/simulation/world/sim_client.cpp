@@ -116,6 +116,10 @@ void sim_client::next() {
     return;
   }
   auto all = keys();
+  auto is_unused = [this](const key_name& x) {
+    return !load_.keyspace.empty() && x.keyspace != load_.keyspace;
+  };
+  all.erase(std::remove_if(all.begin(), all.end(), is_unused), all.end());
   const auto& key = all[net_.random()() % all.size()];
   auto dice = net_.random()() % 100;
   if (dice < 47) {

@@ -35,6 +35,8 @@ struct workload {
   uint32_t strict_percent = 20;
   /// Of puts where the last write wins: they answer what was there before.
   uint32_t update_percent = 0;
+  /// If not empty, only the keys of this keyspace are used.
+  std::string keyspace;
   /// Called when a put is acknowledged, and when a get returns values.
   std::function<void()> answered;
 };

@@ -86,7 +86,7 @@ void sim_cluster::start(host n) {
       auto now = decoded(after);
       auto old = decoded(before);
       storage::record_position at;
-      auto is_record = storage::parse_record_key(key, at) && is_group(at.group);
+      auto is_record = storage::parse_record_key(key, at) && is_watched(at);
       if (!is_record || !now || !old)
         return;
       // Others have it now: what is read in the end tells whether they do.
@@ -106,7 +106,7 @@ void sim_cluster::start(host n) {
   node.context->token_key = token_key();
   node.context->seed_hash = node.seed_hash;
   tell_who(n);
-  node.first_skew_us = node.skew_us;
+  node.first_skew_us = node.skew_us - node.behind_us;
   node.ahead_us = 0;
   node.context->wall_us = [this, n] {
     return wall_us(n);
@@ -336,6 +336,14 @@ void sim_cluster::put_back(host n, const disk_copy& copy) {
   net_.note("node " + std::to_string(n) + " gets an old copy of its disk");
   nodes_[n].disk = std::make_shared<storage::memory_disk>(*copy.disk);
   nodes_[n].previous_run = copy.previous_run;
+}
+
+void sim_cluster::restore(host n, const disk_copy& copy, bool same_generation) {
+  put_back(n, copy);
+  nodes_[n].lost = true;
+  if (same_generation)
+    nodes_[n].run = copy.previous_run;
+  start(n);
 }
 
 void sim_cluster::move(host n, uint16_t port) {

@@ -15,6 +15,12 @@
 
 namespace covey::simulation {
 
+/// The limits of `cluster_options::small_limits`.
+inline constexpr size_t small_value_bytes = 16 << 10;
+inline constexpr size_t small_record_bytes = 128 << 10;
+inline constexpr size_t small_reply_bytes = 64 << 10;
+inline constexpr uint64_t short_retention_ms = 20'000;
+
 struct cluster_options {
   layout shape;
   uint32_t shards = 1;
@@ -51,6 +57,9 @@ struct cluster_options {
   /// `read_time`, and writes are slowed down or stopped now and then.
   bool sorted_runs = false;
   std::chrono::milliseconds read_time{4};
+  /// Lowers the size limits and the retention of request IDs, so that a short
+  /// run with little data reaches them.
+  bool small_limits = false;
 };
 
 /// Whether a node's child with this name is a `disk_reader`.
@@ -117,6 +126,10 @@ public:
   disk_copy copy_disk(host n) const;
   /// Crashes the node and gives it that disk.
   void put_back(host n, const disk_copy& copy);
+  /// Puts the copy back and starts the node as `coveyd --restored` does. With
+  /// `same_generation`, the start repeats the boot generation that followed
+  /// the copy.
+  void restore(host n, const disk_copy& copy, bool same_generation);
   /// Has the node, which is down, listen there from its next start on.
   void move(host n, uint16_t port);
   /// A node of another cluster of the same name is where `n` was, until it is
@@ -137,6 +150,17 @@ public:
   void fail_commits(host n, uint32_t count);
   void fail_reads(host n, uint32_t count);
   void fill_disk(host n, bool full);
+  /// The disk is where a test sets a capacity; it outlasts restarts.
+  storage::memory_disk& disk(host n) {
+    return *nodes_[n].disk;
+  }
+  /// These two need a node that is up.
+  storage::memory_engine& engine(host n) {
+    return *nodes_[n].engine;
+  }
+  const node_context& context(host n) const {
+    return *nodes_[n].context;
+  }
   /// No flush, and perhaps no read and no commit, ends for so long.
   void stall_disk(host n, std::chrono::milliseconds how_long);
   /// Asks the keeper of a node that is up for a change.
@@ -164,6 +188,9 @@ public:
   /// Sets that an hour or a year ahead, unless another one's is or nobody could
   /// tell.
   void set_ahead(host n);
+  /// Unless a clock is wrong already: restarts the machine with its clock an
+  /// hour behind. It stays behind until `set_clocks_right`.
+  void set_behind(host n);
   void set_clocks_right();
 
   uint32_t size() const {
@@ -245,6 +272,7 @@ private:
     /// As it was when the node began.
     int64_t first_skew_us = 0;
     uint64_t ahead_us = 0;
+    int64_t behind_us = 0;
     uint64_t run = 0;
     /// What its disk remembers.
     uint64_t previous_run = 0;
@@ -262,8 +290,8 @@ private:
   storage::simulated_runs simulate_runs();
   runtime::wiring_options wiring_of(host n);
   void watch_child(host n, child_spec& spec);
-  /// Of records, as their place in the store says.
-  bool is_group(uint32_t group) const;
+  /// Whether the row is a record outside the scratch keyspaces.
+  bool is_watched(const storage::record_position& at) const;
   /// Whether `n` is a home of a record, as it sees it.
   bool holds(host n, const storage::record_position& at) const;
   int64_t draw_skew();

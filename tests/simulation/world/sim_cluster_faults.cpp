@@ -16,7 +16,7 @@ void sim_cluster::set_ahead(host n) {
   constexpr uint64_t hour_us = 3'600'000'000;
   constexpr auto year_us = hour_us * 24 * 366;
   if (!is_up(n) || std::any_of(nodes_.begin(), nodes_.end(), [](auto& x) {
-        return x.ahead_us != 0;
+        return x.ahead_us != 0 || x.behind_us != 0;
       }))
     return;
   const auto& clocks = nodes_[n].context->cluster.clocks;
@@ -31,9 +31,27 @@ void sim_cluster::set_ahead(host n) {
   net_.note("the clock of node " + std::to_string(n) + " is set ahead");
 }
 
+void sim_cluster::set_behind(host n) {
+  // Peers remember a wrong clock until they have measured it again.
+  auto is_right = [](const sim_node& x) {
+    return x.ahead_us == 0 && x.behind_us == 0
+           && (x.future == fate::ended
+               || (x.context && x.context->cluster.clocks.agree()));
+  };
+  if (fate_of(n) != fate::stays
+      || !std::all_of(nodes_.begin(), nodes_.end(), is_right))
+    return;
+  crash(n);
+  net_.note("the clock of node " + std::to_string(n) + " is set behind");
+  nodes_[n].behind_us = 3'600'000'000;
+  start(n);
+}
+
 void sim_cluster::set_clocks_right() {
-  for (auto& node : nodes_)
+  for (auto& node : nodes_) {
     node.ahead_us = 0;
+    node.behind_us = 0;
+  }
 }
 
 void sim_cluster::crash_child(host n) {

@@ -10,10 +10,11 @@
 
 namespace covey::simulation {
 
-bool sim_cluster::is_group(uint32_t group) const {
+bool sim_cluster::is_watched(const storage::record_position& at) const {
   const auto& all = options_.shape.view->keyspaces();
   return std::any_of(all.begin(), all.end(), [&](const auto& ks) {
-    return ks.group == group;
+    return ks.group == at.group && ks.id == at.keyspace
+           && ks.name.rfind(scratch_prefix, 0) != 0;
   });
 }
 
@@ -24,7 +25,8 @@ uint64_t sim_cluster::wall_us(host n) const {
 
 uint64_t sim_cluster::machine_us(host n) const {
   return virtual_epoch_us + net_.now_us()
-         + static_cast<uint64_t>(nodes_[n].skew_us) + nodes_[n].ahead_us;
+         + static_cast<uint64_t>(nodes_[n].skew_us - nodes_[n].behind_us)
+         + nodes_[n].ahead_us;
 }
 
 uint64_t sim_cluster::token_key() const {
@@ -237,7 +239,7 @@ std::map<std::string, std::string> sim_cluster::records(host n) {
   for (uint32_t table = 0; table < options_.shards; ++table)
     session->scan(table, {}, {}, [&](std::string_view key, auto value) {
       storage::record_position at;
-      if (storage::parse_record_key(key, at) && is_group(at.group))
+      if (storage::parse_record_key(key, at) && is_watched(at))
         result.emplace(key, value);
       return true;
     });

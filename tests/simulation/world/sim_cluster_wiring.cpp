@@ -104,6 +104,14 @@ runtime::wiring_options sim_cluster::wiring_of(host n) {
                                      + 2 * record_timeout_us + 2 * spread_us)
                                     / 1000;
   }
+  if (options_.small_limits) {
+    result.gateway.max_value_bytes = small_value_bytes;
+    result.gateway.max_record_bytes = small_record_bytes;
+    result.shard.max_record_bytes = small_record_bytes;
+    auto& replicas = result.partitions.partitions.replicas;
+    replicas.limits.bytes_returned = small_reply_bytes;
+    replicas.execution.request_retention_ms = short_retention_ms;
+  }
   result.moves.planted = options_.planted;
   result.keeper.planted = options_.planted;
   result.moves.retry_ms = 300;

@@ -26,6 +26,14 @@ wire_step& add_step(wire::PutRequest& request, wire_step::Kind kind, size_t tag,
   return step;
 }
 
+/// The transaction must then fail, and have no effect.
+void exceed_reply_limit(wire::PutRequest& request, size_t tag) {
+  add_step(request, wire_step::PUT, tag, "large")
+    .set_value(std::string(small_value_bytes, '.'));
+  for (size_t i = 0; i <= small_reply_bytes / small_value_bytes; ++i)
+    add_step(request, wire_step::GET, tag, "large");
+}
+
 std::string marker_of(const transaction_event& x) {
   return "marker" + std::to_string(x.number);
 }
@@ -101,6 +109,8 @@ void transaction_workload::begin_transaction() {
       .set_value(std::to_string(x.number));
     add_step(request, wire_step::INCREMENT, tag, marker_of(x));
   }
+  if (x.writes && cluster_.options().small_limits && net_.chance(5))
+    exceed_reply_limit(request, tag);
   attempt(x, std::move(request), 3);
   self_->delayed_send(self_, std::chrono::milliseconds(net_.random()() % 30),
                       go_atom::value);
