@@ -97,6 +97,8 @@ std::optional<core::epoch_change> cancel_of(const wire::KeyspaceRequest& in,
                                             const core::epoch& now,
                                             std::string& error) {
   const auto* ks = now.find_keyspace(std::string_view{in.name()});
+  if (ks != nullptr && ks->is_closing())
+    return core::cancel_closing{ks->name};
   if (ks != nullptr)
     return core::cancel_change{core::id_of_group(core::group_of(*ks))};
   error = "unknown keyspace; run 'covey keyspace list' to list the keyspaces";
@@ -143,7 +145,7 @@ std::optional<core::epoch_change> change_of(const wire::KeyspaceRequest& in,
     return std::nullopt;
   // The gateway says when.
   if (in.empty() || in.remove())
-    return core::empty_keyspace{asked.name, 0, in.remove()};
+    return core::empty_keyspace{asked.name, 0, in.remove(), in.force()};
   asked.together = in.together();
   if (in.alter())
     return asked;

@@ -283,13 +283,18 @@ admin_state::promise<wire::KeyspaceReply>
 admin_state::change_keyspace(const wire::KeyspaceRequest& in,
                              const change_terms& terms) {
   auto to = self_->make_response_promise<wire::KeyspaceReply>();
-  auto planned = plan_keyspace_change(in, cluster());
+  auto request = in;
+  if (is_planted(config_.planted, planted_bug::empty_without_closing))
+    request.set_force(true);
+  auto planned = plan_keyspace_change(request, cluster());
   auto finish
     = [this, to, in, effect = planned.effect](const epoch_outcome& outcome) {
         wire::KeyspaceReply reply;
         reply.set_id(in.id());
         to_wire(outcome, reply);
-        if (outcome.code == errc::none && effect == keyspace_effect::empties) {
+        if (outcome.code == errc::none && !in.dry_run()
+            && (effect == keyspace_effect::empties
+                || effect == keyspace_effect::changes_admission)) {
           // Writes sent after the reply must survive, whichever node gets them.
           reply_once_adopted(std::move(reply), to);
           return;
@@ -301,7 +306,14 @@ admin_state::change_keyspace(const wire::KeyspaceRequest& in,
         reply_with_moves(std::move(reply), moves.value_or(core::move_counts{}),
                          outcome.made, to);
       };
-  propose(std::move(planned.plan), in.dry_run(), terms, finish);
+  propose(std::move(planned.plan), in.dry_run(), terms,
+          [this, finish, name = in.name(), deadline_us = terms.deadline_us,
+           awaits = planned.awaits_partitions](const epoch_outcome& outcome) {
+            if (awaits)
+              awaiting_partitions_.add(outcome, name, deadline_us, finish);
+            else
+              finish(outcome);
+          });
   return to;
 }
 
@@ -411,6 +423,7 @@ admin_state::start(const admin_config& config, const node_context_ptr& node,
       adopt(std::move(next));
     },
     [this](tick_atom) {
+      awaiting_partitions_.poll(cluster(), now_ms());
       release_adopted();
       traffic_.tick(node_->worker, now_ms());
     },

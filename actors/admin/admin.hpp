@@ -4,6 +4,7 @@
 #pragma once
 
 #include "covey/actors/admin/member_planner.hpp"
+#include "covey/actors/admin/partition_waiters.hpp"
 #include "covey/actors/admin/status_report.hpp"
 #include "covey/actors/admin/traffic_survey.hpp"
 #include "covey/core/changes/move_plan.hpp"
@@ -109,6 +110,7 @@ private:
   uint64_t started_us_ = 0;
   std::vector<status_waiter> awaiting_engine_;
   std::vector<adoption_waiter> awaiting_adoption_;
+  partition_waiters awaiting_partitions_;
   size_t statuses_in_flight_ = 0;
   size_t estimates_in_flight_ = 0;
   /// Of the request that `if_permitted` is serving.

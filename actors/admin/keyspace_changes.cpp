@@ -1,6 +1,7 @@
 #include "covey/actors/admin/keyspace_changes.hpp"
 
 #include "covey/core/changes/change_moves.hpp"
+#include "covey/core/changes/partition_placement.hpp"
 #include "covey/messages/epoch_frames.hpp"
 
 #include <algorithm>
@@ -49,6 +50,35 @@ wire::KeyspaceRequest with_default_replication(wire::KeyspaceRequest in,
   return in;
 }
 
+/// Empty if the keyspace's partitions can probably be closed at once. A closing
+/// keyspace serves nothing, so it should not have to wait for any of them.
+std::string why_not_closable(const core::placed_keyspace& ks,
+                             const cluster_snapshot& cluster) {
+  core::partition_placement placement{cluster.view};
+  for (uint32_t i = 0; i < ks.partitions; ++i) {
+    auto voters = placement.members(ks, i).voters;
+    auto down = std::count_if(voters.begin(), voters.end(), [&](auto m) {
+      return cluster.liveness.state_of(m) == core::health::down;
+    });
+    if (2 * static_cast<size_t>(down) >= voters.size())
+      return "partition " + std::to_string(i) + " of keyspace " + ks.name
+             + " has no majority of its replicas up";
+  }
+  return {};
+}
+
+/// Older versions cannot close partitions. Empty if every member is there to
+/// adopt the epoch instead.
+std::string why_not_all_present(const cluster_snapshot& cluster) {
+  for (core::member_index m = 0; m < cluster.view.members(); ++m)
+    if (m != cluster.node.self && core::holds_slots(cluster.view.at(m))
+        && (cluster.liveness.epoch_format(m) == 0
+            || cluster.liveness.state_of(m) != core::health::up))
+      return "member " + cluster.view.at(m).name
+             + " is not up, and some members may run an older version";
+  return {};
+}
+
 } // namespace
 
 std::string why_unsupported(uint32_t format, const cluster_snapshot& cluster) {
@@ -70,14 +100,33 @@ keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& request,
     return {epoch_failure(errc::change_refused, error)};
   const auto* existing = cluster.view.find_keyspace(in.name());
   auto effect = keyspace_effect::none;
+  auto logs_settings
+    = member_without_support(core::closing_epoch_format, cluster) == nullptr;
+  auto awaits_partitions = false;
   if (auto* emptied = std::get_if<core::empty_keyspace>(&*change)) {
     emptied->emptied_us = after_all_clocks_us(cluster);
     effect = keyspace_effect::empties;
+    if (existing != nullptr && existing->instance != 0 && !emptied->force)
+      error = logs_settings ? why_not_closable(*existing, cluster)
+                            : why_not_all_present(cluster);
+    if (!error.empty())
+      return {epoch_failure(
+        errc::unavailable,
+        error
+          + "; nothing was changed. Start the missing "
+            "members, or add --force if they are stopped for good")};
+    emptied->force = emptied->force || !logs_settings;
+    awaits_partitions = true;
   } else if (auto* added = std::get_if<core::add_keyspace>(&*change)) {
     added->what.emptied_us = after_all_clocks_us(cluster);
     if (existing != nullptr && existing->removed)
       effect = keyspace_effect::empties;
   } else if (auto* altered = std::get_if<core::alter_keyspace>(&*change)) {
+    if (existing != nullptr && existing->is_linearizable()
+        && (altered->read_only || altered->default_ttl_s)) {
+      effect = keyspace_effect::changes_admission;
+      awaits_partitions = logs_settings;
+    }
     if (altered->replication && existing != nullptr
         && *altered->replication != existing->replication)
       effect = keyspace_effect::changes_replication;
@@ -95,7 +144,7 @@ keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& request,
                   : 0;
   if (error = why_unsupported(format, cluster); !error.empty())
     return {epoch_failure(errc::change_refused, error)};
-  return {std::move(*change), effect};
+  return {std::move(*change), effect, awaits_partitions && !in.dry_run()};
 }
 
 std::optional<core::move_counts>

@@ -11,12 +11,19 @@
 
 namespace covey {
 
-/// What a change does to stored data.
-enum class keyspace_effect : uint8_t { none, empties, changes_replication };
+/// What a change does to stored data, or to the requests that are accepted.
+enum class keyspace_effect : uint8_t {
+  none,
+  empties,
+  changes_replication,
+  changes_admission
+};
 
 struct keyspace_plan {
   change_plan plan;
   keyspace_effect effect = keyspace_effect::none;
+  /// The reply must wait for the logs of the keyspace's partitions, if any.
+  bool awaits_partitions = false;
 };
 
 /// Empty if every member is known to read epochs of this format.

@@ -46,14 +46,23 @@ void partition_clients::add(const client_asker_actor& from, client_op op,
   auto now_us = node_->wall_us();
   if (ks == nullptr || ks->removed || !ks->is_linearizable())
     return refuse(errc::behind, "the keyspace has been removed");
-  if (write != nullptr && write->repeated && write->asked_us != 0
-      && write->asked_us + max_retry_age_us_ < now_us)
+  if (write != nullptr && write->repeated
+      && write->asked_us != 0
+      // Emptying the keyspace has deleted the request IDs, too.
+      && (write->asked_us + max_retry_age_us_ < now_us
+          || write->asked_us < ks->emptied_us))
     return refuse(errc::timed_out,
                   "the first attempt is too old to retry safely, and may have "
                   "been applied; read the key",
                   true);
-  if (ks->instance == 0 && op.deadline_us > now_us + founding_margin_us)
+  if ((ks->instance == 0 || ks->is_closing())
+      && op.deadline_us > now_us + founding_margin_us)
     return waiting_.push_back({from, std::move(op)});
+  if (ks->is_closing())
+    return refuse(errc::unavailable,
+                  "the keyspace is being emptied or removed, which needs a "
+                  "majority of each partition's replicas; start them, or run "
+                  "'covey keyspace cancel'");
   if (ks->instance == 0)
     return refuse(errc::unavailable,
                   "the keyspace has not been created yet, which needs a "

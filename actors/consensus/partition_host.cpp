@@ -73,23 +73,37 @@ void partition_host_state::supervise_replicas() {
     permit.grant(me.voter, doubts);
 }
 
+std::optional<core::epoch_change> partition_host_state::due_change() {
+  if (auto voter = identity_ ? identity_->unlisted() : std::nullopt)
+    return core::replace_voter{node_->me().id, *voter};
+  // Members take turns, so that they do not preempt each other's proposals.
+  auto goes_first = [this](const auto& link) {
+    return link.first < node_->self && core::votes(view_->at(link.first));
+  };
+  if (!core::votes(view_->at(node_->self))
+      || std::any_of(links_.begin(), links_.end(), goes_first))
+    return std::nullopt;
+  auto& survey = *config_.partitions.survey;
+  for (const auto& ks : view_->epoch().keyspaces) {
+    if (core::awaits_founding(ks))
+      return core::found_keyspace{};
+    if (ks.is_closing()
+        && survey.count_missing(ks, ks.closing_since, now_us() / 1000) == 0)
+      return core::finish_closing{ks.name, ks.closing_since, node_->date_us()};
+  }
+  return std::nullopt;
+}
+
 void partition_host_state::propose_changes() {
   auto now_ms = now_us() / 1000;
   if (!identity_ || !has_partitions_ || is_proposing_
       || now_ms < times_.next_proposal)
     return;
-  const auto& keyspaces = view_->epoch().keyspaces;
-  // Members take turns, so that they do not preempt each other's proposals.
-  auto is_first = links_.empty() || links_.begin()->first > node_->self;
-  epoch_proposal proposal;
-  if (auto voter = identity_->unlisted())
-    proposal.change = core::replace_voter{node_->me().id, *voter};
-  else if (is_first && core::votes(view_->at(node_->self))
-           && std::any_of(keyspaces.begin(), keyspaces.end(),
-                          core::awaits_founding))
-    proposal.change = core::found_keyspace{};
-  else
+  auto change = due_change();
+  if (!change)
     return;
+  epoch_proposal proposal;
+  proposal.change = std::move(*change);
   is_proposing_ = true;
   auto done = [this](bool committed) {
     is_proposing_ = false;
@@ -199,6 +213,14 @@ void partition_host_state::run_turn() {
       [this, &host = hosts_.at(worker)](const auto& from, auto batch) {
         self_->send(host, client_ops{from, std::move(batch)});
       });
+  for (const auto& id : out.exhausted)
+    for (const auto& ks : view_->keyspaces())
+      if (ks.instance == id.instance)
+        node_->log->warn(
+          "partition-host: the disk is full, so this node gives up its copy of "
+          "partition {} of keyspace {} if a majority with room has it; free "
+          "space or add a node, and the copy returns",
+          id.index, ks.name);
   if (out.failure != storage::status::ok) {
     node_->log->error(
       "partition-host: a storage operation failed ({}); the Raft replicas of "
@@ -279,6 +301,7 @@ partition_host_actor::behavior_type partition_host_state::start(
   auto& replicas = config_.partitions.replicas;
   replicas.share = {node->worker.index, node->worker.count()};
   replicas.budget = node->cluster.partition_hosts.budget;
+  config_.partitions.survey = node->cluster.partition_hosts.survey;
   auto& execution = replicas.execution;
   execution.now_us = [this] {
     return now_us();

@@ -50,6 +50,8 @@ private:
   /// Starts or stops the replicas as the voter id and the disk require.
   void supervise_replicas();
   bool awaits_greetings() const;
+  /// The change that this node should propose for the partitions, if any.
+  std::optional<core::epoch_change> due_change();
   void propose_changes();
   void receive(partition_frame frame);
   void tick();

@@ -79,9 +79,31 @@ void partition_node::submit(const core::partition_id& partition,
   router_.submit(partition, std::move(x), now_ms());
 }
 
+void partition_node::take_response(core::member_index from,
+                                   const core::batch_response& x) {
+  if (x.what != core::batch_response::kind::leader_report || x.results.empty())
+    router_.on_response(from, x, now_ms());
+  else if (auto epoch = core::decode_logged_epoch(x.results.view()))
+    options_.survey->note_logged(x.partition, *epoch);
+}
+
+void partition_node::send_batch(core::member_index to, core::batch x) {
+  if (to == self_)
+    take_batch(self_, std::move(x));
+  else
+    frames_[to].batches.push_back(std::move(x));
+}
+
+void partition_node::query_settings() {
+  for (const auto& id :
+       options_.survey->open_partitions(options_.replicas.share, now_ms()))
+    for (auto member : holders(id))
+      send_batch(member, {id, 0, {}, true, {}});
+}
+
 void partition_node::respond(core::member_index to, core::batch_response x) {
   if (to == self_)
-    router_.on_response(self_, x, now_ms());
+    take_response(self_, x);
   else
     frames_[to].responses.push_back(std::move(x));
 }
@@ -127,7 +149,7 @@ bool partition_node::receive(core::member_index from,
   for (auto& batch : x->batches)
     take_batch(from, std::move(batch));
   for (const auto& response : x->responses)
-    router_.on_response(from, response, now_ms());
+    take_response(from, response);
   return true;
 }
 
@@ -138,6 +160,7 @@ void partition_node::disconnected(core::member_index peer) {
 
 void partition_node::tick(const node_conditions& now) {
   router_.tick(now_ms());
+  query_settings();
   // A host that shares no group with this one may just have nothing to say.
   for (const auto& peer : monitor_.tick())
     if (peers_.count(peer.member) != 0)
@@ -162,6 +185,7 @@ void partition_node::run_replicas(const node_conditions& now, output& out) {
   if (replicas_->store().failed())
     return;
   peers_are_stale_ = true;
+  out.exhausted = std::move(turn.exhausted);
   for (auto& [to, message] : turn.messages)
     frames_[to].messages.push_back(std::move(message));
   for (const auto& x : turn.leaders)
@@ -177,10 +201,7 @@ partition_node::output partition_node::run_turn(const node_conditions& now) {
   output out;
   auto send_batches = [this] {
     for (auto& [to, batch] : router_.take_batches(now_ms()))
-      if (to == self_)
-        take_batch(self_, std::move(batch));
-      else
-        frames_[to].batches.push_back(std::move(batch));
+      send_batch(to, std::move(batch));
   };
   send_batches();
   if (replicas_ && replicas_->has_work() && !replicas_->store().failed())

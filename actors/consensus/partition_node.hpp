@@ -5,12 +5,16 @@
 #include "covey/actors/consensus/replica_set.hpp"
 #include "covey/core/consensus/batch_router.hpp"
 #include "covey/core/consensus/host_monitor.hpp"
+#include "covey/core/consensus/settings_survey.hpp"
 
 namespace covey {
 
 struct partition_node_options {
   replica_set_options replicas;
   core::router_options router;
+  /// The hosts of a node share one.
+  std::shared_ptr<core::settings_survey> survey
+    = std::make_shared<core::settings_survey>();
 };
 
 /// Connects a host's router and replicas with each other and with the hosts
@@ -22,6 +26,8 @@ public:
     /// Encoded `core::host_frame`s.
     std::vector<std::pair<core::member_index, std::string>> frames;
     std::vector<core::routed_completion> completions;
+    /// As in `turn_output`.
+    std::vector<core::partition_id> exhausted;
     /// Not 0: call `flushed` with it once the engine has been synced.
     uint64_t flush = 0;
     /// Not `ok`: the replicas have stopped because of this.
@@ -68,6 +74,9 @@ private:
   std::vector<core::member_index> holders(const core::partition_id& id) const;
   void take_batch(core::member_index from, core::batch x);
   void respond(core::member_index to, core::batch_response x);
+  void take_response(core::member_index from, const core::batch_response& x);
+  void send_batch(core::member_index to, core::batch x);
+  void query_settings();
   void peer_lost(const core::peer_host& peer);
   void run_replicas(const node_conditions& now, output& out);
 

@@ -37,7 +37,8 @@ partition_replica::response_to(const received_batch& x,
 bool partition_replica::has_runnable_batch() const {
   const auto* leader = raft_.as_leader();
   const auto& group = raft_.group();
-  return !queue_.empty() && leader != nullptr && leader->is_serving()
+  return !queue_.empty() && !is_closed() && leader != nullptr
+         && leader->is_serving()
          && group.entries.bytes_between(group.applied,
                                         group.entries.last_index())
               < max_unapplied_bytes;
@@ -52,8 +53,17 @@ core::raft::leader* partition_replica::serving_leader() {
     executor_term_ = group.term;
     executor_.emplace(rows_.emplace(store_, space_), execution_, group.term,
                       group.entries.last_index());
+    settings_ = core::read_settings(*rows_);
   }
   return executor_term_ == group.term ? leader : nullptr;
+}
+
+void partition_replica::log_settings(const core::partition_settings& x) {
+  auto* leader = serving_leader();
+  if (leader == nullptr || !(settings_.epoch < x.epoch))
+    return;
+  settings_ = x;
+  leader->propose(core::effects_of(x));
 }
 
 size_t partition_replica::execute(core::execution_context context,
@@ -63,6 +73,8 @@ size_t partition_replica::execute(core::execution_context context,
     return 0;
   const auto& group = raft_.group();
   context.era = group.era();
+  context.disk_full = !leader->may_grow();
+  context.default_ttl_ms = settings_.default_ttl_s * 1000;
   auto first_held = held_.size();
   while (has_runnable_batch() && !executor_->is_entry_full()
          && !executor_->owes_chores() && execution_.now_us() <= end_us) {
@@ -128,7 +140,7 @@ uint64_t partition_replica::finish(std::vector<core::group_message>& messages,
   const auto& group = raft_.group();
   if (executor_ && (leader == nullptr || executor_term_ != group.term))
     end_leadership(responses);
-  if (leader == nullptr)
+  if (leader == nullptr || is_closed())
     for (const auto& x : std::exchange(queue_, {}))
       responses.push_back(response_to(x, core::batch_response::kind::refused));
   if (leader == nullptr || !executor_)

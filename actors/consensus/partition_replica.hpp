@@ -4,6 +4,7 @@
 
 #include "covey/actors/consensus/partition_store.hpp"
 #include "covey/core/consensus/executor.hpp"
+#include "covey/core/consensus/partition_settings.hpp"
 
 namespace covey {
 
@@ -15,8 +16,8 @@ struct received_batch {
 };
 using addressed_response = std::pair<core::member_index, core::batch_response>;
 
-/// The owner calls `execute`, `write` and `finish` in this order in each turn.
-/// It must not call `execute` or `finish` with an open transaction.
+/// The owner calls `log_settings`, `execute`, `write` and `finish` in this
+/// order in each turn. It may call only `write` with an open transaction.
 class partition_replica {
 public:
   /// `store` and `execution` outlive the replica.
@@ -43,6 +44,14 @@ public:
     return executor_ && executor_->has_chores(date_ms, may_expire);
   }
 
+  /// This replica leads a closed partition, and refuses all batches.
+  bool is_closed() const {
+    return executor_ && settings_.is_closed;
+  }
+
+  /// A serving leader proposes `x` if its epoch is newer than that of the
+  /// logged settings. They apply to everything that it executes afterwards.
+  void log_settings(const core::partition_settings& x);
   /// Runs queued batches until `end_us`, deletes about `chores` rows more than
   /// they wrote, and proposes the effects as one entry. Returns the number of
   /// deleted rows.
@@ -79,6 +88,7 @@ private:
   uint64_t executor_term_ = 0;
   std::optional<partition_store::rows> rows_;
   std::optional<core::executor> executor_;
+  core::partition_settings settings_;
   std::deque<held_response> held_;
 };
 

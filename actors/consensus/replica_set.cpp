@@ -19,7 +19,8 @@ replica_set::replica_set(storage::engine& engine,
                          core::member_index self, uint64_t seed)
   : options_(options), self_(self), voter_(core::voter_of(view->at(self))),
     random_(seed), store_(engine, options.share),
-    retention_(*options.budget, options.retained_bytes) {
+    retention_(*options.budget, options.retained_bytes),
+    reserve_(options.reserve_bytes / options.share.workers) {
   store_.page_bytes = options.snapshot_page_bytes;
   auto stored = store_.load();
   if (store_.failed())
@@ -43,11 +44,13 @@ replica_set::member_of(core::raft::voter_id id) const {
 }
 
 replica_set::hosted& replica_set::add(partition_store::stored_replica stored) {
+  auto disk = reserve_.state_of(stored.id);
   auto& x = replicas_[stored.id];
   x.replica = std::make_unique<partition_replica>(store_, options_.execution,
                                                   std::move(stored), voter_,
                                                   options_.raft, random_());
   x.replica->raft().set_retained_bytes(retention_.per_replica());
+  x.replica->raft().set_disk(disk);
   if (draining_)
     x.replica->raft().drain();
   return x;
@@ -107,8 +110,20 @@ void replica_set::receive(core::member_index from, core::group_message x) {
     return;
   auto i = replicas_.find(x.partition);
   auto& to = i != replicas_.end() ? i->second : create(x.partition, *ks);
+  auto exhausted = reserve_.note_received(x.partition, x.body);
   to.replica->raft().receive(std::move(x.body));
   dirty_.insert(x.partition);
+  if (exhausted) {
+    report_disk(*exhausted);
+    newly_exhausted_.push_back(*exhausted);
+  }
+}
+
+void replica_set::report_disk(const core::partition_id& id) {
+  if (auto i = replicas_.find(id); i != replicas_.end()) {
+    i->second.replica->raft().set_disk(reserve_.state_of(id));
+    dirty_.insert(id);
+  }
 }
 
 void replica_set::submit(core::member_index from, core::batch x) {
@@ -121,6 +136,12 @@ void replica_set::submit(core::member_index from, core::batch x) {
   }
   auto what = x.items.empty() ? kind::leader_report : kind::refused;
   reports_.push_back({from, {x.partition, x.lane, x.number, what, 0, {}, {}}});
+  // An empty batch of writes is the query of a `settings_survey`.
+  if (i != replicas_.end() && x.writes) {
+    partition_store::rows rows{store_, i->second.replica->space()};
+    reports_.back().second.results
+      = core::encode_logged_epoch(core::read_settings(rows).epoch);
+  }
 }
 
 void replica_set::peer_changed(const core::peer_host& peer, bool is_lost) {
@@ -153,7 +174,10 @@ void replica_set::tick(const node_conditions& now,
                        const core::host_monitor& hosts) {
   chores_ = chores_per_tick;
   share_retained_bytes();
+  auto disk_has_changed = reserve_.set_full(now.disk_full);
   for (auto& [id, x] : replicas_) {
+    if (disk_has_changed)
+      report_disk(id);
     auto& raft = x.replica->raft();
     if (!raft.is_asleep()) {
       raft.tick();
@@ -198,9 +222,7 @@ core::execution_context replica_set::context_for(const core::partition_id& id,
   result.may_expire = now.clock_is_trusted;
   result.logs_expiry = !is_planted(options_.raft.planted,
                                    core::raft::planted_bug::expire_unlogged);
-  result.disk_full = now.disk_full;
   result.random = random_();
-  result.default_ttl_ms = ks.default_ttl_s * 1000;
   result.hash_tags = ks.hash_tags;
   result.first_slot = core::first_slot_of_partition(ks, id.index);
   result.end_slot = core::first_slot_of_partition(ks, id.index + 1);
@@ -212,7 +234,9 @@ void replica_set::describe_leader(core::batch_response& x) const {
   if (auto i = replicas_.find(x.partition); i != replicas_.end()) {
     const auto& raft = i->second.replica->raft();
     x.term = raft.group().term;
-    x.leader = member_of(raft.leader_id());
+    // Routers then keep their requests, instead of sending them again at once.
+    if (!i->second.replica->is_closed())
+      x.leader = member_of(raft.leader_id());
   }
 }
 
@@ -246,6 +270,7 @@ void replica_set::finish(const core::partition_id& id, hosted& x,
 turn_output replica_set::run_turn(const node_conditions& now) {
   turn_output out;
   out.responses = std::exchange(reports_, {});
+  out.exhausted = std::exchange(newly_exhausted_, {});
   std::vector<std::pair<core::partition_id, hosted*>> active;
   for (const auto& id : dirty_)
     active.emplace_back(id, &replicas_.at(id));
@@ -257,6 +282,7 @@ turn_output replica_set::run_turn(const node_conditions& now) {
   for (auto [id, x] : active) {
     if (x->replica->raft().as_leader() == nullptr)
       continue;
+    x->replica->log_settings(core::settings_of(*keyspace_of(id), view_->id()));
     auto deleted = x->replica->execute(context_for(id, now),
                                        start_us + options_.turn_us, chores_);
     chores_ -= std::min(chores_, deleted);

@@ -7,6 +7,7 @@
 #include "covey/core/changes/partition_placement.hpp"
 #include "covey/core/consensus/host_monitor.hpp"
 #include "covey/core/consensus/replica_budget.hpp"
+#include "covey/core/consensus/reserve_guard.hpp"
 
 #include <random>
 #include <unordered_map>
@@ -25,6 +26,8 @@ struct replica_set_options {
   /// Of the applied entries that all replicas together retain.
   uint64_t retained_bytes = 128 << 20;
   uint64_t snapshot_bytes_per_s = 100 << 20;
+  /// What the followers of all hosts together take while the disk is full.
+  uint64_t reserve_bytes = 32 << 20;
   size_t snapshot_page_bytes = 256 << 10;
   /// No further batch starts after a turn has executed for this long.
   uint64_t turn_us = 10'000;
@@ -48,6 +51,8 @@ struct turn_output {
   std::vector<std::pair<core::member_index, core::group_message>> messages;
   std::vector<addressed_response> responses;
   std::vector<leader_change> leaders;
+  /// These replicas have used their part of the full disk's reserve.
+  std::vector<core::partition_id> exhausted;
 };
 
 /// Creates and removes replicas as epochs require, and runs those that have
@@ -117,6 +122,7 @@ private:
   void finish(const core::partition_id& id, hosted& x, turn_output& out);
   void describe_leader(core::batch_response& x) const;
   void share_retained_bytes();
+  void report_disk(const core::partition_id& id);
 
   const replica_set_options& options_;
   core::member_index self_;
@@ -133,6 +139,8 @@ private:
   std::vector<addressed_response> reports_;
   std::deque<pending_flush> unflushed_;
   core::log_retention retention_;
+  core::reserve_guard reserve_;
+  std::vector<core::partition_id> newly_exhausted_;
   /// Rows that sweepers may still delete in this tick.
   size_t chores_ = 0;
   bool draining_ = false;

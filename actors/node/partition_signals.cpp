@@ -2,6 +2,7 @@
 
 #include "covey/core/consensus/host_share.hpp"
 #include "covey/core/consensus/replica_budget.hpp"
+#include "covey/core/consensus/settings_survey.hpp"
 
 #include <algorithm>
 #include <tuple>
@@ -25,6 +26,7 @@ bool voting_permit::allows(uint64_t voter,
 
 partition_signals::partition_signals()
   : budget(std::make_shared<core::replica_budget>()),
+    survey(std::make_shared<core::settings_survey>()),
     hosts_(core::max_partition_hosts) {}
 
 std::vector<replica_report> partition_signals::replicas() const {

@@ -13,6 +13,7 @@ namespace covey {
 
 namespace core {
 class replica_budget;
+class settings_survey;
 } // namespace core
 
 /// The first host decides whether the node's disk may take part in Raft, and
@@ -50,6 +51,7 @@ public:
 
   voting_permit permit;
   const std::shared_ptr<core::replica_budget> budget;
+  const std::shared_ptr<core::settings_survey> survey;
   /// The sequence of the last batch sent to any partition.
   std::atomic<uint64_t> last_batch{0};
 

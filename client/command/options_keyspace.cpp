@@ -102,6 +102,15 @@ void add_deletion(CLI::App& keyspace, options& out, const char* name,
     ->option_text(" ");
   cmd.add_flag("--yes", out.is_sure,
                "Confirm permanent deletion; consider 'covey backup' first");
+  cmd
+    .add_flag_function(
+      "--force",
+      [&out](int64_t) {
+        out.change.set_force(true);
+      },
+      "Do not wait for the partitions of a linearizable keyspace. Only if "
+      "their unreachable replicas are stopped for good")
+    ->option_text(" ");
   cmd.callback([&out, removes] {
     out.change.set_alter(true);
     out.change.set_empty(true);
@@ -181,8 +190,8 @@ void add_keyspace_command(CLI::App& app, options& out,
   alter.callback([&out] {
     out.change.set_alter(true);
   });
-  auto& cancel
-    = *cmd.add_subcommand("cancel", "Cancel a pending replication change");
+  auto& cancel = *cmd.add_subcommand(
+    "cancel", "Cancel a pending replication change, emptying or removal");
   cancel.fallthrough();
   cancel.add_option("NAME", *out.change.mutable_name(), "Keyspace name")
     ->required()

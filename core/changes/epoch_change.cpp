@@ -39,6 +39,12 @@ public:
   std::string operator()(const empty_keyspace& x) {
     return change(next, x);
   }
+  std::string operator()(const finish_closing& x) {
+    return change(next, x);
+  }
+  std::string operator()(const cancel_closing& x) {
+    return change(next, x);
+  }
 
   std::string operator()(const add_member& x) {
     joiner_format = x.format;

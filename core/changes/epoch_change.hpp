@@ -40,6 +40,22 @@ struct empty_keyspace {
   uint64_t emptied_us = 0;
   /// Nor does the keyspace itself.
   bool remove = false;
+  /// Does not close the partitions of a linearizable keyspace first, so a
+  /// majority of one that is only cut off goes on serving.
+  bool force = false;
+};
+
+/// Empties or removes a closing keyspace. Every partition must have committed
+/// the settings of epoch `since`, or of a later one.
+struct finish_closing {
+  std::string name;
+  epoch_id since;
+  uint64_t emptied_us = 0;
+};
+
+/// A closing keyspace keeps its data, and serves again.
+struct cancel_closing {
+  std::string name;
 };
 
 /// Where a new member may stand: in the place of `gone`, which was removed. It
@@ -191,12 +207,14 @@ struct replace_voter {
   uint64_t voter = 0;
 };
 
-using epoch_change = std::variant<
-  add_keyspace, alter_keyspace, empty_keyspace, add_member, leave_member,
-  remove_member, replace_member, set_weight, set_addresses, begin_votes_anew,
-  finish_change, make_way, cancel_change, force_generation, accept_loss,
-  name_scaler, pause_scaling, order_scaling, end_scaling, found_keyspace,
-  replace_voter, access_change, change_members, hold_joins, start_joins>;
+using epoch_change
+  = std::variant<add_keyspace, alter_keyspace, empty_keyspace, add_member,
+                 leave_member, remove_member, replace_member, set_weight,
+                 set_addresses, begin_votes_anew, finish_change, make_way,
+                 cancel_change, force_generation, accept_loss, name_scaler,
+                 pause_scaling, order_scaling, end_scaling, found_keyspace,
+                 replace_voter, access_change, change_members, hold_joins,
+                 start_joins, finish_closing, cancel_closing>;
 
 /// The next epoch, or one line that says why there is none.
 struct changed_epoch {

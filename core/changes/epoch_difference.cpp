@@ -1,6 +1,7 @@
 // What an epoch changes, in words.
 
 #include "covey/core/changes/epoch_change.hpp"
+#include "covey/core/changes/keyspace_change.hpp"
 #include "covey/core/ring/member_address.hpp"
 
 #include <algorithm>
@@ -112,6 +113,12 @@ std::string difference(const epoch& from, const epoch& to) {
           + to_string(k.replication));
     else if (old->emptied_us != k.emptied_us)
       add("keyspace " + k.name + (k.removed ? " is removed" : " is emptied"));
+    else if (k.is_closing()
+             && (!old->is_closing()
+                 || old->closes_for_good != k.closes_for_good))
+      add(describe_closing(k));
+    else if (old->is_closing() && !k.is_closing())
+      add("keyspace " + k.name + " keeps its data");
     else if (old->read_only != k.read_only)
       add("keyspace " + k.name
           + (k.read_only ? " is read-only" : " accepts writes"));

@@ -76,11 +76,35 @@ std::string change_replication(epoch& next, const keyspace& k,
   return {};
 }
 
+std::string still_closing(const keyspace& k) {
+  return describe_closing(k)
+         + "; wait for that to finish, or run 'covey keyspace cancel " + k.name
+         + "'";
+}
+
+void discard_data(keyspace& k, uint64_t emptied_us, bool remove) {
+  k.read_only = false;
+  k.emptied_us = std::max(k.emptied_us + 1, emptied_us);
+  k.removed = remove;
+  // A linearizable keyspace starts again with new Raft groups.
+  k.instance = k.recovery_era = 0;
+  k.founders.clear();
+  k.closing_since = {};
+  k.closes_for_good = false;
+}
+
 } // namespace
+
+std::string describe_closing(const keyspace& x) {
+  return "keyspace " + x.name
+         + (x.closes_for_good ? " is being removed" : " is being emptied");
+}
 
 std::string change(epoch& next, const add_keyspace& x) {
   auto& all = next.keyspaces;
   if (auto* k = find(all, x.what.name)) {
+    if (k->closes_for_good)
+      return still_closing(*k);
     if (!k->removed)
       return "keyspace " + x.what.name + " already exists; use another name";
     // Its records may still lie on disks, and have to go.
@@ -121,6 +145,8 @@ std::string change(epoch& next, const alter_keyspace& x) {
   if (found == nullptr || found->removed)
     return "there is no keyspace named " + x.name + "; add it first";
   auto& k = *found;
+  if (k.is_closing())
+    return still_closing(k);
   auto label = "keyspace " + x.name + ": ";
   if (x.policy && *x.policy != k.policy)
     return label
@@ -158,20 +184,40 @@ std::string change(epoch& next, const empty_keyspace& x) {
     return "there is no keyspace named " + x.name;
   auto others
     = std::count_if(all.begin(), all.end(), [&](const keyspace& other) {
-        return !other.removed;
+        return &other != k && !other.removed && !other.closes_for_good;
       });
-  if (x.remove && others < 2)
+  if (k->closes_for_good && !x.remove)
+    return still_closing(*k);
+  if (x.remove && others == 0)
     return "cannot remove the only keyspace; add another first, or use 'covey "
            "keyspace empty'";
   if (k->read_only && !x.remove)
     return "keyspace " + x.name + " is read-only; run 'covey keyspace alter "
            + x.name + " --read-only off' first";
-  k->read_only = false;
-  k->emptied_us = std::max(k->emptied_us + 1, x.emptied_us);
-  k->removed = x.remove;
-  // A linearizable keyspace starts again with new Raft groups.
-  k->instance = k->recovery_era = 0;
-  k->founders.clear();
+  if (k->instance == 0 || x.force) {
+    discard_data(*k, x.emptied_us, x.remove);
+    return {};
+  }
+  if (!k->is_closing())
+    k->closing_since = next.id;
+  k->closes_for_good = x.remove;
+  return {};
+}
+
+std::string change(epoch& next, const finish_closing& x) {
+  auto* k = find(next.keyspaces, x.name);
+  if (k == nullptr || !k->is_closing() || k->closing_since != x.since)
+    return "keyspace " + x.name + " is no longer being emptied or removed";
+  discard_data(*k, x.emptied_us, k->closes_for_good);
+  return {};
+}
+
+std::string change(epoch& next, const cancel_closing& x) {
+  auto* k = find(next.keyspaces, x.name);
+  if (k == nullptr || !k->is_closing())
+    return "keyspace " + x.name + " is no longer being emptied or removed";
+  k->closing_since = {};
+  k->closes_for_good = false;
   return {};
 }
 

@@ -13,5 +13,10 @@ namespace covey::core {
 std::string change(epoch& next, const add_keyspace& x);
 std::string change(epoch& next, const alter_keyspace& x);
 std::string change(epoch& next, const empty_keyspace& x);
+std::string change(epoch& next, const finish_closing& x);
+std::string change(epoch& next, const cancel_closing& x);
+
+/// "keyspace carts is being emptied", for a keyspace that is closing.
+std::string describe_closing(const keyspace& x);
 
 } // namespace covey::core

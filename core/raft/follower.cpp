@@ -9,6 +9,15 @@ position follower::last() const {
   return group_.entries.last();
 }
 
+void follower::set_disk(disk_state x) {
+  disk_ = x;
+  if (x == disk_state::exhausted)
+    abandon_snapshot();
+  // The leader may be asleep.
+  session_.reply_due
+    = session_.reply_due || (session_.leader != 0 && !missing_);
+}
+
 void follower::begin_term() {
   session_ = {};
 }
@@ -23,8 +32,10 @@ void follower::refuse(uint64_t stream, uint64_t refused_index, uint64_t index) {
   append_refusal x{group_.era(),  stream, session_.round,
                    refused_index, index,  missing_.has_value(),
                    cursor_};
-  if (missing_)
+  if (missing_) {
     x.index = cursor_.empty() ? missing_->floor : snapshot_index_;
+    x.disk = disk_;
+  }
   group_.send(session_.leader, std::move(x));
 }
 
@@ -34,7 +45,10 @@ void follower::verify(uint64_t index, uint64_t commit) {
 }
 
 void follower::truncate_after(uint64_t index) {
+  COVEY_CHECK(index >= group_.commit);
   group_.entries.truncate_after(index);
+  // Only a leader that has forgotten its log replaces its own entries.
+  session_.verified = std::min(session_.verified, index);
   group_.durable = std::min(group_.durable, index);
   truncated_after_ = std::min(truncated_after_, index);
 }
@@ -82,6 +96,8 @@ bool follower::on_append(voter_id from, append_request& x) {
 
 void follower::on_snapshot_step(voter_id from, snapshot_step& x) {
   follow(from, x.stream, 0);
+  if (missing_ && disk_ == disk_state::exhausted)
+    return;
   auto era = x.to.config.era;
   auto same_era = era == group_.era();
   auto has_it
@@ -125,7 +141,8 @@ void follower::on_retirement(const retirement& x) {
   auto continues = at.era == group_.era() && group_.has_entry(at.index, at.term)
                    && group_.entries.last_index() > at.index;
   if (!missing_ && !continues && at.era >= group_.era()
-      && !group_.wanted.includes(group_.self))
+      && (!group_.wanted.includes(group_.self)
+          || disk_ == disk_state::exhausted))
     discard(at.era, at.index);
 }
 
@@ -149,7 +166,7 @@ void follower::flush() {
   session_.reply_due = false;
   session_.acknowledged = match;
   group_.send(session_.leader, append_reply{session_.stream, session_.round,
-                                            match, group_.draining});
+                                            match, group_.draining, disk_});
 }
 
 } // namespace covey::core::raft

@@ -47,6 +47,11 @@ public:
     return trim_;
   }
 
+  disk_state disk() const {
+    return disk_;
+  }
+
+  void set_disk(disk_state x);
   void begin_term();
   /// Returns false if the request was refused.
   bool on_append(voter_id from, append_request& x);
@@ -85,6 +90,7 @@ private:
   copy_changes changes_;
   uint64_t truncated_after_ = UINT64_MAX;
   uint64_t trim_ = 0;
+  disk_state disk_ = disk_state::has_room;
   /// Of the current term.
   struct {
     voter_id leader = 0;

@@ -4,8 +4,8 @@
 
 namespace covey::core::raft {
 
-leader::leader(group_state& group)
-  : group_(group), noop_index_(group.entries.last_index() + 1) {
+leader::leader(group_state& group, disk_state disk)
+  : group_(group), disk_(disk), noop_index_(group.entries.last_index() + 1) {
   update_replicas();
   append({});
 }
@@ -15,6 +15,33 @@ bool leader::is_serving() const {
          && (group_.applied >= noop_index_
              || is_planted(group_.settings.planted,
                            planted_bug::serve_before_noop));
+}
+
+bool leader::has_room(voter_id id) const {
+  return id == group_.self ? disk_ == disk_state::has_room
+                           : replicas_.at(id).has_room();
+}
+
+bool leader::quorum_has_room() const {
+  return group_.entries.config().has_quorum([this](voter_id id) {
+    return has_room(id);
+  });
+}
+
+bool leader::may_grow() const {
+  // Without a full voter, a missing quorum is not a lack of space.
+  auto is_full_voter = [this](const auto& x) {
+    return x.second.disk() != disk_state::has_room
+           && group_.entries.config().has_voter(x.first);
+  };
+  return has_room(group_.self)
+         && (std::none_of(replicas_.begin(), replicas_.end(), is_full_voter)
+             || quorum_has_room());
+}
+
+void leader::set_disk(disk_state x) {
+  disk_ = x;
+  wake();
 }
 
 void leader::append(entry x) {
@@ -48,8 +75,12 @@ uint64_t leader::confirmed_round() const {
 }
 
 void leader::on_reply(voter_id from, const append_reply& x) {
-  if (auto i = replicas_.find(from); i != replicas_.end())
-    i->second.on_reply(x, group_);
+  auto i = replicas_.find(from);
+  if (i == replicas_.end())
+    return;
+  if (x.disk != i->second.disk())
+    wake();
+  i->second.on_reply(x, group_);
 }
 
 void leader::on_refusal(voter_id from, const append_refusal& x) {
@@ -117,6 +148,48 @@ void leader::append_configuration(configuration x) {
   update_replicas();
 }
 
+bool leader::is_ready(voter_id id) const {
+  return id == group_.self
+         || (replicas_.at(id).is_caught_up(group_)
+             && !replicas_.at(id).is_exhausted());
+}
+
+std::vector<voter_id> leader::repaired_voters() const {
+  auto result = group_.entries.config().voters;
+  const auto& wanted = group_.wanted.voters;
+  for (auto& id : result) {
+    if (id == group_.self || contains(wanted, id)
+        || !replicas_.at(id).is_lost())
+      continue;
+    auto i = std::find_if(wanted.begin(), wanted.end(), [&](voter_id other) {
+      return !contains(result, other) && is_ready(other);
+    });
+    if (i != wanted.end())
+      id = *i;
+  }
+  return result;
+}
+
+void leader::change_voters(std::vector<voter_id> voters, uint64_t epoch) {
+  const auto& now = group_.entries.config();
+  std::sort(voters.begin(), voters.end());
+  configuration next{now.era, epoch, std::move(voters), {}};
+  if (next.voters == now.voters) {
+    // The new epoch alone fences off an older target.
+    if (epoch != now.epoch)
+      append_configuration(std::move(next));
+    return;
+  }
+  // Without a live majority, the new voters could not even commit a way back.
+  if (!next.has_quorum([this](voter_id id) {
+        return id == group_.self || replicas_.at(id).is_live(group_.settings);
+      }))
+    return;
+  if (!is_planted(group_.settings.planted, planted_bug::skip_joint))
+    next.outgoing = now.voters;
+  append_configuration(std::move(next));
+}
+
 void leader::reconfigure() {
   const auto& log = group_.entries;
   const auto& now = log.config();
@@ -130,16 +203,24 @@ void leader::reconfigure() {
   if (!target_is_newer())
     return;
   update_replicas();
-  for (const auto& [id, replica] : replicas_)
-    if (!now.has_voter(id) && !replica.is_caught_up(group_))
-      return;
-  // With the same voters, the new epoch alone fences off an older target.
-  configuration next{now.era, group_.wanted.epoch, group_.wanted.voters, {}};
-  std::sort(next.voters.begin(), next.voters.end());
-  if (next.voters != now.voters
-      && !is_planted(group_.settings.planted, planted_bug::skip_joint))
-    next.outgoing = now.voters;
-  append_configuration(std::move(next));
+  auto all_ready
+    = std::all_of(replicas_.begin(), replicas_.end(), [&](const auto& x) {
+        return now.has_voter(x.first) || is_ready(x.first);
+      });
+  // The epoch's number tells the cluster that its change may finish, so a step
+  // that only replaces lost voters keeps the old one.
+  if (all_ready)
+    change_voters(group_.wanted.voters, group_.wanted.epoch);
+  else
+    change_voters(repaired_voters(), now.epoch);
+}
+
+bool leader::must_leave() const {
+  return group_.draining || !group_.entries.config().has_voter(group_.self);
+}
+
+bool leader::should_leave() const {
+  return must_leave() || (!has_room(group_.self) && quorum_has_room());
 }
 
 voter_id leader::successor() const {
@@ -152,20 +233,24 @@ voter_id leader::successor() const {
            && replicas_.at(id).can_lead(group_.settings)
            && replicas_.at(id).is_caught_up(group_);
   };
+  auto can_write = [&](voter_id id) {
+    return can_lead(id) && has_room(id);
+  };
   const auto& preferred = group_.wanted.voters;
-  if (!preferred.empty() && can_lead(preferred.front()))
+  if (!preferred.empty() && can_write(preferred.front()))
     return preferred.front();
-  if (!group_.draining && config.has_voter(group_.self))
+  if (!should_leave())
     return 0;
-  auto i = std::find_if(config.voters.begin(), config.voters.end(), can_lead);
+  auto i = std::find_if(config.voters.begin(), config.voters.end(), can_write);
+  if (i == config.voters.end() && must_leave())
+    i = std::find_if(config.voters.begin(), config.voters.end(), can_lead);
   return i != config.voters.end() ? *i : 0;
 }
 
 void leader::hand_over() {
-  auto must_leave
-    = group_.draining || !group_.entries.config().has_voter(group_.self);
   if (handover_ticks_ == 0
-      && (must_leave || preferred_ticks_ >= group_.settings.rebalance_ticks)) {
+      && (should_leave()
+          || preferred_ticks_ >= group_.settings.rebalance_ticks)) {
     handover_to_ = successor();
     handover_sent_ = false;
     handover_ticks_ = handover_to_ != 0 ? group_.settings.election_ticks : 0;
@@ -232,6 +317,17 @@ uint64_t leader::trim_index() const {
   return result;
 }
 
+void leader::release(voter_id id) {
+  const auto& log = group_.entries;
+  auto index = std::min(group_.commit, log.config().agreed([this](voter_id x) {
+    return !has_room(x)       ? 0
+           : x == group_.self ? group_.durable
+                              : replicas_.at(x).match();
+  }));
+  if (index >= std::max(noop_index_, log.base().index))
+    group_.send(id, retirement{{group_.era(), log.term_at(index), index}});
+}
+
 void leader::flush(bool may_send_pages) {
   reconfigure();
   hand_over();
@@ -248,9 +344,13 @@ void leader::flush(bool may_send_pages) {
   header.trim = std::max(trim_index(), group_.entries.base().index);
   header.sleep = asleep_;
   for (auto& [id, replica] : replicas_) {
-    replica.send(header, heartbeat_due_, group_);
-    if (may_send_pages)
-      replica.send_snapshot_step(group_, streams_);
+    auto is_spared = replica.is_exhausted() && quorum_has_room();
+    if (is_spared && heartbeat_due_)
+      release(id);
+    replica.send(header, heartbeat_due_,
+                 is_spared ? 0 : group_.entries.last_index(), group_);
+    if (may_send_pages && is_step_due(replica))
+      replica.send_snapshot_steps(group_, streams_);
   }
   heartbeat_due_ = false;
 }

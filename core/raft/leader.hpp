@@ -13,10 +13,14 @@ namespace covey::core::raft {
 class leader {
 public:
   /// Appends the no-op. `group` outlives the leader.
-  explicit leader(group_state& group);
+  leader(group_state& group, disk_state disk);
 
   /// Whether commands may run: the no-op is applied and no handover is pending.
   bool is_serving() const;
+  /// Whether entries may add data. If not, they would use the reserve of this
+  /// replica's disk, or of one that is needed to commit them.
+  bool may_grow() const;
+  void set_disk(disk_state x);
   uint64_t propose(shared_bytes effects);
   /// Returns a read round that starts after this call.
   uint64_t request_round();
@@ -40,9 +44,10 @@ public:
   /// No replica that is worth waiting for needs the entries up to this index.
   uint64_t trim_index() const;
   bool has_snapshot_step_due() const {
-    return std::any_of(replicas_.begin(), replicas_.end(), [](const auto& x) {
-      return x.second.is_step_due();
-    });
+    return std::any_of(replicas_.begin(), replicas_.end(),
+                       [this](const auto& x) {
+                         return is_step_due(x.second);
+                       });
   }
   const std::map<voter_id, replication>& replicas() const {
     return replicas_;
@@ -53,13 +58,28 @@ private:
   void append_configuration(configuration x);
   void update_replicas();
   bool target_is_newer() const;
+  bool is_ready(voter_id id) const;
+  /// The current voters, with lost and unwanted ones replaced by wanted ones
+  /// that are ready.
+  std::vector<voter_id> repaired_voters() const;
+  void change_voters(std::vector<voter_id> voters, uint64_t epoch);
   void reconfigure();
+  bool has_room(voter_id id) const;
+  bool quorum_has_room() const;
+  bool is_step_due(const replication& x) const {
+    return x.is_step_due() && !(x.should_rest() && quorum_has_room());
+  }
+  /// Lets an exhausted replica discard what a quorum with room has.
+  void release(voter_id id);
+  bool must_leave() const;
+  bool should_leave() const;
   /// The replica that should lead instead of this one; 0 if there is none.
   voter_id successor() const;
   void hand_over();
   bool may_sleep() const;
 
   group_state& group_;
+  disk_state disk_;
   std::map<voter_id, replication> replicas_;
   uint64_t streams_ = 0;
   uint64_t noop_index_;

@@ -28,7 +28,10 @@ bool read_entry(byte_reader& in, const shared_bytes& buffer, entry& x) {
       return false;
     x.config = std::make_shared<const configuration>(std::move(config));
   }
-  x.effects = buffer.slice(in.bytes());
+  // A retained entry must not keep the rest of its frame in memory.
+  auto effects = in.bytes();
+  auto fills_buffer = effects.size() >= buffer.size() - buffer.size() / 8;
+  x.effects = fills_buffer ? buffer.slice(effects) : std::string{effects};
   return in.ok();
 }
 

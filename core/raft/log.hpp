@@ -21,7 +21,8 @@ struct entry {
 };
 
 void write_entry(byte_writer& out, const entry& x);
-/// `in` reads from `buffer`, which the entry then shares. False if malformed.
+/// `in` reads from `buffer`, which the entry shares only if it nearly fills it.
+/// False if malformed.
 bool read_entry(byte_reader& in, const shared_bytes& buffer, entry& x);
 
 /// The end of a log. A greater position is more up to date.

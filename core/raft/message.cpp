@@ -6,6 +6,19 @@ namespace covey::core::raft {
 
 namespace {
 
+/// Two fields in one number. Release 0.3 reads any number but 0 as a set flag,
+/// so it takes a full replica for a draining one, and does not make it leader.
+template <class Flag, class Disk>
+struct flag_and_disk {
+  Flag& flag;
+  Disk& disk;
+};
+
+template <class Flag, class Disk>
+flag_and_disk<Flag, Disk> packed(Flag& flag, Disk& disk) {
+  return {flag, disk};
+}
+
 /// Calls `f` with the fields of a message body, in wire order.
 template <class Body, class F>
 void with_fields(Body& x, F f) {
@@ -19,10 +32,10 @@ void with_fields(Body& x, F f) {
     f(x.era, x.stream, x.round, x.previous_index, x.previous_term, x.commit,
       x.trim, x.sleep, x.entries);
   else if constexpr (std::is_same_v<type, append_reply>)
-    f(x.stream, x.round, x.match, x.draining);
+    f(x.stream, x.round, x.match, packed(x.draining, x.disk));
   else if constexpr (std::is_same_v<type, append_refusal>)
-    f(x.era, x.stream, x.round, x.refused_index, x.index, x.needs_snapshot,
-      x.cursor);
+    f(x.era, x.stream, x.round, x.refused_index, x.index,
+      packed(x.needs_snapshot, x.disk), x.cursor);
   else if constexpr (std::is_same_v<type, snapshot_step>)
     f(x.stream, x.from_index, x.cursor, x.entries, x.to.index, x.to.term,
       x.to.config, x.has_page, x.page, x.next_cursor);
@@ -35,6 +48,9 @@ struct field_writer {
 
   void put(uint64_t x) const {
     out.varint(x);
+  }
+  void put(flag_and_disk<const bool, const disk_state> x) const {
+    out.varint(static_cast<uint64_t>(x.disk) * 2 + (x.flag ? 1 : 0));
   }
   void put(const std::string& x) const {
     out.bytes(x);
@@ -63,6 +79,12 @@ struct field_reader {
   void get(bool& x) const {
     x = in.varint() != 0;
   }
+  void get(flag_and_disk<bool, disk_state> x) {
+    auto number = in.varint();
+    valid = valid && number / 2 <= static_cast<uint64_t>(disk_state::exhausted);
+    x.flag = number % 2 != 0;
+    x.disk = static_cast<disk_state>(number / 2);
+  }
   void get(std::string& x) const {
     x = in.bytes();
   }
@@ -85,7 +107,7 @@ bool read_body(size_t kind, field_reader& from, message& x) {
   } else {
     if (kind != Index)
       return read_body<Index + 1>(kind, from, x);
-    with_fields(x.body.emplace<Index>(), [&](auto&... fields) {
+    with_fields(x.body.emplace<Index>(), [&](auto&&... fields) {
       (from.get(fields), ...);
     });
     return from.valid && from.in.ok();

@@ -47,6 +47,15 @@ struct append_request {
   std::vector<entry> entries;
 };
 
+/// DO NOT REORDER: the numbers travel.
+enum class disk_state : uint8_t {
+  has_room = 0,
+  /// The replica takes entries into the disk's reserve.
+  full = 1,
+  /// It has used its part of the reserve, and asks to give up its copy.
+  exhausted = 2,
+};
+
 struct append_reply {
   uint64_t stream = 0;
   uint64_t round = 0;
@@ -54,6 +63,7 @@ struct append_reply {
   uint64_t match = 0;
   /// The sender is shutting down and must not be made leader.
   bool draining = false;
+  disk_state disk = disk_state::has_room;
 };
 
 /// Says what the sender needs next. It also acknowledges a snapshot step.
@@ -68,6 +78,8 @@ struct append_refusal {
   bool needs_snapshot = false;
   /// The sender's rows before this key are exact as of `index`. Empty: none.
   std::string cursor;
+  /// Only with `needs_snapshot`.
+  disk_state disk = disk_state::has_room;
 };
 
 /// Advances the rows before `cursor` from `from_index` to `to`, and adds a page
@@ -90,7 +102,8 @@ struct snapshot_step {
 /// section 3.10).
 struct handover {};
 
-/// The receiver is no longer a replica as of this committed position.
+/// The group does not need the receiver's copy as of this committed position:
+/// it is no longer a replica, or it is exhausted and a quorum has the entries.
 struct retirement {
   position committed;
 };
@@ -106,7 +119,7 @@ struct message {
 };
 
 void write_message(byte_writer& out, const message& x);
-/// `in` reads from `buffer`, which entries and pages then share.
+/// `in` reads from `buffer`, which entries and pages may then share.
 std::optional<message> read_message(byte_reader& in,
                                     const shared_bytes& buffer);
 

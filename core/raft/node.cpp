@@ -44,7 +44,7 @@ node::node(voter_id self, const options& settings, const stored_state& stored,
   : follower_(group_, stored.missing),
     vote_(is_planted(settings.planted, planted_bug::forget_vote) ? 0
                                                                  : stored.vote),
-    random_(seed) {
+    invariants_(stored.term, vote_), random_(seed) {
   group_.self = self;
   group_.settings = settings;
   group_.term = stored.term;
@@ -77,6 +77,14 @@ void node::set_target(target wanted) {
     if (voters.front() == group_.self && may_campaign())
       start_campaign(true);
   }
+}
+
+void node::set_disk(disk_state x) {
+  if (x == follower_.disk())
+    return;
+  follower_.set_disk(x);
+  if (leader_)
+    leader_->set_disk(x);
 }
 
 void node::drain() {
@@ -252,7 +260,7 @@ void node::on_vote_reply(voter_id from, const vote_reply& x) {
                            {}});
   }
   leader_id_ = group_.self;
-  leader_.emplace(group_);
+  leader_.emplace(group_, follower_.disk());
 }
 
 void node::on_leader_message(message& x) {
@@ -369,13 +377,22 @@ void node::collect_writes(output& out) {
   stored_ = {base, log.last_index(), group_.applied};
 }
 
+void node::check_invariants() {
+  if (const auto* broken
+      = invariants_.violation(group_, vote_, leader_.has_value()))
+    check_failed(broken, __FILE__, __LINE__);
+}
+
 output node::take_output(bool may_send_pages) {
   output out;
   out.copy = follower_.take_changes();
-  if (out.copy.discard)
+  if (out.copy.discard) {
     stored_ = {};
+    invariants_.forget_log();
+  }
   if (leader_)
     leader_->advance_commit();
+  check_invariants();
   while (group_.applied < group_.commit)
     out.committed.push_back(group_.entries.at(++group_.applied));
   trim_log();

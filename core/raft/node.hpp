@@ -4,6 +4,7 @@
 #pragma once
 
 #include "covey/core/raft/follower.hpp"
+#include "covey/core/raft/invariants.hpp"
 #include "covey/core/raft/leader.hpp"
 
 #include <deque>
@@ -57,6 +58,7 @@ public:
   void set_retained_bytes(uint64_t bytes) {
     group_.settings.retained_bytes = bytes;
   }
+  void set_disk(disk_state x);
   /// Hands over leadership and stops campaigning.
   void drain();
   void receive(message x);
@@ -114,6 +116,8 @@ private:
   void on_vote_reply(voter_id from, const vote_reply& x);
   void on_leader_message(message& x);
   void trim_log();
+  /// Ends the process before a broken state reaches the disk or a peer.
+  void check_invariants();
   void collect_writes(output& out);
 
   group_state group_;
@@ -121,6 +125,7 @@ private:
   std::optional<leader> leader_;
   std::optional<campaign> campaign_;
   voter_id vote_;
+  invariants invariants_;
   voter_id leader_id_ = 0;
   bool asleep_ = false;
   uint32_t ticks_left_ = 0;

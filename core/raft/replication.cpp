@@ -4,6 +4,9 @@ namespace covey::core::raft {
 
 namespace {
 
+/// With the default options, a rest lasts from 3 s to 6.4 minutes.
+constexpr uint32_t max_rest_doublings = 7;
+
 /// The entries after `after` and up to `last` that fit into one message.
 std::vector<entry> entries_for_message(const group_state& group, uint64_t after,
                                        uint64_t last) {
@@ -25,7 +28,7 @@ replication::replication(voter_id to, const group_state& group,
     sent_(window_start_) {}
 
 bool replication::is_caught_up(const group_state& group) const {
-  return !sends_snapshot() && is_responsive(group.settings) && match_ > 0
+  return !sends_snapshot() && contact_ == contact::heard && match_ > 0
          && match_ >= group.entries.base().index
          && group.entries.bytes_between(match_, group.entries.last_index())
               <= group.settings.window_bytes;
@@ -33,7 +36,15 @@ bool replication::is_caught_up(const group_state& group) const {
 
 void replication::heard(uint64_t round) {
   silent_ticks_ = 0;
+  contact_ = contact::heard;
   round_ = std::max(round_, round);
+}
+
+void replication::note_disk(disk_state x, const options& settings) {
+  if (x == disk_state::exhausted && !is_exhausted())
+    rest_ticks_ = settings.rebalance_ticks
+                  << std::min(rests_++, max_rest_doublings);
+  disk_ = x;
 }
 
 void replication::resume_after(uint64_t index) {
@@ -46,9 +57,12 @@ void replication::on_reply(const append_reply& x, const group_state& group) {
     return;
   heard(x.round);
   draining_ = x.draining;
+  note_disk(x.disk, group.settings);
   match_ = std::max(match_, x.match);
-  if (state_ == state::step_sent && x.stream == stream_)
+  if (state_ == state::step_sent && x.stream == stream_) {
     resume_after(snapshot_index_);
+    rests_ = rest_ticks_ = 0;
+  }
   window_start_ = std::max(window_start_, match_);
   sent_ = std::max(sent_, match_);
 }
@@ -56,6 +70,11 @@ void replication::on_reply(const append_reply& x, const group_state& group) {
 void replication::on_refusal(const append_refusal& x, group_state& group,
                              uint64_t& streams) {
   heard(x.round);
+  if (x.needs_snapshot)
+    note_disk(x.disk, group.settings);
+  // The acknowledgement of the last step in flight decides what comes next.
+  if (x.stream >= first_step_)
+    step_ticks_ = 0;
   if (x.stream != stream_)
     return;
   stream_ = ++streams;
@@ -69,7 +88,7 @@ void replication::on_refusal(const append_refusal& x, group_state& group,
   match_ = 0;
   auto resumes = x.needs_snapshot && x.era == group.era()
                  && x.index <= group.entries.last_index();
-  snapshot_index_ = resumes ? x.index : 0;
+  snapshot_from_ = snapshot_index_ = resumes ? x.index : 0;
   cursor_ = resumes ? x.cursor : std::string{};
   // The no-op of this leader may need this replica's acknowledgement, so the
   // snapshot cannot wait for that to advance the commit index.
@@ -79,6 +98,9 @@ void replication::on_refusal(const append_refusal& x, group_state& group,
 
 void replication::tick(const options& settings, uint64_t& streams) {
   silent_ticks_ = std::min(silent_ticks_ + 1, settings.election_ticks);
+  if (!is_responsive(settings))
+    contact_ = contact::lost;
+  rest_ticks_ -= should_rest() ? 1 : 0;
   if (state_ == state::step_sent && ++step_ticks_ > settings.election_ticks) {
     // The refusal of the next heartbeat says where the replica stands.
     stream_ = ++streams;
@@ -87,37 +109,53 @@ void replication::tick(const options& settings, uint64_t& streams) {
 }
 
 void replication::send(const append_request& header, bool heartbeat,
-                       group_state& group) {
+                       uint64_t last, group_state& group) {
   const auto& log = group.entries;
   sent_ = std::max(sent_, log.base().index);
-  auto has_room = [&] {
-    return !sends_snapshot() && is_responsive(group.settings)
-           && sent_ < log.last_index()
+  auto may_send = [&] {
+    return !sends_snapshot() && is_responsive(group.settings) && sent_ < last
            && log.bytes_between(window_start_, sent_)
                 < group.settings.window_bytes;
   };
-  for (; heartbeat || has_room(); heartbeat = false) {
+  for (; heartbeat || may_send(); heartbeat = false) {
     auto request = header;
     // The refusal of a heartbeat must not trigger a second snapshot step.
     request.stream = sends_snapshot() ? 0 : stream_;
     request.previous_index = sent_;
     request.previous_term = log.term_at(sent_);
-    if (has_room())
-      request.entries = entries_for_message(group, sent_, log.last_index());
+    if (may_send())
+      request.entries = entries_for_message(group, sent_, last);
     sent_ += request.entries.size();
     group.send(to_, std::move(request));
   }
 }
 
-void replication::send_snapshot_step(group_state& group, uint64_t& streams) {
+void replication::send_snapshot_steps(group_state& group, uint64_t& streams) {
   const auto& log = group.entries;
-  if (state_ != state::step_due || group.applied < snapshot_index_
+  if (!is_step_due() || group.applied < snapshot_index_
       || log.config_at(group.applied).era != group.era())
     return;
+  state_ = state::step_sent;
+  step_ticks_ = 0;
+  first_step_ = streams + 1;
+  if (cursor_.empty() || snapshot_index_ < log.base().index) {
+    cursor_.clear();
+    snapshot_from_ = snapshot_index_ = group.applied;
+  }
+  // With a smaller window than `send` has, writes that the replica could follow
+  // would leave no room for pages.
+  while (!send_snapshot_step(group, streams))
+    if (log.bytes_between(snapshot_from_, snapshot_index_)
+        >= group.settings.window_bytes)
+      break;
+}
+
+bool replication::send_snapshot_step(group_state& group, uint64_t& streams) {
+  const auto& log = group.entries;
   snapshot_step step;
   step.stream = stream_ = ++streams;
   auto to = group.applied;
-  if (!cursor_.empty() && snapshot_index_ >= log.base().index) {
+  if (!cursor_.empty()) {
     step.from_index = snapshot_index_;
     step.cursor = cursor_;
     step.entries = entries_for_message(group, snapshot_index_, group.applied);
@@ -127,10 +165,9 @@ void replication::send_snapshot_step(group_state& group, uint64_t& streams) {
   }
   step.to = {to, log.term_at(to), log.config_at(to)};
   step.has_page = to == group.applied;
-  state_ = state::step_sent;
-  step_ticks_ = 0;
   snapshot_index_ = to;
   group.send(to_, std::move(step));
+  return to == group.applied;
 }
 
 } // namespace covey::core::raft

@@ -63,6 +63,11 @@ void mix(byte_writer& out, const keyspace& x) {
   out.u64(x.recovery_era);
   for (auto voter : x.founders)
     out.u64(voter);
+  if (!x.is_closing())
+    return;
+  out.u64(x.closing_since.generation);
+  out.u64(x.closing_since.number);
+  out.u8(x.closes_for_good ? 1 : 0);
 }
 
 void mix(byte_writer& out, const member_change& x) {
@@ -119,6 +124,9 @@ uint32_t group_of(const keyspace& x) {
 }
 
 uint32_t format_of(const epoch& x) {
+  if (std::any_of(x.keyspaces.begin(), x.keyspaces.end(),
+                  std::mem_fn(&keyspace::is_closing)))
+    return closing_epoch_format;
   if (std::any_of(x.keyspaces.begin(), x.keyspaces.end(),
                   std::mem_fn(&keyspace::is_mergeable)))
     return mergeable_epoch_format;

@@ -180,7 +180,15 @@ struct keyspace {
   std::vector<uint64_t> founders{};
   /// The number of the last epoch that accepted data loss, or 0.
   uint64_t recovery_era = 0;
+  /// The epoch that began to empty or remove it, which ends once the logs of
+  /// all its partitions say that they are closed. Zero otherwise.
+  epoch_id closing_since{};
+  /// It is closing in order to be removed.
+  bool closes_for_good = false;
 
+  bool is_closing() const {
+    return closing_since.number != 0;
+  }
   bool is_linearizable() const {
     return policy == conflict_policy::linearizable;
   }
@@ -211,7 +219,10 @@ inline constexpr uint32_t access_epoch_format = 6;
 inline constexpr uint32_t batch_epoch_format = 6;
 /// Epochs with mergeable keyspaces.
 inline constexpr uint32_t mergeable_epoch_format = 7;
-inline constexpr uint32_t newest_epoch_format = mergeable_epoch_format;
+/// Epochs with closing keyspaces. Leaders of this level log the settings of
+/// their keyspace.
+inline constexpr uint32_t closing_epoch_format = 8;
+inline constexpr uint32_t newest_epoch_format = closing_epoch_format;
 
 struct epoch;
 /// What a node has to read to go by `x`.

@@ -30,6 +30,8 @@ constexpr uint8_t flag_emptied = 4;
 constexpr uint8_t flag_removed = 8;
 constexpr uint8_t flag_own_group = 16;
 constexpr uint8_t flag_read_only = 32;
+constexpr uint8_t flag_closing = 64;
+constexpr uint8_t flag_closes_for_good = 128;
 /// In a member's state: a voter id follows.
 constexpr uint8_t flag_voter = 128;
 
@@ -81,7 +83,8 @@ void append(byte_writer& out, const keyspace& x) {
     (x.hash_tags ? flag_hash_tags : 0) | (x.strict_puts ? flag_strict_puts : 0)
     | (x.emptied_us != 0 ? flag_emptied : 0) | (x.removed ? flag_removed : 0)
     | (x.own_group != 0 ? flag_own_group : 0)
-    | (x.read_only ? flag_read_only : 0)));
+    | (x.read_only ? flag_read_only : 0) | (x.is_closing() ? flag_closing : 0)
+    | (x.closes_for_good ? flag_closes_for_good : 0)));
   if (x.emptied_us != 0)
     out.u64(x.emptied_us);
   if (x.own_group != 0)
@@ -94,6 +97,8 @@ void append(byte_writer& out, const keyspace& x) {
   out.varint(x.founders.size());
   for (auto voter : x.founders)
     out.u64(voter);
+  if (x.is_closing())
+    append(out, x.closing_since);
 }
 
 void append(byte_writer& out, const member_change& x, bool is_batched) {
@@ -197,6 +202,10 @@ bool read(byte_reader& in, keyspace& x) {
     x.recovery_era = in.u64();
     for (auto n = in.varint(); n > 0 && in.ok(); --n)
       x.founders.push_back(in.u64());
+    if ((flags & flag_closing) != 0) {
+      x.closing_since = read_id(in);
+      x.closes_for_good = (flags & flag_closes_for_good) != 0;
+    }
   }
   return in.ok() && x.policy <= conflict_policy::mergeable;
 }

@@ -256,6 +256,9 @@ private:
       problem(label + ": several partitions need hash tags; turn them on");
     if (x.founders.size() > max_replicas || x.instance > epoch_.id.number)
       problem(label + ": invalid Raft founders; the epoch is damaged");
+    if (x.is_closing() ? x.instance == 0 || epoch_.id < x.closing_since
+                       : x.closes_for_good)
+      problem(label + ": invalid closing state; the epoch is damaged");
   }
 
   void check_replication(const std::string& label, const replication_spec& x) {

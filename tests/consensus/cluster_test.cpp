@@ -10,6 +10,7 @@ namespace cluster_test {
 
 using namespace covey;
 using outcome = core::routed_completion::kind;
+using status = core::operation_status;
 using node_index = test::partition_cluster::index;
 
 namespace {
@@ -20,8 +21,10 @@ struct timed_result : core::routed_completion {
 
 struct cluster : test::partition_cluster {
   explicit cluster(size_t members = 3, uint32_t partitions = 1,
-                   uint32_t replicas = 3, uint64_t seed = 1)
-    : partition_cluster(seed, members, replicas, partitions, {}) {
+                   uint32_t replicas = 3, uint64_t seed = 1,
+                   partition_node_options options = {})
+    : partition_cluster(seed, members, replicas, partitions,
+                        std::move(options)) {
     run(5000);
   }
 
@@ -40,6 +43,33 @@ struct cluster : test::partition_cluster {
   std::string get(node_index via) {
     auto bytes = call(via, {"get", "k"}).result.bytes;
     return core::decode_reply(bytes).value().items.at(0).text;
+  }
+  bool succeeds(node_index via, std::vector<std::string> line) {
+    auto x = call(via, std::move(line));
+    return x.what == outcome::done && x.result.status == status::ok;
+  }
+  /// Cuts off two replicas of "k" from node 0 and from new epochs. Returns one.
+  node_index isolate_majority() {
+    auto voters = core::partition_placement{newest()}
+                    .members(newest().keyspaces().front(), 0)
+                    .voters;
+    voters.erase(std::remove(voters.begin(), voters.end(), 0), voters.end());
+    for (auto i : {voters[0], voters[1]}) {
+      nodes[i].side = 1;
+      nodes[i].hears_epochs = false;
+    }
+    run(3000);
+    return voters[0];
+  }
+  void reconnect() {
+    for (auto& x : nodes) {
+      x.side = 0;
+      x.hears_epochs = true;
+    }
+    run(5000);
+  }
+  uint64_t instance() const {
+    return newest().keyspaces().front().instance;
   }
   node_index leader() {
     return leader_of("k").value();
@@ -194,11 +224,103 @@ CAF_TEST(emptying a keyspace deletes its rows and raises its versions) {
   cluster x;
   auto before = x.call(0, {"set", "k", "v"}).result.version;
   x.run(1000);
-  CAF_CHECK_GREATER(x.stored_rows(1), 0U);
+  CAF_CHECK_GREATER(x.stored_rows(1), 1U);
   x.decide(core::empty_keyspace{"default", 1, false});
   x.run(2000);
-  CAF_CHECK_EQUAL(x.stored_rows(1), 0U);
+  // The settings of the new instance.
+  CAF_CHECK_EQUAL(x.stored_rows(1), 1U);
   CAF_CHECK(before < x.call(0, {"set", "k", "v"}).result.version);
+}
+
+CAF_TEST(a keyspace is not emptied while a majority of a partition is cut off) {
+  cluster x{5};
+  auto isolated = x.isolate_majority();
+  auto old_instance = x.instance();
+  CAF_REQUIRE(x.decide(core::empty_keyspace{"default", 1, false}));
+  x.run(5000);
+  CAF_CHECK_EQUAL(x.instance(), old_instance);
+  CAF_CHECK(x.succeeds(isolated, {"set", "k", "one holder"}));
+  CAF_CHECK(!x.succeeds(0, {"set", "k", "another holder"}));
+  x.reconnect();
+  CAF_CHECK_GREATER(x.instance(), old_instance);
+  CAF_CHECK_EQUAL(x.get(isolated), "");
+}
+
+CAF_TEST(a closed partition serves nothing under a leader with an old epoch) {
+  cluster x;
+  x.call(0, {"set", "k", "kept"});
+  // Node 0 would finish the change.
+  x.nodes[0].paused_until_ms = UINT64_MAX;
+  x.run(3000);
+  auto closer = x.leader_of("k") == 2 ? node_index{2} : node_index{1};
+  auto stale = static_cast<node_index>(3 - closer);
+  x.nodes[stale].hears_epochs = x.nodes[0].hears_epochs = false;
+  x.crash(0);
+  CAF_REQUIRE(x.decide(core::empty_keyspace{"default", 1, false}));
+  for (int i = 0; i < 100 && !x.is_logged(stale, x.newest().id()); ++i)
+    x.run(100);
+  CAF_REQUIRE(x.is_logged(stale, x.newest().id()));
+  x.nodes[closer].hears_epochs = false;
+  x.nodes[closer].view = 0;
+  x.crash(closer);
+  x.start(closer);
+  x.run(3000);
+  CAF_REQUIRE(x.leader_of("k").has_value());
+  CAF_CHECK(!x.succeeds(stale, {"get", "k"}));
+  auto write = x.call(stale, {"set", "k", "lost"});
+  CAF_CHECK(write.what == outcome::no_leader && !write.maybe_written);
+  CAF_REQUIRE(x.decide(core::cancel_closing{"default"}));
+  x.reconnect();
+  CAF_CHECK_EQUAL(x.get(stale), "kept");
+}
+
+CAF_TEST(with full followers only growth is refused) {
+  cluster x;
+  auto via = x.leader();
+  x.call(via, {"set", "k", "kept"});
+  x.run(2000);
+  x.nodes[x.follower(1)].disk_full = x.nodes[x.follower(2)].disk_full = true;
+  x.run(200);
+  CAF_CHECK(x.call(via, {"set", "k", "v"}).result.status == status::disk_full);
+  CAF_CHECK_EQUAL(x.get(via), "kept");
+  CAF_CHECK(x.succeeds(via, {"del", "k"}));
+  x.nodes[x.follower()].disk_full = false;
+  x.run(200);
+  CAF_CHECK(x.succeeds(via, {"set", "k", "v"}));
+}
+
+CAF_TEST(a majority with room keeps writing and the full node stops growing) {
+  partition_node_options options;
+  options.replicas.reserve_bytes = 20'000;
+  cluster x{3, 1, 3, 1, options};
+  auto full = x.leader();
+  x.nodes[full].disk_full = true;
+  x.run(200);
+  size_t most_rows = 0;
+  for (int i = 0; i < 100; ++i) {
+    CAF_CHECK(
+      x.succeeds(full, {"set", std::to_string(i), std::string(1000, 'v')}));
+    most_rows = std::max(most_rows, x.stored_rows(full));
+  }
+  CAF_CHECK_LESS(most_rows, 40U);
+  CAF_CHECK_EQUAL(x.stored_rows(full), 0U);
+  x.nodes[full].disk_full = false;
+  x.run(10'000);
+  CAF_CHECK_GREATER(x.stored_rows(full), 100U);
+  CAF_CHECK_EQUAL(x.leader(), full);
+}
+
+CAF_TEST(full nodes give their partitions to the nodes that join) {
+  cluster x{1, 16, 1};
+  for (int i = 0; i < 64; ++i)
+    x.call(0, {"set", std::to_string(i), "v"});
+  auto rows = x.stored_rows(0);
+  x.nodes[0].disk_full = true;
+  CAF_REQUIRE(x.decide(core::add_member{core::test::make_member("new")}));
+  x.run(10'000);
+  CAF_CHECK(x.newest().change() == nullptr);
+  CAF_CHECK_LESS(x.stored_rows(0), rows);
+  CAF_CHECK_EQUAL(x.stored_rows(0) + x.stored_rows(1), rows);
 }
 
 CAF_TEST(a removal waits for a majority or for accepted loss) {

@@ -29,6 +29,7 @@ public:
     std::shared_ptr<storage::memory_disk> disk
       = std::make_shared<storage::memory_disk>();
     std::unique_ptr<storage::memory_engine> engine;
+    std::shared_ptr<core::settings_survey> survey;
     /// Empty while the node is down.
     std::deque<worker> workers;
     /// Takes effect at the next start.
@@ -42,6 +43,7 @@ public:
     /// The side of the network partition.
     int side = 0;
     bool disk_full = false;
+    bool hears_epochs = true;
   };
 
   partition_cluster(uint64_t seed, size_t members, uint32_t replicas,
@@ -105,6 +107,7 @@ public:
     ++x.run;
     auto options = options_;
     options.replicas.budget = std::make_shared<core::replica_budget>();
+    options.survey = x.survey = std::make_shared<core::settings_survey>();
     for (uint32_t w = 0; w < x.worker_count; ++w) {
       options.replicas.share = {w, x.worker_count};
       x.workers.emplace_back().host = std::make_unique<partition_node>(
@@ -157,6 +160,13 @@ public:
       });
   }
 
+  /// Whether a running node has heard that all partitions have logged `epoch`.
+  bool is_logged(index i, const core::epoch_id& epoch) {
+    return nodes[i].survey->count_missing(newest().keyspaces().front(), epoch,
+                                          now_ms)
+           == 0;
+  }
+
   using callback = std::function<void(core::routed_completion)>;
   /// `done` is never called if the node crashes.
   void submit(index i, std::string_view key, const core::operation& operation,
@@ -176,6 +186,9 @@ public:
     if (change != nullptr && now_ms % 100 == 0
         && (finishes_early || is_configured()))
       decide(core::finish_change{change->member, change->since});
+    const auto& ks = newest().keyspaces().front();
+    if (ks.is_closing() && is_up(0) && is_logged(0, ks.closing_since))
+      decide(core::finish_closing{ks.name, ks.closing_since, now_ms * 1000});
   }
   void run(uint64_t ms) {
     for (auto end = now_ms + ms; now_ms < end;)
@@ -207,7 +220,7 @@ private:
 
   void run_node(index i) {
     auto& x = nodes[i];
-    if (x.view + 1 < views.size() && chance(5))
+    if (x.view + 1 < views.size() && chance(5) && x.hears_epochs)
       adopt_next_view(i);
     if (views[x.view]->at(i).state == core::member_state::removed) {
       crash(i);

@@ -36,6 +36,7 @@ class scenario {
 public:
   scenario(uint64_t seed, planted_bug bug)
     : count_(3 + seed % 4), reconfigures_(seed % 5 != 0),
+      fills_disks_(bug == planted_bug::none && seed % 11 < 5),
       world_(seed, count_, seed % 7 == 0 ? 1 : 3, options_for(seed, bug)),
       targets_{world_.replicas[1].wanted}, side_(count_ + 1) {}
 
@@ -111,7 +112,17 @@ private:
     }
   }
 
+  void set_disk(voter_id id, raft::disk_state disk) {
+    world_.act(id, [disk](raft::node& x) {
+      x.set_disk(disk);
+    });
+  }
+
   void inject_fault() {
+    if (fills_disks_ && chance(300)) {
+      auto id = any();
+      return set_disk(id, static_cast<raft::disk_state>(world_.random() % 3));
+    }
     auto draw = world_.random() % 100;
     auto id = chance(500) && world_.leader() != 0 ? world_.leader() : any();
     if (draw < 35) {
@@ -150,13 +161,15 @@ private:
       if (!world_.replicas[id].raft)
         world_.start(id);
       world_.set_target(id, targets_.back());
+      set_disk(id, raft::disk_state::has_room);
     }
     for (voter_id id = 1; id <= count_; ++id)
       tell_lost(id);
   }
 
   void expect_write() {
-    world_.run(120);
+    // A replica that was exhausted rests before its next snapshot.
+    world_.run(fills_disks_ ? 240 : 120);
     auto leader = world_.leader();
     raft_world::require(leader != 0, "no leader after the faults ended");
     auto index = world_.write(leader);
@@ -184,6 +197,7 @@ private:
 
   size_t count_;
   bool reconfigures_;
+  bool fills_disks_;
   raft_world world_;
   std::vector<raft::target> targets_;
   /// The side of the network partition that each replica is on.

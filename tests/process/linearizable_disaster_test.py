@@ -80,6 +80,23 @@ class DisasterTest(CounterTest):
         self.assertEqual(kept, {k for k, x in places.items() if x["homes"] != ["n3"]})
         self.assertEqual(kept, {k for k, x in places.items() if x["slot"] not in lost_slots})
 
+    def test_emptying_needs_every_partition_or_force(self) -> None:
+        cluster = self.start(3, {name: x | {"replication": "1"} for name, x in KEYSPACES.items()})
+        self.succeed("put", "key", "value")
+        holder = json.loads(self.succeed("ring", "key", "--json"))["homes"][0]
+        via = next(x.name for x in cluster if x.name != holder)
+        self.wait(lambda: self.leader() == holder, "the replica leads")
+        empty = "keyspace", "empty", "default", "--yes"
+        self.assertIn(b"keyspace default is emptied", self.succeed(*empty, via=via))
+        self.refused(cluster.covey("get", "key", via=holder), 1)
+
+        cluster[holder].kill()
+        self.wait_until_down(holder, via)
+        self.refused(cluster.covey(*empty, via=via), 3, "nothing was changed")
+        alter = "keyspace", "alter", "default", "--ttl-s", 60, "--timeout-ms", 2000
+        self.assertNotEqual(cluster.covey(*alter, via=via).code, 0)
+        self.assertIn(b"keyspace default is emptied", self.succeed(*empty, "--force", via=via))
+
     def test_a_cluster_continues_from_copies_of_all_its_disks(self) -> None:
         # Three restored nodes would first wait for half a minute before they vote on epochs.
         cluster = self.start(2)

@@ -1,0 +1,50 @@
+#include "covey/core/consensus/partition_settings.hpp"
+
+#include "covey/core/base/bytes.hpp"
+
+namespace covey::core {
+
+namespace {
+
+/// DO NOT CHANGE: it is stored beside the keys of `row_key`.
+constexpr std::string_view settings_row = "c";
+
+} // namespace
+
+partition_settings settings_of(const keyspace& ks, const epoch_id& epoch) {
+  return {epoch, ks.is_closing(), ks.read_only, ks.default_ttl_s};
+}
+
+std::string effects_of(const partition_settings& x) {
+  auto row = encode_logged_epoch(x.epoch);
+  byte_writer out{row};
+  out.u8(x.is_closed ? 1 : 0);
+  out.u8(x.is_read_only ? 1 : 0);
+  out.varint(x.default_ttl_s);
+  std::string result;
+  append_effect(result, settings_row, row);
+  return result;
+}
+
+partition_settings read_settings(row_reader& rows) {
+  byte_reader in{rows.get(settings_row).value_or("")};
+  partition_settings result{
+    {in.varint(), in.varint()}, in.u8() != 0, in.u8() != 0, in.varint()};
+  return in.ok() ? result : partition_settings{};
+}
+
+std::string encode_logged_epoch(const epoch_id& x) {
+  std::string result;
+  byte_writer out{result};
+  out.varint(x.generation);
+  out.varint(x.number);
+  return result;
+}
+
+std::optional<epoch_id> decode_logged_epoch(std::string_view bytes) {
+  byte_reader in{bytes};
+  epoch_id result{in.varint(), in.varint()};
+  return in.ok() ? std::optional{result} : std::nullopt;
+}
+
+} // namespace covey::core

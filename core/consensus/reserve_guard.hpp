@@ -1,0 +1,37 @@
+// Limits how much of a full disk's reserve the followers of one host use.
+
+#pragma once
+
+#include "covey/core/consensus/host_share.hpp"
+#include "covey/core/raft/message.hpp"
+
+#include <map>
+#include <set>
+
+namespace covey::core {
+
+/// Followers on a full disk go on taking entries, because these may be the
+/// deletes that make room. Beyond `limit`, the follower that has taken the most
+/// is exhausted until the disk has room again. It is about to give up its copy,
+/// so its bytes no longer count.
+class reserve_guard {
+public:
+  explicit reserve_guard(uint64_t limit) : limit_(limit) {}
+
+  /// Returns whether this is a change, which concerns every replica.
+  bool set_full(bool is_full);
+  /// Returns the partition that `x` exhausts, if any.
+  std::optional<partition_id> note_received(const partition_id& partition,
+                                            const raft::message& x);
+  raft::disk_state state_of(const partition_id& partition) const;
+
+private:
+  uint64_t limit_;
+  bool is_full_ = false;
+  /// Since the disk became full.
+  std::map<partition_id, uint64_t> taken_;
+  uint64_t total_ = 0;
+  std::set<partition_id> exhausted_;
+};
+
+} // namespace covey::core
