@@ -5,18 +5,37 @@
 
 namespace covey::redis {
 
+namespace {
+
+/// A key is in the command, an attempt and its result, the wait queues, and the
+/// notes of the leader. These are the copies, and the nodes around them.
+size_t waited_key_bytes(std::string_view key) {
+  return 768 + 6 * key.size();
+}
+
+} // namespace
+
 void blocked_clients::run(redis_call call, const core::keyspace& ks) {
   slot_check check{ks};
-  for (auto key : call.spec->keys_in(call.arguments))
+  size_t bytes = 0;
+  for (auto key : call.spec->keys_in(call.arguments)) {
     check.add(key);
+    bytes += waited_key_bytes(key);
+  }
   if (auto error = check.error(); error.is_error())
     return call.done(std::move(error));
+  auto charge = host_.memory().charge();
+  charge.resize(bytes);
+  if (!host_.memory().admits_wait(bytes)) {
+    charge.resize(0);
+    return call.done(core::reply::error(client_memory_full));
+  }
   auto id = call.client.id;
   auto may_wait = call.connection == nullptr || !call.connection->has_left;
   blocking_command command{id,           core::keyspace_id(ks.name),
                            check.slot(), check.key(),
                            call.spec,    std::move(call.arguments)};
-  clients_.insert(id);
+  clients_.emplace(id, std::move(charge));
   host_.workers().call<core::reply>(
     port_workers::first,
     [command = std::move(command), may_wait](redis_host& host,

@@ -4,7 +4,7 @@
 
 #include "covey/actors/redis/blocking_commands.hpp"
 
-#include <unordered_set>
+#include <unordered_map>
 
 namespace covey::redis {
 
@@ -29,7 +29,8 @@ public:
 
 private:
   redis_host& host_;
-  std::unordered_set<uint64_t> clients_;
+  /// With the memory of their waits.
+  std::unordered_map<uint64_t, core::answer_charge> clients_;
 };
 
 } // namespace covey::redis

@@ -4,8 +4,11 @@
 
 namespace covey::redis {
 
-bool known_scripts::load(const std::string& sha, const std::string& source) {
-  return node_.scripts.lock()->load(sha, source);
+bool known_scripts::load(const std::string& user, const std::string& sha,
+                         const std::string& source) {
+  auto result = node_.scripts.lock()->load(user, sha, source);
+  ++node_.scripts_version;
+  return result;
 }
 
 void known_scripts::remember(const std::string& sha,

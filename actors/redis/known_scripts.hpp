@@ -16,7 +16,8 @@ public:
   explicit known_scripts(shared_port_state& node) : node_(node) {}
 
   /// For SCRIPT LOAD. False if there is no room.
-  bool load(const std::string& sha, const std::string& source);
+  bool load(const std::string& user, const std::string& sha,
+            const std::string& source);
   /// For EVAL.
   void remember(const std::string& sha, const std::string& source);
   /// Null if unknown; valid until the next call.

@@ -19,15 +19,17 @@ public:
   worker_subscriptions(shared_port_state& node, uint32_t worker)
     : node_(node), worker_(worker) {}
 
-  bool add(channel_kind kind, std::string_view name) override {
-    if (!node_.subscriptions.lock()->add(kind, name))
+  bool add(uint64_t client, std::string_view user, channel_kind kind,
+           std::string_view name) override {
+    if (!node_.subscriptions.lock()->add(client, user, kind, name))
       return false;
     if (count_++ == 0)
       node_.has_subscribers[worker_] = true;
     return true;
   }
-  void remove(channel_kind kind, std::string_view name) override {
-    node_.subscriptions.lock()->remove(kind, name);
+  void remove(uint64_t client, channel_kind kind,
+              std::string_view name) override {
+    node_.subscriptions.lock()->remove(client, kind, name);
     if (--count_ == 0)
       node_.has_subscribers[worker_] = false;
   }

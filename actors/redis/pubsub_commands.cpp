@@ -76,9 +76,10 @@ void subscribe(redis_call& call) {
     [&](const std::string& name) {
       if (is_long_channel(name))
         return reply::error(long_channel);
-      if (!table.add(call.client.id, Kind, name))
-        return reply::error("OOM this node has too many subscriptions or "
-                            "patterns: remove some, or use another node");
+      if (!table.add(call.client.id, Kind, name, call.client.rights->user()))
+        return reply::error(
+          "OOM this connection, user or node has too many "
+          "subscriptions or patterns: remove some, or use another node");
       return confirm_subscription(call, Kind, reply::bulk(name));
     });
 }

@@ -13,11 +13,12 @@ namespace {
 
 using core::reply;
 
-reply load_script(redis_host& host, const std::string& source) {
+reply load_script(redis_host& host, const std::string& user,
+                  const std::string& source) {
   if (auto why = compile_error(source); !why.empty())
     return reply::error(std::move(why));
   auto sha = network::sha1(source);
-  if (!host.scripts().load(sha, source))
+  if (!host.scripts().load(user, sha, source))
     return reply::error("OOM too many loaded scripts: run SCRIPT FLUSH, and "
                         "pass varying values as arguments");
   return reply::bulk(std::move(sha));
@@ -77,14 +78,14 @@ reply flush_scripts(known_scripts& known,
   return reply::ok();
 }
 
-reply script_subcommand(redis_host& host,
+reply script_subcommand(redis_host& host, const std::string& user,
                         const std::vector<std::string>& arguments) {
   auto name = core::lower(arguments[1]);
   auto count = arguments.size();
   if (name == "flush")
     return flush_scripts(host.scripts(), arguments);
   if (name == "load" && count == 3)
-    return load_script(host, arguments[2]);
+    return load_script(host, user, arguments[2]);
   if (name == "exists" && count >= 3)
     return find_scripts(host.scripts(), arguments);
   if (name == "kill" && count == 2)
@@ -96,7 +97,8 @@ reply script_subcommand(redis_host& host,
 }
 
 void script(redis_call& call) {
-  call.done(script_subcommand(call.host, call.arguments));
+  call.done(
+    script_subcommand(call.host, call.client.rights->user(), call.arguments));
 }
 
 } // namespace

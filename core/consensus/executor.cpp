@@ -210,7 +210,9 @@ std::string executor::run_pin(database& db, const pin_request& x) {
     db.fail(operation_status::invalid,
             "a partition can have at most "
               + std::to_string(snapshot_pins::max_pins)
-              + " snapshots; wait for another backup to finish, or "
+              + " snapshots, and a user "
+              + std::to_string(snapshot_pins::max_pins_per_user)
+              + "; wait for another backup to finish, or "
               + std::to_string(snapshot_pins::idle_limit_ms / 60'000)
               + " minutes if one was killed");
   return encode(page_result{{}, db.context().end_slot, {}});

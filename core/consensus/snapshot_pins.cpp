@@ -1,5 +1,6 @@
 #include "covey/core/consensus/snapshot_pins.hpp"
 
+#include <iterator>
 #include <utility>
 
 namespace covey::core {
@@ -9,6 +10,9 @@ namespace {
 /// Of the undo rows that a scan holds in memory at once.
 constexpr size_t max_loaded_undo_rows = 256;
 constexpr size_t max_loaded_undo_bytes = 256 << 10;
+
+/// The bits of a pin's ID that its client chooses.
+constexpr uint64_t pin_number_mask = (uint64_t{1} << 48) - 1;
 
 std::string undo_prefix(uint64_t id) {
   return row_key::numbered(row_key::undo, id);
@@ -30,6 +34,12 @@ bool is_readable_at(const partition_totals& totals, std::string_view key) {
 
 } // namespace
 
+uint64_t pin_of_user(uint64_t id, std::string_view user) {
+  // The highest bit keeps the result from being 0, which means no pin.
+  return ((hash64(user) | uint64_t{1} << 63) & ~pin_number_mask)
+         | (id & pin_number_mask);
+}
+
 snapshot_pins::snapshot_pins(row_reader& rows, row_writer put,
                              leader_notes& notes, uint64_t now_ms)
   : rows_(rows), put_(std::move(put)), notes_(notes) {
@@ -46,7 +56,10 @@ bool snapshot_pins::take(uint64_t id, const partition_totals& totals,
                          uint64_t now_ms) {
   if (use(id, now_ms))
     return true;
-  if (pins_.size() >= max_pins || rows_.get(undo_garbage_row(id)))
+  auto own = std::distance(pins_.lower_bound(id & ~pin_number_mask),
+                           pins_.upper_bound(id | pin_number_mask));
+  if (pins_.size() >= max_pins || static_cast<size_t>(own) >= max_pins_per_user
+      || rows_.get(undo_garbage_row(id)))
     return false;
   pins_[id] = {totals, now_ms};
   put_(row_key::numbered(row_key::pins, id), encode(totals));

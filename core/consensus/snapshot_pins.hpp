@@ -6,6 +6,10 @@
 
 namespace covey::core {
 
+/// The ID under which a user's pin is stored. Its high bits identify the user,
+/// so that the leader can limit each user's pins.
+uint64_t pin_of_user(uint64_t id, std::string_view user);
+
 /// A pin keeps one instant of a partition readable: before a row first changes,
 /// its old value is saved in an undo row. Pins and undo rows are replicated
 /// like other rows, so they survive a change of leader and take no memory.
@@ -14,7 +18,8 @@ public:
   using row_writer
     = std::function<void(std::string key, std::optional<std::string> value)>;
 
-  static constexpr size_t max_pins = 4;
+  static constexpr size_t max_pins = 6;
+  static constexpr size_t max_pins_per_user = 4;
   /// A pin is released after this time without a read.
   static constexpr uint64_t idle_limit_ms = 300'000;
 

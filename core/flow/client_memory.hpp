@@ -10,10 +10,10 @@
 
 namespace covey::core {
 
-/// Counts unread input, commands, open transactions and unsent replies. Above
-/// half of the budget large transactions are refused; above the budget clients
-/// are slowed down; above twice the budget the largest are disconnected. Each
-/// worker has its own instance.
+/// Counts unread input, commands, waits, open transactions and unsent replies.
+/// Above half of the budget large transactions and waits are refused; above the
+/// budget clients are slowed down; above twice the budget the largest are
+/// disconnected. Each worker has its own instance.
 class client_memory {
 public:
   /// A client that holds no more than this is never refused or disconnected.
@@ -59,6 +59,10 @@ public:
   /// Whether an open transaction may grow to `bytes`.
   bool admits_transaction(uint64_t bytes) const {
     return bytes <= small_bytes || others(bytes) <= budget_.limit() / 2;
+  }
+  /// Whether a command may wait, holding `bytes` that are already charged.
+  bool admits_wait(uint64_t bytes) const {
+    return bytes <= small_bytes || budget_.held() <= budget_.limit() / 2;
   }
   bool is_exhausted() const {
     return budget_.exceeds(2 * budget_.limit());

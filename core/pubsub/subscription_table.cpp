@@ -7,14 +7,14 @@
 namespace covey::core {
 
 bool subscription_table::add(client_id client, channel_kind kind,
-                             std::string_view name) {
+                             std::string_view name, std::string_view user) {
   auto index = static_cast<size_t>(kind);
   auto& channels = channels_[index];
   auto i = channels.find(name);
   if (i != channels.end() && i->second.count(client) != 0)
     return true;
   auto is_new_pattern = kind == channel_kind::pattern && i == channels.end();
-  if (!quota_->add(kind, name))
+  if (!quota_->add(client, user, kind, name))
     return false;
   if (i == channels.end())
     i = channels.try_emplace(std::string{name}).first;
@@ -31,7 +31,7 @@ void subscription_table::remove(client_id client, channel_kind kind,
   auto i = channels_[index].find(name);
   if (i == channels_[index].end() || i->second.erase(client) == 0)
     return;
-  quota_->remove(kind, name);
+  quota_->remove(client, kind, name);
   auto& own = clients_.at(client);
   own[index].erase(name);
   if (std::all_of(own.begin(), own.end(), [](const name_set& xs) {

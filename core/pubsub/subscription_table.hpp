@@ -33,8 +33,9 @@ public:
                               = std::make_unique<subscription_quota>())
     : quota_(std::move(quota)) {}
 
-  /// Returns false if a limit has been reached.
-  bool add(client_id client, channel_kind kind, std::string_view name);
+  /// Returns false if a limit of the client or its `user` has been reached.
+  bool add(client_id client, channel_kind kind, std::string_view name,
+           std::string_view user = {});
   void remove(client_id client, channel_kind kind, std::string_view name);
   void remove_client(client_id client);
 

@@ -1,14 +1,49 @@
 #include "covey/core/redis/script_cache.hpp"
 
+#include <algorithm>
+
 namespace covey::core {
 
-bool script_cache::load(const std::string& sha, const std::string& source) {
-  if (loaded_.count(sha) > 0)
+bool script_cache::make_room(const account& own, size_t bytes) {
+  while (loaded_bytes_ + bytes > max_loaded_bytes) {
+    auto& largest = std::max_element(accounts_.begin(), accounts_.end(),
+                                     [](const auto& x, const auto& y) {
+                                       return x.second.bytes < y.second.bytes;
+                                     })
+                      ->second;
+    if (largest.bytes <= own.bytes + bytes)
+      return false;
+    // The newest, because an application loads what it needs when it starts.
+    const auto& evicted = largest.scripts.back();
+    largest.bytes -= cost(*evicted.source);
+    loaded_bytes_ -= cost(*evicted.source);
+    loaded_.erase(evicted.sha);
+    largest.scripts.pop_back();
+  }
+  return true;
+}
+
+bool script_cache::load(const std::string& user, const std::string& sha,
+                        const std::string& source) {
+  auto& own = accounts_[user];
+  auto bytes = cost(source);
+  if (auto i = loaded_.find(sha); i != loaded_.end()) {
+    auto& [owner, position] = i->second;
+    if (own.bytes + bytes < owner->bytes) {
+      own.scripts.splice(own.scripts.end(), owner->scripts, position);
+      own.bytes += bytes;
+      owner->bytes -= bytes;
+      owner = &own;
+    }
     return true;
-  if (loaded_bytes_ + cost(source) > max_loaded_bytes)
+  }
+  if (!make_room(own, bytes))
     return false;
-  loaded_bytes_ += cost(source);
-  loaded_.emplace(sha, std::make_shared<std::string>(source));
+  own.bytes += bytes;
+  loaded_bytes_ += bytes;
+  loaded_[sha]
+    = {&own, own.scripts.insert(own.scripts.end(),
+                                {sha, std::make_shared<std::string>(source)})};
   return true;
 }
 
@@ -27,7 +62,7 @@ void script_cache::remember(const std::string& sha, const std::string& source) {
 
 script_cache::source_ptr script_cache::find(const std::string& sha) {
   if (auto i = loaded_.find(sha); i != loaded_.end())
-    return i->second;
+    return i->second.position->source;
   auto i = positions_.find(sha);
   if (i == positions_.end())
     return nullptr;

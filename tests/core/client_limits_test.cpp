@@ -111,7 +111,7 @@ CAF_TEST(a client that leaves large replies unread times out) {
 CAF_TEST(only the least recently used scripts of EVAL are evicted) {
   script_cache cache;
   cache.remember("loaded", "return 1");
-  CAF_CHECK(cache.load("loaded", "return 1"));
+  CAF_CHECK(cache.load("app", "loaded", "return 1"));
   cache.remember("used", "return 2");
   for (int i = 0; i < 100'000; ++i) {
     cache.remember(std::to_string(i), "return 3");
@@ -125,12 +125,31 @@ CAF_TEST(only the least recently used scripts of EVAL are evicted) {
 CAF_TEST(loading scripts fails at the limit until they are flushed) {
   script_cache cache;
   std::string half(script_cache::max_loaded_bytes / 2, ' ');
-  CAF_CHECK(cache.load("a", half));
-  CAF_CHECK(cache.load("a", half));
-  CAF_CHECK(!cache.load("b", half));
+  CAF_CHECK(cache.load("app", "a", half));
+  CAF_CHECK(cache.load("app", "a", half));
+  CAF_CHECK(!cache.load("app", "b", half));
   cache.clear();
   CAF_CHECK(cache.find("a") == nullptr);
-  CAF_CHECK(cache.load("b", half));
+  CAF_CHECK(cache.load("app", "b", half));
+}
+
+CAF_TEST(one user can neither fill the script cache nor evict from it) {
+  script_cache cache;
+  size_t count = 0;
+  auto fill = [&] {
+    for (size_t size : {1 << 20, 1 << 10, 1})
+      while (
+        cache.load("greedy", std::to_string(count), std::string(size, ' ')))
+        ++count;
+  };
+  fill();
+  auto shared = std::to_string(count - 1);
+  CAF_CHECK(cache.load("app", shared, " "));
+  CAF_CHECK(cache.load("app", "lock", std::string(5000, ' ')));
+  fill();
+  CAF_CHECK(cache.find("lock") != nullptr);
+  CAF_CHECK(cache.find(shared) != nullptr);
+  CAF_CHECK(cache.find("0") != nullptr);
 }
 
 } // namespace client_limits_test

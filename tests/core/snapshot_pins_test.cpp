@@ -161,13 +161,23 @@ CAF_TEST(a pin ends only after five minutes without a read) {
 }
 
 CAF_TEST(the number of pins is limited) {
-  for (uint64_t id = 1; id <= snapshot_pins::max_pins; ++id)
+  for (uint64_t id = 1; id <= snapshot_pins::max_pins_per_user; ++id)
     CAF_CHECK(pin(id));
   CAF_CHECK(pin(1));
   CAF_CHECK(!pin(9));
   release(1);
   CAF_CHECK(!pin(1));
   CAF_CHECK(pin(9));
+}
+
+CAF_TEST(one user cannot take all pins) {
+  size_t taken = 0;
+  for (uint64_t i = 1; i <= 10; ++i)
+    taken += pin(pin_of_user(hash64({}, i), "greedy")) ? 1 : 0;
+  CAF_CHECK_EQUAL(taken, snapshot_pins::max_pins_per_user);
+  for (uint64_t id = 1; id <= 10; ++id)
+    taken += pin(pin_of_user(id, "backup")) ? 1 : 0;
+  CAF_CHECK_EQUAL(taken, snapshot_pins::max_pins);
 }
 
 CAF_TEST(a write that replaces too much succeeds and ends the pins) {

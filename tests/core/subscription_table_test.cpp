@@ -59,10 +59,30 @@ CAF_TEST(wildcards are limited and become available again) {
   size_t count = 0;
   while (table.add(1, channel_kind::pattern, pattern(count)))
     ++count;
-  CAF_CHECK_EQUAL(count, subscription_quota::max_wildcard_bytes / 512);
+  CAF_CHECK_EQUAL(count, subscription_quota::max_wildcard_bytes / 8 * 7 / 512);
   CAF_CHECK(table.add(2, channel_kind::pattern, pattern(0)));
   table.remove_client(1);
   CAF_CHECK(table.add(2, channel_kind::pattern, pattern(count)));
+}
+
+CAF_TEST(no client or user can take all wildcards) {
+  subscription_table table;
+  size_t patterns = 0;
+  auto fill = [&](uint64_t client, const char* user) {
+    auto before = patterns;
+    for (size_t size : {512, 1})
+      while (table.add(client, channel_kind::pattern,
+                       std::to_string(patterns) + std::string(size, '?'), user))
+        ++patterns;
+    return patterns - before;
+  };
+  fill(1, "greedy");
+  CAF_CHECK_GREATER(fill(2, "greedy"), 0U);
+  for (uint64_t client = 3; client < 20; ++client)
+    fill(client, "greedy");
+  CAF_CHECK_EQUAL(fill(20, "greedy"), 0U);
+  CAF_CHECK(
+    table.add(21, channel_kind::pattern, std::string(1000, '?'), "app"));
 }
 
 CAF_TEST(memory is limited) {
@@ -72,6 +92,8 @@ CAF_TEST(memory is limited) {
   while (table.add(client, channel_kind::plain, name))
     ++client;
   CAF_CHECK_LESS(client * name.size(), subscription_quota::max_bytes);
+  CAF_CHECK(table.add(client + 1, channel_kind::plain, name, "other"));
+  table.remove_client(client + 1);
   table.remove_client(0);
   CAF_CHECK(table.add(client, channel_kind::plain, name));
 }
