@@ -74,14 +74,17 @@ struct node::impl {
     : config(c),
       caf_settings(c.runtime.scheduler_threads, c.runtime.idle_poll_us) {
     config.runtime.workers = worker_count(c.runtime.workers, usable_cores());
-    for (uint32_t i = 0; i < config.runtime.workers; ++i)
+    for (uint32_t i = 0; i < config.runtime.workers; ++i) {
       latencies.push_back(std::make_shared<request_latencies>());
+      redis_latencies.push_back(std::make_shared<request_latencies>());
+    }
   }
 
   /// With the actual numbers of workers and shards.
   node_config config;
   /// By worker.
-  std::vector<std::shared_ptr<request_latencies>> latencies;
+  worker_latencies latencies;
+  worker_latencies redis_latencies;
   std::shared_ptr<loop_monitor> loop;
   /// Null if there is none.
   std::unique_ptr<operator_port> http;
@@ -129,7 +132,9 @@ bool node::impl::open_http(storage::failure& error) {
   if (config.http.port == 0)
     return true;
   std::string why;
-  http = operator_port::open(config, latencies, loop, why);
+  auto all = latencies;
+  all.insert(all.end(), redis_latencies.begin(), redis_latencies.end());
+  http = operator_port::open(config, std::move(all), loop, why);
   if (!http)
     error = why_not_listening(config.http);
   return http != nullptr;
@@ -261,6 +266,7 @@ void node::impl::start_actors(node_events events) {
     = redis::execute_on_rows;
   if (redis_settings) {
     redis_settings->tls = tls;
+    redis_settings->latencies = redis_latencies;
     redis_settings->clients = options.gateway.clients;
     options.redis_port = redis_port_starter(*sys, std::move(redis_settings));
   }

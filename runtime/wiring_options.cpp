@@ -133,6 +133,10 @@ wiring_options wiring_of(const node_config& config) {
   auto& partitions = out.partitions.partitions.replicas;
   partitions.limits.key_bytes = config.limits.key_bytes;
   partitions.limits.value_bytes = config.limits.value_bytes;
+  // A raised limit for Redis replies applies up to what an operation may read.
+  partitions.limits.bytes_returned = std::clamp<size_t>(
+    2 * (config.limits.client_answer_mb << 20),
+    partitions.limits.bytes_returned, partitions.limits.bytes_read);
   partitions.snapshot_bytes_per_s = out.moves.bytes_per_s;
   partitions.execution.request_retention_ms
     = std::max(partitions.execution.request_retention_ms,

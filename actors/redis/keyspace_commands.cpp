@@ -248,14 +248,25 @@ void flushdb(redis_call& call) {
 void flushall(redis_call& call) {
   if (!is_flush(call))
     return;
-  auto left = std::make_shared<size_t>(call.host.databases().size());
-  auto result = std::make_shared<reply>(reply::ok());
+  struct progress {
+    size_t left = 0;
+    bool has_flushed = false;
+    reply result = reply::ok();
+  };
+  auto all = std::make_shared<progress>();
+  all->left = call.host.databases().size();
   for (size_t i = 0; i < call.host.databases().size(); ++i)
-    flush_database(call.host, i, [=, done = call.done](const reply& x) {
+    flush_database(call.host, i, [all, done = call.done](const reply& x) {
+      all->has_flushed
+        = all->has_flushed || !x.is_error() || may_have_applied(x);
       if (x.is_error())
-        *result = x;
-      if (--*left == 0)
-        done(*result);
+        all->result = x;
+      if (--all->left > 0)
+        return;
+      const auto& result = all->result;
+      done(result.is_error() && all->has_flushed && !may_have_applied(result)
+             ? partly_applied(result)
+             : result);
     });
 }
 

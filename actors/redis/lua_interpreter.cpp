@@ -220,7 +220,9 @@ script_outcome interpreter::run(const script_request& request) {
   sandbox_.lift_limits();
   if (code != 0 || sandbox_.stopped() != lua_sandbox::stop_reason::none)
     return failure(code, request);
-  return {reply_at_top(lua_, client_.protocol)};
+  script_outcome result;
+  result.answer = reply_at_top(lua_, client_.protocol, result.exceeded_limit);
+  return result;
 }
 
 std::unique_ptr<interpreter>& interpreter_of_thread() {

@@ -259,12 +259,14 @@ bool read_field(lua_State* lua, const char* name, std::string& out) {
   return true;
 }
 
-reply reply_at_top(lua_State* lua, int protocol) {
+reply reply_at_top(lua_State* lua, int protocol, bool& is_too_large) {
   result_reader reader{lua, protocol};
   auto result = reader.pop(0);
-  if (reader.is_too_large())
+  is_too_large = reader.is_too_large();
+  if (is_too_large)
     return reply::error(
-      "ERR the script was executed, but its reply is too large: the limits are "
+      "ERR the script was executed, but its reply is too large, so it was "
+      "rolled back: the limits are "
       + std::to_string(max_reply_items) + " items, "
       + std::to_string(max_script_reply_bytes >> 20) + " MB and "
       + std::to_string(max_reply_depth) + " levels of nested tables");

@@ -28,7 +28,7 @@ std::string text_at(lua_State* lua, int index);
 /// `out` and returns true.
 bool read_field(lua_State* lua, const char* name, std::string& out);
 /// The value on top of the stack as the reply of a script that uses RESP
-/// `protocol`, or an error if it is too large.
-core::reply reply_at_top(lua_State* lua, int protocol);
+/// `protocol`, or an error that sets `is_too_large`.
+core::reply reply_at_top(lua_State* lua, int protocol, bool& is_too_large);
 
 } // namespace covey::redis

@@ -24,6 +24,9 @@ public:
   size_t size() const {
     return requests_.size();
   }
+  const std::vector<redis_request>& requests() const {
+    return requests_;
+  }
   size_t bytes() const {
     return bytes_;
   }

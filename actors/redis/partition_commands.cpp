@@ -12,8 +12,11 @@ namespace {
 
 using core::reply;
 
-/// Each EVALSHA holds a copy of its script.
-constexpr size_t max_script_bytes_in_transaction = 32 << 20;
+/// Of the replies that the gateway provides, and of the copy of its script that
+/// each EVALSHA holds.
+constexpr size_t max_bytes_at_gateway = 32 << 20;
+constexpr const char* too_large_at_gateway
+  = "its scripts are too large, or its replies; split the transaction";
 
 reply discarded(const std::string& why) {
   return reply::error("EXECABORT Transaction discarded: " + why);
@@ -71,10 +74,16 @@ void send_exec(redis_host& host, const std::shared_ptr<prepared_exec>& exec) {
   });
 }
 
+/// Stores a reply that the leader does not provide.
+void keep_reply(prepared_exec& exec, size_t position, reply x) {
+  exec.bytes += core::approximate_size(x);
+  exec.replies[position] = std::move(x);
+}
+
 /// Runs in time slices, because matching patterns can be slow.
 void run_deferred(redis_host& host,
                   const std::shared_ptr<prepared_exec>& exec) {
-  while (!exec->deferred.empty()) {
+  while (!exec->deferred.empty() && exec->bytes <= max_bytes_at_gateway) {
     if (!host.slicer().has_time())
       return host.slicer().run([&host, exec] {
         run_deferred(host, exec);
@@ -83,8 +92,7 @@ void run_deferred(redis_host& host,
     exec->deferred.pop_front();
     exec->awaited = 2;
     auto keep = [&host, exec, i = position](reply x) {
-      exec->replies[i] = core::within_limit(std::move(x), exec->bytes,
-                                            host.max_transaction_reply_bytes());
+      keep_reply(*exec, i, std::move(x));
       if (--exec->awaited == 0)
         run_deferred(host, exec);
     };
@@ -97,6 +105,8 @@ void run_deferred(redis_host& host,
     if (--exec->awaited > 0)
       return;
   }
+  if (exec->bytes > max_bytes_at_gateway)
+    return exec->done(discarded(too_large_at_gateway));
   send_exec(host, exec);
 }
 
@@ -146,7 +156,8 @@ void exec_at_leader(redis_call& call, const core::keyspace& ks,
   replies.resize(requests.size());
   auto writes = false;
   auto& bytes = exec->bytes;
-  for (size_t i = 0; i < requests.size(); ++i) {
+  for (size_t i = 0; i < requests.size() && bytes <= max_bytes_at_gateway;
+       ++i) {
     auto& [arguments, spec] = requests[i];
     if (spec->has(flag::spans_workers)) {
       exec->deferred.emplace_back(i, std::move(requests[i]));
@@ -155,10 +166,8 @@ void exec_at_leader(redis_call& call, const core::keyspace& ks,
     // These commands touch no data, and reply at once.
     if (!goes_to_leader(requests[i], ks)) {
       run_command(*spec, {call.host, call.client, std::move(arguments),
-                          [&to = replies[i], &bytes, &call](reply x) {
-                            to = core::within_limit(
-                              std::move(x), bytes,
-                              call.host.max_transaction_reply_bytes());
+                          [&exec, i](reply x) {
+                            keep_reply(*exec, i, std::move(x));
                           }});
       continue;
     }
@@ -168,14 +177,12 @@ void exec_at_leader(redis_call& call, const core::keyspace& ks,
     if (replies[i].is_error())
       continue;
     bytes += spec->has(flag::script) ? arguments[1].size() : 0;
-    if (bytes > max_script_bytes_in_transaction) {
-      call.done(discarded("its scripts are too large; split the transaction"));
-      return;
-    }
     writes = writes || spec->writes;
     exec->sent.push_back(i);
     list.commands.push_back(std::move(arguments));
   }
+  if (bytes > max_bytes_at_gateway)
+    return call.done(discarded(too_large_at_gateway));
   exec->op
     = call.operations().at_leader(keys.key(), keys.slot(), operation, writes);
   exec->done = std::move(call.done);

@@ -22,6 +22,8 @@ void port_monitor::end(command_trace trace, const redis_client& client,
     statistics.count_error(result.text);
   if (trace.spec == nullptr || trace.spec->has(core::command_flag::hidden))
     return;
+  if (trace.is_queued && !result.is_error())
+    return;
   auto& counters = statistics.of(trace.spec->name);
   if (trace.is_rejected) {
     ++counters.rejected;

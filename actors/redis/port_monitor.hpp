@@ -21,6 +21,8 @@ struct command_trace {
   /// The keyspace that the arguments belong to.
   std::string_view keyspace;
   bool is_rejected = false;
+  /// It counts when its transaction runs.
+  bool is_queued = false;
 };
 
 class port_monitor {

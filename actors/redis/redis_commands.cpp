@@ -63,6 +63,57 @@ const core::command_spec& row_of(std::string_view name) {
   return spec != nullptr ? *spec : unknown;
 }
 
+/// The error for a write to several keys of which one is too large, or nil. It
+/// must be found before the first key is written.
+reply check_key_sizes(const redis_call& call) {
+  const auto& spec = *call.spec;
+  if (!spec.writes || spec.keys.first == spec.keys.last
+      || spec.has(flag::script))
+    return {};
+  auto limit = call.host.max_key_bytes();
+  for (auto key : spec.keys_in(call.arguments))
+    if (key.size() > limit)
+      return reply::error("ERR the key is too large: "
+                          + std::to_string(key.size()) + " bytes, the limit is "
+                          + std::to_string(limit));
+  return {};
+}
+
+reply describe_error(const client_answer& a) {
+  auto text = a.text.empty() ? std::string{to_string(a.code)} : a.text;
+  // NOREPLICAS already means that the write may have happened.
+  if (a.maybe_written && a.code != errc::quorum_not_met)
+    return reply::error("UNKNOWN " + text);
+  switch (a.code) {
+    case errc::empty_key:
+      return reply::error(
+        "ERR an empty key cannot be written: use a key of at least one byte");
+    case errc::key_too_large:
+      return reply::error("ERR the key is too large: " + text);
+    // What clients of a Redis Cluster ask again for.
+    case errc::overloaded:
+    case errc::behind:
+    case errc::timed_out:
+    case errc::deadline_expired:
+    case errc::connection_lost:
+    case errc::stale_epoch:
+    case errc::not_owner:
+      return reply::error("TRYAGAIN " + text);
+    case errc::unavailable:
+    case errc::shutting_down:
+    case errc::disk_lost:
+      return reply::error("CLUSTERDOWN " + text);
+    case errc::quorum_not_met:
+      return reply::error("NOREPLICAS " + text);
+    case errc::read_only:
+      return reply::error("READONLY " + text);
+    case errc::disk_full:
+      return reply::error("MISCONF " + text);
+    default:
+      return reply::error("ERR " + text);
+  }
+}
+
 } // namespace
 
 redis_request::redis_request(std::vector<std::string> line)
@@ -144,6 +195,8 @@ void run_command(const core::command_spec& spec, redis_call call) {
     send_to_partition(std::move(call), *ks);
   } else if (spec.needs_linearizable()) {
     call.done(needs_linearizable(spec));
+  } else if (auto error = check_key_sizes(call); error.is_error()) {
+    call.done(std::move(error));
   } else if (spec.handler != nullptr) {
     spec.handler(call);
   } else if (!spec.is_value_command()) {
@@ -226,44 +279,22 @@ operation_factory operations_of(const redis_host& host,
 }
 
 core::reply partly_applied(const core::reply& error) {
-  return reply::error("UNKNOWN the command may be partly applied; read its "
-                      "keys before you retry ("
-                      + error.text + ")");
+  auto result = reply::error("UNKNOWN the command may be partly applied; read "
+                             "its keys before you retry ("
+                             + error.text + ")");
+  result.number = error.number;
+  return result;
+}
+
+bool may_have_applied(const core::reply& error) {
+  return error.text.rfind("UNKNOWN ", 0) == 0
+         || error.text.rfind("NOREPLICAS ", 0) == 0;
 }
 
 core::reply error_of(const client_answer& a) {
-  auto text = a.text.empty() ? std::string{to_string(a.code)} : a.text;
-  // NOREPLICAS already means that the write may have happened.
-  if (a.maybe_written && a.code != errc::quorum_not_met)
-    return reply::error("UNKNOWN " + text);
-  switch (a.code) {
-    case errc::empty_key:
-      return reply::error(
-        "ERR an empty key cannot be written: use a key of at least one byte");
-    case errc::key_too_large:
-      return reply::error("ERR the key is too large: " + text);
-    // What clients of a Redis Cluster ask again for.
-    case errc::overloaded:
-    case errc::behind:
-    case errc::timed_out:
-    case errc::deadline_expired:
-    case errc::connection_lost:
-    case errc::stale_epoch:
-    case errc::not_owner:
-      return reply::error("TRYAGAIN " + text);
-    case errc::unavailable:
-    case errc::shutting_down:
-    case errc::disk_lost:
-      return reply::error("CLUSTERDOWN " + text);
-    case errc::quorum_not_met:
-      return reply::error("NOREPLICAS " + text);
-    case errc::read_only:
-      return reply::error("READONLY " + text);
-    case errc::disk_full:
-      return reply::error("MISCONF " + text);
-    default:
-      return reply::error("ERR " + text);
-  }
+  auto result = describe_error(a);
+  result.number = static_cast<int64_t>(a.code);
+  return result;
 }
 
 } // namespace covey::redis

@@ -106,5 +106,7 @@ core::value_state state_of(client_answer& a);
 core::reply error_of(const client_answer& a);
 /// The reply of a command that has failed with `error` after writing something.
 core::reply partly_applied(const core::reply& error);
+/// Whether a command that has failed with `error` may have had an effect.
+bool may_have_applied(const core::reply& error);
 
 } // namespace covey::redis

@@ -63,6 +63,15 @@ public:
   /// Deletes all that a keyspace has.
   virtual void empty_keyspace(const std::string& name, reply_to done) = 0;
 
+  /// Adds a command to the node's request metrics. The gateway does not count
+  /// what `ask` sends, because that is not one request for each command.
+  virtual void count_command(size_t database, client_verb verb, errc outcome,
+                             uint64_t duration_us)
+    = 0;
+  /// Counts writes to a leaderless keyspace that share the request of another,
+  /// which its coordinator counts.
+  virtual void count_shared_writes(size_t count) = 0;
+
   virtual port_workers& workers() = 0;
   virtual shared_port_state& shared() = 0;
   virtual port_access& access() = 0;
@@ -102,9 +111,13 @@ public:
   virtual size_t most_answer_bytes() const {
     return 32 << 20;
   }
-  /// Leaves room for the errors that replace further replies.
+  /// Of a transaction in a leaderless keyspace.
   size_t max_transaction_reply_bytes() const {
     return most_answer_bytes() / 8 * 7;
+  }
+  /// limits.key-bytes.
+  virtual size_t max_key_bytes() const {
+    return 1024;
   }
   /// Scripts that clients have sent, by the SHA-1 of their text.
   virtual known_scripts& scripts() = 0;

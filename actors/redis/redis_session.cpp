@@ -1,6 +1,7 @@
 #include "covey/actors/redis/redis_session.hpp"
 
 #include "covey/actors/redis/blocked_clients.hpp"
+#include "covey/actors/redis/command_outcomes.hpp"
 #include "covey/actors/redis/leaderless_rules.hpp"
 #include "covey/actors/redis/port_access.hpp"
 #include "covey/actors/redis/pubsub_commands.hpp"
@@ -17,12 +18,39 @@ namespace {
 
 using core::reply;
 
-void count_request(const core::command_spec& spec, client_activity& activity) {
-  auto verb = spec.writes            ? client_verb::put
-              : spec.has(flag::scan) ? client_verb::scan
-                                     : client_verb::get;
-  if (verb != client_verb::get || spec.keys.first != 0)
-    ++activity.requests[static_cast<size_t>(verb)];
+started_command note_start(const redis_host& host,
+                           const connection_state& connection,
+                           const core::command_spec& spec) {
+  const auto& multi = connection.multi;
+  started_command result{{&spec, connection.next_database()},
+                         connection.active_us,
+                         multi.is_open() && !spec.has(flag::no_queue)};
+  if (!spec.has(flag::runs_queue))
+    return result;
+  auto commands = std::make_shared<std::vector<counted_command>>();
+  commands->reserve(multi.size());
+  auto database = connection.client.database;
+  for (const auto& x : multi.requests()) {
+    commands->push_back({x.spec, database});
+    database = database_after(host, x, database);
+  }
+  result.transaction = std::move(commands);
+  return result;
+}
+
+/// The error that replaces a reply that is too large. Only a read can fail at
+/// this point. The reply of a write is limited while that can still be undone.
+std::optional<reply> check_reply_size(const redis_host& host,
+                                      const core::command_spec& spec,
+                                      const reply& x) {
+  if (spec.writes || spec.has(flag::runs_queue))
+    return std::nullopt;
+  auto size = min_reply_bytes(x);
+  if (size <= host.most_answer_bytes())
+    return std::nullopt;
+  return reply::error("ERR the reply is too large ("
+                      + std::to_string(size >> 20)
+                      + " MB): request less data at a time");
 }
 
 /// The memory of the arguments from `first` on.
@@ -94,6 +122,12 @@ bool redis_session::next_command() {
     parsed_bytes_ = 0;
     state_->multi.abort();
     state_->closing = found == outcome::error;
+    if (!xs.empty())
+      count_outcome(
+        host_,
+        {{redis_request{std::move(xs)}.spec, state_->next_database()},
+         host_.now_us()},
+        reply::error(parser_.error));
     refuse(parser_.error);
     if (state_->closing)
       return false;
@@ -252,7 +286,8 @@ bool redis_session::may_publish() const {
 void redis_session::start(redis_request request) {
   auto number = first_slot_ + slots_.size();
   const auto& spec = *request.spec;
-  count_request(spec, activity_);
+  if (auto verb = verb_of(spec))
+    ++activity_.requests[static_cast<size_t>(*verb)];
   auto& entry = slots_.emplace_back();
   entry.trace
     = host_.monitor().begin(spec, request.arguments, state_->next_database());
@@ -279,10 +314,17 @@ void redis_session::start(redis_request request) {
   }
   if (is_exclusive(request))
     alone_ = number;
+  auto started = note_start(host_, *state_, spec);
+  entry.trace.is_queued = started.is_queued;
+  // A command counts even if its session ends first.
   run(std::move(request), pipelined,
-      [weak = weak_from_this(), number](const reply& x) {
+      [&host = host_, weak = weak_from_this(), number,
+       started = std::move(started)](const reply& x) {
+        auto error = check_reply_size(host, *started.spec, x);
+        const auto& result = error ? *error : x;
+        count_outcome(host, started, result);
         if (auto self = weak.lock())
-          self->finish(number, x);
+          self->finish(number, result);
       });
 }
 
@@ -334,13 +376,7 @@ void redis_session::run(redis_request request, bool pipelined, reply_to done) {
 void redis_session::finish(uint64_t number, const reply& x) {
   auto& done = slots_[number - first_slot_];
   host_.monitor().end(std::move(done.trace), state_->client, x);
-  if (auto size = min_reply_bytes(x); size > host_.most_answer_bytes())
-    write_reply(reply::error("ERR the reply is too large ("
-                             + std::to_string(size >> 20)
-                             + " MB): request less data at a time"),
-                state_->client.protocol, done.bytes);
-  else
-    write_reply(x, state_->client.protocol, done.bytes);
+  write_reply(x, state_->client.protocol, done.bytes);
   slot_bytes_ = slot_bytes_ - done.argument_bytes + done.bytes.size();
   scripts_in_flight_ -= done.is_script ? 1 : 0;
   usual_answer_ = std::max(done.bytes.size(), usual_answer_ / 4 * 3);

@@ -22,6 +22,11 @@ reply aborted(const std::string& why) {
   return reply::error("EXECABORT Transaction discarded: after WATCH, " + why);
 }
 
+reply replies_too_large() {
+  return reply::error("ERR the replies are too large, so this command was not "
+                      "applied: use smaller transactions");
+}
+
 using key_versions = std::map<std::string, uint64_t>;
 
 /// An error is sent to `call.done` instead.
@@ -125,7 +130,8 @@ size_t redis_transaction::end_of_group(size_t first) const {
 /// Those that are answered at once are run by the loop, so that the stack does
 /// not grow with them.
 void redis_transaction::go_on() {
-  while (begun_ < left_.size()) {
+  while (begun_ < left_.size()
+         && bytes_ <= host_.max_transaction_reply_bytes()) {
     if (!host_.slicer().has_time()) {
       host_.slicer().run([self = shared_from_this()] {
         self->go_on();
@@ -148,15 +154,24 @@ void redis_transaction::go_on() {
     if (--running_ > 0)
       return;
   }
+  for (; begun_ < left_.size(); ++begun_)
+    answers_[left_[begun_]] = replies_too_large();
   charge_.resize(0);
   done_(reply::array(std::move(answers_)));
 }
 
 void redis_transaction::keep(size_t command, reply x) {
   commands_[command].arguments.clear();
-  answers_[command] = core::within_limit(std::move(x), bytes_,
-                                         host_.max_transaction_reply_bytes());
-  charge_.resize(bytes_);
+  auto bytes = core::approximate_size(x);
+  bytes_ += bytes;
+  // The reply of a write may be the only copy of what it has removed.
+  if (bytes_ > host_.max_transaction_reply_bytes()
+      && !commands_[command].spec->writes) {
+    answers_[command] = replies_too_large();
+    return;
+  }
+  answers_[command] = std::move(x);
+  charge_.resize(charge_.bytes() + bytes);
 }
 
 void redis_transaction::run_if_same(watched_keys watched) {
@@ -226,7 +241,8 @@ reply redis_transaction::find_changed(const watched_keys& watched) const {
 
 void redis_transaction::run_on_key(const std::string& key,
                                    std::optional<uint64_t> watched_version) {
-  // The first step keeps the list from being empty.
+  // The first step keeps the list from being empty, and tells a mergeable
+  // keyspace that this is a transaction.
   std::vector<std::vector<std::string>> steps{{"exists", key}};
   std::vector<size_t> included;
   size_t bytes = 0;
@@ -243,6 +259,7 @@ void redis_transaction::run_on_key(const std::string& key,
     }
     steps.push_back(std::move(*step));
   }
+  host_.count_shared_writes(std::max<size_t>(included.size(), 1) - 1);
   auto op = operations_of(host_, *client_)
               .transact(key, {std::move(steps), watched_version,
                               host_.max_transaction_reply_bytes()});

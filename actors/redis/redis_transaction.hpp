@@ -72,8 +72,7 @@ private:
   size_t begun_ = 0;
   /// Not answered yet.
   size_t running_ = 0;
-  /// Of the answers; those that do not fit are replaced, for their commands
-  /// were executed.
+  /// Of the answers. Once it exceeds the limit, no further command starts.
   size_t bytes_ = 0;
   /// Counts those bytes against the node's memory for clients.
   core::answer_charge charge_ = host_.memory().charge();

@@ -153,8 +153,10 @@ reply run_script(const core::command_spec& spec,
   };
   auto outcome = run_lua(
     {arguments, !spec.writes, max_value_script_us, call.context.random, run});
-  if (outcome.exceeded_limit)
+  if (outcome.exceeded_limit) {
     call.state = std::move(before);
+    call.state.exceeded_limit = true;
+  }
   return std::move(outcome.answer);
 }
 

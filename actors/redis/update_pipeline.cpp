@@ -27,8 +27,10 @@ void update_pipeline::send_next(redis_host& host,
     waiting_.erase(key);
     return;
   }
-  auto op = operations.transact(key, {std::move(next.steps), std::nullopt,
-                                      host.max_transaction_reply_bytes()});
+  host.count_shared_writes(next.steps.size() - 1);
+  auto op
+    = operations.transact(key, {std::move(next.steps), std::nullopt,
+                                host.max_transaction_reply_bytes(), true});
   send_update(host, std::move(op),
               [self = shared_from_this(), &host, operations, key,
                clients = std::move(next.clients)](const core::reply& x) {

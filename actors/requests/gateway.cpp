@@ -1,6 +1,7 @@
 #include "covey/actors/requests/gateway.hpp"
 
 #include "covey/actors/node/outbox.hpp"
+#include "covey/actors/requests/response_queue.hpp"
 #include "covey/messages/burst.hpp"
 #include "covey/messages/convert.hpp"
 
@@ -15,14 +16,6 @@ const char* name_of(client_verb verb) {
   if (verb == client_verb::put)
     return "put";
   return verb == client_verb::get ? "get" : "scan";
-}
-
-client_answer late_read_error(client_verb verb) {
-  client_answer result;
-  result.verb = verb;
-  result.code = errc::timed_out;
-  result.text = "the read finished after its deadline; use a longer timeout";
-  return result;
 }
 
 } // namespace
@@ -142,22 +135,22 @@ void gateway_state::submit(client_op&& op, const std::string& keyspace,
       code = errc::overloaded;
       error = limit;
     }
+  const auto* ks = view_->find_keyspace(keyspace);
+  auto counts = !std::holds_alternative<client_asker_actor>(request.recipient);
+  if (counts && ks != nullptr)
+    request.latencies = &config_.latencies->of(ks->id, ks->name);
   if (code != errc::none) {
-    ++node_->worker.counters.refused;
-    if (const auto* ks = view_->find_keyspace(keyspace))
-      config_.latencies->of(ks->id, ks->name).add(op.verb(), code, 0);
-    client_answer refusal;
+    node_->worker.counters.refused += counts ? 1 : 0;
+    if (request.latencies != nullptr)
+      request.latencies->add(op.verb(), code, 0);
+    auto refusal = error_response(code, std::move(error));
     refusal.verb = op.verb();
-    refusal.code = code;
-    refusal.text = std::move(error);
     respond(request, refusal, session);
     return;
   }
   if (op.find<client_scan>() == nullptr && !op.key.empty())
     hot_keys_.note(op.keyspace, op.key);
-  const auto* ks = view_->find_keyspace(op.keyspace);
   request.reservation = admission_->reserve(op, session);
-  request.latencies = &config_.latencies->of(ks->id, ks->name);
   if (node_->log->should_log(spdlog::level::debug))
     node_->log->debug("gateway: {} of {:?} in {} for {:?}", name_of(op.verb()),
                       op.key, ks->name,
@@ -184,10 +177,15 @@ void gateway_state::on_responses(client_answers& batch) {
     if (held.verb != client_verb::put && response.code == errc::none
         && held.deadline_us < now_us) {
       ++node_->worker.counters.answers_late;
-      response = late_read_error(response.verb);
+      response = error_response(
+        errc::timed_out,
+        "the read finished after its deadline; use a longer timeout");
+      response.verb = held.verb;
     }
-    request->latencies->add(held.verb, response.code,
-                            now_us - std::min(now_us, held.admitted_us));
+    if (request->latencies != nullptr)
+      count_request(*request->latencies, node_->worker.counters, held.verb,
+                    cause_of(response),
+                    now_us - std::min(now_us, held.admitted_us));
     respond(*request, response, session);
     response.charge = {};
     requests_.remove(id);

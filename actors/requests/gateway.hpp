@@ -48,6 +48,7 @@ private:
                  client_asker_actor>
       recipient;
     admission::reservation reservation;
+    /// Null for a front end, which counts its commands itself.
     keyspace_latencies* latencies = nullptr;
   };
 

@@ -1,5 +1,8 @@
 #include "covey/actors/requests/request_latencies.hpp"
 
+#include "covey/core/redis/reply.hpp"
+#include "covey/messages/client_operations.hpp"
+
 #include <algorithm>
 #include <map>
 #include <string_view>
@@ -39,6 +42,13 @@ request_outcome outcome_of(errc code) {
   }
 }
 
+errc cause_of(const client_answer& x) {
+  auto is_error_reply
+    = !x.reply.empty()
+      && x.reply.front() == static_cast<char>(core::reply::kind::error);
+  return x.code == errc::none && is_error_reply ? errc::bad_message : x.code;
+}
+
 void latency_histogram::add(uint64_t us) {
   auto bound = std::lower_bound(bounds_us.begin(), bounds_us.end(), us);
   add_to(counts_[static_cast<size_t>(bound - bounds_us.begin())], 1);
@@ -55,6 +65,14 @@ void keyspace_latencies::add(const keyspace_latencies& other) {
   for (size_t verb = 0; verb < verbs; ++verb)
     for (size_t outcome = 0; outcome < request_outcomes; ++outcome)
       histograms_[verb][outcome].add(other.histograms_[verb][outcome]);
+}
+
+void count_request(keyspace_latencies& latencies, node_counters& counters,
+                   client_verb verb, errc code, uint64_t us) {
+  latencies.add(verb, code, us);
+  if (code != errc::none)
+    ++(outcome_of(code) == request_outcome::refused ? counters.refused
+                                                    : counters.failed);
 }
 
 keyspace_latencies& request_latencies::of(uint32_t id,

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/actors/node/node_statistics.hpp"
 #include "covey/messages/error_code.hpp"
 #include "covey/messages/local.hpp"
 
@@ -30,6 +31,12 @@ enum class request_outcome : uint8_t {
 inline constexpr size_t request_outcomes = 5;
 
 request_outcome outcome_of(errc code);
+
+struct client_answer;
+
+/// The code of a response, or `bad_message` if its command has replied with an
+/// error such as WRONGTYPE.
+errc cause_of(const client_answer& x);
 
 /// One thread writes, any may read: so adding costs no more than for a plain
 /// number.
@@ -87,6 +94,11 @@ private:
     histograms_;
 };
 
+/// Counts an admitted request or a Redis command that has ended, in the
+/// histogram and in the counters of errors.
+void count_request(keyspace_latencies& latencies, node_counters& counters,
+                   client_verb verb, errc code, uint64_t us);
+
 /// Those of all keyspaces. One thread writes, any may read.
 class request_latencies {
 public:
@@ -109,7 +121,7 @@ private:
   std::atomic<size_t> size_{0};
 };
 
-/// By worker.
+/// One for each gateway and each worker of the Redis port.
 using worker_latencies = std::vector<std::shared_ptr<request_latencies>>;
 
 /// The node's histograms, with one entry for each keyspace name. Any thread may

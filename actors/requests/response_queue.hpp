@@ -31,8 +31,6 @@ public:
            client_answer response) {
     response.id = id;
     response.verb = verb;
-    if (response.code != errc::none)
-      ++node_->worker.counters.failed;
     batches_.add(to, std::move(response));
   }
   /// Responds to `r` and records its latency.

@@ -146,9 +146,11 @@ reply merge_commands::evaluate(const line& arguments,
 }
 
 reply merge_commands::read(const line& arguments) {
-  if (read_cost_ > max_read_cost)
+  if (read_cost_ > max_read_cost) {
+    exceeded_limit_ = true;
     return reply::error("ERR the transaction reads too much data: read the key "
                         "once, after EXEC");
+  }
   read_cost_ += editor_.bytes()
                 + read_cost_per_element * editor_.entries().elements.size();
   auto state = editor_.entries().render();

@@ -55,7 +55,7 @@ public:
   /// Replaces the key with a packed value. 0 means that it does not expire.
   reply assign(std::string_view packed, uint64_t expires_at_ms);
 
-  /// Whether a command has failed because of `merge_limits`.
+  /// Whether a command has failed because of a limit.
   bool exceeded_limit() const {
     return exceeded_limit_;
   }

@@ -68,12 +68,24 @@ merge_result merge_write::run_batch(std::string_view payload,
     return malformed("batch");
   std::string replies;
   size_t reply_bytes = 0;
+  auto is_transaction = false;
   for (size_t i = 0; i < count; ++i) {
     auto arguments = decode_arguments(in.bytes());
     if (!arguments)
       return malformed("batch");
-    replies += encode(within_limit(commands.run(*arguments), reply_bytes,
-                                   max_batch_reply_bytes));
+    // That command is EXISTS. Other batches are pipelines of separate writes.
+    is_transaction
+      = is_transaction || (i == 0 && arguments->front() == "exists");
+    auto next = commands.run(*arguments);
+    if (is_transaction && commands.exceeded_limit())
+      return {merge_refusal::over_limit,
+              "the transaction was not applied: " + reason_of(next)};
+    reply_bytes += approximate_size(next);
+    if (reply_bytes > max_batch_reply_bytes)
+      return {merge_refusal::over_limit,
+              "the replies would be too large, so the operation was not "
+              "applied; request less data at a time"};
+    replies += encode(next);
   }
   return {merge_refusal::none, encode_array(count, replies)};
 }

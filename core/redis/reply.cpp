@@ -51,13 +51,6 @@ bool read(byte_reader& in, reply& out, int depth) {
   return in.ok();
 }
 
-size_t approximate_size(const reply& x) {
-  auto result = x.text.size() + 16;
-  for (const auto& item : x.items)
-    result += approximate_size(item);
-  return result;
-}
-
 } // namespace
 
 reply reply::real(double x) {
@@ -68,14 +61,11 @@ reply reply::real(double x) {
   return {kind::real, 0, {text.data(), end}, {}};
 }
 
-reply within_limit(reply x, size_t& used, size_t limit) {
-  auto size = approximate_size(x);
-  if (used + size > limit)
-    return reply::error(
-      "ERR the command was executed, but the transaction's replies are too "
-      "large to return: use smaller transactions");
-  used += size;
-  return x;
+size_t approximate_size(const reply& x) {
+  auto result = x.text.size() + 16;
+  for (const auto& item : x.items)
+    result += approximate_size(item);
+  return result;
 }
 
 std::string encode(const reply& x) {

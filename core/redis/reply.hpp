@@ -43,6 +43,7 @@ struct reply {
   };
 
   kind what = kind::nil;
+  /// Of an error: the `errc` that has caused it, or 0. That does not travel.
   int64_t number = 0;
   std::string text;
   std::vector<reply> items;
@@ -94,9 +95,8 @@ struct reply {
   }
 };
 
-/// One reply of a transaction whose earlier replies take `used` bytes. Returns
-/// `x` and adds its size, or returns an error if that would exceed `limit`.
-reply within_limit(reply x, size_t& used, size_t limit);
+/// What a reply counts against the limit of a transaction.
+size_t approximate_size(const reply& x);
 
 /// Between nodes: the kind, then the number, the text, or the items.
 std::string encode(const reply& x);

@@ -22,6 +22,8 @@ struct value_state {
   /// keyspace's own is for other values.
   bool keeps_expiry = false;
   bool changed = false;
+  /// The command has reached a limit that also undoes its transaction.
+  bool exceeded_limit = false;
   /// Set if the store records types: the value is a string, whatever it begins
   /// with.
   bool is_string = false;

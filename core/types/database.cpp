@@ -15,8 +15,7 @@ void database::fail(operation_status status, std::string text) {
 }
 
 void database::fail_damaged() {
-  fail(operation_status::storage_failed,
-       "the partition's leader cannot read its data; check its log and disk");
+  fail(operation_status::storage_failed, std::string{damaged_rows_text});
 }
 
 operation_status database::status() {

@@ -24,6 +24,10 @@ enum class operation_status : uint8_t {
   storage_failed = 5,
 };
 
+/// The text of `storage_failed`.
+inline constexpr std::string_view damaged_rows_text
+  = "the partition's leader cannot read its data; check its log and disk";
+
 /// Keep one operation well below the election timeout.
 struct operation_limits {
   size_t key_bytes = 1024;

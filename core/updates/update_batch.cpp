@@ -58,7 +58,7 @@ std::optional<update_result> update_batch::skip(const update_command& command,
   return std::nullopt;
 }
 
-reply update_batch::run(const update_command& command) {
+bool update_batch::run(const update_command& command) {
   command_context context;
   context.now_ms = context_.now_ms;
   context.max_value_bytes = context_.max_value_bytes;
@@ -68,16 +68,40 @@ reply update_batch::run(const update_command& command) {
   next.expires_at_ms = state_.expires_at_ms;
   auto answer
     = (*context_.run)(command.body->steps[replies_.size()], next, context);
+  auto bytes = approximate_size(answer);
+  auto fail = [this](reply error) {
+    replies_.push_back(std::move(error));
+    return false;
+  };
+  if (next.exceeded_limit)
+    return fail(std::move(answer));
+  if (next.changed && next.value
+      && next.value->size() > context_.max_value_bytes)
+    return fail(reply::error("ERR the value would be too large: split it, or "
+                             "raise limits.value-bytes"));
+  if (command_bytes_ + bytes > command.body->max_reply_bytes)
+    return fail(reply::error("ERR the replies would be too large, so the "
+                             "operation was not applied; request less data at "
+                             "a time"));
+  command_bytes_ += bytes;
+  replies_.push_back(std::move(answer));
   if (!next.changed)
-    return answer;
-  if (next.value && next.value->size() > context_.max_value_bytes)
-    return reply::error("ERR the value would be too large: split it, or raise "
-                        "limits.value-bytes");
+    return true;
   if (next.value && next.expires_at_ms == 0 && !next.keeps_expiry)
     next.expires_at_ms = command.default_expiry_ms;
+  if (!before_command_)
+    before_command_ = std::move(state_);
   state_ = std::move(next);
-  command_changed_ = true;
-  return answer;
+  return true;
+}
+
+void update_batch::roll_back(const update_command& command) {
+  if (auto before = std::exchange(before_command_, std::nullopt))
+    state_ = std::move(*before);
+  results_.push_back(
+    {command.ticket, update_outcome::done, encode(replies_.back()), nullptr});
+  replies_.clear();
+  command_bytes_ = 0;
 }
 
 bool update_batch::step(const update_command& command, bool seen_elsewhere) {
@@ -89,8 +113,10 @@ bool update_batch::step(const update_command& command, bool seen_elsewhere) {
       return true;
     }
   }
-  replies_.push_back(
-    within_limit(run(command), command_bytes_, command.body->max_reply_bytes));
+  if (!run(command) && !command.body->is_pipeline) {
+    roll_back(command);
+    return true;
+  }
   if (replies_.size() < command.body->steps.size())
     return false;
   finish(command);
@@ -100,7 +126,7 @@ bool update_batch::step(const update_command& command, bool seen_elsewhere) {
 void update_batch::finish(const update_command& command) {
   auto replies = std::exchange(replies_, {});
   reply_bytes_ += std::exchange(command_bytes_, 0);
-  auto wrote = std::exchange(command_changed_, false);
+  auto wrote = std::exchange(before_command_, std::nullopt).has_value();
   auto& result = results_.emplace_back();
   result.ticket = command.ticket;
   if (wrote && !changed_ && live_values_ > 1 && !command.latest_only) {

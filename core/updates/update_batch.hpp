@@ -70,7 +70,11 @@ private:
   /// The result of a command that must not run.
   std::optional<update_result> skip(const update_command& command,
                                     bool seen_elsewhere) const;
-  reply run(const update_command& command);
+  /// Runs the next step and adds its reply. Returns false, without an effect,
+  /// if the step has reached a limit.
+  bool run(const update_command& command);
+  /// Undoes the earlier steps. The last reply becomes that of the command.
+  void roll_back(const update_command& command);
   void finish(const update_command& command);
 
   record base_;
@@ -88,7 +92,8 @@ private:
   // The command in progress.
   std::vector<reply> replies_;
   size_t command_bytes_ = 0;
-  bool command_changed_ = false;
+  /// The state before its first change.
+  std::optional<value_state> before_command_;
 };
 
 } // namespace covey::core

@@ -20,14 +20,18 @@ struct key_transaction {
   std::vector<std::vector<std::string>> steps;
   /// If set, the steps run only if the key has this `key_version`.
   std::optional<uint64_t> expected_version;
-  /// Replies beyond this total size are replaced by an error.
+  /// Of all replies together.
   size_t max_reply_bytes = SIZE_MAX;
+  /// The steps are separate commands. One that reaches a limit fails alone,
+  /// instead of undoing the others.
+  bool is_pipeline = false;
 };
 
 enum class update_kind : uint8_t {
   /// One step, answered with its reply.
   single,
-  /// Answered with an array of replies, or nil if the version differs.
+  /// Answered with an array of replies, nil if the version differs, or an error
+  /// if it has reached a limit.
   transaction,
   /// No steps: a quorum read that found a contested value.
   read,

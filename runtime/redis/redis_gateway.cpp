@@ -34,6 +34,15 @@ socket_loop(redis_gateway_state::pointer broker) {
   return static_cast<caf::io::network::default_multiplexer&>(*broker->loop());
 }
 
+core::reply flush_error(errc code, const std::string& text) {
+  auto result = core::reply::error(
+    code == errc::timed_out
+      ? "UNKNOWN " + text + "; it may still complete, so check DBSIZE first"
+      : "ERR " + text);
+  result.number = static_cast<int64_t>(code);
+  return result;
+}
+
 } // namespace
 
 /// A message that an actor sends to itself is handled before the loop polls its
@@ -501,6 +510,19 @@ void redis_gateway_state::ask(std::vector<client_op> ops, answers_to done) {
   board_.add(std::move(ops), std::move(done), now_ms());
 }
 
+void redis_gateway_state::count_command(size_t database, client_verb verb,
+                                        errc outcome, uint64_t duration_us) {
+  auto& worker = with_.node->worker;
+  const auto& keyspace = config_->databases[database];
+  auto id = core::keyspace_id(keyspace);
+  count_request(config_->latencies[worker.index]->of(id, keyspace),
+                worker.counters, verb, outcome, duration_us);
+  // Other policies count at the coordinator.
+  if (const auto* ks = view_->find_keyspace(id);
+      ks != nullptr && ks->is_linearizable() && verb != client_verb::scan)
+    ++(verb == client_verb::put ? worker.counters.puts : worker.counters.gets);
+}
+
 void redis_gateway_state::empty_keyspace(const std::string& keyspace,
                                          redis::reply_to done) {
   wire::KeyspaceRequest request;
@@ -512,13 +534,13 @@ void redis_gateway_state::empty_keyspace(const std::string& keyspace,
               std::move(request))
     .then(
       [this, done](const wire::KeyspaceReply& x) {
-        done(x.code() == 0 ? core::reply::ok()
-                           : core::reply::error("ERR " + x.text()));
+        done(x.code() == 0
+               ? core::reply::ok()
+               : flush_error(static_cast<errc>(x.code()), x.text()));
         flush();
       },
       [this, done](const caf::error&) {
-        done(core::reply::error("ERR the flush timed out and may still "
-                                "complete: check DBSIZE before you retry"));
+        done(flush_error(errc::timed_out, "the flush timed out"));
         flush();
       });
 }

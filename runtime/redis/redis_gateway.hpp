@@ -10,6 +10,7 @@
 #include "covey/actors/redis/port_access.hpp"
 #include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/actors/redis/redis_session.hpp"
+#include "covey/actors/requests/request_latencies.hpp"
 #include "covey/messages/handles.hpp"
 #include "covey/messages/loop_actor.hpp"
 #include "covey/messages/network/connection_factory.hpp"
@@ -44,6 +45,7 @@ struct redis_gateway_config {
   network::tls_context_ptr tls;
   /// limits.client-answer-mb.
   uint64_t client_answer_bytes = 16 << 20;
+  size_t max_key_bytes = 1024;
   size_t max_clients = 10'000;
   /// 0: clients may be silent for as long as they like.
   uint64_t idle_ms = 0;
@@ -52,6 +54,8 @@ struct redis_gateway_config {
   bool cluster = true;
   redis_users users;
   std::shared_ptr<client_registry> clients;
+  /// By worker.
+  worker_latencies latencies;
   uint64_t started_us = uptime_us();
 };
 
@@ -82,6 +86,11 @@ public:
 
   void ask(std::vector<client_op> ops, answers_to done) override;
   void empty_keyspace(const std::string& name, redis::reply_to done) override;
+  void count_command(size_t database, client_verb verb, errc outcome,
+                     uint64_t duration_us) override;
+  void count_shared_writes(size_t count) override {
+    with_.node->worker.counters.puts += count;
+  }
   redis::port_workers& workers() override {
     return mail_->workers;
   }
@@ -133,6 +142,9 @@ public:
   }
   size_t most_answer_bytes() const override {
     return 2 * config_->client_answer_bytes;
+  }
+  size_t max_key_bytes() const override {
+    return config_->max_key_bytes;
   }
   redis::known_scripts& scripts() override {
     return *scripts_;

@@ -25,6 +25,7 @@ std::shared_ptr<redis_gateway_config> open_redis_port(const node_config& config,
   out->socket = *socket;
   out->socket_owner.emplace(*socket);
   out->client_answer_bytes = config.limits.client_answer_mb << 20;
+  out->max_key_bytes = config.limits.key_bytes;
   out->max_clients = at.clients;
   out->idle_ms
     = static_cast<uint64_t>(std::chrono::milliseconds{at.idle}.count());

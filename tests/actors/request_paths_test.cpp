@@ -104,12 +104,11 @@ CAF_TEST(the planner names the replicas that a level lacks) {
   CAF_CHECK(cx.planner.requirement(r) == nullptr);
 }
 
-CAF_TEST(a rejected retry counts as failed and may have been written) {
+CAF_TEST(a rejected retry may have been written) {
   auto& r = pending(client_verb::put);
   r.maybe_written = true;
   cx.responses.reject(r, errc::overloaded);
   CAF_CHECK(responses(1)[0].maybe_written);
-  CAF_CHECK_EQUAL(node->worker.counters.failed.load(), 1u);
 }
 
 CAF_TEST(a write shares one buffer and finishes with its last replica) {

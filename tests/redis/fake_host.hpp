@@ -100,7 +100,19 @@ public:
   void ask(std::vector<client_op> ops, answers_to done) override {
     pending.push_back({std::move(ops), std::move(done)});
   }
-  void empty_keyspace(const std::string&, redis::reply_to done) override {
+  void count_command(size_t, client_verb verb, errc outcome,
+                     uint64_t) override {
+    ++counted[{verb, outcome}];
+  }
+  void count_shared_writes(size_t count) override {
+    shared_writes += count;
+  }
+  size_t most_answer_bytes() const override {
+    return reply_limit;
+  }
+  void empty_keyspace(const std::string& name, redis::reply_to done) override {
+    if (failures.count(name) > 0)
+      return done(core::reply::error("ERR not applied"));
     values_.clear();
     done(core::reply::ok());
   }
@@ -156,11 +168,14 @@ public:
   }
 
   std::deque<request> pending;
-  /// Requests for these keys fail.
+  /// Requests for these keys, and flushes of these keyspaces, fail.
   std::map<std::string, errc> failures;
   std::deque<std::pair<login_attempt, redis::port_access::login_handler>>
     logins;
   std::vector<std::string> log;
+  std::map<std::pair<client_verb, errc>, size_t> counted;
+  size_t shared_writes = 0;
+  size_t reply_limit = 32 << 20;
   size_t failed_logins = 0;
   size_t refusals = 0;
   uint64_t clock_us = 0;

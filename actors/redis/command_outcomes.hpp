@@ -1,0 +1,39 @@
+// Counts each Redis command once, with its outcome.
+
+#pragma once
+
+#include "covey/actors/redis/redis_commands.hpp"
+
+#include <memory>
+#include <optional>
+#include <vector>
+
+namespace covey::redis {
+
+struct counted_command {
+  const core::command_spec* spec = nullptr;
+  size_t database = 0;
+};
+
+/// What counting needs to know from the start of a command.
+struct started_command : counted_command {
+  uint64_t started_us = 0;
+  /// It is being added to a transaction. Unless that fails, it counts at EXEC.
+  bool is_queued = false;
+  /// Of EXEC: the commands that it runs.
+  std::shared_ptr<const std::vector<counted_command>> transaction{};
+};
+
+/// Nothing for a command that accesses no data, such as PING.
+std::optional<client_verb> verb_of(const core::command_spec& spec);
+
+/// `errc::none` unless `x` is an error. An ordinary command error, such as
+/// WRONGTYPE, is a `bad_message`.
+errc cause_of(const core::reply& x);
+
+/// Adds a command that has ended, and those of its transaction, to the request
+/// metrics. The latter are added to the statistics of INFO, too.
+void count_outcome(redis_host& host, const started_command& x,
+                   const core::reply& result);
+
+} // namespace covey::redis
