@@ -183,6 +183,7 @@ int check_here(const node_config& config) {
                             : nullptr;
   auto options = engine_options_of(config);
   options.compacts = false;
+  options.remembers_damage = false;
   options.shards = storage::stored_shards(directory).value_or(1);
   auto store = lock ? storage::open_wiredtiger(options, error) : nullptr;
   if (!store) {

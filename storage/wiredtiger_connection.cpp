@@ -194,7 +194,18 @@ status wiredtiger_connection::translate(int code) {
   }
 }
 
+void wiredtiger_connection::record_damage() const {
+  // The lock also keeps two dying threads from writing at once.
+  std::lock_guard<std::mutex> lock{mutex_};
+  failure error;
+  if (options_.remembers_damage && proves_damage(complaint_code_, complaint_)
+      && !replace_file(options_.directory + "/" + damage_file,
+                       complaint_ + '\n', error))
+    log("the damage cannot be recorded: " + error.text, true);
+}
+
 void wiredtiger_connection::die(const std::string& what) {
+  record_damage();
   log("the store in " + options_.directory + " " + what
         + "; exiting immediately so that no further writes are acknowledged",
       true);

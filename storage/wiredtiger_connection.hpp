@@ -69,6 +69,8 @@ private:
   static int on_message(WT_EVENT_HANDLER* handler, WT_SESSION*,
                         const char* message);
   void complain(int code, const std::string& line);
+  /// Writes `damage_file` if the last complaint proves damage.
+  void record_damage() const;
 
   wiredtiger_options options_;
   event_handler handler_;

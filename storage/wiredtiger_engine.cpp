@@ -172,6 +172,10 @@ public:
     return full;
   }
 
+  bool reserve_is_low() const override {
+    return reserve_is_low_;
+  }
+
   void checkpoint() override {
     std::lock_guard<std::mutex> lock{checkpoint_mutex_};
     int code = checkpoint_session_->checkpoint(checkpoint_session_, nullptr);
@@ -205,7 +209,9 @@ private:
   bool has_room(uint64_t free) {
     auto floor = options_.min_free_mb << 20;
     // A deletion in a B-tree rewrites a page; with runs it only appends.
-    connection_->disk_exhausted = free < floor / (runs_ ? 6 : 2);
+    auto last_resort = runs_ ? floor / 6 + runs_->rewrite_space() : floor / 2;
+    connection_->disk_exhausted = floor != 0 && free < last_resort;
+    reserve_is_low_ = free < last_resort + floor / 12;
     if (floor == 0)
       return true;
     uint64_t changed = 0;
@@ -352,6 +358,7 @@ private:
   std::thread syncer_;
   /// Held while free space is checked.
   std::mutex space_mutex_;
+  std::atomic<bool> reserve_is_low_{false};
   std::mutex upkeep_mutex_;
   /// For what never takes long.
   WT_SESSION* upkeep_session_;

@@ -16,6 +16,9 @@ namespace covey::storage {
 enum class table_type : uint8_t { btree, lsm, runs, automatic };
 enum class compression : uint8_t { none, snappy, zlib };
 
+/// Left in the directory by a process that found a damaged page; says where.
+inline constexpr const char* damage_file = "DAMAGED";
+
 struct wiredtiger_options {
   std::string directory;
   uint32_t shards = 1;
@@ -26,6 +29,8 @@ struct wiredtiger_options {
   /// False leaves the files as they are: no flushes, merges or conversion. For
   /// reading only, because the memtables would fill up.
   bool compacts = true;
+  /// False neither writes nor heeds `damage_file`, for checks of the store.
+  bool remembers_damage = true;
   table_type type = table_type::automatic;
   compression compressor = compression::none;
   /// Page size of leaves; `compression` needs 8 or more to gain anything.
@@ -56,7 +61,8 @@ struct wiredtiger_options {
 /// too full to recover.
 ///
 /// When WiredTiger panics later the line is logged and the process ends at once
-/// with exit code 70 (EX_SOFTWARE), before any acknowledgement.
+/// with exit code 70 (EX_SOFTWARE), before any acknowledgement. If the cause is
+/// damage, the store is reported as damaged from then on.
 std::unique_ptr<engine> open_wiredtiger(const wiredtiger_options& options,
                                         failure& error);
 

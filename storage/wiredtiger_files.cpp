@@ -200,6 +200,16 @@ std::optional<store_state> prepare_store(wiredtiger_options& options,
   const auto& directory = options.directory;
   auto layout_path = directory + "/LAYOUT";
   bool used = file_exists(directory + "/" + marker_file::name);
+  auto damage_path = directory + "/" + damage_file;
+  failure unread;
+  if (auto found = read_file(damage_path, unread);
+      found && options.remembers_damage) {
+    error = {failure_kind::damage,
+             "an earlier process found damage in " + directory + " ("
+               + found->substr(0, found->find('\n')) + "; remove " + damage_path
+               + " to start regardless)"};
+    return std::nullopt;
+  }
   if (!create_directory(directory, error) || !has_room(options, error))
     return std::nullopt;
   hide_from_others(directory);

@@ -29,6 +29,10 @@ public:
   void admit();
 
 private:
+  void ignore_cache_size(bool ignores);
+  /// Evicts pages, or waits for others to, while the cache is above `limit`.
+  void wait_for_room(uint64_t limit);
+
   WT_SESSION* session_;
   uint64_t counted_ = 0;
   /// Bytes that may be counted before the cache is checked again.

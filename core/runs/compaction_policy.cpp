@@ -63,6 +63,21 @@ std::optional<merge_plan> plan_merge(const manifest& x,
   return by_size ? by_size : unfinished;
 }
 
+std::optional<segment_garbage>
+plan_rewrite(const std::vector<segment_garbage>& segments,
+             uint64_t usable_bytes) {
+  constexpr uint64_t min_dead_bytes = 16 << 10;
+  auto share = [](const segment_garbage& x) {
+    return static_cast<double>(x.dead_bytes) / static_cast<double>(x.bytes);
+  };
+  std::optional<segment_garbage> best;
+  for (const auto& x : segments)
+    if (x.dead_bytes >= min_dead_bytes && x.rewrite_space() <= usable_bytes
+        && (!best || share(x) > share(*best)))
+      best = x;
+  return best;
+}
+
 bool flush_frees_space(const manifest& x, const table_condition& condition) {
   const auto& garbage = condition.garbage;
   return garbage.after_flush >= small_bytes

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <vector>
 
 namespace covey::core::runs {
 
@@ -33,6 +34,24 @@ struct table_condition {
 /// an unfinished one, so that runs do not pile up behind a long merge.
 std::optional<merge_plan> plan_merge(const manifest& x,
                                      const table_condition& condition);
+
+struct segment_garbage {
+  uint64_t id = 0;
+  uint64_t bytes = 0;
+  /// The estimated part of `bytes` that newer rows have replaced.
+  uint64_t dead_bytes = 0;
+
+  /// Disk space for a copy of the rest, with a margin for the estimate.
+  uint64_t rewrite_space() const {
+    return bytes - dead_bytes + bytes / 16;
+  }
+};
+
+/// The segment that a full disk should rewrite without its dead rows: the one
+/// with the largest share of them whose copy fits into `usable_bytes`.
+std::optional<segment_garbage>
+plan_rewrite(const std::vector<segment_garbage>& segments,
+             uint64_t usable_bytes);
 
 /// Whether flushing a memtable that is not full would free enough space.
 bool flush_frees_space(const manifest& x, const table_condition& condition);

@@ -1,8 +1,10 @@
 #include "covey/core/runs/manifest.hpp"
 
 #include "covey/core/base/bytes.hpp"
+#include "covey/core/base/check.hpp"
 
 #include <algorithm>
+#include <set>
 
 namespace covey::core::runs {
 
@@ -24,6 +26,27 @@ run_info read_run_info(byte_reader& in) {
     segment.last_key = in.bytes();
   }
   return result;
+}
+
+bool has_valid_segments(const run_info& run, std::set<uint64_t>& ids) {
+  std::string_view previous_key;
+  for (const auto& x : run.segments) {
+    auto is_placed = x.is_unconverted() ? run.segments.size() == 1
+                                        : previous_key < x.first_key
+                                            && x.first_key <= x.last_key;
+    if (!is_placed || x.marker_bytes > x.bytes || !ids.insert(x.id).second
+        || x.ends_before(run.from))
+      return false;
+    previous_key = x.last_key;
+  }
+  return true;
+}
+
+/// `inputs`: the runs with a `from` that directly precede `run`.
+bool ends_merge_of(const run_info& run, size_t inputs, std::string_view from) {
+  return run.merge_inputs == inputs
+         && (inputs == 0 || run.segments.empty()
+             || run.segments.back().ends_before(from));
 }
 
 } // namespace
@@ -56,6 +79,37 @@ bool manifest::is_converting() const {
   });
 }
 
+bool is_valid(const manifest& x) {
+  std::set<uint64_t> ids;
+  size_t inputs = 0;
+  std::string_view from;
+  for (const auto& run : x.runs) {
+    if (!has_valid_segments(run, ids))
+      return false;
+    if (run.from.empty()) {
+      if (!ends_merge_of(run, std::exchange(inputs, 0), from))
+        return false;
+    } else if (run.merge_inputs != 0 || (inputs++ > 0 && run.from != from)) {
+      return false;
+    }
+    from = run.from;
+  }
+  return inputs == 0 && x.first_log > 0;
+}
+
+void check_change(const manifest& before, const manifest& after) {
+  COVEY_CHECK(is_valid(after));
+  COVEY_CHECK(after.first_log >= before.first_log);
+  COVEY_CHECK(before.is_converting() || !after.is_converting());
+  // Only a flush adds rows, and it retires their commit log.
+  COVEY_CHECK(!before.runs.empty() || after.runs.empty()
+              || after.first_log > before.first_log);
+}
+
+bool has_known_format(std::string_view bytes) {
+  return byte_reader{bytes}.u8() <= manifest_format;
+}
+
 std::string encode(const manifest& x) {
   std::string result;
   byte_writer out{result};
@@ -84,23 +138,24 @@ std::optional<manifest> decode_manifest(std::string_view bytes) {
     return std::nullopt;
   manifest result;
   result.first_log = in.varint();
-  for (auto count = in.varint(); count > 0 && in.ok(); --count) {
-    auto run = read_run_info(in);
-    if (run.merge_inputs > result.runs.size())
-      return std::nullopt;
-    result.runs.push_back(std::move(run));
-  }
-  return in.done() ? std::optional{std::move(result)} : std::nullopt;
+  for (auto count = in.varint(); count > 0 && in.ok(); --count)
+    result.runs.push_back(read_run_info(in));
+  return in.done() && is_valid(result) ? std::optional{std::move(result)}
+                                       : std::nullopt;
 }
 
 void advance_merge(manifest& x, const merge_plan& plan,
                    const std::optional<segment_info>& output,
                    const std::optional<std::string>& next_key) {
+  COVEY_CHECK(plan.inputs > 0
+              && plan.older + plan.inputs + (plan.started ? 1 : 0)
+                   <= x.runs.size());
   auto first = static_cast<ptrdiff_t>(plan.first_input(x));
   auto last = first + static_cast<ptrdiff_t>(plan.inputs);
   if (!plan.started)
     x.runs.emplace(x.runs.begin() + last);
   auto merged = x.runs.begin() + last;
+  COVEY_CHECK(merged->merge_inputs == (plan.started ? plan.inputs : 0));
   if (output)
     merged->segments.push_back(*output);
   merged->merge_inputs = next_key ? plan.inputs : 0;
@@ -110,11 +165,39 @@ void advance_merge(manifest& x, const merge_plan& plan,
     return;
   }
   for (auto input = x.runs.begin() + first; input != merged; ++input) {
+    // Going back would expose rows that the output has replaced.
+    COVEY_CHECK(input->from < *next_key);
     input->from = *next_key;
     auto& segments = input->segments;
     auto done = static_cast<ptrdiff_t>(input->seek(*next_key));
     segments.erase(segments.begin(), segments.begin() + done);
   }
+}
+
+std::pair<size_t, size_t> find_segment(const manifest& x, uint64_t id) {
+  for (size_t run = 0; run < x.runs.size(); ++run)
+    for (size_t i = 0; i < x.runs[run].segments.size(); ++i)
+      if (x.runs[run].segments[i].id == id)
+        return {run, i};
+  check_failed("the manifest lists the segment", __FILE__, __LINE__);
+}
+
+void replace_segment(manifest& x, uint64_t id,
+                     const std::optional<segment_info>& output) {
+  auto [run_index, index] = find_segment(x, id);
+  auto run = x.runs.begin() + static_cast<ptrdiff_t>(run_index);
+  auto old = run->segments.begin() + static_cast<ptrdiff_t>(index);
+  COVEY_CHECK(!old->is_unconverted());
+  if (output) {
+    COVEY_CHECK(output->first_key >= old->first_key
+                && output->last_key <= old->last_key);
+    *old = *output;
+    return;
+  }
+  run->segments.erase(old);
+  // An unfinished merge counts its runs.
+  if (run->segments.empty() && run->from.empty() && run->merge_inputs == 0)
+    x.runs.erase(run);
 }
 
 } // namespace covey::core::runs

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace covey::core::runs {
@@ -57,8 +58,18 @@ struct manifest {
   bool is_converting() const;
 };
 
+/// The invariants: segments have unique ids, and ascend within a run without
+/// overlaps; an unconverted table is alone in its run; and only the inputs of
+/// an unfinished merge have a `from`, which is where its output ends.
+bool is_valid(const manifest& x);
+/// Ends the process unless `after` may replace `before`. Call it before saving.
+void check_change(const manifest& before, const manifest& after);
+
 std::string encode(const manifest& x);
-/// Nothing if the bytes are malformed or of a newer format.
+/// Whether this version could have written the bytes. If so, and they cannot be
+/// decoded, they are damaged.
+bool has_known_format(std::string_view bytes);
+/// Nothing if the bytes are of a newer format, malformed, or not `is_valid`.
 std::optional<manifest> decode_manifest(std::string_view bytes);
 
 /// A merge of adjacent runs. Runs are counted from the oldest, so a plan stays
@@ -86,5 +97,12 @@ struct merge_plan {
 void advance_merge(manifest& x, const merge_plan& plan,
                    const std::optional<segment_info>& output,
                    const std::optional<std::string>& next_key);
+
+/// The indexes of the run and of the segment with this id, which must exist.
+std::pair<size_t, size_t> find_segment(const manifest& x, uint64_t id);
+
+/// Replaces a segment with one that has its surviving rows, if there are any.
+void replace_segment(manifest& x, uint64_t id,
+                     const std::optional<segment_info>& output);
 
 } // namespace covey::core::runs

@@ -1,6 +1,7 @@
 #include "covey/storage/runs/compactor.hpp"
 
 #include "covey/storage/file_system.hpp"
+#include "covey/storage/runs/dead_rows.hpp"
 #include "covey/storage/runs/merged_rows.hpp"
 #include "covey/storage/runs/run_recovery.hpp"
 #include "covey/storage/runs/segment_writer.hpp"
@@ -13,7 +14,9 @@ namespace covey::storage {
 namespace {
 
 /// Flushes may use the reserve of the disk down to a sixth, and merges down to
-/// a quarter, so that a full disk can still take deletions and flush them.
+/// a quarter, so that a full disk can still take deletions and flush them. A
+/// rewrite returns more than it takes, and leaves only what a start needs.
+constexpr uint64_t rewrite_reserve_divisor = 8;
 constexpr uint64_t flush_reserve_divisor = 6;
 constexpr uint64_t merge_reserve_divisor = 4;
 constexpr uint64_t smallest_segment = 64 << 10;
@@ -63,11 +66,17 @@ status compactor::flush(run_table& table) {
 
 status compactor::merge_step(run_table& table,
                              const core::runs::merge_plan& plan) {
-  auto runs = table.view()->runs;
+  auto view = table.view();
+  auto runs = view->runs;
   auto usable = usable_bytes(merge_reserve_divisor) / 2;
-  if (usable < smallest_segment)
-    return report(ENOSPC);
   segment_job job;
+  // A merge that has next to nothing left to write ends, and frees its inputs.
+  job.is_indivisible = usable < smallest_segment;
+  if (job.is_indivisible) {
+    usable = smallest_segment;
+    if (usable_bytes(rewrite_reserve_divisor) / 2 < usable)
+      return report(ENOSPC);
+  }
   job.drops_markers = plan.drops_markers();
   job.byte_limit = std::min(
     usable, core::runs::segment_limit(runs->manifest, table.memtable_limit()));
@@ -75,6 +84,13 @@ status compactor::merge_step(run_table& table,
   auto first = plan.first_input(runs->manifest);
   for (auto i = first; i < first + plan.inputs; ++i)
     rows.add(*runs, runs->manifest.runs[i]);
+  // A full disk has no room for rows that were deleted since the merge began.
+  std::optional<newer_keys> replaced;
+  if (context_.connection.disk_full)
+    job.replaced = &replaced.emplace(session_->handle(), view, first,
+                                     runs->manifest.runs[first].from);
+  // The view would keep its memtables alive during the merge.
+  view.reset();
   auto result
     = produce(table, rows, job, [&job, &plan](core::runs::manifest& x) {
         core::runs::advance_merge(x, plan, job.output, job.next_key);
@@ -83,6 +99,33 @@ status compactor::merge_step(run_table& table,
     context_.merges += job.next_key ? 0 : 1;
     context_.merged_bytes += job.output ? job.output->file_bytes : 0;
   }
+  return result;
+}
+
+std::optional<core::runs::segment_garbage>
+compactor::plan_rewrite(const run_table& table, uint64_t& cursor) {
+  return core::runs::plan_rewrite(
+    measure_garbage(session_->handle(), *table.view(), cursor),
+    usable_bytes(rewrite_reserve_divisor));
+}
+
+status compactor::rewrite(run_table& table, uint64_t id) {
+  auto view = table.view();
+  auto [run, index] = core::runs::find_segment(view->runs->manifest, id);
+  const auto& input = view->runs->manifest.runs[run];
+  const auto& old = input.segments[index];
+  merged_rows rows{session_->handle(), old.first_key, old.last_key + '\0'};
+  rows.add(*view->runs, input);
+  newer_keys replaced{session_->handle(), view, run, old.first_key};
+  segment_job job;
+  job.byte_limit = usable_bytes(rewrite_reserve_divisor);
+  job.is_indivisible = true;
+  job.replaced = &replaced;
+  auto result = produce(table, rows, job, [&job, id](core::runs::manifest& x) {
+    core::runs::replace_segment(x, id, job.output);
+  });
+  if (result == status::ok && job.output)
+    context_.merged_bytes += job.output->file_bytes;
   return result;
 }
 
@@ -111,11 +154,15 @@ int compactor::write_segment(table_id table, uint64_t id, merged_rows& rows,
       return ECANCELED;
     auto progress
       = std::max(writer.bytes(), rows.bytes_read() / input_per_output);
-    if (!first && progress >= job.byte_limit) {
+    if (job.is_indivisible && writer.bytes() > job.byte_limit)
+      return ENOSPC;
+    if (!job.is_indivisible && !first && progress >= job.byte_limit) {
       job.next_key = row.key;
       break;
     }
-    if (row.deleted && job.drops_markers)
+    // `install` syncs the log, and with it the newer rows in the memtables.
+    if ((row.deleted && job.drops_markers)
+        || (job.replaced != nullptr && job.replaced->contains(row.key)))
       continue;
     if (int code = writer.add(row); code != 0)
       return code;
@@ -135,6 +182,7 @@ int compactor::install(run_table& table, const segment_job& job,
   auto old = table.view()->runs;
   next->manifest = old->manifest;
   change(next->manifest);
+  core::runs::check_change(old->manifest, next->manifest);
   if (auto saved = save_manifest(*session_, table.id(), next->manifest);
       saved != status::ok)
     return saved == status::disk_full ? ENOSPC : EIO;

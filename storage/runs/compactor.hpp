@@ -14,6 +14,7 @@
 namespace covey::storage {
 
 class merged_rows;
+class newer_keys;
 
 /// What the compactors of a store share.
 struct compaction_context {
@@ -47,6 +48,13 @@ public:
   status flush(run_table& table);
   /// Writes the next segment of a merge. Only one compactor may merge.
   status merge_step(run_table& table, const core::runs::merge_plan& plan);
+  /// The segment to rewrite next on a full disk. `cursor` is as in
+  /// `measure_garbage`.
+  std::optional<core::runs::segment_garbage>
+  plan_rewrite(const run_table& table, uint64_t& cursor);
+  /// Replaces a segment with a copy without its dead rows. Only for the
+  /// compactor that merges.
+  status rewrite(run_table& table, uint64_t id);
   /// Removes replaced files that are no longer read.
   void remove_retired_files();
 
@@ -54,6 +62,10 @@ private:
   struct segment_job {
     uint64_t byte_limit = UINT64_MAX;
     bool drops_markers = false;
+    /// Fails at the limit, instead of ending the segment there.
+    bool is_indivisible = false;
+    /// If set, rows with these keys are dropped.
+    newer_keys* replaced = nullptr;
     /// Results: the segment, and the first key that it does not cover.
     std::optional<core::runs::segment_info> output;
     std::optional<std::string> next_key;

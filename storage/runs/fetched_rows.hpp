@@ -5,9 +5,11 @@
 #include "covey/storage/row_cache.hpp"
 #include "covey/storage/runs/segment.hpp"
 
+#include <deque>
 #include <mutex>
 #include <optional>
 #include <string>
+#include <unordered_map>
 
 namespace covey::storage {
 
@@ -17,38 +19,24 @@ namespace covey::storage {
 class fetched_rows {
 public:
   /// `tables`: how many there are in the store.
-  explicit fetched_rows(uint32_t tables)
-    : rows_(tables == 1 ? 4 << 20 : 2 << 20) {}
+  explicit fetched_rows(uint32_t tables);
 
   /// Sets `value` if the row is present. Nothing if the read is not cached.
   std::optional<presence> find(const segment& file, std::string_view key,
-                               std::string& value) {
-    std::lock_guard<std::mutex> lock{mutex_};
-    auto entry = rows_.find(entry_key(file, key));
-    if (!entry)
-      return std::nullopt;
-    value.assign(entry->substr(1));
-    return static_cast<presence>(entry->front());
-  }
-
+                               std::string& value);
   void keep(const segment& file, std::string_view key, presence found,
-            std::string_view value) {
-    if (found != presence::present)
-      value = {};
-    if (value.size() > row_cache::max_row)
-      return;
-    std::lock_guard<std::mutex> lock{mutex_};
-    entry_.assign(1, static_cast<char>(found)).append(value);
-    rows_.keep(entry_key(file, key), entry_);
-  }
+            std::string_view value);
 
 private:
-  const std::string& entry_key(const segment& file, std::string_view key) {
-    return key_.assign(file.uri()).append(1, '\0').append(key);
-  }
+  const std::string& entry_key(const segment& file, std::string_view key);
+  void keep_large(const std::string& key, std::string_view value);
 
   std::mutex mutex_;
   row_cache rows_;
+  /// Values that are too large for `rows_`, and their keys, oldest first.
+  std::unordered_map<std::string, std::string> large_;
+  std::deque<std::string> large_keys_;
+  size_t large_bytes_ = 0;
   std::string key_;
   std::string entry_;
 };

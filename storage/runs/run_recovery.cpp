@@ -61,6 +61,10 @@ private:
     if (found != status::ok)
       return unreadable_row(row);
     auto decoded = core::runs::decode_manifest(bytes);
+    if (!decoded && core::runs::has_known_format(bytes))
+      return {failure_kind::damage, "the manifest of shard "
+                                      + std::to_string(table_) + " in "
+                                      + options_.directory + " is corrupt"};
     if (!decoded)
       return unknown_row(row);
     out = std::move(*decoded);

@@ -141,10 +141,31 @@ bool run_store::flush_tables() {
 bool run_store::merge_tables() {
   auto progressed = false;
   for (auto& table : tables_) {
-    progressed = merge_table(*table, watches_[table->id()]) || progressed;
+    auto& watch = watches_[table->id()];
+    auto rewritten = rewrite_segment(*table, watch);
+    // A merge would take the space that the next rewrite needs.
+    auto may_merge = !rewritten
+                     || table->view()->runs->manifest.runs.size()
+                          >= core::runs::slowdown_runs;
+    progressed
+      = (may_merge && merge_table(*table, watch)) || rewritten || progressed;
     merger_.remove_retired_files();
   }
   return progressed;
+}
+
+bool run_store::rewrite_segment(run_table& table, table_watch& watch) {
+  auto now = table_watch::clock::now();
+  auto plan = context_.connection.disk_full && watch.may_rewrite(now)
+                ? merger_.plan_rewrite(table, watch.rewrite_cursor)
+                : std::nullopt;
+  watch.rewrite_space = plan ? plan->rewrite_space() : 0;
+  if (!plan)
+    return false;
+  if (merger_.rewrite(table, plan->id) == status::ok)
+    return true;
+  watch.rewrite_failed(now, table_watch::clock::now());
+  return false;
 }
 
 bool run_store::merge_table(run_table& table, table_watch& watch) {
@@ -182,6 +203,13 @@ uint64_t run_store::working_space() const {
     result += core::runs::merge_space(table->view()->runs->manifest,
                                       table->memtable_limit());
   return result + figures_of(tables_).log_bytes;
+}
+
+uint64_t run_store::rewrite_space() const {
+  uint64_t result = 0;
+  for (const auto& watch : watches_)
+    result = std::max<uint64_t>(result, watch.rewrite_space);
+  return result;
 }
 
 void run_store::add_statistics(statistics& out) const {

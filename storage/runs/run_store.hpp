@@ -34,6 +34,8 @@ public:
   uint64_t disk_bytes() const;
   /// Disk space that flushes and merges may need before they free any.
   uint64_t working_space() const;
+  /// Disk space that deletes must leave, so that their garbage can be freed.
+  uint64_t rewrite_space() const;
   void add_statistics(statistics& out) const;
 
 private:
@@ -42,6 +44,7 @@ private:
   bool flush_tables();
   bool merge_tables();
   bool merge_table(run_table& table, table_watch& watch);
+  bool rewrite_segment(run_table& table, table_watch& watch);
 
   compaction_context context_;
   std::vector<std::unique_ptr<run_table>> tables_;

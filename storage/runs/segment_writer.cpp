@@ -16,6 +16,8 @@ namespace {
 /// WiredTiger adds a header to each block, and pads it to whole pages.
 constexpr size_t block_header_bytes = 40;
 constexpr size_t disk_page_bytes = 4096;
+/// Padding a larger row to whole pages costs an eighth on average, or less.
+constexpr size_t large_row_bytes = 16 << 10;
 /// Log syncs would queue behind one large fsync, so files go out in pieces.
 constexpr size_t write_back_bytes = 256 << 10;
 
@@ -51,6 +53,9 @@ bool segment_writer::ends_block_before(size_t row_size) const {
   auto used = block_header_bytes + block_.size();
   if (options_.compressor != compression::none)
     return used + row_size > options_.leaf_page_kb * size_t{1024};
+  // Reading a small row must not load a large one.
+  if (row_size > large_row_bytes || last_row_size_ > large_row_bytes)
+    return true;
   // A block ends at a page boundary, once its padding is at most an eighth.
   auto padding = (disk_page_bytes - used % disk_page_bytes) % disk_page_bytes;
   return row_size > padding && padding * 7 <= used;
@@ -67,6 +72,7 @@ int segment_writer::add(const core::runs::packed_row& row) {
   if (block_.empty())
     block_key_.assign(1, block_key_prefix).append(row.key);
   core::runs::append_row(block_, row);
+  last_row_size_ = row.size();
   summary_.add(row);
   info_.last_key = row.key;
   info_.bytes += row.size();

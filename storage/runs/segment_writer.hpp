@@ -46,6 +46,7 @@ private:
   size_t unwritten_ = 0;
   std::string block_key_;
   std::string block_;
+  size_t last_row_size_ = 0;
   uint64_t rows_ = 0;
   core::runs::segment_info info_;
   core::runs::segment_summary::builder summary_;

@@ -29,9 +29,22 @@ public:
     return now >= next_merge_;
   }
 
+  /// The same for rewrites.
+  void rewrite_failed(clock::time_point began, clock::time_point now) {
+    next_rewrite_ = now + 4 * (now - began);
+  }
+  bool may_rewrite(clock::time_point now) const {
+    return now >= next_rewrite_;
+  }
+
   uint64_t garbage_bytes() const {
     return garbage_bytes_;
   }
+
+  /// Where the search for a segment to rewrite continues.
+  uint64_t rewrite_cursor = 0;
+  /// What the planned rewrite needs; zero without one. Read by any thread.
+  std::atomic<uint64_t> rewrite_space{0};
 
 private:
   std::weak_ptr<const run_set> runs_;
@@ -40,6 +53,7 @@ private:
   clock::time_point active_since_{};
   clock::time_point last_write_{};
   clock::time_point next_merge_{};
+  clock::time_point next_rewrite_{};
   core::runs::garbage_estimate garbage_;
   std::atomic<uint64_t> garbage_bytes_{0};
 };

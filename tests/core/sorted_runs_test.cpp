@@ -118,6 +118,49 @@ CAF_TEST(a manifest has fixed bytes and every truncation is refused) {
   CAF_CHECK(!decode_manifest(encode(x)));
 }
 
+CAF_TEST(a manifest that breaks an invariant is not decoded) {
+  manifest x;
+  x.runs.push_back(
+    {{segment_of(1, mb, "h", "k"), segment_of(2, mb, "l")}, "i", 0});
+  x.runs.push_back({{segment_of(3, mb)}, "i", 0});
+  x.runs.push_back({{segment_of(4, mb, "a", "h")}, "", 2});
+  CAF_REQUIRE(decode_manifest(encode(x)));
+  std::vector broken(9, x);
+  broken[0].runs[0].segments[1].first_key = "k";
+  broken[1].runs[0].segments[1].id = 3;
+  broken[2].runs[0].segments[1].id = 0;
+  broken[3].runs[0].segments[1].marker_bytes = 2 * mb;
+  broken[4].runs[1].from = "j";
+  broken[5].runs[2].segments[0].last_key = "i";
+  broken[6].runs[2].merge_inputs = 1;
+  broken[7].runs.pop_back();
+  broken[8].first_log = 0;
+  for (const auto& y : broken)
+    CAF_CHECK(!decode_manifest(encode(y)) && has_known_format(encode(y)));
+  CAF_CHECK(!has_known_format("\2"));
+}
+
+CAF_TEST(a rewrite removes an empty run unless a merge counts it) {
+  manifest x;
+  x.runs.push_back({{segment_of(1, mb)}, "", 0});
+  x.runs.push_back({{segment_of(2, mb)}, "i", 0});
+  x.runs.push_back({{segment_of(3, mb, "a", "h")}, "", 1});
+  replace_segment(x, 1, segment_of(4, 1, "b", "c"));
+  CAF_CHECK_EQUAL(x.runs[0].bytes(), 1u);
+  for (uint64_t id : {2, 3, 4})
+    replace_segment(x, id, std::nullopt);
+  CAF_CHECK(x.runs.size() == 2 && x.bytes() == 0 && is_valid(x));
+}
+
+CAF_TEST(the segment with the most garbage whose copy fits is rewritten) {
+  std::vector<segment_garbage> all{
+    {1, 32 * mb, 0}, {2, 8 * mb, mb / 8}, {3, 32 * mb, 2 * mb}};
+  CAF_CHECK(plan_rewrite(all, 100 * mb).value().id == 3);
+  CAF_CHECK(plan_rewrite(all, 10 * mb).value().id == 2);
+  CAF_CHECK(!plan_rewrite(all, 4 * mb));
+  CAF_CHECK(!plan_rewrite({all[0]}, 100 * mb));
+}
+
 CAF_TEST(a merge releases its inputs step by step while flushes add runs) {
   manifest x;
   x.runs.push_back({{segment_of(1, mb, "a", "z")}, "", 0});

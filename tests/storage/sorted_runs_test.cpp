@@ -2,6 +2,7 @@
 
 #define CAF_SUITE storage.sorted_runs
 
+#include "covey/storage/layout.hpp"
 #include "covey/tests/storage/every_engine.hpp"
 
 #include <atomic>
@@ -35,6 +36,14 @@ struct fixture {
     store = open_wiredtiger(options, error);
     CAF_REQUIRE_EQUAL(error.text, "");
     writer = store->open_session();
+  }
+
+  /// Opens the store with only this part of its reserve free.
+  void open_full(uint64_t percent) {
+    auto free_mb = std::filesystem::space(directory.path()).available >> 20;
+    options.min_free_mb = free_mb * 100 / percent;
+    open();
+    CAF_REQUIRE(store->disk_is_full());
   }
 
   uint64_t figure(const std::string& name) {
@@ -72,6 +81,7 @@ struct fixture {
   void fill(uint64_t first, uint64_t last, size_t size) {
     for (auto i = first; i < last;) {
       writer->begin();
+      writer->make_room();
       for (auto end = std::min(last, i + 20); i < end; ++i)
         if (size == 0) {
           writer->remove(0, key(i));
@@ -86,6 +96,7 @@ struct fixture {
   void random_transaction(std::mt19937_64& random) {
     std::map<std::string, std::optional<std::string>> changes;
     writer->begin();
+    writer->make_room();
     for (auto count = random() % 20; count > 0; --count) {
       auto name = key(random() % 5000);
       auto& change = changes[name];
@@ -259,6 +270,89 @@ CAF_TEST(disk space comes back after deletions that do not fill a memtable) {
   CAF_CHECK_LESS(figure("table_bytes"), 2'000'000u);
   open();
   check_everything();
+}
+
+CAF_TEST(a full disk gets back the space of a few deletions) {
+  // One run, so that no merge changes the size.
+  options.memtable_kb = 9'000;
+  open();
+  fill(0, 1000, 10'000);
+  wait_until([this] {
+    return figure("memtable_flushes") > 0;
+  });
+  open_full(70);
+  CAF_CHECK(!store->reserve_is_low());
+  auto before = figure("table_bytes");
+  fill(0, 70, 0);
+  wait_until([&] {
+    return figure("table_bytes") < before - 400'000;
+  });
+  open();
+  check_everything();
+}
+
+CAF_TEST(random transactions agree with a map on a full disk) {
+  std::mt19937_64 random{3};
+  for (int round = 0; round < 3; ++round) {
+    open_full(70);
+    check_everything();
+    for (int i = 0; i < 1000; ++i) {
+      random_transaction(random);
+      check_random_reads(random);
+    }
+    wait_until([this] {
+      return figure("merged_bytes") > 0;
+    });
+    check_everything();
+  }
+}
+
+CAF_TEST(a conversion without room ends once its rows are deleted) {
+  options.type = table_type::btree;
+  open();
+  fill(0, 1000, 20'000);
+  options.type = table_type::runs;
+  open();
+  options.compacts = false;
+  open();
+  fill(1, 1000, 0);
+  options.compacts = true;
+  // Too little for merges.
+  open_full(20);
+  CAF_CHECK(store->reserve_is_low());
+  wait_until([this] {
+    return figure("unconverted_shards") == 0 && file_bytes("data.") == 0
+           && file_bytes("run.") < 1'000'000;
+  });
+  check_everything();
+}
+
+CAF_TEST(a small row is read without its large neighbour and that only once) {
+  open();
+  for (uint64_t i = 10; i < 50; ++i)
+    fill(i, i + 1, i % 2 == 0 ? 6 : 500'000);
+  wait_until([this] {
+    return figure("memtable_bytes") < options.memtable_kb << 10;
+  });
+  options.compacts = false;
+  open();
+  auto before = figure("disk_read_bytes");
+  for (uint64_t i = 10; i < 50; i += 2)
+    CAF_CHECK_EQUAL(read(*writer, 0, key(i)), expected[key(i)]);
+  CAF_CHECK_LESS(figure("disk_read_bytes") - before, 400'000u);
+  CAF_CHECK(read(*store->open_session(), 0, key(11)) == expected[key(11)]);
+  CAF_CHECK(!writer->needs_disk(0, key(11)));
+  CAF_CHECK(read(*writer, 0, key(11)) == expected[key(11)]);
+}
+
+CAF_TEST(a manifest that breaks an invariant is reported as damage) {
+  open();
+  write(*writer, system_table, manifest_row(0), std::string{"\1\0\0", 3});
+  writer.reset();
+  store.reset();
+  failure error;
+  CAF_CHECK(open_wiredtiger(options, error) == nullptr);
+  CAF_CHECK(error.kind == failure_kind::damage);
 }
 
 CAF_TEST(the tree of linearizable rows shrinks after deletions too) {

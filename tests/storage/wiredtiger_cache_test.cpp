@@ -57,6 +57,16 @@ CAF_TEST(the cache exceeds its size by a bounded amount) {
   CAF_CHECK_LESS(peak, uint64_t{48} << 20);
 }
 
+CAF_TEST(transactions far larger than the cache are not rolled back) {
+  const std::string value(1 << 20, 'v');
+  for (int round = 0; round < 4; ++round) {
+    CAF_REQUIRE(user->begin() == status::ok);
+    for (int i = 0; i < 60; ++i)
+      user->put(0, std::to_string(i), value);
+    CAF_REQUIRE(user->commit() == status::ok);
+  }
+}
+
 CAF_TEST(the space of deleted rows is reported as reusable) {
   auto used = [this] {
     store->checkpoint();

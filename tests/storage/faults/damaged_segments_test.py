@@ -104,6 +104,9 @@ class DamagedSegments(FaultCase):
         store = self.open("memtable_kb=64")
         store.ask(f"put 0 {ROWS} 300")
         self.assertEqual(store.wait(), 70, store.lines)
+        # Otherwise the next process would read the block again, and exit again.
+        self.damaged("an earlier process found damage.*run.0", *self.defaults)
+        os.unlink(os.path.join(self.directory, "DAMAGED"))
         # Once the file is restored from a copy, nothing is missing.
         shutil.copy(os.path.join(self.intact, self.segments[0].name), self.directory)
         store = self.open()
