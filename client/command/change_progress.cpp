@@ -79,6 +79,15 @@ std::string change_state_text(const wire::StatusReply& s, int index) {
                                 : copied_text(copied_in(s));
 }
 
+std::string changes_text(const wire::StatusReply& s) {
+  std::string result;
+  for (int i = 0; i < s.changes_size(); ++i)
+    result += change_text(s.changes(i)) + ": " + change_state_text(s, i) + '\n';
+  if (s.joins_held())
+    result += "joins are held: new nodes wait for 'covey joins start'\n";
+  return result.empty() ? result : '\n' + result;
+}
+
 change_progress::change_progress(std::string keyspace,
                                  const std::string& replication,
                                  core::epoch_id decided)

@@ -18,6 +18,9 @@ std::string change_text(const wire::MemberChange& x);
 /// the change to n4".
 std::string change_state_text(const wire::StatusReply& s, int index);
 
+/// A line for each pending change. Empty if there are none.
+std::string changes_text(const wire::StatusReply& s);
+
 /// Slots that members take over for the change under way.
 struct copied_slots {
   uint64_t slots = 0;

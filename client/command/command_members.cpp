@@ -1,6 +1,7 @@
 // covey members: who is up, suspect or down, who says so, and which members are
 // being changed.
 
+#include "covey/client/command/change_obstacles.hpp"
 #include "covey/client/command/change_progress.hpp"
 #include "covey/client/command/commands.hpp"
 #include "covey/client/command/data_centres.hpp"
@@ -102,15 +103,6 @@ std::string state_text(const wire::MemberStatus& m) {
   return result;
 }
 
-std::string changes_text(const wire::StatusReply& s) {
-  std::string result;
-  for (int i = 0; i < s.changes_size(); ++i)
-    result += change_text(s.changes(i)) + ": " + change_state_text(s, i) + '\n';
-  if (s.joins_held())
-    result += "joins are held: new nodes wait for 'covey joins start'\n";
-  return result.empty() ? result : '\n' + result;
-}
-
 std::string members_text(const wire::StatusReply& s) {
   table t{{"MEMBER", "ID", "ADDRESS", "RACK", "DC", "STATE", "FOR",
            "ACCORDING TO", "RUN", "HEARTBEAT", "ROUND TRIP", "VERSION"},
@@ -137,6 +129,8 @@ int run_members(const options& opts, client& kv) {
   if (auto code = static_cast<errc>(s.code()); code != errc::none)
     return report("members", {code, s.text(), false, false});
   print(opts.json ? json_text(members_json(s), 2) + '\n' : members_text(s));
+  if (!opts.json)
+    print(obstacles_text(change_obstacles(opts, s)));
   if (!opts.json && s.changes_size() > 0)
     for (const auto& line : survey_partitions(opts, s).leaderless())
       print("the change is blocked: " + line

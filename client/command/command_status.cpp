@@ -1,6 +1,8 @@
 // covey status and ring: tables for people, JSON for programs.
 
 #include "covey/client/command/ask_members.hpp"
+#include "covey/client/command/change_obstacles.hpp"
+#include "covey/client/command/change_progress.hpp"
 #include "covey/client/command/commands.hpp"
 #include "covey/client/command/data_centres.hpp"
 #include "covey/client/command/json_lines.hpp"
@@ -62,7 +64,8 @@ std::optional<data_centre_lags> ask_for_lags(const options& opts,
 
 std::string status_json(const wire::StatusReply& s,
                         const partition_survey& partitions,
-                        const std::optional<data_centre_lags>& lags) {
+                        const std::optional<data_centre_lags>& lags,
+                        const std::vector<std::string>& obstacles) {
   ordered_json object{{"cluster", s.cluster()},
                       {"node", s.node()},
                       {"version", s.version()},
@@ -75,6 +78,8 @@ std::string status_json(const wire::StatusReply& s,
   for (auto& m : s.members())
     object["members"].push_back(member_json(m));
   object["keyspaces"] = keyspaces_json(s);
+  if (!obstacles.empty())
+    object["change_blocked_by"] = obstacles;
   object["statistics"] = ordered_json::object();
   for (auto& x : s.statistics())
     object["statistics"][x.name()] = x.value();
@@ -114,7 +119,8 @@ std::string workers_text(const wire::StatusReply& s) {
 
 std::string status_text(const wire::StatusReply& s,
                         const partition_survey& partitions,
-                        const std::optional<data_centre_lags>& lags) {
+                        const std::optional<data_centre_lags>& lags,
+                        const std::vector<std::string>& obstacles) {
   auto result = "cluster " + s.cluster() + ", seen from " + s.node()
                 + " (covey " + s.version() + ", up "
                 + show_seconds(s.uptime_s()) + ", durability " + s.durability()
@@ -135,8 +141,8 @@ std::string status_text(const wire::StatusReply& s,
   result += members.str() + data_centres_text(data_centres_of(s, is_connected));
   if (lags)
     result += '\n' + lags->str();
-  return result + '\n' + keyspaces_text(s) + partitions.text()
-         + statistics_text(s);
+  return result + changes_text(s) + obstacles_text(obstacles) + '\n'
+         + keyspaces_text(s) + partitions.text() + statistics_text(s);
 }
 
 // Slots that `m` would own if weights could be met exactly: its share of all
@@ -235,8 +241,9 @@ int run_status(const options& opts, client& kv) {
     return report("status", {code, s.text(), false, false});
   auto lags = ask_for_lags(opts, s);
   auto partitions = survey_partitions(opts, s);
-  print(opts.json ? status_json(s, partitions, lags)
-                  : status_text(s, partitions, lags));
+  auto obstacles = change_obstacles(opts, s);
+  print(opts.json ? status_json(s, partitions, lags, obstacles)
+                  : status_text(s, partitions, lags, obstacles));
   return exits::done;
 }
 
