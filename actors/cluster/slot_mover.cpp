@@ -196,6 +196,10 @@ slot_mover(loop_pointer<slot_mover_actor, slot_mover_state> self,
       st.down(member);
     },
     [&st](liveness_atom, liveness_ptr& liveness) {
+      // Slots that wait for a full replica are offered to another one.
+      for (core::member_index m = 0; m < st.view->members(); ++m)
+        if (liveness->disk_full(m) != st.liveness->disk_full(m))
+          st.given_.clear();
       st.liveness = std::move(liveness);
       for (auto i = st.lost_.begin(); i != st.lost_.end();)
         i = st.liveness->catching_up(*i) ? std::next(i) : st.lost_.erase(i);

@@ -68,12 +68,16 @@ void slot_mover_state::give() {
       if (ks.group != x.group)
         continue;
       auto list = ks.at(x.slot);
+      // A full replica will do only if it lacks nothing.
+      std::optional<core::member_index> taker;
       for (uint32_t i = 0; i < list.homes; ++i)
-        if ((list.after >> i & 1) != 0 && may_ask(list[i])) {
-          wishes[{x.group, list[i]}].push_back(x.slot);
-          given_.insert(x);
-          break;
-        }
+        if (core::contains(list.after, i) && may_ask(list[i])
+            && (!taker || liveness->disk_full(*taker)))
+          taker = list[i];
+      if (taker) {
+        wishes[{x.group, *taker}].push_back(x.slot);
+        given_.insert(x);
+      }
       break;
     }
   }

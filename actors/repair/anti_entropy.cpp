@@ -66,6 +66,8 @@ void anti_entropy_state::adopt(view_ptr next) {
     sessions_.clear();
     marks_.clear();
     compared.clear();
+    received.clear();
+    checked.clear();
   }
   view = std::move(next);
   purge_->adopt(view);
@@ -117,7 +119,8 @@ bool anti_entropy_state::reachable(core::member_index m) const {
 bool anti_entropy_state::begins_with(core::member_index m) const {
   // A tournament: of an even sum the larger one, of an odd one the smaller.
   auto even = (node->self + m) % 2 == 0;
-  return even == (node->self > m);
+  return even == (node->self > m) || liveness->disk_full(m)
+         || liveness->disk_full(node->self);
 }
 
 slot_list anti_entropy_state::shared_with(const group_and_peer& x) {
@@ -279,7 +282,7 @@ void anti_entropy_state::tick() {
   read_marks();
   settle_doubt();
   send_hint_reports();
-  purge_->tick(*liveness, compared);
+  purge_->tick(*liveness, compared, checked);
   if (running_ && running_->exchange) {
     sweep_repairs();
     running_->exchange->tick(now_ms());

@@ -110,6 +110,10 @@ struct anti_entropy_state {
   liveness_ptr liveness = std::make_shared<core::liveness_view>();
   /// What is known of equal replicas.
   core::comparisons compared;
+  /// As `compared`, but also with the slots that are only
+  /// core::equal_slots::received, and with those that are `checked` too.
+  core::comparisons received;
+  core::comparisons checked;
 
   static inline constexpr const char* name = "anti-entropy";
 
@@ -181,7 +185,8 @@ private:
   uint64_t now_ms() const;
   bool reachable(core::member_index m) const;
   /// Whether this node begins what is due between it and `m`: each node with
-  /// half of the others, whatever their number.
+  /// half of the others, whatever their number. Both do if a disk is full,
+  /// because only the one that begins learns what it has `checked`.
   bool begins_with(core::member_index m) const;
   slot_list shared_with(const group_and_peer& x);
   void send(core::member_index to, frame_kind kind, std::string message);
@@ -210,9 +215,13 @@ private:
   void ask(core::exchange_ask x);
   void begin_repair(const core::exchange_repair& x);
   void ask_replica(core::side whom, replica_op op);
-  void close_repair(std::map<uint64_t, repair_row>::iterator i, bool durable);
+  void close_repair(std::map<uint64_t, repair_row>::iterator i, bool durable,
+                    bool refused = false);
   void sweep_repairs();
   void note_equal();
+  /// Records a slot that is equal on this node and on `peer`.
+  void note_equal_slot(uint32_t group, core::member_index peer, uint16_t slot,
+                       uint64_t began_us);
   void tell_equal(const core::equal_slots& found, bool over);
   void settle();
   void end(bool complete, errc why = errc::none);

@@ -110,7 +110,11 @@ void anti_entropy_state::on_answers(replica_answers& answers) {
     if (row.writing) {
       // What a home has long purged need not be kept for it.
       auto unwanted = r.why == reason::gives && a.code == errc::outdated;
-      close_repair(i, a.kind == answer_kind::durable || unwanted);
+      // A peer without any reserve left fails the whole transaction.
+      auto refused
+        = a.code == errc::disk_full
+          || (a.code == errc::storage_failed && row.stale == core::side::peer);
+      close_repair(i, a.kind == answer_kind::durable || unwanted, refused);
       continue;
     }
     // What was there a moment ago and is not any more waits for a later round.
@@ -144,7 +148,7 @@ void anti_entropy_state::on_answers(replica_answers& answers) {
 }
 
 void anti_entropy_state::close_repair(
-  std::map<uint64_t, repair_row>::iterator i, bool durable) {
+  std::map<uint64_t, repair_row>::iterator i, bool durable, bool refused) {
   auto& r = *running_;
   auto row = std::move(i->second);
   r.repairs.erase(i);
@@ -156,7 +160,10 @@ void anti_entropy_state::close_repair(
     ++r.sent;
     ++node->worker.counters.exchange_sent;
   }
-  r.exchange->repaired(row.repair, durable, now_ms());
+  if (refused)
+    r.exchange->refused(row.repair, now_ms());
+  else
+    r.exchange->repaired(row.repair, durable, now_ms());
 }
 
 void anti_entropy_state::sweep_repairs() {
@@ -169,19 +176,36 @@ void anti_entropy_state::sweep_repairs() {
   }
 }
 
+void anti_entropy_state::note_equal_slot(uint32_t group,
+                                         core::member_index peer, uint16_t slot,
+                                         uint64_t began_us) {
+  for (auto* known : {&compared, &received, &checked})
+    known->equal(group, peer, slot, began_us);
+}
+
 void anti_entropy_state::note_equal() {
   auto& r = *running_;
   for (const auto& found : r.exchange->take_equal()) {
     answer_wishes(found.slots);
     if (r.why == reason::gives)
       continue;
+    // A new replica needs what its source has, not the other way round.
+    answer_wishes(found.received);
     auto ago_us = (now_ms() - found.began_ms) * 1000;
     // The clock may have been set meanwhile: the earlier time claims less.
     auto began_us
       = std::min(node->wall_us() - std::min(node->wall_us(), ago_us),
                  r.began_us + (found.began_ms - r.began_ms) * 1000);
     for (auto slot : found.slots)
-      compared.equal(r.scope.group, r.peer, slot, began_us);
+      note_equal_slot(r.scope.group, r.peer, slot, began_us);
+    for (auto slot : found.received) {
+      received.equal(r.scope.group, r.peer, slot, began_us);
+      checked.equal(r.scope.group, r.peer, slot, began_us);
+    }
+    for (auto slot : found.checked)
+      checked.equal(r.scope.group, r.peer, slot, began_us);
+    if (found.slots.empty())
+      continue;
     forget_marks(found.slots, began_us);
     purge_->raise(r.scope.group, found.watermarks);
     tell_equal(found, false);

@@ -105,7 +105,7 @@ void anti_entropy_state::take_end(core::member_index from,
     auto [slot, end] = slots_in(*s.scope.shared, r);
     std::vector<uint16_t> slots{slot, end};
     for (auto x : slots)
-      compared.equal(s.scope.group, from, x, s.began_us);
+      note_equal_slot(s.scope.group, from, x, s.began_us);
   }
   auto watermarks = in.watermarks;
   auto foreign = [&shared = *s.scope.shared](const auto& x) {

@@ -33,7 +33,7 @@ void anti_entropy_state::settle_doubt() {
       auto list = slots->now->at(slot);
       for (uint32_t i = 0; list.is_home(node->self) && i < list.homes; ++i)
         if (list[i] != node->self && core::contains(list.before, i)
-            && compared.began_us(group, list[i], slot) <= since_us)
+            && received.began_us(group, list[i], slot) <= since_us)
           return;
     }
   node->trust_disk();
@@ -57,7 +57,7 @@ bool anti_entropy_state::begin_doubted() {
       std::vector<uint16_t> slots;
       for (auto slot : *shared_with(x))
         if (group.second->before->at(slot).is_home(m)
-            && compared.began_us(group.first, m, slot) <= since_us)
+            && received.began_us(group.first, m, slot) <= since_us)
           slots.push_back(slot);
       if (slots.empty())
         continue;

@@ -80,7 +80,8 @@ purge_driver::statuses(const core::liveness_view& liveness,
 }
 
 void purge_driver::tick(const core::liveness_view& liveness,
-                        const core::comparisons& compared) {
+                        const core::comparisons& compared,
+                        const core::comparisons& checked) {
   if (config_.margin_ms == 0)
     return;
   // A node cannot vouch for data that it has lost, and reported times mean
@@ -100,10 +101,18 @@ void purge_driver::tick(const core::liveness_view& liveness,
   auto proven = prover_.advance(
     first, end, statuses(liveness, planted_bug::purge_despite_fallback),
     compared, now_ms);
+  auto is_full = [&liveness](core::member_index m) {
+    return liveness.disk_full(m);
+  };
+  auto is_up = [&liveness](core::member_index m) {
+    return liveness.state_of(m) == core::health::up;
+  };
+  auto unextended = prover_.check_expiry(first, end, checked, is_full, is_up);
   auto ahead = ahead_ms();
-  for (auto& x : proven)
-    x.watermark_ms = shifted(x.watermark_ms, ahead);
-  send(proven);
+  for (auto* list : {&proven, &unextended})
+    for (auto& x : *list)
+      x.watermark_ms = shifted(x.watermark_ms, ahead);
+  send(proven, unextended);
 }
 
 void purge_driver::begin_pass(const core::liveness_view& liveness,
@@ -136,13 +145,19 @@ void purge_driver::raise(
   send(past);
 }
 
-void purge_driver::send(const std::vector<core::proven_watermark>& watermarks) {
-  std::vector<watermark_list> by_shard(node_->shards);
+void purge_driver::send(const std::vector<core::proven_watermark>& watermarks,
+                        const std::vector<core::proven_watermark>& checked) {
+  // The lag is that of a watermark's candidate.
+  std::vector by_shard(node_->shards,
+                       watermark_list{{}, {}, 2 * config_.margin_ms});
   for (const auto& x : watermarks)
     by_shard[core::shard_of(x.slot, node_->shards)].slots.push_back(
       {x.group, x.slot, x.watermark_ms});
+  for (const auto& x : checked)
+    by_shard[core::shard_of(x.slot, node_->shards)].checked.push_back(
+      {x.group, x.slot, x.watermark_ms});
   for (uint32_t shard = 0; shard < node_->shards; ++shard)
-    if (!by_shard[shard].slots.empty())
+    if (!by_shard[shard].slots.empty() || !by_shard[shard].checked.empty())
       self_->send(shards_[shard], std::move(by_shard[shard]));
 }
 

@@ -34,7 +34,8 @@ public:
 
   void adopt(view_ptr next);
   void tick(const core::liveness_view& liveness,
-            const core::comparisons& compared);
+            const core::comparisons& compared,
+            const core::comparisons& checked);
   /// `report.as_of_ms` is a date.
   void take(core::member_index from, core::hint_report report);
   /// Adopts watermarks from a replica that has the same records as this node.
@@ -50,7 +51,8 @@ private:
   core::carrier_statuses statuses(const core::liveness_view& liveness,
                                   planted_bug believes_absent) const;
   void begin_pass(const core::liveness_view& liveness, uint64_t now_ms);
-  void send(const std::vector<core::proven_watermark>& watermarks);
+  void send(const std::vector<core::proven_watermark>& watermarks,
+            const std::vector<core::proven_watermark>& checked = {});
   void load();
   void save();
   void log_delays(const core::purge_delays& delays) const;

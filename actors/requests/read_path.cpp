@@ -130,8 +130,10 @@ next_step read_path::on_repaired(pending_request& r, const ticket& sent,
   auto notify = [&](pending_request& x) {
     x.contested = x.contested || a.contested;
     auto& progress = x.as<pending_get>().progress;
-    return act(x, a.kind == answer_kind::durable
-                    ? progress.repaired(sent.place, a.bytes)
+    if (a.kind == answer_kind::durable)
+      return act(x, progress.repaired(sent.place, a.bytes));
+    return act(x, a.code == errc::disk_full
+                    ? progress.repair_refused(sent.place)
                     : progress.repair_failed(sent.place));
   };
   auto waiting = repairs_.finish(r, sent);

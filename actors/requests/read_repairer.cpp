@@ -11,16 +11,20 @@ void read_repairer::send(const pending_request& r, uint8_t place,
   ++cx_.node->worker.counters.repairs;
   replica_write write;
   write.record = std::move(record);
+  write.uses_reserve
+    = core::contains(r.as<pending_get>().progress.uses_reserve(), place);
   cx_.send(r, place, op_purpose::repair, std::move(write));
 }
 
 void read_repairer::repair(pending_request& r, uint8_t place, bool awaited) {
   using verdict = repairs_in_flight::verdict;
   auto& progress = r.as<pending_get>().progress;
-  auto decision
-    = in_flight_.begin(core::hash64(r.key, r.keyspace->id),
-                       r.ticket_for(place, op_purpose::repair),
-                       core::version_hash(progress.merged()), awaited);
+  // A repair with the reserve must not share the outcome of one without.
+  auto version = core::version_hash(progress.merged())
+                 + (core::contains(progress.uses_reserve(), place) ? 1 : 0);
+  auto decision = in_flight_.begin(core::hash64(r.key, r.keyspace->id),
+                                   r.ticket_for(place, op_purpose::repair),
+                                   version, awaited);
   if (decision == verdict::send) {
     send(r, place, progress.merged_bytes());
   } else if (decision == verdict::drop) {

@@ -26,7 +26,8 @@ public:
       durability_(durability),
       send_(std::move(send)), hints_{context, transaction, metadata, records},
       local_{context, metadata, records, hints_},
-      replicated_{context, transaction, metadata, records}, gate_{context} {}
+      replicated_{context, transaction, metadata, records}, gate_{context,
+                                                                  records} {}
 
   /// Adds responses to `ready`, or to the durability queue if they must wait
   /// for a flush.

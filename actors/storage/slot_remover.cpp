@@ -63,6 +63,7 @@ bool slot_remover::step(const slot_removal& slot) {
            && durability_.is_flushed(last_sequence_);
   }
   auto remove_all = [&] {
+    transaction_.session().make_room();
     transaction_.advance();
     for (const auto& [key, version] : versions)
       if (auto result = records_.remove(key, version); result != status::ok)

@@ -18,7 +18,13 @@ void slot_watermarks::due_times::add(const core::record& r) {
   if (auto at_ms = core::gone_at(r))
     gone_ms = std::min(gone_ms, *at_ms);
   if (auto at_ms = core::expired_entries_removable_ms(r))
-    gone_ms = std::min(gone_ms, *at_ms);
+    entries_ms = std::min(entries_ms, *at_ms);
+}
+
+void slot_watermarks::due_times::add(const due_times& other) {
+  expired_ms = std::min(expired_ms, other.expired_ms);
+  gone_ms = std::min(gone_ms, other.gone_ms);
+  entries_ms = std::min(entries_ms, other.entries_ms);
 }
 
 bool slot_watermarks::load(storage::session& session, uint32_t shard,
@@ -100,10 +106,18 @@ uint64_t slot_watermarks::of(const core::group_slot& at) const {
   return 0;
 }
 
+uint64_t slot_watermarks::expiry_limit_of(const core::group_slot& at) {
+  const auto* x = find(at);
+  return x == nullptr ? 0 : x->expiry_limit_ms();
+}
+
 void slot_watermarks::raise(const watermark_list& proven) {
   for (const auto& known : proven.slots)
     if (auto* x = find({known.group, known.slot}))
       x->watermark_ms = std::max(x->watermark_ms, known.watermark_ms);
+  for (const auto& known : proven.checked)
+    if (auto* x = find({known.group, known.slot}))
+      x->horizon.checked(known.watermark_ms, proven.lag_ms);
   quiet_until_ms_ = 0;
   publish();
 }
@@ -120,19 +134,22 @@ void slot_watermarks::stored(const core::group_slot& at,
   due_times due;
   due.add(r);
   auto* x = find(at);
-  if (x == nullptr
-      || (due.expired_ms == due_times::none && due.gone_ms == due_times::none))
+  if (x == nullptr)
     return;
-  x->due.expired_ms = std::min(x->due.expired_ms, due.expired_ms);
-  x->due.gone_ms = std::min(x->due.gone_ms, due.gone_ms);
+  x->due.add(due);
+  if (due.entries_ms != due_times::none)
+    if (auto now_ms = node_->date_us() / core::us_per_ms;
+        due.entries_ms < now_ms)
+      x->horizon.expired_key_arrived(now_ms);
   if (due.expired_ms != due_times::none)
     quiet_until_ms_ = std::min(quiet_until_ms_, due.expired_ms + delay_ms_);
-  if (due.gone_ms < x->watermark_ms)
+  if (std::min(due.gone_ms, due.entries_ms) < x->watermark_ms)
     quiet_until_ms_ = 0;
 }
 
 bool slot_watermarks::is_due(const entry& x, uint64_t now_ms) const {
   return x.due.gone_ms < x.watermark_ms
+         || x.due.entries_ms < x.expiry_limit_ms()
          || (x.due.expired_ms != due_times::none
              && x.due.expired_ms + delay_ms_ <= now_ms);
 }
@@ -161,9 +178,7 @@ std::optional<core::group_slot> slot_watermarks::next_due(uint64_t now_ms) {
 
 void slot_watermarks::looked(const core::group_slot& at,
                              const due_times& left) {
-  auto& x = *find(at);
-  x.due.expired_ms = std::min(x.due.expired_ms, left.expired_ms);
-  x.due.gone_ms = std::min(x.due.gone_ms, left.gone_ms);
+  find(at)->due.add(left);
 }
 
 void slot_watermarks::look_again(const core::group_slot& at) {

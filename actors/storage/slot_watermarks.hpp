@@ -5,11 +5,13 @@
 
 #include "covey/actors/node/node_context.hpp"
 #include "covey/actors/storage/shard_transaction.hpp"
+#include "covey/core/repair/expiry_horizon.hpp"
 #include "covey/core/ring/group_slot.hpp"
 #include "covey/core/versions/record.hpp"
 #include "covey/messages/local.hpp"
 #include "covey/storage/engine.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -28,8 +30,11 @@ public:
     static constexpr uint64_t none = UINT64_MAX;
     uint64_t expired_ms = none;
     uint64_t gone_ms = none;
+    /// As core::expired_entries_removable_ms.
+    uint64_t entries_ms = none;
 
     void add(const core::record& r);
+    void add(const due_times& other);
   };
 
   /// `delay_ms`: how long after its expiry a value is taken for expired. False
@@ -43,6 +48,8 @@ public:
 
   /// Zero: nothing may be purged.
   uint64_t of(const core::group_slot& at) const;
+  /// Entries of mergeable keys that expired before this time may be removed.
+  uint64_t expiry_limit_of(const core::group_slot& at);
   void raise(const watermark_list& proven);
   /// Of every slot, whatever is proven.
   void raise_all(uint64_t watermark_ms);
@@ -71,6 +78,11 @@ private:
     uint64_t kept_ms = 0;
     /// At first nobody has looked.
     due_times due{0, 0};
+    core::expiry_horizon horizon;
+
+    uint64_t expiry_limit_ms() const {
+      return std::max(watermark_ms, horizon.at_ms());
+    }
   };
   struct group_entries {
     uint32_t group = 0;

@@ -168,7 +168,8 @@ void sweeper::check_record(uint32_t keyspace_id, core::record& record,
   std::optional<uint64_t> ended_version;
   if (core::expired_entries_removable_ms(record)) {
     auto version = core::version_hash(record);
-    if (core::remove_expired_entries(record, watermarks_.of(cursor.at),
+    if (core::remove_expired_entries(record,
+                                     watermarks_.expiry_limit_of(cursor.at),
                                      context_.node->date_us()))
       ended_version = version;
   }
@@ -216,6 +217,8 @@ void sweeper::raise_watermarks(const watermark_list& proven) {
   for (const auto& watermark : proven.slots)
     if (context_.replicates(watermark.group, watermark.slot))
       replicated.slots.push_back(watermark);
+  replicated.checked = proven.checked;
+  replicated.lag_ms = proven.lag_ms;
   watermarks_.raise(replicated);
 }
 

@@ -1,39 +1,18 @@
 #include "covey/actors/storage/write_gate.hpp"
 
-#include "covey/core/versions/record.hpp"
+#include "covey/core/mergeable/merge_form.hpp"
+#include "covey/core/repair/purge.hpp"
 
-#include <algorithm>
+#include <optional>
 #include <utility>
 
 namespace covey {
 
 using storage::status;
 
-namespace {
-
-/// Whether a nearly full disk accepts `op`. Deleting is how users free space.
-bool may_use_reserve(const replica_op& op) {
-  if (const auto* put = op.find<replica_put>())
-    return put->tombstone;
-  if (const auto* edit = op.find<replica_edit>())
-    return core::only_deletes(edit->form, edit->payload.view());
-  if (const auto* accept = op.find<replica_accept>())
-    return accept->uses_reserve;
-  if (const auto* write = op.find<replica_write>()) {
-    auto record = core::decode_record(write->record.view());
-    return record
-           && std::all_of(record->siblings.begin(), record->siblings.end(),
-                          [](const core::sibling& sibling) {
-                            return sibling.tombstone;
-                          });
-  }
-  return op.is<replica_prepare>() || op.is<replica_release>();
-}
-
-} // namespace
-
-write_gate::write_gate(const shard_context& context)
-  : context_(context), disk_full_(context.config.engine->disk_is_full()) {
+write_gate::write_gate(const shard_context& context, record_store& records)
+  : context_(context), records_(records),
+    disk_full_(context.config.engine->disk_is_full()) {
   context_.node->disk.full = disk_full_;
 }
 
@@ -65,30 +44,72 @@ void write_gate::admit(std::vector<shard_request>& batch,
             + " has too much data waiting to be flushed to disk; retry later"));
     batch.clear();
   } else if (disk_full_) {
-    std::vector<shard_request> rejected;
+    auto is_low = context_.config.engine->reserve_is_low();
     for (auto& request : std::exchange(batch, {})) {
-      auto& list = may_use_reserve(request.op) ? batch : rejected;
-      list.push_back(std::move(request));
+      if (core::fits_full_disk(space_use_of(request.op), is_low)) {
+        batch.push_back(std::move(request));
+        continue;
+      }
+      log_rejection(status::disk_full);
+      ready.add(request.from, refusal(request.op.id, errc::disk_full));
     }
-    if (!rejected.empty())
-      reject(rejected, status::disk_full, ready);
   }
+}
+
+core::space_use write_gate::space_use_of(const replica_op& op) {
+  using core::space_use;
+  // Promises and marks are small, and limited in number.
+  if (op.is<replica_prepare>() || op.is<replica_release>()
+      || op.is<replica_mark>())
+    return space_use::none;
+  const auto* put = op.find<replica_put>();
+  const auto* edit = op.find<replica_edit>();
+  const auto* transfer = op.find<record_transfer>();
+  auto deletes = (put != nullptr && put->tombstone)
+                 || (edit != nullptr
+                     && core::only_deletes(edit->form, edit->payload.view()));
+  if (!deletes && transfer == nullptr && !op.is<replica_hint>())
+    return space_use::data;
+  auto incoming = deletes || op.payload().empty()
+                    ? std::make_optional<core::record>()
+                    : core::decode_record(op.payload());
+  if (incoming && op.is<replica_hint>())
+    return core::space_use_of_hint(*incoming);
+  auto at = locate(*context_.view, op);
+  loaded_record stored;
+  // The write will fail with its own error.
+  if (!incoming || records_.load(at.key, stored) != status::ok
+      || !stored.record)
+    return space_use::none;
+  if (transfer == nullptr)
+    return core::space_use_of_delete(*stored.record);
+  core::annul(*incoming, at.keyspace.emptied_us);
+  return core::space_use_of_merge(*stored.record, *incoming, at.keyspace.policy,
+                                  transfer->uses_reserve,
+                                  context_.node->date_us() / core::us_per_ms);
+}
+
+void write_gate::log_rejection(status reason) {
+  if (reason != logged_)
+    context_.node->log->warn(
+      "storage-shard {} refuses writes because {}", context_.config.shard,
+      reason == status::disk_full
+        ? "the disk is full; free some space or add a node"
+        : "a transaction failed; check the disk if this recurs");
+  logged_ = reason;
 }
 
 void write_gate::reject(const std::vector<shard_request>& batch, status reason,
                         answer_groups& ready) {
   auto full = reason == status::disk_full;
   context_.node->disk.full = full || disk_full_;
-  if (reason != logged_)
-    context_.node->log->warn(
-      "storage-shard {} refuses writes because {}", context_.config.shard,
-      full ? "the disk is full; free some space or add a node"
-           : "a transaction failed; check the disk if this recurs");
-  logged_ = reason;
+  log_rejection(reason);
+  // Repair takes `disk_full` to mean that `admit` has judged the record.
   for (const auto& request : batch)
-    ready.add(
-      request.from,
-      refusal(request.op.id, full ? errc::disk_full : errc::storage_failed));
+    ready.add(request.from,
+              refusal(request.op.id, full && !request.op.background
+                                       ? errc::disk_full
+                                       : errc::storage_failed));
 }
 
 void write_gate::succeeded() {

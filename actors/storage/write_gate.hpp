@@ -2,8 +2,10 @@
 
 #pragma once
 
+#include "covey/actors/storage/record_store.hpp"
 #include "covey/actors/storage/shard_context.hpp"
 #include "covey/actors/storage/shard_request.hpp"
+#include "covey/core/space/disk_reserve.hpp"
 
 #include <cstdint>
 #include <vector>
@@ -16,7 +18,7 @@ class write_gate {
 public:
   static constexpr uint64_t ticks_per_disk_check = 16;
 
-  explicit write_gate(const shard_context& context);
+  write_gate(const shard_context& context, record_store& records);
 
   /// Checks the free space periodically.
   void tick();
@@ -25,7 +27,7 @@ public:
   }
 
   /// Removes the writes that must not run from `batch`, and adds their errors
-  /// to `ready`. A nearly full disk still accepts deletes.
+  /// to `ready`. A full disk accepts what core::fits_full_disk allows.
   void admit(std::vector<shard_request>& batch, uint64_t unflushed_bytes,
              answer_groups& ready);
   /// Adds an error to `ready` for each write of a batch that was not stored.
@@ -35,7 +37,13 @@ public:
   void succeeded();
 
 private:
+  /// Reads the stored record if the result depends on it.
+  core::space_use space_use_of(const replica_op& op);
+  /// Logs the first of a series of rejections.
+  void log_rejection(storage::status reason);
+
   const shard_context& context_;
+  record_store& records_;
   bool disk_full_;
   storage::status logged_ = storage::status::ok;
   uint64_t ticks_ = 0;

@@ -10,7 +10,8 @@ bool only_deletes(merge_form form, std::string_view payload) {
     byte_reader arguments{command};
     arguments.varint();
     auto name = lower(arguments.bytes());
-    return name == "del" || name == "unlink";
+    return name == "del" || name == "unlink" || name == "srem"
+           || name == "hdel";
   };
   if (form != merge_form::batch)
     return form == merge_form::remove

@@ -209,15 +209,22 @@ void exchange::ask_versions() {
 
 void exchange::end_cohort() {
   for (const auto& [slot, s] : cohort_) {
-    if (s.failed)
+    auto own_refused = s.refused[index_of(side::own)];
+    auto refused = own_refused || s.refused[index_of(side::peer)];
+    if (s.failed) {
       ++progress_.left;
-    else if (s.again)
+    } else if (refused && !s.skipped) {
+      // Another round would only be refused again.
+      ++progress_.left;
+      (own_refused ? checked_now_ : received_now_).push_back(slot);
+    } else if (s.again) {
       again_.push_back(slot);
-    else
+    } else {
       equal_now_.push_back(slot);
-    if (!s.failed && !s.again && s.purged)
-      watermarks_.emplace_back(
-        slot, std::max(s.watermarks_ms[0], s.watermarks_ms[1]));
+      if (s.purged)
+        watermarks_.emplace_back(
+          slot, std::max(s.watermarks_ms[0], s.watermarks_ms[1]));
+    }
     if (round_ == 0)
       ++progress_.compared;
   }
@@ -225,11 +232,13 @@ void exchange::end_cohort() {
 }
 
 void exchange::tell_equal() {
-  if (equal_now_.empty())
+  if (equal_now_.empty() && received_now_.empty() && checked_now_.empty())
     return;
   std::sort(equal_now_.begin(), equal_now_.end());
   equal_.push_back({std::exchange(equal_now_, {}), round_began_ms_,
-                    std::exchange(watermarks_, {})});
+                    std::exchange(watermarks_, {}),
+                    std::exchange(received_now_, {}),
+                    std::exchange(checked_now_, {})});
 }
 
 void exchange::end_round(uint64_t now_ms) {

@@ -71,6 +71,12 @@ struct equal_slots {
   /// Those of them where one side has purged what the other has still, and the
   /// watermark that this was under: it is both sides' from now on.
   std::vector<std::pair<uint16_t, uint64_t>> watermarks;
+  /// Further slots, in which this side has all that the peer had, but the
+  /// peer's disk has refused records.
+  std::vector<uint16_t> received;
+  /// Further slots, in which this side has all but the records that its own
+  /// full disk has refused.
+  std::vector<uint16_t> checked;
 };
 
 struct exchange_progress {
@@ -99,7 +105,8 @@ struct exchange_progress {
 /// A value told of answers and time. The caller, in turn:
 /// 1. asks what `next_ask` says, while it may, and reports every answer with
 ///    `answered`, or else `failed`;
-/// 2. hands over what `next_repair` says, and reports each with `repaired`;
+/// 2. hands over what `next_repair` says, and reports each with `repaired`
+///    or `refused`;
 /// 3. calls `tick` now and then, until `done`.
 class exchange {
 public:
@@ -116,6 +123,9 @@ public:
 
   std::optional<exchange_repair> next_repair();
   void repaired(uint64_t id, bool durable, uint64_t now_ms);
+  /// The stale side has no room for the record. The rest of its slot is still
+  /// repaired.
+  void refused(uint64_t id, uint64_t now_ms);
 
   void tick(uint64_t now_ms);
   bool done() const {
@@ -173,6 +183,10 @@ private:
     bool failed = false;
     /// Something changed meanwhile, or was repaired.
     bool again = false;
+    /// A key that changed meanwhile was left for the next round.
+    bool skipped = false;
+    /// By side: it had no room for a record.
+    std::array<bool, 2> refused{};
     /// By side.
     std::array<uint64_t, 2> watermarks_ms{};
     /// One side lacks what may be purged.
@@ -234,8 +248,11 @@ private:
   std::deque<std::pair<uint16_t, uint8_t>> unequal_;
   std::map<uint16_t, slot_state> cohort_;
   std::deque<exchange_repair> repairs_;
-  std::map<uint64_t, uint16_t> repairing_;
+  /// The slot and the stale side of each open repair.
+  std::map<uint64_t, std::pair<uint16_t, side>> repairing_;
   std::vector<uint16_t> equal_now_;
+  std::vector<uint16_t> received_now_;
+  std::vector<uint16_t> checked_now_;
   std::vector<std::pair<uint16_t, uint64_t>> watermarks_;
   std::vector<uint16_t> again_;
   std::vector<equal_slots> equal_;

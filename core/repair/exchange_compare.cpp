@@ -144,7 +144,7 @@ void exchange::compare_versions(const slot_part& part, const part_answer& own,
       continue;
     auto changed = now_own != before.own || now_peer != before.peer;
     if (changed && !last_round()) {
-      s.again = true;
+      s.again = s.skipped = true;
       continue;
     }
     for (const auto& [name, versions] : names[key])
@@ -190,7 +190,7 @@ void exchange::add_repair(uint16_t slot, const named_key& name, side stale) {
   x.key = name.second;
   auto has_it = stale == side::own ? side::peer : side::own;
   x.watermark_ms = cohort_.at(slot).watermarks_ms[index_of(has_it)];
-  repairing_[x.id] = slot;
+  repairing_[x.id] = {slot, stale};
   repairs_.push_back(std::move(x));
 }
 
@@ -206,8 +206,18 @@ void exchange::repaired(uint64_t id, bool durable, uint64_t now_ms) {
   auto i = repairing_.find(id);
   if (i == repairing_.end())
     return;
-  auto& s = cohort_.at(i->second);
+  auto& s = cohort_.at(i->second.first);
   s.failed = s.failed || !durable;
+  repairing_.erase(i);
+  go_on(now_ms);
+}
+
+void exchange::refused(uint64_t id, uint64_t now_ms) {
+  auto i = repairing_.find(id);
+  if (i == repairing_.end())
+    return;
+  auto [slot, stale] = i->second;
+  cohort_.at(slot).refused[index_of(stale)] = true;
   repairing_.erase(i);
   go_on(now_ms);
 }

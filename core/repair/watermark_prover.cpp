@@ -121,12 +121,9 @@ watermark_prover::advance(uint32_t first, uint32_t end,
                           const carrier_statuses& status_of,
                           const comparisons& compared, uint64_t now_ms) {
   std::vector<proven_watermark> result;
-  auto is_before = [](const slot_proof& x, uint32_t slot) {
-    return x.slot < slot;
-  };
   for (auto& [id, group] : groups_) {
     auto& slots = group.slots;
-    auto i = std::lower_bound(slots.begin(), slots.end(), first, is_before);
+    auto i = std::lower_bound(slots.begin(), slots.end(), first);
     for (; i != slots.end() && i->slot < end; ++i) {
       if (ledger_.blocked().contains(i->slot)) {
         i->proof.restart();
@@ -144,6 +141,42 @@ watermark_prover::advance(uint32_t first, uint32_t end,
       if (watermark_ms > i->returned_ms) {
         i->returned_ms = watermark_ms;
         result.push_back({id, i->slot, watermark_ms});
+      }
+    }
+  }
+  return result;
+}
+
+std::vector<proven_watermark>
+watermark_prover::check_expiry(uint32_t first, uint32_t end,
+                               const comparisons& checked,
+                               const std::function<bool(member_index)>& is_full,
+                               const std::function<bool(member_index)>& is_up) {
+  std::vector<proven_watermark> result;
+  for (const auto& ks : view_->keyspaces()) {
+    if (!ks.is_mergeable())
+      continue;
+    auto& slots = groups_.at(ks.group).slots;
+    auto i = std::lower_bound(slots.begin(), slots.end(), first);
+    for (; i != slots.end() && i->slot < end; ++i) {
+      auto list = ks.at(i->slot);
+      const auto* last = list.begin() + list.homes;
+      if (std::none_of(list.begin(), last, is_full))
+        continue;
+      // A former replica that is down has not handed over its records. One that
+      // is up may never be released, because of its hints for the full one.
+      if (auto former = ledger_.former_carriers(i->slot);
+          !std::all_of(former.begin(), former.end(), is_up))
+        continue;
+      uint64_t began_ms = UINT64_MAX;
+      for (const auto* m = list.begin(); m != last; ++m)
+        if (*m != self_)
+          began_ms = std::min(began_ms,
+                              checked.began_us(ks.group, *m, i->slot) / 1000);
+      // A sole replica lacks nothing, so its watermark advances.
+      if (list.homes > 1 && began_ms > i->checked_ms) {
+        i->checked_ms = began_ms;
+        result.push_back({ks.group, i->slot, began_ms});
       }
     }
   }

@@ -8,6 +8,7 @@
 #include "covey/core/ring/cluster_view.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -55,6 +56,13 @@ public:
                                         const carrier_statuses& status_of,
                                         const comparisons& compared,
                                         uint64_t now_ms);
+  /// Among the same slots, those of mergeable keyspaces with a full replica,
+  /// each with the time at which its oldest session in `checked` began, if that
+  /// has risen (core::expiry_horizon).
+  std::vector<proven_watermark>
+  check_expiry(uint32_t first, uint32_t end, const comparisons& checked,
+               const std::function<bool(member_index)>& is_full,
+               const std::function<bool(member_index)>& is_up);
   /// The carriers that may hold records from before `before_ms`.
   purge_delays delays(const carrier_statuses& status_of,
                       uint64_t before_ms) const;
@@ -70,6 +78,11 @@ private:
     uint16_t slot = 0;
     watermark_proof proof;
     uint64_t returned_ms = 0;
+    uint64_t checked_ms = 0;
+
+    friend bool operator<(const slot_proof& x, uint32_t other_slot) {
+      return x.slot < other_slot;
+    }
   };
   struct group_proofs {
     std::shared_ptr<const ring> homes;

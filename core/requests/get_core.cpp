@@ -171,6 +171,8 @@ get_core::action get_core::slow() {
     // A repair that hangs: any other home will do as well.
     result.repair = first_of(usable() & ~(current_ | repairing_ | failed_));
     repairing_ |= result.repair;
+    if (result.repair == 0)
+      repair_full_replicas(result);
     return result;
   }
   auto extra = first_of(usable() & ~asked_);
@@ -207,15 +209,28 @@ get_core::action get_core::conclude() {
   return result;
 }
 
+void get_core::repair_full_replicas(action& what) {
+  what.repair |= full_;
+  repairing_ |= full_;
+  uses_reserve_ |= full_;
+  failed_ &= ~std::exchange(full_, 0);
+}
+
 get_core::action get_core::judge_repair(action so_far) {
   if (closed_)
     return so_far;
+  auto missing = failed_ | (~usable() & 0xffff);
   if (need_.met(current_)) {
     closed_ = true;
     so_far.answer = true;
-  } else if (!need_.possible(failed_ | (~usable() & 0xffff))) {
+  } else if (!need_.possible(missing & ~full_)) {
     closed_ = true;
     so_far.fail = true;
+  } else if (!need_.possible(missing)) {
+    // No replica is spare any more, so all that are left get the record.
+    repair_full_replicas(so_far);
+    so_far.repair |= usable() & ~(current_ | repairing_ | failed_);
+    repairing_ |= so_far.repair;
   }
   return so_far;
 }
@@ -229,6 +244,11 @@ get_core::action get_core::repaired(uint8_t home, const std::string& instead) {
   repairing_ &= ~only(home);
   current_ |= only(home);
   return judge_repair({});
+}
+
+get_core::action get_core::repair_refused(uint8_t home) {
+  full_ |= repairing_ & ~uses_reserve_ & only(home);
+  return repair_failed(home);
 }
 
 get_core::action get_core::repair_failed(uint8_t home) {

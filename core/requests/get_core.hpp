@@ -57,6 +57,9 @@ public:
   /// and this is what it has made of it; empty: it has taken all.
   action repaired(uint8_t home, const std::string& instead = {});
   action repair_failed(uint8_t home);
+  /// The repair failed because the disk of `home` is full. It is repeated with
+  /// the disk's reserve only if no other replica can take its place.
+  action repair_refused(uint8_t home);
   /// The homes asked take longer than usual: reads from one more, or repairs
   /// one more.
   action slow();
@@ -96,6 +99,10 @@ public:
   home_set repairing() const {
     return repairing_;
   }
+  /// Replicas whose repair may use the reserve of a full disk.
+  home_set uses_reserve() const {
+    return uses_reserve_;
+  }
   const requirement& need() const {
     return need_;
   }
@@ -120,6 +127,7 @@ private:
   void resolve(uint8_t home, size_t index);
   action conclude();
   action judge_repair(action so_far);
+  void repair_full_replicas(action& what);
   /// The first by preference among `homes`; none if it is empty.
   home_set first_of(home_set homes) const;
   home_set usable() const;
@@ -139,6 +147,9 @@ private:
   /// Homes that hold the merged record on disk, and those being given it.
   home_set current_ = 0;
   home_set repairing_ = 0;
+  /// The part of `failed_` that has refused a repair without its reserve.
+  home_set full_ = 0;
+  home_set uses_reserve_ = 0;
   bool got_record_ = false;
   bool merged_done_ = false;
   bool closed_ = false;

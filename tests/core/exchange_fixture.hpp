@@ -59,6 +59,10 @@ struct exchange_fixture {
       ++repairs[repair->stale];
       sources.insert(repair->watermark_ms);
       later(delay(), [this, x = std::move(*repair)] {
+        if (x.stale == full) {
+          aut->refused(x.id, now_ms);
+          return;
+        }
         auto arrives = !lost();
         if (arrives)
           at(x.stale).merge(x.key, at(other(x.stale)).at(x.key));
@@ -83,8 +87,11 @@ struct exchange_fixture {
       pump();
     }
     aut->tick(now_ms);
-    for (const auto& x : aut->take_equal())
+    for (const auto& x : aut->take_equal()) {
       check_equal(x);
+      received.insert(x.received.begin(), x.received.end());
+      checked.insert(x.checked.begin(), x.checked.end());
+    }
   }
   void finish() {
     auto limit = now_ms + 100'000;
@@ -161,6 +168,10 @@ struct exchange_fixture {
                                   std::map<std::string, std::string>>>>
     snapshots;
   std::set<uint16_t> equal;
+  std::set<uint16_t> received;
+  std::set<uint16_t> checked;
+  /// The side that has no room for records.
+  std::optional<core::side> full;
   std::map<uint16_t, uint64_t> agreed;
   /// Watermarks where repairs come from.
   std::set<uint64_t> sources;

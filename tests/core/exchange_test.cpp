@@ -75,6 +75,28 @@ CAF_TEST(the stale side gets the record and both do if they are concurrent) {
   CAF_CHECK_EQUAL(aut->progress().stale_keys, 4u);
 }
 
+CAF_TEST(a full peer does not keep this side from receiving all of a slot) {
+  auto slots = slots_with_tags(1);
+  own.put(key(slots[0], 0), fresh(1));
+  peer.put(key(slots[0], 1), fresh(2));
+  full = side::peer;
+  begin(slots);
+  finish();
+  CAF_CHECK_EQUAL(own.rows.size(), 2u);
+  CAF_CHECK_EQUAL(repairs[side::peer], 1);
+  CAF_CHECK(equal.empty() && checked.empty() && received.size() == 1);
+  CAF_CHECK_EQUAL(aut->progress().left, 1u);
+}
+
+CAF_TEST(a slot of which this side refuses a record is not received) {
+  auto slots = slots_with_tags(1);
+  peer.put(key(slots[0], 1), fresh(2));
+  full = side::own;
+  begin(slots);
+  finish();
+  CAF_CHECK(equal.empty() && received.empty() && checked.size() == 1);
+}
+
 CAF_TEST(a write that arrives within the pause is no difference) {
   auto slots = slots_with_tags(1);
   auto k = key(slots[0], 0);

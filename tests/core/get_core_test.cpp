@@ -61,6 +61,28 @@ uint64_t digest_of(const std::string& bytes) {
 
 } // namespace
 
+CAF_TEST(a full replica uses its reserve only if no other one can be repaired) {
+  auto get = get_of(consistency_level::quorum);
+  get.start();
+  get.record_from(0, x1);
+  CAF_CHECK_EQUAL(get.record_from(1, "").repair, 0b010u);
+  CAF_CHECK_EQUAL(get.repair_refused(1).repair, 0b100u);
+  CAF_CHECK_EQUAL(get.uses_reserve(), 0u);
+  auto action = get.repair_failed(2);
+  CAF_CHECK(action.repair == 0b010u && !action.fail);
+  CAF_CHECK_EQUAL(get.uses_reserve(), 0b010u);
+  CAF_CHECK(get.repaired(1).answer);
+}
+
+CAF_TEST(a read fails if the reserve is refused too) {
+  auto get = get_of(consistency_level::all, 2);
+  get.start();
+  get.record_from(0, x1);
+  get.record_from(1, "");
+  CAF_CHECK_EQUAL(get.repair_refused(1).repair, 0b10u);
+  CAF_CHECK(get.repair_refused(1).fail);
+}
+
 CAF_TEST(as few homes as the level needs are read in the order given) {
   CAF_CHECK_EQUAL(asked(get_of(consistency_level::one).start()), 0b001u);
   CAF_CHECK_EQUAL(asked(get_of(consistency_level::quorum).start()), 0b011u);

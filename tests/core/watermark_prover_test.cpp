@@ -127,6 +127,34 @@ struct fixture {
 
 CAF_TEST_FIXTURE_SCOPE(watermark_prover_tests, fixture)
 
+CAF_TEST(expiry is checked where a replica is full and all were compared) {
+  change([](epoch& x) {
+    x.keyspaces[0].policy = conflict_policy::mergeable;
+  });
+  run(enough);
+  auto checked_slots = [this](const comparisons& checked) {
+    auto is_full = [](member_index m) {
+      return m == absent;
+    };
+    auto is_up = [](member_index) {
+      return true;
+    };
+    slots result;
+    for (const auto& x :
+         prover.check_expiry(0, slot_count, checked, is_full, is_up))
+      result.insert(x.slot);
+    return result;
+  };
+  auto shared = own() - (own() - carried_by(absent, true));
+  CAF_REQUIRE(!shared.empty());
+  comparisons only_full;
+  for (auto slot : shared)
+    only_full.equal(view->keyspaces()[0].group, absent, slot, now_ms * 1000);
+  CAF_CHECK(checked_slots(only_full).empty());
+  CAF_CHECK(checked_slots(compared) == shared);
+  CAF_CHECK(checked_slots(compared).empty());
+}
+
 CAF_TEST(a member that is down stops only the slots that it can carry) {
   CAF_CHECK(purged() == own());
   stop(absent);

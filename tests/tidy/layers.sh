@@ -30,6 +30,7 @@ allow core/rdb        'core/(base|redis|rdb)/'                      "$no_caf"
 allow core/types      'core/(base|ring|redis|rdb|types)/'           "$no_caf"
 allow core/consensus  'core/(base|versions|ring|raft|redis|types|consensus)/' "$no_caf"
 allow core/mergeable  'core/(base|versions|redis|mergeable)/'       "$no_caf"
+allow core/space      'core/(base|versions|mergeable|space)/'       "$no_caf"
 allow core/updates    'core/(base|versions|ring|requests|repair|redis|updates)/' "$no_caf"
 
 allow messages '(messages|core)/'         'wiredtiger|spdlog'

@@ -1,0 +1,92 @@
+"""A full node serves reads and deletes, gives data away, and frees expired keys."""
+
+import json
+import shutil
+import unittest
+from typing import Any
+
+from cluster import PORT_POOL, Cluster, wait_until
+from mergeable_case import MERGEABLE, WAIT_SECONDS, MergeableCase
+from purge_test import QUICK
+
+
+class FullDiskTest(MergeableCase):
+    def start_three(self, keyspaces: Any = None, **knobs: Any) -> Cluster:
+        cluster = Cluster(3, keyspaces, knobs)
+        self.own(cluster)
+        for node in cluster:
+            node.knobs["redis.port"] = PORT_POOL.take()
+        cluster.start()
+        return cluster
+
+    def fill_disks(self, cluster: Cluster, *names: str) -> None:
+        """Restarts the nodes with a reserve that exceeds the free space."""
+        for name in names:
+            node = cluster[name]
+            node.terminate()
+            node.knobs["storage.min-free-mb"] = shutil.disk_usage(node.data).free * 7 // 5 >> 20
+        for name in names:
+            cluster[name].start()
+        cluster.wait_until_whole()
+
+    def wait(self, condition: Any, what: str) -> None:
+        wait_until(condition, WAIT_SECONDS, what)
+
+    def test_a_new_node_takes_data_from_a_full_one_and_a_blocked_change_says_why(self) -> None:
+        cluster = self.start_three()
+        count = 100
+        self.write(self.client(cluster["n2"], "ALL"), *(f"SET old{i} a" for i in range(count)))
+        self.fill_disks(cluster, "n1")
+        # The full node lacks these, so it differs from the node that copies its slots.
+        writer = self.client(cluster["n2"])
+        n4 = cluster.add_joiner("n4")
+        n4.knobs = {}
+        n4.start()
+
+        def has_joined() -> bool:
+            self.write(writer, *(f"SET new{i} a" for i in range(count)))
+            told = json.loads(self.done(cluster.covey("members", "--json", via="n2")))
+            return len(told["members"]) == 4 and not told["changes"]
+
+        self.wait(has_joined, "n4 joins")
+        self.wait(lambda: cluster.statistic("n1", "trees.records") < count, "n1 drops moved slots")
+        self.assertEqual(writer.pipeline(*(f"GET old{i}" for i in range(count))), ["a"] * count)
+
+        self.addCleanup(cluster.start_covey("decommission", "n4", via="n2").kill)
+        self.wait(
+            lambda: b"blocked: n1 has a full disk" in cluster.covey("status", via="n2").out,
+            "the status names the full disk",
+        )
+
+    def test_a_quorum_of_full_nodes_serves_reads_and_removes(self) -> None:
+        cluster = self.start_three(MERGEABLE)
+        self.write(self.client(cluster["n3"], "ALL"), "SADD set a b", "HSET hash f 1 g 2")
+        self.fill_disks(cluster, "n1", "n2")
+        self.write(self.client(cluster["n3"], "ONE"), "SET only-on-n3 value")
+        client = self.client(cluster["n1"], "ALL")
+        self.assertEqual(client("GET only-on-n3"), "value")
+        self.assertEqual(client.pipeline("SREM set a", "HDEL hash f"), [1, 1])
+        self.assertEqual([client.value("set"), client.value("hash")], [{"b"}, {"g": "2"}])
+        self.assertRegex(client("SADD set c"), "^-")
+
+    def test_expired_keys_are_freed_although_the_full_node_misses_writes(self) -> None:
+        keyspaces = {"default": {"policy": "mergeable", "hash-tags": True}}
+        cluster = self.start_three(keyspaces, **QUICK)
+        tags = range(10)
+        self.write(self.client(cluster["n2"], "ALL"), *(f"SET {{{i}}}cart a" for i in tags))
+        self.fill_disks(cluster, "n1")
+        client = self.client(cluster["n2"])
+        self.write(client, *(f"SET {{{i}}}new a" for i in tags))
+        self.write(client, *(f"PEXPIRE {{{i}}}cart 1000" for i in tags))
+        self.wait(
+            lambda: sum(cluster.statistic(x.name, "purge.expired_values") for x in cluster)
+            >= len(tags),
+            "the carts are freed",
+        )
+        full = self.client(cluster["n1"], "ONE")
+        self.wait(lambda: full("GET {0}cart") is None, "n1 has dropped them too")
+        self.assertEqual(client.pipeline(*(f"GET {{{i}}}new" for i in tags)), ["a"] * len(tags))
+
+
+if __name__ == "__main__":
+    unittest.main()
