@@ -52,7 +52,9 @@ class FullDiskTest(MergeableCase):
         self.wait(lambda: cluster.statistic("n1", "trees.records") < count, "n1 drops moved slots")
         self.assertEqual(writer.pipeline(*(f"GET old{i}" for i in range(count))), ["a"] * count)
 
-        self.addCleanup(cluster.start_covey("decommission", "n4", via="n2").kill)
+        waiting = cluster.start_covey("decommission", "n4", via="n2")
+        self.addCleanup(waiting.communicate)
+        self.addCleanup(waiting.kill)
         self.wait(
             lambda: b"blocked: n1 has a full disk" in cluster.covey("status", via="n2").out,
             "the status names the full disk",
