@@ -10,46 +10,56 @@ constexpr uint64_t survey_lifetime_ms = 2000;
 
 } // namespace
 
+std::shared_ptr<settings_survey::survey>
+settings_survey::find_or_start(const keyspace& ks, const epoch_id& epoch,
+                               uint64_t now_ms) {
+  for (auto known = std::atomic_load(&surveys_);;) {
+    survey_list next;
+    for (const auto& x : *known)
+      if (x->instance == ks.instance && x->wanted == epoch)
+        return x;
+      else if (now_ms < x->until_ms)
+        next.push_back(x);
+    auto added = std::make_shared<survey>();
+    added->instance = ks.instance;
+    added->wanted = epoch;
+    added->until_ms = now_ms + survey_lifetime_ms;
+    added->confirmed = std::vector<std::atomic<bool>>(ks.partitions);
+    next.push_back(added);
+    if (std::atomic_compare_exchange_strong(
+          &surveys_, &known,
+          std::make_shared<const survey_list>(std::move(next))))
+      return added;
+  }
+}
+
 uint32_t settings_survey::count_missing(const keyspace& ks,
                                         const epoch_id& epoch,
                                         uint64_t now_ms) {
-  std::lock_guard<std::mutex> lock{mutex_};
-  auto& x = surveys_[ks.instance];
-  x.wanted = std::max(x.wanted, epoch);
-  x.until_ms = now_ms + survey_lifetime_ms;
-  x.logged.resize(ks.partitions);
-  return static_cast<uint32_t>(std::count_if(x.logged.begin(), x.logged.end(),
-                                             [&](const epoch_id& logged) {
-                                               return logged < epoch;
-                                             }));
+  auto x = find_or_start(ks, epoch, now_ms);
+  x->until_ms = now_ms + survey_lifetime_ms;
+  return static_cast<uint32_t>(
+    std::count(x->confirmed.begin(), x->confirmed.end(), false));
 }
 
 std::vector<partition_id>
 settings_survey::open_partitions(const host_share& share, uint64_t now_ms) {
-  std::lock_guard<std::mutex> lock{mutex_};
   std::vector<partition_id> result;
-  for (auto i = surveys_.begin(); i != surveys_.end();) {
-    const auto& [instance, x] = *i;
-    if (now_ms >= x.until_ms) {
-      i = surveys_.erase(i);
-      continue;
-    }
-    for (uint32_t index = 0; index < x.logged.size(); ++index)
-      if (x.logged[index] < x.wanted && share.has({instance, index}))
-        result.push_back({instance, index});
-    ++i;
-  }
+  auto known = std::atomic_load(&surveys_);
+  for (const auto& x : *known)
+    for (uint32_t i = 0; now_ms < x->until_ms && i < x->confirmed.size(); ++i)
+      if (!x->confirmed[i] && share.has({x->instance, i}))
+        result.push_back({x->instance, i});
   return result;
 }
 
 void settings_survey::note_logged(const partition_id& partition,
                                   const epoch_id& epoch) {
-  std::lock_guard<std::mutex> lock{mutex_};
-  auto i = surveys_.find(partition.instance);
-  if (i == surveys_.end() || partition.index >= i->second.logged.size())
-    return;
-  auto& logged = i->second.logged[partition.index];
-  logged = std::max(logged, epoch);
+  auto known = std::atomic_load(&surveys_);
+  for (const auto& x : *known)
+    if (x->instance == partition.instance && !(epoch < x->wanted)
+        && partition.index < x->confirmed.size())
+      x->confirmed[partition.index] = true;
 }
 
 } // namespace covey::core

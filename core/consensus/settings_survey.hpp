@@ -5,8 +5,8 @@
 #include "covey/core/consensus/host_share.hpp"
 #include "covey/core/ring/epoch.hpp"
 
-#include <map>
-#include <mutex>
+#include <atomic>
+#include <memory>
 #include <vector>
 
 namespace covey::core {
@@ -19,7 +19,7 @@ public:
   /// settings of `epoch` or a later one. Starts or prolongs the survey.
   uint32_t count_missing(const keyspace& ks, const epoch_id& epoch,
                          uint64_t now_ms);
-  /// The partitions of `share` to query. Ends the surveys that nobody polls.
+  /// The partitions of `share` to query. A survey that nobody polls has none.
   std::vector<partition_id> open_partitions(const host_share& share,
                                             uint64_t now_ms);
   /// A replica has applied the settings of `epoch`.
@@ -27,15 +27,19 @@ public:
 
 private:
   struct survey {
+    uint64_t instance = 0;
     epoch_id wanted;
-    uint64_t until_ms = 0;
+    std::atomic<uint64_t> until_ms{0};
     /// By partition.
-    std::vector<epoch_id> logged;
+    std::vector<std::atomic<bool>> confirmed;
   };
+  using survey_list = std::vector<std::shared_ptr<survey>>;
 
-  std::mutex mutex_;
-  /// By instance.
-  std::map<uint64_t, survey> surveys_;
+  std::shared_ptr<survey> find_or_start(const keyspace& ks,
+                                        const epoch_id& epoch, uint64_t now_ms);
+
+  /// Use std::atomic_load and atomic_compare_exchange.
+  std::shared_ptr<const survey_list> surveys_ = std::make_shared<survey_list>();
 };
 
 } // namespace covey::core
