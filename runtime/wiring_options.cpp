@@ -137,6 +137,8 @@ wiring_options wiring_of(const node_config& config) {
   partitions.limits.bytes_returned = std::clamp<size_t>(
     2 * (config.limits.client_answer_mb << 20),
     partitions.limits.bytes_returned, partitions.limits.bytes_read);
+  // An entry is written to the Raft log, the rows and the engine's log.
+  partitions.reserve_bytes = (config.storage.min_free_mb << 20) / 16;
   partitions.snapshot_bytes_per_s = out.moves.bytes_per_s;
   partitions.execution.request_retention_ms
     = std::max(partitions.execution.request_retention_ms,

@@ -23,7 +23,7 @@ node_conditions partition_host_state::conditions() const {
   const auto& clocks = node_->cluster.clocks;
   auto offset_us = clocks.median(node_->machine_ahead_us());
   return {(node_->wall_us() + static_cast<uint64_t>(offset_us)) / 1000,
-          clocks.known(), node_->disk.full};
+          clocks.known(), node_->disk.full, config_.engine->reserve_is_low()};
 }
 
 void partition_host_state::adopt(view_ptr next) {

@@ -174,6 +174,7 @@ void replica_set::tick(const node_conditions& now,
                        const core::host_monitor& hosts) {
   chores_ = chores_per_tick;
   share_retained_bytes();
+  reserve_.set_low(now.reserve_is_low);
   auto disk_has_changed = reserve_.set_full(now.disk_full);
   for (auto& [id, x] : replicas_) {
     if (disk_has_changed)

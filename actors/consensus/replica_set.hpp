@@ -39,6 +39,7 @@ struct node_conditions {
   uint64_t date_ms = 0;
   bool clock_is_trusted = true;
   bool disk_full = false;
+  bool reserve_is_low = false;
 };
 
 struct turn_output {

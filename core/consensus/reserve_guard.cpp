@@ -4,6 +4,8 @@ namespace covey::core {
 
 namespace {
 
+constexpr uint64_t low_reserve_divisor = 16;
+
 uint64_t bytes_to_store(const raft::message& x) {
   uint64_t result = 0;
   auto add = [&](const std::vector<raft::entry>& entries) {
@@ -39,9 +41,8 @@ reserve_guard::note_received(const partition_id& partition,
   auto bytes = bytes_to_store(x);
   taken_[partition] += bytes;
   total_ += bytes;
-  if (total_ <= limit_)
+  if (total_ <= (is_low_ ? limit_ / low_reserve_divisor : limit_))
     return std::nullopt;
-  // It has at least `bytes`, so the rest is within the limit again.
   auto largest = taken_.extract(std::max_element(
     taken_.begin(), taken_.end(), [](const auto& a, const auto& b) {
       return a.second < b.second;

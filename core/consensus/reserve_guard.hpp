@@ -20,6 +20,10 @@ public:
 
   /// Returns whether this is a change, which concerns every replica.
   bool set_full(bool is_full);
+  /// Something else has used most of the reserve, so a lower limit applies.
+  void set_low(bool is_low) {
+    is_low_ = is_low;
+  }
   /// Returns the partition that `x` exhausts, if any.
   std::optional<partition_id> note_received(const partition_id& partition,
                                             const raft::message& x);
@@ -28,6 +32,7 @@ public:
 private:
   uint64_t limit_;
   bool is_full_ = false;
+  bool is_low_ = false;
   /// Since the disk became full.
   std::map<partition_id, uint64_t> taken_;
   uint64_t total_ = 0;
