@@ -74,6 +74,7 @@ size_t partition_replica::execute(core::execution_context context,
   const auto& group = raft_.group();
   context.era = group.era();
   context.disk_full = !leader->may_grow();
+  context.read_only = settings_.is_read_only;
   context.default_ttl_ms = settings_.default_ttl_s * 1000;
   auto first_held = held_.size();
   while (has_runnable_batch() && !executor_->is_entry_full()
@@ -88,6 +89,8 @@ size_t partition_replica::execute(core::execution_context context,
     }
   }
   size_t deleted = 0;
+  // Garbage is collected in a read-only keyspace, too.
+  context.read_only = false;
   if (group.entries.bytes_between(group.applied, group.entries.last_index())
       < max_unapplied_bytes)
     deleted = executor_->do_chores(context, chores);

@@ -257,6 +257,8 @@ operation_result read_result(byte_reader& in) {
 }
 
 reply redis_error(operation_status status, const std::string& text) {
+  if (status == operation_status::read_only)
+    return reply::error("READONLY " + text);
   if (status == operation_status::key_too_large)
     return reply::error("ERR the key is too large: " + text);
   return reply::error(

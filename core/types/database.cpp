@@ -53,6 +53,8 @@ void database::scan_rows(std::string_view from, std::string_view to,
 
 void database::put_row(std::string key, std::optional<std::string> value) {
   const auto& limits = context_.limits;
+  if (context_.read_only && !is_expiring_)
+    fail(operation_status::read_only, "the keyspace is read-only");
   if (status_ != operation_status::ok)
     return;
   // A row that is written again is replicated only once.
@@ -169,6 +171,7 @@ void database::store(std::string_view key, key_head head,
 
 void database::remove(std::string_view key, const key_head& old,
                       bool keeps_elements) {
+  is_expiring_ = has_expired(old);
   key_head next;
   next.collection = keeps_elements ? old.collection : 0;
   unlink(key, old, next);
@@ -176,6 +179,7 @@ void database::remove(std::string_view key, const key_head& old,
   note_change(key);
   notes_.watches.deleted(key, next_version().counter);
   put_row(head_key(key), {});
+  is_expiring_ = false;
 }
 
 void database::clear() {
@@ -202,9 +206,9 @@ void database::admit_value(size_t bytes) {
            + " bytes, the limit is "
            + std::to_string(context_.limits.value_bytes));
   else if (context_.disk_full)
-    fail(
-      operation_status::disk_full,
-      "the disk of the partition's leader is full; delete keys or free space");
+    fail(operation_status::disk_full,
+         "the disk is full on too many of the partition's replicas; delete "
+         "keys, free space or add a node");
 }
 
 uint64_t database::default_expiry_ms() const {

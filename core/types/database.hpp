@@ -22,6 +22,7 @@ enum class operation_status : uint8_t {
   too_large = 3,
   disk_full = 4,
   storage_failed = 5,
+  read_only = 6,
 };
 
 /// The text of `storage_failed`.
@@ -50,7 +51,10 @@ struct execution_context {
   bool may_expire = true;
   /// False only as a planted bug: an expired key is hidden, not deleted.
   bool logs_expiry = true;
+  /// Values cannot be stored, but they can be deleted.
   bool disk_full = false;
+  /// Only expiry changes rows.
+  bool read_only = false;
   uint64_t random = 0;
   uint64_t default_ttl_ms = 0;
   bool hash_tags = false;
@@ -163,6 +167,7 @@ private:
   leader_notes& notes_;
   uint64_t first_counter_;
   uint64_t commands_ = 0;
+  bool is_expiring_ = false;
   struct {
     size_t rows = 0;
     size_t bytes = 0;

@@ -274,6 +274,36 @@ CAF_TEST(a closed partition serves nothing under a leader with an old epoch) {
   CAF_CHECK_EQUAL(x.get(stale), "kept");
 }
 
+CAF_TEST(settings take effect through the log whatever epoch a node has) {
+  cluster x;
+  x.call(0, {"set", "k", "kept"});
+  x.call(0, {"set", "brief", "v", "px", "3000"});
+  auto stale = x.follower();
+  x.nodes[stale].hears_epochs = false;
+  auto alter = [&](bool read_only) {
+    core::alter_keyspace change;
+    change.name = "default";
+    change.read_only = read_only;
+    change.default_ttl_s = 100;
+    CAF_REQUIRE(x.decide(change));
+    CAF_CHECK(!x.is_logged(stale, x.newest().id()));
+    x.run(1500);
+    CAF_CHECK(x.is_logged(stale, x.newest().id()));
+  };
+  alter(true);
+  for (const auto& line : std::vector<std::vector<std::string>>{
+         {"set", "k", "v"}, {"del", "k"}, {"incr", "n"}})
+    CAF_CHECK(x.call(stale, line).result.status == status::read_only);
+  CAF_CHECK_EQUAL(x.get(stale), "kept");
+  auto rows = x.stored_rows(stale);
+  x.run(3000);
+  CAF_CHECK_LESS(x.stored_rows(stale), rows);
+  alter(false);
+  CAF_CHECK(x.succeeds(stale, {"set", "k", "v"}));
+  x.run(101'000);
+  CAF_CHECK_EQUAL(x.get(stale), "");
+}
+
 CAF_TEST(with full followers only growth is refused) {
   cluster x;
   auto via = x.leader();
@@ -308,6 +338,25 @@ CAF_TEST(a majority with room keeps writing and the full node stops growing) {
   x.run(10'000);
   CAF_CHECK_GREATER(x.stored_rows(full), 100U);
   CAF_CHECK_EQUAL(x.leader(), full);
+}
+
+CAF_TEST(the replica that takes most of the reserve is exhausted first) {
+  core::reserve_guard guard{1600};
+  auto take = [&](uint32_t partition, size_t bytes) {
+    core::raft::append_request x;
+    x.entries.push_back({1, 1, nullptr, std::string(bytes, 'e')});
+    auto exhausted = guard.note_received({1, partition}, {1, 2, 1, x});
+    return exhausted ? static_cast<int>(exhausted->index) : -1;
+  };
+  CAF_CHECK_EQUAL(take(0, 5000), -1);
+  guard.set_full(true);
+  CAF_CHECK_EQUAL(take(0, 1550), -1);
+  CAF_CHECK_EQUAL(take(1, 80), 0);
+  CAF_CHECK_EQUAL(take(1, 80), -1);
+  guard.set_low(true);
+  CAF_CHECK_EQUAL(take(2, 10), 1);
+  guard.set_full(false);
+  CAF_CHECK(guard.state_of({1, 0}) == core::raft::disk_state::has_room);
 }
 
 CAF_TEST(full nodes give their partitions to the nodes that join) {
