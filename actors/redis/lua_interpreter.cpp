@@ -221,7 +221,9 @@ script_outcome interpreter::run(const script_request& request) {
   if (code != 0 || sandbox_.stopped() != lua_sandbox::stop_reason::none)
     return failure(code, request);
   script_outcome result;
-  result.answer = reply_at_top(lua_, client_.protocol, result.exceeded_limit);
+  result.answer
+    = reply_at_top(lua_, client_.protocol, result.reply_is_too_large);
+  result.exceeded_limit = result.reply_is_too_large;
   return result;
 }
 

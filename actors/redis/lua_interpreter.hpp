@@ -27,6 +27,8 @@ struct script_outcome {
   /// The script's writes must be undone. One that fails by itself keeps them,
   /// as in Redis.
   bool exceeded_limit = false;
+  /// That limit is the size of its reply.
+  bool reply_is_too_large = false;
 };
 
 // Each thread keeps one Lua state with the scripts that it has compiled. The

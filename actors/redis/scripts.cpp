@@ -155,7 +155,8 @@ reply run_script(const core::command_spec& spec,
     {arguments, !spec.writes, max_value_script_us, call.context.random, run});
   if (outcome.exceeded_limit) {
     call.state = std::move(before);
-    call.state.exceeded_limit = true;
+    // A script that runs out of time or memory fails alone.
+    call.state.exceeded_limit = outcome.reply_is_too_large;
   }
   return std::move(outcome.answer);
 }
