@@ -1,6 +1,7 @@
 #include "covey/actors/requests/gateway.hpp"
 
 #include "covey/actors/node/outbox.hpp"
+#include "covey/actors/requests/pin_owner.hpp"
 #include "covey/actors/requests/response_queue.hpp"
 #include "covey/messages/burst.hpp"
 #include "covey/messages/convert.hpp"
@@ -150,6 +151,7 @@ void gateway_state::submit(client_op&& op, const std::string& keyspace,
   }
   if (op.find<client_scan>() == nullptr && !op.key.empty())
     hot_keys_.note(op.keyspace, op.key);
+  note_pin_owner(op, node_->cluster.callers, self_->current_sender());
   request.reservation = admission_->reserve(op, session);
   if (node_->log->should_log(spdlog::level::debug))
     node_->log->debug("gateway: {} of {:?} in {} for {:?}", name_of(op.verb()),

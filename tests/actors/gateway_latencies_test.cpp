@@ -2,6 +2,7 @@
 
 #define CAF_SUITE actors.gateway_latencies
 
+#include "covey/core/redis/reply.hpp"
 #include "covey/tests/actors/gateway_fixture.hpp"
 
 namespace gateway_latencies_test {
@@ -51,6 +52,15 @@ CAF_TEST(what fails counts by what became of it) {
     tell(aut, finish(code));
     CAF_CHECK_EQUAL(count(client_verb::put, outcome), 1u);
   }
+}
+
+CAF_TEST(an error in the reply of a command counts as a failure) {
+  send(connect(), frame(put()));
+  auto responses = finish();
+  responses.answers.at(0).reply = core::encode(core::reply::error("WRONGTYPE"));
+  tell(aut, std::move(responses));
+  CAF_CHECK_EQUAL(count(client_verb::put, request_outcome::invalid), 1u);
+  CAF_CHECK_EQUAL(node->worker.counters.failed.load(), 1u);
 }
 
 CAF_TEST(what the gateway refuses counts if its keyspace is known) {

@@ -2,6 +2,7 @@
 
 #define CAF_SUITE actors.gateway
 
+#include "covey/core/consensus/snapshot_pins.hpp"
 #include "covey/tests/actors/gateway_fixture.hpp"
 
 namespace gateway_test {
@@ -243,6 +244,25 @@ CAF_TEST(a single request that is refused gets a code and no CAF error) {
     [&](const caf::error& err) {
       CAF_FAIL(sys.render(err));
     });
+}
+
+CAF_TEST(a pin names its user while access control is on) {
+  wire::ScanRequest scan;
+  scan.set_keyspace("default");
+  scan.set_snapshot(7);
+  auto& client = connect();
+  send(client, frame(frame_kind::scan_request, scan));
+  auto policy = std::make_shared<core::access_policy>();
+  policy->enforced = true;
+  node->cluster.callers.adopt(policy);
+  send(client, frame(frame_kind::scan_request, scan));
+  CAF_REQUIRE_EQUAL(coordinator.ops.size(), 2u);
+  CAF_CHECK_EQUAL(coordinator.ops[0].as<client_scan>().snapshot, 7u);
+  auto user
+    = node->cluster.callers.find(caf::actor_cast<caf::strong_actor_ptr>(aut))
+        ->who.describe();
+  CAF_CHECK_EQUAL(coordinator.ops[1].as<client_scan>().snapshot,
+                  core::pin_of_user(7, user));
 }
 
 CAF_TEST(a scan is bounded and starts within the slots) {

@@ -1,0 +1,14 @@
+// Tells the leader of a partition which user a backup pin belongs to.
+
+#pragma once
+
+#include "covey/messages/caller_directory.hpp"
+#include "covey/messages/client_operations.hpp"
+
+namespace covey {
+
+/// With access control, replaces the pin of a scan by its `core::pin_of_user`.
+void note_pin_owner(client_op& op, const caller_directory& callers,
+                    const caf::strong_actor_ptr& sender);
+
+} // namespace covey
