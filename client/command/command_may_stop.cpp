@@ -4,6 +4,7 @@
 #include "covey/client/command/json_lines.hpp"
 #include "covey/client/command/partition_survey.hpp"
 #include "covey/client/command/report.hpp"
+#include "covey/client/command/stop_rules.hpp"
 #include "covey/client/connection/address.hpp"
 
 #include <algorithm>
@@ -85,9 +86,11 @@ objections look(const options& opts, const wire::StatusReply& first,
       {"cannot get the member list: " + to_string(code) + ", " + first.text(),
        ""}};
   const auto& members = first.members();
-  if (std::none_of(members.begin(), members.end(), [&](const auto& m) {
+  auto member
+    = std::find_if(members.begin(), members.end(), [&](const auto& m) {
         return m.name() == opts.key;
-      }))
+      });
+  if (member == members.end())
     return {{"there is no member " + opts.key, ""}};
   for (const auto& m : members) {
     if (m.name() == opts.key)
@@ -101,10 +104,8 @@ objections look(const options& opts, const wire::StatusReply& first,
   for (const auto& line :
        survey_partitions(opts, first).objections_to_stopping(opts.key))
     out[line];
-  for (const auto& k : first.keyspaces())
-    if (k.replication() == "1" || k.replication() == "2")
-      out["keyspace " + k.name()
-          + " has fewer than 3 replicas, so a quorum needs all of them"];
+  for (const auto& line : replication_objections(first, *member))
+    out[line];
   return out;
 }
 
