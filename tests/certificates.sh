@@ -12,6 +12,9 @@
 #   client-expired.crt, client-self.crt   for the key of the client
 #   weak.crt, weak.key   with a key of 1024 bits; weak-ca.crt, by-weak-ca.crt (for
 #                   the key of n1)   a CA with such a key, and what it signed
+#   branch-ca.crt   an intermediate CA under ca.crt; branch-n1.crt and branch-client.crt are by it;
+#                   branch-and-root.crt has both CAs
+#   old-ca.crt      an expired CA; by-old-ca.crt (for the key of n1); rotated.crt has it and ca.crt
 #   garbage         neither certificate nor key
 set -euo pipefail
 make_certs=$(cd "$(dirname "$0")/.." && pwd)/scripts/make-certs.sh
@@ -55,6 +58,19 @@ openssl genrsa -out weak.key 1024
 request weak | openssl x509 -req -CA ca.crt -CAkey ca.key -set_serial 2 -days 30 -out weak.crt
 openssl req -x509 -new -key weak.key -days 30 -subj "/CN=weak CA" -out weak-ca.crt
 request n1 | openssl x509 -req -CA weak-ca.crt -CAkey weak.key -set_serial 3 -days 30 -out by-weak-ca.crt
+
+echo basicConstraints=critical,CA:TRUE >authority.ext
+openssl req -new -key n2.key -subj "/CN=branch CA" |
+  openssl x509 -req -CA ca.crt -CAkey ca.key -set_serial 4 -days 30 -extfile authority.ext -out branch-ca.crt
+for name in n1 client; do
+  request "$name" | openssl x509 -req -CA branch-ca.crt -CAkey n2.key -days 30 -out "branch-$name.crt"
+done
+openssl req -new -key n3.key -subj "/CN=old CA" >old-ca.csr
+openssl ca -batch -notext -config ca.conf -selfsign -keyfile n3.key -in old-ca.csr -extfile authority.ext \
+  -startdate 20200101000000Z -enddate 20210101000000Z -out old-ca.crt >/dev/null
+request n1 | openssl x509 -req -CA old-ca.crt -CAkey n3.key -days 30 -out by-old-ca.crt
+cat old-ca.crt ca.crt >rotated.crt
+cat branch-ca.crt ca.crt >branch-and-root.crt
 
 cat ca.crt foreign/ca.crt >both.crt
 openssl pkey -in n1.key -aes256 -passout pass:secret -out encrypted.key

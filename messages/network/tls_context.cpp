@@ -3,6 +3,7 @@
 #include "covey/messages/network/openssl_ptr.hpp"
 
 #include <array>
+#include <ctime>
 #include <mutex>
 #include <openssl/err.h>
 #include <sys/stat.h>
@@ -43,6 +44,7 @@ ssl_ctx_ptr load(const tls_files& files) {
     return nullptr;
   SSL_CTX_set_verify(x, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT,
                      nullptr);
+  X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(x), verification_flags());
   SSL_CTX_set_session_cache_mode(x, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_mode(x, SSL_MODE_ENABLE_PARTIAL_WRITE
                         | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER
@@ -119,6 +121,10 @@ const tls_options& tls_context::options() const {
 uint64_t tls_context::expiry_s() {
   std::lock_guard<std::mutex> guard{impl_->mutex};
   impl_->refresh();
+  // The certificate that has expired may be an unused CA.
+  if (impl_->problem.empty()
+      && impl_->expiry_s < static_cast<uint64_t>(std::time(nullptr)))
+    impl_->expiry_s = first_expiry_s(impl_->files);
   return impl_->expiry_s;
 }
 

@@ -129,6 +129,7 @@ std::string check_chain(const tls_files& files, const certificates& own,
   store_context_ptr verifier{X509_STORE_CTX_new()};
   X509_STORE_CTX_init(verifier.get(), store.get(), own.front().get(),
                       between.get());
+  X509_STORE_CTX_set_flags(verifier.get(), verification_flags());
   X509_STORE_CTX_set_purpose(verifier.get(), purpose);
   X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(verifier.get()),
                                    level);
@@ -137,6 +138,18 @@ std::string check_chain(const tls_files& files, const certificates& own,
   ERR_clear_error();
   if (good)
     return {};
+  if (auto* blamed = X509_STORE_CTX_get_current_cert(verifier.get());
+      blamed != nullptr
+      && (code == X509_V_ERR_CERT_HAS_EXPIRED
+          || code == X509_V_ERR_CERT_NOT_YET_VALID)) {
+    auto is_own = std::any_of(own.begin(), own.end(), [&](const x509_ptr& x) {
+      return X509_cmp(x.get(), blamed) == 0;
+    });
+    if (auto problem
+        = check_times(is_own ? files.certificate : files.ca_file, *blamed);
+        !problem.empty())
+      return problem;
+  }
   if (code == X509_V_ERR_INVALID_PURPOSE)
     return files.certificate + ": the certificate is not valid for a "
            + (purpose == X509_PURPOSE_SSL_SERVER ? "server" : "client")
@@ -146,25 +159,45 @@ std::string check_chain(const tls_files& files, const certificates& own,
          + files.ca_file + ": " + X509_verify_cert_error_string(code);
 }
 
+/// During a CA rotation, the file also has a CA that is no longer valid, or not
+/// yet. `trusted` is not empty.
+std::string check_any_valid(const std::string& path,
+                            const certificates& trusted) {
+  auto is_valid = [&](const x509_ptr& x) {
+    return check_times(path, *x).empty();
+  };
+  return std::any_of(trusted.begin(), trusted.end(), is_valid)
+           ? std::string{}
+           : check_times(path, *trusted.back());
+}
+
 std::string check_authority(const std::string& path) {
   auto problem = check_readable(path);
   auto trusted = read_certificates(path);
   if (problem.empty() && trusted.empty())
     return path + ": no PEM certificate found";
-  for (const auto& x : trusted)
-    if (problem.empty())
-      problem = check_times(path, *x);
-  return problem;
+  return problem.empty() ? check_any_valid(path, trusted) : problem;
 }
 
 } // namespace
 
+unsigned long verification_flags() {
+  return X509_V_FLAG_PARTIAL_CHAIN;
+}
+
 uint64_t first_expiry_s(const tls_files& files) {
+  auto own = read_certificates(files.certificate);
+  auto trusted = read_certificates(files.ca_file);
+  auto is_verified
+    = !own.empty()
+      && check_chain(files, own, trusted, X509_PURPOSE_SSL_CLIENT, 0).empty();
   uint64_t result = 0;
-  for (const auto* path : {&files.certificate, &files.ca_file})
-    for (const auto& x : read_certificates(*path)) {
+  for (const auto* list : {&own, &trusted})
+    for (const auto& x : *list) {
+      const auto* not_after = X509_get0_notAfter(x.get());
       std::tm date{};
-      if (ASN1_TIME_to_tm(X509_get0_notAfter(x.get()), &date) != 1)
+      if (ASN1_TIME_to_tm(not_after, &date) != 1
+          || (is_verified && X509_cmp_current_time(not_after) < 0))
         continue;
       auto end = static_cast<uint64_t>(std::max<time_t>(::timegm(&date), 1));
       result = result == 0 ? end : std::min(result, end);
@@ -198,9 +231,8 @@ std::string check(const tls_files& files, tls_role role) {
   if (auto problem = check_times(files.certificate, *own.front());
       !problem.empty())
     return problem;
-  for (const auto& x : trusted)
-    if (auto problem = check_times(files.ca_file, *x); !problem.empty())
-      return problem;
+  if (auto problem = check_any_valid(files.ca_file, trusted); !problem.empty())
+    return problem;
   auto level = 0;
   if (auto problem = check_strength(files, level); !problem.empty())
     return problem;

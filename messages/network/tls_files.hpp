@@ -39,7 +39,12 @@ enum class tls_role { node, client };
 std::string check(const tls_files& files, tls_role role);
 
 /// When the first of the certificates in the files expires, in seconds since
-/// 1970; 0 if there is none.
+/// 1970; 0 if there is none. An expired CA counts only if the own certificate
+/// cannot be verified without it.
 uint64_t first_expiry_s(const tls_files& files);
+
+/// OpenSSL's flags for every verification. Each certificate in the CA file is
+/// trusted by itself, so an intermediate CA does not need its root.
+unsigned long verification_flags();
 
 } // namespace covey::network

@@ -86,6 +86,26 @@ CAF_TEST(a certificate counts within its time only) {
                "the certificate expired on ");
 }
 
+CAF_TEST(an expired CA matters only to the certificates that it signed) {
+  CAF_CHECK_EQUAL(problem("n1.crt", "n1.key", "rotated.crt"), "");
+  CAF_CHECK_EQUAL(check({"", "", certs.path("rotated.crt")}, tls_role::client),
+                  "");
+  CAF_CHECK_EQUAL(
+    first_expiry_s(certs.files("n1.crt", "n1.key", "rotated.crt")),
+    first_expiry_s(certs.of("n1")));
+  refused_with(problem("by-old-ca.crt", "n1.key", "rotated.crt"), "rotated.crt",
+               "the certificate expired on Jan  1 00:00:00 2021");
+  CAF_CHECK_EQUAL(
+    first_expiry_s(certs.files("by-old-ca.crt", "n1.key", "rotated.crt")),
+    1'609'459'200u);
+}
+
+CAF_TEST(an intermediate CA is trusted without its root) {
+  CAF_CHECK_EQUAL(problem("branch-n1.crt", "n1.key", "branch-ca.crt"), "");
+  refused_with(problem("n1.crt", "n1.key", "branch-ca.crt"), "n1.crt",
+               "cannot be verified against the CA in ");
+}
+
 CAF_TEST(a certificate is signed by the CA) {
   refused_with(problem("self.crt", "n1.key"), "self.crt",
                "cannot be verified against the CA in " + certs.path("ca.crt")

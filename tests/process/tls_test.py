@@ -71,6 +71,16 @@ class FilesTest(ProcessTest):
                 refused = run_program([COVEY, *options, "get", "key"])
                 self.refused(refused, 2, CERTIFICATES.path(blamed) + ": ", reason)
 
+    def test_an_intermediate_ca_admits_only_its_own_certificates(self):
+        cluster = Cluster(1, None, CERTIFICATES.knobs("branch-n1.crt", "n1.key", "branch-ca.crt"))
+        self.own(cluster)
+        cluster.options = CERTIFICATES.options("branch-client.crt", "client.key", "branch-ca.crt")
+        cluster.start()
+        self.done(cluster.covey("put", "key", "value"))
+        # The root has signed this client's certificate.
+        cluster.options = CERTIFICATES.options(ca="branch-and-root.crt")
+        self.refused(cluster.covey(*SOON, "get", "key"), 3, "unknown ca")
+
     def test_tls_takes_all_three_files(self):
         cluster = Cluster(1)
         self.own(cluster)
