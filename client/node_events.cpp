@@ -3,6 +3,7 @@
 #include "covey/core/base/utf8.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace covey::client {
 
@@ -93,6 +94,7 @@ void node_events::met(const wire::NodeState& state, list& out) {
   node_.run = state.run();
   node_.phase = node_phase::up;
   node_.reason.clear();
+  node_.access_denied = false;
   node_.disk_full = state.disk_full();
   take_children(state);
   if (previous != 0 && previous != node_.run) {
@@ -151,12 +153,14 @@ void node_events::silent_for(std::chrono::milliseconds time, list& out) {
   add(kind::silent, out).reason = node_.reason;
 }
 
-void node_events::lost(const std::string& reason, list& out) {
+void node_events::lost(const std::string& reason, list& out,
+                       bool access_denied) {
   auto was = node_.phase;
   auto after = was == node_phase::silent ? " (previously unresponsive)" : "";
   node_.phase = node_phase::down;
   node_.reason = one_line(reason) + after;
-  if (was != node_phase::down)
+  auto was_denied = std::exchange(node_.access_denied, access_denied);
+  if (was != node_phase::down || (access_denied && !was_denied))
     add(kind::down, out).reason = node_.reason;
 }
 

@@ -29,7 +29,7 @@ public:
   void crashed(const wire::ChildEvent& event, list& out);
   void silent_for(std::chrono::milliseconds time, list& out);
   /// There is no connection.
-  void lost(const std::string& reason, list& out);
+  void lost(const std::string& reason, list& out, bool access_denied = false);
 
 private:
   node_event& add(node_event::kind what, list& out);

@@ -105,7 +105,7 @@ void node_watcher_state::dial(link& x) {
       },
       [this, current](const caf::error& err) {
         if (auto* found = current())
-          failed(*found, dial_failure(err));
+          failed(*found, dial_failure(err), err == errc::permission_denied);
         publish();
       });
 }
@@ -126,7 +126,8 @@ void node_watcher_state::ask(link& x, bool first) {
   self_->send(x.supervisor, std::move(request));
 }
 
-void node_watcher_state::failed(link& x, const std::string& reason) {
+void node_watcher_state::failed(link& x, const std::string& reason,
+                                bool access_denied) {
   if (x.now == link::phase::watching)
     self_->demonitor(x.supervisor.address());
   ++x.attempt;
@@ -136,7 +137,7 @@ void node_watcher_state::failed(link& x, const std::string& reason) {
   x.rest_until = now()
                  + retry_pause(x.failures++, config_.back_off_least,
                                config_.back_off_most, rng_);
-  x.node.lost(reason, events_);
+  x.node.lost(reason, events_, access_denied);
   changed_ = true;
 }
 
@@ -154,7 +155,8 @@ void node_watcher_state::on_state(const wire::NodeState& state) {
     return;
   auto& x = **i;
   if (state.code() != 0) {
-    failed(x, std::string{state.text()});
+    failed(x, std::string{state.text()},
+           static_cast<errc>(state.code()) == errc::permission_denied);
   } else if (x.now == link::phase::greeting) {
     greeted(x, state);
   } else {

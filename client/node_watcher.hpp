@@ -101,7 +101,7 @@ private:
   void greeted(link& x, const wire::NodeState& state);
   /// False if `x` is one more way to a node that is watched already.
   bool only_way(const link& x, const std::string& node);
-  void failed(link& x, const std::string& reason);
+  void failed(link& x, const std::string& reason, bool access_denied = false);
   void learn(const wire::NodeState& state);
   /// Shows what changed, then reports the events.
   void publish();

@@ -66,9 +66,33 @@ void caller_directory::adopt(policy_ptr next) {
     entry.identity = make_caller(
       is_expelled ? core::credentials{} : before->who, before->address);
     if (is_expelled || entry.identity->may.revokes(before->may))
-      for (const auto& [number, close] : entry.connections)
-        close();
+      entry.must_close = true;
+    entry.close_if_due();
   }
+}
+
+void caller_directory::process_entry::close_if_due() {
+  if (postponements == 0 && std::exchange(must_close, false))
+    for (const auto& [number, close] : connections)
+      close();
+}
+
+bool caller_directory::postpone_closing(const caf::node_id& process) {
+  std::lock_guard<std::mutex> lock{mutex_};
+  auto i = processes_.find(process);
+  if (i != processes_.end())
+    ++i->second.postponements;
+  return i != processes_.end();
+}
+
+void caller_directory::resume_closing(const caf::node_id& process) {
+  std::lock_guard<std::mutex> lock{mutex_};
+  // The process may have disconnected, or reconnected.
+  auto i = processes_.find(process);
+  if (i == processes_.end() || i->second.postponements == 0)
+    return;
+  --i->second.postponements;
+  i->second.close_if_due();
 }
 
 policy_ptr caller_directory::policy() const {

@@ -55,6 +55,10 @@ public:
 
   /// Closes the connections that the new policy revokes anything from.
   void adopt(policy_ptr next);
+  /// Until a matching `resume_closing`, `adopt` takes rights from the process
+  /// but leaves its connections open. False if the process has none.
+  bool postpone_closing(const caf::node_id& process);
+  void resume_closing(const caf::node_id& process);
   policy_ptr policy() const;
   bool is_enforced() const {
     return enforced_.load(std::memory_order_relaxed);
@@ -99,6 +103,10 @@ private:
     bool is_impostor = false;
     uint16_t port = 0;
     std::map<uint64_t, std::function<void()>> connections;
+    size_t postponements = 0;
+    bool must_close = false;
+
+    void close_if_due();
   };
 
   caller_ptr make_caller(core::credentials who, std::string address) const;

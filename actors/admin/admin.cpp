@@ -26,6 +26,22 @@ constexpr auto repair_request_timeout = std::chrono::seconds(5);
 constexpr auto keeper_timeout_margin = std::chrono::seconds(1);
 /// A member that has not adopted an epoch after this long counts as down.
 constexpr uint64_t adoption_timeout_us = 5'000'000;
+/// Gossip brings the version of a member that is up well within this time.
+constexpr uint64_t version_timeout_us = 10'000'000;
+/// Beyond this limit, changes do not wait for versions.
+constexpr size_t max_deferred_actions = 1024;
+/// For a client to read a reply before its connection is closed.
+constexpr uint64_t reply_linger_us = 2'000'000;
+
+/// While the result exists, no change of users closes the sender's connections.
+std::shared_ptr<void> hold_connection(const node_context_ptr& node,
+                                      const caf::strong_actor_ptr& sender) {
+  if (!sender || !node->cluster.callers.postpone_closing(sender->node()))
+    return nullptr;
+  return {nullptr, [node, process = sender->node()](void*) {
+            node->cluster.callers.resume_closing(process);
+          }};
+}
 
 template <class Reply>
 Reply admin_error(uint64_t id, errc code, const std::string& text = {}) {
@@ -247,35 +263,73 @@ void admin_state::reply_with_moves(Reply reply, const core::move_counts& moves,
 }
 
 template <class Reply>
-void admin_state::reply_once_adopted(Reply reply, promise<Reply> to) {
-  auto number = reply.epoch_number();
-  awaiting_adoption_.push_back(
-    {node_->wall_us() + adoption_timeout_us, number,
-     [result = std::move(reply), to = std::move(to)]() mutable {
-       to.deliver(std::move(result));
-     }});
+void admin_state::reply_once_adopted(Reply reply, promise<Reply> to,
+                                     std::shared_ptr<void> connection) {
+  auto is_adopted = [this, number = reply.epoch_number()] {
+    return adopted_by_live_members(number, cluster());
+  };
+  auto deliver = [this, result = std::move(reply), to = std::move(to),
+                  connection = std::move(connection)]() mutable {
+    to.deliver(std::move(result));
+    deferred_.add(
+      node_->wall_us() + reply_linger_us,
+      [] {
+        return false;
+      },
+      [connection]() mutable {
+        connection.reset();
+      });
+  };
+  deferred_.add(node_->wall_us() + adoption_timeout_us, is_adopted,
+                std::move(deliver));
+}
+
+void admin_state::once_versions_are_known(uint32_t format,
+                                          const change_terms& terms,
+                                          std::function<void()> serve) {
+  auto is_known = [this, format] {
+    return !awaits_version(format, cluster());
+  };
+  auto now_us = node_->wall_us();
+  if (is_known() || terms.deadline_us <= now_us
+      || deferred_.size() >= max_deferred_actions)
+    return serve();
+  // The rest of the time is for the change itself.
+  auto wait_us
+    = std::min((terms.deadline_us - now_us) / 4 * 3, version_timeout_us);
+  deferred_.add(now_us + wait_us, is_known,
+                [this, by = sender_, serve = std::move(serve)] {
+                  sender_ = by;
+                  serve();
+                });
 }
 
 admin_state::promise<wire::UserReply>
 admin_state::change_users(const wire::UserRequest& in,
                           const change_terms& terms) {
+  // The change may revoke the sender's own rights.
+  auto connection = hold_connection(node_, self_->current_sender());
   auto to = self_->make_response_promise<wire::UserReply>();
   if (in.verb() == wire::UserRequest::LIST
       || in.verb() == wire::UserRequest::IDENTIFY) {
     to.deliver(list_users(in, *sender_, view_->epoch().access));
     return to;
   }
-  auto finish = [this, to, id = in.id()](const epoch_outcome& outcome) {
-    wire::UserReply reply;
-    reply.set_id(id);
-    to_wire(outcome, reply);
-    // After the reply, no node that is up may still grant a revoked right.
-    if (outcome.code == errc::none)
-      reply_once_adopted(std::move(reply), to);
-    else
-      promise<wire::UserReply>{to}.deliver(std::move(reply));
-  };
-  propose(plan_user_change(in, cluster()), false, terms, finish);
+  auto finish
+    = [this, to, connection, id = in.id()](const epoch_outcome& outcome) {
+        wire::UserReply reply;
+        reply.set_id(id);
+        to_wire(outcome, reply);
+        // After the reply, no node that is up may still grant a revoked right.
+        if (outcome.code == errc::none)
+          reply_once_adopted(std::move(reply), to, connection);
+        else
+          promise<wire::UserReply>{to}.deliver(std::move(reply));
+      };
+  once_versions_are_known(
+    core::access_epoch_format, terms, [this, in, terms, finish] {
+      propose(plan_user_change(in, cluster()), false, terms, finish);
+    });
   return to;
 }
 
@@ -283,6 +337,16 @@ admin_state::promise<wire::KeyspaceReply>
 admin_state::change_keyspace(const wire::KeyspaceRequest& in,
                              const change_terms& terms) {
   auto to = self_->make_response_promise<wire::KeyspaceReply>();
+  auto format = plan_keyspace_change(in, cluster()).format;
+  once_versions_are_known(format, terms, [this, in, terms, to] {
+    propose_keyspace_change(in, terms, to);
+  });
+  return to;
+}
+
+void admin_state::propose_keyspace_change(
+  const wire::KeyspaceRequest& in, const change_terms& terms,
+  const promise<wire::KeyspaceReply>& to) {
   auto request = in;
   if (is_planted(config_.planted, planted_bug::empty_without_closing))
     request.set_force(true);
@@ -314,17 +378,6 @@ admin_state::change_keyspace(const wire::KeyspaceRequest& in,
             else
               finish(outcome);
           });
-  return to;
-}
-
-void admin_state::release_adopted() {
-  auto now_us = node_->wall_us();
-  for (auto& waiter : std::exchange(awaiting_adoption_, {}))
-    if (now_us >= waiter.deadline_us
-        || adopted_by_live_members(waiter.epoch_number, cluster()))
-      waiter.deliver();
-    else
-      awaiting_adoption_.push_back(std::move(waiter));
 }
 
 admin_state::promise<wire::MemberReply>
@@ -424,7 +477,7 @@ admin_state::start(const admin_config& config, const node_context_ptr& node,
     },
     [this](tick_atom) {
       awaiting_partitions_.poll(cluster(), now_ms());
-      release_adopted();
+      deferred_.run_due(node_->wall_us());
       traffic_.tick(node_->worker, now_ms());
     },
   };

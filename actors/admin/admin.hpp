@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "covey/actors/admin/deferred_actions.hpp"
 #include "covey/actors/admin/member_planner.hpp"
 #include "covey/actors/admin/partition_waiters.hpp"
 #include "covey/actors/admin/status_report.hpp"
@@ -15,6 +16,7 @@
 #include <caf/typed_response_promise.hpp>
 
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -52,13 +54,6 @@ private:
     caller_ptr by;
   };
 
-  /// A reply that waits until all live members have adopted its epoch.
-  struct adoption_waiter {
-    uint64_t deadline_us = 0;
-    uint64_t epoch_number = 0;
-    std::function<void()> deliver;
-  };
-
   cluster_snapshot cluster() const;
   uint64_t now_ms() const;
   void adopt(view_ptr next);
@@ -77,8 +72,15 @@ private:
                           const std::vector<client_summary>& clients,
                           promise<wire::StatusReply> to);
 
+  /// Delays `serve` briefly if the change needs epochs of `format`, and gossip
+  /// has not brought some member's version yet.
+  void once_versions_are_known(uint32_t format, const change_terms& terms,
+                               std::function<void()> serve);
   promise<wire::KeyspaceReply> change_keyspace(const wire::KeyspaceRequest& in,
                                                const change_terms& terms);
+  void propose_keyspace_change(const wire::KeyspaceRequest& in,
+                               const change_terms& terms,
+                               const promise<wire::KeyspaceReply>& to);
   promise<wire::MemberReply> change_members(const wire::MemberRequest& in,
                                             const change_terms& terms);
   promise<wire::UserReply> change_users(const wire::UserRequest& in,
@@ -90,9 +92,11 @@ private:
   template <class Reply>
   void reply_with_moves(Reply reply, const core::move_counts& moves,
                         const epoch_ptr& epoch, promise<Reply> to);
+  /// Waits until all live members have adopted the reply's epoch, and keeps
+  /// `connection` until the client has had time to read the reply.
   template <class Reply>
-  void reply_once_adopted(Reply reply, promise<Reply> to);
-  void release_adopted();
+  void reply_once_adopted(Reply reply, promise<Reply> to,
+                          std::shared_ptr<void> connection = nullptr);
 
   promise<wire::RepairReply> repair(const wire::RepairRequest& in);
 
@@ -109,7 +113,7 @@ private:
   traffic_survey traffic_;
   uint64_t started_us_ = 0;
   std::vector<status_waiter> awaiting_engine_;
-  std::vector<adoption_waiter> awaiting_adoption_;
+  deferred_actions deferred_;
   partition_waiters awaiting_partitions_;
   size_t statuses_in_flight_ = 0;
   size_t estimates_in_flight_ = 0;

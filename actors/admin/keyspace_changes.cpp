@@ -24,19 +24,32 @@ uint64_t after_all_clocks_us(const cluster_snapshot& cluster) {
          + 2 * static_cast<uint64_t>(skew);
 }
 
-/// A member that is not known to read epochs of this format, or null.
-const core::member* member_without_support(uint32_t format,
-                                           const cluster_snapshot& cluster) {
+struct lagging_member {
+  const core::member* member = nullptr;
+  bool has_reported = false;
+};
+
+/// A member that is not known to read epochs of this format, if there is one.
+/// Prefers one that is known to be too old.
+lagging_member member_without_support(uint32_t format,
+                                      const cluster_snapshot& cluster) {
+  lagging_member result;
   // Every member already has to read the current epoch.
   if (format <= core::format_of(cluster.view.epoch()))
-    return nullptr;
+    return result;
   const auto& members = cluster.view.epoch().members;
-  for (core::member_index m = 0; m < members.size(); ++m)
-    if (members[m].state != core::member_state::removed
-        && m != cluster.node.self && cluster.liveness.epoch_format(m) < format
-        && cluster.node.cluster.peers[m].epoch_format < format)
-      return &members[m];
-  return nullptr;
+  for (core::member_index m = 0; m < members.size(); ++m) {
+    auto reported = std::max(cluster.liveness.epoch_format(m),
+                             cluster.node.cluster.peers[m].epoch_format.load());
+    if (members[m].state == core::member_state::removed
+        || m == cluster.node.self || reported >= format)
+      continue;
+    if (reported != 0)
+      return {&members[m], true};
+    if (result.member == nullptr)
+      result.member = &members[m];
+  }
+  return result;
 }
 
 /// A new linearizable keyspace has three replicas, or one on each member.
@@ -82,12 +95,19 @@ std::string why_not_all_present(const cluster_snapshot& cluster) {
 } // namespace
 
 std::string why_unsupported(uint32_t format, const cluster_snapshot& cluster) {
-  const auto* member = member_without_support(format, cluster);
+  auto [member, has_reported] = member_without_support(format, cluster);
   if (member == nullptr)
     return {};
+  // The first release reports no format.
   return "member " + member->name
-         + " runs an older version or has not reported its version; upgrade "
-           "and start all members first";
+         + (has_reported ? " runs an older version; upgrade all members first"
+                         : " has not reported its version; start it if it is "
+                           "down, or else upgrade it");
+}
+
+bool awaits_version(uint32_t format, const cluster_snapshot& cluster) {
+  auto [member, has_reported] = member_without_support(format, cluster);
+  return member != nullptr && !has_reported;
 }
 
 keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& request,
@@ -101,7 +121,8 @@ keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& request,
   const auto* existing = cluster.view.find_keyspace(in.name());
   auto effect = keyspace_effect::none;
   auto logs_settings
-    = member_without_support(core::closing_epoch_format, cluster) == nullptr;
+    = member_without_support(core::closing_epoch_format, cluster).member
+      == nullptr;
   auto awaits_partitions = false;
   if (auto* emptied = std::get_if<core::empty_keyspace>(&*change)) {
     emptied->emptied_us = after_all_clocks_us(cluster);
@@ -143,8 +164,10 @@ keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& request,
                   ? core::replication_epoch_format
                   : 0;
   if (error = why_unsupported(format, cluster); !error.empty())
-    return {epoch_failure(errc::change_refused, error)};
-  return {std::move(*change), effect, awaits_partitions && !in.dry_run()};
+    return {epoch_failure(errc::change_refused, error), keyspace_effect::none,
+            false, format};
+  return {std::move(*change), effect, awaits_partitions && !in.dry_run(),
+          format};
 }
 
 std::optional<core::move_counts>

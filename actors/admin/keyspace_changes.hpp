@@ -24,10 +24,16 @@ struct keyspace_plan {
   keyspace_effect effect = keyspace_effect::none;
   /// The reply must wait for the logs of the keyspace's partitions, if any.
   bool awaits_partitions = false;
+  /// The epoch format that all members must read.
+  uint32_t format = 0;
 };
 
 /// Empty if every member is known to read epochs of this format.
 std::string why_unsupported(uint32_t format, const cluster_snapshot& cluster);
+
+/// Whether the only obstacle to this format is a member that has not reported
+/// its version.
+bool awaits_version(uint32_t format, const cluster_snapshot& cluster);
 
 /// Refuses a change whose epoch some member may be unable to read.
 keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& in,

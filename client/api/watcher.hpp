@@ -77,6 +77,9 @@ struct watched_node {
   bool disk_full = false;
   /// Empty as long as no member has told it.
   std::string data_centre;
+  /// The node is running, but has refused the login or the user's rights. It
+  /// counts as down, because it cannot be watched.
+  bool access_denied = false;
 };
 
 struct node_event {

@@ -104,6 +104,14 @@ void warn_of_left_out(size_t n) {
                  n, max_watched_nodes);
 }
 
+/// Reports the first node that has refused this user, if any has.
+std::optional<int> report_denial(const std::vector<watched_node>& nodes) {
+  for (const auto& x : nodes)
+    if (x.access_denied)
+      return report("watch", {errc::permission_denied, x.reason});
+  return std::nullopt;
+}
+
 watch_settings settings_of(const options& opts) {
   watch_settings result;
   result.nodes = opts.nodes;
@@ -129,6 +137,8 @@ int watch_once(const options& opts, watcher& nodes, inbox& news) {
     // Each event decides one more.
   }
   auto all = nodes.nodes();
+  if (auto code = report_denial(all))
+    return *code;
   warn_of_left_out(nodes.left_out());
   if (!print(opts.json ? nodes_json(all) : nodes_text(all)))
     return output_failed();
@@ -144,6 +154,8 @@ int watch_on(const options& opts, watcher& nodes, inbox& news) {
                  : steady::now() + std::chrono::seconds{opts.for_s};
   size_t left_out = 0;
   while (auto line = news.take(until)) {
+    if (auto code = report_denial(nodes.nodes()))
+      return *code;
     if (!print(*line + '\n'))
       return output_failed();
     if (auto n = nodes.left_out(); n != left_out)

@@ -70,6 +70,7 @@ CAF_TEST(a keyspace is emptied once all members can read that) {
   auto in = request();
   in.set_alter(true);
   in.set_empty(true);
+  node->cluster.peers[1].epoch_format = 1;
   auto out = ask(in);
   CAF_CHECK(code_of(out) == errc::change_refused);
   CAF_CHECK(out.text().find("older version") != std::string::npos);
@@ -103,6 +104,38 @@ CAF_TEST(a keyspace is emptied once all members can read that) {
       CAF_FAIL(sys.render(err));
     });
   CAF_CHECK(answered);
+}
+
+CAF_TEST(a change waits for versions that gossip has not brought yet) {
+  auto in = request();
+  in.set_policy("mergeable");
+  self->request(aut, caf::infinite, in);
+  sched.run();
+  tell(admin, tick_atom::value);
+  CAF_CHECK(self->mailbox().empty());
+  CAF_CHECK(keeper->proposals.empty());
+  for (auto& peer : node->cluster.peers)
+    peer.epoch_format = core::newest_epoch_format;
+  tell(admin, tick_atom::value);
+  CAF_CHECK_EQUAL(keeper->proposals.size(), 1u);
+}
+
+CAF_TEST(a member that stays silent is not called old) {
+  auto in = request();
+  in.set_policy("mergeable");
+  auto reply = self->request(aut, caf::infinite, in);
+  sched.run();
+  now_us += config.default_timeout_us - 1;
+  tell(admin, tick_atom::value);
+  CAF_REQUIRE(!self->mailbox().empty());
+  reply.receive(
+    [&](const wire::KeyspaceReply& out) {
+      CAF_CHECK(code_of(out) == errc::change_refused);
+      CAF_CHECK(out.text().find("has not reported") != std::string::npos);
+    },
+    [&](const caf::error& err) {
+      CAF_FAIL(sys.render(err));
+    });
 }
 
 CAF_TEST(a draining node proposes no changes) {

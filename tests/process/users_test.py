@@ -142,6 +142,29 @@ class UsersTest(ProcessTest):
         days = (cluster.statistic("n4", "security.certificate_expiry_s") - time.time()) / 86400
         self.assertEqual(round(days), 825)
 
+    def test_a_change_that_revokes_the_senders_rights_reports_success(self):
+        knobs = {"security.client-certificate": "optional"}
+        self.cluster = cluster = Cluster(3, None, knobs, self.certificates)
+        self.own(cluster)
+        for node in cluster:
+            node.start()
+        # Gossip may not have brought the members' versions yet.
+        cluster.wait_until_whole()
+        admin = "--role", "admin", "--timeout-ms", 30_000
+        self.done(self.user("add", "ops", "--password-stdin", *admin, password="first"))
+        self.done(self.user("add", "other", "--certificate", *admin))
+        self.done(self.user("enable"))
+        self.refused(self.user("list"), REJECTED, "belongs to no user")
+        first, second = (self.password_options("ops", x) for x in ("first", "second"))
+        change = "user", "alter", "ops", "--password-stdin"
+        self.done(self.covey_with(first, *change, stdin=b"second\n"))
+        self.refused(self.covey_with(first, "watch", "--once"), REJECTED, "wrong user name")
+        self.done(self.covey_with(second, "user", "alter", "ops", "--role", "none"))
+        for options in ["--once"], []:
+            denied = self.covey_with(second, "watch", *options)
+            self.refused(denied, REJECTED, "lacks the role monitor")
+            self.assertEqual(denied.out, b"")
+
     def test_a_paused_node_delays_a_revocation_only_on_itself(self):
         self.cluster = cluster = Cluster(3, None, None, self.certificates)
         self.own(cluster)
