@@ -212,8 +212,20 @@ size_t verbatim_length(std::string_view text) {
   return std::min(i + 1, line);
 }
 
+/// The length of the sign and zeros that `text` starts with, if a further digit
+/// follows at least one zero; otherwise 0. CAF would read the number as octal.
+size_t zero_prefix_length(std::string_view text) {
+  size_t sign = text.find_first_of("+-") == 0 ? 1 : 0;
+  auto length = sign;
+  while (length + 1 < text.size() && text[length] == '0'
+         && std::isdigit(static_cast<unsigned char>(text[length + 1])) != 0)
+    ++length;
+  return length > sign ? length : 0;
+}
+
 /// Outside quotes and comments, turns no-break spaces, as copied from web
-/// pages, into spaces, and writes values such as True in lower case.
+/// pages, into spaces, writes values such as True in lower case, and removes
+/// leading zeros from numbers.
 std::string with_plain_spelling(std::string_view text) {
   std::string result;
   auto expects_value = false;
@@ -228,6 +240,9 @@ std::string with_plain_spelling(std::string_view text) {
       if (auto flag = parse_boolean(word)) {
         length = word.size();
         token = *flag ? "true" : "false";
+      } else if (auto zeros = zero_prefix_length(text); zeros > 0) {
+        length = zeros;
+        token = text.front() == '-' ? "-" : "";
       }
     }
     if (token != " " && token != "\t")
@@ -367,8 +382,12 @@ file_content read_config_file(const std::string& path) {
   return parse_config_text(text);
 }
 
-knob_value parse_config_value(std::string_view text) {
-  state ps{text.begin(), text.end()};
+knob_value parse_config_value(std::string_view as_given) {
+  std::string text{as_given.substr(
+    std::min(as_given.find_first_not_of(" \t"), as_given.size()))};
+  if (auto zeros = zero_prefix_length(text); zeros > 0)
+    text.replace(0, zeros, text.front() == '-' ? "-" : "");
+  state ps{text.data(), text.data() + text.size()};
   value_consumer consumer;
   caf::detail::parser::read_ini_value(ps, consumer);
   if (ps.code != caf::pec::success)

@@ -42,6 +42,6 @@ file_content parse_config_text(std::string_view text);
 file_content read_config_file(const std::string& path);
 
 /// Parses one value in the file's syntax; a foreign value if malformed.
-knob_value parse_config_value(std::string_view text);
+knob_value parse_config_value(std::string_view as_given);
 
 } // namespace covey::runtime

@@ -14,6 +14,16 @@ std::string setting_text(const knob& setting, const core::keyspace& keyspace) {
   return to_string(setting.load(draft, keyspace.name));
 }
 
+std::string advice_for(const knob& setting, const std::string& keyspace) {
+  if (setting.key == "policy" || setting.key == "hash-tags"
+      || setting.key == "partitions")
+    return "this setting cannot be changed; make the configuration match, or "
+           "create another keyspace with 'covey keyspace add' and copy the "
+           "data";
+  return "use 'covey keyspace alter " + keyspace
+         + "', or make the configuration match";
+}
+
 } // namespace
 
 std::vector<std::string>
@@ -42,9 +52,9 @@ ignored_settings(const std::vector<core::keyspace>& configured,
       if (in_file != in_effect)
         result.push_back(fmt::format(
           "keyspaces.{0}.{1} = {2} is ignored, because keyspaces are now "
-          "stored in the cluster, which has {3}: use 'covey keyspace alter "
-          "{0}', or make the configuration match",
-          wanted.name, setting.key, in_file, in_effect));
+          "stored in the cluster, which has {3}: {4}",
+          wanted.name, setting.key, in_file, in_effect,
+          advice_for(setting, wanted.name)));
     }
   }
   return result;

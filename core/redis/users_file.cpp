@@ -50,7 +50,13 @@ std::string users_file::parse(std::string_view text) {
     std::string more;
     if (!(words >> name) || name.front() == '#')
       continue;
-    if (!(words >> hash) || !is_sha256(hash) || words >> more)
+    words >> hash >> more;
+    // sha256sum prints the name of its standard input after the hash.
+    if (more == "-" || more == "*-") {
+      more.clear();
+      words >> more;
+    }
+    if (!is_sha256(hash) || !more.empty())
       return "line " + std::to_string(number)
              + ": expected a user name and the password's SHA-256 as 64 hex "
                "digits; compute it with: printf '%s' PASSWORD | sha256sum";

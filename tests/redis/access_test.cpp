@@ -169,6 +169,15 @@ CAF_TEST(the users file may come from any editor) {
   CAF_CHECK_EQUAL(file.parse("\r\napp secret").substr(0, 7), "line 2:");
 }
 
+CAF_TEST(the users file accepts the whole output of sha256sum) {
+  const std::string hash(64, 'a');
+  core::users_file file;
+  CAF_CHECK_EQUAL(file.parse("app " + hash + "  -\nops " + hash + " *-\n"), "");
+  CAF_CHECK(file.contains({"app", hash}) && file.contains({"ops", hash}));
+  for (const auto* rest : {" - admin", " admin"})
+    CAF_CHECK_EQUAL(file.parse("app " + hash + rest).substr(0, 7), "line 1:");
+}
+
 CAF_TEST(subscribers see only the keyspaces that they may read) {
   auto guest = log_in("guest");
   run("SELECT 1", "SUBSCRIBE a private");

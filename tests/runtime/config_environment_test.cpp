@@ -41,6 +41,20 @@ CAF_TEST(without a file one node serves all ports on loopback) {
   CAF_CHECK_EQUAL(config_of({"--redis.port=0"}, {}).redis.port, 0);
 }
 
+CAF_TEST(numbers with leading zeros are decimal) {
+  for (std::string number : {"0600", "+0600", "000600", "600"}) {
+    config_file file{minimal + ("[redis]\nport = " + number + " ; 010\n")};
+    for (const auto& config : {config_of({"--config-file=" + file.path()}, {}),
+                               config_of({"--redis.port=" + number}, {}),
+                               config_of({}, {"COVEYD_REDIS_PORT=" + number})})
+      CAF_CHECK_EQUAL(config.redis.port, 600);
+  }
+  CAF_CHECK_EQUAL(config_of({"--redis.port=089"}, {}).redis.port, 89);
+  CAF_CHECK_EQUAL(config_of({"--redis.port=00"}, {}).redis.port, 0);
+  CAF_CHECK_EQUAL(config_of({"--node.name=007"}, {}).node.name, "007");
+  CAF_CHECK(!problems("[redis]\nport = -0600\n").empty());
+}
+
 CAF_TEST(with a file the optional ports stay off) {
   config_file file{minimal};
   auto config = config_of({}, {"COVEYD_CONFIG_FILE=" + file.path()});
