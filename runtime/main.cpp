@@ -1,6 +1,7 @@
 // coveyd: one node of a cluster.
 
 #include "covey/core/ring/slot.hpp"
+#include "covey/messages/fatal_signals.hpp"
 #include "covey/messages/network/socket.hpp"
 #include "covey/runtime/config.hpp"
 #include "covey/runtime/logging.hpp"
@@ -277,6 +278,7 @@ int run(covey::runtime::node_config config, char** arguments) {
 int main(int argc, char** argv) {
   // Whoever looks for it finds it, also after it has begun anew.
   ::prctl(PR_SET_NAME, "coveyd");
+  covey::let_signals_end_process_one();
   std::set_new_handler(end_without_memory);
   std::set_terminate(end_for_exception);
   auto parsed = covey::runtime::parse_node_config(argc, argv);

@@ -1,5 +1,7 @@
 #include "covey/client/command/interrupt.hpp"
 
+#include "covey/messages/fatal_signals.hpp"
+
 #include <csignal>
 #include <initializer_list>
 
@@ -9,8 +11,9 @@ namespace {
 
 volatile std::sig_atomic_t noted = 0;
 
-void note_interrupt(int) {
+void note_interrupt(int signal) {
   noted = 1;
+  std::signal(signal, end_by_signal);
 }
 
 } // namespace
@@ -18,7 +21,6 @@ void note_interrupt(int) {
 void catch_interrupt() {
   struct sigaction action {};
   action.sa_handler = note_interrupt;
-  action.sa_flags = static_cast<int>(SA_RESETHAND);
   for (int signal : {SIGINT, SIGTERM, SIGHUP})
     ::sigaction(signal, &action, nullptr);
 }

@@ -3,6 +3,7 @@
 #include "covey/client/command/commands.hpp"
 #include "covey/client/command/report.hpp"
 #include "covey/core/ring/slot.hpp"
+#include "covey/messages/fatal_signals.hpp"
 
 #include <csignal>
 #include <cstdio>
@@ -90,6 +91,7 @@ int run(const options& opts) {
 } // namespace
 
 int main(int argc, char** argv) {
+  covey::let_signals_end_process_one();
   // A closed pipe is then an error of the write, which says so.
   std::signal(SIGPIPE, SIG_IGN);
   try {

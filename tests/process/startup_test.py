@@ -1,13 +1,19 @@
 """What a node reports, remembers and waits for when it starts."""
 
+import contextlib
 import json
 import os
+import pathlib
+import signal
 import unittest
+from unittest import mock
 
 from cluster import COVEYD, PORT_POOL, START_SECONDS, Cluster, ProcessTest, run_program, wait_until
 
 RESTART_ME = 70
-NO_NETWORK = ["unshare", "--net"] + ([] if os.geteuid() == 0 else ["--map-root-user"])
+UNSHARE = ["unshare"] + ([] if os.geteuid() == 0 else ["--map-root-user"])
+AS_PROCESS_ONE = [*UNSHARE, "--pid", "--fork", "--kill-child"]
+NO_NETWORK = [*UNSHARE, "--net"]
 # Until an interface is up, Linux lets a process bind any address.
 NO_NETWORK += ["sh", "-c", 'ip link set lo up && exec "$@"', "-"]
 
@@ -47,10 +53,37 @@ class StartupTest(ProcessTest):
         cluster.start()
         node.terminate()
         self.assertNotIn("is ignored", node.log_text())
-        cluster.write_config(node, {"default": {"ttl-s": 600}, "photos": {}})
+        cluster.write_config(node, {"default": {"ttl-s": 600, "policy": "lww"}, "photos": {}})
         cluster.start()
         self.assertRegex(node.log_text(), "ttl-s = 600 is ignored.*covey keyspace alter default")
         self.assertRegex(node.log_text(), "is ignored.*covey keyspace add photos")
+        self.assertRegex(node.log_text(), 'policy = "lww" is ignored.*cannot be changed')
+
+    def test_a_second_sigterm_ends_process_one(self) -> None:
+        cluster = Cluster(2, None, {"links.timeout-ms": 60_000})
+        self.own(cluster)
+        node = cluster["n1"]
+        command = [*AS_PROCESS_ONE, *node.command()]
+        with mock.patch.object(node, "command", return_value=command):
+            cluster.start()
+        self.addCleanup(lambda: node.process and node.kill())
+        parent = node.process.pid
+        pid = int(pathlib.Path(f"/proc/{parent}/task/{parent}/children").read_text())
+        # The node has a request to drain, because the other replica does not respond.
+        cluster["n2"].freeze()
+        put = "put", "key", "value", "--consistency", "ALL", "--timeout-ms", 60_000
+        with cluster.start_covey(*put) as client:
+            local = "get", "key", "--consistency", "ONE"
+            wait_until(lambda: cluster.covey(*local).code == 0, START_SECONDS, "n1 has the write")
+
+            def has_ended() -> bool:
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(pid, signal.SIGTERM)
+                return node.process.poll() is not None
+
+            wait_until(has_ended, START_SECONDS, "repeated signals end the node")
+            client.kill()
+        self.assertEqual(node.wait(), 128 + signal.SIGTERM)
 
     def test_an_address_that_is_not_there_yet_asks_for_a_restart(self) -> None:
         if run_program([*NO_NETWORK, "true"]).code != 0:
