@@ -31,19 +31,20 @@ void batch_scheduler::run_batch_when_idle() {
 
 void batch_scheduler::run_batch(std::vector<shard_request> writes) {
   if (queue_.empty() && reads_.empty() && writes.empty() && held_.empty()
-      && !parked_.has_fetched())
+      && backlog_.empty() && !parked_.has_fetched())
     return;
   ++context_.node->worker.counters.batches;
   open_batch batch;
   batch.writes = std::move(writes);
   auto& ready = batch.ready;
   update_pace();
+  continue_backlog(ready);
   add_released(batch);
   for (auto& ops : std::exchange(queue_, {}))
     for (auto& op : ops.ops)
       admit(ops.from, op, batch);
   queued_ops_ = 0;
-  writer_.write_batch(batch.writes, ready);
+  write(batch.writes, ready);
   if (closed_)
     reads_.reject_all(errc::shutting_down, ready);
   // Reads run after the commit, so they never see a write that is rolled back.
@@ -94,11 +95,26 @@ void batch_scheduler::add(shard_request&& request, open_batch& batch) {
     batch.writes.push_back(std::move(request));
   // A transaction must fit into the engine's cache.
   if (batch.bytes >= context_.config.max_batch_bytes) {
-    writer_.write_batch(batch.writes, batch.ready);
-    batch.writes.clear();
+    write(batch.writes, batch.ready);
     batch.bytes = 0;
     update_pace();
   }
+}
+
+void batch_scheduler::write(std::vector<shard_request>& writes,
+                            answer_groups& ready) {
+  if (backlog_.empty())
+    writer_.write_batch(writes, ready);
+  backlog_.append(writes, ready);
+}
+
+void batch_scheduler::continue_backlog(answer_groups& ready) {
+  if (backlog_.empty() || held_.stopped())
+    return;
+  auto writes = backlog_.take(ready);
+  writer_.write_batch(writes, ready);
+  backlog_.put_back(std::move(writes), ready);
+  update_pace();
 }
 
 void batch_scheduler::start_disk_reads(answer_groups& ready) {
@@ -138,12 +154,13 @@ void batch_scheduler::send_fetches() {
 }
 
 void batch_scheduler::schedule_next_batch() {
-  if (!reads_.empty() && !armed_) {
+  auto can_write = !backlog_.empty() && !held_.stopped();
+  if ((!reads_.empty() || can_write) && !armed_) {
     armed_ = true;
     // The delay lets other actors on this thread run first.
     self_->delayed_send(self_, std::chrono::microseconds{1}, go_atom::value);
   }
-  if (held_.empty())
+  if (held_.empty() && (backlog_.empty() || can_write))
     return;
   // Does not set `armed_`, which would make reads wait for this message.
   if (auto now_us = context_.node->wall_us(); now_us >= pace_check_us_) {
@@ -180,9 +197,11 @@ void batch_scheduler::tick() {
     return;
   answer_groups ready;
   held_.prune(ready);
+  backlog_.prune(ready);
   parked_.prune(ready);
   scans_.prune(ready);
-  if (auto prepares = rounds_.expire(); !prepares.empty() || !held_.empty())
+  if (auto prepares = rounds_.expire();
+      !prepares.empty() || !held_.empty() || !backlog_.empty())
     run_batch(std::move(prepares));
   // A scan may have been waiting for a write that has just expired.
   start_disk_reads(ready);
@@ -199,6 +218,7 @@ void batch_scheduler::close() {
   run_batch();
   answer_groups ready;
   held_.close(ready);
+  backlog_.close(ready);
   parked_.close(ready);
   scans_.close(ready);
   send_answers(ready);

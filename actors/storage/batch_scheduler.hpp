@@ -9,6 +9,7 @@
 #include "covey/actors/storage/round_scheduler.hpp"
 #include "covey/actors/storage/scan_queue.hpp"
 #include "covey/actors/storage/shard_readers.hpp"
+#include "covey/actors/storage/write_backlog.hpp"
 
 #include <vector>
 
@@ -65,10 +66,14 @@ private:
   void admit(const replica_asker_actor& from, replica_op& op,
              open_batch& batch);
   void add(shard_request&& request, open_batch& batch);
+  /// Runs `writes` behind those in the backlog, and leaves the vector empty.
+  void write(std::vector<shard_request>& writes, answer_groups& ready);
+  /// Runs one transaction of the backlog.
+  void continue_backlog(answer_groups& ready);
   /// Gives parked keys and the next scan to idle readers.
   void start_disk_reads(answer_groups& ready);
   void send_fetches();
-  /// Schedules another batch if reads or held writes are left.
+  /// Schedules another batch if reads or writes are left.
   void schedule_next_batch();
   void update_pace();
 
@@ -81,6 +86,7 @@ private:
   batch_writer& writer_;
   round_scheduler rounds_{context_};
   held_writes held_{context_};
+  write_backlog backlog_{context_};
   parked_requests parked_{context_, transaction_.session(),
                           readers_.keys.size()};
   scan_queue scans_{context_, reads_, parked_};

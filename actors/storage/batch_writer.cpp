@@ -2,6 +2,8 @@
 
 #include "covey/core/base/hash.hpp"
 
+#include <algorithm>
+#include <cstddef>
 #include <utility>
 
 namespace covey {
@@ -23,13 +25,21 @@ void batch_writer::write_batch(std::vector<shard_request>& batch,
         ready.add(batch[i].from, std::move(outcomes[i].committed));
   };
   auto lost_dots = false;
+  size_t written = 0;
   auto write_all = [&] {
     if (gate_.disk_is_full())
       transaction_.session().make_room();
     auto result = status::ok;
-    for (size_t i = 0; i < batch.size() && result == status::ok; ++i) {
-      result = write_one(batch[i].op, now_us, outcomes[i]);
-      lost_dots = outcomes[i].lost_dots;
+    // The caller has limited the requests, but not the records behind them.
+    size_t extra_bytes = 0;
+    while (written < batch.size() && result == status::ok
+           && extra_bytes <= context_.config.max_batch_bytes) {
+      const auto& op = batch[written].op;
+      auto& out = outcomes[written++];
+      result = write_one(op, now_us, out);
+      lost_dots = out.lost_dots;
+      extra_bytes
+        += out.record_bytes - std::min(out.record_bytes, op.payload().size());
     }
     if (is_planted(planted, planted_bug::send_before_commit)) {
       report_committed();
@@ -43,13 +53,14 @@ void batch_writer::write_batch(std::vector<shard_request>& batch,
       metadata_.renew_incarnation(
         "a request refers to writes that this shard has no record of");
     gate_.reject(batch, result, ready);
+    batch.clear();
     return;
   }
   gate_.succeeded();
   if (!is_planted(planted, planted_bug::send_before_commit))
     report_committed();
   auto sequence = transaction_.sequence();
-  for (size_t i = 0; i < batch.size(); ++i) {
+  for (size_t i = 0; i < written; ++i) {
     auto& out = outcomes[i];
     if (out.durable.kind == answer_kind::failed) {
       ready.add(batch[i].from, std::move(out.durable));
@@ -57,9 +68,12 @@ void batch_writer::write_batch(std::vector<shard_request>& batch,
     }
     if (sequence > old_sequence
         && !is_planted(planted, planted_bug::ack_before_flush))
-      durability_.written(sequence, out.key_hash, batch[i].op.payload().size());
+      durability_.written(
+        sequence, out.key_hash,
+        std::max(out.record_bytes, batch[i].op.payload().size()));
     durability_.respond(out.key_hash, batch[i], std::move(out.durable), ready);
   }
+  batch.erase(batch.begin(), batch.begin() + static_cast<ptrdiff_t>(written));
 }
 
 status batch_writer::write_one(const replica_op& op, uint64_t now_us,

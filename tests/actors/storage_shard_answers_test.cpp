@@ -90,6 +90,40 @@ CAF_TEST(a small write of a large record counts towards the memory limit) {
   CAF_CHECK_EQUAL(read("k").size(), 10'000u);
 }
 
+CAF_TEST(small writes of a large record take several turns in order) {
+  crash();
+  config.max_batch_bytes = 15'000;
+  start();
+  put("k", std::string(10'000, 'v'));
+  std::vector<replica_op> ops;
+  for (auto i = 0; i < 20; ++i)
+    ops.push_back(
+      operation(replica_verb::put, i < 19 ? "k" : "small", std::to_string(i)));
+  ask(ops);
+  CAF_CHECK_EQUAL(asker.answers.size(), 2u);
+  while (sched.trigger_timeout())
+    sched.run();
+  CAF_REQUIRE_EQUAL(asker.answers.size(), ops.size());
+  for (size_t i = 0; i < ops.size(); ++i) {
+    CAF_CHECK_EQUAL(asker.answers[i].id, ops[i].id);
+    CAF_CHECK(asker.answers[i].kind == answer_kind::committed);
+  }
+}
+
+CAF_TEST(a write that waits for its turn keeps its deadline) {
+  crash();
+  config.max_batch_bytes = 5'000;
+  start();
+  put("k", std::string(10'000, 'v'));
+  auto late = operation(replica_verb::put, "k", "second");
+  ask({operation(replica_verb::put, "k", "first"), late});
+  asker.answers.clear();
+  now_us = late.deadline_us + 1;
+  while (sched.trigger_timeout())
+    sched.run();
+  CAF_CHECK(refused(errc::deadline_expired));
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()
 
 } // namespace storage_shard_answers_test
