@@ -13,8 +13,6 @@ bool disk_allows(const disk_signals& disk, const replica_op& op,
   // A hint with a record would be merged into an old hint for the same key.
   if (op.is<replica_hint>())
     return op.payload().empty();
-  if (op.is<replica_read>())
-    return op.background;
   // Acknowledging a write vouches only for the record that was sent.
   return op.is<replica_write>() || op.is<replica_mark>()
          || op.is<replica_release>();

@@ -1,5 +1,6 @@
 // Anti-entropy: this node's own exchange while it is under way.
 
+#include "covey/actors/node/disk_trust.hpp"
 #include "covey/actors/repair/anti_entropy.hpp"
 #include "covey/messages/burst.hpp"
 
@@ -87,10 +88,13 @@ void anti_entropy_state::ask_replica(core::side whom, replica_op op) {
   op.epoch = view->id();
   auto me = caf::actor_cast<replica_asker_actor>(self);
   auto shard = core::shard_of(op.slot, node->shards);
+  // The replica refuses to read what this node is no home of, and to read a
+  // disk in doubt. Only this node knows to mark such records for the receiver.
+  auto skips_replica = running_->why == reason::gives
+                       || (node->disk.lost && op.is<replica_read>());
   replica_ops ops{me, {}};
   ops.ops.push_back(std::move(op));
-  // The replica refuses to read what this node is no home of.
-  if (whom == core::side::own && running_->why == reason::gives)
+  if (whom == core::side::own && skips_replica)
     self->send(with.shards[shard], std::move(ops));
   else if (whom == core::side::own)
     self->send(with.replicas[shard], std::move(ops));
@@ -136,7 +140,9 @@ void anti_entropy_state::on_answers(replica_answers& answers) {
       = std::min(row.deadline_us, node->wall_us() + config.patience_us);
     op.background = true;
     auto& write = op.emplace<replica_write>();
-    write.watermark_ms = row.watermark_ms;
+    write.watermark_ms = row.stale == core::side::peer
+                           ? offered_watermark(node->disk, row.watermark_ms)
+                           : row.watermark_ms;
     op.keyspace = row.keyspace;
     op.slot = row.slot;
     op.key = row.key;

@@ -30,7 +30,8 @@ public:
                                                                   records} {}
 
   /// Adds responses to `ready`, or to the durability queue if they must wait
-  /// for a flush.
+  /// for a flush. Stops once the records exceed their requests by
+  /// `max_batch_bytes`, and leaves the writes that have not run in `batch`.
   void write_batch(std::vector<shard_request>& batch, answer_groups& ready);
 
   hint_keeper& hints() {

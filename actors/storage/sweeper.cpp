@@ -155,9 +155,16 @@ bool sweeper::scan_slot(uint64_t now_ms, tick_budget& budget,
 void sweeper::check_record(uint32_t keyspace_id, core::record& record,
                            uint64_t now_ms, std::vector<row_change>& changes) {
   auto& cursor = cursors_.front();
-  if (core::may_purge(record, watermarks_.of(cursor.at))) {
+  if (auto watermark_ms = watermarks_.of(cursor.at);
+      core::may_purge(record, watermark_ms)) {
     changes.push_back(
       {cursor.at, cursor.last_key, core::version_hash(record), {}});
+    if (!is_planted(context_.config.planted, planted_bug::inherit_expiry)
+        && core::clear_deleted_expiry(record, watermark_ms,
+                                      context_.node->date_us())) {
+      core::encode(record, changes.back().record);
+      cursor.remaining.add(record);
+    }
     return;
   }
   const auto* keyspace = context_.view->find_keyspace(keyspace_id);

@@ -2,6 +2,7 @@
 
 #define CAF_SUITE actors.anti_entropy
 
+#include "covey/core/repair/purge.hpp"
 #include "covey/tests/actors/exchange_fixture.hpp"
 
 namespace anti_entropy_test {
@@ -65,6 +66,21 @@ CAF_TEST(a node in doubt about its disk compares at once) {
     CAF_CHECK(asks(m) > 0);
     CAF_CHECK(nodes[m].context->statistics.peers[1 - m].compared_us > 0);
   }
+}
+
+CAF_TEST(a node in doubt marks the records that it sends) {
+  config.interval_ms = 3'600'000;
+  auto& n = nodes[0];
+  n.records.put("k", fresh(1));
+  start();
+  n.context->doubt_disk(std::nullopt, "it was restored");
+  for (int i = 0; i < 1'000 && n.shard->ops.empty(); ++i)
+    run_ms(50);
+  CAF_REQUIRE(!n.shard->ops.empty());
+  tell(n.aut, test::do_ops(n.records, {n.shard->from, n.shard->ops}, 0));
+  CAF_CHECK_EQUAL(n.last_over_link.as<replica_write>().watermark_ms,
+                  core::carrier::in_doubt);
+  CAF_CHECK(equal());
 }
 
 CAF_TEST(an exchange that loses its link begins again when it is back) {

@@ -30,6 +30,7 @@ struct played_node {
   /// What went over the link.
   std::vector<exchange_frame> frames;
   size_t records_over_link = 0;
+  replica_op last_over_link;
 };
 
 inline roots_page roots_of(const model_replica& records, const roots_query& q) {
@@ -143,6 +144,7 @@ struct exchange_fixture : node_fixture {
         auto& n = nodes[from];
         auto& peer = nodes[1 - from];
         n.records_over_link += ops.ops.size();
+        n.last_over_link = ops.ops.back();
         ptr->send(ops.from, do_ops(peer.records, ops, node_index(1 - from)));
       },
       [](view_atom, const view_ptr&) {},

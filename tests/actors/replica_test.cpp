@@ -242,6 +242,9 @@ CAF_TEST(a disk in doubt only stores what others send) {
                  verb::restore, verb::hint})
     CAF_CHECK_EQUAL(verdict(operation(x, key, "bytes")), errc::disk_lost);
   CAF_CHECK_EQUAL(verdict(scan()), errc::disk_lost);
+  auto for_repair = read();
+  for_repair.background = true;
+  CAF_CHECK_EQUAL(verdict(for_repair), errc::disk_lost);
   for (auto x : {verb::write, verb::release})
     CAF_CHECK_EQUAL(verdict(operation(x, key, "bytes")), errc::none);
 }

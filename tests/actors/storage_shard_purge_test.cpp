@@ -2,6 +2,7 @@
 
 #define CAF_SUITE actors.storage_shard_purge
 
+#include "covey/core/mergeable/entry.hpp"
 #include "covey/core/repair/purge.hpp"
 #include "covey/tests/actors/trees_fixture.hpp"
 
@@ -351,6 +352,25 @@ CAF_TEST(a slot that has gone is gone once its disk says so) {
   CAF_CHECK(!is_gone());
   flush_all();
   CAF_CHECK(is_gone());
+}
+
+CAF_TEST(a deleted key with an expiry time needs a second watermark) {
+  auto payload = core::encode_expiry(now_ms() + 1'000'000);
+  core::record deleted;
+  deleted.seen.advance({77, 1});
+  deleted.siblings.push_back(
+    {{77, 1}, now_us, 0, {}, true, payload, {}, core::entry_kind::expiry});
+  std::string bytes;
+  core::encode(deleted, bytes);
+  ask({operation(replica_verb::write, "k", bytes)});
+  CAF_CHECK_EQUAL(read("k"), payload);
+  pass_ms(1'000);
+  raise("k", now_ms());
+  CAF_CHECK_EQUAL(read("k"), "");
+  CAF_CHECK_EQUAL(check_trees(core::slot_count - 1), 0u);
+  pass_ms(1'000);
+  raise("k", now_ms());
+  CAF_CHECK_EQUAL(rows(), 0u);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
