@@ -88,14 +88,17 @@ void slot_mover_state::copy_all_but(const std::vector<group_slot>& done) {
 }
 
 void slot_mover_state::pump() {
-  if (!copier_ || copier_->finished() || node->disk.full)
+  if (!copier_ || copier_->finished())
     return;
   auto find = [this](const group_slot& what) {
     return sources_of(what);
   };
+  // A full disk copies nothing, but a lower replication factor needs only
+  // comparisons, and frees space.
+  size_t pages = node->disk.full ? 0 : 1;
   // One page at a time, so that the budget is looked at before each.
   while (budget_.open(now_ms() * 1000)) {
-    auto work = copier_->next(now_ms(), find, 1);
+    auto work = copier_->next(now_ms(), find, pages);
     std::vector<comparison> fresh;
     for (const auto& x : work.comparisons) {
       fresh.emplace_back(x.what.group, x.with, x.what.slot);

@@ -60,7 +60,7 @@ class FullDiskTest(MergeableCase):
             "the status names the full disk",
         )
 
-    def test_a_quorum_of_full_nodes_serves_reads_and_removes(self) -> None:
+    def test_a_quorum_of_full_nodes_reads_removes_and_lowers_the_replication(self) -> None:
         cluster = self.start_three(MERGEABLE)
         self.write(self.client(cluster["n3"], "ALL"), "SADD set a b", "HSET hash f 1 g 2")
         self.fill_disks(cluster, "n1", "n2")
@@ -69,6 +69,11 @@ class FullDiskTest(MergeableCase):
         self.assertEqual(client("GET only-on-n3"), "value")
         self.assertEqual(client.pipeline("SREM set a", "HDEL hash f"), [1, 1])
         self.assertEqual([client.value("set"), client.value("hash")], [{"b"}, {"g": "2"}])
+        self.done(cluster.covey("keyspace", "alter", "default", "--replication", 2, via="n3"))
+        self.wait(
+            lambda: sum(cluster.statistic(x.name, "trees.records") for x in cluster) == 2 * 3,
+            "each of the three keys is left on two nodes",
+        )
         self.assertRegex(client("SADD set c"), "^-")
 
     def test_expired_keys_are_freed_although_the_full_node_misses_writes(self) -> None:
