@@ -69,6 +69,7 @@ struct gossiper_state {
   core::far_news far_news;
   /// By member: whether its clock was told to be off.
   std::vector<bool> clocks_off;
+  std::optional<uint64_t> clocks_watched_since_ms;
   planted_bug planted = planted_bug::none;
   /// What the node's counters have of those of `membership`: another gossiper
   /// may have counted before.

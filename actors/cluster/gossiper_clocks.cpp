@@ -3,8 +3,38 @@
 #include "covey/actors/cluster/gossiper.hpp"
 
 #include <cstdlib>
+#include <set>
 
 namespace covey {
+
+namespace {
+
+/// For the links to measure the clocks of all members that are up.
+constexpr uint64_t clock_survey_ms = 2'000;
+
+/// The members of the data centres that share a keyspace with `self`.
+std::vector<core::member_index>
+possible_replicas(const core::cluster_view& view, core::member_index self,
+                  const std::vector<core::member_index>& others) {
+  std::set<std::string_view> centres;
+  for (const auto& ks : view.keyspaces()) {
+    const auto& places = ks.replication.per_data_centre;
+    if (ks.removed)
+      continue;
+    if (places.empty())
+      return others;
+    if (places.count(view.at(self).data_centre) > 0)
+      for (const auto& place : places)
+        centres.insert(place.first);
+  }
+  std::vector<core::member_index> result;
+  for (auto m : others)
+    if (centres.empty() || centres.count(view.at(m).data_centre) > 0)
+      result.push_back(m);
+  return result;
+}
+
+} // namespace
 
 void gossiper_state::watch_clocks() {
   if (is_planted(planted, planted_bug::believe_clock))
@@ -15,7 +45,12 @@ void gossiper_state::watch_clocks() {
       others.push_back(m);
   auto& clocks = node->cluster.clocks;
   auto ours_us = node->machine_ahead_us();
-  clocks.judge(others, ours_us);
+  clock_fallback fallback;
+  clocks_watched_since_ms = clocks_watched_since_ms.value_or(now_ms());
+  fallback.has_waited = now_ms() >= *clocks_watched_since_ms + clock_survey_ms;
+  fallback.replicas = possible_replicas(*view, node->self, others);
+  clocks.plant(planted);
+  clocks.judge(others, ours_us, fallback);
   auto time_us = clocks.time(ours_us);
   clocks_off.resize(view->members());
   others.push_back(node->self);

@@ -1,6 +1,7 @@
 #include "covey/actors/consensus/partition_clients.hpp"
 
 #include "covey/actors/node/operation_slot.hpp"
+#include "covey/actors/node/ttl_clock.hpp"
 
 namespace covey {
 
@@ -75,7 +76,10 @@ void partition_clients::add(const client_asker_actor& from, client_op op,
       return waiting_.push_back({from, std::move(op)});
     return misdirected[worker].add(from, std::move(op));
   }
-  auto translated = translate(op, *ks, node_->date_us() / 1000);
+  // A restore drops what has expired; other writes start a time to live.
+  auto date_us
+    = op.is<client_restore>() ? node_->expired_us() : ttl_start_us(*node_);
+  auto translated = translate(op, *ks, date_us / 1000);
   if (auto* error = std::get_if<client_answer>(&translated))
     return respond(request, std::move(*error));
   auto& x = std::get<translated_op>(translated);

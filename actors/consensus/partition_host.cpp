@@ -1,6 +1,7 @@
 #include "covey/actors/consensus/partition_host.hpp"
 
 #include "covey/actors/node/outbox.hpp"
+#include "covey/actors/node/ttl_clock.hpp"
 #include "covey/core/consensus/frame_routing.hpp"
 
 namespace covey {
@@ -20,10 +21,17 @@ uint64_t partition_host_state::now_us() const {
 }
 
 node_conditions partition_host_state::conditions() const {
-  const auto& clocks = node_->cluster.clocks;
-  auto offset_us = clocks.median(node_->machine_ahead_us());
-  return {(node_->wall_us() + static_cast<uint64_t>(offset_us)) / 1000,
-          clocks.known(), node_->disk.full, config_.engine->reserve_is_low()};
+  node_conditions result;
+  // Read first: the times then include the clocks that have made it true.
+  result.clock_is_trusted = node_->cluster.clocks.known();
+  result.date_ms = node_->expired_us() / 1000;
+  result.clock_doubt_ms = clock_doubt_ms(*node_);
+  result.disk_full = node_->disk.full;
+  result.reserve_is_low = config_.engine->reserve_is_low();
+  result.vouches_for_clock = [node = node_.get()](core::member_index m) {
+    return node->cluster.clocks.vouches(m, node->self);
+  };
+  return result;
 }
 
 void partition_host_state::adopt(view_ptr next) {

@@ -184,7 +184,8 @@ void replica_set::tick(const node_conditions& now,
       raft.tick();
       dirty_.insert(id);
     } else if (raft.as_leader() != nullptr) {
-      if (x.replica->has_chores(now.date_ms, now.clock_is_trusted))
+      if (x.replica->has_runnable_batch()
+          || x.replica->has_chores(now.date_ms, trusts_clock(x, now)))
         dirty_.insert(id);
     } else if (raft.leader_id() != 0) {
       // The leader's voter id may have been replaced, or its member removed.
@@ -215,12 +216,22 @@ void replica_set::drain() {
   }
 }
 
+bool replica_set::trusts_clock(const hosted& x,
+                               const node_conditions& now) const {
+  auto vouches = [&](core::raft::voter_id voter) {
+    auto member = member_of(voter);
+    return member && now.vouches_for_clock && now.vouches_for_clock(*member);
+  };
+  return now.clock_is_trusted
+         || x.replica->raft().group().entries.config().has_quorum(vouches);
+}
+
 core::execution_context replica_set::context_for(const core::partition_id& id,
                                                  const node_conditions& now) {
   const auto& ks = *keyspace_of(id);
   core::execution_context result;
   result.now_ms = now.date_ms;
-  result.may_expire = now.clock_is_trusted;
+  result.clock_doubt_ms = now.clock_doubt_ms;
   result.logs_expiry = !is_planted(options_.raft.planted,
                                    core::raft::planted_bug::expire_unlogged);
   result.random = random_();
@@ -264,8 +275,6 @@ void replica_set::finish(const core::partition_id& id, hosted& x,
   if (std::exchange(x.reported, now) != now)
     if (auto leader = member_of(now.first))
       out.leaders.push_back({id, *leader, now.second});
-  if (x.replica->has_runnable_batch())
-    dirty_.insert(id);
 }
 
 turn_output replica_set::run_turn(const node_conditions& now) {
@@ -281,7 +290,8 @@ turn_output replica_set::run_turn(const node_conditions& now) {
   std::shuffle(active.begin(), active.end(), random_);
   auto start_us = options_.execution.now_us();
   for (auto [id, x] : active) {
-    if (x->replica->raft().as_leader() == nullptr)
+    // An unchecked clock could end a time to live early, or start it early.
+    if (x->replica->raft().as_leader() == nullptr || !trusts_clock(*x, now))
       continue;
     x->replica->log_settings(core::settings_of(*keyspace_of(id), view_->id()));
     auto deleted = x->replica->execute(context_for(id, now),
@@ -302,8 +312,11 @@ turn_output replica_set::run_turn(const node_conditions& now) {
     log_has_grown_ = log_has_grown_ || raft.group().applied > applied;
   }
   store_.commit();
-  for (auto [id, x] : active)
+  for (auto [id, x] : active) {
     finish(id, *x, out);
+    if (x->replica->has_runnable_batch() && trusts_clock(*x, now))
+      dirty_.insert(id);
+  }
   for (auto& [member, response] : out.responses)
     describe_leader(response);
   return out;

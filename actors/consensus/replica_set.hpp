@@ -40,6 +40,11 @@ struct node_conditions {
   bool clock_is_trusted = true;
   bool disk_full = false;
   bool reserve_is_low = false;
+  /// The true time may be this much later than `date_ms`.
+  uint64_t clock_doubt_ms = 0;
+  /// Unless the clock is trusted anyway, it is in each partition for which this
+  /// accepts a majority of the voters.
+  std::function<bool(core::member_index)> vouches_for_clock = nullptr;
 };
 
 struct turn_output {
@@ -118,6 +123,7 @@ private:
   std::optional<core::member_index> member_of(core::raft::voter_id id) const;
   hosted& add(partition_store::stored_replica stored);
   hosted& create(const core::partition_id& id, const core::placed_keyspace& ks);
+  bool trusts_clock(const hosted& x, const node_conditions& now) const;
   core::execution_context context_for(const core::partition_id& id,
                                       const node_conditions& now);
   void finish(const core::partition_id& id, hosted& x, turn_output& out);

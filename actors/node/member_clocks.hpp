@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/actors/node/planted_bug.hpp"
 #include "covey/core/flow/clock_limits.hpp"
 #include "covey/core/ring/epoch.hpp"
 
@@ -11,6 +12,14 @@
 #include <vector>
 
 namespace covey {
+
+/// For a node that does not know the clocks of most members.
+struct clock_fallback {
+  /// The links to all reachable members have had time to measure their clocks.
+  bool has_waited = false;
+  /// The other members that may hold replicas of this node's keys.
+  std::vector<core::member_index> replicas;
+};
 
 /// Links tell what they measure, the gossiper judges, and all actors read. What
 /// is known of a member that has gone stays: clocks go on.
@@ -23,19 +32,20 @@ public:
 
   void measured(core::member_index m, const core::clock_range& clock);
   /// `others`: the members that count; `ours_us`: this machine's clock.
-  void judge(const std::vector<core::member_index>& others, int64_t ours_us);
+  void judge(const std::vector<core::member_index>& others, int64_t ours_us,
+             const clock_fallback& fallback = {});
+  void plant(planted_bug bug) {
+    planted_ = bug;
+  }
 
   /// core::clock_limits.
   int64_t time(int64_t ours_us) const {
     return limits().time(ours_us, drift());
   }
-  int64_t passed(int64_t ours_us) const {
-    return limits().passed(ours_us, drift());
+  int64_t earliest(int64_t ours_us) const {
+    return limits().earliest(ours_us);
   }
-  /// The median of the members' clocks, on which all nodes nearly agree.
-  int64_t median(int64_t ours_us) const {
-    return limits().passed(ours_us, 0);
-  }
+  int64_t latest(int64_t ours_us) const;
   /// How far this machine's clock is ahead of what most clocks allow.
   int64_t ahead(int64_t ours_us) const {
     return ours_us - limits().ours.nearest(ours_us);
@@ -45,9 +55,13 @@ public:
   bool is_off(int64_t ahead_us) const {
     return ahead_us > drift() || ahead_us < -drift();
   }
-  /// Most clocks are known.
+  /// Most clocks are known: of all members, or else of the fallback's replicas.
   bool known() const {
     return most_known_;
+  }
+  /// Whether the member counts towards a quorum that can replace `known`.
+  bool vouches(core::member_index m, core::member_index self) const {
+    return has_waited_ && (m == self || known_[m].is_judged);
   }
   /// And none of those is off.
   bool agree() const {
@@ -58,13 +72,15 @@ private:
   struct entry {
     std::atomic<int64_t> least_us{-core::clock_limits::none};
     std::atomic<int64_t> most_us{core::clock_limits::none};
+    /// The limits include this clock.
+    std::atomic<bool> is_judged{false};
   };
 
   int64_t drift() const {
     return static_cast<int64_t>(max_drift_us);
   }
   core::clock_limits limits() const {
-    return {{least_us_, most_us_}, half_us_};
+    return {{least_us_, most_us_}, {half_least_us_, half_most_us_}};
   }
   core::clock_range of(core::member_index m) const {
     return {known_[m].least_us, known_[m].most_us};
@@ -73,7 +89,10 @@ private:
   std::vector<entry> known_;
   std::atomic<int64_t> least_us_{-core::clock_limits::none};
   std::atomic<int64_t> most_us_{core::clock_limits::none};
-  std::atomic<int64_t> half_us_{core::clock_limits::none};
+  std::atomic<int64_t> half_least_us_{-core::clock_limits::none};
+  std::atomic<int64_t> half_most_us_{core::clock_limits::none};
+  std::atomic<bool> has_waited_{false};
+  std::atomic<planted_bug> planted_{planted_bug::none};
   // A node that has not been judged yet is alone.
   std::atomic<bool> most_known_{true};
   std::atomic<bool> agree_{true};

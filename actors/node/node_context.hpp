@@ -88,7 +88,7 @@ public:
   /// What expires before this has expired.
   uint64_t expired_us() const {
     auto ours = machine_ahead_us();
-    return wall_us() + static_cast<uint64_t>(cluster.clocks.passed(ours));
+    return wall_us() + static_cast<uint64_t>(cluster.clocks.earliest(ours));
   }
   /// How far the clock of a member, or of this node, is ahead of the date.
   int64_t clock_ahead_us(core::member_index m) const {

@@ -1,5 +1,6 @@
 #include "covey/actors/requests/update_runner.hpp"
 
+#include "covey/actors/node/ttl_clock.hpp"
 #include "covey/actors/requests/request_table.hpp"
 #include "covey/core/repair/purge.hpp"
 
@@ -150,8 +151,8 @@ void update_runner::execute(key_ref key, const core::cluster_view& view,
   core::update_context context;
   context.run = &config_.execute;
   context.max_value_bytes = config_.max_value_bytes;
-  context.now_ms = node_->date_us() / core::us_per_ms;
   context.expired_ms = node_->expired_us() / core::us_per_ms;
+  context.now_ms = context.expired_ms + clock_doubt_ms(*node_);
   context.emptied_us = keyspace->emptied_us;
   for (auto is_last = false;
        !is_last && state.protocol.current() == update_state::executing;) {

@@ -1,5 +1,6 @@
 #include "covey/actors/storage/local_writer.hpp"
 
+#include "covey/actors/node/ttl_clock.hpp"
 #include "covey/core/mergeable/merge_write.hpp"
 #include "covey/core/repair/purge.hpp"
 #include "covey/core/versions/request_memory.hpp"
@@ -411,7 +412,8 @@ status local_writer::edit(const located_op& at, const replica_edit& body,
   core::merge_settings settings;
   settings.limits.value_bytes = context_.config.max_value_bytes;
   settings.limits.record_bytes = context_.config.max_record_bytes;
-  settings.date_ms = context_.node->date_us() / core::us_per_ms;
+  settings.date_ms = ttl_start_us(*context_.node) / core::us_per_ms;
+  settings.clock_doubt_ms = clock_doubt_ms(*context_.node);
   settings.default_expiry_ms = body.expires_at_ms;
   settings.random = body.request.low;
   core::merge_write write{record, author, settings};

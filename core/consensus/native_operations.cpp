@@ -35,8 +35,8 @@ bool condition_holds(database& db, const key_condition& x) {
 
 step_result put_key(database& db, key_step& x) {
   auto expires_at_ms = x.expires_at_ms != 0 ? x.expires_at_ms
-                       : x.ttl_ms != 0      ? db.context().now_ms + x.ttl_ms
-                                            : db.default_expiry_ms();
+                       : x.ttl_ms != 0 ? db.context().latest_ms() + x.ttl_ms
+                                       : db.default_expiry_ms();
   on_rows::store_packed(db, x.key, std::move(x.value), expires_at_ms);
   return {std::nullopt, {db.context().era, db.totals().counter}, expires_at_ms};
 }

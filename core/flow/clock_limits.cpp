@@ -15,9 +15,12 @@ int64_t clock_limits::time(int64_t ours_us, int64_t drift_us) const {
   return std::abs(ours_us - nearest) <= drift_us ? ours_us : nearest;
 }
 
-int64_t clock_limits::passed(int64_t ours_us, int64_t drift_us) const {
-  auto result = time(ours_us, drift_us);
-  return result - drift_us > half_us ? half_us : result;
+int64_t clock_limits::earliest(int64_t ours_us) const {
+  return std::min(ours.nearest(ours_us), half.most_us);
+}
+
+int64_t clock_limits::latest(int64_t ours_us) const {
+  return std::max(ours.nearest(ours_us), half.least_us);
 }
 
 clock_limits limits_of(std::vector<int64_t> others) {
@@ -30,7 +33,7 @@ clock_limits limits_of(std::vector<int64_t> others) {
     return result;
   if (n > 1)
     result.ours = {others[n / 2 - 1], others[n - n / 2]};
-  result.half_us = others[n / 2];
+  result.half = {others[(n - 1) / 2], others[n / 2]};
   return result;
 }
 

@@ -24,15 +24,16 @@ struct clock_limits {
 
   /// Most clocks, ours counted, contradict ours below and above these.
   clock_range ours{-none, none};
-  /// Beyond it half of them do.
-  int64_t half_us = none;
+  /// Half of them do below and above these.
+  clock_range half{-none, none};
 
   /// The time to go by: ours, unless most others contradict it by more than
   /// `drift_us`; then the nearest that they do not contradict.
   int64_t time(int64_t ours_us, int64_t drift_us) const;
-  /// The time that has passed for certain, for what cannot be undone: of two
-  /// clocks that differ nobody can tell which is right.
-  int64_t passed(int64_t ours_us, int64_t drift_us) const;
+  /// The lower and the upper median of all clocks. They differ if the number of
+  /// clocks is even, since nobody can tell which of two clocks is right.
+  int64_t earliest(int64_t ours_us) const;
+  int64_t latest(int64_t ours_us) const;
 };
 
 /// `others`: one for each other machine whose clock is known.

@@ -142,7 +142,8 @@ reply merge_commands::write(const line& arguments) {
 reply merge_commands::evaluate(const line& arguments,
                                value_state& state) const {
   return execute(arguments, state,
-                 {settings_.date_ms, SIZE_MAX, settings_.random + read_cost_});
+                 {settings_.date_ms, SIZE_MAX, settings_.random + read_cost_,
+                  settings_.clock_doubt_ms});
 }
 
 reply merge_commands::read(const line& arguments) {

@@ -31,6 +31,8 @@ struct merge_settings {
   /// For a new value whose command sets no expiry. 0: never.
   uint64_t default_expiry_ms = 0;
   uint64_t random = 0;
+  /// The true time may be this much earlier than `date_ms`.
+  uint64_t clock_doubt_ms = 0;
 };
 
 /// Whether this writing command, with these options, is possible without

@@ -74,7 +74,10 @@ reply expire(const command_call& x, int64_t scale, int64_t base_ms) {
     return reply::integer(0);
   if (!x.state.value)
     return reply::integer(0);
-  if (*at_ms <= static_cast<int64_t>(x.context.now_ms))
+  // A date has passed only if it has on the earliest clock.
+  auto passed_ms
+    = x.context.now_ms - (base_ms == 0 ? x.context.clock_doubt_ms : 0);
+  if (*at_ms <= static_cast<int64_t>(passed_ms))
     x.state.remove();
   else
     x.state.set(*x.state.value, static_cast<uint64_t>(*at_ms));

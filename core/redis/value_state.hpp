@@ -58,6 +58,8 @@ struct command_context {
   size_t max_value_bytes = 1 << 20;
   /// Another one for each call.
   uint64_t random = 0;
+  /// The true time may be this much earlier than `now_ms`.
+  uint64_t clock_doubt_ms = 0;
 };
 
 struct command_call {

@@ -213,13 +213,14 @@ void database::admit_value(size_t bytes) {
 
 uint64_t database::default_expiry_ms() const {
   return context_.default_ttl_ms != 0
-           ? context_.now_ms + context_.default_ttl_ms
+           ? context_.latest_ms() + context_.default_ttl_ms
            : 0;
 }
 
 command_context database::next_command_context() {
-  return {context_.now_ms, context_.limits.value_bytes,
-          context_.random + ++commands_ * 0x9e3779b97f4a7c15};
+  return {context_.latest_ms(), context_.limits.value_bytes,
+          context_.random + ++commands_ * 0x9e3779b97f4a7c15,
+          context_.clock_doubt_ms};
 }
 
 } // namespace covey::core

@@ -45,9 +45,11 @@ struct operation_limits {
 /// Everything outside the rows that an operation depends on.
 struct execution_context {
   uint64_t era = 0;
-  /// Milliseconds since 1970.
+  /// Milliseconds since 1970. Keys expire by this time.
   uint64_t now_ms = 0;
-  /// False while the clock cannot be trusted; nothing expires then.
+  /// The true time may be this much later.
+  uint64_t clock_doubt_ms = 0;
+  /// False for reads of a snapshot, in which nothing expires.
   bool may_expire = true;
   /// False only as a planted bug: an expired key is hidden, not deleted.
   bool logs_expiry = true;
@@ -61,6 +63,11 @@ struct execution_context {
   uint32_t first_slot = 0;
   uint32_t end_slot = slot_count;
   operation_limits limits;
+
+  /// What counts from this time does not end early.
+  uint64_t latest_ms() const {
+    return now_ms + clock_doubt_ms;
+  }
 };
 
 /// What a leader keeps in memory between operations. A discarded operation may

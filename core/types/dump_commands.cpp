@@ -161,7 +161,8 @@ reply on_rows::restore(database& db, const command_line& line) {
     return reply::error(key_is_busy);
   restored_value value;
   auto now_ms = db.context().now_ms;
-  if (auto error = parse_restored_value(line, options, now_ms, value);
+  if (auto error
+      = parse_restored_value(line, options, db.context().latest_ms(), value);
       error.is_error())
     return error;
   if (value.expires_at_ms == 0)

@@ -61,6 +61,8 @@ std::optional<update_result> update_batch::skip(const update_command& command,
 bool update_batch::run(const update_command& command) {
   command_context context;
   context.now_ms = context_.now_ms;
+  context.clock_doubt_ms
+    = context_.now_ms - std::min(context_.now_ms, context_.expired_ms);
   context.max_value_bytes = context_.max_value_bytes;
   context.random = command.random + replies_.size() * 0x9e3779b97f4a7c15;
   value_state next;

@@ -5,6 +5,7 @@
 #include "covey/actors/frontend/client_registry.hpp"
 #include "covey/actors/frontend/request_board.hpp"
 #include "covey/actors/node/node_context.hpp"
+#include "covey/actors/node/ttl_clock.hpp"
 #include "covey/actors/redis/blocked_clients.hpp"
 #include "covey/actors/redis/known_scripts.hpp"
 #include "covey/actors/redis/port_access.hpp"
@@ -129,7 +130,7 @@ public:
     return config_->cluster;
   }
   uint64_t date_ms() const override {
-    return with_.node->date_us() / 1000;
+    return ttl_start_us(*with_.node) / 1000;
   }
   uint64_t now_us() const override {
     return uptime_us();

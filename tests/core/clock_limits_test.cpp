@@ -23,15 +23,20 @@ int64_t time(int64_t ours, std::vector<int64_t> others) {
 }
 
 int64_t passed(int64_t ours, std::vector<int64_t> others) {
-  return limits_of(std::move(others)).passed(ours, drift);
+  return limits_of(std::move(others)).earliest(ours);
+}
+
+int64_t latest(int64_t ours, std::vector<int64_t> others) {
+  return limits_of(std::move(others)).latest(ours);
 }
 
 } // namespace
 
-CAF_TEST(clocks that differ by less than the drift are all believed) {
+CAF_TEST(small differences affect expiry but not timestamps) {
   for (int64_t ours : {-50 * second, 3 * second, 50 * second}) {
     CAF_CHECK_EQUAL(time(ours, {0, 0}), ours);
-    CAF_CHECK_EQUAL(passed(ours, {0, 0}), ours);
+    CAF_CHECK_EQUAL(passed(ours, {0, 0}), 0);
+    CAF_CHECK_EQUAL(latest(ours, {0, 0}), 0);
   }
 }
 
@@ -52,6 +57,20 @@ CAF_TEST(of two clocks both are believed and only the earlier lets values go) {
   CAF_CHECK_EQUAL(time(0, {hour}), 0);
   CAF_CHECK_EQUAL(passed(hour, {0}), 0);
   CAF_CHECK_EQUAL(passed(0, {hour}), 0);
+}
+
+CAF_TEST(one wrong clock never shortens a time to live) {
+  for (auto wrong : {-hour, -second, second, hour})
+    for (size_t right = 1; right < 6; ++right) {
+      std::vector<int64_t> others(right, 0);
+      CAF_CHECK(latest(wrong, others) >= 0);
+      CAF_CHECK(passed(wrong, others) <= 0);
+      others.front() = wrong;
+      CAF_CHECK_EQUAL(latest(0, others),
+                      right == 1 ? std::max<int64_t>(wrong, 0) : 0);
+      CAF_CHECK_EQUAL(passed(0, others),
+                      right == 1 ? std::min<int64_t>(wrong, 0) : 0);
+    }
 }
 
 CAF_TEST(a clock is off by no more than was measured) {

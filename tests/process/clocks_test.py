@@ -3,9 +3,11 @@
 import json
 import pathlib
 import subprocess
+import time
 import unittest
 
-from cluster import COVEY, Cluster, ProcessTest, wait_until
+from cluster import COVEY, PORT_POOL, Cluster, ProcessTest, wait_until
+from mergeable_case import MergeableCase
 
 NOTICED_SECONDS = 30
 
@@ -105,6 +107,65 @@ class ClocksTest(ProcessTest):
                 self.set_clock(offset)
             _, errors = running.communicate(timeout=NOTICED_SECONDS)
             self.assertEqual(running.returncode, 0, errors)
+
+
+class MissingClocksTest(MergeableCase):
+    def make_cluster(self, size, keyspaces):
+        cluster = Cluster(size, keyspaces, {"redis.databases": json.dumps([*keyspaces])})
+        self.own(cluster)
+        for node in cluster:
+            node.knobs["redis.port"] = PORT_POOL.take()
+        return cluster
+
+    def test_a_slow_clock_that_is_not_outvoted_shortens_no_ttl(self):
+        policies = {"default": "siblings"} | {x: x for x in ("lww", "mergeable", "linearizable")}
+        cluster = self.make_cluster(3, {name: {"policy": x} for name, x in policies.items()})
+        (cluster.home / "clock").write_text("-1h")
+        cluster["n2"].environment = fake_clock(cluster.home / "clock")
+
+        def start(*names):
+            for name in names:
+                cluster[name].start()
+            cluster.wait_until_whole()
+            for node in cluster:
+                if node.process:
+                    wait_until(lambda: "clock of" in node.log_text(), NOTICED_SECONDS, "a warning")
+
+        start("n1", "n2")
+        date = int(time.time()) + 600
+        keys = []
+        for name in "n1", "n2":
+            client = self.client(cluster[name])
+            for database, keyspace in enumerate(policies):
+                self.write(client, f"SELECT {database}")
+                wait_until(lambda: client("SET ready 1") == "+OK", NOTICED_SECONDS, "a leader")
+                self.write(client, f"SET {name}set v EX 600", f"SET {name}gone v")
+                for suffix, command in ("later", "EXPIRE {} 600"), ("at", f"EXPIREAT {{}} {date}"):
+                    self.write(client, f"SET {name}{suffix} v", command.format(name + suffix))
+                self.write(client, f"EXPIRE {name}gone 0")
+                self.assertEqual(client(f"EXISTS {name}gone"), 0, keyspace)
+                put = "--keyspace", keyspace, "put", f"{name}put", "v", "--ttl-s", 600
+                self.done(cluster.covey(*put, via=name))
+            keys += [name + x for x in ("set", "later", "at", "put")]
+        start("n3")
+        client = self.client(cluster["n3"])
+        for database, keyspace in enumerate(policies):
+            self.write(client, f"SELECT {database}")
+            for key in keys:
+                self.assertGreaterEqual(client(f"EXPIRETIME {key}"), date - 1, (keyspace, key))
+
+    def test_keys_expire_after_a_restart_while_members_without_replicas_are_down(self):
+        cluster = self.make_cluster(2, {"default": {"policy": "linearizable", "replication": 1}})
+        cluster.start()
+        client = self.client(cluster["n1"])
+        wait_until(lambda: client("SET ready 1") == "+OK", NOTICED_SECONDS, "a leader")
+        (name,) = json.loads(self.done(cluster.covey("ring", "key", "--json")))["homes"]
+        cluster.terminate_all()
+        cluster[name].start()
+        cluster.wait_until_whole()
+        client = self.client(cluster[name])
+        wait_until(lambda: client("SET key v PX 100") == "+OK", NOTICED_SECONDS, "a leader")
+        wait_until(lambda: client("EXISTS key") == 0, NOTICED_SECONDS, "the key expires")
 
 
 if __name__ == "__main__":

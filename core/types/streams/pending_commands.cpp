@@ -221,7 +221,7 @@ reply xclaim(database& db, const command_line& line) {
       break;
     ids.push_back(*id);
   }
-  auto now_ms = db.context().now_ms;
+  auto now_ms = db.context().latest_ms();
   claim_options options{line[3], *min_idle_ms, now_ms};
   if (auto error = parse_claim_options(line, i, now_ms, options);
       error.is_error())
@@ -263,7 +263,7 @@ reply xautoclaim(database& db, const command_line& line) {
   auto min_idle_ms = parse_amount(line[4]);
   if (!min_idle_ms)
     return reply::error("ERR Invalid min-idle-time argument for XAUTOCLAIM");
-  claim_options options{line[3], *min_idle_ms, db.context().now_ms};
+  claim_options options{line[3], *min_idle_ms, db.context().latest_ms()};
   id_interval interval;
   auto count = default_autoclaim_count;
   auto error = parse_interval(line[5], "+", interval);

@@ -183,7 +183,7 @@ reply deliver_new(stream_key& key, consumer_group& group,
   for (auto id : ids) {
     group.advance(id);
     if (options.tracks_pending)
-      group.put_pending({id, consumer, now_ms, 1});
+      group.put_pending({id, consumer, key->db().context().latest_ms(), 1});
   }
   key.store();
   return result;
@@ -199,7 +199,7 @@ reply deliver_again(stream_key& key, consumer_group& group, entry_id position,
     auto& entry = result.items.emplace_back(key->entry_reply(x.id));
     if (entry.items.back().has_items())
       group.put_pending(
-        {x.id, consumer, db.context().now_ms, x.deliveries + 1});
+        {x.id, consumer, db.context().latest_ms(), x.deliveries + 1});
     return result.items.size() < options.count && db.bytes_read() < max_bytes;
   });
   key.store();
