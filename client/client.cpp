@@ -73,6 +73,7 @@ wire::PutRequest put_request(std::string&& key,
   request.set_level_count(options.level.count);
   request.set_quorum(static_cast<uint32_t>(options.quorum));
   request.set_ttl_ms(wire_ttl_ms(options.time_to_live));
+  request.set_expires_at_ms(options.expires_at_ms);
   return request;
 }
 

@@ -68,6 +68,8 @@ struct value_write : client_write {
   uint64_t expires_at_ms = 0;
   /// Replaces all siblings, including those that the client has not seen.
   bool replaces = false;
+  /// The client has given `expires_at_ms` itself, not a time to live.
+  bool has_absolute_expiry = false;
 };
 
 /// Writes or deletes a value.

@@ -107,7 +107,8 @@ operation_of(client_op& op, uint64_t date_ms, result_form& form) {
     steps = std::move(transact->body);
   } else if (const auto* put = op.find<client_put>()) {
     steps.steps.push_back({put->tombstone ? step_kind::remove : step_kind::put,
-                           op.key, put->value.str(), ttl_of(*put, date_ms)});
+                           op.key, put->value.str(), ttl_of(*put, date_ms),
+                           put->has_absolute_expiry ? put->expires_at_ms : 0});
   } else {
     form = result_form::value;
     steps.steps.push_back({step_kind::get, op.key});

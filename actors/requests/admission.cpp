@@ -1,7 +1,9 @@
 #include "covey/actors/requests/admission.hpp"
 
+#include "covey/actors/node/ttl_clock.hpp"
 #include "covey/core/mergeable/merge_form.hpp"
 #include "covey/core/updates/update_command.hpp"
+#include "covey/core/versions/record.hpp"
 #include "covey/messages/client_rules.hpp"
 
 #include <algorithm>
@@ -22,6 +24,17 @@ constexpr uint64_t guaranteed_backlog_bytes = 64 << 10;
 std::string size_and_limit(size_t bytes, size_t limit) {
   return std::to_string(bytes) + " bytes, the limit is "
          + std::to_string(limit);
+}
+
+/// Replicas merge without regard to the limits on writes, so a backup can hold
+/// a larger record of this kind than any write could have made.
+bool may_have_merged(std::string_view restored, const core::keyspace& ks) {
+  auto record = core::decode_record(restored);
+  return record && !record->siblings.empty()
+         && (record->siblings.size() > 1
+             || (ks.is_mergeable()
+                 && core::kind_of(record->siblings.front().value)
+                      != core::value_kind::string));
 }
 
 /// Encodes the commands of a transaction for a mergeable keyspace, where they
@@ -88,6 +101,10 @@ errc admission::check_sizes(const client_op& op, const core::keyspace& ks,
     limit += config_.max_record_bytes + max_context_bytes;
   else if (op.is<client_mutate>())
     limit += config_.max_value_bytes + max_context_bytes;
+  if (payload_bytes > limit && op.is<client_restore>()
+      && may_have_merged(op.payload(), ks)
+      && !is_planted(config_.planted, planted_bug::limit_restores))
+    limit = std::max<size_t>(limit, config_.max_bytes);
   if (payload_bytes > limit) {
     text = size_and_limit(payload_bytes, limit);
     return errc::value_too_large;
@@ -167,7 +184,8 @@ errc admission::validate(client_op& op, const core::cluster_view& view,
     if (op.is<client_put>() && op.as<client_put>().tombstone)
       value->expires_at_ms = 0;
     else if (value->expires_at_ms == 0 && ks->default_ttl_s != 0)
-      value->expires_at_ms = node_->date_us() / 1000 + ks->default_ttl_s * 1000;
+      value->expires_at_ms
+        = ttl_start_us(*node_) / 1000 + ks->default_ttl_s * 1000;
   }
   if (write != nullptr && !write->request) {
     write->request = {random_(), random_()};

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/actors/frontend/client_registry.hpp"
+#include "covey/actors/node/planted_bug.hpp"
 #include "covey/actors/requests/request_latencies.hpp"
 #include "covey/messages/handles.hpp"
 
@@ -45,6 +46,7 @@ struct gateway_config {
   /// Shared with the node's other protocol front ends.
   std::shared_ptr<client_registry> clients
     = std::make_shared<client_registry>();
+  planted_bug planted = planted_bug::none;
 };
 
 } // namespace covey

@@ -1,5 +1,6 @@
 #include "covey/actors/requests/request_decoder.hpp"
 
+#include "covey/actors/node/ttl_clock.hpp"
 #include "covey/messages/convert.hpp"
 
 #include <algorithm>
@@ -42,10 +43,15 @@ void request_decoder::decode(wire::PutRequest& in, client_op& out) const {
       && node.wall_us() < write.asked_us + client_handshake_us)
     write.asked_us = 0;
   write.begin_by_us = local_time(in.begin_by_us());
-  if (auto* value = out.find<value_write>();
-      value != nullptr && in.ttl_ms() > 0)
+  if (auto* put = out.find<client_put>();
+      put != nullptr && in.expires_at_ms() != 0) {
+    put->expires_at_ms = std::min<uint64_t>(in.expires_at_ms(), INT64_MAX);
+    put->has_absolute_expiry = true;
+  } else if (auto* value = out.find<value_write>();
+             value != nullptr && in.ttl_ms() > 0) {
     value->expires_at_ms
-      = node.date_us() / 1000 + std::min<uint64_t>(in.ttl_ms(), max_ttl_ms);
+      = ttl_start_us(node) / 1000 + std::min<uint64_t>(in.ttl_ms(), max_ttl_ms);
+  }
 }
 
 template <class Request>

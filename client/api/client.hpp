@@ -80,6 +80,9 @@ struct request_options {
   /// Gets only: siblings arrive as the one value that this makes of them. A put
   /// with the get's context then stores it in their place.
   resolver resolve;
+  /// Puts only: the expiry time in milliseconds since 1970, which takes
+  /// precedence over `time_to_live`. Nodes older than 0.4.0 ignore it.
+  uint64_t expires_at_ms = 0;
 };
 
 struct result {

@@ -151,6 +151,7 @@ bool conversion::scan(const wire::KeyspaceStatus& keyspace,
 
 bool conversion::check_source() {
   status_ = kv_.status(opts_.request);
+  note_cluster_clock(status_);
   if (auto code = static_cast<errc>(status_.code()); code != errc::none) {
     exit_code_ = report("convert", {code, status_.text(), false, false});
     return false;

@@ -30,6 +30,14 @@ constexpr size_t max_line_numbers = 5;
 constexpr size_t max_unknown_names = 10;
 constexpr int poll_ms = 200;
 
+/// The first line of a command, a timestamp or an entry of a manifest.
+bool is_append_only_file(std::string_view line) {
+  return (line.size() > 1 && line[0] == '*' && line[1] >= '1' && line[1] <= '9')
+         || line.rfind("#TS:", 0) == 0
+         || (line.rfind("file ", 0) == 0
+             && line.find(" seq ") != std::string_view::npos);
+}
+
 import_mode mode_of(const options& opts) {
   if (opts.overwrite)
     return import_mode::overwrite;
@@ -59,6 +67,7 @@ private:
   void breathe();
   void show_progress(const import_counts& counts);
   void clear_progress();
+  void warn_of_default_ttl();
   void summarize();
   void print_json(const import_counts& counts) const;
   int code(const import_counts& counts) const;
@@ -73,6 +82,7 @@ private:
   /// Of a file that has not a record in each line.
   std::optional<record_splitter> splitter_;
   bool begun_ = false;
+  bool has_lasting_records_ = false;
   std::map<std::string, uint64_t> unknown_;
   uint64_t bytes_read_ = 0;
   uint64_t line_number_ = 0;
@@ -125,6 +135,12 @@ void import_run::take_line(std::string_view line) {
                 "text; unpack it with 'gzip -d', or copy it again as binary";
       return;
     }
+    if (is_append_only_file(line)) {
+      broken_
+        = "this is a Redis append-only file or its manifest; load it into "
+          "Redis, run SAVE, and import its dump.rdb";
+      return;
+    }
     if (record_splitter::is_for(line))
       splitter_.emplace();
   }
@@ -174,6 +190,7 @@ void import_run::take(std::string_view record) {
     return;
   }
   ++records_;
+  has_lasting_records_ = has_lasting_records_ || fields->expires_at_ms == 0;
   if (has_expired(fields->expires_at_ms))
     ++expired_;
   importer_.put(std::move(*fields), line_number_);
@@ -297,6 +314,16 @@ void import_run::print_json(const import_counts& counts) const {
   print(json_text(object) + '\n');
 }
 
+void import_run::warn_of_default_ttl() {
+  if (!has_lasting_records_ || importer_.counts().acknowledged == 0
+      || was_interrupted())
+    return;
+  auto status = kv_.describe(opts_.request);
+  if (const auto* keyspace = find_keyspace(status, opts_.request.keyspace))
+    if (auto line = default_ttl_warning(*keyspace); !line.empty())
+      std::fprintf(stderr, "%s\n", line.c_str());
+}
+
 void import_run::summarize() {
   auto counts = importer_.counts();
   std::string line = "covey: import: " + std::to_string(counts.acknowledged)
@@ -361,6 +388,7 @@ int import_run::run() {
                               "--database and --skip-database need an RDB "
                               "file, which begins with 'REDIS'",
                               exits::usage);
+  importer_.accept_merged_keys();
   read_all(source.head());
   drain();
   if (!keep_refused() && broken_.empty())
@@ -370,6 +398,7 @@ int import_run::run() {
   clear_progress();
   for (auto& line : importer_.take_news())
     std::fprintf(stderr, "%s\n", line.c_str());
+  warn_of_default_ttl();
   summarize();
   return code(importer_.counts());
 }

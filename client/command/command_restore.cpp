@@ -334,6 +334,7 @@ int restore_run::run() {
   if (auto code = static_cast<errc>(status.code()); code != errc::none)
     return report("restore", {code, status.text(), false, false});
   cluster_ = status.cluster();
+  note_cluster_clock(status);
   // Before anything is written.
   for (const auto* ks : wanted)
     if (auto code = check_begun(*ks); code != exits::done)

@@ -1,5 +1,6 @@
 #include "covey/client/command/importer.hpp"
 
+#include "covey/client/backup/record_parts.hpp"
 #include "covey/client/command/report.hpp"
 #include "covey/client/connection/retry_pause.hpp"
 #include "covey/core/base/bytes.hpp"
@@ -8,6 +9,7 @@
 #include "covey/core/versions/record.hpp"
 
 #include <algorithm>
+#include <atomic>
 
 namespace covey::client {
 
@@ -18,6 +20,16 @@ constexpr size_t compared_by_nodes = 64 << 10;
 
 constexpr auto back_off_least = std::chrono::milliseconds{10};
 constexpr auto back_off_most = std::chrono::milliseconds{1000};
+
+/// How far this machine's clock is ahead of the cluster's.
+std::atomic<uint64_t> clock_lead_ms{0};
+
+uint64_t machine_clock_ms() {
+  return static_cast<uint64_t>(
+    std::chrono::duration_cast<std::chrono::milliseconds>(
+      std::chrono::system_clock::now().time_since_epoch())
+      .count());
+}
 
 } // namespace
 
@@ -47,11 +59,26 @@ uint64_t mark_of(const record_fields& x) {
   return core::hash64(x.value, core::hash64(rest));
 }
 
+void note_cluster_clock(const wire::StatusReply& status) {
+  // A smaller difference may be the age of the status.
+  constexpr uint64_t tolerance_ms = 1000;
+  auto ours_ms = machine_clock_ms();
+  auto theirs_ms = status.clock_us() / 1000;
+  if (theirs_ms != 0 && ours_ms > theirs_ms + tolerance_ms)
+    clock_lead_ms = ours_ms - theirs_ms;
+}
+
 uint64_t wall_clock_ms() {
-  return static_cast<uint64_t>(
-    std::chrono::duration_cast<std::chrono::milliseconds>(
-      std::chrono::system_clock::now().time_since_epoch())
-      .count());
+  return machine_clock_ms() - clock_lead_ms;
+}
+
+std::string default_ttl_warning(const wire::KeyspaceStatus& keyspace) {
+  if (keyspace.default_ttl_s() == 0)
+    return {};
+  return "covey: import: warning: keys without an expiry time get the default "
+         "TTL of keyspace "
+         + keyspace.name() + ", " + std::to_string(keyspace.default_ttl_s())
+         + " s. To keep them, import into a keyspace without one.";
 }
 
 bool has_expired(uint64_t expires_at_ms) {
@@ -167,6 +194,36 @@ void importer::look_again(record_ptr r) {
   });
 }
 
+bool importer::is_merged_key(const record& r, const result& answer) const {
+  return accepts_merged_keys_
+         && (answer.code == errc::too_many_siblings
+               ? r.what.sibling
+               : answer.code == errc::value_too_large
+                   && core::kind_of(r.what.value) != core::value_kind::string);
+}
+
+void importer::restore_merged_key(record_ptr r, result&& refusal) {
+  auto key = r->what.key;
+  auto restore = [this, r = std::move(r),
+                  refusal = std::move(refusal)](result&& found) mutable {
+    const auto& what = r->what;
+    const auto& values = found.values;
+    if (!found.ok() || std::count(values.begin(), values.end(), what.value) > 0)
+      return answered(r, std::move(found));
+    // A restore does not replace a value.
+    if (!values.empty() && refusal.code != errc::too_many_siblings) {
+      refusal.text += "; it can be imported only if the key does not exist";
+      return answered(r, std::move(refusal));
+    }
+    kv_.restore(what.key,
+                part_record(what.value, what.expires_at_ms, r->request), true,
+                options_, [this, r](result&& answer) {
+                  answered(r, std::move(answer));
+                });
+  };
+  kv_.get(std::move(key), options_, std::move(restore));
+}
+
 void importer::send(record_ptr r) {
   // A sibling replaces nothing: the line before it has.
   auto looks = mode_ == import_mode::resume || fills_gaps()
@@ -182,10 +239,11 @@ void importer::send(record_ptr r) {
   how.request = r->request;
   how.timeout = std::chrono::duration_cast<std::chrono::milliseconds>(
     r->deadline - clock::now());
+  how.expires_at_ms = r->what.expires_at_ms;
+  // For nodes that do not know `expires_at_ms`.
   if (r->what.expires_at_ms != 0) {
     auto left = std::chrono::milliseconds{r->what.expires_at_ms}
-                - std::chrono::duration_cast<std::chrono::milliseconds>(
-                  std::chrono::system_clock::now().time_since_epoch());
+                - std::chrono::milliseconds{wall_clock_ms()};
     // Less than nothing is left of what has expired; zero would mean for ever.
     how.time_to_live = left.count() != 0 ? left : -std::chrono::milliseconds{1};
   }
@@ -194,6 +252,8 @@ void importer::send(record_ptr r) {
   auto done = [this, r = std::move(r)](result&& answer) {
     if (answer.ok() && (r->deleted || revives()))
       look_again(r);
+    else if (is_merged_key(*r, answer))
+      restore_merged_key(r, std::move(answer));
     else
       answered(r, std::move(answer));
   };

@@ -40,12 +40,19 @@ struct import_counts {
 /// in every version.
 uint64_t mark_of(const record_fields& x);
 
-/// Milliseconds since 1970, by this machine's clock.
+/// Makes `wall_clock_ms` go by the clock in `status` if this machine's is ahead
+/// of it, so that no key is left out before its time.
+void note_cluster_clock(const wire::StatusReply& status);
+/// Milliseconds since 1970.
 uint64_t wall_clock_ms();
-/// By this machine's clock; zero means no expiry.
+/// By `wall_clock_ms`; zero means no expiry.
 bool has_expired(uint64_t expires_at_ms);
 /// Whether an encoded record has no readable value left.
 bool has_expired(const std::string& record);
+
+/// For an import of keys without an expiry time. Empty if the keyspace has no
+/// default TTL.
+std::string default_ttl_warning(const wire::KeyspaceStatus& keyspace);
 
 /// The line about a key that a restore or conversion could not store.
 std::string refusal_line(const std::string& key, const result& answer);
@@ -107,6 +114,12 @@ public:
   void name_all_refused_keys() {
     names_keys_ = true;
   }
+  /// Merging and restoring can store more under a key than a put may. This
+  /// makes the importer restore an exported sibling or collection that a put
+  /// cannot store. Call it before `put`.
+  void accept_merged_keys() {
+    accepts_merged_keys_ = true;
+  }
   /// Lines about errors of a kind that had not happened before.
   std::vector<std::string> take_news();
   /// Records that were not acknowledged, from the first call on.
@@ -155,6 +168,8 @@ private:
   /// Whether it makes sense to send it again after that.
   bool may_pass(errc code) const;
   void look(record_ptr r);
+  bool is_merged_key(const record& r, const result& answer) const;
+  void restore_merged_key(record_ptr r, result&& refusal);
   /// Tells whether `r`, which was restored, is there.
   void look_again(record_ptr r);
   /// Whether the key has what `r` would write, and nothing else that matters.
@@ -183,6 +198,7 @@ private:
   std::unordered_set<std::string> failed_;
   bool keeps_refused_ = false;
   bool names_keys_ = false;
+  bool accepts_merged_keys_ = false;
   std::vector<record_fields> refused_;
   std::vector<std::pair<std::string, uint64_t>> acked_;
   import_counts counts_;

@@ -9,14 +9,43 @@
 #include <cmath>
 #include <cstdio>
 #include <cstring>
+#include <filesystem>
 #include <set>
 #include <unistd.h>
+#include <utility>
 
 namespace covey::client {
 
 namespace {
 
 using core::rdb::file_key;
+
+/// Whether `file` is NAME.N.base.rdb, and there are files NAME.*.incr.aof
+/// beside it, all of them empty.
+bool has_only_empty_increments(const std::filesystem::path& file) {
+  namespace fs = std::filesystem;
+  auto name_of = [](const fs::path& x) {
+    return x.stem().stem().stem();
+  };
+  auto kind_of = [](const fs::path& x) {
+    return x.stem().extension().string() + x.extension().string();
+  };
+  if (kind_of(file) != ".base.rdb")
+    return false;
+  auto found = false;
+  std::error_code error;
+  for (fs::directory_iterator i{fs::absolute(file, error).parent_path(), error};
+       !error && i != fs::directory_iterator{}; i.increment(error)) {
+    const auto& other = i->path();
+    if (name_of(other) != name_of(file) || other.filename() == file.filename())
+      continue;
+    // Another base file may be a later one.
+    if (kind_of(other) != ".incr.aof" || i->file_size(error) != 0)
+      return false;
+    found = true;
+  }
+  return found && !error;
+}
 
 /// The first pass over a regular file, which writes nothing.
 struct database_survey final : core::rdb::file_visitor {
@@ -27,7 +56,11 @@ struct database_survey final : core::rdb::file_visitor {
     databases.insert(key.database);
   }
   void on_skipped_data(const std::string&) override {}
+  bool is_base_complete() override {
+    return has_only_empty_increments(file);
+  }
 
+  std::string file;
   std::set<uint64_t> databases;
 };
 
@@ -50,11 +83,16 @@ private:
     uint64_t skipped = 0;
     uint64_t expired = 0;
     uint64_t unsupported = 0;
+    /// Said at the first key without an expiry time, and then cleared.
+    std::string ttl_warning;
   };
 
   void on_part(const file_key& key, core::rdb::value_part& part) override;
   void on_skipped_key(const file_key& key, const std::string& why) override;
   void on_skipped_data(const std::string& what) override;
+  bool is_base_complete() override {
+    return has_only_empty_increments(opts_.file);
+  }
 
   void check_file();
   /// One pass over the file.
@@ -135,6 +173,7 @@ rdb_import::target* rdb_import::target_of(uint64_t database) {
   }
   auto& result = targets_[database];
   result.keyspace = how.keyspace;
+  result.ttl_warning = default_ttl_warning(*keyspace);
   result.loader = std::make_unique<value_loader>(
     kv_, how, is_linearizable(*keyspace),
     opts_.overwrite && !is_linearizable(*keyspace) ? import_mode::overwrite
@@ -153,6 +192,8 @@ void rdb_import::on_part(const file_key& key, core::rdb::value_part& part) {
     to->loader->abandon_key();
     to->expired += part.is_last ? 1 : 0;
   } else {
+    if (key.expires_at_ms == 0 && !to->ttl_warning.empty())
+      say(std::exchange(to->ttl_warning, {}));
     to->loader->add(key, part);
   }
   if (was_interrupted())
@@ -232,6 +273,7 @@ void rdb_import::read(core::rdb::file_visitor& visitor) {
 
 void rdb_import::check_file() {
   database_survey survey;
+  survey.file = opts_.file;
   is_checking_ = true;
   read(survey);
   is_checking_ = false;
@@ -293,6 +335,7 @@ int rdb_import::run() {
   status_ = kv_.describe(opts_.request);
   if (auto code = static_cast<errc>(status_.code()); code != errc::none)
     return report("import", {code, status_.text(), true, false});
+  note_cluster_clock(status_);
   if (source_.can_rewind())
     check_file();
   if (error_.empty())

@@ -14,6 +14,8 @@ namespace {
 
 constexpr int loader_poll_ms = 200;
 constexpr size_t max_elements_per_part = 4096;
+/// A part ends with the element that reaches this size.
+constexpr size_t max_bytes_per_part = 4 << 20;
 
 } // namespace
 
@@ -52,15 +54,20 @@ void record_loader::add_whole(std::string key, std::string record) {
     return close_key(record);
   }
   if (!elements || !takes_parts_
-      || elements->items.size() <= max_elements_per_part)
+      || (elements->items.size() <= max_elements_per_part
+          && record.size() <= max_bytes_per_part))
     return put(std::move(key), std::move(record));
   open_ = {std::move(key)};
   core::collection_items part;
+  size_t bytes = 0;
   for (const auto& item : elements->items) {
     part.push_back(item);
-    if (part.size() == max_elements_per_part
-        || &item == &elements->items.back())
+    bytes += item.first.size() + item.second.size();
+    if (part.size() == max_elements_per_part || bytes >= max_bytes_per_part
+        || &item == &elements->items.back()) {
       take_part(with_elements(record, std::exchange(part, {})));
+      bytes = 0;
+    }
   }
   close_key(with_elements(record, {}));
 }

@@ -112,6 +112,17 @@ void read_key(input& in, value_type type, file_key& key,
     visitor.on_skipped_key(key, why);
 }
 
+void read_metadata(input& in, file_visitor& visitor) {
+  auto name = in.string();
+  auto value = in.string();
+  if (in.ok() && name == "aof-base" && value != "0"
+      && !visitor.is_base_complete())
+    in.fail(
+      "this is the base file of an append-only directory, which lacks the "
+      "writes since the last rewrite; start Redis on that directory, run "
+      "SAVE, and import its dump.rdb");
+}
+
 /// Returns false if `code` is not an opcode.
 bool read_record(input& in, opcode code, file_key& next,
                  file_visitor& visitor) {
@@ -140,8 +151,7 @@ bool read_record(input& in, opcode code, file_key& next,
       in.u8();
       return true;
     case opcode::metadata:
-      in.string();
-      in.string();
+      read_metadata(in, visitor);
       return true;
     case opcode::expiry_ms:
       read_expiry(8, 1);

@@ -24,6 +24,11 @@ public:
   virtual void on_skipped_key(const file_key& key, const std::string& why) = 0;
   /// The file has data that belongs to no key, such as "function library 'x'".
   virtual void on_skipped_data(const std::string& what) = 0;
+  /// Asked before the first key if the file is the base of an append-only
+  /// directory. The file is refused unless no write has followed it.
+  virtual bool is_base_complete() {
+    return false;
+  }
 };
 
 /// Reads until the end of the file or a failure of `in`, which the visitor may

@@ -36,7 +36,7 @@ class ImportTest(ProcessTest):
         exported = json_lines(self.done(self.covey("export", "--prefix", "form ")))
         expiry = {x["key"]: x.get("expires_at_ms", 0) for x in exported}
         for i, expected in enumerate(forms.values()):
-            self.assertAlmostEqual(expiry[f"form {i}"], expected, delta=60_000)
+            self.assertEqual(expiry[f"form {i}"], expected)
 
     def test_expired_records_are_reported_and_mistaken_expiries_rejected(self):
         def overwrite(expiry):

@@ -185,13 +185,18 @@ class MergeableBackupTest(ProcessTest):
             outcome = self.covey(source, "restore", self.backups / source, "--as", target)
             self.refused(outcome, 5, "policy", "mergeable")
 
-    def test_a_set_over_the_limit_is_restored_but_not_imported(self):
+    def test_a_set_over_the_limit_is_restored_and_imported(self):
         members = {b"%d" % i for i in range(5000)}
         self.connect("strict").sadd("large", *members)
         exported = self.done(self.covey("strict", "export"))
+        self.connect("copy").sadd("large", "other")
         imported = self.covey("copy", "import", "-", stdin=exported)
         self.assertEqual(imported.code, 5)
-        self.assertIn("1000 elements", imported.err)
+        self.assertRegex(imported.err, "1000 elements.*only if the key does not exist")
+        self.delete_keys("copy")
+        self.done(self.covey("copy", "import", "-", stdin=exported))
+        self.assertEqual(self.contents("copy"), {b"large": members})
+        self.delete_keys("copy")
         self.backup("strict")
         self.restore("strict", "copy")
         self.assertEqual(self.contents("copy"), {b"large": members})

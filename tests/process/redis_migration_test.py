@@ -10,9 +10,12 @@ import os
 import pathlib
 import subprocess
 import tempfile
+import time
 import unittest
 from typing import Any
+from unittest import mock
 
+from clocks_test import fake_clock
 from cluster import PORT_POOL, wait_until
 from redis_differential import SERVER
 from redis_test import RedisCase, redis
@@ -186,6 +189,47 @@ class ImportTest(MigrationCase):
         self.assertEqual(self.default.dbsize(), 0)
         outcome = self.covey("default", "import", "-", stdin=flipped)
         self.assert_says(outcome, 3, "1 keys were imported", "checksum")
+
+    def test_an_append_only_base_is_refused_once_writes_have_followed(self) -> None:
+        server = self.start_server()
+        server.set("balance", 100)
+        server.config_set("appendfsync", "always")
+        server.config_set("appendonly", "yes")
+
+        def is_rewritten() -> bool:
+            info = server.info("persistence")
+            return not info["aof_rewrite_in_progress"] and not info["aof_rewrite_scheduled"]
+
+        wait_until(is_rewritten, 20, "Redis has written the base file")
+        (base,) = self.home.glob("appendonlydir/*.base.rdb")
+        self.done(self.covey("default", "import", base))
+        self.assertEqual(self.default.getdel("balance"), b"100")
+        server.set("balance", 40)
+        for file in base.parent.iterdir():
+            self.assert_says(self.covey("default", "import", file), 3, "append-only", "run SAVE")
+        self.assert_says(self.covey("default", "import", "-", stdin=base.read_bytes()), 3, "SAVE")
+        self.assertEqual(self.default.dbsize(), 0)
+
+    def test_expiry_times_arrive_unchanged_whatever_the_local_clock_says(self) -> None:
+        times = {"soon": int(time.time() + 1800) * 1000, "in 200 years": 8_200_000_000_000}
+        for key, at_ms in times.items():
+            self.server.set(key, "v", pxat=at_ms)
+        self.server.save()
+        clock = self.home / "clock"
+        clock.write_text("+1h")
+        for keyspace, client in ("default", self.default), ("plain", self.plain):
+            with mock.patch.dict(os.environ, fake_clock(clock)):
+                self.done(self.covey(keyspace, "import", self.file))
+            self.assertEqual({x: client.execute_command("PEXPIRETIME", x) for x in times}, times)
+
+    def test_a_default_ttl_is_not_applied_silently(self) -> None:
+        self.server.set("lasting", "v")
+        self.server.save()
+        add = "keyspace", "add", "cache", "--policy", "lww", "--replication", 1, "--ttl-s", 600
+        self.done(self.cluster.covey(*add))
+        for data in self.file.read_bytes(), b'{"key":"k","value":"v"}':
+            outcome = self.covey("cache", "import", "-", stdin=data)
+            self.assert_says(outcome, 0, "default TTL of keyspace cache, 600 s")
 
     def test_what_does_not_fit_is_named(self) -> None:
         self.server.mset({"k" * 2000: 1, "huge": bytes(2 << 20), "fine": 1})
