@@ -112,6 +112,8 @@ runtime::wiring_options sim_cluster::wiring_of(host n) {
     replicas.limits.bytes_returned = small_reply_bytes;
     replicas.execution.request_retention_ms = short_retention_ms;
   }
+  result.partitions.planted = options_.planted;
+  result.gateway.planted = options_.planted;
   result.moves.planted = options_.planted;
   result.keeper.planted = options_.planted;
   result.moves.retry_ms = 300;
