@@ -215,6 +215,8 @@ errc code_of_status(core::operation_status x) {
       return errc::value_too_large;
     case core::operation_status::disk_full:
       return errc::disk_full;
+    case core::operation_status::read_only:
+      return errc::read_only;
     case core::operation_status::storage_failed:
       return errc::storage_failed;
     default:

@@ -183,7 +183,9 @@ errc admission::validate(client_op& op, const core::cluster_view& view,
     // A tombstone must last until it is purged.
     if (op.is<client_put>() && op.as<client_put>().tombstone)
       value->expires_at_ms = 0;
-    else if (value->expires_at_ms == 0 && ks->default_ttl_s != 0)
+    // The leader of a partition applies the default that its log has.
+    else if (value->expires_at_ms == 0 && ks->default_ttl_s != 0
+             && !ks->is_linearizable())
       value->expires_at_ms
         = ttl_start_us(*node_) / 1000 + ks->default_ttl_s * 1000;
   }
