@@ -4,6 +4,8 @@
 #include "covey/core/repair/purge.hpp"
 #include "covey/storage/layout.hpp"
 
+#include <algorithm>
+
 namespace covey {
 
 using storage::status;
@@ -161,7 +163,7 @@ void sweeper::check_record(uint32_t keyspace_id, core::record& record,
       {cursor.at, cursor.last_key, core::version_hash(record), {}});
     if (!is_planted(context_.config.planted, planted_bug::inherit_expiry)
         && core::clear_deleted_expiry(record, watermark_ms,
-                                      context_.node->date_us())) {
+                                      next_candidate_us())) {
       core::encode(record, changes.back().record);
       cursor.remaining.add(record);
     }
@@ -185,6 +187,14 @@ void sweeper::check_record(uint32_t keyspace_id, core::record& record,
     core::encode(record, changes.back().record);
   }
   cursor.remaining.add(record);
+}
+
+uint64_t sweeper::next_candidate_us() const {
+  // Another replica may run the proof, with a clock that is ahead.
+  auto lag_ms
+    = proof_lag_ms_ - std::min(proof_lag_ms_, context_.config.expiry_delay_ms);
+  auto date_us = context_.node->date_us();
+  return date_us - std::min(date_us, lag_ms * core::us_per_ms);
 }
 
 bool sweeper::commit(const std::vector<row_change>& changes) {
@@ -225,7 +235,7 @@ void sweeper::raise_watermarks(const watermark_list& proven) {
     if (context_.replicates(watermark.group, watermark.slot))
       replicated.slots.push_back(watermark);
   replicated.checked = proven.checked;
-  replicated.lag_ms = proven.lag_ms;
+  replicated.lag_ms = proof_lag_ms_ = proven.lag_ms;
   watermarks_.raise(replicated);
 }
 

@@ -61,6 +61,8 @@ private:
   /// Decides what to do with the record at the first cursor.
   void check_record(uint32_t keyspace_id, core::record& record, uint64_t now_ms,
                     std::vector<row_change>& changes);
+  /// A watermark above this time is from a proof that begins after now.
+  uint64_t next_candidate_us() const;
   /// False if the transaction fails.
   bool commit(const std::vector<row_change>& changes);
   storage::status apply(const row_change& change);
@@ -76,6 +78,8 @@ private:
   std::deque<slot_cursor> cursors_;
   /// Since when work has been due without a break; 0 when idle.
   uint64_t busy_since_us_ = 0;
+  /// How far a watermark lies before the start of its proof.
+  uint64_t proof_lag_ms_ = 0;
 };
 
 } // namespace covey

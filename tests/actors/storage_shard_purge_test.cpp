@@ -39,6 +39,7 @@ struct fixture : test::trees_fixture {
   }
   void raise(const std::string& key, uint64_t watermark_ms) {
     watermark_list proven;
+    proven.lag_ms = lag_ms;
     for (const auto* ks : {"default", "lww"})
       proven.slots.push_back(
         {keyspace(ks).group, core::slot_of(key, false), watermark_ms});
@@ -80,6 +81,7 @@ struct fixture : test::trees_fixture {
 
   core::context seen;
   uint64_t stamp = 0;
+  uint64_t lag_ms = 0;
 };
 
 } // namespace
@@ -364,12 +366,16 @@ CAF_TEST(a deleted key with an expiry time needs a second watermark) {
   core::encode(deleted, bytes);
   ask({operation(replica_verb::write, "k", bytes)});
   CAF_CHECK_EQUAL(read("k"), payload);
-  pass_ms(1'000);
-  raise("k", now_ms());
+  pass_ms(10'000);
+  lag_ms = 2'000;
+  raise("k", now_ms() - 5'000);
   CAF_CHECK_EQUAL(read("k"), "");
+  // This proof may have compared the replicas before the change.
+  raise("k", now_ms() - lag_ms);
+  CAF_CHECK_EQUAL(rows(), 1u);
   CAF_CHECK_EQUAL(check_trees(core::slot_count - 1), 0u);
   pass_ms(1'000);
-  raise("k", now_ms());
+  raise("k", now_ms() - lag_ms);
   CAF_CHECK_EQUAL(rows(), 0u);
 }
 
