@@ -83,7 +83,8 @@ void partition_clients::add(const client_asker_actor& from, client_op op,
   if (auto* error = std::get_if<client_answer>(&translated))
     return respond(request, std::move(*error));
   auto& x = std::get<translated_op>(translated);
-  if (request.verb != client_verb::scan)
+  // The Redis port counts the commands of its operations.
+  if (request.verb != client_verb::scan && !op.is<partition_operation>())
     ++(x.request.writes ? node_->worker.counters.puts
                         : node_->worker.counters.gets);
   request.form = x.form;

@@ -59,9 +59,11 @@ class RequestMetricsTest(HttpTest):
     def test_a_blocking_command_counts_once(self) -> None:
         client = self.client("linearizable")
         before = self.counts("linearizable")
+        puts = self.cluster.statistic("n1", "requests.puts")
         # It polls after a second.
         self.assertIsNone(client.blpop("none", 1.2))
         self.assertEqual(self.counts("linearizable") - before, {"put ok": 1})
+        self.assertEqual(self.cluster.statistic("n1", "requests.puts"), puts + 1)
 
     def test_writes_that_a_full_disk_refuses_count_as_failed(self) -> None:
         self.client("linearizable")
