@@ -95,10 +95,10 @@ void slot_mover_state::pump() {
   };
   // A full disk copies nothing, but a lower replication factor needs only
   // comparisons, and frees space.
-  size_t pages = node->disk.full ? 0 : 1;
+  size_t max_pages = node->disk.full ? 0 : 1;
   // One page at a time, so that the budget is looked at before each.
   while (budget_.open(now_ms() * 1000)) {
-    auto work = copier_->next(now_ms(), find, pages);
+    auto work = copier_->next(now_ms(), find, max_pages);
     std::vector<comparison> fresh;
     for (const auto& x : work.comparisons) {
       fresh.emplace_back(x.what.group, x.with, x.what.slot);

@@ -102,11 +102,11 @@ replication_objections(const wire::StatusReply& status,
   std::vector<std::string> result;
   for (const auto& keyspace : status.keyspaces()) {
     auto why = stop_objection(keyspace, keyspace.replication(), status, member);
-    for (const auto& change : status.changes()) {
-      const auto& names = change.keyspaces();
-      if (why.empty() && !change.replication().empty()
+    for (const auto& pending : status.changes()) {
+      const auto& names = pending.keyspaces();
+      if (why.empty() && !pending.replication().empty()
           && std::count(names.begin(), names.end(), keyspace.name()) > 0)
-        why = stop_objection(keyspace, change.replication(), status, member);
+        why = stop_objection(keyspace, pending.replication(), status, member);
     }
     if (!why.empty())
       result.push_back(std::move(why));

@@ -1,15 +1,9 @@
 #include "covey/core/consensus/partition_settings.hpp"
 
 #include "covey/core/base/bytes.hpp"
+#include "covey/core/types/row_format.hpp"
 
 namespace covey::core {
-
-namespace {
-
-/// DO NOT CHANGE: it is stored beside the keys of `row_key`.
-constexpr std::string_view settings_row = "c";
-
-} // namespace
 
 partition_settings settings_of(const keyspace& ks, const epoch_id& epoch) {
   return {epoch, ks.is_closing(), ks.read_only, ks.default_ttl_s};
@@ -22,12 +16,12 @@ std::string effects_of(const partition_settings& x) {
   out.u8(x.is_read_only ? 1 : 0);
   out.varint(x.default_ttl_s);
   std::string result;
-  append_effect(result, settings_row, row);
+  append_effect(result, row_key::settings, row);
   return result;
 }
 
 partition_settings read_settings(row_reader& rows) {
-  byte_reader in{rows.get(settings_row).value_or("")};
+  byte_reader in{rows.get(row_key::settings).value_or("")};
   partition_settings result{
     {in.varint(), in.varint()}, in.u8() != 0, in.u8() != 0, in.varint()};
   return in.ok() ? result : partition_settings{};

@@ -48,6 +48,7 @@ namespace row_key {
 // DO NOT CHANGE: the first byte of each kind of row is stored.
 inline constexpr std::string_view totals = "m";
 inline constexpr std::string_view sessions = "s";
+inline constexpr std::string_view settings = "o";
 inline constexpr std::string_view requests = "q";
 inline constexpr std::string_view request_lists = "r";
 inline constexpr std::string_view request_clock = "c";
