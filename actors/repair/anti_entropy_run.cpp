@@ -118,6 +118,10 @@ void anti_entropy_state::on_answers(replica_answers& answers) {
       auto refused
         = a.code == errc::disk_full
           || (a.code == errc::storage_failed && row.stale == core::side::peer);
+      // The peer has not checked the record against its purges, so the doubt
+      // about this disk must not end.
+      if (node->disk.lost && row.stale == core::side::peer)
+        refused = false;
       close_repair(i, a.kind == answer_kind::durable || unwanted, refused);
       continue;
     }
