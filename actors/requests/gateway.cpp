@@ -151,7 +151,7 @@ void gateway_state::submit(client_op&& op, const std::string& keyspace,
   }
   if (op.find<client_scan>() == nullptr && !op.key.empty())
     hot_keys_.note(op.keyspace, op.key);
-  note_pin_owner(op, node_->cluster.callers, self_->current_sender());
+  note_pin_owner(op, *node_, self_->current_sender());
   request.reservation = admission_->reserve(op, session);
   if (node_->log->should_log(spdlog::level::debug))
     node_->log->debug("gateway: {} of {:?} in {} for {:?}", name_of(op.verb()),

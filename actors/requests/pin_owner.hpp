@@ -2,13 +2,15 @@
 
 #pragma once
 
-#include "covey/messages/caller_directory.hpp"
+#include "covey/actors/node/node_context.hpp"
 #include "covey/messages/client_operations.hpp"
 
 namespace covey {
 
 /// With access control, replaces the pin of a scan by its `core::pin_of_user`.
-void note_pin_owner(client_op& op, const caller_directory& callers,
+/// It does not while a member is known to run an older version, whose gateway
+/// would look for the original pin.
+void note_pin_owner(client_op& op, const node_context& node,
                     const caf::strong_actor_ptr& sender);
 
 } // namespace covey
