@@ -116,6 +116,7 @@ void scratch_keyspace::recreate() {
   request.set_policy(core::to_string(policy_));
   request.set_replication(core::to_string(old.replication));
   request.set_partitions(old.partitions);
+  request.set_hash_tags(old.hash_tags ? 2 : 1);
   net_.note("the operator adds " + name_ + " again");
   change(request, removing_);
 }
