@@ -105,19 +105,28 @@ void sim_caller::await_replies() {
   COVEY_CHECK(all_came);
 }
 
-#define COVEY_INSTANTIATE(Request)                                             \
-  template void sim_caller::send(                                              \
-    Request, std::function<void(const reply_to<Request>&)>,                    \
-    std::optional<host>);                                                      \
-  template std::vector<reply_to<Request>> sim_caller::call_all(                \
-    const std::vector<Request>&, std::optional<host>)
-
-COVEY_INSTANTIATE(wire::PutRequest);
-COVEY_INSTANTIATE(wire::GetRequest);
-COVEY_INSTANTIATE(wire::ScanRequest);
-COVEY_INSTANTIATE(wire::KeyspaceRequest);
-
-#undef COVEY_INSTANTIATE
+template void sim_caller::send(wire::PutRequest,
+                               std::function<void(const wire::PutReply&)>,
+                               std::optional<host>);
+template std::vector<wire::PutReply>
+sim_caller::call_all(const std::vector<wire::PutRequest>&, std::optional<host>);
+template void sim_caller::send(wire::GetRequest,
+                               std::function<void(const wire::GetReply&)>,
+                               std::optional<host>);
+template std::vector<wire::GetReply>
+sim_caller::call_all(const std::vector<wire::GetRequest>&, std::optional<host>);
+template void sim_caller::send(wire::ScanRequest,
+                               std::function<void(const wire::ScanReply&)>,
+                               std::optional<host>);
+template std::vector<wire::ScanReply>
+sim_caller::call_all(const std::vector<wire::ScanRequest>&,
+                     std::optional<host>);
+template void sim_caller::send(wire::KeyspaceRequest,
+                               std::function<void(const wire::KeyspaceReply&)>,
+                               std::optional<host>);
+template std::vector<wire::KeyspaceReply>
+sim_caller::call_all(const std::vector<wire::KeyspaceRequest>&,
+                     std::optional<host>);
 
 wire::PutRequest make_put(const std::string& keyspace, const std::string& key,
                           const std::string& value) {
