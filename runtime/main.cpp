@@ -260,7 +260,7 @@ int run(covey::runtime::node_config config, char** arguments) {
   auto then = wait_for_end(config, *node);
   spdlog::info("node {} is shutting down", config.node.name);
   // A removed node is usually told to stop at about this time.
-  if (then != sequel::rejoin_or_idle)
+  if (!removed)
     let_next_signal_kill();
   auto clean = node->drain();
   stop_within(std::move(node),
