@@ -27,7 +27,9 @@ class ColdCase(ProcessTest):
             # The sweeper repeats its scans on the event loop, from the page cache.
             "repair.purge-rows-per-s": 0,
         }
-        self.cluster = Cluster(1, KEYSPACES, knobs)
+        # The event loop reads small partition tables from the page cache, and the gate would
+        # hold those reads too.
+        self.cluster = Cluster(1, {x: KEYSPACES[x] for x in ("default", keyspace)}, knobs)
         self.own(self.cluster)
         self.cluster.start()
         lines = (json.dumps({"key": f"key {i}", "value": value_of(i)}) for i in range(keys))

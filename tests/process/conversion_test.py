@@ -31,8 +31,9 @@ class ClusterOfAnyVersion(Cluster):
 class ConversionTest(ProcessTest):
     def setUp(self) -> None:
         # One node, so that no other replica hides a loss. Its segments have 2 MB.
+        knobs = {"storage.cache-mb": 16, "storage.shards": 1}
         self.cluster = ClusterOfAnyVersion(
-            1, {"default": {"policy": "lww", "replication": 1}}, {"storage.cache-mb": 16}
+            1, {"default": {"policy": "lww", "replication": 1}}, knobs
         )
         self.own(self.cluster)
         self.node = self.cluster["n1"]
