@@ -106,7 +106,8 @@ void replica_set::adopt(view_handle view) {
 void replica_set::receive(core::member_index from, core::group_message x) {
   const auto* ks = keyspace_of(x.partition);
   // A replaced voter id belongs to a disk that may have forgotten its votes.
-  if (ks == nullptr || x.body.to != voter_ || member_of(x.body.from) != from)
+  if (ks == nullptr || x.body.to != voter_ || member_of(x.body.from) != from
+      || !reserve_.admits(x.partition, x.body))
     return;
   auto i = replicas_.find(x.partition);
   auto& to = i != replicas_.end() ? i->second : create(x.partition, *ks);

@@ -33,6 +33,12 @@ bool reserve_guard::set_full(bool is_full) {
   return true;
 }
 
+bool reserve_guard::admits(const partition_id& partition,
+                           const raft::message& x) const {
+  return !is_low_ || state_of(partition) != raft::disk_state::exhausted
+         || !std::holds_alternative<raft::snapshot_step>(x.body);
+}
+
 std::optional<partition_id>
 reserve_guard::note_received(const partition_id& partition,
                              const raft::message& x) {

@@ -13,7 +13,8 @@ namespace covey::core {
 /// Followers on a full disk go on taking entries, because these may be the
 /// deletes that make room. Beyond `limit`, the follower that has taken the most
 /// is exhausted until the disk has room again. It is about to give up its copy,
-/// so its bytes no longer count.
+/// so its bytes no longer count. A leader that has no majority without it sends
+/// the copy again, which may use the reserve until that is low.
 class reserve_guard {
 public:
   explicit reserve_guard(uint64_t limit) : limit_(limit) {}
@@ -24,6 +25,8 @@ public:
   void set_low(bool is_low) {
     is_low_ = is_low;
   }
+  /// False if `x` must be dropped. The leader repeats it after a timeout.
+  bool admits(const partition_id& partition, const raft::message& x) const;
   /// Returns the partition that `x` exhausts, if any.
   std::optional<partition_id> note_received(const partition_id& partition,
                                             const raft::message& x);

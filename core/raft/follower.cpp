@@ -96,8 +96,6 @@ bool follower::on_append(voter_id from, append_request& x) {
 
 void follower::on_snapshot_step(voter_id from, snapshot_step& x) {
   follow(from, x.stream, 0);
-  if (missing_ && disk_ == disk_state::exhausted)
-    return;
   auto era = x.to.config.era;
   auto same_era = era == group_.era();
   auto has_it
@@ -144,6 +142,8 @@ void follower::on_retirement(const retirement& x) {
       && (!group_.wanted.includes(group_.self)
           || disk_ == disk_state::exhausted))
     discard(at.era, at.index);
+  else if (disk_ == disk_state::exhausted)
+    abandon_snapshot();
 }
 
 void follower::abandon_snapshot() {

@@ -28,6 +28,16 @@ bool leader::quorum_has_room() const {
   });
 }
 
+bool leader::is_step_due(const replication& x) const {
+  if (!x.is_step_due())
+    return false;
+  if (!x.is_exhausted())
+    return !x.should_rest() || !quorum_has_room();
+  return !group_.entries.config().has_quorum([this](voter_id id) {
+    return id == group_.self || replicas_.at(id).may_acknowledge();
+  });
+}
+
 bool leader::may_grow() const {
   // Without a full voter, a missing quorum is not a lack of space.
   auto is_full_voter = [this](const auto& x) {

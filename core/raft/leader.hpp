@@ -66,9 +66,8 @@ private:
   void reconfigure();
   bool has_room(voter_id id) const;
   bool quorum_has_room() const;
-  bool is_step_due(const replication& x) const {
-    return x.is_step_due() && !(x.should_rest() && quorum_has_room());
-  }
+  /// An exhausted replica gets a snapshot only if nothing can commit otherwise.
+  bool is_step_due(const replication& x) const;
   /// Lets an exhausted replica discard what a quorum with room has.
   void release(voter_id id);
   bool must_leave() const;

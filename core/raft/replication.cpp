@@ -61,7 +61,7 @@ void replication::on_reply(const append_reply& x, const group_state& group) {
   match_ = std::max(match_, x.match);
   if (state_ == state::step_sent && x.stream == stream_) {
     resume_after(snapshot_index_);
-    rests_ = rest_ticks_ = 0;
+    rest_ticks_ = 0;
   }
   window_start_ = std::max(window_start_, match_);
   sent_ = std::max(sent_, match_);

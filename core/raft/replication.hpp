@@ -22,15 +22,16 @@ public:
   }
   /// The replica needs the entries after this index.
   uint64_t needed_after() const {
-    return state_ == state::entries ? match_
-           : is_exhausted()         ? UINT64_MAX
-                                    : snapshot_from_;
+    if (state_ == state::entries)
+      return match_;
+    return is_exhausted() && is_step_due() && cursor_.empty() ? UINT64_MAX
+                                                              : snapshot_from_;
   }
   bool sends_snapshot() const {
     return state_ != state::entries;
   }
   bool is_step_due() const {
-    return state_ == state::step_due && !is_exhausted();
+    return state_ == state::step_due;
   }
   /// The replica has recently run out of room, and another snapshot would
   /// probably end the same way.
@@ -46,8 +47,11 @@ public:
   /// Whether entries can be committed with this replica without using the
   /// reserve of its disk.
   bool has_room() const {
-    return disk_ == disk_state::has_room && contact_ != contact::lost
-           && !sends_snapshot();
+    return disk_ == disk_state::has_room && may_acknowledge();
+  }
+  /// Whether the replica has a copy, and is not known to be unreachable.
+  bool may_acknowledge() const {
+    return contact_ != contact::lost && !sends_snapshot();
   }
   bool is_responsive(const options& settings) const {
     return silent_ticks_ < settings.election_ticks;
@@ -116,7 +120,8 @@ private:
   bool draining_ = false;
   disk_state disk_ = disk_state::has_room;
   uint32_t rest_ticks_ = 0;
-  /// How often the replica has been exhausted since its last whole snapshot.
+  /// How often the replica has been exhausted in this term. A copy that barely
+  /// fits must not reset this, or it would be sent again and again.
   uint32_t rests_ = 0;
 };
 

@@ -340,6 +340,34 @@ CAF_TEST(a majority with room keeps writing and the full node stops growing) {
   CAF_CHECK_EQUAL(x.leader(), full);
 }
 
+CAF_TEST(a full node takes its copy back when the partition needs it) {
+  partition_node_options options;
+  options.replicas.reserve_bytes = 20'000;
+  for (auto stops_leader : {false, true}) {
+    cluster x{3, 1, 3, 1, options};
+    auto full = x.follower(1);
+    auto stopped = stops_leader ? x.leader() : x.follower(2);
+    x.nodes[full].disk_full = true;
+    x.run(200);
+    for (int i = 0; i < 100; ++i)
+      x.call(full, {"set", std::to_string(i), std::string(1000, 'v')});
+    x.call(full, {"set", "k", "kept"});
+    x.run(10'000);
+    CAF_REQUIRE_EQUAL(x.stored_rows(full), 0U);
+    x.crash(stopped);
+    x.run(10'000);
+    CAF_CHECK_EQUAL(x.get(full), "kept");
+    CAF_CHECK(x.succeeds(full, {"del", "k"}));
+    CAF_CHECK(x.call(full, {"set", "k", "v"}).result.status
+              == status::disk_full);
+    x.start(stopped);
+    x.run(10'000);
+    CAF_CHECK(x.succeeds(full, {"set", "k", "v"}));
+    x.run(10'000);
+    CAF_CHECK_EQUAL(x.stored_rows(full), 0U);
+  }
+}
+
 CAF_TEST(the replica that takes most of the reserve is exhausted first) {
   core::reserve_guard guard{1600};
   auto take = [&](uint32_t partition, size_t bytes) {
@@ -353,7 +381,11 @@ CAF_TEST(the replica that takes most of the reserve is exhausted first) {
   CAF_CHECK_EQUAL(take(0, 1550), -1);
   CAF_CHECK_EQUAL(take(1, 80), 0);
   CAF_CHECK_EQUAL(take(1, 80), -1);
+  core::raft::message page{1, 2, 1, core::raft::snapshot_step{}};
+  CAF_CHECK(guard.admits({1, 0}, page));
   guard.set_low(true);
+  CAF_CHECK(!guard.admits({1, 0}, page));
+  CAF_CHECK(guard.admits({1, 1}, page));
   CAF_CHECK_EQUAL(take(2, 10), 1);
   guard.set_full(false);
   CAF_CHECK(guard.state_of({1, 0}) == core::raft::disk_state::has_room);
