@@ -13,11 +13,13 @@ namespace {
 constexpr uint64_t explanation_margin_us = 200'000;
 
 epoch_outcome still_waiting(const core::keyspace& ks, uint32_t missing) {
-  auto partitions = std::to_string(missing) + " of its "
-                    + std::to_string(ks.partitions)
-                    + " partitions have not confirmed that yet (see 'covey "
-                      "status'). The change finishes automatically once each "
-                      "has a majority";
+  auto partitions
+    = missing == 0
+        ? "the last step is not decided yet (see 'covey status'). The change "
+          "finishes automatically once a majority of the members is connected"
+        : std::to_string(missing) + " of its " + std::to_string(ks.partitions)
+            + " partitions have not confirmed that yet (see 'covey status'). "
+              "The change finishes automatically once each has a majority";
   return epoch_failure(
     errc::timed_out,
     ks.is_closing()
@@ -32,13 +34,17 @@ epoch_outcome still_waiting(const core::keyspace& ks, uint32_t missing) {
 void partition_waiters::add(const epoch_outcome& outcome,
                             const std::string& keyspace, uint64_t deadline_us,
                             callback done) {
-  const auto* ks
-    = outcome.made ? outcome.made->find_keyspace(keyspace) : nullptr;
+  // An earlier attempt may have timed out before the partitions confirmed it.
+  auto is_retry
+    = outcome.code == errc::change_refused
+      && outcome.text.find(core::settings_already_apply) != std::string::npos;
+  const auto& epoch = is_retry ? outcome.before : outcome.made;
+  const auto* ks = epoch ? epoch->find_keyspace(keyspace) : nullptr;
   // New partitions start with the settings of the epoch that founds them.
-  if (ks == nullptr || ks->instance == 0 || ks->instance == outcome.id.number)
-    done(outcome);
-  else
-    waiters_.push_back({outcome, *ks, deadline_us, std::move(done)});
+  if (ks == nullptr || ks->instance == 0 || ks->instance == epoch->id.number)
+    return done(outcome);
+  waiters_.push_back({outcome, *ks, deadline_us, std::move(done)});
+  waiters_.back().outcome.id = epoch->id;
 }
 
 std::optional<epoch_outcome>

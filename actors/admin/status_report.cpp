@@ -85,6 +85,8 @@ void report_keyspaces(const core::epoch& epoch, wire::StatusReply& out) {
     row->set_replication(core::to_string(ks.replication));
     row->set_policy(core::to_string(ks.policy));
     row->set_read_only(ks.read_only);
+    if (ks.is_closing())
+      row->set_closing(ks.closes_for_good ? "removed" : "emptied");
     row->set_partitions(ks.is_linearizable() ? ks.partitions : 0);
     row->set_default_read(core::to_string(ks.default_read));
     row->set_default_write(core::to_string(ks.default_write));

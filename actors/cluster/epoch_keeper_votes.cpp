@@ -254,7 +254,9 @@ void epoch_keeper_state::work_queue() {
                                  std::to_string(reachable_voters()) + " of "
                                    + std::to_string(voters().size())
                                    + " voting members are reachable, but "
-                                   + std::to_string(majority) + " are needed"));
+                                   + std::to_string(majority)
+                                   + " are needed; start or reconnect the "
+                                     "others"));
       continue;
     }
     x.before = newest;

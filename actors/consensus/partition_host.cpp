@@ -9,6 +9,7 @@ namespace covey {
 namespace {
 
 constexpr uint64_t report_period_ms = 250;
+constexpr uint64_t proposal_turn_ms = 2000;
 constexpr auto proposal_timeout = std::chrono::seconds{10};
 /// After a turn this long, other actors and the sockets get time first.
 constexpr auto yield_delay = std::chrono::milliseconds{1};
@@ -84,19 +85,32 @@ void partition_host_state::supervise_replicas() {
 std::optional<core::epoch_change> partition_host_state::due_change() {
   if (auto voter = identity_ ? identity_->unlisted() : std::nullopt)
     return core::replace_voter{node_->me().id, *voter};
-  // Members take turns, so that they do not preempt each other's proposals.
+  const auto& keyspaces = view_->epoch().keyspaces;
+  auto is_pending = [](const core::keyspace& ks) {
+    return core::awaits_founding(ks) || ks.is_closing();
+  };
+  if (!core::votes(view_->at(node_->self))
+      || std::none_of(keyspaces.begin(), keyspaces.end(), is_pending)) {
+    times_.change_pending.reset();
+    return std::nullopt;
+  }
+  auto now_ms = now_us() / 1000;
+  times_.change_pending = times_.change_pending.value_or(now_ms);
+  // Members take turns, so that they do not preempt each other's proposals. A
+  // turn is limited, because a connected member may have no majority.
   auto goes_first = [this](const auto& link) {
     return link.first < node_->self && core::votes(view_->at(link.first));
   };
-  if (!core::votes(view_->at(node_->self))
-      || std::any_of(links_.begin(), links_.end(), goes_first))
+  auto earlier = static_cast<uint64_t>(
+    std::count_if(links_.begin(), links_.end(), goes_first));
+  if (now_ms < *times_.change_pending + earlier * proposal_turn_ms)
     return std::nullopt;
   auto& survey = *config_.partitions.survey;
-  for (const auto& ks : view_->epoch().keyspaces) {
+  for (const auto& ks : keyspaces) {
     if (core::awaits_founding(ks))
       return core::found_keyspace{};
     if (ks.is_closing()
-        && survey.count_missing(ks, ks.closing_since, now_us() / 1000) == 0)
+        && survey.count_missing(ks, ks.closing_since, now_ms) == 0)
       return core::finish_closing{ks.name, ks.closing_since, node_->date_us()};
   }
   return std::nullopt;

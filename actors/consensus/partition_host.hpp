@@ -81,6 +81,8 @@ private:
     uint64_t last_tick = 0;
     uint64_t next_load = 0;
     uint64_t next_proposal = 0;
+    /// Since when a keyspace has been waiting to be founded or closed.
+    std::optional<uint64_t> change_pending;
     uint64_t next_report = 0;
   } times_;
   /// `core::format_of` says that the epoch has, or has had, partitions.

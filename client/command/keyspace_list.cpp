@@ -21,7 +21,14 @@ std::string keyspaces_text(const wire::StatusReply& s) {
        k.partitions() == 0 ? "-" : std::to_string(k.partitions()),
        k.read_only() ? "on" : "off"});
   }
-  return result.str();
+  auto text = result.str();
+  for (const auto& k : s.keyspaces())
+    if (!k.closing().empty())
+      text += "keyspace " + k.name() + " is being " + k.closing()
+              + " and refuses requests until each partition has a majority; "
+                "to keep the data, run 'covey keyspace cancel "
+              + k.name() + "'\n";
+  return text;
 }
 
 nlohmann::ordered_json keyspaces_json(const wire::StatusReply& s) {
@@ -36,7 +43,8 @@ nlohmann::ordered_json keyspaces_json(const wire::StatusReply& s) {
                       {"default_ttl_s", k.default_ttl_s()},
                       {"hash_tags", k.hash_tags()},
                       {"partitions", k.partitions()},
-                      {"read_only", k.read_only()}});
+                      {"read_only", k.read_only()},
+                      {"closing", k.closing()}});
   return result;
 }
 

@@ -18,10 +18,12 @@ bool note(bool written) {
   return written;
 }
 
-/// A linearizable keyspace needs a majority at every consistency level.
+/// Linearizable keyspaces and changes to the cluster need a majority at every
+/// consistency level.
 bool lacks_majority(const failure& f) {
   return f.code == errc::unavailable
-         && f.text.find("majority") != std::string::npos;
+         && (f.text.find("majority") != std::string::npos
+             || f.text.find("voting members") != std::string::npos);
 }
 
 /// Errors of mergeable keyspaces that say what to do themselves, and for which

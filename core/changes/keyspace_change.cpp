@@ -82,9 +82,23 @@ std::string still_closing(const keyspace& k) {
          + "'";
 }
 
+/// While a cutoff is in the future, each write of a key gets a timestamp one
+/// microsecond further beyond it. The next cutoff must cover those writes.
+uint64_t next_cutoff(uint64_t previous_us, uint64_t wanted_us) {
+  constexpr uint64_t min_step_us = 1'000;
+  constexpr uint64_t max_step_us = 1'000'000;
+  // Repeated flushes must not move the cutoff faster than the clock.
+  constexpr uint64_t lead_divisor = 128;
+  if (previous_us == 0)
+    return std::max<uint64_t>(wanted_us, 1);
+  auto lead_us = previous_us - std::min(previous_us, wanted_us);
+  auto step_us = std::min(min_step_us + lead_us / lead_divisor, max_step_us);
+  return std::max(previous_us + step_us, wanted_us);
+}
+
 void discard_data(keyspace& k, uint64_t emptied_us, bool remove) {
   k.read_only = false;
-  k.emptied_us = std::max(k.emptied_us + 1, emptied_us);
+  k.emptied_us = next_cutoff(k.emptied_us, emptied_us);
   k.removed = remove;
   // A linearizable keyspace starts again with new Raft groups.
   k.instance = k.recovery_era = 0;
@@ -122,7 +136,7 @@ std::string change(epoch& next, const add_keyspace& x) {
              + " was removed and its storage is being rebalanced; wait for "
                "rebalancing to finish, or use another name";
     // Who had not heard of the removal may have written since.
-    auto emptied_us = std::max(k->emptied_us + 1, x.what.emptied_us);
+    auto emptied_us = next_cutoff(k->emptied_us, x.what.emptied_us);
     auto own_group = k->own_group;
     *k = x.what;
     k->emptied_us = emptied_us;
@@ -173,7 +187,7 @@ std::string change(epoch& next, const alter_keyspace& x) {
       && same(before.default_write, k.default_write)
       && before.strict_puts == k.strict_puts && before.read_only == k.read_only
       && before.default_ttl_s == k.default_ttl_s)
-    return label + "these settings already apply";
+    return label + settings_already_apply;
   return {};
 }
 

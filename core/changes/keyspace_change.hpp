@@ -16,6 +16,10 @@ std::string change(epoch& next, const empty_keyspace& x);
 std::string change(epoch& next, const finish_closing& x);
 std::string change(epoch& next, const cancel_closing& x);
 
+/// Part of the error for an `alter_keyspace` that would change nothing.
+inline constexpr const char* settings_already_apply
+  = "these settings already apply";
+
 /// "keyspace carts is being emptied", for a keyspace that is closing.
 std::string describe_closing(const keyspace& x);
 

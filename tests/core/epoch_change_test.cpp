@@ -77,6 +77,15 @@ CAF_TEST(what would rewrite data is not altered) {
   CAF_CHECK(contains(why(x, what), "hash-tag setting cannot be changed"));
 }
 
+CAF_TEST(emptying covers the writes above a cutoff that is in the future) {
+  constexpr uint64_t hour_us = 3'600'000'000;
+  auto x = after(make_epoch(), add_keyspace{make_keyspace("photos", 2)});
+  x = after(x, empty_keyspace{"photos", 3 * hour_us, false});
+  x = after(x, empty_keyspace{"photos", hour_us, false});
+  CAF_CHECK_EQUAL(x.find_keyspace("photos")->emptied_us,
+                  3 * hour_us + 1'000'000);
+}
+
 CAF_TEST(a keyspace is emptied and removed and comes back empty) {
   auto x = after(make_epoch(), add_keyspace{make_keyspace("photos", 2)});
   auto emptied = after(x, empty_keyspace{"photos", 500, false});
@@ -86,7 +95,7 @@ CAF_TEST(a keyspace is emptied and removed and comes back empty) {
   auto removed = after(emptied, empty_keyspace{"photos", 400, true});
   CAF_CHECK_EQUAL(difference(emptied, removed), "keyspace photos is removed");
   CAF_CHECK(removed.find_keyspace("photos")->removed);
-  CAF_CHECK_EQUAL(removed.find_keyspace("photos")->emptied_us, 501u);
+  CAF_CHECK_EQUAL(removed.find_keyspace("photos")->emptied_us, 1500u);
   alter_keyspace altered;
   altered.name = "photos";
   altered.strict_puts = true;
@@ -101,7 +110,7 @@ CAF_TEST(a keyspace is emptied and removed and comes back empty) {
   CAF_CHECK_EQUAL(difference(removed, y), "keyspace photos with replication 2");
   CAF_CHECK(!y.find_keyspace("photos")->removed);
   CAF_CHECK(y.find_keyspace("photos")->policy == conflict_policy::lww);
-  CAF_CHECK_EQUAL(y.find_keyspace("photos")->emptied_us, 502u);
+  CAF_CHECK_EQUAL(y.find_keyspace("photos")->emptied_us, 2511u);
   again.hash_tags = true;
   CAF_CHECK(contains(why(removed, add_keyspace{again}), "hash tags"));
 }

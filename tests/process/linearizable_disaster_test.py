@@ -94,7 +94,8 @@ class DisasterTest(CounterTest):
         self.wait_until_down(holder, via)
         self.refused(cluster.covey(*empty, via=via), 3, "nothing was changed")
         alter = "keyspace", "alter", "default", "--ttl-s", 60, "--timeout-ms", 2000
-        self.assertNotEqual(cluster.covey(*alter, via=via).code, 0)
+        for _ in "first attempt", "retry":
+            self.refused(cluster.covey(*alter, via=via), 3)
         self.assertIn(b"keyspace default is emptied", self.succeed(*empty, "--force", via=via))
 
     def test_a_cluster_continues_from_copies_of_all_its_disks(self) -> None:

@@ -1,0 +1,26 @@
+#define CAF_SUITE client.keyspace_list
+
+#include "covey/client/command/keyspace_list.hpp"
+
+#include <caf/test/unit_test.hpp>
+
+#include <nlohmann/json.hpp>
+
+namespace keyspace_list_test {
+
+CAF_TEST(a keyspace that refuses requests while it closes is named) {
+  covey::wire::StatusReply status;
+  auto& locks = *status.add_keyspaces();
+  locks.set_name("locks");
+  auto mentions = [&](const char* words) {
+    return covey::client::keyspaces_text(status).find(words)
+           != std::string::npos;
+  };
+  CAF_CHECK(!mentions("cancel"));
+  locks.set_closing("emptied");
+  CAF_CHECK(mentions("keyspace locks is being emptied"));
+  CAF_CHECK(mentions("covey keyspace cancel locks"));
+  CAF_CHECK(covey::client::keyspaces_json(status)[0]["closing"] == "emptied");
+}
+
+} // namespace keyspace_list_test
