@@ -139,7 +139,7 @@ next_step coordinator_state::begin(pending_request& r, client_op& op) {
   if (!may_build_on_disk(disk, cx_.config.planted))
     return write->forwarded ? reject(errc::disk_lost) : forwards_.start(r, op);
   auto executes_here = r.list.is_home(cx_.node->self)
-                         ? write->forwarded || !disk.full || only_deletes(op)
+                         ? write->forwarded || !disk.full || may_use_reserve(op)
                          : write->forwarded && write->parked && !mergeable
                              && cx_.router.own_place(r.list);
   if (executes_here)

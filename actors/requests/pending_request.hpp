@@ -75,6 +75,9 @@ struct pending_put {
   std::variant<executing, replicating> phase;
   /// This node is a fallback, since no home can be reached.
   bool parked = false;
+  /// The write adds no data, so a full replica also stores the earlier writes
+  /// that the record brings with it.
+  bool uses_reserve = false;
   /// Homes whose hints are part of the commit here.
   core::home_set absent = 0;
   /// Homes in other data centres that a neighbour of theirs hands it on to.

@@ -195,8 +195,8 @@ void update_runner::report_failure(key_state& state, uint8_t place,
   if (why >= update_failure::permanent) {
     route.code = answer.code;
     route.text = "replica " + route.view->at(route.replicas[place]).name
-                 + " reported "
-                 + (answer.text.empty() ? to_string(answer.code) : answer.text);
+                 + " reported " + to_string(answer.code)
+                 + (answer.text.empty() ? "" : ": " + answer.text);
   }
   if (state.protocol.current() == update_state::accepting)
     state.refused |= core::only(place);

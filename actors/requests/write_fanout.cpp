@@ -42,6 +42,7 @@ void write_directly(path_context& cx, const pending_request& r,
                     uint8_t replica) {
   replica_write write;
   write.record = r.as<pending_put>().record();
+  write.uses_reserve = r.as<pending_put>().uses_reserve;
   cx.send(r, replica, op_purpose::request, std::move(write));
 }
 
@@ -60,6 +61,7 @@ void write_to_replicas(path_context& cx, pending_request& r,
     replicas &= ~group;
     replica_write write;
     write.record = put.record();
+    write.uses_reserve = put.uses_reserve;
     for (uint8_t j = 0; j < r.home_count(); ++j) {
       if (!core::contains(group, j) || j == *relay)
         continue;

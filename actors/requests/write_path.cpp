@@ -2,6 +2,7 @@
 
 #include "covey/actors/requests/read_results.hpp"
 #include "covey/actors/requests/write_fanout.hpp"
+#include "covey/core/space/disk_reserve.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -113,8 +114,9 @@ void send_local_write(path_context& cx, const pending_request& r,
 
 } // namespace
 
-bool only_deletes(const client_op& write) {
-  return core::only_deletes(form_of(write), write.payload());
+bool may_use_reserve(const client_op& write) {
+  return core::space_use_of_edit(form_of(write), write.payload())
+         != core::space_use::data;
 }
 
 next_step write_path::start(pending_request& r, client_op& op,
@@ -147,6 +149,7 @@ next_step write_path::execute(pending_request& r, client_op& op,
   auto& put = r.kind.emplace<pending_put>(
     need, is_strict(op.as<client_write>(), *r.keyspace), r.home_count());
   put.parked = !r.list.is_home(cx_.node->self);
+  put.uses_reserve = may_use_reserve(op);
   // Any other put becomes a sibling of a concurrent update.
   if (value != nullptr && !value->repeated && !put.parked
       && !r.keyspace->is_mergeable()

@@ -1,6 +1,5 @@
 #include "covey/actors/storage/write_gate.hpp"
 
-#include "covey/core/mergeable/merge_form.hpp"
 #include "covey/core/repair/purge.hpp"
 
 #include <optional>
@@ -51,7 +50,10 @@ void write_gate::admit(std::vector<shard_request>& batch,
         continue;
       }
       log_rejection(status::disk_full);
-      ready.add(request.from, refusal(request.op.id, errc::disk_full));
+      ready.add(request.from, refusal(request.op.id, errc::disk_full,
+                                      "the disk of " + context_.node->me().name
+                                        + " is nearly full; delete data, free "
+                                          "space or add a node"));
     }
   }
 }
@@ -65,11 +67,13 @@ core::space_use write_gate::space_use_of(const replica_op& op) {
   const auto* put = op.find<replica_put>();
   const auto* edit = op.find<replica_edit>();
   const auto* transfer = op.find<record_transfer>();
-  auto deletes = (put != nullptr && put->tombstone)
-                 || (edit != nullptr
-                     && core::only_deletes(edit->form, edit->payload.view()));
+  auto asked = edit != nullptr
+                 ? core::space_use_of_edit(edit->form, edit->payload.view())
+               : put != nullptr && put->tombstone ? space_use::none
+                                                  : space_use::data;
+  auto deletes = asked == space_use::none;
   if (!deletes && transfer == nullptr && !op.is<replica_hint>())
-    return space_use::data;
+    return asked;
   auto incoming = deletes || op.payload().empty()
                     ? std::make_optional<core::record>()
                     : core::decode_record(op.payload());

@@ -63,10 +63,42 @@ merge_action action_of(const std::vector<std::string>& arguments) {
            : found->second;
 }
 
+edit_effect effect_of_command(std::string_view encoded) {
+  byte_reader arguments{encoded};
+  arguments.varint();
+  std::string name{arguments.bytes()};
+  switch (action_of({name})) {
+    // A read in a transaction, or a command that will fail.
+    case merge_action::refuse:
+    case merge_action::delete_key:
+    case merge_action::remove_members:
+    case merge_action::remove_fields:
+      return edit_effect::reads_or_removes;
+    case merge_action::set_expiry:
+      return edit_effect::sets_expiry;
+    default:
+      return edit_effect::adds;
+  }
+}
+
 } // namespace
 
 bool can_merge(const std::vector<std::string>& arguments) {
   return action_of(arguments) != merge_action::refuse;
+}
+
+edit_effect effect_of(merge_form form, std::string_view payload) {
+  if (form == merge_form::command)
+    return effect_of_command(payload);
+  if (form != merge_form::batch)
+    return form == merge_form::remove ? edit_effect::reads_or_removes
+                                      : edit_effect::adds;
+  auto result = edit_effect::reads_or_removes;
+  byte_reader in{payload};
+  for (auto n = in.varint(); n > 0 && in.ok() && result != edit_effect::adds;
+       --n)
+    result = std::max(result, effect_of_command(in.bytes()));
+  return result;
 }
 
 bool only_overwrites(merge_form form, std::string_view payload) {

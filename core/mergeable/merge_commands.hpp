@@ -41,6 +41,11 @@ bool can_merge(const std::vector<std::string>& arguments);
 /// The error text for one that is not.
 std::string cannot_merge_text(std::string_view command);
 
+/// In ascending order: a batch has the highest effect of its commands.
+enum class edit_effect : uint8_t { reads_or_removes, sets_expiry, adds };
+
+edit_effect effect_of(merge_form form, std::string_view payload);
+
 /// Whether the write replaces the key, and neither its effect nor its reply
 /// depends on the previous value.
 bool only_overwrites(merge_form form, std::string_view payload);

@@ -30,9 +30,6 @@ inline bool is_restore(merge_form x) {
   return x == merge_form::restore || x == merge_form::revive;
 }
 
-/// Whether the write removes the key or some of its elements, and nothing else.
-bool only_deletes(merge_form form, std::string_view payload);
-
 inline constexpr size_t max_batch_commands = 10'000;
 
 /// The number of commands, then the encoded arguments of each with its length.

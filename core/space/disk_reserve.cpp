@@ -1,6 +1,7 @@
 #include "covey/core/space/disk_reserve.hpp"
 
 #include "covey/core/mergeable/key_expiry.hpp"
+#include "covey/core/mergeable/merge_commands.hpp"
 
 #include <algorithm>
 
@@ -26,6 +27,14 @@ bool has_unseen_value(const record& r, const context& seen) {
 }
 
 } // namespace
+
+space_use space_use_of_edit(merge_form form, std::string_view payload) {
+  auto effect = effect_of(form, payload);
+  if (effect == edit_effect::adds)
+    return space_use::data;
+  return effect == edit_effect::sets_expiry ? space_use::reserve
+                                            : space_use::none;
+}
 
 space_use space_use_of_delete(const record& stored) {
   return live_value_bytes(stored) >= tombstone_overhead ? space_use::none

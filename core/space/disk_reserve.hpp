@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "covey/core/mergeable/merge_form.hpp"
 #include "covey/core/versions/record.hpp"
 
 #include <cstdint>
@@ -23,6 +24,10 @@ enum class space_use : uint8_t {
 inline bool fits_full_disk(space_use x, bool reserve_is_low) {
   return x == space_use::none || (x == space_use::reserve && !reserve_is_low);
 }
+
+/// `none` if the write only reads and removes; `space_use_of_delete` then
+/// tells what that frees.
+space_use space_use_of_edit(merge_form form, std::string_view payload);
 
 /// Of deleting from `stored`, which is empty for an absent key.
 space_use space_use_of_delete(const record& stored);

@@ -17,6 +17,16 @@ bool update_batch::is_live(const sibling& s) const {
   return !is_dead(s, context_.expired_ms, context_.emptied_us);
 }
 
+bool update_batch::adds_data() const {
+  if (!changed_ || !state_.value)
+    return false;
+  std::string_view value = *state_.value;
+  return std::none_of(
+    base_.siblings.begin(), base_.siblings.end(), [&](const sibling& s) {
+      return is_live(s) && (s.value.size() > value.size() || s.value == value);
+    });
+}
+
 void update_batch::load(bool latest_only) {
   if (changed_ || std::exchange(loaded_, latest_only) == latest_only)
     return;
@@ -157,7 +167,7 @@ std::string update_batch::propose(uint64_t executor, uint64_t ballot,
   const auto* latest = latest_sibling(base_);
   if (changed_ || hides_value_) {
     w.seen = base_.seen;
-    if (adds_data()) {
+    if (changed_ && state_.value) {
       w.fresh.tombstone = false;
       w.fresh.value = *state_.value;
       w.fresh.expires_at_ms = state_.expires_at_ms;

@@ -38,10 +38,9 @@ public:
   bool hides_value() const {
     return hides_value_;
   }
-  /// True if the proposal holds new data, which a full disk refuses.
-  bool adds_data() const {
-    return changed_ && state_.value;
-  }
+  /// True if the proposal holds new data, which a full disk refuses. A smaller
+  /// value or another expiry time is none.
+  bool adds_data() const;
   size_t reply_bytes() const {
     return reply_bytes_;
   }

@@ -3,6 +3,7 @@
 #define CAF_SUITE core.mergeable
 
 #include "covey/core/mergeable/key_expiry.hpp"
+#include "covey/core/space/disk_reserve.hpp"
 #include "covey/tests/core/mergeable_replica.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -154,13 +155,18 @@ CAF_TEST(a batch has one reply for each command and survives their errors) {
   CAF_CHECK_EQUAL(east.show(), "1");
 }
 
-CAF_TEST(only deletes may use the reserve of a full disk) {
-  CAF_CHECK(only_deletes(merge_form::remove, ""));
-  CAF_CHECK(only_deletes(merge_form::command, encode(east.line("DEL"))));
-  CAF_CHECK(
-    only_deletes(merge_form::batch, encode_batch({east.line("unlink")})));
-  CAF_CHECK(!only_deletes(merge_form::batch,
-                          encode_batch({east.line("del"), east.line("incr")})));
+CAF_TEST(only deletes and expiry may use the reserve of a full disk) {
+  auto use_of = [&](const char* first, const char* second) {
+    return space_use_of_edit(
+      merge_form::batch, encode_batch({east.line(first), east.line(second)}));
+  };
+  CAF_CHECK(space_use_of_edit(merge_form::remove, "") == space_use::none);
+  CAF_CHECK(space_use_of_edit(merge_form::put, "v") == space_use::data);
+  CAF_CHECK(space_use_of_edit(merge_form::command, encode(east.line("DEL")))
+            == space_use::none);
+  CAF_CHECK(use_of("get", "unlink") == space_use::none);
+  CAF_CHECK(use_of("pexpireat", "del") == space_use::reserve);
+  CAF_CHECK(use_of("del", "incr") == space_use::data);
 }
 
 CAF_TEST(a write after the expiry starts a new value) {

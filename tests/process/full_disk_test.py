@@ -76,6 +76,28 @@ class FullDiskTest(MergeableCase):
         )
         self.assertRegex(client("SADD set c"), "^-")
 
+    def test_a_full_replica_that_missed_writes_takes_removes_and_expiry(self) -> None:
+        policies = "mergeable", "lww"
+        cluster = self.start_three({x: {"policy": x} for x in policies})
+        for node in cluster:
+            node.knobs["redis.databases"] = ",".join(policies)
+        cluster.terminate_all()
+        cluster.start()
+        self.fill_disks(cluster, "n3")
+        client = self.client(cluster["n1"])
+        for database in range(len(policies)):
+            self.write(client, f"SELECT {database}", "SADD set a b c", "HSET hash f 1 g 2")
+            self.write(client, "SET leased a", "SET gone a")
+        cluster["n2"].terminate()
+        for database in range(len(policies)):
+            self.write(client, f"SELECT {database}")
+            removes = "SREM set a", "HDEL hash f", "EXPIRE leased 1000", "PEXPIREAT gone 1"
+            self.assertEqual(client.pipeline(*removes), [1] * len(removes))
+            self.assertEqual([client.value("set"), client.value("hash")], [{"b", "c"}, {"g": "2"}])
+            taken = client.pipeline("MULTI", "GET leased", "DEL leased", "EXEC")
+            self.assertEqual(taken[-1], ["a", 1])
+            self.assertRegex(client("SADD set d"), "^-.*disk_full")
+
     def test_expired_keys_are_freed_although_the_full_node_misses_writes(self) -> None:
         keyspaces = {"default": {"policy": "mergeable", "hash-tags": True}}
         cluster = self.start_three(keyspaces, **QUICK)
