@@ -3,6 +3,7 @@
 #pragma once
 
 #include <mutex>
+#include <utility>
 
 namespace covey {
 
@@ -22,6 +23,9 @@ public:
     std::lock_guard<std::mutex> lock_;
     T& value_;
   };
+
+  guarded() = default;
+  explicit guarded(T value) : value_(std::move(value)) {}
 
   access lock() {
     return access{*this};

@@ -26,7 +26,9 @@ void blocked_clients::run(redis_call call, const core::keyspace& ks) {
     return call.done(std::move(error));
   auto charge = host_.memory().charge();
   charge.resize(bytes);
-  if (!host_.memory().admits_wait(bytes)) {
+  const auto& user = call.client.login.memory;
+  core::answer_charge user_charge{user, bytes};
+  if (!host_.memory().admits_wait(bytes, user.get())) {
     charge.resize(0);
     return call.done(core::reply::error(client_memory_full));
   }
@@ -35,7 +37,7 @@ void blocked_clients::run(redis_call call, const core::keyspace& ks) {
   blocking_command command{id,           core::keyspace_id(ks.name),
                            check.slot(), check.key(),
                            call.spec,    std::move(call.arguments)};
-  clients_.emplace(id, std::move(charge));
+  clients_.emplace(id, wait_memory{std::move(charge), std::move(user_charge)});
   host_.workers().call<core::reply>(
     port_workers::first,
     [command = std::move(command), may_wait](redis_host& host,

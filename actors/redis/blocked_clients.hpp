@@ -28,9 +28,14 @@ public:
   blocking_commands commands;
 
 private:
+  struct wait_memory {
+    core::answer_charge of_node;
+    core::answer_charge of_user;
+  };
+
   redis_host& host_;
   /// With the memory of their waits.
-  std::unordered_map<uint64_t, core::answer_charge> clients_;
+  std::unordered_map<uint64_t, wait_memory> clients_;
 };
 
 } // namespace covey::redis

@@ -53,10 +53,12 @@ private:
       failure_->maybe_written = written_;
       batch_.on_error(error_of(*failure_));
     } else if (too_large()) {
-      batch_.on_error(core::reply::error(
+      auto error = core::reply::error(
         "ERR the values are too large: their total size is limited to "
         + std::to_string(batch_.max_kept_bytes >> 20)
-        + " MB; request fewer keys"));
+        + " MB; request fewer keys");
+      error.number = static_cast<int64_t>(errc::value_too_large);
+      batch_.on_error(std::move(error));
     } else if (out_of_memory_) {
       batch_.on_error(core::reply::error(client_memory_full));
     } else {

@@ -6,7 +6,8 @@
 namespace covey::redis {
 
 core::reply multi_queue::add(redis_request request, size_t size,
-                             const core::client_memory& memory) {
+                             const core::client_memory& memory,
+                             const core::user_login& user) {
   // EXEC will fail, so there is no need to keep the request.
   if (aborted_)
     return core::reply::status("QUEUED");
@@ -17,7 +18,8 @@ core::reply multi_queue::add(redis_request request, size_t size,
                               + std::to_string(max_bytes >> 20)
                               + " MB: split it");
   }
-  if (!memory.admits_transaction(bytes_)) {
+  user_charge_ = {user.memory, bytes_};
+  if (!memory.admits_transaction(bytes_, user.memory.get())) {
     abort();
     return core::reply::error(client_memory_full);
   }
@@ -28,12 +30,14 @@ core::reply multi_queue::add(redis_request request, size_t size,
 void multi_queue::abort() {
   aborted_ = open_;
   bytes_ = 0;
+  user_charge_ = {};
   requests_ = std::vector<redis_request>{};
 }
 
 std::optional<std::vector<redis_request>> multi_queue::close() {
   open_ = false;
   bytes_ = 0;
+  user_charge_ = {};
   if (std::exchange(aborted_, false))
     return std::nullopt;
   return std::exchange(requests_, {});

@@ -4,6 +4,7 @@
 
 #include "covey/actors/redis/redis_commands.hpp"
 #include "covey/core/flow/client_memory.hpp"
+#include "covey/core/flow/user_accounts.hpp"
 
 #include <cstddef>
 #include <optional>
@@ -34,7 +35,8 @@ public:
   /// Queues a valid request that takes `size` bytes and returns QUEUED. Aborts
   /// the transaction and returns an error if a memory limit is exceeded.
   core::reply add(redis_request request, size_t size,
-                  const core::client_memory& memory);
+                  const core::client_memory& memory,
+                  const core::user_login& user = {});
   /// Makes the open transaction fail at EXEC. Does nothing if none is open.
   void abort();
   /// Returns the queued commands, or nothing if the transaction was aborted.
@@ -43,6 +45,7 @@ public:
 private:
   std::vector<redis_request> requests_;
   size_t bytes_ = 0;
+  core::answer_charge user_charge_;
   bool open_ = false;
   bool aborted_ = false;
 };

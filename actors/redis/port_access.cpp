@@ -189,7 +189,7 @@ reply port_access::finish_login(uint64_t client, const file_check& in_file,
   auto session = host_.sessions().find(client);
   if (session == host_.sessions().end())
     return reply::error("ERR the connection is closed");
-  auto& rights = session->second->client().rights;
+  const auto& rights = session->second->client().rights;
   auto next = std::make_shared<core::client_rights>(
     policy_,
     core::redis_identity{
@@ -197,8 +197,23 @@ reply port_access::finish_login(uint64_t client, const file_check& in_file,
   // The user may have been removed while the password was hashed.
   if (!next->may().is_known())
     return login_error(login_outcome::wrong);
-  rights = std::move(next);
-  return reply::ok();
+  if (assign(session->second->client(), std::move(next)))
+    return reply::ok();
+  session->second->close_after_replies();
+  return reply::error(too_many_clients);
+}
+
+bool port_access::assign(redis_client& client, rights_ptr rights) {
+  auto is_same_user
+    = client.login.memory && client.rights->user() == rights->user();
+  if (!is_same_user && rights->may().is_known()) {
+    auto login = host_.shared().users.lock()->connect(rights->user());
+    if (!login)
+      return false;
+    client.login = std::move(*login);
+  }
+  client.rights = std::move(rights);
+  return true;
 }
 
 } // namespace covey::redis

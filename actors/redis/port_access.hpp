@@ -41,6 +41,8 @@ public:
   void adopt(core::port_policy next);
   /// The rights of a connection that has not logged in.
   rights_ptr rights_of(core::transport_identity transport) const;
+  /// Gives the client these rights, unless their user has too many connections.
+  bool assign(redis_client& client, rights_ptr rights);
 
   /// Returns the error, and counts it, if the client may not send the request
   /// in `database`. A known client may send any invalid request.

@@ -5,6 +5,7 @@
 #include "covey/actors/frontend/request_board.hpp"
 #include "covey/core/flow/client_memory.hpp"
 #include "covey/core/flow/time_slicer.hpp"
+#include "covey/core/flow/user_accounts.hpp"
 #include "covey/core/redis/client_rights.hpp"
 #include "covey/core/redis/reply.hpp"
 #include "covey/core/redis/value_command.hpp"
@@ -46,6 +47,7 @@ struct redis_client {
   std::string name;
   /// Never null in a session. Replaced by a login or a change of the users.
   rights_ptr rights;
+  core::user_login login;
   /// The keyspace's, unless the client has chosen another one.
   core::consistency level;
   /// False once it has gone: what takes long is to end then.
@@ -132,6 +134,8 @@ public:
   virtual core::time_slicer& slicer() = 0;
 };
 
+inline constexpr const char* too_many_clients
+  = "ERR max number of clients reached";
 inline constexpr const char* client_memory_full
   = "OOM the node has no memory left for client buffers: send less at a time, "
     "or raise limits.answers-mb";

@@ -360,7 +360,8 @@ void redis_session::run(redis_request request, bool pipelined, reply_to done) {
     auto bytes = argument_bytes(request.arguments);
     state_->queued_database
       = database_after(host_, request, state_->queued_database);
-    done(state_->multi.add(std::move(request), bytes, host_.memory()));
+    done(state_->multi.add(std::move(request), bytes, host_.memory(),
+                           state_->client.login));
     return;
   } else {
     host_.access().audit(state_->client, request, state_->client.database);

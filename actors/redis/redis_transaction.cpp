@@ -1,5 +1,6 @@
 #include "covey/actors/redis/redis_transaction.hpp"
 
+#include "covey/actors/redis/command_outcomes.hpp"
 #include "covey/actors/redis/key_batch.hpp"
 #include "covey/actors/redis/scripts.hpp"
 #include "covey/core/redis/arguments.hpp"
@@ -162,6 +163,14 @@ void redis_transaction::go_on() {
 
 void redis_transaction::keep(size_t command, reply x) {
   commands_[command].arguments.clear();
+  // Later commands could delete the values that this read could not return.
+  if (!commands_[command].spec->writes && x.is_error()
+      && (cause_of(x) == errc::value_too_large
+          || x.text == client_memory_full)) {
+    bytes_ = host_.max_transaction_reply_bytes() + 1;
+    answers_[command] = std::move(x);
+    return;
+  }
   auto bytes = core::approximate_size(x);
   bytes_ += bytes;
   // The reply of a write may be the only copy of what it has removed.

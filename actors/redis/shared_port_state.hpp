@@ -5,6 +5,7 @@
 #include "covey/actors/frontend/guarded.hpp"
 #include "covey/core/access/login_limiter.hpp"
 #include "covey/core/flow/budget_share.hpp"
+#include "covey/core/flow/user_accounts.hpp"
 #include "covey/core/pubsub/subscription_quota.hpp"
 #include "covey/core/redis/script_cache.hpp"
 
@@ -24,12 +25,12 @@ struct login_limits {
 /// lock.
 struct shared_port_state {
   shared_port_state(uint32_t workers, uint64_t client_bytes,
-                    uint64_t message_bytes)
+                    uint64_t message_bytes, uint64_t max_clients)
     : client_buffers(
       std::make_shared<core::node_budget>(client_bytes, workers)),
       unsent_messages(
         std::make_shared<core::node_budget>(message_bytes, workers)),
-      has_subscribers(workers) {}
+      has_subscribers(workers), users(core::user_accounts{max_clients}) {}
 
   const std::shared_ptr<core::node_budget> client_buffers;
   const std::shared_ptr<core::node_budget> unsent_messages;
@@ -40,6 +41,7 @@ struct shared_port_state {
   alignas(64) guarded<core::script_cache> scripts;
   guarded<core::subscription_quota> subscriptions;
   guarded<login_limits> logins;
+  guarded<core::user_accounts> users;
 };
 
 } // namespace covey::redis

@@ -56,13 +56,17 @@ public:
   uint64_t request_window() const {
     return budget_.limit() / (is_tight() ? 256 : 4) / budget_.workers();
   }
-  /// Whether an open transaction may grow to `bytes`.
-  bool admits_transaction(uint64_t bytes) const {
-    return bytes <= small_bytes || others(bytes) <= budget_.limit() / 2;
+  /// Whether an open transaction may grow to `bytes`. `user` counts them and
+  /// the rest of what the client's user holds; null without a login.
+  bool admits_transaction(uint64_t bytes,
+                          const answer_budget* user = nullptr) const {
+    return bytes <= small_bytes || others(bytes) <= budget_.limit() / 2
+           || is_within_share(user);
   }
   /// Whether a command may wait, holding `bytes` that are already charged.
-  bool admits_wait(uint64_t bytes) const {
-    return bytes <= small_bytes || budget_.held() <= budget_.limit() / 2;
+  bool admits_wait(uint64_t bytes, const answer_budget* user = nullptr) const {
+    return bytes <= small_bytes || budget_.held() <= budget_.limit() / 2
+           || is_within_share(user);
   }
   bool is_exhausted() const {
     return budget_.exceeds(2 * budget_.limit());
@@ -82,6 +86,11 @@ public:
 private:
   bool is_tight() const {
     return budget_.held() > budget_.limit();
+  }
+  /// The second half of the budget is for users that did not fill the first.
+  bool is_within_share(const answer_budget* user) const {
+    return user != nullptr && user->held() <= budget_.limit() / 8
+           && !is_tight();
   }
   uint64_t others(uint64_t own_bytes) const {
     auto all = budget_.held();

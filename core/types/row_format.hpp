@@ -5,6 +5,7 @@
 #include "covey/core/redis/collection.hpp"
 #include "covey/core/types/version.hpp"
 
+#include <array>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -57,6 +58,18 @@ inline constexpr std::string_view request_deadlines = "t";
 inline constexpr std::string_view garbage = "g";
 inline constexpr std::string_view pins = "p";
 inline constexpr std::string_view undo = "u";
+static_assert(
+  [] {
+    std::array kinds{totals,        sessions,      settings,          requests,
+                     request_lists, request_clock, request_deadlines, garbage,
+                     pins,          undo};
+    for (size_t i = 0; i < kinds.size(); ++i)
+      for (size_t j = 0; j < i; ++j)
+        if (kinds[i] == kinds[j])
+          return false;
+    return true;
+  }(),
+  "each kind of row needs its own first byte");
 
 /// The prefix of all user data.
 std::string data(uint32_t generation);

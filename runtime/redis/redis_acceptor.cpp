@@ -1,5 +1,7 @@
 #include "covey/runtime/redis/redis_acceptor.hpp"
 
+#include "covey/core/flow/user_accounts.hpp"
+
 #include <caf/send.hpp>
 
 #include <utility>
@@ -14,8 +16,8 @@ void redis_acceptor::accept(int socket) {
   auto chosen = balance_.assign();
   accepted_client x;
   x.socket = std::make_shared<caf::detail::socket_guard>(socket);
-  if (*clients_ < max_clients_) {
-    ++*clients_;
+  if (*clients_ < core::user_accounts::connections_of_all_users(max_clients_)) {
+    x.is_extra = ++*clients_ > max_clients_;
     x.id = ++last_id_;
     x.admission
       = {clients_.get(), [clients = clients_, counted = chosen.counted](void*) {

@@ -21,6 +21,8 @@ struct accepted_client {
   /// Counts against redis.clients until it is destroyed. Null if the node is
   /// full.
   std::shared_ptr<void> admission;
+  /// The node has redis.clients connections already.
+  bool is_extra = false;
 };
 
 /// Numbers the clients of a node, and limits their number. Only for the thread

@@ -184,8 +184,12 @@ network::middleman_config redis_gateway_state::connection_settings() {
     log->warn("redis-gateway: {}", what);
   };
   doors.identified = [this](handle x, const core::transport_identity& peer) {
-    if (auto i = connections_.find(x); i != connections_.end())
-      i->second.session->client().rights = access_->rights_of(peer);
+    auto i = connections_.find(x);
+    if (i != connections_.end()
+        && !access_->assign(i->second.session->client(),
+                            access_->rights_of(peer)))
+      i->second.session->kill(
+        "its user has as many connections as redis.clients allows");
   };
   doors.handshake_limit = std::max(doors.handshake_limit / workers().count(),
                                    min_worker_handshakes);
@@ -269,8 +273,7 @@ void redis_gateway_state::reload_users() {
 
 void redis_gateway_state::reject(handle x) {
   std::string text;
-  core::write_reply(core::reply::error("ERR max number of clients reached"), 2,
-                    text);
+  core::write_reply(core::reply::error(redis::too_many_clients), 2, text);
   auto& out = self_->wr_buf(x);
   out.insert(out.end(), text.begin(), text.end());
   self_->flush(x);
@@ -296,6 +299,9 @@ void redis_gateway_state::welcome(accepted_client accepted) {
   using transport = core::transport_identity::kind;
   client.rights = access_->rights_of(
     {config_->tls ? transport::anonymous : transport::plaintext, {}});
+  // The extra connections are for users other than the one that holds the rest.
+  if (accepted.is_extra && client.rights->may().is_known())
+    return reject(x);
   client_identity identity{"redis", with_.node->wall_us(), client.address, {}};
   auto& c = connections_[x];
   with_.node->worker.counters.redis_clients = connections_.size();

@@ -46,7 +46,8 @@ redis_port_starter(caf::actor_system& sys,
     const auto& worker = node->worker;
     if (worker.index == 0)
       shared = std::make_shared<redis::shared_port_state>(
-        worker.count(), worker.answers->limit(), worker.answers->limit());
+        worker.count(), worker.answers->limit(), worker.answers->limit(),
+        config->max_clients);
     return caf::actor_cast<ticked_actor>(
       spawn_on(sys, loop, redis_gateway, config,
                redis_worker{node, shared, to, logins}));

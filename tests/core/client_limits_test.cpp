@@ -5,6 +5,7 @@
 #include "covey/core/flow/client_memory.hpp"
 #include "covey/core/flow/request_queue.hpp"
 #include "covey/core/flow/time_slicer.hpp"
+#include "covey/core/flow/user_accounts.hpp"
 #include "covey/core/redis/script_cache.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -100,6 +101,34 @@ CAF_TEST(memory pressure escalates and spares small clients) {
   CAF_CHECK(memory.admits_transaction(1000));
   CAF_CHECK(!memory.must_release(1000));
   CAF_CHECK(!memory.is_stalled(1000, 1000, 30'000));
+}
+
+CAF_TEST(a user that fills the memory budget does not lock out others) {
+  client_memory memory{std::make_shared<node_budget>(256 * mb, 1), 16 * mb};
+  user_accounts users{10};
+  auto greedy = users.connect("greedy").value().memory;
+  auto modest = users.connect("modest").value().memory;
+  auto charge = memory.charge();
+  charge.resize(200 * mb);
+  answer_charge held{greedy, 200 * mb};
+  CAF_CHECK(!memory.admits_transaction(mb, greedy.get()));
+  CAF_CHECK(!memory.admits_wait(mb, greedy.get()));
+  CAF_CHECK(memory.admits_transaction(mb, modest.get()));
+  CAF_CHECK(memory.admits_wait(mb, modest.get()));
+  charge.resize(300 * mb);
+  CAF_CHECK(!memory.admits_transaction(mb, modest.get()));
+}
+
+CAF_TEST(connections are limited for each user until they end) {
+  user_accounts users{2};
+  auto first = users.connect("a");
+  auto second = users.connect("a");
+  CAF_REQUIRE(first && second);
+  CAF_CHECK(first->memory == second->memory);
+  CAF_CHECK(!users.connect("a"));
+  CAF_CHECK(users.connect("b"));
+  first.reset();
+  CAF_CHECK(users.connect("a"));
 }
 
 CAF_TEST(a client that leaves large replies unread times out) {

@@ -108,6 +108,29 @@ class PortAccessTest(RedisCase):
         self.check_revocation(early)
         self.check_http_login_limit()
 
+    def test_one_user_cannot_take_all_connections_or_transaction_memory(self) -> None:
+        limit = 16
+        self.cluster["n1"].terminate()
+        self.cluster["n1"].start(f"--redis.clients={limit}", "--limits.answers-mb=32")
+        self.cluster.wait_until_whole()
+        self.user("add", "client", "--certificate", "--role", "admin")
+        for name in "greedy", "app":
+            self.user("add", name, "--password-stdin", "--grant", "cache=write")
+        self.user("enable")
+        greedy = [self.client("n1", "greedy", CACHE) for _ in range(limit)]
+        for client in greedy:
+            client.ping()
+        with self.assertRaisesRegex(redis.ConnectionError, "max number of clients"):
+            self.client("n1", "greedy", CACHE).ping()
+        large = b"x" * 1_000_000
+        greedy[0].execute_command("MULTI")
+        for _ in range(20):
+            greedy[0].set("k", large)
+        with self.assertRaisesRegex(redis.ResponseError, "limits.answers-mb"):
+            greedy[1].pipeline().set("k", large).execute()
+        app = self.client("n1", "app", CACHE)
+        self.assertEqual(app.pipeline().set("k", large).execute(), [True])
+
     def check_scripts(self) -> None:
         app = self.client("n1", "app")
         flush = "return redis.call('FlushDB')"

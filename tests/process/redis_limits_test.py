@@ -113,6 +113,16 @@ class RedisLimitsTest(RedisCase):
         self.assertEqual(client.exists(*["large"] * 900), 900)
         self.assertLess(self.peak_mb() - before, 400)
 
+    def test_a_transaction_does_not_delete_what_it_could_not_return(self) -> None:
+        client = self.start_node()
+        keys = [f"key{i}" for i in range(40)]
+        for key in keys:
+            client.set(key, LARGE)
+        replies = client.pipeline().mget(keys).delete(*keys).execute(raise_on_error=False)
+        self.assertRegex(str(replies[0]), "too large")
+        self.assertRegex(str(replies[1]), "not applied")
+        self.assertEqual(client.exists(*keys), len(keys))
+
     def test_open_transactions_share_a_budget(self) -> None:
         first = self.start_node(**{"limits.answers-mb": 32})
         first.execute_command("MULTI")

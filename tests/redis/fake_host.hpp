@@ -37,7 +37,7 @@ public:
 
   static std::shared_ptr<redis::shared_port_state> make_node(uint32_t workers) {
     return std::make_shared<redis::shared_port_state>(workers, 256 << 20,
-                                                      48 << 20);
+                                                      48 << 20, 10'000);
   }
 
   /// Returns the number of deliveries, or -1 while the message is waiting.
