@@ -78,7 +78,15 @@ admission admit(const record* stored, const record& incoming,
   if (by.watermark_ms == carrier::in_doubt
       && std::any_of(all.begin(), all.end(), was_purged))
     return admission::outdated;
-  return is_old && std::any_of(all.begin(), all.end(), alive)
+  // Only a write made after the stored one can have replaced it. Its timestamp
+  // is old if the writer's clock was slow.
+  auto follows_stored
+    = stored != nullptr
+      && std::any_of(stored->siblings.begin(), stored->siblings.end(),
+                     [&](const sibling& s) {
+                       return incoming.seen.covers(s.id);
+                     });
+  return is_old && !follows_stored && std::any_of(all.begin(), all.end(), alive)
              && std::none_of(all.begin(), all.end(), known)
            ? admission::outdated
            : admission::merge;

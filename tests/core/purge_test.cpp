@@ -96,6 +96,14 @@ CAF_TEST(only values that no owner can have are outdated) {
   CAF_CHECK(admit(&knows, old, 61, {true, 0}) == admission::merge);
 }
 
+CAF_TEST(a write with a slow clock that replaces the stored value is merged) {
+  auto stored = of({value({1, 1}, 50)});
+  auto next = of({value({2, 1}, 51)});
+  CAF_CHECK(admit(&stored, next, 61, {true, 0}) == admission::outdated);
+  next.seen.advance({1, 1});
+  CAF_CHECK(admit(&stored, next, 61, {true, 0}) == admission::merge);
+}
+
 CAF_TEST(a new write on a disk in doubt does not bring back a purged value) {
   const carrier doubted{true, carrier::in_doubt};
   auto fresh = of({value({2, 1}, 70)});
