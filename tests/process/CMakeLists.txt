@@ -22,7 +22,7 @@ add_test(NAME process.release_from_git_history
   COMMAND ${low_priority} ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/releases.py)
 set_tests_properties(process.release_from_git_history PROPERTIES
   LABELS process TIMEOUT 1800 SKIP_RETURN_CODE 77)
-set_tests_properties(process.upgrade process.conversion PROPERTIES
+set_tests_properties(process.upgrade process.upgrade_backup process.conversion PROPERTIES
   DEPENDS process.release_from_git_history TIMEOUT 900)
 # It compares what is served in one phase with another one.
 set_tests_properties(process.overload PROPERTIES RUN_SERIAL ON)
