@@ -74,14 +74,14 @@ std::string find_held_memory(const node_context& node) {
 }
 
 std::string find_garbage(const storage::memory_disk& disk,
-                         const core::epoch& epoch) {
+                         const core::epoch& epoch, bool purges) {
   for (const auto& [table, rows] : disk.durable) {
     const auto* what = table == storage::partition_log_table
                          ? garbage_in_log_table(rows)
                          : nullptr;
     for (auto i = rows.begin(); what == nullptr && i != rows.end(); ++i)
       what = garbage_in_row(table, i->first, i->second, epoch);
-    for (uint32_t shard = 0; shard < disk.shards; ++shard) {
+    for (uint32_t shard = 0; purges && shard < disk.shards; ++shard) {
       auto prefix = storage::promise_prefix(shard);
       auto next = rows.lower_bound(prefix);
       if (table == storage::system_table && next != rows.end()

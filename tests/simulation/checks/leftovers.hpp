@@ -17,9 +17,9 @@ std::string find_damage(const node_context& node);
 /// Requests, responses or log entries that are still held.
 std::string find_held_memory(const node_context& node);
 
-/// Promises, request IDs, deleted rows, long logs, and the data of keyspaces
-/// that were emptied.
+/// Request IDs, deleted rows, long logs, and the data of keyspaces that were
+/// emptied. If the cluster `purges`, promises too: they wait for a watermark.
 std::string find_garbage(const storage::memory_disk& disk,
-                         const core::epoch& epoch);
+                         const core::epoch& epoch, bool purges);
 
 } // namespace covey::simulation

@@ -8,10 +8,46 @@ namespace {
 
 constexpr size_t ballast_keys = 40;
 constexpr size_t ballast_bytes = 12'000;
-/// Less than the data that is offered after the disks are full.
-constexpr uint64_t reserve_bytes = ballast_keys * ballast_bytes / 3;
+static_assert(small_reserve_bytes < ballast_keys * ballast_bytes / 2);
+/// A real reserve is larger than what arrives between two checks of the disk.
+constexpr std::chrono::milliseconds request_interval{400};
 /// For commits to reach all replicas, and gossip all members.
 constexpr std::chrono::seconds disk_news_delay{3};
+
+std::string describe_left_over(sim_cluster& cluster) {
+  std::string result;
+  for (host n = 0; n < cluster.size(); ++n)
+    if (uint64_t slots
+        = cluster.is_up(n)
+            ? cluster.context(n).statistics.moves.left_over.load()
+            : 0)
+      result += "; node " + std::to_string(n) + " keeps "
+                + std::to_string(slots) + " slots of others";
+  return result;
+}
+
+template <class Request>
+std::string call_slowly(sim_net& net, sim_caller& caller,
+                        const std::vector<Request>& requests) {
+  std::string error;
+  for (const auto& request : requests) {
+    auto replies = caller.call_all(std::vector{request});
+    error = error.empty() ? first_error(replies) : error;
+    net.run_for(request_interval);
+  }
+  return error;
+}
+
+bool has_full_node_gaining_slots(sim_cluster& cluster) {
+  for (host n = 0; n < cluster.size(); ++n) {
+    if (!cluster.is_up(n) || !cluster.context(n).disk.full)
+      continue;
+    const auto& moves = cluster.context(n).statistics.moves;
+    if (moves.slots_done < moves.slots)
+      return true;
+  }
+  return false;
+}
 
 } // namespace
 
@@ -47,8 +83,8 @@ size_t filled_disks::fill() {
     if (now < used[n] + 8 * ballast_bytes)
       continue;
     net_.note("the disk of node " + std::to_string(n) + " is full");
-    cluster_.disk(n).capacity = now - (now - used[n]) / 8;
-    cluster_.disk(n).reserve = reserve_bytes;
+    cluster_.disk(n).capacity = now - ballast_bytes;
+    cluster_.disk(n).reserve = small_reserve_bytes;
     ++full;
   }
   net_.run_for(disk_news_delay);
@@ -57,10 +93,16 @@ size_t filled_disks::fill() {
 
 std::string filled_disks::add_node() {
   members_.join();
-  for (auto limit = net_.now() + settling_time(cluster_); !members_.settled();
+  return await_join();
+}
+
+/// A change that gives a full node more data waits until the node has room.
+std::string filled_disks::await_join() {
+  for (auto limit = net_.now() + settling_time(cluster_);
+       !members_.settled() && !has_full_node_gaining_slots(cluster_);
        members_.look_after()) {
     if (net_.now() >= limit)
-      return "a node cannot join";
+      return "a node cannot join" + describe_left_over(cluster_);
     net_.run_for(std::chrono::milliseconds{100});
   }
   return {};
@@ -96,6 +138,21 @@ bool filled_disks::has_room() const {
   return true;
 }
 
+std::string filled_disks::make_room() {
+  auto empties = net_.chance(30);
+  if (auto error = empties ? empty_keyspace() : ""; !error.empty())
+    return error;
+  for (auto limit = net_.now() + std::chrono::minutes{2}; net_.now() < limit;) {
+    // Repair brings to light the failed writes that one replica has stored.
+    if (auto error = empties ? "" : delete_keys(); !error.empty())
+      return error;
+    net_.run_for(disk_news_delay);
+    if (has_room())
+      return {};
+  }
+  return "deleting the data frees no space";
+}
+
 std::string filled_disks::run() {
   auto full = fill();
   auto report = [&](const std::string& what) {
@@ -104,21 +161,17 @@ std::string filled_disks::run() {
   };
   auto replicas
     = cluster_.newest_view()->find_keyspace(keyspace_)->replication.replicas();
-  auto error = first_error(caller_.call_all(make_ballast(ballast_keys)));
+  auto error = call_slowly(net_, caller_, make_ballast(ballast_keys));
   if (2 * full < replicas && !error.empty())
     return report("a write fails with " + error);
-  if (error = first_error(caller_.call_all(gets_)); !error.empty())
+  if (error = call_slowly(net_, caller_, gets_); !error.empty())
     return report("a read fails with " + error);
   if (error = net_.chance(40) ? add_node() : ""; !error.empty())
     return report(error);
-  if (error = net_.chance(70) ? delete_keys() : empty_keyspace();
-      !error.empty())
+  if (error = make_room(); !error.empty())
     return report(error);
-  for (auto limit = net_.now() + std::chrono::minutes{2}; !has_room();) {
-    if (net_.now() >= limit)
-      return report("deleting the data frees no space");
-    net_.run_for(std::chrono::milliseconds{500});
-  }
+  if (error = await_join(); !error.empty())
+    return report(error);
   if (error = first_error(caller_.call_all(make_ballast(1))); !error.empty())
     return report("a write fails after the recovery with " + error);
   for (host n = 0; n < cluster_.size(); ++n)

@@ -24,6 +24,8 @@ private:
   /// Returns the number of disks that are full afterwards.
   size_t fill();
   std::string add_node();
+  std::string await_join();
+  std::string make_room();
   std::string delete_keys();
   std::string empty_keyspace();
   bool has_room() const;

@@ -1,9 +1,12 @@
 #include "covey/tests/simulation/faults/merged_backup.hpp"
 
+#include "covey/tests/simulation/faults/recovery.hpp"
+
 namespace covey::simulation {
 
 namespace {
 
+constexpr std::chrono::seconds session_timeout{5};
 constexpr auto merged_key = "merged";
 constexpr size_t merged_part_bytes = small_value_bytes - 1'000;
 
@@ -46,7 +49,15 @@ std::string restore_merged_key(sim_net& net, sim_cluster& cluster,
   }
   fill_merged_key(caller, ks, replicas[0]);
   fill_merged_key(caller, ks, replicas[1]);
+  // A cut drops messages, which TCP would not. The sessions must time out, or
+  // their flow control would wait for these large ones forever.
+  net.run_for(session_timeout);
   net.heal();
+  net.run_until(
+    [&cluster] {
+      return cluster.connected();
+    },
+    settling_time(cluster));
   auto get
     = at_level(core::consistency_level::all, make_get(keyspace, merged_key));
   auto before = caller.call(get);

@@ -8,6 +8,8 @@
 #include "covey/tests/simulation/faults/mixed_draw.hpp"
 #include "covey/tests/simulation/faults/recovery.hpp"
 #include "covey/tests/simulation/faults/recreated_keys.hpp"
+#include "covey/tests/simulation/faults/restored_replica.hpp"
+#include "covey/tests/simulation/faults/split_emptying.hpp"
 #include "covey/tests/simulation/world/mixed_load.hpp"
 
 #include <algorithm>
@@ -56,7 +58,9 @@ public:
   }
 
   scenario_result go() {
-    if (live_through_faults() && run_episodes())
+    // The last two steps would only slow down the search for a planted bug.
+    if (live_through_faults() && run_episodes()
+        && options_.planted == planted_bug::none && fill_disks())
       await_nodes("after the faults", &mixed_run::find_leftovers);
     for (size_t i = 0; i < log_.puts().size(); ++i)
       log_.put(i).stamps = guard_.stamps_of(log_.puts()[i].value);
@@ -196,16 +200,20 @@ private:
   }
 
   std::string find_leftovers(host n) {
+    // A power failure can lose the last deletions of an idle node.
+    for (host other = 0; other < cluster_.size(); ++other)
+      if (cluster_.is_up(other))
+        cluster_.engine(other).flush();
     watch_purges();
+    // A tombstone from a fast clock stays until that time has come.
     for (const auto& x : recreated_)
-      if (!x.is_done())
+      if (!x.is_done() && !shape_.wrong_clocks)
         return "or another node never purges a deleted key";
     auto held = find_held_memory(cluster_.context(n));
-    // A power failure can lose the last deletions of an idle node.
-    cluster_.engine(n).flush();
     return !held.empty()
              ? held
-             : find_garbage(cluster_.disk(n), cluster_.view_of(n)->epoch());
+             : find_garbage(cluster_.disk(n), cluster_.view_of(n)->epoch(),
+                            shape_.purges);
   }
 
   /// Waits until the cluster is whole and `find` reports nothing for any node.
@@ -228,15 +236,39 @@ private:
     return found.empty() || passes(found + " " + when);
   }
 
-  /// Conditions that take longer to build up than a period of faults.
+  /// Conditions that take longer to build up than a period of faults, or that
+  /// random faults rarely produce.
   bool run_episodes() {
+    using policy = core::conflict_policy;
+    auto has = [this](feature x) {
+      return drawn_.count(x) > 0;
+    };
+    auto survives = [this](const std::string& violation) {
+      return passes(violation)
+             && await_nodes("after an episode",
+                            &mixed_run::find_unfinished_repair);
+    };
+    restored_replica restored{net_, cluster_, caller_};
     for (const auto& x : scratch_) {
-      auto merges = x.policy() == core::conflict_policy::mergeable
-                    || x.policy() == core::conflict_policy::siblings;
-      if (merges && drawn_.count(feature::split) > 0
+      auto is_mergeable = x.policy() == policy::mergeable;
+      auto is_linearizable = x.policy() == policy::linearizable;
+      if (has(feature::split)
+          && (is_mergeable || x.policy() == policy::siblings)
           && !passes(restore_merged_key(net_, cluster_, caller_, x.name())))
         return false;
+      if (has(feature::split) && has(feature::empty_keyspace) && is_linearizable
+          && !survives(empty_during_split(net_, cluster_, caller_, x.name())))
+        return false;
+      if (has(feature::clean_copy) && (is_mergeable || is_linearizable)
+          && !survives(is_mergeable
+                         ? restored.remove_element(x.name())
+                         : restored.repeat_boot_generation(x.name())))
+        return false;
     }
+    return true;
+  }
+
+  bool fill_disks() {
     if (drawn_.count(feature::nearly_full) == 0)
       return true;
     const auto& target = scratch_[net_.random()() % scratch_.size()];

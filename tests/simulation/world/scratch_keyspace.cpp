@@ -40,6 +40,9 @@ lease_event& scratch_keyspace::begin_event(std::string key) {
 void scratch_keyspace::take_lease() {
   if (policy_ == core::conflict_policy::linearizable)
     return compete();
+  // That node would count the time to live from its own clock.
+  if (cluster_.has_unnoticed_slow_clock())
+    return;
   auto& event = begin_event("lease" + std::to_string(history_.events.size()));
   auto request = make_put(name_, event.key, event.holder);
   request.set_ttl_ms(lease_ms);

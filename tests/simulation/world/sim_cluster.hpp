@@ -19,6 +19,8 @@ namespace covey::simulation {
 inline constexpr size_t small_value_bytes = 16 << 10;
 inline constexpr size_t small_record_bytes = 128 << 10;
 inline constexpr size_t small_reply_bytes = 64 << 10;
+/// Of a disk that `filled_disks` has filled.
+inline constexpr uint64_t small_reserve_bytes = 200'000;
 inline constexpr uint64_t short_retention_ms = 20'000;
 
 struct cluster_options {
@@ -192,6 +194,8 @@ public:
   /// hour behind. It stays behind until `set_clocks_right`.
   void set_behind(host n);
   void set_clocks_right();
+  /// A node has started with a slow clock, and has not heard of another yet.
+  bool has_unnoticed_slow_clock() const;
 
   uint32_t size() const {
     return static_cast<uint32_t>(nodes_.size());

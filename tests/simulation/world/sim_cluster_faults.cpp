@@ -1,5 +1,6 @@
 // What the disks and actors of a simulated cluster suffer.
 
+#include "covey/actors/node/ttl_clock.hpp"
 #include "covey/tests/simulation/world/sim_cluster.hpp"
 
 #include <caf/all.hpp>
@@ -45,6 +46,16 @@ void sim_cluster::set_behind(host n) {
   net_.note("the clock of node " + std::to_string(n) + " is set behind");
   nodes_[n].behind_us = 3'600'000'000;
   start(n);
+}
+
+bool sim_cluster::has_unnoticed_slow_clock() const {
+  return std::any_of(nodes_.begin(), nodes_.end(), [](const sim_node& x) {
+    if (x.behind_us == 0 || !x.context)
+      return false;
+    const auto& node = *x.context;
+    return node.cluster.clocks.ahead(node.machine_ahead_us()) == 0
+           && clock_doubt_ms(node) == 0;
+  });
 }
 
 void sim_cluster::set_clocks_right() {

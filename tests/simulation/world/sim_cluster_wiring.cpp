@@ -109,6 +109,7 @@ runtime::wiring_options sim_cluster::wiring_of(host n) {
     result.gateway.max_record_bytes = small_record_bytes;
     result.shard.max_record_bytes = small_record_bytes;
     auto& replicas = result.partitions.partitions.replicas;
+    replicas.reserve_bytes = small_reserve_bytes / 8;
     replicas.limits.bytes_returned = small_reply_bytes;
     replicas.execution.request_retention_ms = short_retention_ms;
   }
