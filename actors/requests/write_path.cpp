@@ -112,6 +112,31 @@ void send_local_write(path_context& cx, const pending_request& r,
   cx.send(r, place, op_purpose::request, std::move(body));
 }
 
+/// A write that fails stays on the replicas with room. Reading it would then
+/// use up the reserve of the others, so it is refused before it is stored.
+std::optional<client_answer> refusal_for_full_replicas(path_context& cx,
+                                                       pending_request& r) {
+  const auto& put = r.as<pending_put>();
+  auto counts_fallbacks
+    = !put.progress.strict() && r.list.size > r.home_count();
+  if (put.uses_reserve || counts_fallbacks)
+    return std::nullopt;
+  core::home_set full = 0;
+  for (uint8_t i = 0; i < r.home_count(); ++i)
+    if (r.list[i] != cx.node->self && cx.router.liveness().disk_full(r.list[i]))
+      full |= core::only(i);
+  if (full == 0 || put.progress.need().possible(full))
+    return std::nullopt;
+  for (uint8_t i = 0; i < r.home_count(); ++i)
+    if (core::contains(full, i))
+      r.failures[i] = errc::disk_full;
+  auto text = cx.planner.explain(r, put.progress.need(),
+                                 put.progress.all() & ~full, "with free space");
+  return error_response(errc::disk_full,
+                        text + "; delete data, free space or add a node",
+                        r.maybe_written);
+}
+
 } // namespace
 
 bool may_use_reserve(const client_op& write) {
@@ -150,6 +175,10 @@ next_step write_path::execute(pending_request& r, client_op& op,
     need, is_strict(op.as<client_write>(), *r.keyspace), r.home_count());
   put.parked = !r.list.is_home(cx_.node->self);
   put.uses_reserve = may_use_reserve(op);
+  if (auto refusal = refusal_for_full_replicas(cx_, r)) {
+    cx_.respond(r, std::move(*refusal));
+    return next_step::finish;
+  }
   // Any other put becomes a sibling of a concurrent update.
   if (value != nullptr && !value->repeated && !put.parked
       && !r.keyspace->is_mergeable()

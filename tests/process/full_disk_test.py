@@ -32,6 +32,15 @@ class FullDiskTest(MergeableCase):
     def wait(self, condition: Any, what: str) -> None:
         wait_until(condition, WAIT_SECONDS, what)
 
+    def assert_failing_writes_leave_nothing(self, cluster: Cluster) -> None:
+        def is_known() -> bool:
+            log = cluster["n3"].log_text()
+            return all(f"the disk of {x} is full" in log for x in ("n1", "n2"))
+
+        self.wait(is_known, "n3 learns of both full disks")
+        self.assertRegex(self.client(cluster["n3"])("SET refused value"), "^-.*disk_full")
+        self.assertIsNone(self.client(cluster["n3"], "ALL")("GET refused"))
+
     def test_a_new_node_takes_data_from_a_full_one_and_a_blocked_change_says_why(self) -> None:
         cluster = self.start_three()
         count = 100
@@ -67,6 +76,7 @@ class FullDiskTest(MergeableCase):
         self.write(self.client(cluster["n3"], "ONE"), "SET only-on-n3 value")
         client = self.client(cluster["n1"], "ALL")
         self.assertEqual(client("GET only-on-n3"), "value")
+        self.assert_failing_writes_leave_nothing(cluster)
         self.assertEqual(client.pipeline("SREM set a", "HDEL hash f"), [1, 1])
         self.assertEqual([client.value("set"), client.value("hash")], [{"b"}, {"g": "2"}])
         self.done(cluster.covey("keyspace", "alter", "default", "--replication", 2, via="n3"))
