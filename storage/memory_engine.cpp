@@ -51,8 +51,15 @@ struct shared_state {
   uint64_t used_bytes = 0;
   /// Bytes beyond the capacity, as of the last call of `disk_is_full`.
   uint64_t excess_bytes = 0;
+  /// The excess when the disk was first found full. A real reserve is so much
+  /// larger than what arrives between two checks that this uses none of it.
+  uint64_t unnoticed_bytes = 0;
   uint64_t commits = 0;
   uint64_t flushes = 0;
+
+  uint64_t used_reserve() const {
+    return excess_bytes - unnoticed_bytes;
+  }
 
   bool exists(table_id table) const {
     return !holds_records(table) || table < disk->shards;
@@ -196,7 +203,8 @@ private:
     if (state_->disk_full && holds_records(table))
       return outcome_ = status::disk_full;
     if (table != system_table
-        && state_->excess_bytes > (makes_room_ ? state_->disk->reserve : 0))
+        && (makes_room_ ? state_->used_reserve() > state_->disk->reserve
+                        : state_->excess_bytes > 0))
       return outcome_ = status::disk_full;
     row_id row{table, std::string{key}};
     auto owner = state_->locked.emplace(row, this).first;
@@ -268,14 +276,18 @@ uint32_t memory_engine::shards() const {
 bool memory_engine::disk_is_full() {
   guard lock{impl_->state->mutex};
   auto& state = *impl_->state;
-  state.excess_bytes
+  auto excess
     = state.used_bytes - std::min(state.used_bytes, state.disk->capacity);
+  state.unnoticed_bytes = state.excess_bytes == 0
+                            ? excess
+                            : std::min(state.unnoticed_bytes, excess);
+  state.excess_bytes = excess;
   return state.disk_full || state.excess_bytes > 0;
 }
 
 bool memory_engine::reserve_is_low() const {
   guard lock{impl_->state->mutex};
-  return impl_->state->excess_bytes > impl_->state->disk->reserve / 2;
+  return impl_->state->used_reserve() > impl_->state->disk->reserve / 2;
 }
 
 uint64_t memory_engine::used_bytes() const {

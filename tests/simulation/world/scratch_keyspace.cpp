@@ -11,6 +11,9 @@ constexpr uint64_t lease_ms = 45 * uint64_t{60'000};
 /// Clients compete for a few new keys in each such period.
 constexpr uint64_t lease_period_us = 1'000'000;
 constexpr uint64_t leases_per_period = 4;
+/// The cutoff of an emptied keyspace is this far ahead of the clocks, apart
+/// from their skew. A node that missed it loses the writes of that time.
+constexpr uint64_t cutoff_lead_us = 200'000;
 
 } // namespace
 
@@ -90,8 +93,22 @@ void scratch_keyspace::change(const wire::KeyspaceRequest& request,
               + std::to_string(x.code()) + " " + x.text());
     span.succeeded = x.code() == 0;
     if (span.succeeded)
-      span.end_us = net_.now_us();
+      span.end_us = net_.now_us() + (is_cutoff_known() ? 0 : cutoff_lead_us);
   });
+}
+
+bool scratch_keyspace::is_cutoff_known() const {
+  if (policy_ == core::conflict_policy::linearizable)
+    return true;
+  auto cutoff_in = [this](const view_ptr& view) {
+    return view->epoch().find_keyspace(name_)->emptied_us;
+  };
+  for (host n = 0; n < cluster_.size(); ++n)
+    if (cluster_.is_up(n)
+          ? cutoff_in(cluster_.view_of(n)) != cutoff_in(cluster_.newest_ever())
+          : cluster_.fate_of(n) != sim_cluster::fate::ended)
+      return false;
+  return true;
 }
 
 void scratch_keyspace::reset(bool removes) {

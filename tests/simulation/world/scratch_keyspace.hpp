@@ -45,6 +45,8 @@ public:
 
 private:
   void compete();
+  /// Whether every node stamps new writes after the latest emptying.
+  bool is_cutoff_known() const;
   void change(const wire::KeyspaceRequest& request, uint32_t& pending);
   lease_event& begin_event(std::string key);
 
