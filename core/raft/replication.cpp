@@ -72,6 +72,10 @@ void replication::on_refusal(const append_refusal& x, group_state& group,
   heard(x.round);
   if (x.needs_snapshot)
     note_disk(x.disk, group.settings);
+  // A replica that has kept an outdated copy cannot report that it has room
+  // again. It reports its disk once it gets a snapshot.
+  else if (is_exhausted() && sends_snapshot())
+    disk_ = disk_state::full;
   // The acknowledgement of the last step in flight decides what comes next.
   if (x.stream >= first_step_)
     step_ticks_ = 0;

@@ -124,7 +124,8 @@ CAF_TEST(who reaches no majority says so at once) {
   CAF_REQUIRE_EQUAL(outcomes.size(), 1u);
   CAF_CHECK(outcomes[0].code == errc::unavailable);
   CAF_CHECK_EQUAL(outcomes[0].text,
-                  "1 of 3 voting members are reachable, but 2 are needed");
+                  "1 of 3 voting members are reachable, but 2 are needed; "
+                  "start or reconnect the others");
 }
 
 CAF_TEST(a change that was sent to be accepted may be made yet) {

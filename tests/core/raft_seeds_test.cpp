@@ -167,9 +167,20 @@ private:
       tell_lost(id);
   }
 
+  bool has_lagging_replica() {
+    for (voter_id id = 1; id <= count_; ++id)
+      if (targets_.back().includes(id)
+          && world_.replicas[id].cached.state.applied < world_.committed())
+        return true;
+    return false;
+  }
+
   void expect_write() {
-    // A replica that was exhausted rests before its next snapshot.
     world_.run(fills_disks_ ? 240 : 120);
+    // A replica that was exhausted rests before its next snapshot, for twice as
+    // long each time.
+    for (int i = 0; fills_disks_ && i < 100 && has_lagging_replica(); ++i)
+      world_.run(120);
     auto leader = world_.leader();
     raft_world::require(leader != 0, "no leader after the faults ended");
     auto index = world_.write(leader);
