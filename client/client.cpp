@@ -1,6 +1,6 @@
 #include "covey/client/client_impl.hpp"
 #include "covey/client/connection/lasting_dialer.hpp"
-#include "covey/core/redis/reply.hpp"
+#include "covey/core/types/reply.hpp"
 
 #include <caf/scoped_actor.hpp>
 #include <caf/send.hpp>

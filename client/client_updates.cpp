@@ -1,7 +1,7 @@
 // The client's writes that go by the value of before.
 
 #include "covey/client/client_impl.hpp"
-#include "covey/core/redis/reply.hpp"
+#include "covey/core/types/reply.hpp"
 #include "covey/mergeable.hpp"
 
 namespace covey::client {

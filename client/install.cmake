@@ -57,6 +57,20 @@ foreach(name arguments collection collection_command combination command_list gl
     replace_command reply resp_parser script_cache value_command)
   install(FILES ${forwarding}/core/${name}.hpp DESTINATION ${headers}/core/commands)
 endforeach()
+# Headers that have moved within core since 0.3.
+foreach(moved
+    redis/reply:types redis/value_state:types redis/collection:types redis/collection_access:types
+    types/row_commands:redis/rows types/dump_commands:redis/rows types/multi_pop:redis/rows
+    types/linearizable_commands:redis/rows types/geo/commands:redis/rows/geo
+    types/geo/geohash:redis/rows/geo types/sorted_sets/commands:redis/rows/sorted_sets
+    types/sorted_sets/intervals:redis/rows/sorted_sets
+    types/streams/stream_commands:redis/rows/streams mergeable/merge_commands:redis)
+  string(REPLACE ":" ";" moved ${moved})
+  list(POP_FRONT moved old folder)
+  get_filename_component(name ${old} NAME)
+  file(WRITE ${PROJECT_BINARY_DIR}/moved/${old}.hpp "#include <covey/core/${folder}/${name}.hpp>\n")
+endforeach()
+install(DIRECTORY ${PROJECT_BINARY_DIR}/moved/ DESTINATION ${headers}/core)
 if(TARGET covey_command)
   target_link_libraries(covey_client INTERFACE $<INSTALL_INTERFACE:covey::command>)
 endif()

@@ -1,9 +1,9 @@
 #include "covey/mergeable.hpp"
 
 #include "covey/client/client_impl.hpp"
-#include "covey/core/redis/arguments.hpp"
-#include "covey/core/redis/collection.hpp"
-#include "covey/core/redis/reply.hpp"
+#include "covey/core/base/text.hpp"
+#include "covey/core/types/collection.hpp"
+#include "covey/core/types/reply.hpp"
 
 namespace covey::client {
 

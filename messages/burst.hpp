@@ -49,6 +49,18 @@ enum class frame_kind : uint8_t {
 void append_frame(std::string& burst, frame_kind kind,
                   const google::protobuf::MessageLite& message);
 
+/// A field of type `bytes` that is copied straight between a burst and its
+/// owner, and not through the message object.
+struct raw_field {
+  int number = 0;
+  std::string_view bytes;
+};
+
+/// The same, for a message that lacks `field`.
+void append_frame(std::string& burst, frame_kind kind,
+                  const google::protobuf::MessageLite& message,
+                  const raw_field& field);
+
 /// The same for a message that is serialized already.
 void append_frame(std::string& burst, frame_kind kind,
                   std::string_view message);
@@ -82,5 +94,9 @@ inline bool parse(std::string_view bytes,
          && message.ParseFromArray(bytes.data(),
                                    static_cast<int>(bytes.size()));
 }
+
+/// The same, but the field `field.number` becomes a view into `bytes`.
+bool parse(std::string_view bytes, google::protobuf::MessageLite& message,
+           raw_field& field);
 
 } // namespace covey

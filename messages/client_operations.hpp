@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "covey/core/base/inline_bytes.hpp"
 #include "covey/core/base/shared_bytes.hpp"
 #include "covey/core/consensus/transaction.hpp"
 #include "covey/core/flow/answer_budget.hpp"
@@ -132,7 +133,7 @@ struct client_op
   bool latest_only = false;
   uint64_t deadline_us = 0;
   core::epoch_id epoch;
-  std::string key;
+  core::key_bytes key;
   /// The data centre that LOCAL levels refer to. Empty: that of this node.
   std::string local;
 
@@ -174,7 +175,7 @@ struct client_answer {
   /// put: homes alone met the level.
   bool homes = false;
   /// Of an update: what its command answers.
-  std::string reply;
+  core::shared_bytes reply;
   std::string context;
   std::vector<std::string> values;
   /// Of each value, 0: never; none if no value expires.

@@ -44,8 +44,9 @@ void read_round(const wire::ReplicaRequest& in, round_step& out) {
     out.requests.push_back({in.requests(i), in.requests(i + 1)});
 }
 
-void read_transfer(wire::ReplicaRequest& in, record_transfer& out) {
-  out.record = std::move(*in.mutable_record());
+void read_transfer(const wire::ReplicaRequest& in, core::shared_bytes record,
+                   record_transfer& out) {
+  out.record = std::move(record);
   out.watermark_ms = in.watermark_ms();
   out.uses_reserve = in.uses_reserve();
   for (const auto& to : in.hand_on())
@@ -53,14 +54,15 @@ void read_transfer(wire::ReplicaRequest& in, record_transfer& out) {
 }
 
 /// False for a verb that peers must not send.
-bool read_body(wire::ReplicaRequest& in, replica_op& out) {
+bool read_body(const wire::ReplicaRequest& in, core::shared_bytes record,
+               replica_op& out) {
   switch (static_cast<replica_verb>(in.verb())) {
     case replica_verb::write:
       if (in.round() == 0)
         out.emplace<replica_write>();
       else
         out.emplace<replica_accept>();
-      read_transfer(in, out.as<record_transfer>());
+      read_transfer(in, std::move(record), out.as<record_transfer>());
       break;
     case replica_verb::read:
       if (in.round() == 0)
@@ -72,13 +74,13 @@ bool read_body(wire::ReplicaRequest& in, replica_op& out) {
         out.emplace<replica_release>();
       break;
     case replica_verb::scan:
-      out.body = replica_scan{std::move(*in.mutable_record()),
-                              static_cast<uint16_t>(in.last_slot()),
-                              in.max_bytes(), in.types_only()};
+      out.body
+        = replica_scan{std::move(record), static_cast<uint16_t>(in.last_slot()),
+                       in.max_bytes(), in.types_only()};
       break;
     case replica_verb::hint:
       out.body = replica_hint{{{in.hint_for_high(), in.hint_for_low()}},
-                              std::move(*in.mutable_record())};
+                              std::move(record)};
       break;
     default:
       return false;
@@ -144,7 +146,7 @@ wire::PutRequest to_wire(const client_op& op, const core::keyspace& ks) {
     out.set_expires_at_ms(put.expires_at_ms);
   }
   const auto& write = op.as<client_write>();
-  out.set_key(op.key);
+  out.mutable_key()->assign(op.key.view());
   out.mutable_value()->assign(op.payload());
   out.set_request_high(write.request.high);
   out.set_request_low(write.request.low);
@@ -195,7 +197,7 @@ client_write& from_wire(wire::PutRequest& in, client_op& out) {
     put.tombstone = in.tombstone();
     put.replaces = in.replaces();
   }
-  out.key = std::move(*in.mutable_key());
+  out.key.assign(in.key());
   out.deadline_us = in.deadline_us();
   out.level
     = {static_cast<core::consistency_level>(std::min(in.level(), 0xffu)),
@@ -232,7 +234,7 @@ void to_wire(const client_answer& a, const core::epoch_id& epoch,
   out.set_needed(a.needed);
   out.set_context(a.context);
   out.set_homes(a.homes);
-  out.set_reply(a.reply);
+  out.mutable_reply()->assign(a.reply.view());
   if (a.written)
     write_version(a.written, *out.mutable_version());
   if (a.outcome)
@@ -346,6 +348,11 @@ std::optional<core::epoch> epoch_from_wire(const wire::ClientWelcome& in) {
 }
 
 void to_wire(const replica_op& op, wire::ReplicaRequest& out) {
+  to_wire_without_record(op, out);
+  out.mutable_record()->assign(op.payload());
+}
+
+void to_wire_without_record(const replica_op& op, wire::ReplicaRequest& out) {
   out.Clear();
   out.set_id(op.id);
   out.set_verb(static_cast<uint32_t>(wire_verb(op.verb())));
@@ -354,8 +361,7 @@ void to_wire(const replica_op& op, wire::ReplicaRequest& out) {
   out.set_deadline_us(op.deadline_us);
   out.set_keyspace(op.keyspace);
   out.set_slot(op.slot);
-  out.set_key(op.key);
-  out.mutable_record()->assign(op.payload());
+  out.mutable_key()->assign(op.key.view());
   out.set_background(op.background);
   if (const auto* read = op.find<replica_read>()) {
     out.set_flushed(read->flushed);
@@ -393,6 +399,11 @@ void to_wire(const replica_op& op, wire::ReplicaRequest& out) {
 }
 
 bool from_wire(wire::ReplicaRequest& in, replica_op& out) {
+  return from_wire(in, std::move(*in.mutable_record()), out);
+}
+
+bool from_wire(const wire::ReplicaRequest& in, core::shared_bytes record,
+               replica_op& out) {
   if (in.verb() > 0xff || in.slot() >= core::slot_count
       || in.last_slot() >= core::slot_count
       || in.hand_on().size() > static_cast<int>(core::max_replicas))
@@ -403,17 +414,21 @@ bool from_wire(wire::ReplicaRequest& in, replica_op& out) {
   out.keyspace = in.keyspace();
   out.slot = static_cast<uint16_t>(in.slot());
   out.background = in.background();
-  out.key = std::move(*in.mutable_key());
-  return read_body(in, out);
+  out.key.assign(in.key());
+  return read_body(in, std::move(record), out);
 }
 
 void to_wire(replica_answer& a, wire::ReplicaAnswer& out) {
+  to_wire_without_bytes(a, out);
+  out.mutable_bytes()->assign(a.bytes.view());
+}
+
+void to_wire_without_bytes(const replica_answer& a, wire::ReplicaAnswer& out) {
   out.Clear();
   out.set_id(a.id);
   out.set_kind(static_cast<uint32_t>(a.kind));
   out.set_code(static_cast<uint32_t>(a.code));
   out.set_text(a.text);
-  out.set_bytes(std::move(a.bytes));
   if (a.kind == answer_kind::digest) {
     out.set_digest_number(core::version_hash_number);
     out.set_digest(a.digest);
@@ -433,7 +448,7 @@ replica_answer from_wire(wire::ReplicaAnswer& in) {
   a.kind = kind_of(in.kind());
   a.code = code_of(in.code());
   a.text = in.text();
-  a.bytes = std::move(*in.mutable_bytes());
+  a.bytes = core::shared_bytes::take(*in.mutable_bytes());
   a.digest = in.digest();
   a.asked = in.asked();
   a.slowed = in.slowed();

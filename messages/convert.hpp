@@ -33,7 +33,13 @@ std::optional<core::epoch> epoch_from_wire(const wire::ClientWelcome& in);
 void to_wire(const replica_op& op, wire::ReplicaRequest& out);
 /// False if the verb or the slot is none that a peer may ask for.
 bool from_wire(wire::ReplicaRequest& in, replica_op& out);
+/// The same, for a caller that writes or reads the record as a `raw_field`.
+void to_wire_without_record(const replica_op& op, wire::ReplicaRequest& out);
+bool from_wire(const wire::ReplicaRequest& in, core::shared_bytes record,
+               replica_op& out);
 void to_wire(replica_answer& a, wire::ReplicaAnswer& out);
+/// The caller sends the field `bytes` itself.
+void to_wire_without_bytes(const replica_answer& a, wire::ReplicaAnswer& out);
 replica_answer from_wire(wire::ReplicaAnswer& in);
 
 } // namespace covey

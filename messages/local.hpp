@@ -50,7 +50,7 @@ struct replica_answer {
   /// committed: the encoded reply to a command in a mergeable keyspace.
   std::string text;
   /// What `kind` says.
-  std::string bytes;
+  core::shared_bytes bytes;
   /// Counts `bytes` among the answers that the node has in memory.
   core::answer_charge charge;
   // committed only: the version that the put was given.
@@ -106,7 +106,7 @@ struct gossip_frame {
 /// this peer, or from it.
 struct partition_frame {
   core::member_index peer = 0;
-  std::string bytes;
+  core::shared_bytes bytes;
 };
 
 using epoch_ptr = std::shared_ptr<const core::epoch>;

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/core/base/inline_bytes.hpp"
 #include "covey/core/base/shared_bytes.hpp"
 #include "covey/core/base/uuid.hpp"
 #include "covey/core/mergeable/merge_form.hpp"
@@ -185,7 +186,7 @@ struct replica_op
   uint16_t slot = 0;
   /// No client waits for the operation.
   bool background = false;
-  std::string key;
+  core::key_bytes key;
 
   replica_verb verb() const;
   /// The value, record, prefix or request in the body; empty if it has none.

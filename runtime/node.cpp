@@ -1,6 +1,5 @@
 #include "covey/runtime/node.hpp"
 
-#include "covey/actors/redis/scripts.hpp"
 #include "covey/actors/scaling/program_runner.hpp"
 #include "covey/messages/network/dialer.hpp"
 #include "covey/messages/network/knocker.hpp"
@@ -261,9 +260,6 @@ void node::impl::start_actors(node_events events) {
       = sys->spawn(program_runner, program_config{config.autoscale.program,
                                                   config.autoscale.limit});
   options.scaling.program = scaling_program;
-  options.coordinator.execute = redis::execute_with_scripts;
-  options.partitions.partitions.replicas.execution.run_command
-    = redis::execute_on_rows;
   if (redis_settings) {
     redis_settings->tls = tls;
     redis_settings->latencies = redis_latencies;

@@ -1,6 +1,7 @@
 #include "covey/runtime/wiring.hpp"
 
 #include "covey/core/base/hash.hpp"
+#include "covey/runtime/procedures.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -358,6 +359,7 @@ std::shared_ptr<node_context> make_node_context(view_ptr view,
                                                 uint32_t workers) {
   auto node
     = std::make_shared<node_context>(std::move(view), self, shards, workers);
+  node->procedures = &node_procedures();
   auto seed = node->newest_view();
   node->token_key = core::hash64("context of " + seed->epoch().cluster);
   node->seed_hash = core::epoch_hash(seed->epoch());

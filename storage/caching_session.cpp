@@ -44,10 +44,8 @@ public:
   bool recall(table_id table, std::string_view key,
               std::string_view& value) override {
     auto known = table == table_ ? rows_.find(key) : std::nullopt;
-    if (known) {
-      value_.assign(*known);
-      value = value_;
-    }
+    if (known)
+      value = *known;
     return known.has_value();
   }
   bool needs_disk(table_id table, std::string_view key) override {
@@ -90,7 +88,6 @@ private:
   std::unique_ptr<session> inner_;
   table_id table_;
   row_cache rows_;
-  std::string value_;
   /// To the table, in the transaction that is open.
   bool wrote_ = false;
 };

@@ -30,13 +30,19 @@ bool parse_slot_row(std::string_view row, const std::string& prefix,
 std::string record_key(uint32_t group, uint16_t slot, uint32_t keyspace,
                        std::string_view key) {
   std::string result;
+  assign_record_key(result, group, slot, keyspace, key);
+  return result;
+}
+
+void assign_record_key(std::string& result, uint32_t group, uint16_t slot,
+                       uint32_t keyspace, std::string_view key) {
+  result.clear();
   result.reserve(10 + key.size());
   core::byte_writer out{result};
   out.u32(group);
   out.u16(slot);
   out.u32(keyspace);
   out.raw(key);
-  return result;
 }
 
 bool parse_record_key(std::string_view bytes, record_position& out) {

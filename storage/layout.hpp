@@ -16,6 +16,9 @@ namespace covey::storage {
 /// then the user's key. A slot of a group is one contiguous range.
 std::string record_key(uint32_t group, uint16_t slot, uint32_t keyspace,
                        std::string_view key);
+/// The same, into a buffer that is reused.
+void assign_record_key(std::string& result, uint32_t group, uint16_t slot,
+                       uint32_t keyspace, std::string_view key);
 
 struct record_position {
   uint32_t group = 0;

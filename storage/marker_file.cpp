@@ -26,15 +26,13 @@ bool is_newer(std::string_view bytes) {
          && bytes[name] > marker_magic[name] && bytes[name] <= '9';
 }
 
-} // namespace
-
-std::string encode_markers(const marker_copy& copy) {
-  const auto& content = copy.content;
+void encode_copy(uint64_t generation, const markers& content,
+                 std::string& result) {
   COVEY_CHECK(content.flushed.size() <= max_marked_shards);
-  std::string result;
+  result.clear();
   core::byte_writer out{result};
   out.raw(marker_magic);
-  out.u64(copy.generation);
+  out.u64(generation);
   out.u64(content.id_high);
   out.u64(content.id_low);
   out.u64(content.run);
@@ -43,6 +41,13 @@ std::string encode_markers(const marker_copy& copy) {
     out.u64(sequence);
   out.u64(core::hash64(result));
   result.resize(copy_size);
+}
+
+} // namespace
+
+std::string encode_markers(const marker_copy& copy) {
+  std::string result;
+  encode_copy(copy.generation, copy.content, result);
   return result;
 }
 
@@ -82,6 +87,7 @@ struct marker_file::impl {
   uint64_t generation = 0;
   /// Index of the copy that is known to be on disk; writes go to the other.
   size_t kept = 0;
+  std::string buffer;
 };
 
 std::optional<marker_file> marker_file::open(const std::string& directory,
@@ -135,7 +141,8 @@ const std::optional<markers>& marker_file::read() const {
 }
 
 bool marker_file::write(const markers& m, bool sync) {
-  auto bytes = encode_markers({impl_->generation + 1, m});
+  auto& bytes = impl_->buffer;
+  encode_copy(impl_->generation + 1, m, bytes);
   if (impl_->file < 0) {
     // The first copy: a crash must leave either this or no file at all.
     failure error;

@@ -2,10 +2,10 @@
 
 #pragma once
 
+#include "covey/core/base/ring_queue.hpp"
 #include "covey/messages/handles.hpp"
 
 #include <cstdint>
-#include <deque>
 #include <optional>
 #include <utility>
 
@@ -26,7 +26,7 @@ public:
 
   /// Returns the correlation ID.
   uint64_t add(request x) {
-    rows_.emplace_back(std::move(x));
+    rows_.push_back(std::move(x));
     return first_ + rows_.size() - 1;
   }
   /// Nothing if the ID is unknown, or its request was removed before.
@@ -41,8 +41,8 @@ public:
   /// it.
   template <class Function>
   void take_expired(uint64_t time_us, Function f) {
-    for (auto& row : rows_)
-      if (row && row->deadline_us < time_us) {
+    for (size_t i = 0; i < rows_.size(); ++i)
+      if (auto& row = rows_[i]; row && row->deadline_us < time_us) {
         f(*row);
         row.reset();
       }
@@ -50,11 +50,9 @@ public:
   }
   template <class Function>
   void take_all(Function f) {
-    for (const auto& row : rows_)
-      if (row)
+    for (; !rows_.empty(); ++first_)
+      if (auto row = rows_.pop_front())
         f(*row);
-    first_ += rows_.size();
-    rows_.clear();
   }
   bool empty() const {
     return rows_.empty();
@@ -66,7 +64,7 @@ private:
       rows_.pop_front();
   }
 
-  std::deque<std::optional<request>> rows_;
+  core::ring_queue<std::optional<request>, 8 << 10> rows_;
   uint64_t first_;
 };
 

@@ -1,8 +1,8 @@
 #include "covey/actors/cluster/peer_channel.hpp"
 
 #include "covey/actors/cluster/packed_burst.hpp"
-#include "covey/actors/node/batch.hpp"
 #include "covey/actors/node/clock_ms.hpp"
+#include "covey/core/base/spare_batches.hpp"
 #include "covey/messages/convert.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
@@ -18,6 +18,28 @@ namespace {
 /// Received bytes are acknowledged in an otherwise empty batch after this many,
 /// or after an eighth of the peer's credit.
 constexpr uint64_t max_unacknowledged_bytes = 1 << 20;
+
+/// CAF frees what it has sent. A copy of a small batch therefore costs less
+/// than a buffer that grows from nothing each time.
+std::string take_bytes(std::string& buffer) {
+  constexpr size_t max_kept_bytes = 16 << 10;
+  if (buffer.capacity() <= max_kept_bytes)
+    return buffer;
+  std::string result;
+  result.swap(buffer);
+  return result;
+}
+
+/// Without this, a batch of large values is copied each time its buffer grows.
+void reserve_for(const std::vector<replica_op>& ops, std::string& buffer,
+                 size_t max_batch_bytes) {
+  constexpr size_t usual_header_bytes = 48;
+  auto size = buffer.size();
+  for (auto i = ops.begin(); i != ops.end() && size < max_batch_bytes; ++i)
+    size += usual_header_bytes + i->key.size() + i->payload().size();
+  if (size > buffer.capacity())
+    buffer.reserve(size);
+}
 
 uint64_t first_correlation_id(uint64_t seed) {
   return (std::mt19937_64{seed}() >> 1) | 1;
@@ -61,6 +83,7 @@ void peer_channel::send(replica_ops& ops) {
     return outstanding_.add({ops.from, id, deadline_us});
   };
   heartbeat_.note_use();
+  reserve_for(ops.ops, batch_, config_.burst_bytes);
   for (auto& op : ops.ops) {
     auto* transfer = op.find<record_transfer>();
     auto code = errc::none;
@@ -86,14 +109,18 @@ void peer_channel::send(replica_ops& ops) {
     if (batch_.size() >= config_.burst_bytes)
       flush();
   }
+  recycle(ops.ops);
 }
 
 void peer_channel::append_request(const replica_op& op, uint64_t correlation) {
   if (op.verb() != replica_verb::forward) {
-    to_wire(op, request_);
+    to_wire_without_record(op, request_);
     request_.set_id(correlation);
     request_.set_deadline_us(clock_.to_peer(op.deadline_us));
-    return append(frame_kind::replica_request, request_);
+    append_frame(batch_, frame_kind::replica_request, request_,
+                 {wire::ReplicaRequest::kRecordFieldNumber, op.payload()});
+    ++batch_frames_;
+    return;
   }
   forward_.Clear();
   forward_.set_id(correlation);
@@ -119,12 +146,16 @@ void peer_channel::send(replica_answers& answers) {
                     + " has too many response bytes in flight to " + peer().name
                     + "; try again later");
     }
-    to_wire(a, answer_);
+    to_wire_without_bytes(a, answer_);
     a.charge = {};
-    append(frame_kind::replica_answer, answer_);
+    append_frame(batch_, frame_kind::replica_answer, answer_,
+                 {wire::ReplicaAnswer::kBytesFieldNumber, a.bytes.view()});
+    ++batch_frames_;
+    a.bytes = {};
     if (batch_.size() >= config_.burst_bytes)
       flush();
   }
+  recycle(answers.answers);
 }
 
 void peer_channel::send(const client_answers& answers) {
@@ -145,7 +176,7 @@ void peer_channel::send(const partition_frame& frame) {
           && credit_.bytes_under_way() > config_.max_bytes_under_way))
     return;
   heartbeat_.note_use();
-  append_frame(batch_, frame_kind::partitions, std::string_view{frame.bytes});
+  append_frame(batch_, frame_kind::partitions, frame.bytes.view());
   ++batch_frames_;
 }
 
@@ -190,7 +221,7 @@ void peer_channel::flush() {
   auto threshold = std::clamp<uint64_t>(config_.max_bytes_under_way / 8, 1,
                                         max_unacknowledged_bytes);
   if (is_open() && (!batch_.empty() || received_ - reported_ >= threshold))
-    send_batch(take_batch(batch_), batch_frames_);
+    send_batch(take_bytes(batch_), batch_frames_);
   batch_.clear();
   batch_frames_ = 0;
   incoming_.dispatch();
@@ -199,41 +230,43 @@ void peer_channel::flush() {
   });
 }
 
-std::string peer_channel::receive(uint64_t acknowledged,
-                                  const std::string& bytes) {
+std::string peer_channel::receive(uint64_t acknowledged, std::string bytes) {
   heartbeat_.heard(clock_ms(self_->system().clock()));
   credit_.acknowledged(acknowledged);
-  std::optional<std::string> unpacked;
   if (is_packed(bytes)) {
-    unpacked = unpack(bytes);
+    auto unpacked = unpack(bytes);
     if (!unpacked)
       return "received a corrupt compressed batch";
+    bytes = std::move(*unpacked);
   }
-  const auto& plain = unpacked ? *unpacked : bytes;
-  received_ += plain.size();
-  burst_reader frames{plain};
+  core::shared_bytes burst{std::move(bytes)};
+  received_ += burst.size();
+  burst_reader frames{burst.view()};
   frame_kind kind{};
   std::string_view message;
   while (frames.next(kind, message))
-    receive_frame(kind, message);
+    receive_frame(burst, kind, message);
   if (!frames.ok())
     node_->log->warn("peer-link: dropped the rest of a malformed batch from {}",
                      peer().name);
   return {};
 }
 
-void peer_channel::receive_frame(frame_kind kind, std::string_view message) {
+void peer_channel::receive_frame(const core::shared_bytes& burst,
+                                 frame_kind kind, std::string_view message) {
   switch (kind) {
     case frame_kind::replica_request:
-      if (auto invalid = incoming_.add_replica_request(message)) {
+      if (auto invalid = incoming_.add_replica_request(burst, message)) {
         auto answer = refusal(*invalid, errc::bad_message);
         to_wire(answer, answer_);
         append(frame_kind::replica_answer, answer_);
       }
       return;
     case frame_kind::replica_answer:
-      if (parse(message, answer_)) {
+      if (raw_field bytes{wire::ReplicaAnswer::kBytesFieldNumber, {}};
+          parse(message, answer_, bytes)) {
         auto answer = from_wire(answer_);
+        answer.bytes = burst.slice(bytes.bytes);
         charge(answer);
         auto id = answer.id;
         complete(id, std::move(answer));
@@ -258,7 +291,7 @@ void peer_channel::receive_frame(frame_kind kind, std::string_view message) {
       }
       return;
     case frame_kind::partitions:
-      incoming_.send_partition_frame({config_.peer, std::string{message}});
+      incoming_.send_partition_frame({config_.peer, burst.slice(message)});
       return;
     default:
       receive_heartbeat(kind, message);

@@ -73,7 +73,7 @@ public:
 
   /// `acknowledged` is the peer's count of received bytes. The following two
   /// return an empty string, or the reason why the session must end.
-  std::string receive(uint64_t acknowledged, const std::string& bytes);
+  std::string receive(uint64_t acknowledged, std::string bytes);
   /// Expires requests and pings. `idle_ms` is the interval without requests.
   std::string tick(uint64_t idle_ms);
   /// `tick` has nothing to do before this time.
@@ -88,7 +88,8 @@ private:
   void append_request(const replica_op& op, uint64_t correlation);
   void append_ping();
   void send_batch(std::string bytes, uint32_t frames);
-  void receive_frame(frame_kind kind, std::string_view message);
+  void receive_frame(const core::shared_bytes& burst, frame_kind kind,
+                     std::string_view message);
   void receive_heartbeat(frame_kind kind, std::string_view message);
   /// Refuses a response that this node has no memory for.
   void charge(replica_answer& answer);

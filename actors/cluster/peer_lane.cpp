@@ -48,8 +48,9 @@ void peer_lane_state::open(const peer_link_actor& remote,
   channel_->flush();
 }
 
-void peer_lane_state::receive(uint64_t acknowledged, const std::string& bytes) {
-  if (auto why = channel_->receive(acknowledged, bytes); !why.empty())
+void peer_lane_state::receive(uint64_t acknowledged, std::string& bytes) {
+  if (auto why = channel_->receive(acknowledged, std::move(bytes));
+      !why.empty())
     return fail(why);
   if (!std::exchange(ready_, true))
     self_->send(config_.owner, lane_up_atom::value);
@@ -81,7 +82,7 @@ void peer_lane_state::schedule_flush() {
 peer_lane_actor::behavior_type peer_lane_state::handlers() {
   return {
     [this](burst_atom, uint64_t session, uint64_t acknowledged,
-           const std::string& bytes) {
+           std::string& bytes) {
       if (channel_->is_open() && session == config_.session.id)
         receive(acknowledged, bytes);
     },

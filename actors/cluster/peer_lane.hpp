@@ -42,7 +42,7 @@ private:
   void dial(const connector_actor& connector);
   void accept();
   void open(const peer_link_actor& remote, uint64_t peer_clock_us);
-  void receive(uint64_t acknowledged, const std::string& bytes);
+  void receive(uint64_t acknowledged, std::string& bytes);
   void tick();
   void fail(const std::string& why);
   void schedule_flush();

@@ -31,14 +31,14 @@ void peer_link_state::flush() {
 }
 
 void peer_link_state::burst(uint64_t in_session, uint64_t taken,
-                            const std::string& bytes) {
+                            std::string& bytes) {
   if (phase_ != phase::up || in_session != session_) {
     // A burst may overtake its own welcome.
     if (phase_ != phase::greeting || in_session != session_)
       disown(in_session);
     return;
   }
-  if (auto why = channel->receive(taken, bytes); !why.empty())
+  if (auto why = channel->receive(taken, std::move(bytes)); !why.empty())
     return go_down(why);
   schedule_flush();
 }
@@ -121,8 +121,7 @@ peer_link(loop_pointer<local_peer_link_actor, peer_link_state> self,
       self->move_to(*remote->loop);
   };
   return {
-    [&st](burst_atom, uint64_t session, uint64_t taken,
-          const std::string& bytes) {
+    [&st](burst_atom, uint64_t session, uint64_t taken, std::string& bytes) {
       st.burst(session, taken, bytes);
     },
     [&st, follow_connection](const wire::PeerHello& in) {

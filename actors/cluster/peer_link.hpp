@@ -58,7 +58,7 @@ struct peer_link_state {
   // From the peer.
   void hello(const wire::PeerHello& in);
   void welcome(const wire::PeerWelcome& in);
-  void burst(uint64_t in_session, uint64_t taken, const std::string& bytes);
+  void burst(uint64_t in_session, uint64_t taken, std::string& bytes);
   // Life.
   void tick();
   void lost(const caf::down_msg& down);

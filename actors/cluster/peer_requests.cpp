@@ -1,6 +1,6 @@
 #include "covey/actors/cluster/peer_requests.hpp"
 
-#include "covey/actors/node/batch.hpp"
+#include "covey/core/base/spare_batches.hpp"
 #include "covey/messages/burst.hpp"
 #include "covey/messages/convert.hpp"
 
@@ -17,11 +17,13 @@ peer_requests::peer_requests(channel_owner self, request_servers servers,
     to_coordinators_(servers_.coordinators.size()) {}
 
 std::optional<uint64_t>
-peer_requests::add_replica_request(std::string_view message) {
-  if (!parse(message, request_))
+peer_requests::add_replica_request(const core::shared_bytes& burst,
+                                   std::string_view message) {
+  raw_field record{wire::ReplicaRequest::kRecordFieldNumber, {}};
+  if (!parse(message, request_, record))
     return std::nullopt;
   replica_op op;
-  if (!from_wire(request_, op))
+  if (!from_wire(request_, burst.slice(record.bytes), op))
     return request_.id();
   if (auto* transfer = op.find<record_transfer>())
     for (const auto& near : std::exchange(transfer->hand_on, {})) {
@@ -31,7 +33,7 @@ peer_requests::add_replica_request(std::string_view message) {
     }
   auto shard
     = core::shard_of(op.slot, static_cast<uint32_t>(to_replicas_.size()));
-  to_replicas_[shard].push_back(std::move(op));
+  add_to_batch(to_replicas_[shard], std::move(op));
   return std::nullopt;
 }
 
@@ -64,7 +66,7 @@ peer_requests::add_forward(std::string_view message,
   auto slot = core::slot_of(op.key, ks != nullptr && ks->hash_tags);
   auto worker
     = core::shard_of(slot, static_cast<uint32_t>(to_coordinators_.size()));
-  to_coordinators_[worker].push_back(std::move(op));
+  add_to_batch(to_coordinators_[worker], std::move(op));
   return std::nullopt;
 }
 
@@ -78,7 +80,7 @@ void peer_requests::dispatch() {
   for (size_t i = 0; i < to_replicas_.size(); ++i)
     if (!to_replicas_[i].empty())
       self_->send(servers_.replicas[i],
-                  replica_ops{me, take_batch(to_replicas_[i])});
+                  replica_ops{me, std::exchange(to_replicas_[i], {})});
   if (!to_neighbours_.empty())
     self_->send(servers_.coordinators[worker_],
                 replica_ops{me, std::exchange(to_neighbours_, {})});

@@ -32,8 +32,10 @@ class peer_requests {
 public:
   peer_requests(channel_owner self, request_servers servers, uint32_t worker);
 
-  /// Both return the ID of a request that must be refused as `bad_message`.
-  std::optional<uint64_t> add_replica_request(std::string_view message);
+  /// Both return the ID of a request that must be refused as `bad_message`. The
+  /// record of an operation shares the `burst` that `message` is part of.
+  std::optional<uint64_t> add_replica_request(const core::shared_bytes& burst,
+                                              std::string_view message);
   std::optional<uint64_t> add_forward(std::string_view message,
                                       const core::cluster_view& view);
   void send_partition_frame(partition_frame frame);

@@ -136,7 +136,7 @@ private:
   void pump();
   void compare(const std::vector<comparison>& what);
   void read(const core::slot_copier::page& what);
-  void write(page x, const std::string& bytes);
+  void write(page x, std::string_view bytes);
   void close(pages::iterator at);
   void sweep();
   void save();

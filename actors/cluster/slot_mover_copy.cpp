@@ -168,7 +168,7 @@ void slot_mover_state::on_answers(replica_answers& answers) {
         copier_->lost(read.what.from, now_ms());
       }
       if (a.kind == answer_kind::page)
-        write(std::move(read), a.bytes);
+        write(std::move(read), a.bytes.view());
       else if (copier_)
         copier_->failed(read.what.ticket, now_ms());
       continue;
@@ -183,7 +183,7 @@ void slot_mover_state::on_answers(replica_answers& answers) {
 }
 
 /// Through this node's own replicas and the ordinary merge.
-void slot_mover_state::write(page x, const std::string& bytes) {
+void slot_mover_state::write(page x, std::string_view bytes) {
   auto found = core::decode_page(bytes);
   auto slot = x.what.what.slot;
   if (!found || (found->next_slot == slot && found->next_after_key.empty())) {

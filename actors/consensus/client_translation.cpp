@@ -2,7 +2,7 @@
 
 #include "covey/actors/node/operation_slot.hpp"
 #include "covey/core/mergeable/visible_entries.hpp"
-#include "covey/core/redis/value_command.hpp"
+#include "covey/core/types/procedure_table.hpp"
 
 namespace covey {
 
@@ -53,7 +53,7 @@ restore_operation(const client_op& op, uint64_t date_ms) {
       return translation_error(errc::too_many_siblings,
                                "a linearizable keyspace holds one value per "
                                "key; merge the key's siblings first");
-    result = {op.key, std::string{x.value}, x.expires_at_ms,
+    result = {op.key.str(), std::string{x.value}, x.expires_at_ms,
               op.as<client_restore>().is_part,
               core::row_key::numbered(core::row_key::numbered({}, x.id.inc),
                                       x.id.counter)};
@@ -69,7 +69,7 @@ scan_operation(const client_op& op) {
   const auto& scan = op.as<client_scan>();
   if (scan.snapshot_action == 0)
     return core::page_request{
-      scan.slot,         scan.last_slot, op.key,
+      scan.slot,         scan.last_slot, op.key.str(),
       scan.prefix.str(), scan.max_bytes, op.latest_only,
       scan.snapshot,     scan.in_parts,  scan.element_cursor};
   if (scan.snapshot == 0
@@ -82,7 +82,8 @@ scan_operation(const client_op& op) {
 }
 
 std::variant<core::operation, client_answer>
-operation_of(client_op& op, uint64_t date_ms, result_form& form) {
+operation_of(client_op& op, uint64_t date_ms,
+             const core::procedure_table& procedures, result_form& form) {
   core::transaction steps;
   form = result_form::write;
   if (const auto* scan = op.find<client_scan>()) {
@@ -94,7 +95,8 @@ operation_of(client_op& op, uint64_t date_ms, result_form& form) {
   if (const auto* mutate = op.find<client_mutate>()) {
     form = result_form::command;
     auto line = core::decode_arguments(mutate->command.view());
-    if (!line || core::find_value_command(line->front()) == nullptr)
+    const auto* called = line ? procedures.find(line->front()) : nullptr;
+    if (called == nullptr || !called->is_native)
       return translation_error(errc::bad_message, "the command is malformed");
     return core::command_list{core::command_mode::atomic,
                               {},
@@ -107,11 +109,12 @@ operation_of(client_op& op, uint64_t date_ms, result_form& form) {
     steps = std::move(transact->body);
   } else if (const auto* put = op.find<client_put>()) {
     steps.steps.push_back({put->tombstone ? step_kind::remove : step_kind::put,
-                           op.key, put->value.str(), ttl_of(*put, date_ms),
+                           op.key.str(), put->value.str(),
+                           ttl_of(*put, date_ms),
                            put->has_absolute_expiry ? put->expires_at_ms : 0});
   } else {
     form = result_form::value;
-    steps.steps.push_back({step_kind::get, op.key});
+    steps.steps.push_back({step_kind::get, op.key.str()});
   }
   return steps;
 }
@@ -168,12 +171,11 @@ bool read_page_answer(std::string_view bytes, bool records,
 }
 
 /// Returns false if the result is malformed.
-bool read_answer(core::operation_result& x, result_form form,
-                 client_answer& out) {
+bool read_answer(core::shared_result& x, result_form form, client_answer& out) {
   out.written = x.version;
   switch (form) {
     case result_form::value: {
-      auto result = core::decode_transaction_result(x.bytes);
+      auto result = core::decode_transaction_result(x.bytes.view());
       if (!result || result->steps.size() != 1)
         return false;
       out.written = result->steps.front().version;
@@ -183,19 +185,19 @@ bool read_answer(core::operation_result& x, result_form form,
       return true;
     }
     case result_form::command: {
-      auto replies = core::decode_reply(x.bytes);
+      auto replies = core::decode_reply(x.bytes.view());
       if (!replies || replies->items.size() != 1)
         return false;
       out.reply = core::encode(replies->items.front());
       return true;
     }
     case result_form::transaction:
-      out.outcome = core::decode_transaction_result(x.bytes);
+      out.outcome = core::decode_transaction_result(x.bytes.view());
       return out.outcome.has_value();
     case result_form::page:
     case result_form::page_of_records:
-      return read_page_answer(x.bytes, form == result_form::page_of_records,
-                              out);
+      return read_page_answer(x.bytes.view(),
+                              form == result_form::page_of_records, out);
     case result_form::encoded:
       out.reply = std::move(x.bytes);
       if (!x.events.empty())
@@ -248,7 +250,8 @@ client_answer routing_error(const core::routed_completion& x) {
 } // namespace
 
 std::variant<translated_op, client_answer>
-translate(client_op& op, const core::keyspace& ks, uint64_t date_ms) {
+translate(client_op& op, const core::keyspace& ks, uint64_t date_ms,
+          const core::procedure_table& procedures) {
   translated_op result;
   const auto* write = op.find<client_write>();
   result.request.writes = write != nullptr;
@@ -265,7 +268,7 @@ translate(client_op& op, const core::keyspace& ks, uint64_t date_ms) {
                                "give them the same {hash tag}");
     result.request.writes = transact->body.writes();
   }
-  auto operation = operation_of(op, date_ms, result.form);
+  auto operation = operation_of(op, date_ms, procedures, result.form);
   if (auto* error = std::get_if<client_answer>(&operation))
     return std::move(*error);
   // Repeating a restore is harmless, so its id need not be remembered.
@@ -286,7 +289,7 @@ client_answer to_answer(core::routed_completion x, result_form form) {
     return routing_error(x);
   if (x.result.status != core::operation_status::ok)
     return translation_error(code_of_status(x.result.status),
-                             std::move(x.result.bytes));
+                             x.result.bytes.str());
   client_answer result;
   result.homes = true;
   if (read_answer(x.result, form, result))

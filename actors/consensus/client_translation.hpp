@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/consensus/batch_router.hpp"
+#include "covey/core/types/procedure_table.hpp"
 #include "covey/messages/client_operations.hpp"
 
 namespace covey {
@@ -28,7 +29,8 @@ struct translated_op {
 /// Returns the operation for `ks`, or the error response. `date_ms` is the time
 /// from which the gateway has computed expiry times.
 std::variant<translated_op, client_answer>
-translate(client_op& op, const core::keyspace& ks, uint64_t date_ms);
+translate(client_op& op, const core::keyspace& ks, uint64_t date_ms,
+          const core::procedure_table& procedures);
 
 /// Fills in everything but the id and the verb.
 client_answer to_answer(core::routed_completion x, result_form form);

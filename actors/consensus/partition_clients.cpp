@@ -79,7 +79,7 @@ void partition_clients::add(const client_asker_actor& from, client_op op,
   // A restore drops what has expired; other writes start a time to live.
   auto date_us
     = op.is<client_restore>() ? node_->expired_us() : ttl_start_us(*node_);
-  auto translated = translate(op, *ks, date_us / 1000);
+  auto translated = translate(op, *ks, date_us / 1000, *node_->procedures);
   if (auto* error = std::get_if<client_answer>(&translated))
     return respond(request, std::move(*error));
   auto& x = std::get<translated_op>(translated);
@@ -92,7 +92,7 @@ void partition_clients::add(const client_asker_actor& from, client_op op,
   x.request.ticket = ++last_ticket_;
   x.request.deadline_ms
     = now_ms + (op.deadline_us - std::min(op.deadline_us, now_us)) / 1000;
-  open_.emplace(last_ticket_, std::move(request));
+  open_[last_ticket_] = std::move(request);
   submit_(partition, std::move(x.request));
 }
 
@@ -103,8 +103,9 @@ void partition_clients::retry_waiting(const core::cluster_view& view,
 }
 
 void partition_clients::complete(core::routed_completion x) {
-  auto request = open_.extract(x.ticket);
-  respond(request.mapped(), to_answer(std::move(x), request.mapped().form));
+  auto request = std::move(open_.at(x.ticket));
+  open_.erase(x.ticket);
+  respond(request, to_answer(std::move(x), request.form));
 }
 
 } // namespace covey

@@ -5,10 +5,10 @@
 #include "covey/actors/consensus/client_translation.hpp"
 #include "covey/actors/node/grouped.hpp"
 #include "covey/actors/node/node_context.hpp"
+#include "covey/core/base/flat_table.hpp"
 #include "covey/messages/handles.hpp"
 
 #include <map>
-#include <unordered_map>
 
 namespace covey {
 
@@ -58,7 +58,7 @@ private:
   node_context_ptr node_;
   uint64_t max_retry_age_us_;
   submit_function submit_;
-  std::unordered_map<uint64_t, open_request> open_;
+  core::flat_table<open_request> open_;
   std::vector<waiting_request> waiting_;
   uint64_t last_ticket_ = 0;
 };

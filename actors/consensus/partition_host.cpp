@@ -2,6 +2,7 @@
 
 #include "covey/actors/node/outbox.hpp"
 #include "covey/actors/node/ttl_clock.hpp"
+#include "covey/core/base/spare_batches.hpp"
 #include "covey/core/consensus/frame_routing.hpp"
 
 namespace covey {
@@ -175,17 +176,18 @@ void partition_host_state::receive(partition_frame frame) {
                == caf::actor_cast<caf::actor_control_block*>(x);
       });
   if (is_from_host) {
-    is_valid = partitions_->receive(frame.peer, std::move(frame.bytes));
+    is_valid = partitions_->receive(frame.peer, frame.bytes);
   } else {
     auto parts
       = core::route_frame(std::move(frame.bytes), node_->worker.count());
     is_valid = !parts.empty();
     for (auto& [worker, bytes] : parts)
       if (worker == node_->worker.index)
-        is_valid = partitions_->receive(frame.peer, std::move(bytes));
+        is_valid = partitions_->receive(frame.peer, bytes);
       else
         self_->send(hosts_.at(worker),
                     partition_frame{frame.peer, std::move(bytes)});
+    recycle(parts);
   }
   if (!is_valid)
     node_->log->warn(
@@ -227,6 +229,8 @@ void partition_host_state::run_turn() {
       self_->send(link->second, partition_frame{peer, std::move(bytes)});
   for (auto& x : out.completions)
     clients_->complete(std::move(x));
+  recycle(out.frames);
+  recycle(out.completions);
   clients_->responses.take_all([this](const auto& to, auto responses) {
     self_->send(to, client_answers{std::move(responses)});
   });
@@ -268,6 +272,7 @@ partition_host_actor::behavior_type partition_host_state::handlers() {
       auto now_ms = now_us() / 1000;
       for (auto& op : batch.ops)
         clients_->add(batch.from, std::move(op), *view_, now_ms);
+      recycle(batch.ops);
       schedule_turn();
     },
     [this](partition_frame& frame) {
@@ -325,6 +330,7 @@ partition_host_actor::behavior_type partition_host_state::start(
   replicas.budget = node->cluster.partition_hosts.budget;
   config_.partitions.survey = node->cluster.partition_hosts.survey;
   auto& execution = replicas.execution;
+  execution.procedures = node->procedures;
   execution.now_us = [this] {
     return now_us();
   };

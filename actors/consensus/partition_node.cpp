@@ -1,6 +1,7 @@
 #include "covey/actors/consensus/partition_node.hpp"
 
 #include "covey/core/base/check.hpp"
+#include "covey/core/base/spare_batches.hpp"
 
 namespace covey {
 
@@ -11,6 +12,10 @@ bool are_all_in(const core::host_share& share, const std::vector<Item>& items) {
   return std::all_of(items.begin(), items.end(), [&](const Item& x) {
     return share.has(x.partition);
   });
+}
+
+bool is_empty(const core::host_frame& x) {
+  return x.messages.empty() && x.batches.empty() && x.responses.empty();
 }
 
 } // namespace
@@ -91,7 +96,7 @@ void partition_node::send_batch(core::member_index to, core::batch x) {
   if (to == self_)
     take_batch(self_, std::move(x));
   else
-    frames_[to].batches.push_back(std::move(x));
+    add_to_batch(frames_[to].batches, std::move(x));
 }
 
 void partition_node::query_settings() {
@@ -105,7 +110,7 @@ void partition_node::respond(core::member_index to, core::batch_response x) {
   if (to == self_)
     take_response(self_, x);
   else
-    frames_[to].responses.push_back(std::move(x));
+    add_to_batch(frames_[to].responses, std::move(x));
 }
 
 void partition_node::take_batch(core::member_index from, core::batch x) {
@@ -150,6 +155,7 @@ bool partition_node::receive(core::member_index from,
     take_batch(from, std::move(batch));
   for (const auto& response : x->responses)
     take_response(from, response);
+  core::recycle_vectors(*x);
   return true;
 }
 
@@ -159,6 +165,8 @@ void partition_node::disconnected(core::member_index peer) {
 }
 
 void partition_node::tick(const node_conditions& now) {
+  for (auto i = frames_.begin(); i != frames_.end();)
+    i = is_empty(i->second) ? frames_.erase(i) : std::next(i);
   router_.tick(now_ms());
   query_settings();
   // A host that shares no group with this one may just have nothing to say.
@@ -187,11 +195,13 @@ void partition_node::run_replicas(const node_conditions& now, output& out) {
   peers_are_stale_ = true;
   out.exhausted = std::move(turn.exhausted);
   for (auto& [to, message] : turn.messages)
-    frames_[to].messages.push_back(std::move(message));
+    add_to_batch(frames_[to].messages, std::move(message));
   for (const auto& x : turn.leaders)
     router_.on_leader(x.partition, x.leader, x.term, now_ms());
   for (auto& [to, response] : turn.responses)
     respond(to, std::move(response));
+  recycle(turn.messages);
+  recycle(turn.responses);
   if (auto sequence = replicas_->store().sequence();
       sequence > requested_flush_)
     out.flush = requested_flush_ = sequence;
@@ -200,8 +210,10 @@ void partition_node::run_replicas(const node_conditions& now, output& out) {
 partition_node::output partition_node::run_turn(const node_conditions& now) {
   output out;
   auto send_batches = [this] {
-    for (auto& [to, batch] : router_.take_batches(now_ms()))
+    auto batches = router_.take_batches(now_ms());
+    for (auto& [to, batch] : batches)
       send_batch(to, std::move(batch));
+    recycle(batches);
   };
   send_batches();
   if (replicas_ && replicas_->has_work() && !replicas_->store().failed())
@@ -214,13 +226,16 @@ partition_node::output partition_node::run_turn(const node_conditions& now) {
   out.completions = router_.take_completions();
   core::frame_header header{life_, view_->id().number, options_.replicas.share};
   for (auto to : std::exchange(heartbeats_, {}))
-    out.frames.emplace_back(to,
-                            core::encode(core::host_frame{header, {}, {}, {}}));
+    add_to_batch(out.frames,
+                 {to, core::encode(core::host_frame{header, {}, {}, {}})});
   for (auto& [to, frame] : frames_) {
+    if (is_empty(frame))
+      continue;
     frame.header = header;
-    out.frames.emplace_back(to, core::encode(frame));
+    core::append_encoded(frame, frame_buffer_);
+    add_to_batch(out.frames, {to, core::shared_bytes::take(frame_buffer_)});
+    core::recycle_vectors(frame);
   }
-  frames_.clear();
   return out;
 }
 

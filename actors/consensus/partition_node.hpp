@@ -24,7 +24,7 @@ class partition_node {
 public:
   struct output {
     /// Encoded `core::host_frame`s.
-    std::vector<std::pair<core::member_index, std::string>> frames;
+    std::vector<std::pair<core::member_index, core::shared_bytes>> frames;
     std::vector<core::routed_completion> completions;
     /// As in `turn_output`.
     std::vector<core::partition_id> exhausted;
@@ -94,7 +94,9 @@ private:
   /// Who gets heartbeats, and whether that may be out of date.
   std::set<core::member_index> peers_;
   bool peers_are_stale_ = true;
+  /// Empty frames are removed on ticks, not in each turn.
   std::map<core::member_index, core::host_frame> frames_;
+  std::string frame_buffer_;
   /// Heartbeats are frames of their own, because the peer may have to pass them
   /// to several hosts.
   std::set<core::member_index> heartbeats_;

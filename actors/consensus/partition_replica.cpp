@@ -1,5 +1,7 @@
 #include "covey/actors/consensus/partition_replica.hpp"
 
+#include "covey/core/base/spare_batches.hpp"
+
 namespace covey {
 
 namespace {
@@ -87,6 +89,7 @@ size_t partition_replica::execute(core::execution_context context,
         {0, 0, response_to(x, core::batch_response::kind::executed)});
       held_.back().response.second.results = std::move(*results);
     }
+    recycle(x.batch.items);
   }
   size_t deleted = 0;
   // Garbage is collected in a read-only keyspace, too.
@@ -137,13 +140,16 @@ uint64_t partition_replica::finish(std::vector<core::group_message>& messages,
     auto* step = std::get_if<core::raft::snapshot_step>(&x.body);
     if (step != nullptr && step->has_page)
       store_.fill_page(space_, *step);
-    messages.push_back({id_, std::move(x)});
+    add_to_batch(messages, {id_, std::move(x)});
   }
+  recycle(out.messages);
+  recycle(out.appended);
+  recycle(out.committed);
   const auto* leader = raft_.as_leader();
   const auto& group = raft_.group();
   if (executor_ && (leader == nullptr || executor_term_ != group.term))
     end_leadership(responses);
-  if (leader == nullptr || is_closed())
+  if ((leader == nullptr || is_closed()) && !queue_.empty())
     for (const auto& x : std::exchange(queue_, {}))
       responses.push_back(response_to(x, core::batch_response::kind::refused));
   if (leader == nullptr || !executor_)
@@ -155,7 +161,7 @@ uint64_t partition_replica::finish(std::vector<core::group_message>& messages,
       ++i;
       continue;
     }
-    responses.push_back(std::move(i->response));
+    add_to_batch(responses, std::move(i->response));
     i = held_.erase(i);
   }
   return out.write;

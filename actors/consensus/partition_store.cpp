@@ -17,6 +17,8 @@ constexpr char entry_tag = 'l';
 constexpr char garbage_tag = 'g';
 constexpr uint8_t state_format = 1;
 
+constexpr size_t max_entry_header_bytes = 32;
+constexpr size_t max_kept_buffer_bytes = 256 << 10;
 constexpr size_t max_page_rows = 4096;
 constexpr size_t max_collected_rows = 2000;
 
@@ -231,10 +233,11 @@ void partition_store::write(const core::partition_id& id, uint32_t& space,
   for (auto [first, last] : out.erased)
     for (auto index = first; index <= last; ++index)
       put(raft_log, entry_key(space, index), std::nullopt);
-  std::string bytes;
+  auto& bytes = row_buffer_;
   core::byte_writer writer{bytes};
   for (const auto& entry : out.appended) {
     bytes.clear();
+    bytes.reserve(entry.effects.size() + max_entry_header_bytes);
     core::raft::write_entry(writer, entry);
     put(raft_log, entry_key(space, entry.index), bytes);
   }
@@ -247,6 +250,8 @@ void partition_store::write(const core::partition_id& id, uint32_t& space,
     core::raft::write_state(writer, *out.state);
     put(raft_log, state_key(id), bytes);
   }
+  if (bytes.capacity() > max_kept_buffer_bytes)
+    std::string{}.swap(bytes);
   needs_flush_ = needs_flush_ || out.write != 0;
 }
 

@@ -116,6 +116,7 @@ private:
   /// The first row of `garbage_.front()` that is left, in each table.
   std::string garbage_cursors_[2];
   std::string key_;
+  std::string row_buffer_;
 };
 
 } // namespace covey

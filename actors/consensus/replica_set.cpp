@@ -1,5 +1,7 @@
 #include "covey/actors/consensus/replica_set.hpp"
 
+#include "covey/core/base/spare_batches.hpp"
+
 namespace covey {
 
 namespace {
@@ -267,8 +269,9 @@ void replica_set::finish(const core::partition_id& id, hosted& x,
       activity_.snapshot_bytes += step->page.size();
     }
     if (auto to = member_of(message.body.to))
-      out.messages.emplace_back(*to, std::move(message));
+      add_to_batch(out.messages, {*to, std::move(message)});
   }
+  recycle(messages);
   const auto& raft = x.replica->raft();
   activity_.elections
     += raft.elections() - std::exchange(x.elections, raft.elections());
@@ -284,7 +287,7 @@ turn_output replica_set::run_turn(const node_conditions& now) {
   out.exhausted = std::exchange(newly_exhausted_, {});
   std::vector<std::pair<core::partition_id, hosted*>> active;
   for (const auto& id : dirty_)
-    active.emplace_back(id, &replicas_.at(id));
+    add_to_batch(active, {id, &replicas_.at(id)});
   dirty_.clear();
   changed_ = true;
   // No partition is always last when a turn runs out of time or chores.
@@ -320,6 +323,7 @@ turn_output replica_set::run_turn(const node_conditions& now) {
   }
   for (auto& [member, response] : out.responses)
     describe_leader(response);
+  recycle(active);
   return out;
 }
 

@@ -4,6 +4,7 @@
 
 #include "covey/actors/consensus/partition_replica.hpp"
 #include "covey/actors/node/partition_report.hpp"
+#include "covey/core/base/flat_set.hpp"
 #include "covey/core/changes/partition_placement.hpp"
 #include "covey/core/consensus/host_monitor.hpp"
 #include "covey/core/consensus/replica_budget.hpp"
@@ -141,7 +142,7 @@ private:
   std::unordered_map<core::raft::voter_id, core::member_index> members_;
   std::map<uint64_t, const core::placed_keyspace*> instances_;
   std::map<core::partition_id, hosted> replicas_;
-  std::set<core::partition_id> dirty_;
+  core::flat_set<core::partition_id> dirty_;
   /// Responses that need no replica.
   std::vector<addressed_response> reports_;
   std::deque<pending_flush> unflushed_;

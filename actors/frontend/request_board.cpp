@@ -1,6 +1,7 @@
 #include "covey/actors/frontend/request_board.hpp"
 
 #include "covey/core/base/hash.hpp"
+#include "covey/core/base/spare_batches.hpp"
 
 namespace covey {
 
@@ -8,35 +9,39 @@ namespace {
 
 constexpr uint64_t max_admission_wait_ms = 10'000;
 
+client_answer overload_error(uint64_t id) {
+  client_answer result;
+  result.id = id;
+  result.code = errc::overloaded;
+  result.text = "the node is overloaded and did not execute the request: "
+                "reduce the load or add nodes";
+  return result;
+}
+
 } // namespace
 
-void request_board::add(std::vector<client_op> ops, answers_to done,
-                        uint64_t now_ms) {
-  if (ops.empty()) {
-    std::vector<client_answer> none;
-    done(none);
-    return;
+void request_board::add(client_op&& op, answer_to done, uint64_t now_ms) {
+  ticket id;
+  auto* x = rows_.add(id);
+  if (x == nullptr) {
+    auto error = overload_error(0);
+    error.verb = op.verb();
+    return done(error);
   }
-  auto group = std::make_shared<waiting>();
-  group->answers.resize(ops.size());
-  group->missing = ops.size();
-  group->done = std::move(done);
-  group->deadline_ms = now_ms + max_admission_wait_ms;
-  for (uint32_t i = 0; i < ops.size(); ++i) {
-    auto& op = ops[i];
-    op.id = ++last_;
-    // Reads of a hot key do not wait behind its writes.
-    auto lane
-      = core::hash64(op.key) + op.keyspace + static_cast<uint64_t>(op.verb());
-    // A hot key does not slow down a partition.
-    if (op.is<partition_operation>())
-      lane = op.id;
-    if (op.verb() == client_verb::get)
-      queue_.add(op.id, lane, std::nullopt);
-    else
-      queue_.add(op.id, lane, op.payload().size() + op.page_bytes());
-    rows_.emplace(last_, row{group, i, std::move(op), {}});
-  }
+  op.id = id.pack();
+  // A hot key does not slow down a partition. Elsewhere, its reads do not wait
+  // behind its writes.
+  auto lane
+    = op.is<partition_operation>()
+        ? op.id
+        : core::hash64(op.key) + op.keyspace + static_cast<uint64_t>(op.verb());
+  if (op.verb() == client_verb::get)
+    queue_.add(op.id, lane, std::nullopt);
+  else
+    queue_.add(op.id, lane, op.payload().size() + op.page_bytes());
+  x->op = std::move(op);
+  x->done = std::move(done);
+  x->deadline_ms = now_ms + max_admission_wait_ms;
 }
 
 std::vector<client_op>
@@ -44,33 +49,28 @@ request_board::take_ops(const core::request_queue::window& room,
                         uint64_t now_ms) {
   std::vector<client_op> result;
   while (auto id = queue_.next(room, now_ms)) {
-    auto& x = rows_.at(*id);
-    if (now_ms <= x.group->deadline_ms) {
+    auto& x = *rows_.find(ticket::unpack(*id));
+    if (now_ms <= x.deadline_ms) {
       x.sent_ms = now_ms;
-      result.push_back(x.op);
+      add_to_batch(result, x.op);
       continue;
     }
-    client_answer a;
-    a.id = *id;
-    a.code = errc::overloaded;
-    a.text = "the node is overloaded and did not execute the request: reduce "
-             "the load or add nodes";
-    complete(std::move(a));
+    auto error = overload_error(*id);
+    complete(error);
   }
   return result;
 }
 
-void request_board::answer(client_answer a, uint64_t now_ms) {
-  auto i = rows_.find(a.id);
-  if (i == rows_.end())
+void request_board::answer(client_answer&& a, uint64_t now_ms) {
+  auto* x = rows_.find(ticket::unpack(a.id));
+  if (x == nullptr)
     return;
-  auto& x = i->second;
   if (a.code == errc::overloaded && !a.maybe_written
-      && queue_.retry(a.id, now_ms, x.group->deadline_ms)) {
-    x.sent_ms.reset();
+      && queue_.retry(a.id, now_ms, x->deadline_ms)) {
+    x->sent_ms.reset();
     return;
   }
-  if (x.op.verb() == client_verb::get) {
+  if (x->op.verb() == client_verb::get) {
     // Nothing can be there.
     if (a.code == errc::empty_key)
       a.code = errc::none;
@@ -79,30 +79,32 @@ void request_board::answer(client_answer a, uint64_t now_ms) {
       bytes += value.size();
     queue_.observe_read(bytes);
   }
-  complete(std::move(a));
+  complete(a);
+  recycle(a.values);
 }
 
-void request_board::complete(client_answer a) {
-  auto entry = rows_.extract(a.id);
-  auto& x = entry.mapped();
-  queue_.remove(a.id);
+void request_board::complete(client_answer& a) {
+  auto id = ticket::unpack(a.id);
+  auto& x = *rows_.find(id);
   a.verb = x.op.verb();
-  x.group->answers[x.place] = std::move(a);
-  if (--x.group->missing == 0)
-    x.group->done(x.group->answers);
+  auto done = std::move(x.done);
+  rows_.remove(id);
+  queue_.remove(a.id);
+  done(a);
 }
 
 void request_board::expire(uint64_t sent_before_ms) {
   std::vector<uint64_t> lost;
-  for (const auto& [id, x] : rows_)
+  rows_.each([&](const ticket& id, const row& x) {
     if (x.sent_ms && *x.sent_ms < sent_before_ms)
-      lost.push_back(id);
+      lost.push_back(id.pack());
+  });
   for (auto id : lost) {
     client_answer a;
     a.id = id;
     a.code = errc::timed_out;
     a.maybe_written = true;
-    complete(std::move(a));
+    complete(a);
   }
 }
 

@@ -5,27 +5,26 @@
 
 #include "covey/core/flow/request_queue.hpp"
 #include "covey/messages/client_operations.hpp"
+#include "covey/messages/request_table.hpp"
 
 #include <cstdint>
 #include <functional>
-#include <memory>
 #include <optional>
-#include <unordered_map>
 #include <vector>
 
 namespace covey {
 
-using answers_to = std::function<void(std::vector<client_answer>&)>;
+using answer_to = std::function<void(client_answer&)>;
 
 /// Turns overload into back-pressure: requests wait until the node has room,
 /// and those it refuses without executing them are retried.
 class request_board {
 public:
-  void add(std::vector<client_op> ops, answers_to done, uint64_t now_ms);
+  void add(client_op&& op, answer_to done, uint64_t now_ms);
   /// The requests to send now. Fails those that have waited too long.
   std::vector<client_op> take_ops(const core::request_queue::window& room,
                                   uint64_t now_ms);
-  void answer(client_answer a, uint64_t now_ms);
+  void answer(client_answer&& a, uint64_t now_ms);
   /// Reports the outcome of requests sent before that time as unknown.
   void expire(uint64_t sent_before_ms);
   /// If so, `take_ops` must be called again soon, even without a response.
@@ -34,26 +33,20 @@ public:
   }
 
 private:
-  struct waiting {
-    std::vector<client_answer> answers;
-    size_t missing = 0;
-    answers_to done;
+  struct row {
+    client_op op;
+    answer_to done;
     /// Nothing is sent after this.
     uint64_t deadline_ms = 0;
-  };
-  struct row {
-    std::shared_ptr<waiting> group;
-    uint32_t place = 0;
-    client_op op;
     /// Set while it is in flight.
     std::optional<uint64_t> sent_ms;
   };
 
-  void complete(client_answer a);
+  void complete(client_answer& a);
 
-  std::unordered_map<uint64_t, row> rows_;
+  /// The ID of a request is its packed ticket.
+  request_table<row> rows_;
   core::request_queue queue_;
-  uint64_t last_ = 0;
 };
 
 } // namespace covey

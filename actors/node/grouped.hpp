@@ -2,8 +2,8 @@
 
 #pragma once
 
-#include <algorithm>
-#include <cstddef>
+#include "covey/core/base/spare_batches.hpp"
+
 #include <utility>
 #include <vector>
 
@@ -20,27 +20,20 @@ public:
         group.second.push_back(std::move(item));
         return;
       }
-    groups_.emplace_back(to, std::vector<Item>{});
-    groups_.back().second.reserve(expected_);
+    add_to_batch(groups_, {to, spare_batch<Item>()});
     groups_.back().second.push_back(std::move(item));
   }
 
   /// Calls `f(handle, items)` for each and forgets them.
   template <class F>
   void take_all(F f) {
-    for (auto& [to, items] : groups_) {
-      expected_ = std::min(items.size() + items.size() / 2, max_expected);
+    for (auto& [to, items] : groups_)
       f(to, std::move(items));
-    }
-    groups_.clear();
+    recycle(groups_);
   }
 
 private:
-  static constexpr size_t max_expected = 32;
-
   std::vector<std::pair<Handle, std::vector<Item>>> groups_;
-  /// Room that a new group starts with, judging by the last one.
-  size_t expected_ = 1;
 };
 
 } // namespace covey

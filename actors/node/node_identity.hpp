@@ -9,12 +9,18 @@
 #include <string>
 #include <vector>
 
+namespace covey::core {
+class procedure_table;
+}
+
 namespace covey {
 
 struct node_identity {
   core::member_index self = 0;
   /// Version and commit of this program.
   std::string build;
+  /// What the executors of all policies run. It has static storage.
+  const core::procedure_table* procedures = nullptr;
   /// 0: the Redis port is off.
   uint16_t redis_port = 0;
   /// Where Redis clients are sent. An empty host is the member's own address.

@@ -40,7 +40,8 @@ ticker_actor::behavior_type ticker(ticker_actor::pointer self,
       auto now_ms = clock_ms(self->clock());
       for (auto& x : all)
         if ((!x.needs_tick || x.needs_tick(now_ms)) && !x.waits()) {
-          x.last = caf::make_message(tick_atom::value);
+          if (x.last.empty())
+            x.last = caf::make_message(tick_atom::value);
           caf::anon_send(x.handle, x.last);
         }
       self->delayed_send(self, period, tick_atom::value);

@@ -37,10 +37,10 @@ void blocking_commands::attempt(const core::wait_queues::attempts& ids) {
     const auto& x = waiters_.at(id);
     core::command_list request{
       core::command_mode::blocking, {}, {x.line}, host_.self()};
-    host_.ask({operation_factory{x.keyspace, {}}.at_leader(
-                x.key, x.slot, request, x.spec->writes)},
-              [this, id](auto& answers) {
-                complete(id, answers.front());
+    host_.ask(operation_factory{x.keyspace, {}}.at_leader(
+                x.key, x.slot, request, x.spec->writes),
+              [this, id](client_answer& a) {
+                complete(id, a);
               });
   }
 }
@@ -51,7 +51,8 @@ void blocking_commands::complete(waiter_id id, client_answer& response) {
   auto blocks = std::exchange(events.blocks, {});
   // A blocking command publishes nothing that its reply would have to wait for.
   host_.pubsub().dispatch(x.keyspace, std::move(events), [] {});
-  auto replies = core::decode_reply(response.reply).value_or(core::reply{});
+  auto replies
+    = core::decode_reply(response.reply.view()).value_or(core::reply{});
   auto result = replies.items.empty() ? error_of(response)
                                       : std::move(replies.items.front());
   // As in Redis, a pop goes on waiting when its key gets another type.

@@ -3,7 +3,7 @@
 
 #include "covey/actors/redis/key_batch.hpp"
 #include "covey/core/redis/arguments.hpp"
-#include "covey/core/types/row_commands.hpp"
+#include "covey/core/redis/rows/row_commands.hpp"
 
 #include <algorithm>
 

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/actors/frontend/port_session.hpp"
 #include "covey/actors/redis/multi_queue.hpp"
 #include "covey/actors/redis/partition_pipeline.hpp"
 #include "covey/actors/redis/redis_transaction.hpp"
@@ -12,7 +13,8 @@
 namespace covey::redis {
 
 /// Shared by the session and a running EXEC or WATCH, which may outlive it.
-struct connection_state : std::enable_shared_from_this<connection_state> {
+struct connection_state : connection_flags,
+                          std::enable_shared_from_this<connection_state> {
   explicit connection_state(redis_client initial)
     : client(std::move(initial)) {}
   ~connection_state() {
@@ -48,10 +50,6 @@ struct connection_state : std::enable_shared_from_this<connection_state> {
   uint64_t opened_us = 0;
   uint64_t active_us = 0;
   std::string_view last_command;
-  /// No more commands start; the connection closes after the last reply.
-  bool closing = false;
-  /// The client has disconnected, so its remaining commands do not block.
-  bool has_left = false;
 };
 
 } // namespace covey::redis

@@ -1,6 +1,6 @@
 // DUMP, RESTORE and MEMORY USAGE in leaderless keyspaces.
 
-#include "covey/core/types/dump_commands.hpp"
+#include "covey/core/redis/rows/dump_commands.hpp"
 
 #include "covey/actors/redis/redis_commands.hpp"
 #include "covey/core/rdb/payload.hpp"
@@ -56,17 +56,17 @@ void memory_usage(redis_call& call) {
   }
   auto op = call.operations().get(call.arguments[2]);
   op.as<client_get>().records = true;
-  call.host.ask({std::move(op)}, [bytes = call.arguments[2].size(),
-                                  done = std::move(call.done)](auto& answers) {
-    const auto& a = answers.front();
-    if (a.code != errc::none)
-      done(error_of(a));
-    else if (a.values.empty() || a.entries.empty())
-      done(reply{});
-    else
-      done(reply::integer(
-        static_cast<int64_t>(bytes + a.entries.front().record.size())));
-  });
+  call.host.ask(
+    std::move(op), [bytes = call.arguments[2].size(),
+                    done = std::move(call.done)](const client_answer& a) {
+      if (a.code != errc::none)
+        done(error_of(a));
+      else if (a.values.empty() || a.entries.empty())
+        done(reply{});
+      else
+        done(reply::integer(
+          static_cast<int64_t>(bytes + a.entries.front().record.size())));
+    });
 }
 
 } // namespace

@@ -13,11 +13,9 @@ public:
     while (!failed() && next_ < batch_.size && in_flight_ < max_in_flight) {
       ++in_flight_;
       auto index = next_++;
-      std::vector<client_op> ops;
-      ops.push_back(batch_.request(index));
-      host_.ask(std::move(ops),
-                [self = shared_from_this(), index](auto& answers) {
-                  self->receive(index, answers.front());
+      host_.ask(batch_.request(index),
+                [self = shared_from_this(), index](client_answer& a) {
+                  self->receive(index, a);
                 });
     }
     if (in_flight_ == 0)

@@ -3,7 +3,7 @@
 #include "covey/actors/redis/key_batch.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/object_command.hpp"
-#include "covey/core/types/row_commands.hpp"
+#include "covey/core/redis/rows/row_commands.hpp"
 
 #include <string_view>
 #include <unordered_set>
@@ -87,10 +87,9 @@ void object(redis_call& call) {
     return call.done(std::move(*early));
   if (auto part = core::lower(call.arguments[1]); part != "encoding") {
     auto op = call.operations().get(call.arguments[2]);
-    call.host.ask({std::move(op)},
+    call.host.ask(std::move(op),
                   [usage = core::object_usage(part),
-                   done = std::move(call.done)](auto& answers) {
-                    const auto& a = answers.front();
+                   done = std::move(call.done)](const client_answer& a) {
                     done(a.code != errc::none ? error_of(a)
                          : a.values.empty()   ? reply{}
                                               : usage);
@@ -104,8 +103,7 @@ void object(redis_call& call) {
 /// COVEY.GET key: the context, and all values.
 void get_all(redis_call& call) {
   auto op = call.operations().get_siblings(std::move(call.arguments[1]));
-  call.host.ask({std::move(op)}, [done = std::move(call.done)](auto& answers) {
-    auto& a = answers.front();
+  call.host.ask(std::move(op), [done = std::move(call.done)](client_answer& a) {
     if (a.code != errc::none) {
       done(error_of(a));
       return;
@@ -121,8 +119,7 @@ void get_all(redis_call& call) {
 void write_with(redis_call call, client_put body) {
   auto op = call.operations().put_with_context(std::move(call.arguments[1]),
                                                std::move(body));
-  call.host.ask({std::move(op)}, [done = std::move(call.done)](auto& answers) {
-    auto& a = answers.front();
+  call.host.ask(std::move(op), [done = std::move(call.done)](client_answer& a) {
     done(a.code == errc::none ? reply::bulk(std::move(a.context))
                               : error_of(a));
   });
@@ -169,7 +166,7 @@ void sum_over_keys(redis_call& call) {
   batch.consume = [spec, keys, total, context = context_of(call.host)](
                     size_t i, client_answer& a) {
     if (spec->writes) {
-      *total += core::decode_reply(a.reply).value_or(reply{}).number;
+      *total += core::decode_reply(a.reply.view()).value_or(reply{}).number;
     } else {
       auto state = state_of(a);
       std::vector<std::string> line{std::string{spec->name}, (*keys)[i]};

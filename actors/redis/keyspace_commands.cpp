@@ -3,7 +3,7 @@
 #include "covey/actors/redis/partition_commands.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/glob.hpp"
-#include "covey/core/types/row_commands.hpp"
+#include "covey/core/redis/rows/row_commands.hpp"
 
 #include <algorithm>
 #include <memory>
@@ -66,58 +66,58 @@ struct walk {
 void go_on(const std::shared_ptr<walk>& x) {
   if (!*x->is_wanted)
     return;
-  x->host.ask({x->operations.scan(x->after_key, x->page)}, [x](auto& answers) {
-    const auto& a = answers.front();
-    if (a.code != errc::none) {
-      x->fail(error_of(a));
-      return;
-    }
-    core::bounded_glob glob;
-    auto next_slot = a.next_slot;
-    x->after_key = a.next_after_key;
-    for (const auto& entry : a.entries) {
-      if (auto slot = core::slot_of(entry.key, x->hash_tags);
-          slot > x->last_slot) {
-        next_slot = slot;
-        x->after_key.clear();
-        break;
+  x->host.ask(
+    x->operations.scan(x->after_key, x->page), [x](const client_answer& a) {
+      if (a.code != errc::none) {
+        x->fail(error_of(a));
+        return;
       }
-      if (entry.values.empty() || !glob.matches(x->pattern, entry.key)
-          || (!x->kind.empty()
-              && x->kind != to_string(core::kind_of(entry.values.front()))))
-        continue;
-      if (++x->count == x->wanted)
-        x->last_slot = core::slot_of(entry.key, x->hash_tags);
-      if (x->counts_only)
-        continue;
-      x->keys.push_back(reply::bulk(entry.key));
-      x->key_bytes += entry.key.size();
-    }
-    x->kept.resize(x->key_bytes + x->keys.size() * sizeof(reply));
-    const auto* error
-      = glob.exhausted() ? core::bounded_glob::too_complex
-        : x->key_bytes > x->host.most_answer_bytes()
-          ? "ERR the reply is too large: use SCAN with a small COUNT"
-        : x->host.memory().must_release(x->kept.bytes()) ? client_memory_full
-                                                         : nullptr;
-    if (error != nullptr) {
-      x->fail(reply::error(error));
-      return;
-    }
-    x->pages -= x->pages > 0 ? 1 : 0;
-    x->page.slot = static_cast<uint16_t>(next_slot);
-    x->page.max_bytes = std::min(x->page.max_bytes * 2, page_bytes);
-    auto ends = next_slot >= core::slot_count;
-    // Within a slot there is no number that says where to go on.
-    auto enough = x->count >= x->wanted || x->pages == 0;
-    if (ends || (enough && x->after_key.empty())
-        || x->keys.size() > most_keys) {
-      x->page.slot = ends ? 0 : x->page.slot;
-      x->done(*x, nullptr);
-      return;
-    }
-    go_on(x);
-  });
+      core::bounded_glob glob;
+      auto next_slot = a.next_slot;
+      x->after_key = a.next_after_key;
+      for (const auto& entry : a.entries) {
+        if (auto slot = core::slot_of(entry.key, x->hash_tags);
+            slot > x->last_slot) {
+          next_slot = slot;
+          x->after_key.clear();
+          break;
+        }
+        if (entry.values.empty() || !glob.matches(x->pattern, entry.key)
+            || (!x->kind.empty()
+                && x->kind != to_string(core::kind_of(entry.values.front()))))
+          continue;
+        if (++x->count == x->wanted)
+          x->last_slot = core::slot_of(entry.key, x->hash_tags);
+        if (x->counts_only)
+          continue;
+        x->keys.push_back(reply::bulk(entry.key));
+        x->key_bytes += entry.key.size();
+      }
+      x->kept.resize(x->key_bytes + x->keys.size() * sizeof(reply));
+      const auto* error
+        = glob.exhausted() ? core::bounded_glob::too_complex
+          : x->key_bytes > x->host.most_answer_bytes()
+            ? "ERR the reply is too large: use SCAN with a small COUNT"
+          : x->host.memory().must_release(x->kept.bytes()) ? client_memory_full
+                                                           : nullptr;
+      if (error != nullptr) {
+        x->fail(reply::error(error));
+        return;
+      }
+      x->pages -= x->pages > 0 ? 1 : 0;
+      x->page.slot = static_cast<uint16_t>(next_slot);
+      x->page.max_bytes = std::min(x->page.max_bytes * 2, page_bytes);
+      auto ends = next_slot >= core::slot_count;
+      // Within a slot there is no number that says where to go on.
+      auto enough = x->count >= x->wanted || x->pages == 0;
+      if (ends || (enough && x->after_key.empty())
+          || x->keys.size() > most_keys) {
+        x->page.slot = ends ? 0 : x->page.slot;
+        x->done(*x, nullptr);
+        return;
+      }
+      go_on(x);
+    });
 }
 
 void scan(redis_call& call) {

@@ -1,7 +1,7 @@
 #include "covey/actors/redis/leaderless_rules.hpp"
 
 #include "covey/actors/redis/key_batch.hpp"
-#include "covey/core/mergeable/merge_commands.hpp"
+#include "covey/core/redis/merge_commands.hpp"
 #include "covey/core/updates/update_level.hpp"
 
 #include <algorithm>

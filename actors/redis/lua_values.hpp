@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/core/redis/reply.hpp"
+#include "covey/core/types/reply.hpp"
 
 #include <cstddef>
 #include <lua.hpp>

@@ -2,7 +2,7 @@
 
 #include "covey/actors/redis/partition_pipeline.hpp"
 #include "covey/core/redis/arguments.hpp"
-#include "covey/core/types/row_commands.hpp"
+#include "covey/core/redis/rows/row_commands.hpp"
 
 #include <memory>
 
@@ -21,14 +21,13 @@ bool is_mergeable_database(const redis_host& host, size_t database) {
 /// nil if its conditions do not hold, or with an error.
 void write_if(const redis_call& call, core::transaction body,
               reply on_success) {
-  call.host.ask(
-    {call.operations().conditional_write(std::move(body))},
-    [on_success = std::move(on_success), done = call.done](auto& answers) {
-      const auto& a = answers.front();
-      done(a.code != errc::none ? error_of(a)
-           : a.outcome->applied ? on_success
-                                : reply{});
-    });
+  call.host.ask(call.operations().conditional_write(std::move(body)),
+                [on_success = std::move(on_success),
+                 done = call.done](const client_answer& a) {
+                  done(a.code != errc::none ? error_of(a)
+                       : a.outcome->applied ? on_success
+                                            : reply{});
+                });
 }
 
 /// Writes what `from` has to `to`, in the database of the client, if that fits
@@ -94,9 +93,9 @@ public:
       return;
     }
     auto get = call_.operations().get(from());
-    call_.host.ask({std::move(get)},
-                   [self = shared_from_this()](auto& answers) {
-                     self->found(answers.front());
+    call_.host.ask(std::move(get),
+                   [self = shared_from_this()](client_answer& a) {
+                     self->found(a);
                    });
   }
 

@@ -2,7 +2,7 @@
 
 #include "covey/actors/redis/redis_commands.hpp"
 #include "covey/core/redis/replace_command.hpp"
-#include "covey/core/types/row_commands.hpp"
+#include "covey/core/redis/rows/row_commands.hpp"
 
 #include <algorithm>
 #include <memory>

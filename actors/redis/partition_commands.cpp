@@ -203,7 +203,7 @@ void run_on_all_partitions(redis_host& host, const core::keyspace& ks,
       request.spec->writes);
   };
   batch.consume = [result](size_t, client_answer& a) {
-    auto replies = core::decode_reply(a.reply).value_or(reply{});
+    auto replies = core::decode_reply(a.reply.view()).value_or(reply{});
     for (auto& x : replies.items) {
       x.number += result->number;
       *result = std::move(x);

@@ -1,7 +1,9 @@
 #include "covey/actors/redis/partition_pipeline.hpp"
 
+#include "covey/actors/redis/command_slots.hpp"
 #include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/actors/redis/scripts.hpp"
+#include "covey/core/base/spare_batches.hpp"
 #include "covey/core/changes/partition_placement.hpp"
 #include "covey/core/redis/arguments.hpp"
 
@@ -15,6 +17,9 @@ using core::reply;
 
 /// Of the commands in one request, unless a single one is larger.
 constexpr size_t max_pipeline_request_bytes = 1 << 20;
+
+/// An idle connection keeps the memory of this many lanes.
+constexpr size_t max_idle_lanes = 2;
 
 size_t line_bytes(const std::vector<std::string>& line) {
   size_t result = 0;
@@ -44,7 +49,7 @@ bool runs_at_leader(const core::command_spec& spec,
 void slot_check::add(std::string_view key) {
   auto slot = has_one_partition_ ? uint16_t{0} : core::slot_of(key, true);
   if (!slot_)
-    key_ = key;
+    key_.assign(key);
   crosses_slots_ = crosses_slots_ || slot_.value_or(slot) != slot;
   slot_ = slot;
 }
@@ -70,8 +75,9 @@ reply prepare_for_leader(const redis_call& call, const core::command_spec& spec,
 
 void partition_pipeline::add(redis_call call, const core::keyspace& ks) {
   slot_check keys{ks};
-  for (auto key : call.spec->keys_in(call.arguments))
+  call.spec->for_each_key(call.arguments, [&keys](std::string_view key) {
     keys.add(key);
+  });
   auto error = keys.error();
   // Refused here, so that it does not fail the reads that share its request.
   if (ks.read_only && call.spec->writes)
@@ -82,71 +88,113 @@ void partition_pipeline::add(redis_call call, const core::keyspace& ks) {
     call.done(std::move(error));
     return;
   }
-  auto [entry, is_idle]
-    = lanes_.try_emplace(core::partition_of(ks, keys.slot()));
-  auto& to = entry->second;
-  to.key = keys.key();
-  if (is_idle) {
+  auto& to = lane_of(core::partition_of(ks, keys.slot()));
+  to.key.assign(keys.key_view());
+  if (to.commands.empty()) {
     to.keyspace = core::keyspace_id(ks.name);
     to.slot = keys.slot();
-    unsent_.push_back(entry->first);
   }
   to.commands.push_back(
     {std::move(call.arguments), std::move(call.done), call.spec->writes});
 }
 
-void partition_pipeline::flush(redis_host& host) {
-  for (auto partition : std::exchange(unsent_, {}))
-    send_next(host, partition);
+partition_pipeline::lane& partition_pipeline::lane_of(uint32_t partition) {
+  lane* unused = nullptr;
+  for (const auto& x : lanes_) {
+    if (!x->is_in_use)
+      unused = x.get();
+    else if (x->partition == partition)
+      return *x;
+  }
+  if (unused == nullptr) {
+    unused = lanes_.emplace_back(std::make_unique<lane>()).get();
+    unused->index = lanes_.size() - 1;
+  }
+  unused->partition = partition;
+  unused->is_in_use = true;
+  add_to_batch(unsent_, unused);
+  return *unused;
 }
 
-void partition_pipeline::send_next(redis_host& host, uint32_t partition) {
-  auto& from = lanes_.at(partition);
+void partition_pipeline::flush(redis_host& host) {
+  if (unsent_.empty())
+    return;
+  auto lanes = std::exchange(unsent_, {});
+  for (auto* x : lanes)
+    send_next(host, *x);
+  recycle(lanes);
+}
+
+void partition_pipeline::send_next(redis_host& host, lane& from) {
   core::operation operation;
   auto& lines = std::get<core::command_list>(operation).commands;
   auto writes = false;
   size_t bytes = 0;
-  for (auto& x : from.commands) {
+  for (size_t i = 0; i < from.commands.size(); ++i) {
+    auto& x = from.commands[i];
     bytes += line_bytes(x.line);
-    if (!lines.empty() && bytes > max_pipeline_request_bytes)
+    if (i > 0 && bytes > max_pipeline_request_bytes)
       break;
     writes = writes || x.writes;
-    lines.push_back(std::move(x.line));
+    add_to_batch(lines, std::move(x.line));
   }
-  std::vector<client_op> ops;
-  ops.push_back(operation_factory{from.keyspace, {}}.at_leader(
-    from.key, from.slot, operation, writes));
+  auto& slots = host.slots();
+  core::append_operation(operation, slots.buffer);
+  auto op = operation_factory{from.keyspace, {}}.at_leader(
+    from.key, from.slot, core::shared_bytes::take(slots.buffer), writes);
   // The leader may stop early, and the rest must then be sent again.
-  for (size_t i = 0; i < lines.size(); ++i)
+  from.sent = lines.size();
+  for (size_t i = 0; i < from.sent; ++i)
     from.commands[i].line = std::move(lines[i]);
-  host.ask(std::move(ops), [self = shared_from_this(), &host, partition,
-                            sent = lines.size()](auto& answers) {
-    auto events = take_events(answers.front());
-    host.pubsub().dispatch(self->lanes_.at(partition).keyspace,
-                           std::move(events),
-                           [self, &host, partition, sent,
-                            response = std::move(answers.front())]() mutable {
-                             self->complete(host, partition, sent, response);
-                           });
+  recycle(lines);
+  ticket id;
+  // Each request has a running command, and that table has the same capacity.
+  auto* request = slots.partition_requests.add(id);
+  COVEY_CHECK(request != nullptr);
+  *request = {shared_from_this(), from.index};
+  host.ask(std::move(op), [&host, packed = id.pack()](client_answer& response) {
+    auto& requests = host.slots().partition_requests;
+    auto x = std::move(*requests.find(ticket::unpack(packed)));
+    requests.remove(ticket::unpack(packed));
+    x.pipeline->on_response(host, *x.pipeline->lanes_[x.lane], response);
   });
 }
 
-void partition_pipeline::complete(redis_host& host, uint32_t partition,
-                                  size_t sent, client_answer& response) {
-  auto& commands = lanes_.at(partition).commands;
-  auto replies = core::decode_reply(response.reply).value_or(reply{}).items;
+void partition_pipeline::on_response(redis_host& host, lane& from,
+                                     client_answer& response) {
+  auto events = take_events(response);
+  if (events.empty())
+    return complete(host, from, response);
+  host.pubsub().dispatch(from.keyspace, std::move(events),
+                         [self = shared_from_this(), &host, &from,
+                          response = std::move(response)]() mutable {
+                           self->complete(host, from, response);
+                         });
+}
+
+void partition_pipeline::complete(redis_host& host, lane& from,
+                                  client_answer& response) {
+  auto replies = spare_batch<reply>();
+  core::decode_items(response.reply.view(), replies);
   auto maybe_written = response.maybe_written;
+  auto count = replies.empty() ? from.sent : replies.size();
   // A reply may start further commands, which join this lane.
-  for (size_t i = 0; i < (replies.empty() ? sent : replies.size()); ++i) {
-    auto x = std::move(commands.front());
-    commands.pop_front();
+  for (size_t i = 0; i < count; ++i) {
+    auto x = from.commands.pop_front();
+    host.slots().recycle_arguments(x.line);
     response.maybe_written = maybe_written && x.writes;
     x.done(replies.empty() ? error_of(response) : std::move(replies[i]));
   }
-  if (commands.empty())
-    lanes_.erase(partition);
-  else
-    send_next(host, partition);
+  recycle(replies);
+  if (!from.commands.empty())
+    return send_next(host, from);
+  from.is_in_use = false;
+  auto is_in_use = [](const auto& x) {
+    return x->is_in_use;
+  };
+  if (lanes_.size() > max_idle_lanes
+      && std::none_of(lanes_.begin(), lanes_.end(), is_in_use))
+    lanes_.resize(max_idle_lanes);
 }
 
 } // namespace covey::redis

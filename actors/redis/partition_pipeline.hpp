@@ -3,11 +3,12 @@
 #pragma once
 
 #include "covey/actors/redis/redis_commands.hpp"
+#include "covey/core/base/inline_bytes.hpp"
+#include "covey/core/base/ring_queue.hpp"
 #include "covey/core/consensus/operation.hpp"
 
-#include <deque>
-#include <map>
 #include <memory>
+#include <vector>
 
 namespace covey::redis {
 
@@ -34,7 +35,10 @@ public:
     return slot_.value_or(0);
   }
   /// The first key, for the statistics of hot keys.
-  const std::string& key() const {
+  std::string key() const {
+    return key_.str();
+  }
+  std::string_view key_view() const {
     return key_;
   }
 
@@ -42,7 +46,7 @@ private:
   bool has_one_partition_;
   std::optional<uint16_t> slot_;
   bool crosses_slots_ = false;
-  std::string key_;
+  core::key_bytes key_;
 };
 
 /// Replaces a script's SHA-1 by its source, and restricts the script to the
@@ -70,19 +74,28 @@ private:
     bool writes = false;
   };
   struct lane {
+    /// In `lanes_`.
+    size_t index = 0;
+    uint32_t partition = 0;
     uint32_t keyspace = 0;
     uint16_t slot = 0;
     std::string key;
-    std::deque<command> commands;
+    core::ring_queue<command, 2 << 10> commands;
+    /// How many of the commands the request in flight has.
+    size_t sent = 0;
+    /// It has commands, or is delivering their replies. Otherwise any partition
+    /// may take it.
+    bool is_in_use = false;
   };
 
-  void send_next(redis_host& host, uint32_t partition);
-  void complete(redis_host& host, uint32_t partition, size_t sent,
-                client_answer& response);
+  /// The lane of the partition, which `flush` sends if it is new.
+  lane& lane_of(uint32_t partition);
+  void send_next(redis_host& host, lane& from);
+  void on_response(redis_host& host, lane& from, client_answer& response);
+  void complete(redis_host& host, lane& from, client_answer& response);
 
-  /// By partition; only those with commands.
-  std::map<uint32_t, lane> lanes_;
-  std::vector<uint32_t> unsent_;
+  std::vector<std::unique_ptr<lane>> lanes_;
+  std::vector<lane*> unsent_;
 };
 
 } // namespace covey::redis

@@ -38,7 +38,7 @@ void port_access::adopt(core::port_policy next) {
   policy_ = std::move(next);
   std::vector<std::shared_ptr<redis_session>> all;
   for (const auto& entry : host_.sessions())
-    all.push_back(entry.second->shared_from_this());
+    all.emplace_back(entry.second->shared_from_this(), entry.second);
   std::vector<redis_session*> revoked;
   for (const auto& session : all) {
     auto& client = session->client();

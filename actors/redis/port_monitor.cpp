@@ -1,22 +1,26 @@
 #include "covey/actors/redis/port_monitor.hpp"
 
+#include "covey/actors/redis/redis_commands.hpp"
+
 namespace covey::redis {
 
-command_trace port_monitor::begin(const core::command_spec& spec,
-                                  const std::vector<std::string>& line,
-                                  size_t database) const {
+void port_monitor::begin(command_trace& trace, const redis_request& request,
+                         size_t database) {
+  const auto& [line, spec] = request;
   // These commands may carry a password.
-  auto redacts = (spec.has(core::command_flag::no_auth) || spec.name == "acl")
-                 && line.size() > 1;
-  return {&spec, host_.now_us(),
-          redacts ? core::slow_log::summarize({line.front(), "(redacted)"})
-                  : core::slow_log::summarize(line),
-          spec.has(core::command_flag::db_option)
-            ? core::all_keyspaces
-            : std::string_view{host_.databases()[database]}};
+  if ((spec->has(flag::no_auth) || spec->name == "acl") && line.size() > 1)
+    core::slow_log::summarize({line.front(), "(redacted)"}, summary_buffer_);
+  else
+    core::slow_log::summarize(line, summary_buffer_);
+  trace.spec = spec;
+  trace.started_us = host_.now_us();
+  trace.summary.assign(summary_buffer_);
+  trace.keyspace = spec->has(flag::db_option)
+                     ? core::all_keyspaces
+                     : std::string_view{host_.databases()[database]};
 }
 
-void port_monitor::end(command_trace trace, const redis_client& client,
+void port_monitor::end(const command_trace& trace, const redis_client& client,
                        const core::reply& result) {
   if (result.is_error())
     statistics.count_error(result.text);
@@ -36,10 +40,17 @@ void port_monitor::end(command_trace trace, const redis_client& client,
     return;
   auto duration_us = host_.now_us() - trace.started_us;
   counters.duration_us += duration_us;
-  if (slow_commands.is_slow(duration_us))
-    slow_commands.add({host_.date_ms(), duration_us, std::move(trace.summary),
-                       client.address, client.name, std::string{trace.keyspace},
-                       trace.started_us + duration_us});
+  if (!slow_commands.is_slow(duration_us))
+    return;
+  auto& entry = entry_buffer_;
+  entry.date_ms = host_.date_ms();
+  entry.duration_us = duration_us;
+  entry.summary = trace.summary.view();
+  entry.client_address = client.address;
+  entry.client_name.assign(client.name, 0, core::slow_log::max_logged_bytes);
+  entry.keyspace = trace.keyspace;
+  entry.ended_us = trace.started_us + duration_us;
+  slow_commands.add(entry);
 }
 
 } // namespace covey::redis

@@ -3,11 +3,14 @@
 #pragma once
 
 #include "covey/actors/redis/key_counts.hpp"
+#include "covey/core/base/inline_bytes.hpp"
 #include "covey/core/redis/command_spec.hpp"
 #include "covey/core/redis/port_statistics.hpp"
 #include "covey/core/redis/slow_log.hpp"
 
 namespace covey::redis {
+
+struct redis_request;
 
 /// The version whose commands these are: clients refuse older ones.
 inline constexpr const char* redis_version = "7.0.15";
@@ -17,7 +20,7 @@ struct command_trace {
   /// Null for a request that could not be parsed.
   const core::command_spec* spec = nullptr;
   uint64_t started_us = 0;
-  std::string summary;
+  core::inline_bytes<223> summary;
   /// The keyspace that the arguments belong to.
   std::string_view keyspace;
   bool is_rejected = false;
@@ -29,10 +32,9 @@ class port_monitor {
 public:
   explicit port_monitor(redis_host& host) : keys(host), host_(host) {}
 
-  command_trace begin(const core::command_spec& spec,
-                      const std::vector<std::string>& line,
-                      size_t database) const;
-  void end(command_trace trace, const redis_client& client,
+  void begin(command_trace& trace, const redis_request& request,
+             size_t database);
+  void end(const command_trace& trace, const redis_client& client,
            const core::reply& result);
 
   core::port_statistics statistics;
@@ -44,6 +46,8 @@ public:
 
 private:
   redis_host& host_;
+  std::string summary_buffer_;
+  core::slow_log::entry entry_buffer_;
 };
 
 } // namespace covey::redis

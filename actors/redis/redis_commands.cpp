@@ -1,12 +1,13 @@
 #include "covey/actors/redis/redis_commands.hpp"
 
 #include "covey/actors/redis/blocked_clients.hpp"
+#include "covey/actors/redis/command_slots.hpp"
 #include "covey/actors/redis/connection_state.hpp"
 #include "covey/actors/redis/leaderless_rules.hpp"
 #include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/pack_arguments.hpp"
-#include "covey/core/types/row_commands.hpp"
+#include "covey/core/redis/rows/row_commands.hpp"
 #include "covey/core/updates/update_command.hpp"
 
 #include <algorithm>
@@ -21,15 +22,48 @@ using core::reply;
 void blind_write(redis_call& call) {
   core::pack_arguments(call.arguments);
   core::value_state state;
-  auto answer = call.spec->run({call.arguments, state, context_of(call.host)});
-  if (!state.changed) {
-    call.done(std::move(answer));
-    return;
+  auto answer = reply::ok();
+  // Without options there is nothing to check.
+  auto is_plain = call.arguments.size() == 3 && call.spec->name == "set";
+  if (!is_plain) {
+    answer = call.spec->run({call.arguments, state, context_of(call.host)});
+    if (!state.changed)
+      return call.done(std::move(answer));
   }
+  auto value
+    = core::shared_bytes::take(is_plain ? call.arguments[2] : *state.value);
   send_put(call.host,
-           call.operations().put(std::move(call.arguments[1]),
-                                 std::move(*state.value), state.expires_at_ms),
+           call.operations().put(call.arguments[1], std::move(value),
+                                 state.expires_at_ms),
            std::move(answer), std::move(call.done));
+  call.host.slots().recycle_arguments(call.arguments);
+}
+
+void finish_key_request(redis_host& host, const ticket& id, client_answer& a) {
+  auto& requests = host.slots().key_requests;
+  auto x = std::move(*requests.find(id));
+  requests.remove(id);
+  if (a.code != errc::none)
+    return x.done(error_of(a));
+  if (x.run == nullptr)
+    return x.done(std::move(x.on_success));
+  auto state = state_of(a);
+  state.is_disposable = x.spec->name == "get";
+  auto result = x.run(*x.spec, {x.arguments, state, context_of(host)});
+  host.slots().recycle_arguments(x.arguments);
+  x.done(std::move(result));
+}
+
+void send_key_request(redis_host& host, client_op op,
+                      command_slots::key_request x) {
+  ticket id;
+  auto* slot = host.slots().key_requests.add(id);
+  if (slot == nullptr)
+    return x.done(reply::error(client_memory_full));
+  *slot = std::move(x);
+  host.ask(std::move(op), [&host, packed = id.pack()](client_answer& a) {
+    finish_key_request(host, ticket::unpack(packed), a);
+  });
 }
 
 void send_to_partition(redis_call call, const core::keyspace& ks) {
@@ -169,21 +203,11 @@ core::command_context context_of(redis_host& host) {
   return result;
 }
 
-void read(redis_call call, std::string key, value_function* run) {
-  // An initializer list would copy the operation.
-  std::vector<client_op> ops;
-  ops.push_back(call.operations().get(std::move(key)));
-  call.host.ask(std::move(ops), [run, spec = call.spec, &host = call.host,
-                                 arguments = std::move(call.arguments),
-                                 done = std::move(call.done)](auto& answers) {
-    auto& a = answers.front();
-    if (a.code != errc::none) {
-      done(error_of(a));
-      return;
-    }
-    auto state = state_of(a);
-    done(run(*spec, {arguments, state, context_of(host)}));
-  });
+void read(redis_call call, std::string_view key, value_function* run) {
+  auto op = call.operations().get(key);
+  send_key_request(
+    call.host, std::move(op),
+    {std::move(call.done), {}, run, call.spec, std::move(call.arguments)});
 }
 
 void run_command(const core::command_spec& spec, redis_call call) {
@@ -209,11 +233,11 @@ void run_command(const core::command_spec& spec, redis_call call) {
   } else if (spec.is_blind_write(call.arguments)) {
     blind_write(call);
   } else {
-    auto key = call.arguments[1];
+    core::key_bytes key{call.arguments[1]};
     if (spec.writes)
-      update(std::move(call), std::move(key));
+      update(std::move(call), key);
     else
-      read(std::move(call), std::move(key), core::execute_command);
+      read(std::move(call), key, core::execute_command);
   }
 }
 
@@ -222,10 +246,9 @@ void run_rewritten(redis_call call) {
   run_command(spec, std::move(call));
 }
 
-void update(redis_call call, std::string key) {
+void update(redis_call call, std::string_view key) {
   core::pack_arguments(call.arguments);
-  send_update(call.host,
-              call.operations().mutate(std::move(key), call.arguments),
+  send_update(call.host, call.operations().mutate(key, call.arguments),
               std::move(call.done));
 }
 
@@ -245,12 +268,9 @@ reply needs_linearizable(const core::command_spec& spec) {
 void send_update(redis_host& host, client_op op, reply_to done) {
   auto keyspace = op.keyspace;
   auto at_leader = op.is<partition_operation>();
-  std::vector<client_op> ops;
-  ops.push_back(std::move(op));
-  host.ask(std::move(ops), [&host, keyspace, at_leader,
-                            done = std::move(done)](auto& answers) mutable {
-    auto& a = answers.front();
-    auto answer = core::decode_reply(a.reply);
+  host.ask(std::move(op), [&host, keyspace, at_leader,
+                           done = std::move(done)](client_answer& a) mutable {
+    auto answer = core::decode_reply(a.reply.view());
     auto result
       = a.code == errc::none && answer ? std::move(*answer) : error_of(a);
     if (!at_leader)
@@ -264,13 +284,9 @@ void send_update(redis_host& host, client_op op, reply_to done) {
 }
 
 void send_put(redis_host& host, client_op op, reply on_success, reply_to done) {
-  std::vector<client_op> ops;
-  ops.push_back(std::move(op));
-  host.ask(std::move(ops), [on_success = std::move(on_success),
-                            done = std::move(done)](auto& answers) {
-    const auto& a = answers.front();
-    done(a.code == errc::none ? on_success : error_of(a));
-  });
+  send_key_request(
+    host, std::move(op),
+    {std::move(done), std::move(on_success), nullptr, nullptr, {}});
 }
 
 operation_factory operations_of(const redis_host& host,

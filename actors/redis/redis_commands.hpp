@@ -86,9 +86,9 @@ core::command_context context_of(redis_host& host);
 using value_function
   = core::reply(const core::command_spec&, const core::command_call&);
 /// Reads `key` and replies with the result of `run` on its value.
-void read(redis_call call, std::string key, value_function* run);
+void read(redis_call call, std::string_view key, value_function* run);
 /// Runs `call.arguments` as a read-modify-write of `key`.
-void update(redis_call call, std::string key);
+void update(redis_call call, std::string_view key);
 /// Sends a mutation and passes on its reply. For a transaction, that is an
 /// array of replies, an error, or nil if the key does not have the expected
 /// version.

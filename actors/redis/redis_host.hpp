@@ -7,10 +7,10 @@
 #include "covey/core/flow/time_slicer.hpp"
 #include "covey/core/flow/user_accounts.hpp"
 #include "covey/core/redis/client_rights.hpp"
-#include "covey/core/redis/reply.hpp"
 #include "covey/core/redis/value_command.hpp"
 #include "covey/core/ring/cluster_view.hpp"
 #include "covey/core/types/operation_events.hpp"
+#include "covey/core/types/reply.hpp"
 #include "covey/messages/client_operations.hpp"
 
 #include <cstdint>
@@ -24,6 +24,7 @@
 namespace covey::redis {
 
 class blocked_clients;
+struct command_slots;
 class known_scripts;
 class port_access;
 class port_monitor;
@@ -59,9 +60,9 @@ class redis_host {
 public:
   virtual ~redis_host() = default;
 
-  /// Asks the node's gateway, like any other client of it; the answers are in
-  /// the order of `ops`. Requests wait while the node is overloaded.
-  virtual void ask(std::vector<client_op> ops, answers_to done) = 0;
+  /// Asks the node's gateway, like any other client of it. Requests wait while
+  /// the node is overloaded.
+  virtual void ask(client_op op, answer_to done) = 0;
   /// Deletes all that a keyspace has.
   virtual void empty_keyspace(const std::string& name, reply_to done) = 0;
 
@@ -80,6 +81,7 @@ public:
   virtual blocked_clients& blocked() = 0;
   virtual pubsub_hub& pubsub() = 0;
   virtual port_monitor& monitor() = 0;
+  virtual command_slots& slots() = 0;
   /// This worker's sessions by client ID, for as long as they exist.
   virtual std::unordered_map<uint64_t, redis_session*>& sessions() = 0;
 

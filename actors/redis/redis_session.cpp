@@ -6,7 +6,6 @@
 #include "covey/actors/redis/port_access.hpp"
 #include "covey/actors/redis/pubsub_commands.hpp"
 #include "covey/actors/redis/pubsub_hub.hpp"
-#include "covey/core/base/hash.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/resp_writer.hpp"
 
@@ -17,6 +16,9 @@ namespace covey::redis {
 namespace {
 
 using core::reply;
+
+/// For a client that has not logged in.
+constexpr core::resp_parser::limits anonymous_limits{10, 16 << 10, 64 << 10, 0};
 
 started_command note_start(const redis_host& host,
                            const connection_state& connection,
@@ -66,10 +68,18 @@ size_t argument_bytes(const std::vector<std::string>& xs, size_t first = 0) {
 redis_session::redis_session(redis_host& host, redis_client client,
                              const core::resp_parser::limits& limits,
                              std::function<void()> on_output)
-  : host_(host), state_(std::make_shared<connection_state>(std::move(client))),
-    limits_(limits), parser_(limits), on_output_(std::move(on_output)),
-    charge_(host.memory().charge()),
-    output_(host.pubsub().subscribers().backlog.charge()) {
+  : redis_session(host, std::make_shared<connection_state>(std::move(client)),
+                  limits, std::move(on_output)) {}
+
+redis_session::redis_session(redis_host& host,
+                             std::shared_ptr<connection_state> state,
+                             const core::resp_parser::limits& limits,
+                             std::function<void()> on_output)
+  : port_session({host.memory(), host.slicer(),
+                  host.pubsub().subscribers().backlog.charge(),
+                  std::move(on_output)},
+                 state),
+    host_(host), state_(std::move(state)), limits_(limits), parser_(limits) {
   state_->opened_us = state_->active_us = host.now_us();
   host.sessions()[state_->client.id] = this;
   ++host.monitor().statistics.connections;
@@ -80,37 +90,83 @@ redis_session::~redis_session() {
   host_.sessions().erase(state_->client.id);
 }
 
-void redis_session::feed(std::string_view bytes) {
-  if (state_->closing)
-    return;
-  activity_.bytes_in += bytes.size();
-  host_.monitor().statistics.bytes_in += bytes.size();
-  in_.append(bytes);
-  if (in_.size() > host_.memory().blocked_input_limit())
+void redis_session::on_transfer(size_t received, size_t sent) {
+  auto& statistics = host_.monitor().statistics;
+  statistics.bytes_in += received;
+  statistics.bytes_out += state_->has_left ? 0 : sent;
+  if (received > 0 && input_bytes() > host_.memory().blocked_input_limit())
     host_.blocked().unblock(
       state_->client.id,
       reply::error("ERR too many commands wait behind this blocking command; "
                    "read its reply before sending more"));
-  pump();
 }
 
-bool redis_session::is_full() const {
+bool redis_session::must_keep_reading() const {
   // Only reading reveals that a blocked client has disconnected.
-  return (held_ || pumping_ || awaits_login())
-         && in_.size() > host_.memory().input_limit(output_.size())
-         && !host_.blocked().contains(state_->client.id);
+  return host_.blocked().contains(state_->client.id);
 }
 
-bool redis_session::next_command() {
-  using outcome = core::resp_parser::outcome;
-  if (awaits_login())
+bool redis_session::may_stay_silent() const {
+  return host_.pubsub().subscriptions().contains(state_->client.id);
+}
+
+port_session::input_state redis_session::state_of_input() const {
+  if (held_)
+    return input_state::holds_command;
+  return order_.runs_alone() && !is_known() ? input_state::paused
+                                            : input_state::awaits_input;
+}
+
+size_t redis_session::protocol_bytes() const {
+  constexpr size_t watched_key_bytes = 1 << 10;
+  return parsed_bytes_ + state_->multi.bytes() + state_->client.name.size()
+         + state_->watched.size() * watched_key_bytes;
+}
+
+void redis_session::send_ahead(const reply& x) {
+  unsent().append_with([&](std::string& out) {
+    write_reply(x, state_->client.protocol, out);
+  });
+}
+
+void redis_session::client_left() {
+  port_session::client_left();
+  host_.pubsub().subscriptions().remove_client(state_->client.id);
+  host_.blocked().unblock(state_->client.id);
+}
+
+bool redis_session::start_next(core::byte_queue& input, reply_queue& replies) {
+  if (!held_ && !parse(input, replies))
     return false;
-  parser_.restrict_to(is_known() ? limits_ : stranger());
+  auto limit = is_known() ? host_.memory().reply_limit()
+                          : core::client_memory::small_bytes;
+  if (!replies.has_room(limit) || !order_.may_start(*held_, replies))
+    return false;
+  auto request = std::move(*held_);
+  held_.reset();
+  start(std::move(request), replies);
+  return true;
+}
+
+void redis_session::flush_commands() {
+  state_->partitions->flush(host_);
+}
+
+bool redis_session::parse(core::byte_queue& input, reply_queue& replies) {
+  using outcome = core::resp_parser::outcome;
+  if (state_of_input() == input_state::paused)
+    return false;
+  parser_.restrict_to(is_known() ? limits_ : anonymous_limits);
   for (;;) {
-    auto rest = in_.view();
+    if (auto& spare = host_.slots().spare_lines;
+        !spare.empty() && input.size() > 0 && parser_.needs_memory()) {
+      parser_.reuse(std::move(spare.back()));
+      spare.pop_back();
+    }
+    auto rest = input.view();
     auto counted = parser_.arguments.size();
     auto found = parser_.next(rest);
-    in_.consume(in_.size() - rest.size());
+    input.consume(input.size() - rest.size());
     parsed_bytes_ += argument_bytes(parser_.arguments, counted);
     if (found == outcome::more)
       return false;
@@ -128,204 +184,65 @@ bool redis_session::next_command() {
         {{redis_request{std::move(xs)}.spec, state_->next_database()},
          host_.now_us()},
         reply::error(parser_.error));
-    refuse(parser_.error);
+    refuse(parser_.error, replies);
     if (state_->closing)
       return false;
   }
 }
 
-void redis_session::refuse(std::string why) {
-  slots_.emplace_back();
-  finish(first_slot_ + slots_.size() - 1, reply::error(std::move(why)));
+void redis_session::refuse(std::string why, reply_queue& replies) {
+  host_.monitor().statistics.count_error(why);
+  auto number = replies.open(0);
+  order_.skip(number);
+  finish(number, reply::error(std::move(why)));
 }
 
-void redis_session::pump() {
-  if (!state_->closing && (held_ || in_.size() > 0)
-      && !std::exchange(pumping_, true))
-    host_.slicer().run([weak = weak_from_this()] {
-      if (auto self = weak.lock())
-        self->start_commands();
-    });
-  update_charge();
-}
-
-void redis_session::start_commands() {
-  auto has_time = true;
-  while (has_time && !state_->closing && (held_ || next_command())
-         && may_start(*held_)) {
-    auto xs = std::move(*held_);
-    held_.reset();
-    start(std::move(xs));
-    has_time = host_.slicer().has_time();
+void redis_session::start(redis_request request, reply_queue& replies) {
+  ticket id;
+  auto* command = host_.slots().commands.add(id);
+  if (command == nullptr) {
+    parsed_bytes_ = 0;
+    state_->multi.abort();
+    return refuse(client_memory_full, replies);
   }
-  state_->partitions->flush(host_);
-  pumping_ = false;
-  if (has_time)
-    update_charge();
-  else
-    pump();
-  on_output_();
-}
-
-void redis_session::update_charge() {
-  constexpr size_t watched_key_bytes = 1 << 10;
-  charge_.resize(in_.size() + parsed_bytes_ + slot_bytes_
-                 + state_->multi.bytes() + output().size()
-                 + state_->client.name.size()
-                 + state_->watched.size() * watched_key_bytes);
-  activity_.in_flight.store(static_cast<uint32_t>(slots_.size()),
-                            std::memory_order_relaxed);
-}
-
-void redis_session::sent(size_t n) {
-  activity_.bytes_out += n;
-  host_.monitor().statistics.bytes_out += state_->has_left ? 0 : n;
-  output_.consume(n);
-  // Commands may have waited for that.
-  pump();
-}
-
-void redis_session::deliver(core::shared_message_ptr message) {
-  if (state_->closing)
-    return;
-  output_.append(std::move(message));
-  on_output_();
-}
-
-void redis_session::send_ahead(const reply& x) {
-  std::string bytes;
-  write_reply(x, state_->client.protocol, bytes);
-  output_.append(bytes);
-}
-
-void redis_session::kill(std::string_view why) {
-  kill_reason_ = why;
-  abandon();
-  on_output_();
-}
-
-void redis_session::close_after_replies() {
-  state_->closing = true;
-}
-
-void redis_session::client_left() {
-  state_->has_left = true;
-  output_.clear();
-  host_.pubsub().subscriptions().remove_client(state_->client.id);
-  host_.blocked().unblock(state_->client.id);
-}
-
-void redis_session::abandon() {
-  state_->closing = true;
-  client_left();
-  in_.consume(in_.size());
-  // No other client should be disconnected for memory that is about to be
-  // released.
-  charge_ = {};
-}
-
-size_t redis_session::room() const {
-  auto limit = is_known() ? host_.memory().reply_limit()
-                          : core::client_memory::small_bytes;
-  if (output_.size() >= limit || slot_bytes_ >= max_slot_bytes)
-    return 0;
-  auto n = (limit - output_.size()) / std::max<size_t>(usual_answer_, 1);
-  return std::clamp<size_t>(n, 1, most_in_flight);
-}
-
-bool redis_session::is_ordered_by_leader(const redis_request& request) const {
-  return runs_at_leader(*request.spec, request.arguments)
-         && linearizable_keyspace(host_, state_->client.database) != nullptr;
-}
-
-bool redis_session::is_pipelined(const redis_request& request) const {
-  return update_pipeline::accepts(request) && !is_ordered_by_leader(request)
-         && !deletes_locally(host_, state_->client, *request.spec,
-                             request.arguments);
-}
-
-bool redis_session::is_exclusive(const redis_request& request) const {
-  const auto& spec = *request.spec;
-  return spec.has(flag::exclusive | flag::blocking | flag::spans_workers)
-         || (spec.keys.first != 0 && !runs_at_leader(spec, request.arguments)
-             && linearizable_keyspace(host_, state_->client.database)
-                  != nullptr);
-}
-
-bool redis_session::may_start(const redis_request& request) const {
-  if (alone_ || slots_.size() >= room())
-    return false;
-  const auto& spec = *request.spec;
-  if (state_->multi.is_open() && !spec.has(flag::runs_queue))
-    return true;
-  if (is_exclusive(request))
-    return slots_.empty();
-  if (spec.has(flag::publishes))
-    return may_publish();
-  if (spec.has(flag::script) && scripts_in_flight_ >= max_scripts_in_flight)
-    return false;
-  if (holds_.empty())
-    return true;
-  for (auto key : request.keys()) {
-    auto i = holds_.find(core::hash64(key));
-    if (i != holds_.end() && (spec.writes || i->second.writes > 0))
-      return i->second.pipelined && is_pipelined(request);
-  }
-  return true;
-}
-
-bool redis_session::may_publish() const {
-  // A subscriber must be able to read the writes that precede the message, and
-  // a client gets each reply before its own next message.
-  return slots_.empty()
-         || (publishing_slots_ == slots_.size()
-             && slot_bytes_ < core::client_memory::small_bytes
-             && !host_.pubsub().subscriptions().contains(state_->client.id));
-}
-
-void redis_session::start(redis_request request) {
-  auto number = first_slot_ + slots_.size();
   const auto& spec = *request.spec;
   if (auto verb = verb_of(spec))
-    ++activity_.requests[static_cast<size_t>(*verb)];
-  auto& entry = slots_.emplace_back();
-  entry.trace
-    = host_.monitor().begin(spec, request.arguments, state_->next_database());
-  state_->active_us = entry.trace.started_us;
+    ++activity().requests[static_cast<size_t>(*verb)];
+  command->session = weak_from_this();
+  command->number
+    = replies.open(std::exchange(parsed_bytes_, 0)
+                   + (spec.has(flag::runs_queue) ? state_->multi.bytes() : 0));
+  host_.monitor().begin(command->trace, request, state_->next_database());
+  state_->active_us = command->trace.started_us;
   state_->last_command = spec.name;
-  entry.argument_bytes
-    = std::exchange(parsed_bytes_, 0)
-      + (spec.has(flag::runs_queue) ? state_->multi.bytes() : 0);
-  slot_bytes_ += entry.argument_bytes;
-  entry.is_script = spec.has(flag::script);
-  scripts_in_flight_ += entry.is_script ? 1 : 0;
-  entry.publishes = spec.has(flag::publishes);
-  publishing_slots_ += entry.publishes ? 1 : 0;
-  auto pipelined = is_pipelined(request);
-  if (!state_->multi.is_open() && !is_ordered_by_leader(request)) {
-    entry.writes = spec.writes;
-    for (auto key : request.keys()) {
-      entry.keys.push_back(core::hash64(key));
-      auto& held = holds_[entry.keys.back()];
-      ++held.all;
-      held.pipelined = pipelined;
-      held.writes += entry.writes ? 1 : 0;
-    }
-  }
-  if (is_exclusive(request))
-    alone_ = number;
-  auto started = note_start(host_, *state_, spec);
-  entry.trace.is_queued = started.is_queued;
-  // A command counts even if its session ends first.
-  run(std::move(request), pipelined,
-      [&host = host_, weak = weak_from_this(), number,
-       started = std::move(started)](const reply& x) {
-        auto error = check_reply_size(host, *started.spec, x);
-        const auto& result = error ? *error : x;
-        count_outcome(host, started, result);
-        if (auto self = weak.lock())
-          self->finish(number, result);
+  order_.begin(command->number, request, command->claim);
+  command->started = note_start(host_, *state_, spec);
+  command->trace.is_queued = command->started.is_queued;
+  run(std::move(request), command->trace,
+      [&host = host_, packed = id.pack()](const reply& x) {
+        finish_command(host, ticket::unpack(packed), x);
       });
+}
+
+void redis_session::finish_command(redis_host& host, const ticket& id,
+                                   const reply& x) {
+  auto& commands = host.slots().commands;
+  const auto* command = commands.find(id);
+  if (command == nullptr)
+    return;
+  auto error = check_reply_size(host, *command->started.spec, x);
+  const auto& result = error ? *error : x;
+  count_outcome(host, command->started, result);
+  auto session
+    = std::static_pointer_cast<redis_session>(command->session.lock());
+  auto number = command->number;
+  if (session) {
+    host.monitor().end(command->trace, session->state_->client, result);
+    session->order_.end(number, command->claim);
+  }
+  commands.remove(id);
+  if (session)
+    session->finish(number, result);
 }
 
 std::optional<reply> redis_session::intercept(const redis_request& request) {
@@ -344,17 +261,18 @@ std::optional<reply> redis_session::intercept(const redis_request& request) {
   return std::nullopt;
 }
 
-void redis_session::run(redis_request request, bool pipelined, reply_to done) {
+void redis_session::run(redis_request request, command_trace& trace,
+                        reply_to done) {
   const auto& spec = *request.spec;
   if (auto result = intercept(request)) {
-    slots_.back().trace.is_rejected = result->is_error();
+    trace.is_rejected = result->is_error();
     done(std::move(*result));
     return;
   }
   if (!request.is_valid()
-      || (spec.needs_linearizable() && !is_ordered_by_leader(request))) {
+      || (spec.needs_linearizable() && !order_.is_ordered_by_leader(request))) {
     // run_command replies with the error.
-    slots_.back().trace.is_rejected = true;
+    trace.is_rejected = true;
     state_->multi.abort();
   } else if (state_->multi.is_open() && !spec.has(flag::no_queue)) {
     auto bytes = argument_bytes(request.arguments);
@@ -366,43 +284,21 @@ void redis_session::run(redis_request request, bool pipelined, reply_to done) {
   } else {
     host_.access().audit(state_->client, request, state_->client.database);
   }
+  auto is_batched = order_.is_batched(request);
   redis_call call{host_, state_->client, std::move(request.arguments),
                   std::move(done), state_.get()};
-  if (pipelined)
+  if (is_batched)
     updates_->run(std::move(call));
   else
     run_command(spec, std::move(call));
 }
 
 void redis_session::finish(uint64_t number, const reply& x) {
-  auto& done = slots_[number - first_slot_];
-  host_.monitor().end(std::move(done.trace), state_->client, x);
-  write_reply(x, state_->client.protocol, done.bytes);
-  slot_bytes_ = slot_bytes_ - done.argument_bytes + done.bytes.size();
-  scripts_in_flight_ -= done.is_script ? 1 : 0;
-  usual_answer_ = std::max(done.bytes.size(), usual_answer_ / 4 * 3);
-  done.ready = true;
-  if (done.bytes.front() == '-')
-    ++activity_.failed;
-  for (auto key : done.keys) {
-    auto i = holds_.find(key);
-    i->second.writes -= done.writes ? 1 : 0;
-    if (--i->second.all == 0)
-      holds_.erase(i);
-  }
-  if (alone_ == number)
-    alone_.reset();
-  auto had = output_.size();
-  while (!slots_.empty() && slots_.front().ready) {
-    output_.append(slots_.front().bytes);
-    slot_bytes_ -= slots_.front().bytes.size();
-    publishing_slots_ -= slots_.front().publishes ? 1 : 0;
-    slots_.pop_front();
-    ++first_slot_;
-  }
-  if (output_.size() != had)
-    on_output_();
-  pump();
+  if (x.is_error())
+    ++activity().failed;
+  complete(number, [&](std::string& out) {
+    write_reply(x, state_->client.protocol, out);
+  });
 }
 
 } // namespace covey::redis

@@ -5,7 +5,8 @@
 #include "covey/actors/redis/redis_commands.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/pack_arguments.hpp"
-#include "covey/core/types/row_commands.hpp"
+#include "covey/core/redis/procedures.hpp"
+#include "covey/core/redis/rows/row_commands.hpp"
 #include "covey/messages/network/digest.hpp"
 
 namespace covey::redis {
@@ -181,26 +182,19 @@ reply run_script_on_rows(core::database& db,
   return std::move(outcome.answer);
 }
 
-reply execute_on_rows(core::database& db,
-                      const std::vector<std::string>& arguments) {
-  const auto* spec = redis_commands().find(arguments.front());
-  return spec != nullptr && spec->runs_on_rows()
-           ? core::on_rows::run(*spec, db, arguments)
-           : reply::error("ERR unknown command '" + arguments.front() + "'");
-}
-
-reply execute_with_scripts(const std::vector<std::string>& arguments,
-                           core::value_state& state,
-                           const core::command_context& context) {
-  const auto* spec = redis_commands().find(arguments.front());
-  if (spec != nullptr && spec->is_value_command())
-    return core::execute_command(*spec, {arguments, state, context});
-  if (spec == nullptr || !spec->has(flag::script) || spec->has(flag::by_hash))
-    return reply::error("ERR unknown command '" + arguments.front() + "'");
-  // The gateway that receives this reply may be of an earlier release.
-  auto result = run_script(*spec, {arguments, state, context});
-  use_released_kinds(result);
-  return result;
+void register_procedures(core::procedure_table& table) {
+  for (const auto& spec : redis_commands().rows()) {
+    auto x = core::procedure_of(spec);
+    if (spec.has(flag::script) && !spec.has(flag::by_hash))
+      x.on_value = [&spec](const core::command_call& call) {
+        auto result = run_script(spec, call);
+        // The gateway that receives this reply may be of an earlier release.
+        use_released_kinds(result);
+        return result;
+      };
+    if (x.on_value || x.on_rows)
+      table.add(std::move(x));
+  }
 }
 
 } // namespace covey::redis

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/redis/value_command.hpp"
+#include "covey/core/types/procedure_table.hpp"
 
 #include <string>
 #include <vector>
@@ -30,19 +31,12 @@ const char* key_count_error(const std::vector<std::string>& arguments);
 core::reply run_script_on_rows(core::database& db,
                                const std::vector<std::string>& arguments);
 
-/// For core::executor_options::run_command: every command that has a handler
-/// for linearizable keyspaces.
-core::reply execute_on_rows(core::database& db,
-                            const std::vector<std::string>& arguments);
-
 /// Caches the script in `arguments`, or replaces its SHA-1 with the cached
 /// source. Returns false if the SHA-1 is unknown.
 bool resolve_script(const core::command_spec& spec,
                     std::vector<std::string>& arguments, known_scripts& cache);
 
-/// The executor for coordinator_config::execute: value commands and scripts.
-core::reply execute_with_scripts(const std::vector<std::string>& arguments,
-                                 core::value_state& state,
-                                 const core::command_context& context);
+/// Adds every command that runs at the data, including scripts.
+void register_procedures(core::procedure_table& table);
 
 } // namespace covey::redis

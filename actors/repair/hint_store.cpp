@@ -129,7 +129,7 @@ void hint_store_state::send_page(core::member_index m, hint_page& page) {
     op.background = true;
     op.keyspace = found.keyspace;
     op.slot = found.slot;
-    op.key = std::move(found.key);
+    op.key = found.key;
     auto& write = op.emplace<replica_write>();
     write.record = std::move(found.record);
     write.watermark_ms = offered_watermark(node->disk, 0);

@@ -138,10 +138,11 @@ next_step coordinator_state::begin(pending_request& r, client_op& op) {
   const auto& disk = cx_.node->disk;
   if (!may_build_on_disk(disk, cx_.config.planted))
     return write->forwarded ? reject(errc::disk_lost) : forwards_.start(r, op);
-  auto executes_here = r.list.is_home(cx_.node->self)
-                         ? write->forwarded || !disk.full || may_use_reserve(op)
-                         : write->forwarded && write->parked && !mergeable
-                             && cx_.router.own_place(r.list);
+  auto executes_here
+    = r.list.is_home(cx_.node->self)
+        ? write->forwarded || !disk.full || may_use_reserve(*cx_.node, op)
+        : write->forwarded && write->parked && !mergeable
+            && cx_.router.own_place(r.list);
   if (executes_here)
     return writes_.start(r, op, *need);
   return write->forwarded ? reject(errc::not_owner) : forwards_.start(r, op);
@@ -426,12 +427,14 @@ coordinator_actor::behavior_type coordinator_state::make_behavior() {
       handle([&] {
         for (auto& op : batch.ops)
           admit(batch.from, op);
+        recycle(batch.ops);
       });
     },
     [this](replica_answers& batch) {
       handle([&] {
         for (auto& a : batch.answers)
           on_response(batch.from, a);
+        recycle(batch.answers);
       });
     },
     [this](replica_ops& batch) {

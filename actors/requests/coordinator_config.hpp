@@ -3,7 +3,6 @@
 #pragma once
 
 #include "covey/actors/node/planted_bug.hpp"
-#include "covey/core/redis/value_command.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -37,11 +36,6 @@ struct coordinator_config {
   /// Repairs under way that no client waits for.
   size_t max_background_repairs = 256;
   size_t max_value_bytes = 1 << 20;
-  /// Runs the commands of updates; more than core has where the node speaks
-  /// other protocols.
-  std::function<core::reply(const std::vector<std::string>&, core::value_state&,
-                            const core::command_context&)>
-    execute = core::execute;
   /// The rate at which slots are copied whatever requests feel.
   uint64_t least_copied_per_s = 1ull << 20;
   planted_bug planted = planted_bug::none;

@@ -2,8 +2,8 @@
 
 #pragma once
 
-#include "covey/actors/node/batch.hpp"
 #include "covey/actors/node/operation_slot.hpp"
+#include "covey/core/base/spare_batches.hpp"
 #include "covey/core/ring/cluster_view.hpp"
 #include "covey/messages/client_operations.hpp"
 #include "covey/messages/handles.hpp"
@@ -31,7 +31,7 @@ public:
     auto i = ks.is_linearizable()
                ? coordinators_ + core::worker_of(partition_of(op, ks), hosts)
                : core::shard_of(slot_of(op, ks), coordinators_);
-    queues_.at(i).ops.push_back(std::move(op));
+    add_to_batch(queues_.at(i).ops, std::move(op));
   }
 
   /// Calls `send(executor, ops)` for each queue that is not empty.
@@ -39,7 +39,7 @@ public:
   void take_all(Send send) {
     for (auto& x : queues_)
       if (!x.ops.empty())
-        send(x.executor, take_batch(x.ops));
+        send(x.executor, std::exchange(x.ops, {}));
   }
 
 private:

@@ -1,6 +1,7 @@
 #include "covey/actors/requests/forward_path.hpp"
 
 #include "covey/core/updates/update_level.hpp"
+#include "covey/messages/burst.hpp"
 #include "covey/messages/convert.hpp"
 
 #include <algorithm>
@@ -120,7 +121,7 @@ next_step forward_path::on_response(pending_request& r, const ticket& sent,
   put.awaited &= ~core::only(sent.place);
   client_answer result;
   wire::PutReply reply;
-  if (a.kind == answer_kind::forwarded && reply.ParseFromString(a.bytes)) {
+  if (a.kind == answer_kind::forwarded && parse(a.bytes.view(), reply)) {
     result = from_wire(reply);
     put.home_spoke = put.home_spoke || sent.place < r.home_count();
   } else {

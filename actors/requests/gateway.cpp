@@ -13,11 +13,7 @@ namespace covey {
 
 namespace {
 
-const char* name_of(client_verb verb) {
-  if (verb == client_verb::put)
-    return "put";
-  return verb == client_verb::get ? "get" : "scan";
-}
+constexpr const char* verb_names[] = {"", "put", "get", "scan"};
 
 } // namespace
 
@@ -117,9 +113,11 @@ void gateway_state::on_local_requests(client_ops& batch) {
     request.client_id = op.id;
     request.recipient = batch.from;
     const auto* ks = view_->find_keyspace(op.keyspace);
-    submit(std::move(op), ks != nullptr ? ks->name : std::string{},
+    static const std::string unknown;
+    submit(std::move(op), ks != nullptr ? ks->name : unknown,
            std::move(request), nullptr);
   }
+  recycle(batch.ops);
   schedule_flush();
 }
 
@@ -154,10 +152,10 @@ void gateway_state::submit(client_op&& op, const std::string& keyspace,
   note_pin_owner(op, *node_, self_->current_sender());
   request.reservation = admission_->reserve(op, session);
   if (node_->log->should_log(spdlog::level::debug))
-    node_->log->debug("gateway: {} of {:?} in {} for {:?}", name_of(op.verb()),
-                      op.key, ks->name,
-                      session != nullptr ? session->agent
-                                         : "a client without a session");
+    node_->log->debug(
+      "gateway: {} of {:?} in {} for {:?}",
+      verb_names[static_cast<size_t>(op.verb())], op.key.view(), ks->name,
+      session != nullptr ? session->agent : "a client without a session");
   ticket id;
   *requests_.add(id) = std::move(request);
   op.id = id.pack();
@@ -192,6 +190,7 @@ void gateway_state::on_responses(client_answers& batch) {
     response.charge = {};
     requests_.remove(id);
   }
+  recycle(batch.answers);
   node_->worker.counters.inflight = requests_.size();
   if (requests_.size() == 0 && drained_.pending())
     drained_.deliver(true);

@@ -8,10 +8,10 @@
 #include "covey/actors/requests/client_sessions.hpp"
 #include "covey/actors/requests/executor_queues.hpp"
 #include "covey/actors/requests/request_decoder.hpp"
-#include "covey/actors/requests/request_table.hpp"
 #include "covey/core/flow/hot_keys.hpp"
 #include "covey/messages/handles.hpp"
 #include "covey/messages/loop_actor.hpp"
+#include "covey/messages/request_table.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>

@@ -2,11 +2,11 @@
 
 #pragma once
 
-#include "covey/actors/requests/request_table.hpp"
 #include "covey/core/requests/get_core.hpp"
 #include "covey/core/requests/put_core.hpp"
 #include "covey/core/requests/scan_core.hpp"
 #include "covey/messages/handles.hpp"
+#include "covey/messages/request_table.hpp"
 
 #include <array>
 #include <cstddef>
@@ -122,8 +122,8 @@ struct forwarded_put {
 /// A get that reads, and repairs what it finds.
 struct pending_get {
   pending_get(const core::requirement& need, const core::home_order& order,
-              core::conflict_policy policy)
-    : progress(need, order, policy) {}
+              core::conflict_policy policy, core::get_core::memory reused = {})
+    : progress(need, order, policy, std::move(reused)) {}
 
   /// `reading`, then repairing, `answered` before or after that, `settled`.
   core::get_core progress;
@@ -218,7 +218,7 @@ struct pending_request {
   core::consistency level;
   /// client_op::local.
   std::string local;
-  std::string key;
+  core::key_bytes key;
   /// Of a scan the first.
   uint16_t slot = 0;
   /// The view that it was planned under, which the coordinator keeps.

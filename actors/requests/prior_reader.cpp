@@ -1,7 +1,7 @@
 #include "covey/actors/requests/prior_reader.hpp"
 
 #include "covey/actors/requests/read_results.hpp"
-#include "covey/core/mergeable/merge_commands.hpp"
+#include "covey/core/mergeable/merge_form.hpp"
 
 #include <utility>
 
@@ -52,7 +52,7 @@ std::optional<next_step> prior_reader::on_response(pending_request& r,
   put.progress.answered(sent.place);
   r.held.absorb(std::move(a.charge));
   if (!a.bytes.empty())
-    put.records.push_back(std::move(a.bytes));
+    put.records.push_back(a.bytes.str());
   return proceed(r);
 }
 
@@ -70,7 +70,8 @@ std::optional<next_step> prior_reader::proceed(pending_request& r) {
 
 void prior_reader::skip_doubted_replicas(pending_request& r) {
   auto& put = r.as<reading_put>();
-  if (!core::only_overwrites(form_of(put.op), put.op.payload()))
+  if (!core::only_overwrites(*cx_.node->procedures, form_of(put.op),
+                             put.op.payload()))
     return;
   for (uint8_t i = 0; i < r.home_count(); ++i)
     if (r.failures[i] == errc::disk_lost

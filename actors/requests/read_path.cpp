@@ -52,8 +52,13 @@ bool read_path::join(pending_request& r) {
 
 next_step read_path::read(pending_request& r, const core::requirement& need) {
   auto joined = take_joined(r);
-  auto& get = r.kind.emplace<pending_get>(need, cx_.router.rank(r.list),
-                                          r.keyspace->policy);
+  core::get_core::memory reused;
+  if (!spare_.empty()) {
+    reused = std::move(spare_.back());
+    spare_.pop_back();
+  }
+  auto& get = r.kind.emplace<pending_get>(
+    need, cx_.router.rank(r.list), r.keyspace->policy, std::move(reused));
   get.joined = std::move(joined);
   if (auto down = cx_.router.unreachable(r.list); !need.possible(down)) {
     if (cx_.router.expects_replica(r.list, cx_.now_us))
@@ -101,6 +106,15 @@ next_step read_path::act(pending_request& r,
   return progress.settled() ? next_step::finish : next_step::wait;
 }
 
+next_step read_path::act_on_read(pending_request& r,
+                                 const core::get_core::action& action) {
+  constexpr size_t max_spare = 1024;
+  auto step = act(r, action);
+  if (step == next_step::finish && spare_.size() < max_spare)
+    spare_.push_back(r.as<pending_get>().progress.release());
+  return step;
+}
+
 next_step read_path::on_response(pending_request& r, const ticket& sent,
                                  replica_answer& a) {
   if (sent.purpose == op_purpose::repair)
@@ -110,13 +124,13 @@ next_step read_path::on_response(pending_request& r, const ticket& sent,
     record_latency(r, progress.awaited() & core::only(sent.place));
   if (a.kind == answer_kind::record) {
     r.held.absorb(std::move(a.charge));
-    return act(r, progress.record_from(sent.place, std::move(a.bytes)));
+    return act_on_read(r, progress.record_from(sent.place, std::move(a.bytes)));
   }
   if (a.kind == answer_kind::digest) {
     auto action = progress.digest_from(sent.place, a.digest);
     if (action.read != 0)
       ++cx_.node->worker.counters.digest_misses;
-    return act(r, action);
+    return act_on_read(r, action);
   }
   if (progress.reading() && exceeds_response_memory(cx_, a)) {
     respond_all(r, error_response(errc::overloaded, a.text));
@@ -131,7 +145,7 @@ next_step read_path::on_repaired(pending_request& r, const ticket& sent,
     x.contested = x.contested || a.contested;
     auto& progress = x.as<pending_get>().progress;
     if (a.kind == answer_kind::durable)
-      return act(x, progress.repaired(sent.place, a.bytes));
+      return act(x, progress.repaired(sent.place, a.bytes.str()));
     return act(x, a.code == errc::disk_full
                     ? progress.repair_refused(sent.place)
                     : progress.repair_failed(sent.place));

@@ -52,6 +52,9 @@ private:
   next_step act(pending_request& r, const core::get_core::action& action);
   next_step on_repaired(pending_request& r, const ticket& sent,
                         const replica_answer& a);
+  /// As `act`, but keeps the memory of a get that this finishes.
+  next_step act_on_read(pending_request& r,
+                        const core::get_core::action& action);
   void record_latency(const pending_request& r, core::home_set replicas);
   void succeed(pending_request& r);
   /// Responds to `r` and to the gets that have joined it.
@@ -62,6 +65,7 @@ private:
   update_path& updates_;
   read_repairer repairs_;
   unsent_gets unsent_;
+  std::vector<core::get_core::memory> spare_;
   /// One get in ten may be hedged early.
   core::share_limit hedge_budget_{10, 100};
   std::priority_queue<timer, std::vector<timer>, std::greater<>> hedges_;

@@ -1,5 +1,6 @@
 #include "covey/actors/requests/read_results.hpp"
 
+#include "covey/core/base/spare_batches.hpp"
 #include "covey/core/mergeable/visible_entries.hpp"
 #include "covey/core/repair/purge.hpp"
 #include "covey/core/updates/lineage.hpp"
@@ -38,16 +39,15 @@ void add_live_values(const path_context& cx, const pending_request& r,
     return;
   }
   const auto* latest = r.latest_only ? core::latest_sibling(record) : nullptr;
-  auto expires = false;
   for (const auto& s : record.siblings)
     if ((latest == nullptr || &s == latest)
         && !core::is_dead(s, now_ms, r.keyspace->emptied_us)) {
       out.values.emplace_back(s.value);
-      out.expires_at_ms.push_back(s.expires_at_ms);
-      expires = expires || s.expires_at_ms != 0;
+      if (s.expires_at_ms == 0 && out.expires_at_ms.empty())
+        continue;
+      out.expires_at_ms.resize(out.values.size());
+      out.expires_at_ms.back() = s.expires_at_ms;
     }
-  if (!expires)
-    out.expires_at_ms.clear();
 }
 
 } // namespace
@@ -92,6 +92,7 @@ scan_entry visible_entry(const path_context& cx, const pending_request& r,
 
 void add_read_result(const path_context& cx, const pending_request& r,
                      const core::record& record, client_answer& response) {
+  response.values = spare_batch<std::string>();
   if (is_planted(cx.config.planted, planted_bug::older_sibling))
     add_live_values(cx, r, only_oldest_sibling(record), response);
   else

@@ -141,12 +141,10 @@ std::optional<uint32_t> replica_router::common_token_format() const {
 }
 
 void replica_router::enqueue(core::member_index to, replica_op op) {
-  if (to == node_->self) {
-    shard_batches_[core::shard_of(op.slot, node_->shards)].push_back(
-      std::move(op));
-    return;
-  }
-  peers_[to].batch.push_back(std::move(op));
+  auto& batch = to == node_->self
+                  ? shard_batches_[core::shard_of(op.slot, node_->shards)]
+                  : peers_[to].batch;
+  add_to_batch(batch, std::move(op));
 }
 
 } // namespace covey

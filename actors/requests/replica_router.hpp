@@ -2,8 +2,8 @@
 
 #pragma once
 
-#include "covey/actors/node/batch.hpp"
 #include "covey/actors/node/node_context.hpp"
+#include "covey/core/base/spare_batches.hpp"
 #include "covey/core/flow/replica_latencies.hpp"
 #include "covey/core/ring/home_order.hpp"
 #include "covey/messages/handles.hpp"
@@ -70,10 +70,10 @@ public:
     // Peers first, so that they work while this node does.
     for (core::member_index m = 0; m < peers_.size(); ++m)
       if (!peers_[m].batch.empty())
-        send(m, peers_[m].link, take_batch(peers_[m].batch));
+        send(m, peers_[m].link, std::exchange(peers_[m].batch, {}));
     for (size_t i = 0; i < shards_.size(); ++i)
       if (!shard_batches_[i].empty())
-        send(node_->self, shards_[i], take_batch(shard_batches_[i]));
+        send(node_->self, shards_[i], std::exchange(shard_batches_[i], {}));
   }
 
 private:

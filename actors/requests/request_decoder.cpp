@@ -66,13 +66,13 @@ void request_decoder::decode_read(Request& in, client_op& out) const {
 void request_decoder::decode(wire::GetRequest& in, client_op& out) const {
   out.emplace<client_get>();
   decode_read(in, out);
-  out.key = std::move(*in.mutable_key());
+  out.key.assign(in.key());
 }
 
 void request_decoder::decode(wire::ScanRequest& in, client_op& out) const {
   auto& scan = out.emplace<client_scan>();
   decode_read(in, out);
-  out.key = std::move(*in.mutable_after_key());
+  out.key.assign(in.after_key());
   scan.slot = static_cast<uint16_t>(
     std::min<uint32_t>(in.slot(), core::slot_count - 1));
   if (in.end_slot() > scan.slot && in.end_slot() < core::slot_count)

@@ -1,6 +1,6 @@
 #include "covey/actors/requests/request_latencies.hpp"
 
-#include "covey/core/redis/reply.hpp"
+#include "covey/core/types/reply.hpp"
 #include "covey/messages/client_operations.hpp"
 
 #include <algorithm>
@@ -45,7 +45,7 @@ request_outcome outcome_of(errc code) {
 errc cause_of(const client_answer& x) {
   auto is_error_reply
     = !x.reply.empty()
-      && x.reply.front() == static_cast<char>(core::reply::kind::error);
+      && x.reply.view().front() == static_cast<char>(core::reply::kind::error);
   return x.code == errc::none && is_error_reply ? errc::bad_message : x.code;
 }
 

@@ -48,7 +48,7 @@ next_step scan_path::on_response(pending_request& r, const ticket& sent,
     return next_step::wait;
   if (a.kind == answer_kind::page) {
     r.held.absorb(std::move(a.charge));
-    return act(r, scan.progress.page_from(sent.place, std::move(a.bytes)));
+    return act(r, scan.progress.page_from(sent.place, a.bytes.str()));
   }
   if (!exceeds_response_memory(cx_, a))
     return act(r, scan.progress.failed(sent.place));

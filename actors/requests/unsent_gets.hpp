@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/actors/requests/request_table.hpp"
+#include "covey/messages/request_table.hpp"
 
 #include <array>
 #include <cstdint>

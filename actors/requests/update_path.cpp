@@ -18,9 +18,9 @@ void update_path::submit(const pending_request& r,
   command.deadline_us = r.deadline_us;
   command.level = r.level;
   command.local = r.local;
-  runner_.submit(
-    {r.from, r.id, r.verb, r.keyspace->id, r.key, r.latest_only, r.records},
-    std::move(command));
+  runner_.submit({r.from, r.id, r.verb, r.keyspace->id, r.key.str(),
+                  r.latest_only, r.records},
+                 std::move(command));
 }
 
 void update_path::start(const pending_request& r, client_mutate& mutation) {
@@ -73,7 +73,7 @@ bool update_path::settle_put(pending_request& r) {
   if (written == nullptr || written->stamp != put.stamp)
     return false;
   r.deadline_us = std::min(r.deadline_us, put.reorder_by_us);
-  submit(r, core::repeat_write(r.key, *written));
+  submit(r, core::repeat_write(*written));
   return true;
 }
 
@@ -140,7 +140,7 @@ bool update_path::advance() {
   for (auto& [client, a, bytes] : runner_.take_finished()) {
     pending_request r;
     r.keyspace = view.find_keyspace(client.keyspace);
-    r.key = std::move(client.key);
+    r.key = client.key;
     r.latest_only = client.latest_only;
     r.records = client.records;
     auto is_get = client.verb == client_verb::get;

@@ -1,8 +1,8 @@
 #include "covey/actors/requests/update_runner.hpp"
 
 #include "covey/actors/node/ttl_clock.hpp"
-#include "covey/actors/requests/request_table.hpp"
 #include "covey/core/repair/purge.hpp"
+#include "covey/messages/request_table.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -59,7 +59,7 @@ std::optional<uint8_t> place_among(const core::preference_list& replicas,
 
 update_runner::update_runner(node_context_ptr node, coordinator_config config,
                              uint64_t executor)
-  : node_(std::move(node)), config_(std::move(config)), executor_(executor),
+  : node_(std::move(node)), config_(config), executor_(executor),
     last_number_(node_->wall_us()) {}
 
 bool update_runner::owns(uint64_t answer_id) {
@@ -149,7 +149,7 @@ void update_runner::execute(key_ref key, const core::cluster_view& view,
     return;
   }
   core::update_context context;
-  context.run = &config_.execute;
+  context.procedures = node_->procedures;
   context.max_value_bytes = config_.max_value_bytes;
   context.expired_ms = node_->expired_us() / core::us_per_ms;
   context.now_ms = context.expired_ms + clock_doubt_ms(*node_);
@@ -180,7 +180,7 @@ void update_runner::on_answer(core::member_index from, replica_answer& answer) {
     state.protocol.accepted(*place);
   } else if (!of_accept && answer.kind == answer_kind::record) {
     state.held.absorb(std::move(answer.charge));
-    state.protocol.promised(*place, std::move(answer.bytes), answer.contested,
+    state.protocol.promised(*place, answer.bytes.str(), answer.contested,
                             answer.known_requests, node_->wall_us());
   } else {
     report_failure(state, *place, answer);

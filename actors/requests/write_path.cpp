@@ -22,7 +22,7 @@ bool returns_context(const pending_request& r) {
 
 /// Computes the context that the client receives for a committed write.
 void extend_client_context(pending_put& put, const replica_answer& a) {
-  auto record = core::decode_record(a.bytes);
+  auto record = core::decode_record(a.bytes.view());
   // A write without siblings has replaced everything that the record has seen,
   // so the client gets that compact context. Otherwise it gains only its dot.
   if (record && record->siblings.size() == 1
@@ -139,8 +139,9 @@ std::optional<client_answer> refusal_for_full_replicas(path_context& cx,
 
 } // namespace
 
-bool may_use_reserve(const client_op& write) {
-  return core::space_use_of_edit(form_of(write), write.payload())
+bool may_use_reserve(const node_context& node, const client_op& write) {
+  return core::space_use_of_edit(*node.procedures, form_of(write),
+                                 write.payload())
          != core::space_use::data;
 }
 
@@ -174,7 +175,7 @@ next_step write_path::execute(pending_request& r, client_op& op,
   auto& put = r.kind.emplace<pending_put>(
     need, is_strict(op.as<client_write>(), *r.keyspace), r.home_count());
   put.parked = !r.list.is_home(cx_.node->self);
-  put.uses_reserve = may_use_reserve(op);
+  put.uses_reserve = may_use_reserve(*cx_.node, op);
   if (auto refusal = refusal_for_full_replicas(cx_, r)) {
     cx_.respond(r, std::move(*refusal));
     return next_step::finish;

@@ -10,7 +10,7 @@
 namespace covey {
 
 /// Whether a node with a nearly full disk can execute this write.
-bool may_use_reserve(const client_op& write);
+bool may_use_reserve(const node_context& node, const client_op& write);
 
 /// After its response, a write stays in the request table until every replica
 /// has the record or a hint.

@@ -16,7 +16,7 @@ constexpr std::chrono::microseconds pace_interval{2'000};
 
 void batch_scheduler::enqueue(replica_ops&& ops) {
   queued_ops_ += ops.ops.size();
-  queue_.push_back(std::move(ops));
+  add_to_batch(queue_, std::move(ops));
   if (queued_ops_ >= context_.config.max_batch)
     run_batch();
   else
@@ -40,11 +40,15 @@ void batch_scheduler::run_batch(std::vector<shard_request> writes) {
   update_pace();
   continue_backlog(ready);
   add_released(batch);
-  for (auto& ops : std::exchange(queue_, {}))
+  for (auto& ops : queue_) {
     for (auto& op : ops.ops)
       admit(ops.from, op, batch);
+    recycle(ops.ops);
+  }
+  recycle(queue_);
   queued_ops_ = 0;
   write(batch.writes, ready);
+  recycle(batch.writes);
   if (closed_)
     reads_.reject_all(errc::shutting_down, ready);
   // Reads run after the commit, so they never see a write that is rolled back.
@@ -92,7 +96,7 @@ void batch_scheduler::add(shard_request&& request, open_batch& batch) {
   if (request.op.is<round_step>())
     rounds_.submit(std::move(request), batch.writes, batch.ready);
   else
-    batch.writes.push_back(std::move(request));
+    add_to_batch(batch.writes, std::move(request));
   // A transaction must fit into the engine's cache.
   if (batch.bytes >= context_.config.max_batch_bytes) {
     write(batch.writes, batch.ready);

@@ -18,7 +18,8 @@ void batch_writer::write_batch(std::vector<shard_request>& batch,
   auto planted = context_.config.planted;
   auto now_us = context_.node->wall_us();
   auto old_sequence = transaction_.sequence();
-  std::vector<write_outcome> outcomes(batch.size());
+  auto outcomes = spare_batch<write_outcome>();
+  outcomes.resize(batch.size());
   auto report_committed = [&] {
     for (size_t i = 0; i < batch.size(); ++i)
       if (outcomes[i].committed.kind == answer_kind::committed)
@@ -73,12 +74,13 @@ void batch_writer::write_batch(std::vector<shard_request>& batch,
         std::max(out.record_bytes, batch[i].op.payload().size()));
     durability_.respond(out.key_hash, batch[i], std::move(out.durable), ready);
   }
+  recycle(outcomes);
   batch.erase(batch.begin(), batch.begin() + static_cast<ptrdiff_t>(written));
 }
 
 status batch_writer::write_one(const replica_op& op, uint64_t now_us,
                                write_outcome& out) {
-  auto at = locate(*context_.view, op);
+  auto at = locate(*context_.view, op, key_buffer_);
   out.key_hash = core::hash64(at.key);
   metadata_.trees.prefetch(at.key);
   // Checked just before a dot is assigned: a node that was paused must not

@@ -57,6 +57,7 @@ private:
   local_writer local_;
   replica_writer replicated_;
   write_gate gate_;
+  std::string key_buffer_;
 };
 
 } // namespace covey

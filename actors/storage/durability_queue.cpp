@@ -27,12 +27,12 @@ void durability_queue::request_flush(uint64_t sequence) {
 
 void durability_queue::respond(uint64_t key_hash, const shard_request& request,
                                replica_answer answer, answer_groups& ready) {
-  auto i = last_commit_.find(key_hash);
-  if (i == last_commit_.end())
+  const auto* commit = last_commit_.find(key_hash);
+  if (commit == nullptr)
     ready.add(request.from, std::move(answer));
   else
     responses_.push_back(
-      {i->second, request.op.deadline_us, request.from, std::move(answer)});
+      {*commit, request.op.deadline_us, request.from, std::move(answer)});
 }
 
 void durability_queue::after_flush(uint64_t sequence,
@@ -50,11 +50,11 @@ void durability_queue::flushed(uint64_t sequence, answer_groups& ready) {
     callbacks_.pop_front();
   }
   while (!writes_.empty() && writes_.front().sequence <= sequence) {
-    auto i = last_commit_.find(writes_.front().key_hash);
-    if (i != last_commit_.end() && i->second <= sequence)
-      last_commit_.erase(i);
-    unflushed_bytes_ -= writes_.front().bytes;
-    writes_.pop_front();
+    auto write = writes_.pop_front();
+    const auto* commit = last_commit_.find(write.key_hash);
+    if (commit != nullptr && *commit <= sequence)
+      last_commit_.erase(write.key_hash);
+    unflushed_bytes_ -= write.bytes;
   }
   while (!flushes_.empty() && flushes_.front().sequence <= sequence)
     flushes_.pop_front();

@@ -4,12 +4,13 @@
 
 #include "covey/actors/storage/shard_context.hpp"
 #include "covey/actors/storage/shard_request.hpp"
+#include "covey/core/base/flat_table.hpp"
+#include "covey/core/base/ring_queue.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <functional>
-#include <unordered_map>
 #include <vector>
 
 namespace covey {
@@ -86,9 +87,9 @@ private:
   uint64_t flushed_;
   uint64_t unflushed_bytes_ = 0;
   std::deque<pending_flush> flushes_;
-  std::deque<unflushed_write> writes_;
+  core::ring_queue<unflushed_write> writes_;
   /// The last unflushed commit of each key, by key hash.
-  std::unordered_map<uint64_t, uint64_t> last_commit_;
+  core::flat_table<uint64_t> last_commit_;
   std::vector<held_response> responses_;
   std::deque<held_callback> callbacks_;
 };

@@ -11,7 +11,8 @@ using storage::status;
 namespace {
 
 hint_key hint_key_for(const located_op& at, const core::uuid& target) {
-  return {target, at.keyspace.group, at.op.slot, at.op.keyspace, at.op.key};
+  return {target, at.keyspace.group, at.op.slot, at.op.keyspace,
+          at.op.key.view()};
 }
 
 } // namespace
@@ -63,6 +64,7 @@ status hint_keeper::store_for_absent(const located_op& at,
 
 status hint_keeper::load_parked(const located_op& at, const local_write& body,
                                 loaded_record& out) {
+  out.bytes.clear();
   auto result = hints_.parked(transaction_.session(), hint_key_for(at, {}),
                               body.absent, at.keyspace.policy, out.bytes);
   if (result == status::ok)

@@ -98,25 +98,25 @@ struct local_writer::put_attempt {
   }
   /// The client's context, plus siblings that are dead at `now_ms` or that have
   /// the same value.
-  core::context replaced_in(const core::record& record, uint64_t now_ms) const {
+  void find_replaced(const core::record& record, uint64_t now_ms,
+                     core::context& result) const {
     // Other replicas may drop a late attempt as a duplicate. If it had replaced
     // the newer values, the key would be left with none.
     auto replaces_all = body.replaces && follows_stored;
-    auto result = body.seen;
+    result = body.seen;
     for (const auto& sibling : record.siblings)
       if ((replaces_all
            || core::is_dead(sibling, now_ms, at.keyspace.emptied_us)
            || rewrites_sibling(body, sibling))
           && !result.covers(sibling.id))
         result.add(sibling.id);
-    return result;
   }
 };
 
 status local_writer::put(const located_op& at, const replica_put& body,
                          write_outcome& out) {
   auto id = at.op.id;
-  loaded_record base;
+  auto& base = scratch_.base;
   auto found = body.parked ? hints_.load_parked(at, body, base)
                            : records_.load(at.key, base);
   if (found != status::ok)
@@ -197,10 +197,10 @@ status local_writer::apply(const put_attempt& attempt, loaded_record& base,
   const auto& body = attempt.body;
   auto& record = *base.record;
   auto now_ms = context_.expiry_clock_ms();
-  core::write change;
+  auto& change = scratch_.change;
   // Expired siblings are replaced only once they have expired on every clock.
-  change.seen = attempt.replaced_in(
-    record, now_ms - std::min(now_ms, config.expiry_delay_ms));
+  attempt.find_replaced(
+    record, now_ms - std::min(now_ms, config.expiry_delay_ms), change.seen);
   auto survives = [&](const core::sibling& sibling) {
     return !change.seen.covers(sibling.id)
            && !core::is_dead(sibling, now_ms, at.keyspace.emptied_us);
@@ -209,7 +209,7 @@ status local_writer::apply(const put_attempt& attempt, loaded_record& base,
       && std::count_if(record.siblings.begin(), record.siblings.end(), survives)
            >= static_cast<ptrdiff_t>(config.max_siblings))
     return out.reject(refusal(at.op.id, errc::too_many_siblings));
-  auto& fresh = change.fresh;
+  auto& fresh = change.fresh = {};
   fresh.id
     = body.parked ? metadata_.hints.parking_dot() : metadata_.identity.next();
   if (record.seen.covers(fresh.id) || body.seen.covers(fresh.id))
@@ -225,7 +225,8 @@ status local_writer::apply(const put_attempt& attempt, loaded_record& base,
   out.committed.dot = fresh.id;
   out.committed.stamp = fresh.stamp;
   auto old_version = records_.version_of(base.bytes, record);
-  std::vector<core::executed_request> dropped;
+  auto& dropped = scratch_.dropped;
+  dropped.clear();
   core::apply(record, change, at.keyspace.policy, &dropped);
   if (auto error = check_size(at, record, base.bytes.size()); !error.empty())
     return out.reject(
@@ -239,7 +240,7 @@ status local_writer::apply(const put_attempt& attempt, loaded_record& base,
     return result;
   metadata_.history.requests().dropped(dropped, record,
                                        attempt.keeps_siblings());
-  acknowledge(at.op.id, records_.last_encoded(), out);
+  acknowledge(at.op.id, records_.take_encoded(), out);
   return status::ok;
 }
 
@@ -279,7 +280,7 @@ std::string local_writer::check_size(const located_op& at,
     context_.node->log->warn(
       "storage-shard {}: key {:?} in keyspace {} has {} siblings totalling {}; "
       "above {}, puts without a context are rejected",
-      context_.config.shard, at.op.key, at.keyspace.name,
+      context_.config.shard, at.op.key.view(), at.keyspace.name,
       record.siblings.size(), in_mb(bytes), in_mb(limit));
   }
   return {};
@@ -344,7 +345,7 @@ status local_writer::restore(const located_op& at, const replica_restore& body,
   }
   auto result = store(at, body, records_.version_of(base.bytes, before), after);
   if (result == status::ok)
-    acknowledge(id, records_.last_encoded(), out);
+    acknowledge(id, records_.take_encoded(), out);
   return result;
 }
 
@@ -416,7 +417,7 @@ status local_writer::edit(const located_op& at, const replica_edit& body,
   settings.clock_doubt_ms = clock_doubt_ms(*context_.node);
   settings.default_expiry_ms = body.expires_at_ms;
   settings.random = body.request.low;
-  core::merge_write write{record, author, settings};
+  core::merge_write write{record, author, settings, *context_.node->procedures};
   auto outcome = write.execute(body.form, body.payload.view());
   if (outcome.refusal != core::merge_refusal::none)
     return out.reject(
@@ -427,7 +428,7 @@ status local_writer::edit(const located_op& at, const replica_edit& body,
   if (result != status::ok)
     return result;
   out.committed.text = std::move(outcome.text);
-  acknowledge(id, records_.last_encoded(), out);
+  acknowledge(id, records_.take_encoded(), out);
   return status::ok;
 }
 
@@ -461,7 +462,7 @@ status local_writer::store(const located_op& at, const local_write& body,
   return result == status::ok ? hints_.store_for_absent(at, body) : result;
 }
 
-void local_writer::acknowledge(uint64_t id, std::string record,
+void local_writer::acknowledge(uint64_t id, core::shared_bytes record,
                                write_outcome& out) const {
   out.committed.id = out.durable.id = id;
   out.durable.kind = answer_kind::durable;

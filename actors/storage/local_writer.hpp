@@ -60,7 +60,8 @@ private:
   storage::status store(const located_op& at, const local_write& body,
                         std::optional<uint64_t> old_version,
                         const core::record& record);
-  void acknowledge(uint64_t id, std::string record, write_outcome& out) const;
+  void acknowledge(uint64_t id, core::shared_bytes record,
+                   write_outcome& out) const;
   replica_answer late_start_error(uint64_t id) const;
   replica_answer memory_error(uint64_t id) const;
 
@@ -71,6 +72,12 @@ private:
   core::hybrid_clock clock_;
   /// When a large record was last logged.
   uint64_t warned_us_ = 0;
+  /// Only a put uses these. They are members so that their memory is reused.
+  struct {
+    loaded_record base;
+    core::write change;
+    std::vector<core::executed_request> dropped;
+  } scratch_;
 };
 
 } // namespace covey

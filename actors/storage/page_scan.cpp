@@ -1,7 +1,7 @@
 #include "covey/actors/storage/page_scan.hpp"
 
-#include "covey/core/redis/collection.hpp"
 #include "covey/core/requests/scan_page.hpp"
+#include "covey/core/types/collection.hpp"
 #include "covey/core/versions/record.hpp"
 #include "covey/storage/layout.hpp"
 

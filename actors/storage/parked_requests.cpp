@@ -30,7 +30,7 @@ bool parked_requests::park(const replica_asker_actor& from, replica_op& op,
                            answer_groups& ready) {
   if (batches_.empty())
     return false;
-  auto key = locate(*context_.view, op).key;
+  const auto& key = locate(*context_.view, op, key_buffer_).key;
   auto entry = keys_.empty() ? keys_.end() : keys_.find(core::hash64(key));
   if (entry == keys_.end()
       && !(reads_record(op) && session_.needs_disk(context_.config.shard, key)))
@@ -40,7 +40,7 @@ bool parked_requests::park(const replica_asker_actor& from, replica_op& op,
     return true;
   if (entry == keys_.end()) {
     auto hash = core::hash64(key);
-    entry = keys_.emplace(hash, parked_key{std::move(key), {}}).first;
+    entry = keys_.emplace(hash, parked_key{key, {}}).first;
     unsent_.push_back(hash);
   }
   entry->second.requests.push_back(std::move(*waiting));

@@ -75,6 +75,7 @@ private:
   /// About how many keys a reader gets through in one turn.
   size_t keys_per_turn_ = 1;
   std::vector<waiting_request> fetched_;
+  std::string key_buffer_;
 };
 
 } // namespace covey

@@ -22,26 +22,26 @@ void read_queue::serve(answer_groups& ready) {
   served_bytes_ = 0;
   while (!requests_.empty()
          && served_bytes_ < context_.config.read_bytes_per_turn) {
-    const auto& request = requests_.front();
+    auto request = requests_.pop_front();
     if (request.op.deadline_us < now_us)
       ready.add(request.from, refusal(request.op.id, errc::deadline_expired));
     else if (request.op.is<replica_scan>())
       scan(request, ready);
     else
       read(request, request.op.as<replica_read>(), ready);
-    requests_.pop_front();
   }
 }
 
 void read_queue::reject_all(errc code, answer_groups& ready) {
-  for (const auto& request : requests_)
+  while (!requests_.empty()) {
+    auto request = requests_.pop_front();
     ready.add(request.from, refusal(request.op.id, code));
-  requests_.clear();
+  }
 }
 
 void read_queue::read(const shard_request& request, const replica_read& body,
                       answer_groups& ready) {
-  auto at = locate(*context_.view, request.op);
+  auto at = locate(*context_.view, request.op, key_buffer_);
   std::string_view bytes;
   auto found = records_.find(at.key, bytes);
   auto exists = found == status::ok;
@@ -64,7 +64,7 @@ void read_queue::read(const shard_request& request, const replica_read& body,
   } else if (exists) {
     if (!check_memory(request, bytes.size(), ready))
       return;
-    answer.bytes.assign(bytes);
+    answer.bytes = core::shared_bytes::copy_of(bytes);
     answer.charge = {context_.node->worker.answers, bytes.size()};
     served_bytes_ += bytes.size();
   }
@@ -109,7 +109,7 @@ page_query read_queue::plan_scan(const replica_op& op) const {
   auto skips_first = query.slots.empty() ? query.end_slot != op.slot
                                          : query.slots.front() != op.slot;
   if (!skips_first)
-    query.after = op.key;
+    query.after = op.key.view();
   return query;
 }
 

@@ -6,9 +6,9 @@
 #include "covey/actors/storage/page_scan.hpp"
 #include "covey/actors/storage/record_store.hpp"
 #include "covey/actors/storage/shard_request.hpp"
+#include "covey/core/base/ring_queue.hpp"
 
 #include <cstddef>
-#include <deque>
 #include <utility>
 
 namespace covey {
@@ -56,7 +56,8 @@ private:
   const shard_metadata& metadata_;
   record_store& records_;
   durability_queue& durability_;
-  std::deque<shard_request> requests_;
+  core::ring_queue<shard_request, 512 << 10> requests_;
+  std::string key_buffer_;
   /// Bytes read in the current call of `serve`.
   size_t served_bytes_ = 0;
 };

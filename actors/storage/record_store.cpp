@@ -48,17 +48,25 @@ record_store::version_of(std::string_view bytes,
 status record_store::store(const std::string& key,
                            std::optional<uint64_t> old_version,
                            const core::record& record) {
+  return store(key, old_version, record, encode(record));
+}
+
+status record_store::store(const std::string& key,
+                           std::optional<uint64_t> old_version,
+                           const core::record& record, std::string_view bytes) {
+  // The record's values may point into the session, which the put invalidates.
+  schedule_sweep(key, record);
+  auto ballot = core::accepted_ballot(record);
   auto& session = transaction_.session();
-  auto result = session.put(context_.config.shard, key, encode(record));
+  auto result = session.put(context_.config.shard, key, bytes);
   if (result != status::ok)
     return result;
   metadata_.filter.add(key);
   transaction_.advance();
-  schedule_sweep(key, record);
   result = metadata_.trees.changed(session, key, old_version, record);
   if (result != status::ok)
     return result;
-  return metadata_.promises.fulfil(session, key, core::accepted_ballot(record));
+  return metadata_.promises.fulfil(session, key, ballot);
 }
 
 status record_store::rewrite(const std::string& key, std::string_view bytes) {

@@ -22,12 +22,14 @@ struct loaded_record {
   loaded_record(const loaded_record&) = delete;
   loaded_record& operator=(const loaded_record&) = delete;
 
-  /// Sets `record` from `bytes`.
+  /// Sets `record` from `bytes`, reusing its memory.
   void decode() {
-    if (bytes.empty())
+    if (!record)
       record.emplace();
-    else
-      record = core::decode_record(bytes);
+    if (bytes.empty())
+      record->clear();
+    else if (!core::decode_into(*record, bytes))
+      record.reset();
   }
 
   /// Empty if the key is absent.
@@ -65,6 +67,10 @@ public:
   storage::status store(const std::string& key,
                         std::optional<uint64_t> old_version,
                         const core::record& record);
+  /// The same, for a record that `bytes` encode.
+  storage::status store(const std::string& key,
+                        std::optional<uint64_t> old_version,
+                        const core::record& record, std::string_view bytes);
   /// Replaces a record with another encoding of the same version.
   storage::status rewrite(const std::string& key, std::string_view bytes);
   /// Deletes a record whose core::version_hash is `version`.
@@ -78,9 +84,9 @@ public:
 
   /// Encodes a record into a reused buffer, without storing it.
   const std::string& encode(const core::record& record);
-  /// The bytes of the last `store` or `encode`.
-  const std::string& last_encoded() const {
-    return buffer_;
+  /// The bytes of the last `encode`, or `store` without bytes. Call it once.
+  core::shared_bytes take_encoded() {
+    return core::shared_bytes::take(buffer_);
   }
   /// The error for an operation whose stored record is corrupt.
   replica_answer corruption_error(uint64_t id) const;

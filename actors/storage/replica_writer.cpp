@@ -15,41 +15,40 @@ using storage::status;
 status replica_writer::merge(const located_op& at, const record_transfer& body,
                              const round_step& step, write_outcome& out) {
   const auto& op = at.op;
-  auto incoming = core::decode_record(body.record.view());
-  if (!incoming)
+  auto& [incoming, stored, merged, dropped] = scratch_;
+  if (!core::decode_into(incoming, body.record.view()))
     return out.reject(malformed_record(op.id));
-  if (metadata_.identity.is_behind(incoming->seen))
+  if (metadata_.identity.is_behind(incoming.seen))
     return out.abort_for_lost_dots();
-  metadata_.peers.observe(incoming->seen);
+  metadata_.peers.observe(incoming.seen);
   // The sender may not have swept an emptied keyspace yet.
-  core::annul(*incoming, at.keyspace.emptied_us);
+  auto is_as_sent = !core::annul(incoming, at.keyspace.emptied_us);
   std::string_view bytes;
   auto found = records_.find(at.key, bytes);
   auto exists = found == status::ok;
   if (!exists && found != status::not_found)
     return found;
-  auto stored
-    = exists ? core::decode_record(bytes) : std::make_optional<core::record>();
-  if (!stored)
+  stored.clear();
+  if (exists && !core::decode_into(stored, bytes))
     return out.reject(records_.corruption_error(op.id));
   if (auto fence = metadata_.promises.fence();
       step.ballot != 0 && step.ballot <= fence)
     return out.reject(ballot_refusal(op.id, fence));
   auto promise = metadata_.promises.find(at.key);
-  if (step.ballot != 0 && !core::may_accept(step.ballot, *stored, promise)
+  if (step.ballot != 0 && !core::may_accept(step.ballot, stored, promise)
       && !is_planted(context_.config.planted, planted_bug::accept_stale))
     return out.reject(
-      ballot_refusal(op.id, core::promise_floor(*stored, promise)));
+      ballot_refusal(op.id, core::promise_floor(stored, promise)));
   out.durable.id = op.id;
   out.durable.kind = answer_kind::durable;
-  out.durable.contested = core::is_contested(*incoming, *stored, promise);
+  out.durable.contested = core::is_contested(incoming, stored, promise);
   auto& history = metadata_.history.requests();
   for (const auto& request : step.requests) {
     history.remember(
       {request, {core::update_incarnation, step.ballot}, step.ballot, false});
     transaction_.advance();
   }
-  switch (core::admit(exists ? &*stored : nullptr, *incoming,
+  switch (core::admit(exists ? &stored : nullptr, incoming,
                       metadata_.watermarks.of(at.slot()),
                       {op.background, body.watermark_ms})) {
     case core::admission::purged:
@@ -61,22 +60,27 @@ status replica_writer::merge(const located_op& at, const record_transfer& body,
       break;
   }
   if (!exists)
-    return records_.store(at.key, std::nullopt, *incoming);
+    return is_as_sent ? records_.store(at.key, std::nullopt, incoming,
+                                       body.record.view())
+                      : records_.store(at.key, std::nullopt, incoming);
   auto keeps_siblings = at.keyspace.policy == core::conflict_policy::siblings;
-  auto old_version = records_.version_of(bytes, *stored);
-  auto corrected = keeps_siblings && history.drop_replaced(*stored, *incoming);
-  std::vector<core::executed_request> dropped;
-  auto merged = core::merge(*stored, *incoming, at.keyspace.policy, &dropped);
+  auto old_version = records_.version_of(bytes, stored);
+  auto corrected = keeps_siblings && history.drop_replaced(stored, incoming);
+  dropped.clear();
+  core::merge_into(merged, stored, incoming, at.keyspace.policy, &dropped);
   // In a read repair, the coordinator is about to return the incoming record to
   // a client, and needs the correction.
   if (corrected && !op.background)
-    core::encode(merged, out.durable.bytes);
-  if (core::same_version(merged, *stored))
+    out.durable.bytes = core::shared_bytes::copy_of(records_.encode(merged));
+  if (core::same_version(merged, stored))
     return status::ok;
   history.dropped(dropped, merged, keeps_siblings);
-  auto result = records_.store(at.key, old_version, merged);
-  out.record_bytes = records_.last_encoded().size();
-  return result;
+  // Usually the incoming record supersedes the stored one.
+  std::string_view encoded = is_as_sent && core::same_contents(merged, incoming)
+                               ? body.record.view()
+                               : records_.encode(merged);
+  out.record_bytes = encoded.size();
+  return records_.store(at.key, old_version, merged, encoded);
 }
 
 status replica_writer::prepare(const located_op& at,

@@ -32,6 +32,13 @@ private:
   shard_transaction& transaction_;
   shard_metadata& metadata_;
   record_store& records_;
+  /// Only `merge` uses these. They are members so that their memory is reused.
+  struct {
+    core::record incoming;
+    core::record stored;
+    core::record merged;
+    std::vector<core::executed_request> dropped;
+  } scratch_;
 };
 
 } // namespace covey

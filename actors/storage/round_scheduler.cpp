@@ -8,7 +8,7 @@ namespace covey {
 void round_scheduler::submit(shard_request request,
                              std::vector<shard_request>& runnable,
                              answer_groups& ready) {
-  auto key = locate(*context_.view, request.op).key;
+  auto key = storage_key_of(*context_.view, request.op);
   auto now_us = context_.node->wall_us();
   if (const auto* prepare = request.op.find<replica_prepare>()) {
     core::turn turn{prepare->executor, prepare->round, prepare->ballot,

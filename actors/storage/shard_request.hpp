@@ -39,19 +39,29 @@ using answer_groups = grouped<replica_asker_actor, replica_answer>;
 struct located_op {
   const replica_op& op;
   const core::placed_keyspace& keyspace;
-  std::string key;
+  const std::string& key;
 
   core::group_slot slot() const {
     return {keyspace.group, op.slot};
   }
 };
 
-/// The keyspace must exist. The result refers to both arguments.
-inline located_op locate(const core::cluster_view& view, const replica_op& op) {
+/// The keyspace must exist. Builds the storage key in `buffer`. The result
+/// refers to all arguments.
+inline located_op locate(const core::cluster_view& view, const replica_op& op,
+                         std::string& buffer) {
   const auto* keyspace = view.find_keyspace(op.keyspace);
   COVEY_CHECK(keyspace != nullptr);
-  return {op, *keyspace,
-          storage::record_key(keyspace->group, op.slot, op.keyspace, op.key)};
+  storage::assign_record_key(buffer, keyspace->group, op.slot, op.keyspace,
+                             op.key);
+  return {op, *keyspace, buffer};
+}
+
+inline std::string storage_key_of(const core::cluster_view& view,
+                                  const replica_op& op) {
+  std::string result;
+  locate(view, op, result);
+  return result;
 }
 
 /// The responses to one write. A function that fills this in returns a

@@ -19,6 +19,11 @@ std::optional<waiting_request> wait_ledger::enter(shard_request&& request,
                           "retry later"));
     return std::nullopt;
   }
+  // A slice would keep the whole burst of a peer, which the limit cannot see.
+  if (auto* transfer = request.op.find<record_transfer>())
+    transfer->record = transfer->record.str();
+  else if (auto* hint = request.op.find<replica_hint>())
+    hint->record = hint->record.str();
   ++operations_;
   bytes_ += data_bytes(request.op);
   ++waits_;

@@ -67,8 +67,8 @@ core::space_use write_gate::space_use_of(const replica_op& op) {
   const auto* put = op.find<replica_put>();
   const auto* edit = op.find<replica_edit>();
   const auto* transfer = op.find<record_transfer>();
-  auto asked = edit != nullptr
-                 ? core::space_use_of_edit(edit->form, edit->payload.view())
+  auto asked = edit != nullptr ? core::space_use_of_edit(
+                 *context_.node->procedures, edit->form, edit->payload.view())
                : put != nullptr && put->tombstone ? space_use::none
                                                   : space_use::data;
   auto deletes = asked == space_use::none;
@@ -79,7 +79,8 @@ core::space_use write_gate::space_use_of(const replica_op& op) {
                     : core::decode_record(op.payload());
   if (incoming && op.is<replica_hint>())
     return core::space_use_of_hint(*incoming);
-  auto at = locate(*context_.view, op);
+  std::string key;
+  auto at = locate(*context_.view, op, key);
   loaded_record stored;
   // The write will fail with its own error.
   if (!incoming || records_.load(at.key, stored) != status::ok

@@ -2,7 +2,7 @@
 
 #include "covey/client/backup/record_parts.hpp"
 #include "covey/core/base/hash.hpp"
-#include "covey/core/redis/collection.hpp"
+#include "covey/core/types/collection.hpp"
 #include "covey/core/versions/record.hpp"
 
 #include <algorithm>

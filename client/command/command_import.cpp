@@ -11,7 +11,7 @@
 #include "covey/client/command/record_splitter.hpp"
 #include "covey/client/command/report.hpp"
 #include "covey/core/rdb/encoding.hpp"
-#include "covey/core/redis/collection.hpp"
+#include "covey/core/types/collection.hpp"
 
 #include <atomic>
 #include <cerrno>

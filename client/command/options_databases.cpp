@@ -1,7 +1,7 @@
 // The options that map the databases of an RDB file to keyspaces.
 
 #include "covey/client/command/option_groups.hpp"
-#include "covey/core/redis/arguments.hpp"
+#include "covey/core/base/text.hpp"
 
 #include <algorithm>
 

@@ -4,6 +4,7 @@
 
 #include "covey/core/base/check.hpp"
 
+#include <atomic>
 #include <cstddef>
 #include <memory>
 #include <string>
@@ -17,26 +18,55 @@ namespace covey::core {
 /// last range: use `str` to keep a small part for a long time.
 class shared_bytes {
 public:
+  /// `take` copies a string that has no more capacity than this.
+  static constexpr size_t max_copied_bytes = 2 << 10;
+
   shared_bytes() = default;
-  shared_bytes(std::string bytes) {
-    if (bytes.empty())
-      return;
-    buffer_ = std::make_shared<const std::string>(std::move(bytes));
-    range_ = *buffer_;
+  shared_bytes(std::string bytes);
+  shared_bytes(const char* text) : shared_bytes(copy_of(text)) {}
+  shared_bytes(const shared_bytes& other) noexcept
+    : buffer_(other.buffer_), range_(other.range_) {
+    if (buffer_ != nullptr)
+      buffer_->references.fetch_add(1, std::memory_order_relaxed);
   }
+  shared_bytes(shared_bytes&& other) noexcept
+    : buffer_(std::exchange(other.buffer_, nullptr)),
+      range_(std::exchange(other.range_, "")) {}
+  shared_bytes& operator=(shared_bytes other) noexcept {
+    std::swap(buffer_, other.buffer_);
+    range_ = other.range_;
+    return *this;
+  }
+  ~shared_bytes() {
+    if (buffer_ != nullptr)
+      release();
+  }
+
+  /// Makes one allocation.
+  static shared_bytes copy_of(std::string_view bytes);
+  /// Leaves `bytes` empty. A small string keeps its memory for the next use,
+  /// and a large one is not copied.
+  static shared_bytes take(std::string& bytes);
 
   /// Empty after a move.
   std::string_view view() const {
-    return buffer_ ? range_ : std::string_view{""};
+    return range_;
+  }
+  operator std::string_view() const {
+    return range_;
   }
   std::string str() const {
-    return std::string{view()};
+    return std::string{range_};
   }
   size_t size() const {
-    return view().size();
+    return range_.size();
   }
   bool empty() const {
-    return view().empty();
+    return range_.empty();
+  }
+  /// The size of the whole buffer, which this range keeps in memory.
+  size_t buffer_size() const {
+    return buffer_ != nullptr ? buffer_->size : 0;
   }
   /// A range that shares this buffer. `part` must point into `view()`.
   shared_bytes slice(std::string_view part) const {
@@ -49,9 +79,22 @@ public:
     return result;
   }
 
+  friend bool operator==(const shared_bytes& x, const shared_bytes& y) {
+    return x.range_ == y.range_;
+  }
+
 private:
-  std::shared_ptr<const std::string> buffer_;
-  std::string_view range_;
+  /// The bytes are in `adopted`, or follow this header in its allocation.
+  struct buffer {
+    std::atomic<size_t> references{1};
+    size_t size = 0;
+    std::string adopted;
+  };
+
+  void release() noexcept;
+
+  buffer* buffer_ = nullptr;
+  std::string_view range_{""}; // NOLINT(readability-redundant-string-init)
 };
 
 } // namespace covey::core

@@ -1,5 +1,9 @@
 #include "covey/core/consensus/batch.hpp"
 
+#include "covey/core/base/spare_batches.hpp"
+
+#include <algorithm>
+
 namespace covey::core {
 
 namespace {
@@ -43,7 +47,11 @@ void write_batch(byte_writer& out, const batch& x) {
 void read_batch(byte_reader& in, const shared_bytes& buffer, batch& x) {
   read_address(in, x);
   x.writes = in.u8() != 0;
-  for (auto n = in.varint(); n > 0 && in.ok(); --n)
+  auto n = in.varint();
+  x.items = spare_batch<batch_item>();
+  // An item takes at least three bytes.
+  x.items.reserve(std::min<uint64_t>({n, in.remaining() / 3, 1024}));
+  for (; n > 0 && in.ok(); --n)
     x.items.push_back({{in.varint(), in.varint()}, buffer.slice(in.bytes())});
 }
 
@@ -78,10 +86,46 @@ std::optional<frame_header> read_frame_header(byte_reader& in) {
     {static_cast<uint32_t>(worker), static_cast<uint32_t>(workers)}};
 }
 
+/// Nearly always enough for the encoding, so that its buffer need not grow.
+size_t usual_frame_size(const host_frame& x) {
+  constexpr size_t header_bytes = 48;
+  constexpr size_t item_bytes = 12;
+  auto result
+    = header_bytes
+      * (1 + x.messages.size() + x.batches.size() + x.responses.size());
+  for (const auto& item : x.messages)
+    if (const auto* append = std::get_if<raft::append_request>(&item.body.body))
+      for (const auto& entry : append->entries)
+        result += item_bytes + entry.effects.size();
+  for (const auto& sent : x.batches)
+    for (const auto& item : sent.items)
+      result += item_bytes + item.operation.size();
+  for (const auto& response : x.responses)
+    result += response.results.size();
+  return result;
+}
+
 } // namespace
 
 std::string encode(const host_frame& x) {
   std::string result;
+  append_encoded(x, result);
+  return result;
+}
+
+void recycle_vectors(host_frame& x) {
+  for (auto& message : x.messages)
+    if (auto* append = std::get_if<raft::append_request>(&message.body.body))
+      recycle(append->entries);
+  for (auto& sent : x.batches)
+    recycle(sent.items);
+  recycle(x.messages);
+  recycle(x.batches);
+  recycle(x.responses);
+}
+
+void append_encoded(const host_frame& x, std::string& result) {
+  result.reserve(result.size() + usual_frame_size(x));
   byte_writer out{result};
   out.u64(x.header.life);
   out.varint(x.header.epoch);
@@ -98,7 +142,6 @@ std::string encode(const host_frame& x) {
   out.varint(x.responses.size());
   for (const auto& item : x.responses)
     write_response(out, item);
-  return result;
 }
 
 std::optional<frame_header> decode_frame_header(std::string_view bytes) {
@@ -118,12 +161,12 @@ std::optional<host_frame> decode_host_frame(const shared_bytes& bytes) {
     auto body = raft::read_message(in, bytes);
     if (!body)
       return std::nullopt;
-    result.messages.push_back({partition, std::move(*body)});
+    add_to_batch(result.messages, {partition, std::move(*body)});
   }
   for (auto n = in.varint(); n > 0 && in.ok(); --n)
-    read_batch(in, bytes, result.batches.emplace_back());
+    read_batch(in, bytes, add_to_batch(result.batches, {}));
   for (auto n = in.varint(); n > 0 && in.ok(); --n)
-    read_response(in, bytes, result.responses.emplace_back());
+    read_response(in, bytes, add_to_batch(result.responses, {}));
   return in.done() ? std::optional{std::move(result)} : std::nullopt;
 }
 

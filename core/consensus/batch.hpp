@@ -102,6 +102,9 @@ struct host_frame {
 };
 
 std::string encode(const host_frame& x);
+void append_encoded(const host_frame& x, std::string& result);
+/// Empties a frame that has been sent or handled.
+void recycle_vectors(host_frame& x);
 /// Ignores the rest of the frame.
 std::optional<frame_header> decode_frame_header(std::string_view bytes);
 /// The result shares `bytes`.

@@ -1,5 +1,7 @@
 #include "covey/core/consensus/batch_router.hpp"
 
+#include "covey/core/base/spare_batches.hpp"
+
 #include <algorithm>
 
 namespace covey::core {
@@ -72,18 +74,19 @@ void batch_router::requeue(route& r, lane& l, size_t first) {
   for (auto i = l.requests.size(); i > first; --i)
     if (auto& x = l.requests[i - 1]; !has_completed(x))
       r.queues[x.writes ? 1 : 0].push_front(std::move(x));
+  recycle(l.requests);
   l = {};
 }
 
-void batch_router::finish(route& r, lane& l, std::string_view results) {
-  byte_reader in{results};
+void batch_router::finish(route& r, lane& l, const shared_bytes& results) {
+  byte_reader in{results.view()};
   size_t count = 0;
   for (; count < l.requests.size() && in.ok() && in.remaining() > 0; ++count) {
-    auto result = read_result(in);
+    auto result = read_result(in, results);
     if (!has_completed(l.requests[count]))
-      completions_.push_back({l.requests[count].ticket,
-                              routed_completion::kind::done, false,
-                              std::move(result)});
+      add_to_batch(completions_,
+                   {l.requests[count].ticket, routed_completion::kind::done,
+                    false, std::move(result)});
   }
   requeue(r, l, count);
 }
@@ -115,7 +118,7 @@ void batch_router::on_response(member_index from, const batch_response& x,
     return;
   auto& l = r.lanes[x.lane];
   if (x.what == kind::executed)
-    finish(r, l, x.results.view());
+    finish(r, l, x.results);
   else if (x.what == kind::refused && --l.open_copies == 0)
     requeue(r, l, 0);
   else
@@ -202,7 +205,7 @@ void batch_router::fill(lane& l, std::deque<routed_request>& queue) {
   while (!queue.empty() && l.requests.size() < options_.batch_items
          && bytes < options_.batch_bytes) {
     bytes += queue.front().item.operation.size();
-    l.requests.push_back(std::move(queue.front()));
+    add_to_batch(l.requests, std::move(queue.front()));
     queue.pop_front();
   }
 }
@@ -220,10 +223,9 @@ batch_router::take_batches(uint64_t now_ms) {
       l.sent_ms = std::max<uint64_t>(now_ms, 1);
       ++l.open_copies;
       batch x{partition, static_cast<uint8_t>(i), l.number, i % 2 == 1, {}};
-      x.items.reserve(l.requests.size());
       for (const auto& request : l.requests)
-        x.items.push_back(request.item);
-      outgoing_.emplace_back(*r.leader, std::move(x));
+        add_to_batch(x.items, request.item);
+      add_to_batch(outgoing_, {*r.leader, std::move(x)});
     }
   }
   ready_.clear();

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/core/base/flat_set.hpp"
 #include "covey/core/consensus/batch.hpp"
 #include "covey/core/consensus/operation.hpp"
 
@@ -27,7 +28,7 @@ struct routed_completion {
   kind what = kind::done;
   /// Unless done: the operation takes effect once or not at all.
   bool maybe_written = false;
-  operation_result result{};
+  shared_result result{};
 };
 
 struct router_options {
@@ -100,7 +101,7 @@ private:
 
   void lose_leader(const partition_id& partition, route& r, uint64_t now_ms);
   void probe(const partition_id& partition);
-  void finish(route& r, lane& l, std::string_view results);
+  void finish(route& r, lane& l, const shared_bytes& results);
   static void requeue(route& r, lane& l, size_t first);
   /// Fails the requests whose deadline is before `before_ms`.
   void fail(route& r, routed_completion::kind why, uint64_t before_ms);
@@ -114,7 +115,7 @@ private:
   std::map<partition_id, route> routes_;
   /// Routes that need ticks, and routes that may have something to send.
   std::set<partition_id> active_;
-  std::set<partition_id> ready_;
+  flat_set<partition_id> ready_;
   std::vector<std::pair<member_index, batch>> outgoing_;
   std::vector<routed_completion> completions_;
 };

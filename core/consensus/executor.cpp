@@ -12,6 +12,10 @@ namespace {
 /// Of the rows that one entry deletes to make up for writes.
 constexpr size_t max_owed_chores_per_entry = 16'384;
 
+/// Of the operations and results whose memory an executor keeps.
+constexpr size_t max_reused_bytes = 4 << 10;
+constexpr size_t max_decoded_bytes = 256 << 10;
+
 std::string result_too_large(const operation_limits& limits) {
   return "the reply would be larger than "
          + std::to_string(limits.bytes_returned >> 20)
@@ -117,17 +121,19 @@ bool executor::is_unchanged(database& db, const watched_key& x) const {
 std::string executor::run_atomic(database& db, const command_list& x) const {
   std::string replies;
   size_t count = 0;
-  auto add = [&](const reply& next) {
-    replies += encode(next);
+  auto count_reply = [&] {
     ++count;
     // An early check bounds the memory.
     limit_result(db, replies.size());
   };
-  for (const auto& watched : x.watched)
-    if (x.mode == command_mode::watch)
-      add(reply::bulk(watch_token(db, watched.key)));
-    else if (!is_unchanged(db, watched))
+  for (const auto& watched : x.watched) {
+    if (x.mode == command_mode::watch) {
+      append_bulk(watch_token(db, watched.key), replies);
+      count_reply();
+    } else if (!is_unchanged(db, watched)) {
       return encode(reply{});
+    }
+  }
   auto end_us = options_.now_us() + options_.transaction_us;
   for (const auto& line : x.commands) {
     if (count > 0 && options_.now_us() > end_us)
@@ -137,7 +143,8 @@ std::string executor::run_atomic(database& db, const command_list& x) const {
                 + " ms and was not applied; split it");
     if (db.status() != operation_status::ok)
       break;
-    add(options_.run_command(db, line));
+    options_.procedures->call_on_rows(db, line, replies);
+    count_reply();
   }
   return encode_array(count, replies);
 }
@@ -149,29 +156,36 @@ bool executor::must_stop(size_t result_bytes) const {
 
 operation_result executor::run_pipeline(const command_list& x,
                                         execution_context& context) {
-  std::string replies;
+  auto replies = std::exchange(result_buffer_, {});
+  replies.clear();
+  append_array_header(x.commands.size(), replies);
+  auto header_bytes = replies.size();
   operation_events events;
   size_t event_bytes = 0;
   size_t count = 0;
   for (; count < x.commands.size()
          && (count == 0 || !must_stop(replies.size() + event_bytes));
        ++count) {
+    auto start = replies.size();
     auto result = run_atomically(
       context,
       [&](database& db) {
-        return encode(options_.run_command(db, x.commands[count]));
+        options_.procedures->call_on_rows(db, x.commands[count], replies);
+        limit_result(db, replies.size() - start);
+        return std::string{};
       },
       [&](database& db) {
         event_bytes += take_events(db, x, events);
       });
-    replies += result.status == operation_status::ok
-                 ? result.bytes
-                 : encode(redis_error(result.status, result.bytes));
+    if (result.status == operation_status::ok)
+      continue;
+    replies.resize(start);
+    append_encoded(error_reply(result.status, result.bytes), replies);
   }
-  return {operation_status::ok,
-          {},
-          encode_array(count, replies),
-          encode_if_any(events)};
+  if (count < x.commands.size())
+    replies
+      = encode_array(count, std::string_view{replies}.substr(header_bytes));
+  return {operation_status::ok, {}, std::move(replies), encode_if_any(events)};
 }
 
 operation_result executor::run_page(const page_request& x,
@@ -218,30 +232,51 @@ std::string executor::run_pin(database& db, const pin_request& x) {
   return encode(page_result{{}, db.context().end_slot, {}});
 }
 
+operation_result executor::run_commands(const command_list& x,
+                                        execution_context& context) {
+  if (x.mode == command_mode::pipeline)
+    return run_pipeline(x, context);
+  operation_events events;
+  auto keyspace_ttl_ms = context.default_ttl_ms;
+  if (x.default_ttl_ms != 0)
+    context.default_ttl_ms = x.default_ttl_ms;
+  auto result = run_atomically(
+    context,
+    [&](database& db) {
+      return run_atomic(db, x);
+    },
+    [&](database& db) {
+      take_events(db, x, events);
+    });
+  context.default_ttl_ms = keyspace_ttl_ms;
+  result.events = encode_if_any(events);
+  return result;
+}
+
+std::optional<operation_result>
+executor::run_encoded(std::string_view bytes, execution_context& context) {
+  decoded_bytes_ += bytes.size();
+  if (decoded_bytes_ > max_decoded_bytes) {
+    commands_ = {};
+    decoded_bytes_ = 0;
+  }
+  command_list large;
+  auto& list = bytes.size() <= max_reused_bytes ? commands_ : large;
+  if (decode_into(list, bytes)) {
+    if (std::any_of(list.commands.begin(), list.commands.end(),
+                    std::mem_fn(&std::vector<std::string>::empty)))
+      return std::nullopt;
+    return run_commands(list, context);
+  }
+  auto x = decode_operation(bytes);
+  return x ? std::optional{run_operation(std::move(*x), context)}
+           : std::nullopt;
+}
+
 operation_result executor::run_operation(operation x,
                                          execution_context& context) {
-  const auto* list = std::get_if<command_list>(&x);
-  if (list != nullptr && list->mode == command_mode::pipeline)
-    return run_pipeline(*list, context);
   if (const auto* page = std::get_if<page_request>(&x))
     return run_page(*page, context);
-  if (list != nullptr) {
-    operation_events events;
-    auto keyspace_ttl_ms = context.default_ttl_ms;
-    if (list->default_ttl_ms != 0)
-      context.default_ttl_ms = list->default_ttl_ms;
-    auto result = run_atomically(
-      context,
-      [&](database& db) {
-        return run_atomic(db, *list);
-      },
-      [&](database& db) {
-        take_events(db, *list, events);
-      });
-    context.default_ttl_ms = keyspace_ttl_ms;
-    result.events = encode_if_any(events);
-    return result;
-  }
   return run_atomically(context, [&](database& db) {
     if (auto* steps = std::get_if<transaction>(&x))
       return encode(run_transaction(db, std::move(*steps)));
@@ -264,17 +299,15 @@ void executor::run_item(const batch_item& item, execution_context& context,
     }
   auto first = results.size();
   byte_writer out{results};
-  auto x = decode_operation(item.operation.view());
-  const auto* list = x ? std::get_if<command_list>(&*x) : nullptr;
-  if (!x
-      || (list != nullptr
-          && std::any_of(list->commands.begin(), list->commands.end(),
-                         std::mem_fn(&std::vector<std::string>::empty)))) {
+  auto outcome = run_encoded(item.operation.view(), context);
+  if (!outcome) {
     write_result(out, {operation_status::invalid, {}, "malformed operation"});
     return;
   }
-  auto result = run_operation(std::move(*x), context);
+  auto& result = *outcome;
   write_result(out, result);
+  if (result.bytes.capacity() <= max_reused_bytes)
+    result_buffer_ = std::move(result.bytes);
   if (is_planted(options_.planted, raft::planted_bug::forget_failed_cas)
       && !result.version)
     return;
@@ -301,6 +334,10 @@ std::optional<std::string> executor::run(const uuid& sender, const batch& x,
     if (!results.empty() && must_stop(results.size()))
       break;
     run_item(item, context, results);
+    // The other results are probably of the same size.
+    if (&item == &x.items.front() && x.items.size() > 1)
+      results.reserve(
+        std::min((results.size() + 1) * x.items.size(), options_.batch_bytes));
   }
   if (is_remembered)
     retries_.remember_batch(sender, x, results);

@@ -6,14 +6,13 @@
 #include "covey/core/consensus/retry_memory.hpp"
 #include "covey/core/consensus/row_sweeper.hpp"
 #include "covey/core/raft/group_state.hpp"
-#include "covey/core/types/row_commands.hpp"
+#include "covey/core/types/procedure_table.hpp"
 
 namespace covey::core {
 
 struct executor_options {
-  /// Runs one Redis command, whose list of arguments is not empty.
-  std::function<reply(database&, const std::vector<std::string>&)> run_command
-    = on_rows::run_value_command;
+  /// Must be set.
+  const procedure_table* procedures = nullptr;
   /// Monotonic time.
   std::function<uint64_t()> now_us;
   /// A batch stops early after this time, or with this many bytes of results or
@@ -74,7 +73,12 @@ private:
   void limit_result(database& db, size_t bytes) const;
   void run_item(const batch_item& item, execution_context& context,
                 std::string& results);
+  /// Nothing if the operation is malformed.
+  std::optional<operation_result> run_encoded(std::string_view bytes,
+                                              execution_context& context);
   operation_result run_operation(operation x, execution_context& context);
+  operation_result run_commands(const command_list& x,
+                                execution_context& context);
   operation_result run_pipeline(const command_list& x,
                                 execution_context& context);
   operation_result run_page(const page_request& x, execution_context context);
@@ -91,6 +95,11 @@ private:
   row_sweeper sweeper_;
   uint64_t batch_end_us_ = 0;
   size_t owed_chores_ = 0;
+  // Small operations and their results reuse this memory.
+  command_list commands_;
+  std::string result_buffer_;
+  /// What `commands_` has decoded, which bounds the memory that it keeps.
+  size_t decoded_bytes_ = 0;
 };
 
 } // namespace covey::core

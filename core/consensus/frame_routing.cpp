@@ -1,5 +1,6 @@
 #include "covey/core/consensus/frame_routing.hpp"
 
+#include "covey/core/base/spare_batches.hpp"
 #include "covey/core/consensus/batch.hpp"
 
 #include <map>
@@ -32,12 +33,12 @@ std::map<uint32_t, host_frame> split_by_worker(host_frame x, uint32_t workers) {
 
 } // namespace
 
-std::vector<routed_frame> route_frame(std::string bytes, uint32_t workers) {
+std::vector<routed_frame> route_frame(shared_bytes bytes, uint32_t workers) {
   std::vector<routed_frame> result;
-  auto header = decode_frame_header(bytes);
+  auto header = decode_frame_header(bytes.view());
   if (header && header->sender.workers % workers == 0)
-    result.push_back({header->sender.worker % workers, std::move(bytes)});
-  else if (auto frame = decode_host_frame(std::move(bytes)))
+    add_to_batch(result, {header->sender.worker % workers, std::move(bytes)});
+  else if (auto frame = decode_host_frame(bytes))
     for (const auto& [worker, part] :
          split_by_worker(std::move(*frame), workers))
       result.push_back({worker, encode(part)});

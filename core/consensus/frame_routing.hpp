@@ -2,8 +2,9 @@
 
 #pragma once
 
+#include "covey/core/base/shared_bytes.hpp"
+
 #include <cstdint>
-#include <string>
 #include <vector>
 
 namespace covey::core {
@@ -11,7 +12,7 @@ namespace covey::core {
 struct routed_frame {
   uint32_t worker = 0;
   /// An encoded `host_frame` with the original header.
-  std::string bytes;
+  shared_bytes bytes;
 };
 
 /// Returns one frame for each of this node's `workers` hosts that the frame
@@ -20,6 +21,6 @@ struct routed_frame {
 ///
 /// If the sender's number of workers is a multiple of `workers`, there is only
 /// one such host, and only the header is decoded.
-std::vector<routed_frame> route_frame(std::string bytes, uint32_t workers);
+std::vector<routed_frame> route_frame(shared_bytes bytes, uint32_t workers);
 
 } // namespace covey::core

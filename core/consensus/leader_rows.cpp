@@ -1,5 +1,7 @@
 #include "covey/core/consensus/leader_rows.hpp"
 
+#include "covey/core/base/spare_batches.hpp"
+
 #include <utility>
 
 namespace covey::core {
@@ -15,8 +17,8 @@ leader_rows::leader_rows(row_reader& stored, uint64_t now_ms)
   : overlay_(stored),
     pins_(
       overlay_,
-      [this](std::string key, std::optional<std::string> value) {
-        put(std::move(key), std::move(value));
+      [this](std::string_view key, std::optional<std::string> value) {
+        put(key, std::move(value));
       },
       notes_, now_ms) {
   if (auto bytes = stored.get(row_key::totals)) {
@@ -30,11 +32,11 @@ void leader_rows::mark_open(row x) {
   open_bytes_
     += x->first.size() + (x->second.value ? x->second.value->size() : 0);
   if (std::exchange(x->second.entry, open_entry) != open_entry)
-    open_.push_back(x);
+    add_to_batch(open_, x);
 }
 
-void leader_rows::put(std::string key, std::optional<std::string> value) {
-  auto x = overlay_.changes().try_emplace(std::move(key)).first;
+void leader_rows::put(std::string_view key, std::optional<std::string> value) {
+  auto x = overlay_.find_or_add(key).first;
   x->second.value = std::move(value);
   mark_open(x);
 }
@@ -62,18 +64,26 @@ void leader_rows::keep(database& db) {
   totals_changed_ = true;
   while (!changes.empty()) {
     auto moved = overlay_.changes().insert(changes.extract(changes.begin()));
-    if (!moved.inserted)
-      moved.position->second.value = std::move(moved.node.mapped().value);
+    if (!moved.inserted) {
+      moved.position->second.value.swap(moved.node.mapped().value);
+      row_layer::recycle(std::move(moved.node));
+    }
     mark_open(moved.position);
   }
 }
 
 std::string leader_rows::seal(uint64_t index) {
   if (std::exchange(totals_changed_, false))
-    put(std::string{row_key::totals}, encode(totals_));
+    put(row_key::totals, encode(totals_));
   std::string effects;
   if (open_.empty())
     return effects;
+  constexpr size_t max_length_bytes = 5;
+  size_t size = 0;
+  for (auto x : open_)
+    size += x->first.size() + (x->second.value ? x->second.value->size() : 0)
+            + max_length_bytes;
+  effects.reserve(size);
   for (auto x : open_) {
     x->second.entry = index;
     append_effect(effects, x->first, x->second.value);
@@ -85,10 +95,12 @@ std::string leader_rows::seal(uint64_t index) {
 
 void leader_rows::applied(uint64_t index) {
   for (; !sealed_.empty() && sealed_.front().first <= index;
-       sealed_.pop_front())
+       sealed_.pop_front()) {
     for (auto x : sealed_.front().second)
       if (x->second.entry == sealed_.front().first)
-        overlay_.changes().erase(x);
+        row_layer::recycle(overlay_.changes().extract(x));
+    recycle(sealed_.front().second);
+  }
 }
 
 } // namespace covey::core

@@ -33,7 +33,7 @@ public:
   row_reader& reader() {
     return overlay_;
   }
-  void put(std::string key, std::optional<std::string> value);
+  void put(std::string_view key, std::optional<std::string> value);
 
   leader_notes& notes() {
     return notes_;

@@ -1,7 +1,7 @@
 #include "covey/core/consensus/native_operations.hpp"
 
+#include "covey/core/base/text.hpp"
 #include "covey/core/types/collection_parts.hpp"
-#include "covey/core/types/dump_commands.hpp"
 
 #include <algorithm>
 
@@ -37,8 +37,29 @@ step_result put_key(database& db, key_step& x) {
   auto expires_at_ms = x.expires_at_ms != 0 ? x.expires_at_ms
                        : x.ttl_ms != 0 ? db.context().latest_ms() + x.ttl_ms
                                        : db.default_expiry_ms();
-  on_rows::store_packed(db, x.key, std::move(x.value), expires_at_ms);
+  store_packed(db, x.key, std::move(x.value), expires_at_ms);
   return {std::nullopt, {db.context().era, db.totals().counter}, expires_at_ms};
+}
+
+void increment_key(database& db, const key_step& x) {
+  auto fail = [&db](const std::string& why) {
+    db.fail(operation_status::invalid, "an increment failed: " + why);
+  };
+  auto old = db.find(x.key);
+  if (old && old->kind != value_kind::string)
+    return fail("Operation against a key holding the wrong kind of value");
+  auto number = old ? to_integer(old->value) : 0;
+  if (!number)
+    return fail("value is not an integer or out of range");
+  int64_t sum = 0;
+  if (__builtin_add_overflow(*number, x.amount, &sum))
+    return fail("increment or decrement would overflow");
+  key_head next;
+  next.value = std::to_string(sum);
+  if (!old || next.value.size() > old->value.size())
+    db.admit_value(next.value.size());
+  next.expires_at_ms = old ? old->expires_at_ms : db.default_expiry_ms();
+  db.store(x.key, std::move(next), old);
 }
 
 step_result run_step(database& db, key_step& x) {
@@ -52,11 +73,7 @@ step_result run_step(database& db, key_step& x) {
         db.remove(x.key, *head);
       return {};
     case key_step::kind::increment:
-      if (auto sum = on_rows::run_value_command(
-            db, {"incrby", x.key, std::to_string(x.amount)});
-          sum.is_error())
-        db.fail(operation_status::invalid,
-                "an increment failed:" + sum.text.substr(sum.text.find(' ')));
+      increment_key(db, x);
       return read_key(db, x.key);
   }
   db.fail(operation_status::invalid, "a step has an unknown type");
@@ -113,7 +130,7 @@ void restore_key(database& db, restore_request x) {
   if (x.is_part)
     restore_part(db, x, old);
   else if (!old)
-    on_rows::store_packed(db, x.key, std::move(x.value), x.expires_at_ms);
+    store_packed(db, x.key, std::move(x.value), x.expires_at_ms);
 }
 
 } // namespace covey::core

@@ -62,9 +62,10 @@ constexpr size_t max_shared_arguments = 16;
 /// The most that the references of one operation may expand to.
 constexpr size_t max_expanded_bytes = 32 << 20;
 
-/// For each line, 1 plus the index of the line that it refers to, or 0.
+/// For each line, 1 plus the index of the line that it refers to, or 0. Empty
+/// if no line refers to another.
 std::vector<size_t> find_shared_arguments(const command_lines& lines) {
-  std::vector<size_t> result(lines.size());
+  std::vector<size_t> result;
   std::vector<size_t> originals;
   auto room = max_expanded_bytes;
   for (size_t i = 0; i < lines.size(); ++i) {
@@ -75,6 +76,7 @@ std::vector<size_t> find_shared_arguments(const command_lines& lines) {
       return lines[j][1] == lines[i][1];
     });
     if (same != originals.end()) {
+      result.resize(lines.size());
       result[i] = *same + 1;
       room -= size;
     } else if (originals.size() < max_shared_arguments) {
@@ -99,11 +101,11 @@ struct operation_writer {
     auto references = find_shared_arguments(lines);
     out.varint(lines.size());
     for (size_t i = 0; i < lines.size(); ++i) {
-      out.varint(references[i]);
+      auto reference = references.empty() ? 0 : references[i];
+      out.varint(reference);
       out.varint(lines[i].size());
       for (size_t j = 0; j < lines[i].size(); ++j)
-        out.bytes(j == 1 && references[i] != 0 ? std::string_view{}
-                                               : lines[i][j]);
+        out.bytes(j == 1 && reference != 0 ? std::string_view{} : lines[i][j]);
     }
   }
   template <class T>
@@ -123,6 +125,7 @@ struct operation_writer {
   }
 };
 
+/// Overwrites what it reads into, and reuses its memory.
 struct operation_reader {
   byte_reader& in;
 
@@ -132,16 +135,24 @@ struct operation_reader {
   void get(std::optional<std::string>& x) const {
     if (in.u8() != 0)
       x = in.bytes();
+    else
+      x.reset();
+  }
+  /// The element `i`, which is added if it is the next one.
+  template <class T>
+  static T& element(std::vector<T>& xs, size_t i) {
+    return i < xs.size() ? xs[i] : xs.emplace_back();
   }
   void get(command_lines& lines) const {
     auto room = max_expanded_bytes;
-    for (auto count = in.varint(); count > 0 && in.ok(); --count) {
+    size_t size = 0;
+    for (auto count = in.varint(); size < count && in.ok();) {
       auto reference = in.varint();
-      auto& line = lines.emplace_back();
+      auto& line = element(lines, size++);
       get(line);
       if (reference == 0)
         continue;
-      if (reference >= lines.size() || line.size() < 2
+      if (reference >= size || line.size() < 2
           || lines[reference - 1].size() < 2
           || lines[reference - 1][1].size() > room) {
         // Fails the reader.
@@ -151,13 +162,16 @@ struct operation_reader {
       line[1] = lines[reference - 1][1];
       room -= line[1].size();
     }
+    lines.resize(size);
   }
   template <class T>
   void get(std::vector<T>& xs) const {
     auto count = in.varint();
     xs.reserve(std::min<uint64_t>(count, 64));
-    for (; count > 0 && in.ok(); --count)
-      get(xs.emplace_back());
+    size_t size = 0;
+    while (size < count && in.ok())
+      get(element(xs, size++));
+    xs.resize(size);
   }
   template <class T>
   void get(T& x) const {
@@ -170,11 +184,26 @@ struct operation_reader {
   }
 };
 
+/// Enough for the commands, unless they have long arguments that are shared.
+size_t usual_encoded_size(const command_list& x) {
+  constexpr size_t max_length_bytes = 3;
+  size_t result = 3 * max_length_bytes;
+  for (const auto& line : x.commands) {
+    result += max_length_bytes;
+    for (size_t i = 0; i < line.size(); ++i)
+      result += max_length_bytes
+                + (i == 1 ? std::min(line[i].size(), min_shared_argument_bytes)
+                          : line[i].size());
+  }
+  return result;
+}
+
 template <class T>
-std::string encode_fields(const T& x, std::string prefix = {}) {
-  byte_writer out{prefix};
+std::string encode_fields(const T& x) {
+  std::string result;
+  byte_writer out{result};
   operation_writer{out}.put(x);
-  return prefix;
+  return result;
 }
 
 template <class T>
@@ -193,12 +222,30 @@ bool transaction::writes() const {
   });
 }
 
-std::string encode_operation(const operation& x) {
-  return std::visit(
+void append_operation(const operation& x, std::string& out) {
+  if (const auto* list = std::get_if<command_list>(&x))
+    out.reserve(out.size() + usual_encoded_size(*list));
+  byte_writer writer{out};
+  writer.u8(static_cast<uint8_t>(x.index()));
+  std::visit(
     [&](const auto& body) {
-      return encode_fields(body, std::string(1, static_cast<char>(x.index())));
+      operation_writer{writer}.put(body);
     },
     x);
+}
+
+std::string encode_operation(const operation& x) {
+  std::string result;
+  append_operation(x, result);
+  return result;
+}
+
+bool decode_into(command_list& out, std::string_view bytes) {
+  byte_reader in{bytes};
+  if (in.u8() != 0)
+    return false;
+  operation_reader{in}.get(out);
+  return in.done();
 }
 
 std::optional<operation> decode_operation(std::string_view bytes) {
@@ -256,7 +303,17 @@ operation_result read_result(byte_reader& in) {
   return result;
 }
 
-reply redis_error(operation_status status, const std::string& text) {
+shared_result read_result(byte_reader& in, const shared_bytes& buffer) {
+  shared_result result;
+  operation_reader reader{in};
+  reader.get(result.status);
+  reader.get(result.version);
+  result.bytes = buffer.slice(in.bytes());
+  reader.get(result.events);
+  return result;
+}
+
+reply error_reply(operation_status status, const std::string& text) {
   if (status == operation_status::read_only)
     return reply::error("READONLY " + text);
   if (status == operation_status::key_too_large)

@@ -3,9 +3,10 @@
 
 #pragma once
 
+#include "covey/core/base/shared_bytes.hpp"
 #include "covey/core/consensus/transaction.hpp"
-#include "covey/core/redis/reply.hpp"
 #include "covey/core/types/database.hpp"
+#include "covey/core/types/reply.hpp"
 
 #include <variant>
 
@@ -30,7 +31,7 @@ enum class command_mode : uint8_t {
   blocking = 3,
 };
 
-/// Redis commands. The result is an encoded `reply`.
+/// Calls of procedures. The result is an encoded `reply`.
 struct command_list {
   command_mode mode = command_mode::pipeline;
   std::vector<watched_key> watched;
@@ -94,7 +95,10 @@ using operation = std::variant<command_list, transaction, page_request,
                                restore_request, pin_request>;
 
 std::string encode_operation(const operation& x);
+void append_operation(const operation& x, std::string& out);
 std::optional<operation> decode_operation(std::string_view bytes);
+/// Reuses the memory of `out`. False for other operations, too.
+bool decode_into(command_list& out, std::string_view bytes);
 
 std::string encode(const transaction_result& x);
 std::optional<transaction_result> decode_transaction_result(std::string_view);
@@ -111,13 +115,23 @@ struct operation_result {
   std::string events{};
 };
 
+/// An `operation_result` that shares the buffer of its batch.
+struct shared_result {
+  operation_status status = operation_status::ok;
+  write_version version;
+  shared_bytes bytes;
+  std::string events;
+};
+
 std::string encode(const operation_events& x);
 std::optional<operation_events> decode_events(std::string_view bytes);
 
 void write_result(byte_writer& out, const operation_result& x);
 operation_result read_result(byte_reader& in);
+/// `in` reads from `buffer`.
+shared_result read_result(byte_reader& in, const shared_bytes& buffer);
 
-/// The error for a Redis client. `status` is not `ok`.
-reply redis_error(operation_status status, const std::string& text);
+/// The reply of a call that has failed. `status` is not `ok`.
+reply error_reply(operation_status status, const std::string& text);
 
 } // namespace covey::core

@@ -96,7 +96,7 @@ void retry_memory::remember_batch(const uuid& sender, const batch& x,
                           return true;
                         });
     for (auto& other : obsolete)
-      rows_.put(std::move(other), std::nullopt);
+      rows_.put(other, std::nullopt);
   } else if (are_unordered(greatest, x.number)) {
     if (greatest < x.number)
       rows_.put(row_key::numbered(key, greatest.start()), std::string{old});
@@ -108,7 +108,7 @@ void retry_memory::remember_batch(const uuid& sender, const batch& x,
   out.varint(x.number.run);
   out.varint(x.number.sequence);
   out.raw(results);
-  rows_.put(std::move(key), std::move(row));
+  rows_.put(key, std::move(row));
 }
 
 std::optional<std::string_view>
@@ -183,7 +183,7 @@ size_t retry_memory::do_chores(uint64_t now_ms, size_t budget) {
     deadlines_.pop_front();
   }
   for (auto& key : doomed)
-    rows_.put(std::move(key), std::nullopt);
+    rows_.put(key, std::nullopt);
   return doomed.size();
 }
 

@@ -65,7 +65,7 @@ size_t row_sweeper::collect(size_t budget) {
   else
     cursor_ = doomed.back();
   for (auto& key : doomed)
-    rows_.put(std::move(key), std::nullopt);
+    rows_.put(key, std::nullopt);
   return doomed.size();
 }
 

@@ -25,6 +25,15 @@ public:
   explicit output_queue(answer_charge charge) : charge_(std::move(charge)) {}
 
   void append(std::string_view reply);
+  /// Appends the reply that `write(std::string&)` appends to its argument.
+  template <class Write>
+  void append_with(Write write) {
+    if (backlog_.empty())
+      return ready_.append_with(write);
+    std::string reply;
+    write(reply);
+    append(reply);
+  }
   void append(shared_message_ptr message);
   /// Makes up to `max_bytes` of the backlog ready.
   void prepare(size_t max_bytes);

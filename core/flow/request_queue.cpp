@@ -6,7 +6,7 @@ namespace covey::core {
 
 void request_queue::add(uint64_t id, uint64_t lane,
                         std::optional<uint64_t> bytes) {
-  requests_.emplace(id, request{lane, bytes, 0});
+  requests_[id] = {lane, bytes, 0};
   auto& x = lanes_[lane];
   if (x.active == max_per_lane) {
     x.waiting.push_back(id);
@@ -29,8 +29,7 @@ std::optional<uint64_t> request_queue::next(const window& room,
              && in_flight_ + retries_.size()
                   < std::max<size_t>(room.requests, 1)) {
     // Refused requests keep their place, or the whole queue would be refused.
-    id = ready_.front();
-    ready_.pop_front();
+    id = ready_.pop_front();
   } else {
     return std::nullopt;
   }
@@ -62,14 +61,15 @@ bool request_queue::retry(uint64_t id, uint64_t now_ms, uint64_t deadline_ms) {
 }
 
 void request_queue::remove(uint64_t id) {
-  auto x = requests_.extract(id);
-  leave_window(x.mapped());
-  auto lane = lanes_.find(x.mapped().lane);
-  if (auto& waiting = lane->second.waiting; !waiting.empty()) {
-    ready_.push_back(waiting.front());
-    waiting.pop_front();
-  } else if (--lane->second.active == 0) {
-    lanes_.erase(lane);
+  auto x = requests_.at(id);
+  requests_.erase(id);
+  leave_window(x);
+  auto& lane = lanes_.at(x.lane);
+  if (!lane.waiting.empty()) {
+    ready_.push_back(lane.waiting.front());
+    lane.waiting.pop_front();
+  } else if (--lane.active == 0) {
+    lanes_.erase(x.lane);
   }
 }
 

@@ -2,15 +2,15 @@
 
 #pragma once
 
+#include "covey/core/base/flat_table.hpp"
+#include "covey/core/base/ring_queue.hpp"
 #include "covey/core/flow/answer_forecast.hpp"
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <list>
 #include <map>
 #include <optional>
-#include <unordered_map>
 
 namespace covey::core {
 
@@ -57,9 +57,9 @@ private:
 
   void leave_window(const request& x);
 
-  std::unordered_map<uint64_t, request> requests_;
-  std::unordered_map<uint64_t, lane_state> lanes_;
-  std::deque<uint64_t> ready_;
+  flat_table<request> requests_;
+  flat_table<lane_state> lanes_;
+  ring_queue<uint64_t> ready_;
   /// Request ids by the time they are due.
   std::multimap<uint64_t, uint64_t> retries_;
   size_t in_flight_ = 0;

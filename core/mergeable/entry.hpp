@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/core/redis/collection.hpp"
+#include "covey/core/types/collection.hpp"
 #include "covey/core/versions/record.hpp"
 
 #include <cstdint>

@@ -2,6 +2,8 @@
 
 #pragma once
 
+#include "covey/core/types/procedure_table.hpp"
+
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -34,5 +36,13 @@ inline constexpr size_t max_batch_commands = 10'000;
 
 /// The number of commands, then the encoded arguments of each with its length.
 std::string encode_batch(const std::vector<std::vector<std::string>>& commands);
+
+edit_effect effect_of(const procedure_table& procedures, merge_form form,
+                      std::string_view payload);
+
+/// Whether the write replaces the key, and neither its effect nor its reply
+/// depends on the previous value.
+bool only_overwrites(const procedure_table& procedures, merge_form form,
+                     std::string_view payload);
 
 } // namespace covey::core

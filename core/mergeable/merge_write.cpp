@@ -35,23 +35,23 @@ merge_result merge_write::execute(merge_form form, std::string_view payload) {
     return {merge_refusal::context_ahead,
             "the replica does not have all writes that the context refers to; "
             "retry, or read the key again"};
-  merge_commands commands{editor_.emplace(target_, author_), settings_};
+  entry_writer key{editor_.emplace(target_, author_), settings_};
   merge_result result;
   reply single;
   if (form == merge_form::batch) {
-    result = run_batch(payload, commands);
+    result = run_batch(payload, key);
   } else if (form == merge_form::remove) {
     editor_->remove_all();
   } else if (form == merge_form::put) {
-    single = commands.assign(payload, settings_.default_expiry_ms);
+    single = key.assign(payload, settings_.default_expiry_ms);
   } else {
     auto arguments = decode_arguments(payload);
     if (!arguments)
       return malformed("command");
-    single = commands.run(*arguments);
+    single = procedures_.call_on_entries(key, *arguments);
     result.text = encode(single);
   }
-  if (single.is_error() && commands.exceeded_limit())
+  if (single.is_error() && key.exceeded_limit())
     return {merge_refusal::over_limit, reason_of(single)};
   if (single.is_error() && form == merge_form::put)
     return {merge_refusal::invalid, reason_of(single)};
@@ -60,7 +60,7 @@ merge_result merge_write::execute(merge_form form, std::string_view payload) {
 }
 
 merge_result merge_write::run_batch(std::string_view payload,
-                                    merge_commands& commands) {
+                                    entry_writer& key) {
   byte_reader in{payload};
   auto count = in.varint();
   // The Redis port adds one command to a transaction.
@@ -76,8 +76,8 @@ merge_result merge_write::run_batch(std::string_view payload,
     // That command is EXISTS. Other batches are pipelines of separate writes.
     is_transaction
       = is_transaction || (i == 0 && arguments->front() == "exists");
-    auto next = commands.run(*arguments);
-    if (is_transaction && commands.exceeded_limit())
+    auto next = procedures_.call_on_entries(key, *arguments);
+    if (is_transaction && key.exceeded_limit())
       return {merge_refusal::over_limit,
               "the transaction was not applied: " + reason_of(next)};
     reply_bytes += approximate_size(next);

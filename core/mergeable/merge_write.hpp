@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/core/mergeable/merge_commands.hpp"
+#include "covey/core/mergeable/entry_writer.hpp"
 #include "covey/core/mergeable/merge_form.hpp"
 
 #include <optional>
@@ -33,21 +33,23 @@ class merge_write {
 public:
   /// `target`: the stored record, merged with those that the coordinator read.
   merge_write(record& target, edit_author& author,
-              const merge_settings& settings)
-    : target_(target), author_(author), settings_(settings) {}
+              const merge_settings& settings, const procedure_table& procedures)
+    : target_(target), author_(author), settings_(settings),
+      procedures_(procedures) {}
 
   /// Call once. After a refusal the record must be discarded. Otherwise it must
   /// be replicated even if it is unchanged, because the reply depends on it.
   merge_result execute(merge_form form, std::string_view payload);
 
 private:
-  merge_result run_batch(std::string_view payload, merge_commands& commands);
+  merge_result run_batch(std::string_view payload, entry_writer& key);
   merge_result restore(std::string_view payload, bool revives);
 
   record& target_;
   /// A restore may raise the timestamp.
   edit_author& author_;
   const merge_settings& settings_;
+  const procedure_table& procedures_;
   std::optional<record_editor> editor_;
 };
 

@@ -1,7 +1,7 @@
 #include "covey/core/mergeable/visible_entries.hpp"
 
+#include "covey/core/base/text.hpp"
 #include "covey/core/mergeable/key_expiry.hpp"
-#include "covey/core/redis/arguments.hpp"
 
 #include <algorithm>
 #include <deque>

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/core/mergeable/entry.hpp"
-#include "covey/core/redis/value_state.hpp"
+#include "covey/core/types/value_state.hpp"
 
 #include <cstdint>
 #include <map>
@@ -29,7 +29,7 @@ struct visible_entries {
   uint64_t expires_at_ms() const {
     return expiry && !elements.empty() ? expiry_of(*expiry) : 0;
   }
-  /// The packed value (core/redis/collection.hpp) and its expiry time.
+  /// The packed value (core/types/collection.hpp) and its expiry time.
   value_state render() const;
 
   /// That of the newest entry. Meaningless without elements.

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/core/pubsub/subscription_table.hpp"
-#include "covey/core/redis/reply.hpp"
+#include "covey/core/types/reply.hpp"
 
 #include <functional>
 

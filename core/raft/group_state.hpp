@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/base/planted.hpp"
+#include "covey/core/base/spare_batches.hpp"
 #include "covey/core/raft/message.hpp"
 
 namespace covey::core::raft {
@@ -82,6 +83,8 @@ struct group_state {
   }
   template <class Body>
   void send(voter_id to, Body body) {
+    if (outbox.capacity() == 0)
+      outbox = spare_batch<message>();
     // Moving a whole message causes false warnings in GCC 12.
     auto& x = outbox.emplace_back();
     x.from = self;

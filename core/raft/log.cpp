@@ -30,8 +30,10 @@ bool read_entry(byte_reader& in, const shared_bytes& buffer, entry& x) {
   }
   // A retained entry must not keep the rest of its frame in memory.
   auto effects = in.bytes();
-  auto fills_buffer = effects.size() >= buffer.size() - buffer.size() / 8;
-  x.effects = fills_buffer ? buffer.slice(effects) : std::string{effects};
+  auto size = buffer.buffer_size();
+  x.effects = effects.size() >= size - size / 8
+                ? buffer.slice(effects)
+                : shared_bytes::copy_of(effects);
   return in.ok();
 }
 

@@ -1,5 +1,7 @@
 #include "covey/core/raft/message.hpp"
 
+#include "covey/core/base/spare_batches.hpp"
+
 #include <type_traits>
 
 namespace covey::core::raft {
@@ -96,7 +98,7 @@ struct field_reader {
   }
   void get(std::vector<entry>& xs) {
     for (auto n = in.varint(); n > 0 && valid; --n)
-      valid = read_entry(in, buffer, xs.emplace_back());
+      valid = read_entry(in, buffer, add_to_batch(xs, {}));
   }
 };
 

@@ -1,6 +1,7 @@
 #include "covey/core/raft/node.hpp"
 
 #include "covey/core/base/hash.hpp"
+#include "covey/core/base/spare_batches.hpp"
 
 namespace covey::core::raft {
 
@@ -361,7 +362,7 @@ void node::collect_writes(output& out) {
   if (stored_.last > log.last_index())
     out.erased.emplace_back(log.last_index() + 1, stored_.last);
   for (auto i = std::max(valid, base) + 1; i <= log.last_index(); ++i)
-    out.appended.push_back(log.at(i));
+    add_to_batch(out.appended, log.at(i));
   auto copied = out.copy.discard || !out.copy.steps.empty();
   if (vote_changed_ || copied || base != stored_.base
       || (group_.applied != stored_.applied
@@ -394,7 +395,7 @@ output node::take_output(bool may_send_pages) {
     leader_->advance_commit();
   check_invariants();
   while (group_.applied < group_.commit)
-    out.committed.push_back(group_.entries.at(++group_.applied));
+    add_to_batch(out.committed, group_.entries.at(++group_.applied));
   trim_log();
   if (leader_)
     leader_->flush(may_send_pages);

@@ -15,7 +15,7 @@ std::vector<entry> entries_for_message(const group_state& group, uint64_t after,
     if (!result.empty()
         && group.entries.bytes_between(after, i) > group.settings.message_bytes)
       break;
-    result.push_back(group.entries.at(i));
+    add_to_batch(result, group.entries.at(i));
   }
   return result;
 }

@@ -1,7 +1,7 @@
 #include "covey/core/rdb/containers.hpp"
 
+#include "covey/core/base/text.hpp"
 #include "covey/core/rdb/encoding.hpp"
-#include "covey/core/redis/arguments.hpp"
 
 #include <algorithm>
 #include <array>

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/core/rdb/input.hpp"
-#include "covey/core/redis/collection.hpp"
+#include "covey/core/types/collection.hpp"
 
 namespace covey::core::rdb {
 

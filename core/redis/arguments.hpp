@@ -2,9 +2,9 @@
 
 #pragma once
 
+#include "covey/core/base/text.hpp"
 #include "covey/core/redis/value_command.hpp"
 
-#include <charconv>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -17,24 +17,6 @@ inline constexpr const char* not_an_integer
 inline constexpr const char* syntax_error = "ERR syntax error";
 inline constexpr const char* wrong_kind
   = "WRONGTYPE Operation against a key holding the wrong kind of value";
-
-inline std::string lower(std::string_view x) {
-  std::string result{x};
-  for (auto& c : result)
-    if (c >= 'A' && c <= 'Z')
-      c = static_cast<char>(c + ('a' - 'A'));
-  return result;
-}
-
-/// One spelling for each number: no plus sign, no spaces, no leading zeros.
-inline std::optional<int64_t> to_integer(std::string_view x) {
-  int64_t result = 0;
-  const auto* end = x.data() + x.size();
-  auto [stop, code] = std::from_chars(x.data(), end, result);
-  if (code != std::errc{} || stop != end || std::to_string(result) != x)
-    return std::nullopt;
-  return result;
-}
 
 /// The whole text as a number; nothing if it is none.
 std::optional<long double> to_real(const std::string& x);

@@ -2,8 +2,8 @@
 
 #pragma once
 
-#include "covey/core/redis/collection_access.hpp"
 #include "covey/core/redis/value_command.hpp"
+#include "covey/core/types/collection_access.hpp"
 
 namespace covey::core {
 

@@ -2,8 +2,8 @@
 
 #pragma once
 
-#include "covey/core/redis/collection.hpp"
-#include "covey/core/redis/reply.hpp"
+#include "covey/core/types/collection.hpp"
+#include "covey/core/types/reply.hpp"
 
 #include <cstdint>
 #include <string>

@@ -23,11 +23,10 @@ command_spec::keys_in(const std::vector<std::string>& arguments) const {
                    : 0;
     for (auto i = first; i < arguments.size() && count > 0; ++i, --count)
       result.emplace_back(arguments[i]);
-  } else if (keys.first > 0) {
-    auto size = static_cast<int>(arguments.size());
-    auto last = keys.last < 0 ? size + keys.last : keys.last;
-    for (auto i = keys.first; i <= last && i < size; i += keys.step)
-      result.emplace_back(arguments[static_cast<size_t>(i)]);
+  } else {
+    for_each_key(arguments, [&result](std::string_view key) {
+      result.push_back(key);
+    });
   }
   return result;
 }

@@ -2,9 +2,9 @@
 
 #pragma once
 
-#include "covey/core/redis/collection.hpp"
-#include "covey/core/redis/reply.hpp"
-#include "covey/core/redis/value_state.hpp"
+#include "covey/core/types/collection.hpp"
+#include "covey/core/types/reply.hpp"
+#include "covey/core/types/value_state.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -141,6 +141,19 @@ struct command_spec {
   /// Views into `arguments`, which may have the wrong arity.
   std::vector<std::string_view>
   keys_in(const std::vector<std::string>& arguments) const;
+  /// Calls `f(key)` for each of `keys_in`, usually without an allocation.
+  template <class F>
+  void for_each_key(const std::vector<std::string>& arguments, F f) const {
+    if (find_keys != nullptr || keys.first < 0) {
+      for (auto key : keys_in(arguments))
+        f(key);
+      return;
+    }
+    auto size = static_cast<int>(arguments.size());
+    auto last = keys.last < 0 ? size + keys.last : keys.last;
+    for (auto i = keys.first; i > 0 && i <= last && i < size; i += keys.step)
+      f(std::string_view{arguments[static_cast<size_t>(i)]});
+  }
   /// Whether neither the new value nor the reply depends on the old value.
   bool is_blind_write(const std::vector<std::string>& arguments) const;
 

@@ -66,9 +66,9 @@ bool read_quoted(std::string_view text, size_t& i, char quote,
 /// The payload of RESTORE holds a whole collection, so it may exceed the limit
 /// of one value.
 size_t next_argument_limit(const std::vector<std::string>& arguments,
-                           size_t usual) {
+                           size_t count, size_t usual) {
   constexpr size_t max_payload_bytes = 32 << 20;
-  auto name = arguments.size() == 3 ? lower(arguments.front()) : "";
+  auto name = count == 3 ? lower(arguments.front()) : "";
   return name == "restore" || name == "restore-asking"
            ? std::max(usual, max_payload_bytes)
            : usual;
@@ -141,13 +141,22 @@ resp_parser::outcome resp_parser::end_of_command() {
 }
 
 resp_parser::outcome resp_parser::next(std::string_view& in) {
+  count_ = arguments.size();
+  auto result = parse(in);
+  arguments.resize(count_);
+  return result;
+}
+
+resp_parser::outcome resp_parser::parse(std::string_view& in) {
   while (!in.empty()) {
     if (missing_ == 0) {
       arguments.clear();
+      count_ = 0;
       error.clear();
       bytes_ = 0;
       if (in.front() != '*') {
         auto result = inline_command(in);
+        count_ = arguments.size();
         if (result != outcome::command || !arguments.empty())
           return result;
         continue;
@@ -159,6 +168,8 @@ resp_parser::outcome resp_parser::next(std::string_view& in) {
           || missing_ > static_cast<int64_t>(limits_.arguments))
         return fail("invalid multibulk length");
       missing_ = std::max<int64_t>(missing_, 0);
+      if (!spare_.empty())
+        arguments = std::exchange(spare_, {});
       // The announced count is not trusted with more memory than that.
       arguments.reserve(static_cast<size_t>(std::min<int64_t>(missing_, 8)));
       continue;
@@ -180,7 +191,8 @@ resp_parser::outcome resp_parser::next(std::string_view& in) {
       if (found == line::wrong || size_ < 0
           || size_ > static_cast<int64_t>(most))
         return fail("invalid bulk length");
-      auto limit = next_argument_limit(arguments, limits_.argument_bytes);
+      auto limit
+        = next_argument_limit(arguments, count_, limits_.argument_bytes);
       if (size_ > static_cast<int64_t>(limit)) {
         error = "ERR an argument is too large: " + std::to_string(size_)
                 + " bytes, the limit is " + std::to_string(limit);
@@ -196,7 +208,9 @@ resp_parser::outcome resp_parser::next(std::string_view& in) {
       return outcome::more;
     if (in[size] != '\r' || in[size + 1] != '\n')
       return fail("expected a line end after an argument");
-    arguments.emplace_back(in.substr(0, size));
+    if (count_ == arguments.size())
+      arguments.emplace_back();
+    arguments[count_++].assign(in.substr(0, size));
     in.remove_prefix(size + 2);
     size_ = -1;
     if (--missing_ == 0)

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace covey::core {
@@ -38,6 +39,15 @@ public:
   /// Takes from the front of `in` what it has read. Empty commands are skipped.
   outcome next(std::string_view& in);
 
+  /// The next command overwrites these strings, instead of allocating.
+  void reuse(std::vector<std::string> strings) {
+    spare_ = std::move(strings);
+  }
+  /// Whether the next command would use the argument of `reuse`.
+  bool needs_memory() const {
+    return missing_ == 0 && spare_.empty();
+  }
+
   /// Of clients that nobody knows yet.
   void restrict_to(const limits& x) {
     limits_ = x;
@@ -50,6 +60,8 @@ private:
   enum class line : uint8_t { whole, more, wrong };
   /// A number between its sign and the end of its line.
   line read_number(std::string_view& in, char sign, int64_t& out);
+  /// As `next`, but `arguments` may have more than `count_` strings.
+  outcome parse(std::string_view& in);
   outcome inline_command(std::string_view& in);
   /// Drops the rest of an argument that is too large: true once it is over.
   bool skip(std::string_view& in);
@@ -57,6 +69,9 @@ private:
   outcome fail(const char* why);
 
   limits limits_;
+  std::vector<std::string> spare_;
+  /// The arguments that have been read.
+  size_t count_ = 0;
   /// Arguments that are to come; 0: a command begins.
   int64_t missing_ = 0;
   /// Of the next one; -1: not read yet.

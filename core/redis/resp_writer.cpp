@@ -22,6 +22,9 @@ void write_size(char sign, size_t n, std::string& out) {
 
 void write_string(char sign, std::string_view text, std::string& out) {
   write_size(sign, text.size(), out);
+  // Otherwise the line end could make the buffer grow, and copy the text again.
+  if (auto size = out.size() + text.size() + 2; size > out.capacity())
+    out.reserve(size);
   out += text;
   out += "\r\n";
 }

@@ -11,13 +11,12 @@ namespace covey::core {
 namespace {
 
 constexpr size_t max_logged_arguments = 32;
-constexpr size_t max_logged_bytes = 128;
 
 } // namespace
 
-std::string slow_log::summarize(const std::vector<std::string>& line) {
-  std::string result;
-  result.reserve(max_logged_bytes);
+void slow_log::summarize(const std::vector<std::string>& line,
+                         std::string& result) {
+  result.clear();
   byte_writer out{result};
   auto count = line.size() > max_logged_arguments ? max_logged_arguments - 1
                                                   : line.size();
@@ -31,14 +30,18 @@ std::string slow_log::summarize(const std::vector<std::string>& line) {
   if (count < line.size())
     out.bytes("... (" + std::to_string(line.size() - count)
               + " more arguments)");
-  return result;
 }
 
-void slow_log::add(entry x) {
-  x.client_name = x.client_name.substr(0, max_logged_bytes);
-  entries_.push_front(std::move(x));
-  entries_.resize(std::min(entries_.size(), static_cast<size_t>(max_length)));
+void slow_log::add(const entry& x) {
   ++next_id_;
+  entries_.resize(
+    std::min(entries_.size() + 1, static_cast<size_t>(max_length)));
+  if (entries_.empty())
+    return;
+  entries_.splice(entries_.begin(), entries_, std::prev(entries_.end()));
+  entries_.front() = x;
+  if (x.client_name.size() > max_logged_bytes)
+    entries_.front().client_name = x.client_name.substr(0, max_logged_bytes);
 }
 
 slow_log slow_log::take() {
@@ -57,15 +60,16 @@ void slow_log::merge(std::vector<slow_log> logs) {
   std::stable_sort(all.begin(), all.end(), [](const auto& x, const auto& y) {
     return x.ended_us < y.ended_us;
   });
-  for (auto& x : all)
-    add(std::move(x));
+  for (const auto& x : all)
+    add(x);
 }
 
 reply slow_log::newest(size_t count, const permissions& reader) const {
   auto result = reply::array();
   auto id = next_id_;
-  for (size_t i = 0; i < std::min(count, entries_.size()); ++i) {
-    const auto& x = entries_[i];
+  for (const auto& x : entries_) {
+    if (result.items.size() == count)
+      break;
     auto line = reply::array();
     for (byte_reader in{x.summary}; in.ok() && !in.done();)
       line.items.push_back(reply::bulk(std::string{in.bytes()}));

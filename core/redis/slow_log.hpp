@@ -3,9 +3,9 @@
 #pragma once
 
 #include "covey/core/access/permissions.hpp"
-#include "covey/core/redis/reply.hpp"
+#include "covey/core/types/reply.hpp"
 
-#include <deque>
+#include <list>
 
 namespace covey::core {
 
@@ -25,15 +25,19 @@ public:
   };
 
   static constexpr int64_t length_limit = 10'000;
+  /// Of an argument or a client's name.
+  static constexpr size_t max_logged_bytes = 128;
 
   /// Keeps up to 32 arguments of up to 128 bytes, as Redis does.
-  static std::string summarize(const std::vector<std::string>& line);
+  static void summarize(const std::vector<std::string>& line,
+                        std::string& result);
 
   bool is_slow(uint64_t duration_us) const {
     return threshold_us >= 0
            && duration_us >= static_cast<uint64_t>(threshold_us);
   }
-  void add(entry x);
+  /// Reuses the memory of the entry that `x` displaces.
+  void add(const entry& x);
   /// Moves the entries to a new log, for `merge`.
   slow_log take();
   /// Adds the entries of `logs`, in the order of their times. Entries that they
@@ -54,7 +58,7 @@ public:
   int64_t max_length = 128;
 
 private:
-  std::deque<entry> entries_;
+  std::list<entry> entries_;
   int64_t next_id_ = 0;
 };
 

@@ -25,6 +25,8 @@ reply bad_expiry(std::string_view command) {
 }
 
 reply get(const command_call& x) {
+  if (x.state.is_disposable && x.state.value)
+    return reply::bulk(std::exchange(*x.state.value, {}));
   return value_of(x.state);
 }
 
@@ -84,7 +86,7 @@ reply set(const command_call& x) {
   if ((how.gets || how.equal) && state.value
       && state.kind() != value_kind::string)
     return reply::error(wrong_kind);
-  auto before = value_of(state);
+  auto before = how.gets ? value_of(state) : reply{};
   if (!state.is_string)
     before.text = unpack_string(std::move(before.text));
   auto fits = (!how.absent || !state.value) && (!how.present || state.value)

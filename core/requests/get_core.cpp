@@ -30,9 +30,36 @@ void get_core::ask_for_digests(home_set homes, action& what) {
   digest_awaited_ |= homes;
 }
 
+get_core::memory get_core::release() {
+  constexpr size_t max_reused_siblings = 8;
+  for (auto& x : records_) {
+    x.bytes = {};
+    if (x.parsed.siblings.capacity() > max_reused_siblings)
+      x.parsed = {};
+  }
+  memory result;
+  result.need_ = std::move(need_);
+  result.records_ = std::move(records_);
+  return result;
+}
+
+get_core::collected& get_core::add_record() {
+  if (record_count_ == records_.size())
+    records_.emplace_back();
+  auto& result = records_[record_count_++];
+  result.bytes = {};
+  result.parsed.clear();
+  result.hash.reset();
+  return result;
+}
+
+void get_core::merge_record(const record& x) {
+  merged_ = merge(merged(), x, policy_);
+  is_only_record_ = false;
+}
+
 get_core::action get_core::start() {
-  // Moving a string may move short bytes: the views need a stable home. One
-  // more for what a digest of nothing stands for.
+  // One more for what a digest of nothing stands for.
   records_.reserve(order_.size() + 1);
   action result;
   auto wanted = need_.choose(order_);
@@ -47,22 +74,19 @@ get_core::action get_core::start() {
   return result;
 }
 
-get_core::action get_core::record_from(uint8_t home, std::string bytes) {
+get_core::action get_core::record_from(uint8_t home, shared_bytes bytes) {
   if (!contains(awaited(), home) || !reading())
     return {};
   size_t i = 0;
-  while (i < records_.size() && records_[i].bytes != bytes)
+  while (i < record_count_ && records_[i].bytes.view() != bytes.view())
     ++i;
-  if (i == records_.size()) {
-    records_.emplace_back();
-    records_[i].bytes = std::move(bytes);
-    if (!records_[i].bytes.empty()) {
-      auto parsed = decode_record(records_[i].bytes);
-      if (!parsed) {
-        records_.pop_back();
-        return failed(home);
-      }
-      records_[i].parsed = std::move(*parsed);
+  if (i == record_count_) {
+    auto& added = add_record();
+    added.bytes = std::move(bytes);
+    if (!added.bytes.empty()
+        && !decode_into(added.parsed, added.bytes.view())) {
+      --record_count_;
+      return failed(home);
     }
   }
   got_record_ = true;
@@ -92,7 +116,7 @@ void get_core::resolve(uint8_t home, size_t index) {
 }
 
 std::optional<size_t> get_core::record_of_hash(uint64_t hash) {
-  for (size_t i = 0; i < records_.size(); ++i) {
+  for (size_t i = 0; i < record_count_; ++i) {
     auto& x = records_[i];
     if (!x.hash)
       x.hash = version_hash(x.parsed);
@@ -102,9 +126,8 @@ std::optional<size_t> get_core::record_of_hash(uint64_t hash) {
   // No record needs no fetching.
   if (hash != version_hash({}))
     return std::nullopt;
-  records_.emplace_back();
-  records_.back().hash = hash;
-  return records_.size() - 1;
+  add_record().hash = hash;
+  return record_count_ - 1;
 }
 
 void get_core::match_digests() {
@@ -185,21 +208,21 @@ get_core::action get_core::slow() {
 
 get_core::action get_core::conclude() {
   merged_done_ = true;
-  merged_ = records_.front().parsed;
-  for (size_t i = 1; i < records_.size(); ++i)
-    merged_ = merge(merged_, records_[i].parsed, policy_);
+  is_only_record_ = true;
+  for (size_t i = 1; i < record_count_; ++i)
+    merge_record(records_[i].parsed);
   home_set stale = 0;
   for (auto home : order_) {
     if (!contains(resolved_, home))
       continue;
-    if (same_version(records_[index_of_[home]].parsed, merged_))
+    if (same_version(records_[index_of_[home]].parsed, merged()))
       current_ |= only(home);
     else
       stale |= only(home);
   }
   action result;
   if (stale != 0)
-    encode(merged_, merged_bytes_);
+    encode(merged(), merged_bytes_);
   result.repair = stale;
   repairing_ = stale;
   if (!need_.overlaps_itself() || need_.met(current_)) {
@@ -239,8 +262,8 @@ get_core::action get_core::repaired(uint8_t home, const std::string& instead) {
   if (!contains(repairing_, home))
     return {};
   if (!closed_ && !instead.empty())
-    if (auto known = decode_record(corrections_.emplace_back(instead)))
-      merged_ = merge(merged_, *known, policy_);
+    if (auto known = decode_record(corrections_.emplace_front(instead)))
+      merge_record(*known);
   repairing_ &= ~only(home);
   current_ |= only(home);
   return judge_repair({});

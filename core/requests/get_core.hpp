@@ -2,12 +2,13 @@
 
 #pragma once
 
+#include "covey/core/base/shared_bytes.hpp"
 #include "covey/core/requests/consistency.hpp"
 #include "covey/core/versions/record.hpp"
 
 #include <array>
 #include <cstdint>
-#include <deque>
+#include <forward_list>
 #include <optional>
 #include <string>
 #include <vector>
@@ -32,7 +33,20 @@ namespace covey::core {
 /// backwards: a write that failed stays on the homes that took it, and the next
 /// read may ask others. A merge that changes nothing writes nothing.
 class get_core {
+  struct collected {
+    shared_bytes bytes;
+    record parsed;
+    std::optional<uint64_t> hash;
+  };
+
 public:
+  /// The memory of a finished get, which another can reuse.
+  class memory {
+    friend class get_core;
+    requirement need_;
+    std::vector<collected> records_;
+  };
+
   struct action {
     home_set read = 0;
     home_set digest = 0;
@@ -43,12 +57,18 @@ public:
 
   /// `order`: the homes that may be asked, best first; the others count as
   /// failed.
-  get_core(requirement need, const home_order& order, conflict_policy policy)
-    : need_(std::move(need)), order_(order), policy_(policy) {}
+  get_core(const requirement& need, const home_order& order,
+           conflict_policy policy, memory reused = {})
+    : need_(std::move(reused.need_)), order_(order), policy_(policy),
+      records_(std::move(reused.records_)) {
+    need_ = need;
+  }
+  /// Only the destructor may be called afterwards.
+  memory release();
 
   action start();
   /// `bytes`: the record of `home`, empty if it has none.
-  action record_from(uint8_t home, std::string bytes);
+  action record_from(uint8_t home, shared_bytes bytes);
   /// `hash`: the `version_hash` of the record of `home`, which was asked for
   /// its digest.
   action digest_from(uint8_t home, uint64_t hash);
@@ -67,7 +87,7 @@ public:
   /// The merged record; views point into the records collected here. Only once
   /// an action said `repair` or `answer`.
   const record& merged() const {
-    return merged_;
+    return is_only_record_ ? records_.front().parsed : merged_;
   }
   /// Its bytes, for repairs.
   const std::string& merged_bytes() const {
@@ -108,12 +128,9 @@ public:
   }
 
 private:
-  struct collected {
-    std::string bytes;
-    record parsed;
-    std::optional<uint64_t> hash;
-  };
-
+  /// An empty element of `records_`.
+  collected& add_record();
+  void merge_record(const record& x);
   action ask_more();
   /// After an answer: what is known now, and what follows.
   action progress();
@@ -154,9 +171,13 @@ private:
   bool merged_done_ = false;
   bool closed_ = false;
   /// Different records. Room for all is taken at once: views into it must stay.
+  /// Only the first `record_count_` are in use.
   std::vector<collected> records_;
+  size_t record_count_ = 0;
   /// What homes have made of the merged record; views point into these, too.
-  std::deque<std::string> corrections_;
+  std::forward_list<std::string> corrections_;
+  /// The first record is the merged one, and `merged_` is unused.
+  bool is_only_record_ = false;
   record merged_;
   std::string merged_bytes_;
 };

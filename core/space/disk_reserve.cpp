@@ -1,7 +1,6 @@
 #include "covey/core/space/disk_reserve.hpp"
 
 #include "covey/core/mergeable/key_expiry.hpp"
-#include "covey/core/mergeable/merge_commands.hpp"
 
 #include <algorithm>
 
@@ -28,8 +27,9 @@ bool has_unseen_value(const record& r, const context& seen) {
 
 } // namespace
 
-space_use space_use_of_edit(merge_form form, std::string_view payload) {
-  auto effect = effect_of(form, payload);
+space_use space_use_of_edit(const procedure_table& procedures, merge_form form,
+                            std::string_view payload) {
+  auto effect = effect_of(procedures, form, payload);
   if (effect == edit_effect::adds)
     return space_use::data;
   return effect == edit_effect::sets_expiry ? space_use::reserve

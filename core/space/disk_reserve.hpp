@@ -27,7 +27,8 @@ inline bool fits_full_disk(space_use x, bool reserve_is_low) {
 
 /// `none` if the write only reads and removes; `space_use_of_delete` then
 /// tells what that frees.
-space_use space_use_of_edit(merge_form form, std::string_view payload);
+space_use space_use_of_edit(const procedure_table& procedures, merge_form form,
+                            std::string_view payload);
 
 /// Of deleting from `stored`, which is empty for an absent key.
 space_use space_use_of_delete(const record& stored);

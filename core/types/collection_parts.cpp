@@ -68,4 +68,18 @@ void store_collection(database& db, std::string_view key, value_kind kind,
   db.store(key, std::move(head), old);
 }
 
+void store_packed(database& db, std::string_view key, std::string value,
+                  uint64_t expires_at_ms) {
+  auto kind = kind_of(value);
+  auto items = decode_items(value, kind);
+  if (!items)
+    db.store_string(key, unpack_string(std::move(value)), expires_at_ms);
+  else if (items->empty())
+    db.fail(operation_status::invalid,
+            "the value is the encoding of a collection without elements; "
+            "delete the key instead");
+  else
+    store_collection(db, key, kind, *items, expires_at_ms);
+}
+
 } // namespace covey::core

@@ -48,4 +48,8 @@ std::string pack_collection(database& db, const key_head& head);
 void store_collection(database& db, std::string_view key, value_kind kind,
                       const collection_items& items, uint64_t expires_at_ms);
 
+/// Replaces the key with a packed value of any type.
+void store_packed(database& db, std::string_view key, std::string value,
+                  uint64_t expires_at_ms);
+
 } // namespace covey::core

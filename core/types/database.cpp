@@ -51,26 +51,32 @@ void database::scan_rows(std::string_view from, std::string_view to,
     });
 }
 
-void database::put_row(std::string key, std::optional<std::string> value) {
+template <class Write>
+void database::change_row(std::string_view key, Write write) {
   const auto& limits = context_.limits;
   if (context_.read_only && !is_expiring_)
     fail(operation_status::read_only, "the keyspace is read-only");
   if (status_ != operation_status::ok)
     return;
   // A row that is written again is replicated only once.
-  auto [row, is_new] = layer_.changes().try_emplace(std::move(key));
+  auto [row, is_new] = layer_.find_or_add(key);
   auto& stored = row->second.value;
   written_.rows += is_new ? 1 : 0;
-  written_.bytes
-    += (is_new ? row->first.size() : 0) + (value ? value->size() : 0);
-  written_.bytes -= stored ? stored->size() : 0;
-  stored = std::move(value);
+  written_.bytes -= !is_new && stored ? stored->size() : 0;
+  write(stored);
+  written_.bytes += (is_new ? key.size() : 0) + (stored ? stored->size() : 0);
   if (written_.rows > limits.rows_written
       || written_.bytes > limits.bytes_written)
     fail(operation_status::too_large,
          "the operation writes more than " + std::to_string(limits.rows_written)
            + " rows or " + std::to_string(limits.bytes_written >> 20)
            + " MB and was not applied; split it");
+}
+
+void database::put_row(std::string_view key, std::optional<std::string> value) {
+  change_row(key, [&value](std::optional<std::string>& stored) {
+    stored = std::move(value);
+  });
 }
 
 std::string database::rows_of(const key_head& head, uint8_t tag) const {
@@ -96,7 +102,9 @@ void database::note_change(std::string_view key) {
     wakes.push_back({0, std::string{key}});
 }
 
-std::string database::head_key(std::string_view key) {
+const std::string& database::head_key(std::string_view key) {
+  auto& result = notes_.key_buffer;
+  result.clear();
   auto slot = slot_of(key, context_.hash_tags);
   if (key.size() > context_.limits.key_bytes)
     fail(operation_status::key_too_large,
@@ -106,8 +114,8 @@ std::string database::head_key(std::string_view key) {
     fail(operation_status::invalid,
          "the keys are in different partitions; give them the same hash tag");
   else
-    return row_key::head(totals_.generation, slot, key);
-  return {};
+    row_key::assign_head(result, totals_.generation, slot, key);
+  return result;
 }
 
 bool database::has_expired(const key_head& head) const {
@@ -116,10 +124,19 @@ bool database::has_expired(const key_head& head) const {
 }
 
 std::optional<key_head> database::find(std::string_view key) {
+  std::string_view value;
+  auto head = find(key, value);
+  if (head)
+    head->value = value;
+  return head;
+}
+
+std::optional<key_head> database::find(std::string_view key,
+                                       std::string_view& value) {
   auto row = get_row(head_key(key));
   if (!row)
     return std::nullopt;
-  auto head = decode_head(*row);
+  auto head = decode_head(*row, value);
   if (!head) {
     fail_damaged();
   } else if (has_expired(*head)) {
@@ -150,7 +167,23 @@ void database::unlink(std::string_view key, const key_head& old,
     add_garbage(row_key::elements(totals_.generation, old.collection));
 }
 
+void database::store_string(std::string_view key, std::string_view value,
+                            uint64_t expires_at_ms) {
+  std::string_view old_value;
+  auto old = find(key, old_value);
+  admit_value(value.size());
+  key_head head;
+  head.expires_at_ms = expires_at_ms;
+  store(key, head, value, old);
+}
+
 void database::store(std::string_view key, key_head head,
+                     const std::optional<key_head>& old) {
+  store(key, head, head.value, old);
+}
+
+void database::store(std::string_view key, key_head& head,
+                     std::string_view value,
                      const std::optional<key_head>& old) {
   if (key.empty())
     fail(operation_status::invalid,
@@ -166,7 +199,9 @@ void database::store(std::string_view key, key_head head,
   }
   head.version = next_version();
   note_change(key);
-  put_row(head_key(key), encode(head));
+  change_row(head_key(key), [&](std::optional<std::string>& row) {
+    encode(head, value, row ? *row : row.emplace());
+  });
 }
 
 void database::remove(std::string_view key, const key_head& old,

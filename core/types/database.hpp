@@ -2,13 +2,13 @@
 
 #pragma once
 
-#include "covey/core/redis/value_state.hpp"
 #include "covey/core/ring/slot.hpp"
 #include "covey/core/types/absent_watches.hpp"
 #include "covey/core/types/awaited_keys.hpp"
 #include "covey/core/types/operation_events.hpp"
 #include "covey/core/types/row_format.hpp"
 #include "covey/core/types/row_layer.hpp"
+#include "covey/core/types/value_state.hpp"
 
 namespace covey::core {
 
@@ -78,6 +78,8 @@ struct leader_notes {
   bool has_garbage = true;
   absent_watches watches;
   awaited_keys awaited;
+  /// For the key of a row that is being read.
+  std::string key_buffer;
 };
 
 /// Collects changes in a layer of its own, which the caller keeps only if
@@ -91,6 +93,12 @@ public:
 
   /// Deletes the key first if it has expired.
   std::optional<key_head> find(std::string_view key);
+  /// Returns the value as a view, valid until the next call, and not in the
+  /// head.
+  std::optional<key_head> find(std::string_view key, std::string_view& value);
+  /// Replaces whatever the key has. An `expires_at_ms` of 0 means never.
+  void store_string(std::string_view key, std::string_view value,
+                    uint64_t expires_at_ms);
   /// `old` is what `find` has returned; its `value` is not used. The elements
   /// of a replaced collection become garbage.
   void store(std::string_view key, key_head head,
@@ -130,7 +138,7 @@ public:
                  const row_visitor& visit);
   /// Counts work that reads no row as one read. False after a failure.
   bool count_read(size_t bytes);
-  void put_row(std::string key, std::optional<std::string> value);
+  void put_row(std::string_view key, std::optional<std::string> value);
   /// The rows that begin with `prefix` are deleted in the background, so the
   /// prefix must never be used again.
   void add_garbage(const std::string& prefix);
@@ -163,7 +171,14 @@ public:
 
 private:
   /// Empty, with a failure, if the key is invalid or of another partition.
-  std::string head_key(std::string_view key);
+  /// Valid until the next call.
+  const std::string& head_key(std::string_view key);
+  /// `write(std::optional<std::string>&)` overwrites the row's value.
+  template <class Write>
+  void change_row(std::string_view key, Write write);
+  /// Ignores `head.value`, and sets `head.version`.
+  void store(std::string_view key, key_head& head, std::string_view value,
+             const std::optional<key_head>& old);
   write_version next_version();
   void unlink(std::string_view key, const key_head& old, const key_head& next);
   void note_change(std::string_view key);

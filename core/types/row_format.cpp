@@ -6,7 +6,13 @@ namespace covey::core {
 
 std::string encode(const key_head& x) {
   std::string result;
-  result.reserve(x.value.size() + 15);
+  encode(x, x.value, result);
+  return result;
+}
+
+void encode(const key_head& x, std::string_view value, std::string& result) {
+  result.clear();
+  result.reserve(value.size() + 15);
   byte_writer out{result};
   out.u8(static_cast<uint8_t>(x.kind));
   out.varint(x.version.era);
@@ -16,11 +22,19 @@ std::string encode(const key_head& x) {
     out.varint(x.collection);
     out.varint(x.size);
   }
-  out.raw(x.value);
-  return result;
+  out.raw(value);
 }
 
 std::optional<key_head> decode_head(std::string_view bytes) {
+  std::string_view value;
+  auto result = decode_head(bytes, value);
+  if (result)
+    result->value = value;
+  return result;
+}
+
+std::optional<key_head> decode_head(std::string_view bytes,
+                                    std::string_view& value) {
   byte_reader in{bytes};
   key_head result;
   result.kind = static_cast<value_kind>(in.u8());
@@ -30,7 +44,7 @@ std::optional<key_head> decode_head(std::string_view bytes) {
     result.collection = in.varint();
     result.size = in.varint();
   }
-  result.value = in.raw(in.remaining());
+  value = in.raw(in.remaining());
   if (!in.done() || result.kind > value_kind::stream)
     return std::nullopt;
   return result;
@@ -82,13 +96,19 @@ std::string data(uint32_t generation) {
 }
 
 std::string head(uint32_t generation, uint32_t slot, std::string_view key) {
-  auto result = data(generation);
+  std::string result;
+  assign_head(result, generation, slot, key);
+  return result;
+}
+
+void assign_head(std::string& result, uint32_t generation, uint32_t slot,
+                 std::string_view key) {
+  result.assign(data(generation));
   result.reserve(kind_prefix_bytes + 2 + key.size());
   byte_writer out{result};
   out.u8('h');
   out.u16(static_cast<uint16_t>(slot));
   out.raw(key);
-  return result;
 }
 
 std::string elements(uint32_t generation, uint64_t collection) {

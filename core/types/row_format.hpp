@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/core/redis/collection.hpp"
+#include "covey/core/types/collection.hpp"
 #include "covey/core/types/version.hpp"
 
 #include <array>
@@ -26,7 +26,12 @@ struct key_head {
 };
 
 std::string encode(const key_head& x);
+/// Replaces `result` with the encoding of `x`, as if it had this `value`.
+void encode(const key_head& x, std::string_view value, std::string& result);
 std::optional<key_head> decode_head(std::string_view bytes);
+/// Returns the value as a view into `bytes`, and not in the head.
+std::optional<key_head> decode_head(std::string_view bytes,
+                                    std::string_view& value);
 
 /// The one row of counters.
 struct partition_totals {
@@ -74,6 +79,9 @@ static_assert(
 /// The prefix of all user data.
 std::string data(uint32_t generation);
 std::string head(uint32_t generation, uint32_t slot, std::string_view key);
+/// The same, into a buffer that is reused.
+void assign_head(std::string& result, uint32_t generation, uint32_t slot,
+                 std::string_view key);
 /// The prefix of a collection's rows. A bucket number (u64) below 2^63 follows,
 /// or a tag from 0x80 to 0xfe that the type defines. The values of these rows
 /// must not be empty, because an empty undo row means that a row did not exist.

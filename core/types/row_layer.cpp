@@ -1,6 +1,17 @@
 #include "covey/core/types/row_layer.hpp"
 
+#include <vector>
+
 namespace covey::core {
+
+namespace {
+
+constexpr size_t max_spare_changes = 2048;
+constexpr size_t max_spare_change_bytes = 512;
+
+thread_local std::vector<row_layer::change_map::node_type> spare_changes;
+
+} // namespace
 
 std::string prefix_end(std::string prefix) {
   while (prefix.back() == '\xff')
@@ -14,6 +25,28 @@ std::optional<std::string_view> row_layer::get(std::string_view key) {
   if (i == changes_.end())
     return below_.get(key);
   return i->second.value;
+}
+
+std::pair<row_layer::change_map::iterator, bool>
+row_layer::find_or_add(std::string_view key) {
+  auto i = changes_.lower_bound(key);
+  if (i != changes_.end() && i->first == key)
+    return {i, false};
+  if (spare_changes.empty())
+    return {changes_.emplace_hint(i, key, change{}), true};
+  auto node = std::move(spare_changes.back());
+  spare_changes.pop_back();
+  node.key() = key;
+  node.mapped().entry = 0;
+  return {changes_.insert(i, std::move(node)), true};
+}
+
+void row_layer::recycle(change_map::node_type x) {
+  const auto& value = x.mapped().value;
+  auto bytes = x.key().capacity() + (value ? value->capacity() : 0);
+  if (bytes <= max_spare_change_bytes
+      && spare_changes.size() < max_spare_changes)
+    spare_changes.push_back(std::move(x));
 }
 
 void row_layer::scan(std::string_view from, std::string_view to,

@@ -58,6 +58,11 @@ public:
   void put(std::string key, std::optional<std::string> value) {
     changes_[std::move(key)].value = std::move(value);
   }
+  /// The change of `key`, and whether it is new. The `value` of a new change is
+  /// only memory for reuse, so the caller must overwrite it.
+  std::pair<change_map::iterator, bool> find_or_add(std::string_view key);
+  /// Lets `find_or_add` of any layer of this thread reuse a small change.
+  static void recycle(change_map::node_type x);
   change_map& changes() {
     return changes_;
   }

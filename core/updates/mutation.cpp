@@ -4,33 +4,23 @@
 
 namespace covey::core {
 
-namespace {
-
-update_command single_step_command(std::vector<std::string> arguments) {
+std::optional<update_command> decode_mutation(std::string_view payload) {
+  auto arguments = decode_arguments(payload);
+  if (!arguments)
+    return std::nullopt;
   auto body = std::make_shared<key_transaction>();
-  body->steps.push_back(std::move(arguments));
+  body->steps.push_back(std::move(*arguments));
   update_command result;
   result.body = std::move(body);
   return result;
 }
 
-} // namespace
-
-std::optional<update_command> decode_mutation(std::string_view payload) {
-  auto arguments = decode_arguments(payload);
-  if (!arguments)
-    return std::nullopt;
-  return single_step_command(std::move(*arguments));
-}
-
-update_command repeat_write(const std::string& key, const sibling& written) {
-  std::vector<std::string> step{written.tombstone ? "del" : "set", key};
-  if (!written.tombstone) {
-    step.emplace_back(written.value);
-    if (written.expires_at_ms != 0)
-      step.insert(step.end(), {"pxat", std::to_string(written.expires_at_ms)});
-  }
-  auto result = single_step_command(std::move(step));
+update_command repeat_write(const sibling& written) {
+  auto body = std::make_shared<key_transaction>();
+  if (!written.tombstone)
+    body->written.set(std::string{written.value}, written.expires_at_ms);
+  update_command result;
+  result.body = std::move(body);
   result.kind = update_kind::plain_write;
   result.latest_only = true;
   result.write_stamp = written.stamp;

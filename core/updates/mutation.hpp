@@ -6,7 +6,6 @@
 #include "covey/core/versions/record.hpp"
 
 #include <optional>
-#include <string>
 #include <string_view>
 
 namespace covey::core {
@@ -15,6 +14,6 @@ namespace covey::core {
 std::optional<update_command> decode_mutation(std::string_view payload);
 
 /// The command that repeats a contested put or delete in a round.
-update_command repeat_write(const std::string& key, const sibling& written);
+update_command repeat_write(const sibling& written);
 
 } // namespace covey::core

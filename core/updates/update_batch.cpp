@@ -7,6 +7,18 @@
 
 namespace covey::core {
 
+namespace {
+
+reply overwrite(value_state& state, const value_state& written) {
+  if (written.value)
+    state.set(*written.value, written.expires_at_ms);
+  else
+    state.remove();
+  return reply::ok();
+}
+
+} // namespace
+
 update_batch::update_batch(record base, const update_context& context)
   : base_(std::move(base)), context_(context), history_(lineage_of(base_)) {
   for (const auto& s : base_.siblings)
@@ -78,8 +90,10 @@ bool update_batch::run(const update_command& command) {
   value_state next;
   next.value = state_.value;
   next.expires_at_ms = state_.expires_at_ms;
-  auto answer
-    = (*context_.run)(command.body->steps[replies_.size()], next, context);
+  auto answer = command.kind == update_kind::plain_write
+                  ? overwrite(next, command.body->written)
+                  : context_.procedures->call_on_value(
+                    {command.body->steps[replies_.size()], next, context});
   auto bytes = approximate_size(answer);
   auto fail = [this](reply error) {
     replies_.push_back(std::move(error));

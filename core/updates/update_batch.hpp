@@ -11,7 +11,7 @@
 namespace covey::core {
 
 struct update_context {
-  const step_function* run = nullptr;
+  const procedure_table* procedures = nullptr;
   size_t max_value_bytes = 1 << 20;
   /// The time that commands see, and the time by which values expire.
   uint64_t now_ms = 0;

@@ -2,12 +2,11 @@
 
 #pragma once
 
-#include "covey/core/redis/value_command.hpp"
 #include "covey/core/ring/level.hpp"
+#include "covey/core/types/procedure_table.hpp"
 #include "covey/core/versions/request_id.hpp"
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -25,6 +24,8 @@ struct key_transaction {
   /// The steps are separate commands. One that reaches a limit fails alone,
   /// instead of undoing the others.
   bool is_pipeline = false;
+  /// What an `update_kind::plain_write` stores. No value: it deletes the key.
+  value_state written{};
 };
 
 enum class update_kind : uint8_t {
@@ -35,7 +36,7 @@ enum class update_kind : uint8_t {
   transaction,
   /// No steps: a quorum read that found a contested value.
   read,
-  /// One step that repeats a contested plain write, unless the value already
+  /// No steps: repeats a contested plain write, unless the value already
   /// descends from that write or a later one.
   plain_write,
 };
@@ -80,8 +81,5 @@ struct update_result {
   /// The record after the round: for reads, and for the last command.
   std::shared_ptr<const std::string> record;
 };
-
-using step_function = std::function<reply(
-  const std::vector<std::string>&, value_state&, const command_context&)>;
 
 } // namespace covey::core

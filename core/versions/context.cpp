@@ -4,6 +4,7 @@
 #include "covey/core/base/check.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <iterator>
 #include <utility>
 
@@ -33,26 +34,50 @@ bool strictly_ascending(const context::entries& xs) {
          == xs.end();
 }
 
+/// Adds the entries of `other` that `xs` lacks. Both are sorted by `less`.
+template <class Less>
+void unite(context::entries& xs, const context::entries& other, Less less) {
+  // A few insertions cost less than a new vector.
+  constexpr size_t max_inserted = 8;
+  if (other.size() <= max_inserted) {
+    for (const auto& d : other)
+      if (auto i = std::lower_bound(xs.begin(), xs.end(), d, less);
+          i == xs.end() || less(d, *i))
+        xs.insert(i, d);
+    return;
+  }
+  context::entries both;
+  both.reserve(xs.size() + other.size());
+  std::set_union(xs.begin(), xs.end(), other.begin(), other.end(),
+                 std::back_inserter(both), less);
+  xs = std::move(both);
+}
+
 // Fewest bytes that a vector entry and a dot take.
 constexpr size_t min_entry_size = 9;
 constexpr size_t min_dot_size = 2;
 
 } // namespace
 
+bool context::is_canonical() const {
+  if (!std::all_of(vector_.begin(), vector_.end(), valid)
+      || !std::all_of(singles_.begin(), singles_.end(), valid)
+      || !strictly_ascending(singles_))
+    return false;
+  for (size_t i = 1; i < vector_.size(); ++i)
+    if (vector_[i - 1].inc >= vector_[i].inc)
+      return false;
+  return std::all_of(singles_.begin(), singles_.end(), [this](const dot& d) {
+    return counter(d.inc) < d.counter;
+  });
+}
+
 std::optional<context> context::from_parts(entries vector, entries singles) {
-  if (!std::all_of(vector.begin(), vector.end(), valid)
-      || !std::all_of(singles.begin(), singles.end(), valid)
-      || !strictly_ascending(singles))
-    return std::nullopt;
-  for (size_t i = 1; i < vector.size(); ++i)
-    if (vector[i - 1].inc >= vector[i].inc)
-      return std::nullopt;
   context result;
   result.vector_ = std::move(vector);
-  for (const auto& d : singles)
-    if (result.counter(d.inc) >= d.counter)
-      return std::nullopt;
   result.singles_ = std::move(singles);
+  if (!result.is_canonical())
+    return std::nullopt;
   return result;
 }
 
@@ -104,20 +129,10 @@ void context::join(const context& other) {
     else
       i->counter = std::max(i->counter, theirs.counter);
   }
-  if (missing) {
-    entries both;
-    both.reserve(vector_.size() + other.vector_.size());
-    std::set_union(vector_.begin(), vector_.end(), other.vector_.begin(),
-                   other.vector_.end(), std::back_inserter(both), inc_less);
-    vector_ = std::move(both);
-  }
-  if (!other.singles_.empty()) {
-    entries both;
-    both.reserve(singles_.size() + other.singles_.size());
-    std::set_union(singles_.begin(), singles_.end(), other.singles_.begin(),
-                   other.singles_.end(), std::back_inserter(both));
-    singles_ = std::move(both);
-  }
+  if (missing)
+    unite(vector_, other.vector_, inc_less);
+  if (!other.singles_.empty())
+    unite(singles_, other.singles_, std::less<>{});
   compact();
 }
 
@@ -196,28 +211,34 @@ void encode(const context& c, byte_writer& out) {
     encode(d, c.vector(), out);
 }
 
-std::optional<context> decode_context(byte_reader& in) {
-  context::entries vector;
+bool context::decode(byte_reader& in) {
+  clear();
   auto n = in.varint();
   if (n > in.remaining() / min_entry_size)
-    return std::nullopt;
-  vector.reserve(n);
+    return false;
+  vector_.reserve(n);
   for (; n > 0; --n) {
     auto inc = in.u64();
-    vector.push_back({inc, in.varint()});
+    vector_.push_back({inc, in.varint()});
   }
-  context::entries singles;
   n = in.varint();
   if (!in.ok() || n > in.remaining() / min_dot_size)
-    return std::nullopt;
-  singles.reserve(n);
+    return false;
+  singles_.reserve(n);
   for (; n > 0; --n) {
-    auto d = decode_dot(in, vector);
+    auto d = decode_dot(in, vector_);
     if (!d)
-      return std::nullopt;
-    singles.push_back(*d);
+      return false;
+    singles_.push_back(*d);
   }
-  return context::from_parts(std::move(vector), std::move(singles));
+  return is_canonical();
+}
+
+std::optional<context> decode_context(byte_reader& in) {
+  context result;
+  if (!result.decode(in))
+    return std::nullopt;
+  return result;
 }
 
 void encode(const dot& d, const context::entries& vector, byte_writer& out) {

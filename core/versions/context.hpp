@@ -29,6 +29,15 @@ public:
   /// `singles()` promise. For decoders.
   static std::optional<context> from_parts(entries vector, entries singles);
 
+  /// As `decode_context`, but reuses this object's memory. The contents are
+  /// unspecified after a failure.
+  bool decode(byte_reader& in);
+  /// Keeps the memory.
+  void clear() {
+    vector_.clear();
+    singles_.clear();
+  }
+
   /// True if `d` is in the set.
   bool covers(const dot& d) const;
   /// True if every dot that `other` claims is claimed here.
@@ -66,6 +75,7 @@ public:
   }
 
 private:
+  bool is_canonical() const;
   void compact();
 
   entries vector_;

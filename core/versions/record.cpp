@@ -36,8 +36,8 @@ const sibling& later_state(const sibling& x, const sibling& y) {
 }
 
 /// The siblings that survive when `x` meets `y`, before requests are looked at.
-std::vector<sibling> join_siblings(const record& x, const record& y) {
-  std::vector<sibling> result;
+void join_siblings(const record& x, const record& y,
+                   std::vector<sibling>& result) {
   result.reserve(x.siblings.size() + y.siblings.size());
   auto i = x.siblings.begin();
   auto j = y.siblings.begin();
@@ -54,7 +54,6 @@ std::vector<sibling> join_siblings(const record& x, const record& y) {
       result.push_back(later_state(*i++, *j++));
     }
   }
-  return result;
 }
 
 /// True if `r` may have had `e` and dropped it for newer ones.
@@ -75,9 +74,8 @@ executed_request joined(executed_request e, const record& other,
 }
 
 /// All entries of both, newest first, not yet cut.
-std::vector<executed_request> join_executed(const record& x, const record& y,
-                                            conflict_policy policy) {
-  std::vector<executed_request> result;
+void join_executed(const record& x, const record& y, conflict_policy policy,
+                   std::vector<executed_request>& result) {
   result.reserve(x.executed.size() + y.executed.size());
   auto i = x.executed.begin();
   auto j = y.executed.begin();
@@ -91,7 +89,6 @@ std::vector<executed_request> join_executed(const record& x, const record& y,
       result.back().superseded |= j++->superseded;
     }
   }
-  return result;
 }
 
 /// True if the request of `s` has been replaced, under any of its dots, or is
@@ -245,23 +242,50 @@ void apply(record& r, const write& w, conflict_policy policy,
 record merge(const record& x, const record& y, conflict_policy policy,
              std::vector<executed_request>* dropped) {
   record result;
-  result.seen = x.seen;
-  result.seen.join(y.seen);
-  result.executed = join_executed(x, y, policy);
+  merge_into(result, x, y, policy, dropped);
+  return result;
+}
+
+void merge_into(record& out, const record& x, const record& y,
+                conflict_policy policy,
+                std::vector<executed_request>* dropped) {
+  out.clear();
+  out.seen = x.seen;
+  out.seen.join(y.seen);
+  join_executed(x, y, policy, out.executed);
   if (policy != conflict_policy::lww) {
-    result.siblings = join_siblings(x, y);
-    collapse(result);
+    join_siblings(x, y, out.siblings);
+    collapse(out);
   } else {
     // Who is covered does not matter: were the highest write removed by a
     // lower one here and kept there, two records could empty each other.
-    result.siblings.reserve(x.siblings.size() + y.siblings.size());
-    result.siblings.assign(x.siblings.begin(), x.siblings.end());
-    result.siblings.insert(result.siblings.end(), y.siblings.begin(),
-                           y.siblings.end());
-    keep_winner(result.siblings);
+    out.siblings.reserve(x.siblings.size() + y.siblings.size());
+    out.siblings.assign(x.siblings.begin(), x.siblings.end());
+    out.siblings.insert(out.siblings.end(), y.siblings.begin(),
+                        y.siblings.end());
+    keep_winner(out.siblings);
   }
-  bound(result, policy, dropped);
-  return result;
+  bound(out, policy, dropped);
+}
+
+bool same_contents(const record& x, const record& y) {
+  auto same_sibling = [](const sibling& a, const sibling& b) {
+    auto fields = [](const sibling& s) {
+      return std::tie(s.id, s.stamp, s.expires_at_ms, s.request, s.tombstone,
+                      s.entry, s.lineage);
+    };
+    return fields(a) == fields(b) && a.value.size() == b.value.size()
+           && (a.value.data() == b.value.data() || a.value == b.value);
+  };
+  auto same_request = [](const executed_request& a, const executed_request& b) {
+    return std::tie(a.request, a.id, a.stamp, a.superseded)
+           == std::tie(b.request, b.id, b.stamp, b.superseded);
+  };
+  return x.seen == y.seen
+         && std::equal(x.siblings.begin(), x.siblings.end(), y.siblings.begin(),
+                       y.siblings.end(), same_sibling)
+         && std::equal(x.executed.begin(), x.executed.end(), y.executed.begin(),
+                       y.executed.end(), same_request);
 }
 
 bool may_have_replaced(const record& x, const record& y,

@@ -93,6 +93,12 @@ struct record {
   bool empty() const {
     return seen.empty() && siblings.empty();
   }
+  /// Keeps the memory.
+  void clear() {
+    seen.clear();
+    siblings.clear();
+    executed.clear();
+  }
   /// Highest stamp of any sibling; zero if there is none.
   uint64_t highest_stamp() const;
 };
@@ -136,6 +142,13 @@ void apply(record& r, const write& w, conflict_policy policy,
 record merge(const record& x, const record& y, conflict_policy policy,
              std::vector<executed_request>* dropped = nullptr);
 
+/// The same, into `out`, whose memory is reused. It is neither `x` nor `y`.
+void merge_into(record& out, const record& x, const record& y,
+                conflict_policy policy, std::vector<executed_request>* dropped);
+
+/// True if both encode to the same bytes.
+bool same_contents(const record& x, const record& y);
+
 /// Whether `x` may have replaced a value that `y` has, under another dot of its
 /// request, and have forgotten that since: together they then have a value too
 /// many, which only the home of `x` can tell.
@@ -165,5 +178,8 @@ void encode(const record& r, std::string& out);
 /// Decodes bytes of `encode`; nothing for malformed bytes or a newer format.
 /// Views of the result point into `bytes`.
 std::optional<record> decode_record(std::string_view bytes);
+/// The same, into `out`, whose memory is reused. Its contents are unspecified
+/// after a failure.
+bool decode_into(record& out, std::string_view bytes);
 
 } // namespace covey::core

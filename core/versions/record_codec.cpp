@@ -198,26 +198,26 @@ void encode(const record& r, std::string& out) {
   writer.bytes(extension);
 }
 
-std::optional<record> decode_record(std::string_view bytes) {
+bool decode_into(record& out, std::string_view bytes) {
+  out.clear();
   byte_reader in{bytes};
-  if (in.u8() != record_format)
-    return std::nullopt;
-  auto seen = decode_context(in);
-  if (!seen)
-    return std::nullopt;
-  record result;
-  result.seen = std::move(*seen);
-  if (!decode_siblings(in, result) || !decode_all_executed(in, result))
-    return std::nullopt;
+  if (in.u8() != record_format || !out.seen.decode(in)
+      || !decode_siblings(in, out) || !decode_all_executed(in, out))
+    return false;
   // The rest of the extension is for later releases.
   byte_reader extension{in.bytes()};
   if (extension.u8() == lineage_tag)
-    for (auto& s : result.siblings)
+    for (auto& s : out.siblings)
       if (s.id.inc == update_incarnation) {
         s.lineage = extension.bytes();
         break;
       }
-  if (!in.done())
+  return in.done();
+}
+
+std::optional<record> decode_record(std::string_view bytes) {
+  record result;
+  if (!decode_into(result, bytes))
     return std::nullopt;
   return result;
 }

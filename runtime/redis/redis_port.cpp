@@ -22,6 +22,7 @@ std::shared_ptr<redis_gateway_config> open_redis_port(const node_config& config,
     error = why_not_listening(config.node, at);
     return nullptr;
   }
+  out->protocol = "redis";
   out->socket = *socket;
   out->socket_owner.emplace(*socket);
   out->client_answer_bytes = config.limits.client_answer_mb << 20;

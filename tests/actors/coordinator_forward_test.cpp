@@ -243,7 +243,7 @@ CAF_TEST(a put that finds the disk full here is handed to the next home) {
   replica_answer full;
   full.id = local.id;
   full.code = errc::disk_full;
-  full.bytes = local.payload();
+  full.bytes = std::string{local.payload()};
   reply(0, std::move(full));
   CAF_REQUIRE_EQUAL(asked(), 1u);
   core::member_index other = asked(1) > 0 ? 1 : 2;

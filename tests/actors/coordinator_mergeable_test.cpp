@@ -2,7 +2,7 @@
 
 #define CAF_SUITE actors.coordinator_mergeable
 
-#include "covey/core/redis/reply.hpp"
+#include "covey/core/types/reply.hpp"
 #include "covey/tests/actors/coordinator_fixture.hpp"
 
 namespace coordinator_mergeable_test {

@@ -82,14 +82,14 @@ inline replica_answers do_ops(model_replica& records, const replica_ops& ops,
     a.id = op.id;
     if (op.verb() == replica_verb::read) {
       a.kind = answer_kind::record;
-      auto i = records.rows.find(op.key);
+      auto i = records.rows.find(op.key.str());
       if (i != records.rows.end())
         a.bytes = i->second;
-    } else if (records.refused.count(op.key) != 0) {
+    } else if (records.refused.count(op.key.str()) != 0) {
       a.code = errc::outdated;
     } else {
       a.kind = answer_kind::durable;
-      records.merge(op.key, *core::decode_record(op.payload()));
+      records.merge(op.key.str(), *core::decode_record(op.payload()));
     }
     out.answers.push_back(std::move(a));
   }

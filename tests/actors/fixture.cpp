@@ -3,6 +3,7 @@
 #include "covey/tests/actors/fixture.hpp"
 
 #include "covey/core/base/hash.hpp"
+#include "covey/core/redis/procedures.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
 #include <spdlog/sinks/null_sink.h>
@@ -69,6 +70,7 @@ void node_fixture::become(core::member_index me, uint32_t shard_count,
                           uint32_t workers) {
   view = std::make_shared<const core::cluster_view>(make_epoch());
   node = std::make_shared<node_context>(view, me, shard_count, workers);
+  node->procedures = &core::redis_data_procedures();
   node->token_key = 99;
   node->seed_hash = core::epoch_hash(view->epoch());
   core::epoch_history history{node->seed_hash, true, {}};

@@ -2,7 +2,7 @@
 
 #define CAF_SUITE actors.gateway_latencies
 
-#include "covey/core/redis/reply.hpp"
+#include "covey/core/types/reply.hpp"
 #include "covey/tests/actors/gateway_fixture.hpp"
 
 namespace gateway_latencies_test {

@@ -70,7 +70,7 @@ struct fixture : test::shard_fixture {
       CAF_CHECK(op.epoch == view->id());
       auto refuses = refusing.count(m) > 0;
       if (!refuses)
-        given[m].insert(op.key);
+        given[m].insert(op.key.str());
       replica_answer a;
       a.id = op.id;
       a.kind = refuses ? answer_kind::failed : answer_kind::durable;

@@ -322,7 +322,7 @@ CAF_TEST(the answer to a forwarded put comes back to the coordinator) {
   CAF_CHECK_EQUAL(asker.answers[0].id, op.id);
   CAF_CHECK(asker.answers[0].kind == answer_kind::forwarded);
   wire::PutReply reply;
-  CAF_REQUIRE(reply.ParseFromString(asker.answers[0].bytes));
+  CAF_REQUIRE(reply.ParseFromString(asker.answers[0].bytes.str()));
   CAF_CHECK_EQUAL(reply.acked(), 2u);
 }
 

@@ -42,14 +42,14 @@ CAF_TEST(reads over the byte limit wait and can expire) {
 CAF_TEST(a scan returns only keys with its prefix) {
   for (std::string prefix : {"k", "a"}) {
     auto scan = make(replica_verb::scan, "k", prefix);
-    scan.op.key.clear();
+    scan.op.key = {};
     auto& body = scan.op.as<replica_scan>();
     body.last_slot = scan.op.slot;
     body.max_bytes = 1024;
     reads.push(std::move(scan));
     auto page = serve_one();
     CAF_CHECK(page.kind == answer_kind::page);
-    CAF_CHECK_EQUAL(page.bytes.find("value") != std::string::npos,
+    CAF_CHECK_EQUAL(page.bytes.view().find("value") != std::string::npos,
                     prefix == "k");
   }
 }

@@ -196,7 +196,7 @@ CAF_TEST(a deadline that has passed is refused and one of now is not ) {
 
 CAF_TEST(empty and large keys are refused) {
   auto op = read();
-  op.key.clear();
+  op.key = {};
   CAF_CHECK_EQUAL(verdict(op), errc::empty_key);
   op = operation(replica_verb::read, std::string(17, 'k'));
   CAF_CHECK_EQUAL(verdict(op), errc::key_too_large);

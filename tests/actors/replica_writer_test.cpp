@@ -15,8 +15,9 @@ struct fixture : test::shard_parts_fixture {
   write_outcome merge(const std::string& record, uint64_t ballot = 0) {
     auto op = operation(replica_verb::write, "k", record);
     write_outcome out;
+    std::string key;
     transaction.run_counted([&] {
-      return writer.merge(locate(*view, op), op.as<replica_write>(),
+      return writer.merge(locate(*view, op, key), op.as<replica_write>(),
                           {ballot, 0, {}}, out);
     });
     return out;

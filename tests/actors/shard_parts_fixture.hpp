@@ -43,7 +43,7 @@ struct shard_parts_fixture : node_fixture {
     return {{}, operation(verb, key, bytes)};
   }
   std::string key_of(const std::string& key) {
-    return locate(*view, operation(replica_verb::read, key)).key;
+    return storage_key_of(*view, operation(replica_verb::read, key));
   }
   /// Stores a record under a storage key that is not in use.
   status store(const std::string& key, const core::record& record) {
@@ -67,8 +67,9 @@ struct shard_parts_fixture : node_fixture {
                                                 write_outcome&),
                         const replica_op& op) {
     write_outcome out;
+    std::string key;
     transaction.run_counted([&] {
-      return (part.*handler)(locate(*view, op), op.as<Body>(), out);
+      return (part.*handler)(locate(*view, op, key), op.as<Body>(), out);
     });
     return out;
   }

@@ -14,7 +14,8 @@ namespace {
 struct fixture : test::shard_parts_fixture {
   slot_removal fill_slot_of(const std::string& key, size_t rows) {
     auto op = operation(replica_verb::put, key, "", "pair");
-    auto at = locate(*view, op);
+    std::string buffer;
+    auto at = locate(*view, op, buffer);
     for (size_t i = 0; i < rows; ++i)
       store(at.key + std::to_string(i), record_of("v"));
     return {at.keyspace.group, op.slot};

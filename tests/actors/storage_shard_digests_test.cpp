@@ -25,7 +25,7 @@ struct fixture : test::shard_fixture {
     return asker.answers[0];
   }
   std::string record_of(const std::string& key) {
-    return answer_to(operation(replica_verb::read, key)).bytes;
+    return answer_to(operation(replica_verb::read, key)).bytes.str();
   }
   uint64_t hash_of(const std::string& key) {
     auto bytes = record_of(key);

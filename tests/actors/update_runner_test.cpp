@@ -2,8 +2,8 @@
 
 #define CAF_SUITE actors.update_runner
 
-#include "covey/actors/requests/request_table.hpp"
 #include "covey/actors/requests/update_runner.hpp"
+#include "covey/messages/request_table.hpp"
 #include "covey/tests/actors/fixture.hpp"
 
 namespace update_runner_test {
@@ -212,14 +212,15 @@ CAF_TEST(a replica that misses the proposal gets a release and a hint) {
 
 CAF_TEST(a long transaction pauses between slices) {
   size_t steps = 0;
-  coordinator_config config;
-  config.execute
-    = [this, &steps](const auto& arguments, auto& state, const auto& context) {
-        ++steps;
-        now_us += 1000;
-        return core::execute(arguments, state, context);
-      };
-  runner = update_runner{node, config, 1};
+  auto slow = *node->procedures->find("incr");
+  slow.on_value = [&, fast = slow.on_value](const core::command_call& call) {
+    ++steps;
+    now_us += 1000;
+    return fast(call);
+  };
+  core::procedure_table procedures;
+  procedures.add(slow);
+  node->procedures = &procedures;
   submit(1, "k", 10);
   reply_by_quorum(sent<replica_prepare>(3), answer_kind::record);
   CAF_CHECK(advance());

@@ -97,7 +97,7 @@ private:
                     writes, id,
                     [=, &history](const core::routed_completion& x) {
                       if (x.what == core::routed_completion::kind::done)
-                        history.succeed(number, x.result.bytes);
+                        history.succeed(number, x.result.bytes.str());
                       else if (id && attempt < 2)
                         send(history, number, writes, id, attempt + 1);
                       else if (!id && !x.maybe_written)
@@ -123,7 +123,7 @@ private:
                       true, id, [=](const core::routed_completion& x) {
                         if (x.what != core::routed_completion::kind::done)
                           return;
-                        lock_.on_acquire(owner, x.result.bytes);
+                        lock_.on_acquire(owner, x.result.bytes.str());
                         if (!is_copy)
                           late_copy_ = id;
                       });
@@ -140,7 +140,7 @@ private:
         node, lock_history::key, lock_history::read(), false, {},
         [this, began = lock_.now()](const core::routed_completion& x) {
           if (x.what == core::routed_completion::kind::done)
-            lock_.on_read(began, x.result.bytes);
+            lock_.on_read(began, x.result.bytes.str());
         });
   }
 

@@ -41,7 +41,7 @@ struct cluster : test::partition_cluster {
     return {std::move(*done), now_ms - start_ms};
   }
   std::string get(node_index via) {
-    auto bytes = call(via, {"get", "k"}).result.bytes;
+    auto bytes = call(via, {"get", "k"}).result.bytes.str();
     return core::decode_reply(bytes).value().items.at(0).text;
   }
   bool succeeds(node_index via, std::vector<std::string> line) {

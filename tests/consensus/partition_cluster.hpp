@@ -5,6 +5,7 @@
 #include "covey/actors/consensus/partition_node.hpp"
 #include "covey/core/changes/epoch_change.hpp"
 #include "covey/core/consensus/frame_routing.hpp"
+#include "covey/core/redis/procedures.hpp"
 #include "covey/storage/memory_engine.hpp"
 #include "covey/tests/core/epochs.hpp"
 
@@ -19,7 +20,7 @@ public:
 
   struct worker {
     std::unique_ptr<partition_node> host;
-    std::deque<std::pair<index, std::string>> mailbox;
+    std::deque<std::pair<index, core::shared_bytes>> mailbox;
     uint64_t unflushed = 0;
     uint64_t paused_until_ms = 0;
     uint64_t next_tick_ms = 0;
@@ -49,6 +50,7 @@ public:
   partition_cluster(uint64_t seed, size_t members, uint32_t replicas,
                     uint32_t partitions, partition_node_options options)
     : random(seed), options_(std::move(options)) {
+    options_.replicas.execution.procedures = &core::redis_data_procedures();
     options_.replicas.execution.now_us = [this] {
       return now_ms * 1000;
     };
@@ -271,7 +273,7 @@ private:
   }
 
   partition_node_options options_;
-  std::map<std::pair<index, index>, std::deque<std::string>> links_;
+  std::map<std::pair<index, index>, std::deque<core::shared_bytes>> links_;
   std::map<uint64_t, callback> waiting_;
   uint64_t last_ticket_ = 0;
 };

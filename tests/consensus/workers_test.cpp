@@ -71,7 +71,7 @@ CAF_TEST(items and heartbeats reach exactly the hosts that share partitions with
       size_t batches = 0;
       for (auto& [worker, bytes] :
            core::route_frame(core::encode(frame), workers)) {
-        auto part = core::decode_host_frame(std::move(bytes)).value();
+        auto part = core::decode_host_frame(bytes).value();
         CAF_CHECK_EQUAL(part.header.sender.workers, senders);
         batches += part.batches.size();
         for (const auto& x : part.batches)

@@ -2,8 +2,8 @@
 
 #define CAF_SUITE core.collection
 
-#include "covey/core/redis/collection.hpp"
 #include "covey/core/redis/value_command.hpp"
+#include "covey/core/types/collection.hpp"
 
 #include <caf/test/unit_test.hpp>
 

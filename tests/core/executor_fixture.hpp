@@ -3,6 +3,9 @@
 #pragma once
 
 #include "covey/core/consensus/executor.hpp"
+#include "covey/core/redis/procedures.hpp"
+#include "covey/core/redis/rows/row_commands.hpp"
+#include "covey/core/redis/value_command.hpp"
 
 namespace covey::core::test {
 
@@ -44,6 +47,7 @@ struct executor_fixture {
   using line = std::vector<std::string>;
 
   executor_fixture() {
+    options.procedures = &redis_data_procedures();
     options.now_us = [this] {
       return now_us += us_per_look;
     };
@@ -90,6 +94,18 @@ struct executor_fixture {
       leader->do_chores(context, 50);
       commit();
     }
+  }
+
+  /// For a command that only the Redis port registers.
+  static procedure row_procedure(std::string_view name,
+                                 command_spec::row_function* run) {
+    procedure result;
+    result.name = name;
+    result.on_rows
+      = [run](database& db, const argument_list& call, std::string& out) {
+          append_encoded(run(db, call), out);
+        };
+    return result;
   }
 
   memory_rows stored;

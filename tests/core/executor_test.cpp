@@ -122,12 +122,15 @@ CAF_TEST(many keys do not multiply the work of a combination) {
   fill_set("s", 20'000);
   call({"set", "bits", std::string(1 << 20, '1')});
   call({"sadd", "long", std::string(1 << 20, '1')});
-  options.run_command = [](database& db, const line& x) {
-    auto how = x[0] == "sdiff" ? set_operation::difference
-                               : set_operation::intersection;
-    return x[0] == "bitop" ? on_rows::bitop(db, x)
-                           : on_rows::combine(how, db, x);
-  };
+  procedure_table procedures;
+  procedures.add(row_procedure("bitop", on_rows::bitop));
+  procedures.add(row_procedure("sdiff", [](database& db, const line& x) {
+    return on_rows::combine(set_operation::difference, db, x);
+  }));
+  procedures.add(row_procedure("sinter", [](database& db, const line& x) {
+    return on_rows::combine(set_operation::intersection, db, x);
+  }));
+  options.procedures = &procedures;
   // These would take minutes if each key cost a pass over the first one.
   auto with_keys = [this](line command, const char* key) {
     command.resize(200'000, key);
@@ -268,7 +271,9 @@ CAF_TEST(a client that watches many keys aborts no other transaction) {
   CAF_CHECK(exec_runs(untouched));
   CAF_CHECK(!exec_runs(touched));
   call({"set", "untouched", "v"});
-  options.run_command = on_rows::flushdb;
+  procedure_table procedures;
+  procedures.add(row_procedure("flushdb", on_rows::flushdb));
+  options.procedures = &procedures;
   call({"flushdb"});
   watch("untouched");
   CAF_CHECK(!exec_runs(untouched));

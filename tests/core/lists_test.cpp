@@ -2,8 +2,8 @@
 
 #define CAF_SUITE core.lists
 
+#include "covey/core/redis/rows/row_commands.hpp"
 #include "covey/core/types/collection_parts.hpp"
-#include "covey/core/types/row_commands.hpp"
 #include "covey/tests/core/executor_fixture.hpp"
 
 #include <caf/test/unit_test.hpp>

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/mergeable/merge_write.hpp"
+#include "covey/core/redis/procedures.hpp"
 #include "covey/core/repair/purge.hpp"
 
 #include <algorithm>
@@ -62,7 +63,8 @@ struct mergeable_replica {
     author.defect = world->defect;
     author.blind = blind;
     world->settings.date_ms = world->now_us / 1000;
-    core::merge_write operation{r, author, world->settings};
+    core::merge_write operation{r, author, world->settings,
+                                core::redis_data_procedures()};
     auto result = operation.execute(form, payload);
     if (result.refusal == core::merge_refusal::none)
       store(r);

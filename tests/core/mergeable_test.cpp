@@ -3,6 +3,7 @@
 #define CAF_SUITE core.mergeable
 
 #include "covey/core/mergeable/key_expiry.hpp"
+#include "covey/core/redis/merge_commands.hpp"
 #include "covey/core/space/disk_reserve.hpp"
 #include "covey/tests/core/mergeable_replica.hpp"
 
@@ -158,11 +159,15 @@ CAF_TEST(a batch has one reply for each command and survives their errors) {
 CAF_TEST(only deletes and expiry may use the reserve of a full disk) {
   auto use_of = [&](const char* first, const char* second) {
     return space_use_of_edit(
-      merge_form::batch, encode_batch({east.line(first), east.line(second)}));
+      redis_data_procedures(), merge_form::batch,
+      encode_batch({east.line(first), east.line(second)}));
   };
-  CAF_CHECK(space_use_of_edit(merge_form::remove, "") == space_use::none);
-  CAF_CHECK(space_use_of_edit(merge_form::put, "v") == space_use::data);
-  CAF_CHECK(space_use_of_edit(merge_form::command, encode(east.line("DEL")))
+  CAF_CHECK(space_use_of_edit(redis_data_procedures(), merge_form::remove, "")
+            == space_use::none);
+  CAF_CHECK(space_use_of_edit(redis_data_procedures(), merge_form::put, "v")
+            == space_use::data);
+  CAF_CHECK(space_use_of_edit(redis_data_procedures(), merge_form::command,
+                              encode(east.line("DEL")))
             == space_use::none);
   CAF_CHECK(use_of("get", "unlink") == space_use::none);
   CAF_CHECK(use_of("pexpireat", "del") == space_use::reserve);
@@ -410,15 +415,16 @@ CAF_TEST(a blind SET replaces what it has not read) {
 
 CAF_TEST(only a write that ignores the previous value may be blind) {
   auto overwrites = [this](const char* text) {
-    return only_overwrites(merge_form::command, encode(east.line(text)));
+    return only_overwrites(redis_data_procedures(), merge_form::command,
+                           encode(east.line(text)));
   };
   for (const auto* text : {"set 1", "SET keepttl ex 5", "setex 5 keepttl"})
     CAF_CHECK(overwrites(text));
   for (const auto* text : {"set", "set 1 KEEPTTL", "set 1 get", "del", "incr",
                            "sadd a", "srem a", "expire 5"})
     CAF_CHECK(!overwrites(text));
-  CAF_CHECK(only_overwrites(merge_form::put, "value"));
-  CAF_CHECK(!only_overwrites(merge_form::remove, {}));
+  CAF_CHECK(only_overwrites(redis_data_procedures(), merge_form::put, "value"));
+  CAF_CHECK(!only_overwrites(redis_data_procedures(), merge_form::remove, {}));
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

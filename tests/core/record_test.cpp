@@ -4,6 +4,9 @@
 
 #include <caf/test/unit_test.hpp>
 
+#include <array>
+#include <random>
+
 namespace record_test {
 
 using namespace covey::core;
@@ -278,6 +281,41 @@ CAF_TEST(version hashes are frozen) {
   auto x = after({}, put({sx, 1}, "a"));
   x.seen.add({sy, 3});
   CAF_CHECK_EQUAL(version_hash(x), 8815175102126826878u);
+}
+
+CAF_TEST(reused records and sent bytes give the same result as a new merge) {
+  auto bytes_of = [](const record& r) {
+    std::string result;
+    encode(r, result);
+    return result;
+  };
+  record decoded;
+  record merged;
+  size_t superseding = 0;
+  for (uint64_t seed = 1; seed <= 100; ++seed) {
+    std::mt19937_64 random{seed};
+    auto policy = seed % 2 == 0 ? siblings : conflict_policy::lww;
+    std::array<record, 3> replicas;
+    for (uint64_t step = 1; step <= 60; ++step) {
+      auto writer = random() % replicas.size();
+      auto& from = replicas.at(writer);
+      auto w = put({writer + 1, step}, step % 2 == 0 ? "a" : "b",
+                   random() % 2 == 0 ? from.seen : context{});
+      w.fresh.stamp = step + random() % 5;
+      w.fresh.request = {seed, step};
+      apply(from, w, policy);
+      auto sent = bytes_of(from);
+      auto& to = replicas.at(random() % replicas.size());
+      CAF_REQUIRE(decode_into(decoded, sent));
+      merge_into(merged, to, decoded, policy, nullptr);
+      to = merge(to, from, policy);
+      CAF_REQUIRE(bytes_of(merged) == bytes_of(to));
+      CAF_REQUIRE(same_contents(merged, decoded) == (bytes_of(to) == sent));
+      superseding += same_contents(merged, decoded) ? 1 : 0;
+    }
+  }
+  CAF_CHECK_GREATER(superseding, 1000U);
+  CAF_CHECK_LESS(superseding, 5000U);
 }
 
 } // namespace record_test

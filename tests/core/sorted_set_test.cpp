@@ -3,8 +3,8 @@
 
 #define CAF_SUITE core.sorted_set
 
+#include "covey/core/redis/rows/row_commands.hpp"
 #include "covey/core/types/collection_parts.hpp"
-#include "covey/core/types/row_commands.hpp"
 #include "covey/core/types/sorted_sets/scores.hpp"
 #include "covey/tests/core/executor_fixture.hpp"
 

@@ -2,8 +2,8 @@
 
 #define CAF_SUITE core.streams
 
+#include "covey/core/redis/rows/row_commands.hpp"
 #include "covey/core/types/collection_parts.hpp"
-#include "covey/core/types/row_commands.hpp"
 #include "covey/core/types/streams/entry_id.hpp"
 #include "covey/tests/core/executor_fixture.hpp"
 

@@ -2,6 +2,7 @@
 
 #define CAF_SUITE core.transaction_limits
 
+#include "covey/core/redis/procedures.hpp"
 #include "covey/core/updates/update_batch.hpp"
 #include "covey/tests/core/mergeable_replica.hpp"
 
@@ -16,9 +17,8 @@ namespace {
 /// Runs SET k old, then `body`, then GET k, in one round. Returns the reply of
 /// `body` and the value.
 std::pair<reply, std::string> run_between(key_transaction body) {
-  step_function run = execute;
   update_context context;
-  context.run = &run;
+  context.procedures = &redis_data_procedures();
   update_batch batch{{}, context};
   auto submit = [&batch](key_transaction steps, update_kind kind) {
     update_command command;

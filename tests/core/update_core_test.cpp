@@ -2,6 +2,7 @@
 
 #define CAF_SUITE core.update_core
 
+#include "covey/core/redis/procedures.hpp"
 #include "covey/core/updates/update_core.hpp"
 #include "covey/tests/core/record_writes.hpp"
 
@@ -52,9 +53,8 @@ struct executor {
     protocol.start({*need, 7, conflict_policy::siblings, date_us}, 0);
     protocol.promised(0, first, false, {}, 0);
     protocol.promised(1, second, false, {}, 0);
-    step_function run = execute;
     update_context context;
-    context.run = &run;
+    context.procedures = &redis_data_procedures();
     context.now_ms = context.expired_ms = date_us;
     while (protocol.current() == update_core::state::executing)
       protocol.execute(context, false);

@@ -10,12 +10,13 @@ using namespace covey;
 
 struct fixture {
   void add(size_t count) {
-    board.add(
-      std::vector<client_op>(count),
-      [this](auto& answers) {
-        responses = std::move(answers);
-      },
-      0);
+    for (size_t i = 0; i < count; ++i)
+      board.add(
+        client_op{},
+        [this](client_answer& answer) {
+          responses.push_back(std::move(answer));
+        },
+        0);
   }
   std::vector<client_op> take(uint64_t now_ms) {
     return board.take_ops({10, 1 << 30}, now_ms);
@@ -33,14 +34,16 @@ struct fixture {
 
 CAF_TEST_FIXTURE_SCOPE(tests, fixture)
 
-CAF_TEST(a group completes in request order after its last response) {
-  add(2);
-  auto ops = take(0);
-  respond(ops.at(1), errc::unavailable);
-  CAF_CHECK(responses.empty());
-  respond(ops.at(0), errc::none);
-  CAF_CHECK(responses.at(0).code == errc::none);
-  CAF_CHECK(responses.at(1).code == errc::unavailable);
+CAF_TEST(a late response does not complete the next user of its slot) {
+  add(1);
+  auto first = take(0).at(0);
+  board.expire(1);
+  add(1);
+  auto second = take(0).at(0);
+  respond(first, errc::unavailable);
+  CAF_CHECK_EQUAL(responses.size(), 1U);
+  respond(second, errc::none);
+  CAF_CHECK(responses.at(1).code == errc::none);
 }
 
 CAF_TEST(a request refused for overload is retried until its deadline) {

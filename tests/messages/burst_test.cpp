@@ -171,4 +171,33 @@ CAF_TEST(a message is shorter than two gigabytes) {
   CAF_CHECK(!parse({"", size_t{1} << 32}, message));
 }
 
+CAF_TEST(a raw field is compatible with Protobuf in both directions) {
+  wire::ReplicaRequest sent;
+  sent.set_id(7);
+  sent.set_deadline_us(9);
+  sent.set_keyspace(3);
+  sent.set_key("key");
+  sent.set_watermark_ms(11);
+  std::string record(300, 'r');
+  raw_field field{wire::ReplicaRequest::kRecordFieldNumber, record};
+  std::string burst;
+  append_frame(burst, frame_kind::replica_request, sent, field);
+  frame_kind kind{};
+  std::string_view ours;
+  CAF_REQUIRE(burst_reader{burst}.next(kind, ours));
+  wire::ReplicaRequest whole;
+  CAF_REQUIRE(parse(ours, whole));
+  CAF_CHECK_EQUAL(whole.record(), record);
+  auto theirs = whole.SerializeAsString();
+  for (auto bytes : {ours, std::string_view{theirs}}) {
+    wire::ReplicaRequest received;
+    CAF_REQUIRE(parse(bytes, received, field));
+    CAF_CHECK(field.bytes == record);
+    CAF_CHECK_EQUAL(received.SerializeAsString(), sent.SerializeAsString());
+    for (size_t size = 0; size < bytes.size(); ++size)
+      CAF_REQUIRE_EQUAL(parse(bytes.substr(0, size), received, field),
+                        parse(bytes.substr(0, size), whole));
+  }
+}
+
 } // namespace burst_test

@@ -38,7 +38,7 @@ CAF_TEST(pipelined commands wait for AUTH and then have the usual limits) {
   session->feed(
     "AUTH writer secret\r\n*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$100000\r\n"
     + std::string(100'000, 'x') + "\r\n");
-  CAF_CHECK(!session->has_output());
+  CAF_CHECK(session->output().empty());
   CAF_CHECK(session->is_full());
   CAF_CHECK_EQUAL(replies(), "+OK +OK");
 }

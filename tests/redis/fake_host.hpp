@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/actors/redis/blocked_clients.hpp"
+#include "covey/actors/redis/command_slots.hpp"
 #include "covey/actors/redis/known_scripts.hpp"
 #include "covey/actors/redis/port_access.hpp"
 #include "covey/actors/redis/pubsub_hub.hpp"
@@ -25,8 +26,8 @@ namespace covey::test {
 class fake_host : public redis::redis_host {
 public:
   struct request {
-    std::vector<client_op> ops;
-    answers_to done;
+    client_op op;
+    answer_to done;
   };
 
   /// One of several workers; the test carries their tasks.
@@ -51,10 +52,8 @@ public:
   void respond(size_t index = 0) {
     auto next = std::move(pending.at(index));
     pending.erase(pending.begin() + static_cast<ptrdiff_t>(index));
-    std::vector<client_answer> answers;
-    for (const auto& op : next.ops)
-      answers.push_back(execute(op));
-    next.done(answers);
+    auto answer = execute(next.op);
+    next.done(answer);
   }
   void respond_to_all() {
     while (!pending.empty())
@@ -97,8 +96,11 @@ public:
   redis::port_access& access() override {
     return access_;
   }
-  void ask(std::vector<client_op> ops, answers_to done) override {
-    pending.push_back({std::move(ops), std::move(done)});
+  void ask(client_op op, answer_to done) override {
+    pending.push_back({std::move(op), std::move(done)});
+  }
+  redis::command_slots& slots() override {
+    return slots_;
   }
   void count_command(size_t, client_verb verb, errc outcome,
                      uint64_t) override {
@@ -185,6 +187,8 @@ public:
   uint64_t slicer_step_us = 0;
 
 private:
+  redis::command_slots slots_;
+
   redis::port_access::services access_services() {
     auto note = [this](const std::string& line) {
       log.push_back(line);
@@ -204,9 +208,9 @@ private:
   client_answer execute(const client_op& op) {
     client_answer answer;
     answer.verb = op.verb();
-    auto& state = values_[op.key];
-    if (failures.count(op.key) > 0) {
-      answer.code = failures[op.key];
+    auto& state = values_[op.key.str()];
+    if (failures.count(op.key.str()) > 0) {
+      answer.code = failures[op.key.str()];
     } else if (const auto* put = op.find<client_put>()) {
       state.set(std::string{op.payload()}, put->expires_at_ms);
       if (put->tombstone)
@@ -223,19 +227,28 @@ private:
       answer.expires_at_ms = {state.expires_at_ms};
     }
     if (std::exchange(state.changed, false))
-      ++versions_[op.key];
-    answer.version = versions_[op.key];
+      ++versions_[op.key.str()];
+    answer.version = versions_[op.key.str()];
     return answer;
+  }
+
+  static const core::procedure_table& procedures() {
+    static const auto result = [] {
+      core::procedure_table table;
+      redis::register_procedures(table);
+      return table;
+    }();
+    return result;
   }
 
   core::reply mutate(const client_op& op, core::value_state& state) {
     auto run = [&](const std::vector<std::string>& step) {
-      return redis::execute_with_scripts(step, state, {date_ms()});
+      return procedures().call_on_value({step, state, {date_ms()}});
     };
     const auto& transaction = op.as<client_mutate>().transaction;
     if (!transaction)
       return run(core::decode_arguments(op.payload()).value());
-    auto version = versions_[op.key];
+    auto version = versions_[op.key.str()];
     if (transaction->expected_version.value_or(version) != version)
       return {};
     auto result = core::reply::array();
@@ -285,7 +298,7 @@ struct session_fixture {
   std::string replies() {
     host.check_passwords();
     host.respond_to_all();
-    session->prepare_output(SIZE_MAX);
+    session->unsent().prepare(SIZE_MAX);
     std::string result;
     for (auto c : session->output())
       if (c != '\r')

@@ -121,12 +121,12 @@ CAF_TEST(INFO does not wait for a long scan and then gives it up) {
   send("INFO keyspace");
   host.clock_us += 100'000;
   host.monitor().keys.tick();
-  CAF_CHECK(session->has_output());
+  CAF_CHECK(!session->output().empty());
   host.clock_us += 1'000'000;
   host.monitor().keys.tick();
   replies();
   send("INFO keyspace");
-  CAF_CHECK(host.pending.empty() && session->has_output());
+  CAF_CHECK(host.pending.empty() && !session->output().empty());
 }
 
 CAF_TEST(the slow log has the time until the reply) {

@@ -14,7 +14,7 @@ CAF_TEST(replies keep the order of the commands) {
   run("MSET a 1 b 2");
   send("GET a", "GET b");
   host.respond(1);
-  CAF_CHECK(!session->has_output());
+  CAF_CHECK(session->output().empty());
   CAF_CHECK_EQUAL(replies(), "$1 1 $1 2");
 }
 
@@ -40,9 +40,8 @@ CAF_TEST(pipelined updates of one key share a request) {
 
 CAF_TEST(only an unconditional SET is sent as a put) {
   send("SET a 1 PX 7", "SET b 1 NX");
-  CAF_CHECK_EQUAL(host.pending.at(0).ops[0].as<client_put>().expires_at_ms,
-                  5'007u);
-  CAF_CHECK(host.pending.at(1).ops[0].is<client_mutate>());
+  CAF_CHECK_EQUAL(host.pending.at(0).op.as<client_put>().expires_at_ms, 5'007u);
+  CAF_CHECK(host.pending.at(1).op.is<client_mutate>());
 }
 
 CAF_TEST(commands require authentication again after RESET) {

@@ -45,7 +45,7 @@ struct fixture {
     }
   }
   static std::string read(const session_ptr& x) {
-    x->prepare_output(SIZE_MAX);
+    x->unsent().prepare(SIZE_MAX);
     std::string result{x->output()};
     x->sent(result.size());
     return result;

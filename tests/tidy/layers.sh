@@ -3,6 +3,7 @@
 set -eu
 
 allow() { # allow <folder> <extended regex of permitted folders> <banned angle headers>
+  ruled="$ruled $1/"
   find "$1" -name '*.?pp' -exec grep -HnE '^#include "' {} + 2>/dev/null \
     | grep -vE "#include \"covey/($2)" && bad=1
   [ -z "$3" ] || { find "$1" -name '*.?pp' -exec grep -HnE "^#include <($3)" {} + && bad=1; }
@@ -10,6 +11,7 @@ allow() { # allow <folder> <extended regex of permitted folders> <banned angle h
 }
 
 bad=0
+ruled=
 no_caf='caf/|google/|wiredtiger|spdlog|thread|mutex|fstream|iostream|chrono'
 
 # The floors of core, from the ground up.
@@ -25,13 +27,18 @@ allow core/repair     'core/(base|versions|ring|repair)/'           "$no_caf"
 allow core/raft       'core/(base|raft)/'                           "$no_caf"
 allow core/changes    'core/(base|access|flow|ring|raft|membership|changes)/' "$no_caf"
 allow core/scaling    'core/(base|ring|changes|scaling)/'          "$no_caf"
-allow core/redis      'core/(base|access|redis)/'                   "$no_caf"
-allow core/rdb        'core/(base|redis|rdb)/'                      "$no_caf"
-allow core/types      'core/(base|ring|redis|rdb|types)/'           "$no_caf"
-allow core/consensus  'core/(base|versions|ring|raft|redis|types|consensus)/' "$no_caf"
-allow core/mergeable  'core/(base|versions|redis|mergeable)/'       "$no_caf"
+allow core/types      'core/(base|ring|types)/'                     "$no_caf"
+
+# The three executors know no protocol.
+allow core/consensus  'core/(base|versions|ring|raft|types|consensus)/' "$no_caf"
+allow core/mergeable  'core/(base|versions|types|mergeable)/'       "$no_caf"
+allow core/updates    'core/(base|versions|ring|requests|repair|types|updates)/' "$no_caf"
 allow core/space      'core/(base|versions|mergeable|space)/'       "$no_caf"
-allow core/updates    'core/(base|versions|ring|requests|repair|redis|updates)/' "$no_caf"
+
+# The Redis protocol.
+allow core/rdb        'core/(base|types|rdb)/'                      "$no_caf"
+allow core/redis      'core/(base|access|types|mergeable|rdb|redis)/' "$no_caf"
+allow core/pubsub     'core/(base|types|redis|pubsub)/'             "$no_caf"
 
 allow messages '(messages|core)/'         'wiredtiger|spdlog'
 allow storage  '(storage|core)/'          'caf/|google/|spdlog'
@@ -51,6 +58,19 @@ allow actors/frontend 'actors/frontend/|messages/[^/]*"|core/(base|flow)/' "$no_
 allow actors/redis    'actors/(frontend|redis)/|messages/([^/]*"|network/digest)|core/' "$no_io|caf/|mutex"
 
 allow runtime  '(runtime|actors|messages|storage|core)/' 'wiredtiger|openssl'
+
+allow runtime/ports 'runtime/(ports/|workers/|node_clocks)|actors/(frontend|node)/|messages/|core/' ''
+
+# Only a protocol's own folders, and the files that list all protocols, include it.
+grep -rnE '#include "covey/(core|actors)/(redis|rdb|pubsub)/' actors messages storage runtime \
+  | grep -vE '^(actors|runtime)/redis/|^runtime/(config|procedures)[.]cpp' && bad=1
+
+for folder in core/*/ actors/*/; do
+  case "$ruled " in
+    *" $folder "*) ;;
+    *) echo "$folder has no rule; add one to $0" && bad=1 ;;
+  esac
+done
 
 # The command is built on the client library, which knows nothing of it.
 api='(client|mergeable|scanner|transaction|watcher|messages)\.hpp"'

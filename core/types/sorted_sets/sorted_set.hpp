@@ -2,8 +2,8 @@
 
 #pragma once
 
-#include "covey/core/redis/arguments.hpp"
 #include "covey/core/types/ranked_index.hpp"
+#include "covey/core/types/reply.hpp"
 #include "covey/core/types/row_collection.hpp"
 
 namespace covey::core::sorted_sets {
@@ -77,18 +77,6 @@ private:
   std::optional<ranked_index> index_;
   uint64_t visited_ = 0;
 };
-
-/// Runs `f(sorted_set&)` on the key's set, which may be empty, and saves it.
-template <class F>
-reply with_set(database& db, std::string_view key, F f) {
-  auto head = db.find(key);
-  if (head && head->kind != value_kind::sorted_set)
-    return reply::error(wrong_kind);
-  sorted_set set{db, head};
-  auto result = f(set);
-  set.save(key);
-  return result;
-}
 
 /// Replaces a key of any type, or deletes it if there are no elements. Returns
 /// their number. The members must differ.

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/core/base/bytes.hpp"
-#include "covey/core/redis/reply.hpp"
+#include "covey/core/types/reply.hpp"
 
 #include <tuple>
 

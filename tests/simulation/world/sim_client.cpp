@@ -1,6 +1,6 @@
 #include "covey/tests/simulation/world/sim_client.hpp"
 
-#include "covey/core/redis/reply.hpp"
+#include "covey/core/types/reply.hpp"
 #include "covey/core/versions/context_token.hpp"
 
 #include <caf/all.hpp>

@@ -1,0 +1,75 @@
+// The replies of one connection, in the order of its commands.
+
+#pragma once
+
+#include "covey/core/base/ring_queue.hpp"
+#include "covey/core/flow/output_queue.hpp"
+
+#include <cstdint>
+#include <string>
+#include <utility>
+
+namespace covey {
+
+/// Commands may end in any order. A reply moves to the output once those of all
+/// earlier commands have.
+class reply_queue {
+public:
+  explicit reply_queue(core::answer_charge backlog)
+    : output(std::move(backlog)) {}
+
+  /// Adds a command that holds `argument_bytes`, and returns its number.
+  uint64_t open(size_t argument_bytes);
+  /// `write(std::string&)` appends the reply of that command to its argument.
+  /// Returns whether the output has grown.
+  template <class Write>
+  bool complete(uint64_t number, Write write) {
+    auto& done = slots_[number - first_];
+    auto is_next = number == first_;
+    auto size_before = output.size();
+    if (is_next)
+      output.append_with(write);
+    else
+      write(done.reply);
+    close(done, output.size() - size_before + done.reply.size());
+    return is_next;
+  }
+  /// Whether another command may start if the unsent replies, and the expected
+  /// ones, are to stay within `limit`. Few may run until replies have come.
+  bool has_room(uint64_t limit) const;
+
+  /// The commands whose replies are not in the output yet.
+  size_t size() const {
+    return slots_.size();
+  }
+  bool empty() const {
+    return slots_.empty();
+  }
+  /// The number of the first of them.
+  uint64_t first() const {
+    return first_;
+  }
+  /// Of their arguments, and of the replies that wait for earlier ones.
+  size_t bytes() const {
+    return bytes_;
+  }
+
+  core::output_queue output;
+
+private:
+  struct slot {
+    std::string reply;
+    size_t argument_bytes = 0;
+    bool is_complete = false;
+  };
+
+  void close(slot& done, size_t reply_bytes);
+
+  core::ring_queue<slot, 2 << 10> slots_;
+  uint64_t first_ = 0;
+  size_t bytes_ = 0;
+  /// The largest reply, and less after each smaller one.
+  size_t usual_reply_bytes_ = 1 << 20;
+};
+
+} // namespace covey

@@ -1,0 +1,203 @@
+#include "covey/runtime/ports/port_broker.hpp"
+
+#include "covey/core/base/spare_batches.hpp"
+#include "covey/messages/network/doorman.hpp"
+#include "covey/runtime/node_clocks.hpp"
+
+#include <caf/io/network/default_multiplexer.hpp>
+
+#include <algorithm>
+
+namespace covey::runtime {
+
+namespace {
+
+using slice_atom = caf::atom_constant<caf::atom("slice")>;
+using fan_out_atom = caf::atom_constant<caf::atom("fan_out")>;
+using resend_atom = caf::atom_constant<caf::atom("resend")>;
+
+constexpr auto resend_period = std::chrono::milliseconds{4};
+constexpr uint64_t sweep_period_ms = 1'000;
+/// Less than what connections read at once: those are copied, not asked for.
+constexpr size_t max_read_bytes = 32 << 10;
+/// The node answers by the deadline; this limit covers lost responses.
+constexpr uint64_t longest_answer_ms = 60'000;
+constexpr size_t min_worker_handshakes = 32;
+
+caf::io::network::default_multiplexer& socket_loop(event_loop& loop) {
+  return static_cast<caf::io::network::default_multiplexer&>(loop);
+}
+
+} // namespace
+
+/// A message that an actor sends to itself is handled before the loop polls its
+/// sockets or runs other actors, so this one takes a detour through the loop.
+template <class Atom>
+core::time_slicer port_broker::make_slicer() {
+  auto yield = [this] {
+    loop_.post([to = caf::actor{&self_}] {
+      caf::anon_send(to, Atom::value);
+    });
+  };
+  return {uptime_us, yield};
+}
+
+port_broker::port_broker(caf::io::broker& self, event_loop& loop,
+                         const port_config& config, port_worker worker,
+                         port_protocol& protocol)
+  : self_(self), loop_(loop), config_(config), worker_(std::move(worker)),
+    protocol_(protocol), memory_(worker_.budget, config.client_answer_bytes),
+    slicer_(make_slicer<slice_atom>()), fan_out_(make_slicer<fan_out_atom>()),
+    connections_(self, config, *worker_.node, memory_, fan_out_) {
+  factory_.emplace(socket_loop(loop_), connection_settings());
+}
+
+caf::message_handler port_broker::handlers() {
+  return {
+    [this](const caf::io::new_data_msg& x) {
+      receive(x);
+    },
+    [this](client_answers& x) {
+      take_answers(std::move(x.answers), 0);
+      flush();
+    },
+    [this](go_atom) {
+      is_flush_scheduled_ = false;
+      flush();
+    },
+    [this](accepted_client& x) {
+      welcome(std::move(x));
+      protocol_.end_turn(connections_.size());
+    },
+    [this](const caf::io::connection_closed_msg& x) {
+      connections_.client_left(x.handle);
+      flush();
+    },
+    [this](const caf::io::data_transferred_msg& x) {
+      connections_.transferred(x);
+      flush();
+    },
+    [this](slice_atom) {
+      slicer_.next_slice();
+      flush();
+    },
+    [this](fan_out_atom) {
+      fan_out_.next_slice();
+      flush();
+    },
+    [this](resend_atom) {
+      is_retry_scheduled_ = false;
+      flush();
+    },
+  };
+}
+
+network::middleman_config port_broker::connection_settings() {
+  network::middleman_config result;
+  result.tls = config_.tls;
+  result.warn = [log = worker_.node->log,
+                 protocol = config_.protocol](const std::string& what) {
+    log->warn("{}-gateway: {}", protocol, what);
+  };
+  result.identified
+    = [this](port_connections::handle x, const core::transport_identity& peer) {
+        if (auto* session = connections_.find(x))
+          protocol_.identify(*session, peer);
+      };
+  result.handshake_limit
+    = std::max(result.handshake_limit / worker_.node->worker.count(),
+               min_worker_handshakes);
+  return result;
+}
+
+void port_broker::listen(const worker_actors& brokers) {
+  auto settings = connection_settings();
+  settings.hand_off = [to = std::make_shared<port_acceptor>(
+                         brokers, config_.max_clients)](int socket) {
+    to->accept(socket);
+  };
+  if (auto doorman = network::make_shared_doorman(socket_loop(loop_),
+                                                  config_.socket, settings))
+    self_.add_doorman(std::move(doorman));
+  else
+    self_.quit(caf::make_error(caf::sec::cannot_open_port,
+                               "too many open files; raise ulimit -n"));
+}
+
+void port_broker::welcome(accepted_client accepted) {
+  auto socket = factory_->adopt(accepted.socket->release());
+  if (!socket)
+    return;
+  auto x = socket->hdl();
+  self_.add_scribe(std::move(socket));
+  self_.configure_read(x, caf::io::receive_policy::at_most(max_read_bytes));
+  protocol_.refresh();
+  auto session = accepted.admission ? protocol_.open_session(
+                   {accepted.id, connections_.address_of(x), accepted.is_extra,
+                    connections_.output_handler(x)})
+                                    : nullptr;
+  if (session)
+    return connections_.add(x, std::move(session),
+                            std::move(accepted.admission));
+  auto text = protocol_.reject_client();
+  self_.write(x, text.size(), text.data());
+  self_.flush(x);
+  self_.close(x);
+}
+
+void port_broker::receive(const caf::io::new_data_msg& x) {
+  protocol_.refresh();
+  connections_.receive(x.handle, {x.buf.data(), x.buf.size()});
+  // Other clients may have sent something, too, and share the batch.
+  if (!std::exchange(is_flush_scheduled_, true))
+    self_.send(&self_, go_atom::value);
+}
+
+void port_broker::take_answers(std::vector<client_answer> answers,
+                               size_t first) {
+  slicer_.run([this, answers = std::move(answers), next = first]() mutable {
+    auto now = now_ms();
+    while (next < answers.size()) {
+      board_.answer(std::exchange(answers[next++], {}), now);
+      if (next < answers.size() && !slicer_.has_time())
+        return take_answers(std::move(answers), next);
+    }
+    recycle(answers);
+  });
+}
+
+void port_broker::flush() {
+  // Sending replies starts commands, and sending requests can fail commands.
+  do {
+    connections_.flush();
+    send_requests();
+  } while (protocol_.send_collected() || connections_.has_output());
+  memory_.report();
+  protocol_.end_turn(connections_.size());
+}
+
+void port_broker::send_requests() {
+  // A quarter of the worker's limit is left to native clients.
+  uint64_t limit = worker_.node->worker.counters.load_limit;
+  auto ops
+    = board_.take_ops({limit - limit / 4, memory_.request_window()}, now_ms());
+  if (board_.has_retries() && !std::exchange(is_retry_scheduled_, true))
+    self_.delayed_send(&self_, resend_period, resend_atom::value);
+  if (ops.empty())
+    return;
+  auto me = caf::actor_cast<client_asker_actor>(caf::actor{&self_});
+  self_.send(caf::actor_cast<caf::actor>(worker_.gateway),
+             client_ops{me, std::move(ops)});
+}
+
+bool port_broker::sweep() {
+  auto now = now_ms();
+  if (now < next_sweep_ms_)
+    return false;
+  next_sweep_ms_ = now + sweep_period_ms;
+  board_.expire(now - std::min(now, longest_answer_ms));
+  connections_.sweep();
+  return true;
+}
+
+} // namespace covey::runtime

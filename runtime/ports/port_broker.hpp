@@ -1,0 +1,92 @@
+// The part of a port's broker that is the same for every protocol
+// (docs/internals/design/ports.md).
+
+#pragma once
+
+#include "covey/actors/frontend/request_board.hpp"
+#include "covey/messages/handles.hpp"
+#include "covey/messages/loop_actor.hpp"
+#include "covey/messages/network/connection_factory.hpp"
+#include "covey/runtime/ports/port_acceptor.hpp"
+#include "covey/runtime/ports/port_connections.hpp"
+
+#include <caf/message_handler.hpp>
+
+#include <optional>
+
+namespace covey::runtime {
+
+/// What one worker's broker works with.
+struct port_worker {
+  node_context_ptr node;
+  local_gateway_actor gateway;
+  /// For the buffers of the clients of all workers.
+  std::shared_ptr<core::node_budget> budget;
+};
+
+/// Accepts clients, runs their sessions in time slices, and sends their
+/// requests to the worker's gateway in batches. The state of a protocol's actor
+/// owns one, and adds `handlers` to its own.
+class port_broker {
+public:
+  /// `self` runs on `loop`. All references outlive this object.
+  port_broker(caf::io::broker& self, event_loop& loop,
+              const port_config& config, port_worker worker,
+              port_protocol& protocol);
+  port_broker(const port_broker&) = delete;
+  port_broker& operator=(const port_broker&) = delete;
+
+  caf::message_handler handlers();
+  /// Accepts the clients of all `brokers`. Only one worker calls it.
+  void listen(const worker_actors& brokers);
+  /// Applies the timeouts if a second has passed, and returns whether it has.
+  bool sweep();
+  /// Sends what sessions have for their clients, and requests to the gateway.
+  /// Each handler of the protocol that may run commands must end with it.
+  void flush();
+
+  /// The request waits while the node is overloaded.
+  void ask(client_op op, answer_to done) {
+    board_.add(std::move(op), std::move(done), now_ms());
+  }
+  const core::client_memory& memory() const {
+    return memory_;
+  }
+  /// All work for clients runs through it.
+  core::time_slicer& slicer() {
+    return slicer_;
+  }
+  /// Whether shared messages can be written to more clients in this slice.
+  bool has_fan_out_time() const {
+    return fan_out_.has_time();
+  }
+
+private:
+  uint64_t now_ms() const {
+    return worker_.node->wall_us() / 1000;
+  }
+  template <class Atom>
+  core::time_slicer make_slicer();
+  network::middleman_config connection_settings();
+  void welcome(accepted_client accepted);
+  void receive(const caf::io::new_data_msg& x);
+  void take_answers(std::vector<client_answer> answers, size_t first);
+  void send_requests();
+
+  caf::io::broker& self_;
+  event_loop& loop_;
+  const port_config& config_;
+  port_worker worker_;
+  port_protocol& protocol_;
+  std::optional<network::connection_factory> factory_;
+  core::client_memory memory_;
+  core::time_slicer slicer_;
+  core::time_slicer fan_out_;
+  port_connections connections_;
+  request_board board_;
+  uint64_t next_sweep_ms_ = 0;
+  bool is_flush_scheduled_ = false;
+  bool is_retry_scheduled_ = false;
+};
+
+} // namespace covey::runtime

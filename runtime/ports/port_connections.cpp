@@ -1,0 +1,211 @@
+#include "covey/runtime/ports/port_connections.hpp"
+
+#include "covey/core/base/spare_batches.hpp"
+
+#include <algorithm>
+
+namespace covey::runtime {
+
+namespace {
+
+/// A connection buffers two such chunks outside the memory budget.
+constexpr size_t max_write_bytes = 128 << 10;
+
+} // namespace
+
+std::function<void()> port_connections::output_handler(handle x) {
+  return [this, x] {
+    auto i = connections_.find(x);
+    if (i != connections_.end() && !std::exchange(i->second.dirty, true))
+      add_to_batch(dirty_, x);
+  };
+}
+
+void port_connections::add(handle x, std::shared_ptr<port_session> session,
+                           std::shared_ptr<void> admission) {
+  auto& c = connections_[x];
+  c.heard_ms = now_ms();
+  c.admission = std::move(admission);
+  c.session = std::move(session);
+  c.registration = config_.clients->add(
+    {config_.protocol, node_.wall_us(), address_of(x), {}},
+    c.session->activity());
+}
+
+port_session* port_connections::find(handle x) {
+  auto i = connections_.find(x);
+  return i != connections_.end() ? i->second.session.get() : nullptr;
+}
+
+std::string port_connections::address_of(handle x) {
+  return self_.remote_addr(x) + ":" + std::to_string(self_.remote_port(x));
+}
+
+void port_connections::receive(handle x, std::string_view bytes) {
+  auto i = connections_.find(x);
+  if (i == connections_.end())
+    return;
+  auto session = i->second.session;
+  i->second.heard_ms = now_ms();
+  session->feed(bytes);
+  if (session->is_full())
+    set_halted(x, i->second, true);
+}
+
+void port_connections::transferred(const caf::io::data_transferred_msg& x) {
+  auto i = connections_.find(x.handle);
+  if (i == connections_.end())
+    return;
+  i->second.heard_ms = now_ms();
+  if (x.remaining > 0)
+    return;
+  i->second.congested = false;
+  self_.ack_writes(x.handle, false);
+  send(x.handle, i->second);
+}
+
+void port_connections::client_left(handle x) {
+  auto i = connections_.find(x);
+  if (i == connections_.end())
+    return;
+  leaving_.push_back({i->second.session, i->second.admission});
+  connections_.erase(i);
+  leaving_.back().session->client_left();
+}
+
+void port_connections::flush() {
+  finish_leaving();
+  // Sending replies starts commands, which may have replies at once.
+  while (!dirty_.empty()) {
+    auto dirty = std::exchange(dirty_, {});
+    for (auto x : dirty)
+      if (auto i = connections_.find(x); i != connections_.end())
+        send(x, i->second);
+    recycle(dirty);
+  }
+  evict();
+}
+
+void port_connections::finish_leaving() {
+  auto done = [](const admitted_client& client) {
+    auto& x = *client.session;
+    while (!x.output().empty())
+      x.sent(x.output().size());
+    return x.is_idle();
+  };
+  leaving_.erase(std::remove_if(leaving_.begin(), leaving_.end(), done),
+                 leaving_.end());
+}
+
+void port_connections::send(handle x, connection& to) {
+  to.dirty = false;
+  if (auto why = to.session->kill_reason())
+    return close_killed(x, *why);
+  // What the socket does not take stays in its buffer.
+  while (!to.congested && !to.session->output().empty()) {
+    // A halted connection cannot start a write.
+    set_halted(x, to, false);
+    auto text = to.session->output().substr(0, max_write_bytes);
+    auto& out = self_.wr_buf(x);
+    out.insert(out.end(), text.begin(), text.end());
+    self_.flush(x);
+    to.congested = !self_.wr_buf(x).empty();
+    if (to.congested)
+      self_.ack_writes(x, true);
+    to.heard_ms = now_ms();
+    to.session->sent(text.size());
+  }
+  if (auto& buffer = self_.wr_buf(x);
+      buffer.empty() && buffer.capacity() > core::byte_queue::kept_bytes)
+    std::vector<char>{}.swap(buffer);
+  if (to.session->ends())
+    return disconnect(x);
+  set_halted(x, to, to.session->is_full());
+  send_messages(x, to);
+}
+
+void port_connections::send_messages(handle x, connection& to) {
+  if (to.congested || to.session->unsent().backlog() == 0
+      || std::exchange(to.awaits_fan_out, true))
+    return;
+  fan_out_.run([this, x] {
+    auto i = connections_.find(x);
+    if (i == connections_.end())
+      return;
+    i->second.awaits_fan_out = false;
+    if (!i->second.congested)
+      i->second.session->unsent().prepare(max_write_bytes / 2);
+    send(x, i->second);
+  });
+}
+
+void port_connections::set_halted(handle x, connection& c, bool halted) {
+  if (std::exchange(c.halted, halted) == halted)
+    return;
+  if (halted)
+    self_.halt(x);
+  else
+    self_.trigger(x);
+}
+
+void port_connections::evict() {
+  if (!memory_.is_exhausted())
+    return;
+  std::vector<std::pair<uint64_t, handle>> largest;
+  for (const auto& [x, c] : connections_)
+    if (memory_.must_release(c.session->memory_bytes()))
+      largest.emplace_back(c.session->memory_bytes(), x);
+  std::sort(largest.rbegin(), largest.rend());
+  for (const auto& [bytes, x] : largest)
+    if (memory_.must_release(bytes))
+      drop(x, "client buffers exceed twice limits.answers-mb");
+}
+
+void port_connections::drop(handle x, const char* why) {
+  node_.log->warn(
+    "{}-gateway: disconnecting {}, whose buffers use {} bytes: {}",
+    config_.protocol, address_of(x), connections_.at(x).session->memory_bytes(),
+    why);
+  ++node_.worker.counters.clients_dropped;
+  disconnect(x);
+}
+
+void port_connections::close_killed(handle x, std::string_view why) {
+  if (!why.empty()) {
+    node_.log->warn("{}-gateway: disconnecting {}: {}", config_.protocol,
+                    address_of(x), why);
+    ++node_.worker.counters.clients_dropped;
+  }
+  disconnect(x);
+}
+
+void port_connections::disconnect(handle x) {
+  connections_.at(x).session->abandon();
+  connections_.erase(x);
+  self_.close(x);
+}
+
+void port_connections::sweep() {
+  auto now = now_ms();
+  for (auto i = connections_.begin(); i != connections_.end();) {
+    auto x = i->first;
+    auto& c = (i++)->second;
+    // Time spent waiting for the node does not count against the client.
+    auto silent_ms = c.congested || c.session->is_idle()
+                       ? now - std::min(now, c.heard_ms)
+                       : 0;
+    if (memory_.is_stalled(c.session->memory_bytes(),
+                           c.session->unsent().size(), silent_ms)) {
+      drop(x, "the client has stopped reading or sending");
+    } else if (config_.idle_ms != 0 && silent_ms > config_.idle_ms
+               && !c.session->may_stay_silent()) {
+      disconnect(x);
+    } else {
+      // The client's limits rise when other clients release memory.
+      c.session->sent(0);
+      send(x, c);
+    }
+  }
+}
+
+} // namespace covey::runtime

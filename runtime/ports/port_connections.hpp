@@ -1,0 +1,97 @@
+// The sockets of one worker of a port, and their sessions.
+
+#pragma once
+
+#include "covey/actors/node/node_context.hpp"
+#include "covey/runtime/ports/port_protocol.hpp"
+
+#include <caf/io/broker.hpp>
+
+#include <unordered_map>
+#include <vector>
+
+namespace covey::runtime {
+
+/// Moves bytes between sockets and sessions. It stops reading from a session
+/// that is full, stops writing to a client that is slow, and disconnects
+/// clients that hold too much memory or stay silent.
+class port_connections {
+public:
+  using handle = caf::io::connection_handle;
+
+  /// All references outlive this object. `fan_out` runs the writes of shared
+  /// messages, so that commands do not queue behind them.
+  port_connections(caf::io::broker& self, const port_config& config,
+                   const node_context& node, const core::client_memory& memory,
+                   core::time_slicer& fan_out)
+    : self_(self), config_(config), node_(node), memory_(memory),
+      fan_out_(fan_out) {}
+
+  /// For `port_session::services` of the connection `x`.
+  std::function<void()> output_handler(handle x);
+  /// Holds `admission` until the session has ended.
+  void add(handle x, std::shared_ptr<port_session> session,
+           std::shared_ptr<void> admission);
+  /// Null if the connection has been closed.
+  port_session* find(handle x);
+  size_t size() const {
+    return connections_.size();
+  }
+  std::string address_of(handle x);
+
+  void receive(handle x, std::string_view bytes);
+  void transferred(const caf::io::data_transferred_msg& x);
+  /// The session lives until the commands that have arrived are done.
+  void client_left(handle x);
+  /// Sends what sessions have for their clients, and enforces the budget.
+  void flush();
+  bool has_output() const {
+    return !dirty_.empty();
+  }
+  /// Applies the timeouts. Call it about once a second.
+  void sweep();
+
+private:
+  struct admitted_client {
+    std::shared_ptr<port_session> session;
+    std::shared_ptr<void> admission;
+  };
+  struct connection : admitted_client {
+    client_registry::registration registration;
+    uint64_t heard_ms = 0;
+    bool dirty = false;
+    /// Not read, because its session is full.
+    bool halted = false;
+    /// Its client has not taken yet what was sent.
+    bool congested = false;
+    /// Its messages wait in `fan_out_`.
+    bool awaits_fan_out = false;
+  };
+
+  uint64_t now_ms() const {
+    return node_.wall_us() / 1000;
+  }
+  // These two may close the connection.
+  void send(handle x, connection& to);
+  void send_messages(handle x, connection& to);
+  void set_halted(handle x, connection& c, bool halted);
+  /// Disconnects the largest clients while the memory budget is exhausted.
+  void evict();
+  /// Closes a connection for the memory it holds.
+  void drop(handle x, const char* why);
+  void close_killed(handle x, std::string_view why);
+  void disconnect(handle x);
+  /// Discards the replies of clients that have left.
+  void finish_leaving();
+
+  caf::io::broker& self_;
+  const port_config& config_;
+  const node_context& node_;
+  const core::client_memory& memory_;
+  core::time_slicer& fan_out_;
+  std::unordered_map<handle, connection> connections_;
+  std::vector<handle> dirty_;
+  std::vector<admitted_client> leaving_;
+};
+
+} // namespace covey::runtime

@@ -1,0 +1,69 @@
+#include "covey/runtime/redis/redis_node.hpp"
+
+#include "covey/runtime/redis/process_figures.hpp"
+
+namespace covey::runtime {
+
+void redis_node::attach(std::shared_ptr<redis_gateway_config> settings,
+                        node_context_ptr worker) {
+  config_ = std::move(settings);
+  node_ = std::move(worker);
+  view_ = node_->newest_view();
+  random_.seed(std::random_device{}());
+}
+
+void redis_node::count_command(size_t database, client_verb verb, errc outcome,
+                               uint64_t duration_us) {
+  auto& worker = node_->worker;
+  const auto& keyspace = config_->databases[database];
+  auto id = core::keyspace_id(keyspace);
+  count_request(config_->latencies[worker.index]->of(id, keyspace),
+                worker.counters, verb, outcome, duration_us);
+  // Other policies count at the coordinator.
+  if (const auto* ks = view_->find_keyspace(id);
+      ks != nullptr && ks->is_linearizable() && verb != client_verb::scan)
+    ++(verb == client_verb::put ? worker.counters.puts : worker.counters.gets);
+}
+
+std::map<uint32_t, core::member_index>
+redis_node::leaders(uint32_t keyspace) const {
+  std::map<uint32_t, core::member_index> result;
+  auto replicas = node_->cluster.partitions();
+  for (const auto& x : *replicas)
+    if (x.keyspace == keyspace && x.leader)
+      result.emplace(x.partition, *x.leader);
+  return result;
+}
+
+uint16_t redis_node::redis_port(core::member_index m) const {
+  const auto& node = *node_;
+  if (m == node.self)
+    return node.announced_redis_port;
+  // Clients would go on asking one that is gone.
+  return node.cluster.peers[m].up ? node.cluster.peers[m].redis_port.load() : 0;
+}
+
+std::string redis_node::redis_address(core::member_index m) const {
+  const auto& node = *node_;
+  if (m == node.self && !node.announced_redis_host.empty())
+    return node.announced_redis_host;
+  auto announced = std::atomic_load(&node.cluster.peers[m].redis_host);
+  return announced ? *announced : view().at(m).host;
+}
+
+std::map<std::string, std::string> redis_node::figures() const {
+  auto result
+    = process_figures(*node_, (now_us() - config_->started_us) / 1'000'000);
+  result["Clients"] += core::info_line("maxclients", config_->max_clients);
+  return result;
+}
+
+std::map<std::string, std::string> redis_node::settings() const {
+  return {
+    {"maxclients", std::to_string(config_->max_clients)},
+    {"port", std::to_string(node_->redis_port)},
+    {"proto-max-bulk-len", std::to_string(config_->limits.argument_bytes)},
+    {"timeout", std::to_string((config_->idle_ms + 999) / 1000)}};
+}
+
+} // namespace covey::runtime

@@ -1,0 +1,98 @@
+// What Redis commands know about their node and cluster.
+
+#pragma once
+
+#include "covey/actors/node/node_context.hpp"
+#include "covey/actors/node/ttl_clock.hpp"
+#include "covey/actors/redis/redis_host.hpp"
+#include "covey/actors/requests/request_latencies.hpp"
+#include "covey/core/redis/resp_parser.hpp"
+#include "covey/runtime/node_clocks.hpp"
+#include "covey/runtime/ports/port_protocol.hpp"
+#include "covey/runtime/redis/redis_users.hpp"
+
+#include <random>
+
+namespace covey::runtime {
+
+/// Only `users` changes after the workers have started.
+struct redis_gateway_config : port_config {
+  size_t max_key_bytes = 1024;
+  core::resp_parser::limits limits;
+  std::vector<std::string> databases;
+  bool cluster = true;
+  redis_users users;
+  /// By worker.
+  worker_latencies latencies;
+  uint64_t started_us = uptime_us();
+};
+
+/// The part of a host that needs no actor: settings, clocks, the cluster's
+/// members and the node's metrics.
+class redis_node : public redis::redis_host {
+public:
+  void count_command(size_t database, client_verb verb, errc outcome,
+                     uint64_t duration_us) override;
+  void count_shared_writes(size_t count) override {
+    node_->worker.counters.puts += count;
+  }
+  const core::cluster_view& view() const override {
+    return *view_;
+  }
+  core::member_index self() const override {
+    return node_->self;
+  }
+  bool is_up(core::member_index m) const override {
+    return m == self() || node_->cluster.peers[m].up;
+  }
+  std::map<uint32_t, core::member_index>
+  leaders(uint32_t keyspace) const override;
+  uint16_t redis_port(core::member_index m) const override;
+  std::string redis_address(core::member_index m) const override;
+  bool is_cluster() const override {
+    return config_->cluster;
+  }
+  uint64_t date_ms() const override {
+    return ttl_start_us(*node_) / 1000;
+  }
+  uint64_t now_us() const override {
+    return uptime_us();
+  }
+  uint64_t random() override {
+    return random_();
+  }
+  const std::vector<std::string>& databases() const override {
+    return config_->databases;
+  }
+  size_t most_answer_bytes() const override {
+    return 2 * config_->client_answer_bytes;
+  }
+  size_t max_key_bytes() const override {
+    return config_->max_key_bytes;
+  }
+  std::map<std::string, std::string> figures() const override;
+  std::map<std::string, std::string> settings() const override;
+
+protected:
+  /// Must be called first.
+  void attach(std::shared_ptr<redis_gateway_config> settings,
+              node_context_ptr worker);
+  redis_gateway_config& config() const {
+    return *config_;
+  }
+  const node_context& node() const {
+    return *node_;
+  }
+  /// Returns the node's newest view, which `view` returns from now on.
+  const view_ptr& adopt_newest_view() {
+    return view_ = node_->newest_view();
+  }
+
+private:
+  std::shared_ptr<redis_gateway_config> config_;
+  node_context_ptr node_;
+  view_ptr view_;
+  std::mt19937_64 random_;
+};
+
+} // namespace covey::runtime
