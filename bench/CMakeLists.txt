@@ -27,6 +27,13 @@ add_executable(covey_shard_ratio ${sources})
 target_include_directories(covey_shard_ratio SYSTEM PRIVATE ${WIREDTIGER_INCLUDE_DIR})
 target_link_libraries(covey_shard_ratio PRIVATE covey_load covey_runtime covey_options)
 
+# For bench/costs.py. The compiler must not turn its functions into calls of themselves.
+add_library(covey_cost_counter MODULE cost_counter.c)
+target_compile_options(covey_cost_counter PRIVATE -fno-builtin -fno-sanitize=all)
+target_link_options(covey_cost_counter PRIVATE -fno-sanitize=all)
+target_link_libraries(covey_cost_counter PRIVATE ${CMAKE_DL_LIBS})
+set_target_properties(covey_cost_counter PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+
 # Layouts of the store on data far larger than memory.
 file(GLOB sources CONFIGURE_DEPENDS engine/*.cpp)
 add_executable(covey_engine_settings ${sources} distributions.cpp histogram.cpp key_space.cpp)

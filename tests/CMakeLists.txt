@@ -176,6 +176,13 @@ elseif(CMAKE_BUILD_TYPE STREQUAL Release AND NOT COVEY_SLOTS)
   covey_optimization(-O1 core_test consensus_test bench_test covey_simulation covey_simulate)
 endif()
 
+if(CMAKE_BUILD_TYPE STREQUAL Release AND NOT COVEY_SANITIZE)
+  # Other tests would change the sizes of its batches.
+  add_test(NAME bench.costs COMMAND ${Python3_EXECUTABLE} -B ${PROJECT_SOURCE_DIR}/bench/costs.py)
+  set_tests_properties(bench.costs PROPERTIES LABELS bench TIMEOUT 600 RUN_SERIAL ON
+    ENVIRONMENT "COVEY_BIN=$<TARGET_FILE_DIR:coveyd>")
+endif()
+
 add_test(NAME tidy.layers COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tidy/layers.sh)
 set_tests_properties(tidy.layers PROPERTIES LABELS tidy WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 add_test(NAME tidy.docs COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/tidy/docs_check.py)
