@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Prints the size of the request path's central classes, and fails if one exceeds its limit.
+"""Fails if a class of the product has too many methods or files, and prints the larger ones.
 
 Files are the .cpp files that define a member. Lines are those files plus the header.
 Constructors, static constants and the members of nested types are not counted.
@@ -8,6 +8,8 @@ Constructors, static constants and the members of nested types are not counted.
 import argparse
 import re
 import sys
+from collections import defaultdict
+from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
@@ -19,15 +21,41 @@ class Size(NamedTuple):
     fields: int
 
 
+FOLDERS = "core", "storage", "messages", "actors", "runtime", "client"
+ANY = sys.maxsize
+DEFAULT_LIMIT = Size(1, ANY, 30, ANY)
+
 # Lower a limit when its class shrinks.
 LIMITS = {
     "coordinator_state": Size(1, 600, 18, 13),
     "shard_dispatcher": Size(1, 350, 13, 15),
     "gateway_state": Size(1, 469, 15, 15),
     "node_context": Size(0, 160, 11, 11),
+    "redis_gateway_state": Size(1, ANY, 25, 12),
+    "redis_session": Size(1, ANY, 25, 14),
+    # These exceed the default. Split one before a feature would grow it.
+    "anti_entropy_state": Size(6, ANY, 53, ANY),
+    "changer": Size(1, ANY, 40, ANY),
+    "client": Size(4, ANY, 39, ANY),
+    "database": Size(1, ANY, 35, ANY),
+    "epoch_keeper_state": Size(4, ANY, 53, ANY),
+    "exchange": Size(3, ANY, 35, ANY),
+    "get_core": Size(1, ANY, 35, ANY),
+    "gossiper_state": Size(3, ANY, 30, ANY),
+    "hint_store_state": Size(2, ANY, 30, ANY),
+    "leader": Size(1, ANY, 34, ANY),
+    "membership": Size(2, ANY, 33, ANY),
+    "peer_link_state": Size(4, ANY, 37, ANY),
+    "redis_host": Size(1, ANY, 31, ANY),
+    "router_state": Size(7, ANY, 67, ANY),
+    "scaler": Size(2, ANY, 30, ANY),
+    "slot_mover_state": Size(4, ANY, 33, ANY),
+    "supervisor_state": Size(3, ANY, 30, ANY),
 }
 
 COMMENT_OR_LITERAL = re.compile(r"""//[^\n]*|/\*.*?\*/|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])'""", re.S)
+CLASS_START = re.compile(r"^(?:struct|class) (\w+)\b(?!::)[^;{]*\{", re.MULTILINE)
+MEMBER_DEFINITION = re.compile(r"^(?:\w[^(=\n]*[ *&:])?(\w+)::~?\w+\(", re.MULTILINE)
 NOT_A_MEMBER = re.compile(r"\b(using|typedef|friend|struct|class|enum|union|static_assert)\b")
 
 
@@ -51,39 +79,56 @@ def declarations(body: str) -> list[str]:
     return [x for x in re.split(r";|\{\}(?!\s*[,;{])", outline) if x.strip()]
 
 
-def measure(name: str, texts: dict[Path, str]) -> Size:
-    code = {path: COMMENT_OR_LITERAL.sub("", text) for path, text in texts.items() if name in text}
-    for header, text in code.items():
-        start = re.search(rf"\b(?:struct|class) {name}\b(?!::)[^;{{]*\{{", text)
-        if start:
-            break
-    else:
-        sys.exit(f"{name} is not defined in actors/; if it was renamed, update LIMITS")
-    members = [x.split("=")[0] for x in declarations(text[start.end() :])]
-    members = [x for x in members if not NOT_A_MEMBER.search(x)]
-    definition = re.compile(rf"^(?:\S.*)?\b{name}::~?\w+\(", re.MULTILINE)
-    sources = [x for x in code if x.suffix == ".cpp" and definition.search(code[x])]
-    return Size(
-        files=len(sources),
-        lines=sum(texts[x].count("\n") for x in {header, *sources}),
-        methods=sum("(" in x and f"{name}(" not in x for x in members),
-        fields=sum(1 + x.count(",") for x in members if "(" not in x and "static" not in x.split()),
-    )
+class Sources:
+    """The classes at namespace scope in a set of files."""
+
+    def __init__(self, texts: dict[Path, str]) -> None:
+        self.lines = {path: text.count("\n") for path, text in texts.items()}
+        self.code = {path: COMMENT_OR_LITERAL.sub("", text) for path, text in texts.items()}
+        self.member_files: dict[str, set[Path]] = defaultdict(set)
+        for path, code in self.code.items():
+            for name in MEMBER_DEFINITION.findall(code) if path.suffix == ".cpp" else []:
+                self.member_files[name].add(path)
+
+    def sizes(self) -> Iterator[tuple[str, Size]]:
+        for path, code in self.code.items():
+            for start in CLASS_START.finditer(code):
+                yield start[1], self.measure(start[1], path, code[start.end() :])
+
+    def measure(self, name: str, header: Path, body: str) -> Size:
+        members = [x.split("=")[0] for x in declarations(body)]
+        members = [x for x in members if not NOT_A_MEMBER.search(x)]
+        # Classes in other folders may have the same name.
+        sources = {x for x in self.member_files[name] if x.parts[0] == header.parts[0]}
+        if header.suffix == ".cpp":
+            sources &= {header}
+        fields = [x for x in members if "(" not in x and "static" not in x.split()]
+        return Size(
+            files=len(sources),
+            lines=sum(self.lines[x] for x in {header, *sources}),
+            methods=sum("(" in x and f"{name}(" not in x for x in members),
+            fields=sum(1 + x.count(",") for x in fields),
+        )
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("checkout", type=Path, nargs="?", default=Path(__file__).parents[2])
-    texts = {x: x.read_text() for x in parser.parse_args().checkout.glob("actors/**/*.[ch]pp")}
+    root = parser.parse_args().checkout
+    paths = sorted(x for folder in FOLDERS for x in root.glob(f"{folder}/**/*.[ch]pp"))
+    sizes = list(Sources({x.relative_to(root): x.read_text() for x in paths}).sizes())
     print("|class|.cpp files|lines|methods|fields|\n|-|-|-|-|-|")
-    problems = []
-    for name, limits in LIMITS.items():
-        size = measure(name, texts)
-        print(f"|`{name}`|" + "".join(f"{x:,}|" for x in size))
+    problems = [
+        f"{name} is not defined; if it was renamed, update LIMITS"
+        for name in LIMITS.keys() - dict(sizes).keys()
+    ]
+    for name, size in sizes:
+        if name in LIMITS:
+            print(f"|`{name}`|" + "".join(f"{x:,}|" for x in size))
         problems += [
             f"{name} has {value} {column}, above its limit of {limit}; "
             "move some of its state into a separate class"
-            for column, value, limit in zip(Size._fields, size, limits)
+            for column, value, limit in zip(Size._fields, size, LIMITS.get(name, DEFAULT_LIMIT))
             if value > limit
         ]
     for problem in problems:
