@@ -110,6 +110,9 @@ runtime::wiring_options sim_cluster::wiring_of(host n) {
     result.shard.max_record_bytes = small_record_bytes;
     auto& replicas = result.partitions.partitions.replicas;
     replicas.reserve_bytes = small_reserve_bytes / 8;
+    // As with the defaults, a snapshot needs seconds to fill the reserve.
+    replicas.snapshot_page_bytes = small_reserve_bytes / 16;
+    replicas.snapshot_bytes_per_s = small_reserve_bytes / 2;
     replicas.limits.bytes_returned = small_reply_bytes;
     replicas.execution.request_retention_ms = short_retention_ms;
   }
