@@ -215,7 +215,12 @@ class JoinTest(ProcessTest):
                 got = self.done(cluster.covey("get", key, *one, via=node.name))
                 self.assertEqual(got.decode(), records[key])
             self.assertEqual(self.all_values(cluster, node.name, *one), records)
-        self.refused(cluster.covey("get", "kept 1", "--consistency", "ALL"), 3, "disk_lost")
+        at_all = cluster.covey("get", "kept 1", "--consistency", "ALL")
+        if at_all.code == 0:
+            # The repair that n1 starts by itself was faster than the reads above.
+            self.assertRegex(n1.log_text(), "anti-entropy: compared .* 0 slots left")
+        else:
+            self.refused(at_all, 3, "disk_lost")
         self.done(cluster.covey("repair"))
         wait_until(lambda: not lost.exists(), NOTICE_SECONDS, "n1 has all again")
         cluster["n2"].terminate()
