@@ -149,17 +149,24 @@ class CommandsTest(ProcessTest):
 
 class RetryTest(ProcessTest):
     def test_an_uncertain_increment_counts_once_and_names_its_cause(self):
-        cluster = self.start_cluster(2, {"default": KEYSPACES["default"]})
-        # A replica with a full disk serves the read before a write, but refuses the write.
-        cluster["n2"].terminate()
+        cluster = self.start_cluster(3, {"default": KEYSPACES["default"]})
+        # A replica with a full disk serves the read before a write, but refuses the write. The
+        # coordinator tries it anyway, because there is a fallback node.
         free_mb = shutil.disk_usage(cluster.home).free >> 20
-        cluster["n2"].knobs["storage.min-free-mb"] = free_mb * 7 // 5
-        cluster["n2"].start()
+        for node in cluster["n2"], cluster["n3"]:
+            node.terminate()
+            node.knobs["storage.min-free-mb"] = free_mb * 7 // 5
+            node.start()
         cluster.wait_until_whole()
-        added = cluster.covey("--consistency", "ALL", "counter", "add", "n")
+        # n1 must be a replica of the key.
+        for key in map(str, range(40)):
+            added = cluster.covey("--consistency", "ALL", "counter", "add", key)
+            if "nothing was written" not in added.err:
+                break
         self.refused(added, 3, "may have been applied", "earlier attempt failed with")
         cluster["n2"].terminate()
-        read = cluster.covey("--consistency", "ONE", "counter", "get", "n")
+        cluster["n3"].terminate()
+        read = cluster.covey("--consistency", "ONE", "counter", "get", key)
         self.assertEqual(self.done(read), b"1\n")
 
 

@@ -212,12 +212,15 @@ class AdmissionTest(WorkersCase):
     def test_the_limit_on_clients_is_for_the_node(self) -> None:
         self.start(**{"redis.clients": WORKERS + 1})
         clients = [self.connect("AUTH alice secret") for _ in range(WORKERS + 1)]
+        # A port that requires a login keeps an eighth more for other users.
+        clients += [self.connect("AUTH bob secret") for _ in range((WORKERS + 8) // 8)]
         for _ in range(WORKERS):
             self.assertEqual(self.connect().read(), "-ERR max number of clients reached")
         stats = fields(clients[0].run(["INFO", "stats"]))
         self.assertEqual(stats["rejected_connections"], str(WORKERS))
         self.assertEqual(clients[1].run(["QUIT"]), "+OK")
-        wait_until(lambda: len(listed(clients[0].run(["CLIENT", "LIST"]))) == WORKERS, 20, "QUIT")
+        left = len(clients) - 1
+        wait_until(lambda: len(listed(clients[0].run(["CLIENT", "LIST"]))) == left, 20, "QUIT")
         self.assertEqual(self.connect().run(["AUTH", "bob", "secret"]), "+OK")
 
     def test_users_and_failed_logins_are_shared(self) -> None:
