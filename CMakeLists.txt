@@ -9,7 +9,7 @@ if(PROJECT_IS_TOP_LEVEL)
   set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
   # Checks stay on in release, but debug information of every template does not
   # pay for its disk.
-  set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1")
+  set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1 -fno-plt")
 endif()
 option(COVEY_CLIENT_ONLY "Build nothing but the client library" ${used_by_another})
 option(COVEY_UNITY "Compile several sources at a time: less work where all are compiled" ON)
@@ -59,9 +59,10 @@ if(NOT COVEY_CLIENT_ONLY)
   find_library(MIMALLOC mimalloc REQUIRED)
   find_path(BOOST_INCLUDE_DIR boost/beast.hpp REQUIRED)
   find_path(LUA_INCLUDE_DIR lua.hpp PATH_SUFFIXES lua5.1 REQUIRED)
-  find_library(LUA lua5.1 REQUIRED)
-  find_library(LUA_CJSON lua5.1-cjson REQUIRED)
-  find_library(LUA_BITOP lua5.1-bitop REQUIRED)
+  # Static, because actors/redis/lua_strings.cpp replaces a function inside it.
+  find_library(LUA_ARCHIVE liblua5.1.a REQUIRED)
+  find_library(LUA_CJSON_ARCHIVE liblua5.1-cjson.a REQUIRED)
+  find_library(LUA_BITOP_ARCHIVE liblua5.1-bitop.a REQUIRED)
   find_path(ZSTD_INCLUDE_DIR zstd.h REQUIRED)
   find_library(ZSTD zstd REQUIRED)
 endif()
@@ -98,6 +99,35 @@ foreach(path IN LISTS included)
   file(CREATE_LINK ${PROJECT_SOURCE_DIR}/${path} ${COVEY_INCLUDE}/covey/${name} SYMBOLIC)
 endforeach()
 
+# Sources that no request runs through. They compile faster with less optimization.
+string(JOIN "|" cold_sources
+  "actors/(access|admin|node|scaling)/" "actors/cluster/(epoch_keeper|gossiper|slot_mover)"
+  "client/(backup|command)/" "core/(changes|scaling)/" "runtime/(http/|[^/]*$)")
+
+# Each unit parses and instantiates the same library templates, so a release build has large ones.
+function(covey_unity target)
+  set_target_properties(${target} PROPERTIES UNITY_BUILD ${COVEY_UNITY})
+  if(NOT CMAKE_BUILD_TYPE STREQUAL Release)
+    return()
+  endif()
+  set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
+  set(hot 0)
+  set(cold 0)
+  foreach(source IN LISTS ARGN)
+    string(REPLACE "${PROJECT_SOURCE_DIR}/" "" path ${source})
+    set(kind hot)
+    if(path MATCHES "^(${cold_sources})")
+      set(kind cold)
+    endif()
+    math(EXPR unit "${${kind}} / 24")
+    math(EXPR ${kind} "${${kind}} + 1")
+    set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${kind}${unit})
+    set_source_files_properties(
+      ${PROJECT_BINARY_DIR}/CMakeFiles/${target}.dir/Unity/unity_cold${unit}_cxx.cxx
+      PROPERTIES COMPILE_OPTIONS -O1)
+  endforeach()
+endfunction()
+
 # covey_library(<name> <source>... LINKS <library>...): links only what the
 # folder may include (tests/tidy/layers.sh checks the includes).
 function(covey_library name)
@@ -107,7 +137,7 @@ function(covey_library name)
   target_include_directories(covey_${name} PUBLIC $<BUILD_INTERFACE:${COVEY_INCLUDE}>)
   target_link_libraries(covey_${name} PUBLIC ${arg_LINKS}
                         PRIVATE $<BUILD_INTERFACE:covey_options>)
-  set_target_properties(covey_${name} PROPERTIES UNITY_BUILD ${COVEY_UNITY})
+  covey_unity(covey_${name} ${arg_UNPARSED_ARGUMENTS})
   # With sanitizers CAF's templates cost the optimizer more than it saves.
   if(COVEY_SANITIZE AND NOT name MATCHES "^(core|storage)$")
     target_compile_options(covey_${name} PRIVATE -O0)
@@ -135,7 +165,7 @@ function(covey_plantable_library name)
     add_library(${objects} OBJECT EXCLUDE_FROM_ALL ${plantable})
     target_include_directories(${objects} PRIVATE ${COVEY_INCLUDE})
     target_link_libraries(${objects} PRIVATE ${arg_LINKS} covey_options)
-    set_target_properties(${objects} PROPERTIES UNITY_BUILD ${COVEY_UNITY})
+    covey_unity(${objects} ${plantable})
     target_compile_options(${objects} PRIVATE $<TARGET_PROPERTY:covey_${name},COMPILE_OPTIONS>)
   endforeach()
   target_compile_definitions(covey_${name}_with_bugs PRIVATE COVEY_PLANTED_BUGS)
@@ -197,7 +227,10 @@ if(NOT COVEY_FUZZ AND NOT COVEY_CLIENT_ONLY)
 
   file(GLOB sources CONFIGURE_DEPENDS actors/redis/*.cpp)
   covey_library(redis ${sources}
-                LINKS covey_frontend covey_network ${LUA_CJSON} ${LUA_BITOP} ${LUA})
+                LINKS covey_frontend covey_network ${LUA_CJSON_ARCHIVE}
+                      ${LUA_BITOP_ARCHIVE} ${LUA_ARCHIVE} ${CMAKE_DL_LIBS})
+  target_link_options(covey_redis INTERFACE
+    -Wl,--wrap=luaS_newlstr -Wl,--undefined=__wrap_luaS_newlstr)
   target_include_directories(covey_redis SYSTEM PRIVATE ${LUA_INCLUDE_DIR})
 
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS actors/*.cpp)
@@ -212,9 +245,11 @@ if(NOT COVEY_FUZZ AND NOT COVEY_CLIENT_ONLY)
   list(REMOVE_ITEM sources ${PROJECT_SOURCE_DIR}/runtime/main.cpp)
   covey_library(runtime ${sources} LINKS covey_actors covey_redis covey_network spdlog::spdlog)
   target_include_directories(covey_runtime SYSTEM PRIVATE ${BOOST_INCLUDE_DIR})
-  # Beast's headers are as much work as the rest of a batch.
-  set_source_files_properties(runtime/http/http_server.cpp
-    PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+  if(NOT CMAKE_BUILD_TYPE STREQUAL Release)
+    # Beast's headers are as much work as the rest of a batch.
+    set_source_files_properties(runtime/http/http_server.cpp
+      PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+  endif()
   add_executable(coveyd runtime/main.cpp)
   target_link_libraries(coveyd PRIVATE covey_runtime covey_options)
   if(NOT COVEY_SANITIZE)

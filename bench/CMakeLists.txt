@@ -47,12 +47,6 @@ if(benchmark_FOUND)
   target_link_libraries(covey_micro PRIVATE covey_load covey_storage benchmark::benchmark covey_options)
 endif()
 
-# Gossip of many members on virtual time (docs/internals/design/membership.md).
-file(GLOB sources CONFIGURE_DEPENDS gossip/*.cpp)
-add_executable(covey_gossip_sim ${sources})
-target_link_libraries(covey_gossip_sim PRIVATE covey_messages CLI11::CLI11
-                      nlohmann_json::nlohmann_json covey_options)
-
 # Links, gossip and epochs of a large cluster in virtual time (docs/reference/sizing.md).
 file(GLOB sources CONFIGURE_DEPENDS members/*.cpp)
 add_executable(covey_members_sim ${sources})

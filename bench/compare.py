@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """Compares covey with other stores on this machine, in one run, as ratios.
 
-usage: bench/compare.py [--peers redis,redis-wait,dynomite,etcd] [--over redis]
+usage: bench/compare.py [--peers redis,redis-wait,dynomite,etcd,kvrocks] [--over redis]
                         [--connections 64] [--rounds 3] [--seconds 1]
                         [--policy linearizable] [--bin build/release]
+                        [--baseline DIR] [--targets]
 
 Starts three covey nodes with default settings and each of the following stores. If a
 store is not installed, prints the package that provides it.
@@ -12,6 +13,8 @@ store is not installed, prints the package that provides it.
   redis-wait  a primary and two replicas, all syncing; SET is followed by WAIT 1
   dynomite    three nodes, each backed by a syncing redis; DC_SAFE_QUORUM
   etcd        three members; gets are linearizable
+  kvrocks     one server that syncs its log before replying
+  baseline    with --baseline: three nodes of the coveyd in DIR, such as an earlier release
 
 All stores run on 127.0.0.1 in a temporary directory. Measurements are interleaved so
 that machine noise affects all stores equally. A ratio is covey's result divided by the
@@ -35,6 +38,10 @@ With `--over redis`, peer_load also drives covey, through the Redis ports of all
 nodes. Each client has its own connection unless `--connections` is set. This removes
 the first two differences, and adds a comparison with Redis for INCR on one key and
 for pipelined puts.
+
+With `--over redis --targets`, the run adds variants of covey (both policies, one and two
+workers, a single node), and ends with a table of the project's speed targets. It omits the
+workloads that no target needs.
 """
 
 import argparse
@@ -49,13 +56,14 @@ import statistics
 import subprocess
 import sys
 import tempfile
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from typing import Any, NoReturn, Protocol
 
 import peers
 
 HERE = pathlib.Path(__file__).resolve().parent
 NODES = 3
+POLICIES = ["lww", "linearizable"]
 WARM_UP_SECONDS = 1
 # For filling, and for what is under way at the end of a measurement.
 PATIENCE_SECONDS = 60
@@ -73,16 +81,70 @@ class Cell:
     def __str__(self) -> str:
         if self.counter:
             return f"{self.clients} clients, INCR on one key"
-        if self.pipelined > 1:
-            return f"{self.clients // self.pipelined} connections, {self.pipelined} pipelined puts"
         what = {0: "puts", 100: "gets"}.get(self.reads, "half gets, half puts")
+        if self.pipelined > 1:
+            connections = self.clients // self.pipelined
+            return f"{connections} connections, {self.pipelined} pipelined {what}"
         return f"{self.clients} client{'s' if self.clients > 1 else ''}, {what}"
 
 
-CELLS = [Cell(64, 0), Cell(64, 100), Cell(64, 50), Cell(1, 0), Cell(1, 100)]
+PUTS, GETS, MIXED = Cell(64, 0), Cell(64, 100), Cell(64, 50)
+BUSY_CELLS = [PUTS, GETS, MIXED]
+CELLS = [*BUSY_CELLS, Cell(1, 0), Cell(1, 100)]
 COUNTER_CELL = Cell(64, 0, counter=True)
-PIPELINED_CELL = Cell(48 * 16, 0, pipelined=16)
+PIPELINED_PUTS = Cell(48 * 16, 0, pipelined=16)
+PIPELINED_GETS = Cell(48 * 16, 100, pipelined=16)
 WORKLOADS = {0: "W", 50: "A", 100: "C"}
+
+
+@dataclasses.dataclass(frozen=True)
+class Variant:
+    """A covey cluster that takes part as a store of its own."""
+
+    baseline: bool = False
+    # None keeps --policy, or the node's default number of workers.
+    policy: str | None = None
+    workers: int | None = None
+    nodes: int = NODES
+
+    @property
+    def name(self) -> str:
+        parts = [
+            "baseline" if self.baseline else "covey",
+            "single" if self.nodes == 1 else None,
+            self.policy,
+            f"{self.workers}w" if self.workers else None,
+        ]
+        return "-".join(filter(None, parts))
+
+
+COVEY, BASELINE = Variant(), Variant(baseline=True)
+Store = Variant | type[peers.Peer]
+
+
+@dataclasses.dataclass(frozen=True)
+class Target:
+    """A bound on ours / theirs: a minimum for throughput, a maximum for server CPU."""
+
+    cell: Cell
+    ours: Variant
+    theirs: Store
+    bound: float
+    cpu: bool = False
+
+
+def speed_targets() -> Iterator[Target]:
+    for cell, bound in (PUTS, 1.3), (GETS, 1.7), (MIXED, 1.3):
+        yield Target(cell, COVEY, peers.Dynomite, bound)
+    one_worker = [Variant(policy=x, workers=1) for x in POLICIES]
+    for cell, bound in (PUTS, 0.55), (GETS, 0.55), (PIPELINED_GETS, 0.35):
+        for one in one_worker:
+            yield Target(cell, one, dataclasses.replace(one, baseline=True), bound, cpu=True)
+    yield Target(PIPELINED_GETS, COVEY, BASELINE, 0.35, cpu=True)
+    for one in one_worker:
+        yield Target(PUTS, dataclasses.replace(one, workers=2), one, 1.25, cpu=True)
+    for workers in None, 1:
+        yield Target(PIPELINED_GETS, Variant(workers=workers, nodes=1), peers.Kvrocks, 1.0)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -106,8 +168,15 @@ class Contestant(Protocol):
     def stop(self) -> None: ...
 
 
-def covey_cluster(asked: argparse.Namespace, nodes: Any) -> Any:
-    return nodes.Cluster(NODES, {"default": {"policy": asked.policy}})
+def covey_cluster(asked: argparse.Namespace, nodes: Any, variant: Variant) -> Any:
+    keyspace = {"policy": variant.policy or asked.policy, "replication": variant.nodes}
+    settings = {"runtime.workers": variant.workers} if variant.workers else {}
+    cluster = nodes.Cluster(variant.nodes, {"default": keyspace}, settings)
+    if variant.baseline:
+        program = asked.baseline.resolve() / "coveyd"
+        for node in cluster:
+            node.command = lambda own=node.command: [program, *own()[1:]]
+    return cluster
 
 
 def stop_cluster(cluster: Any) -> None:
@@ -120,13 +189,13 @@ def stop_cluster(cluster: Any) -> None:
 class Covey:
     """Three nodes, and covey-bench to load them."""
 
-    name = "covey"
     promise = "two of three copies, on disk"
 
-    def __init__(self, asked: argparse.Namespace, nodes: Any) -> None:
+    def __init__(self, asked: argparse.Namespace, nodes: Any, variant: Variant) -> None:
+        self.name = variant.name
         self.asked = asked
         self.program = nodes.BIN / "covey-bench"
-        self.cluster = covey_cluster(asked, nodes)
+        self.cluster = covey_cluster(asked, nodes, variant)
 
     def start(self) -> None:
         self.cluster.start()
@@ -164,12 +233,14 @@ class Covey:
 
 
 class CoveyOverRedis(peers.Peer):
-    """Three nodes that clients of Redis ask, as they would another store."""
+    """A covey cluster behind its Redis ports, loaded like any other store."""
 
-    name = Covey.name
-    promise = f"{Covey.promise}; accessed through its Redis ports"
-
-    def __init__(self, home: pathlib.Path, ports: Iterator[int], cluster: Any) -> None:
+    def __init__(
+        self, home: pathlib.Path, ports: Iterator[int], variant: Variant, cluster: Any
+    ) -> None:
+        self.name = variant.name
+        copies = peers.Redis.promise if variant.nodes == 1 else Covey.promise
+        self.promise = f"{copies}; accessed through its Redis ports"
         super().__init__(home, ports)
         self.cluster = cluster
 
@@ -219,7 +290,7 @@ class LoadedPeer:
 
     def fill(self) -> None:
         every_key_once = -1
-        if self.load(Cell(64, every_key_once), PATIENCE_SECONDS).errors:
+        if self.load(Cell(256, every_key_once, pipelined=16), PATIENCE_SECONDS).errors:
             raise RuntimeError(f"{self.name} did not load all keys within {PATIENCE_SECONDS} s")
 
     def measure(self, cell: Cell) -> Figures:
@@ -249,20 +320,26 @@ def compile_load(program: pathlib.Path) -> None:
     )
 
 
-def spread(ours: list[float], theirs: list[float]) -> str:
-    """Of the ratios of the rounds."""
-    ratios = sorted(a / b for a, b in zip(ours, theirs) if b)
+def ratios_by_round(ours: list[Figures], theirs: list[Figures], field: str) -> list[float]:
+    pairs = [(getattr(a, field), getattr(b, field)) for a, b in zip(ours, theirs)]
+    return [a / b for a, b in pairs if b]
+
+
+def spread(ratios: list[float]) -> str:
     if not ratios:
         return "-"
-    return f"{statistics.median(ratios):.2f} ({ratios[0]:.2f}-{ratios[-1]:.2f})"
+    return f"{statistics.median(ratios):.2f} ({min(ratios):.2f}-{max(ratios):.2f})"
 
 
+# The names of the stores that run each workload.
+Plan = dict[Cell, list[str]]
 Results = dict[Cell, dict[str, list[Figures]]]
 
 
 def print_cell(cell: Cell, measured: dict[str, list[Figures]]) -> None:
     print(f"\n{cell}: medians\n")
-    print(f"{'':12}{'op/s':>9}{'p50 ms':>9}{'p99 ms':>9}{'servers us':>12}{'load us':>9}")
+    width = max(12, *map(len, measured))
+    print(f"{'':{width}}{'op/s':>9}{'p50 ms':>9}{'p99 ms':>9}{'servers us':>12}{'load us':>9}")
     for name, rounds in measured.items():
 
         def median(field: str) -> float:
@@ -270,7 +347,7 @@ def print_cell(cell: Cell, measured: dict[str, list[Figures]]) -> None:
 
         errors = sum(x.errors for x in rounds)
         print(
-            f"{name:12}{median('per_s'):9.0f}{median('p50_ms'):9.3f}{median('p99_ms'):9.2f}"
+            f"{name:{width}}{median('per_s'):9.0f}{median('p50_ms'):9.3f}{median('p99_ms'):9.2f}"
             f"{median('servers_us'):12.1f}{median('client_us'):9.1f}"
             f"{f'  {errors} errors' if errors else ''}",
             flush=True,
@@ -284,20 +361,43 @@ def print_ratios(title: str, results: Results, field: str, digits: int) -> None:
     print(f"\n| {' | '.join(heads)} |")
     print("| --- " * len(heads) + "|")
     for cell, measured in results.items():
-        columns = {name: [getattr(x, field) for x in rounds] for name, rounds in measured.items()}
-        ours = columns.pop("covey")
-        ratios = [spread(ours, theirs) for theirs in columns.values()]
-        row = [str(cell), f"{statistics.median(ours):,.{digits}f}", *ratios]
+        ours, *others = measured.values()
+        ratios = [spread(ratios_by_round(ours, theirs, field)) for theirs in others]
+        median = statistics.median(getattr(x, field) for x in ours)
+        row = [str(cell), f"{median:,.{digits}f}", *ratios]
         print(f"| {' | '.join(row)} |")
 
 
-def compare(contestants: list[Contestant], cells: list[Cell], rounds: int) -> Results:
+def evaluate(target: Target, results: Results) -> tuple[str, str]:
+    """Returns the measured ratio, and whether its median meets the target."""
+    measured = results.get(target.cell, {})
+    ours, theirs = measured.get(target.ours.name, []), measured.get(target.theirs.name, [])
+    ratios = ratios_by_round(ours, theirs, "servers_us" if target.cpu else "per_s")
+    if any(x.errors or not x.per_s for x in ours + theirs):
+        return spread(ratios), "invalid: requests failed or stalled"
+    if not ratios:
+        return "-", "not measured"
+    median = statistics.median(ratios)
+    met = median <= target.bound if target.cpu else median >= target.bound
+    return spread(ratios), "met" if met else "missed"
+
+
+def print_targets(results: Results) -> None:
+    print("\n| Workload | Stores | Target | Ratio | Result |")
+    print("| --- " * 5 + "|")
+    for x in speed_targets():
+        goal = f"CPU per request <= {x.bound}" if x.cpu else f"operations/s >= {x.bound}"
+        row = [str(x.cell), f"{x.ours.name} / {x.theirs.name}", goal, *evaluate(x, results)]
+        print(f"| {' | '.join(row)} |")
+
+
+def compare(contestants: dict[str, Contestant], plan: Plan, rounds: int) -> Results:
     results: Results = {}
-    for cell in cells:
-        results[cell] = {x.name: [] for x in contestants}
+    for cell, names in plan.items():
+        results[cell] = {name: [] for name in names}
         for i in range(rounds):
-            for x in contestants if i % 2 == 0 else reversed(contestants):
-                results[cell][x.name].append(x.measure(cell))
+            for name in names if i % 2 == 0 else reversed(names):
+                results[cell][name].append(contestants[name].measure(cell))
         print_cell(cell, results[cell])
     return results
 
@@ -314,6 +414,14 @@ def chosen_peers(names: str) -> Iterator[type[peers.Peer]]:
             yield known[name]
 
 
+def measurable_targets(stores: list[Store]) -> Iterator[Target]:
+    """Omits the targets that need an absent peer or baseline."""
+    for x in speed_targets():
+        needed = Variant(x.theirs.baseline) if isinstance(x.theirs, Variant) else x.theirs
+        if needed in stores:
+            yield x
+
+
 def arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
@@ -325,8 +433,12 @@ def arguments() -> argparse.Namespace:
         default="library",
         help="access covey through its client library or its Redis ports",
     )
-    parser.add_argument("--policy", choices=["lww", "linearizable"], default="lww")
+    parser.add_argument("--policy", choices=POLICIES, default="lww")
     parser.add_argument("--bin", help="folder of coveyd and covey-bench (or COVEY_BIN)")
+    parser.add_argument(
+        "--baseline", type=pathlib.Path, metavar="DIR", help="folder of another build's coveyd"
+    )
+    parser.add_argument("--targets", action="store_true", help="report the speed targets")
     parser.add_argument("--keys", type=int, default=100_000)
     parser.add_argument("--value-size", type=int, default=100, help="bytes")
     parser.add_argument(
@@ -344,6 +456,10 @@ def arguments() -> argparse.Namespace:
         parser.error("--connections: from 1 to 64")
     if min(asked.rounds, asked.seconds, asked.keys, asked.value_size, asked.limit_s) < 1:
         parser.error("numbers must be positive")
+    if asked.baseline and not (asked.baseline / "coveyd").is_file():
+        parser.error(f"--baseline: no coveyd in {asked.baseline}")
+    if asked.targets and (asked.over, asked.policy, asked.connections) != ("redis", "lww", 64):
+        parser.error("--targets needs --over redis, with the default --policy and --connections")
     return asked
 
 
@@ -352,7 +468,9 @@ def end_by_signal(number: int, _: object) -> NoReturn:
     sys.exit("compare: not done within --limit-s" if late else 128 + number)
 
 
-def run(asked: argparse.Namespace, ending: contextlib.ExitStack) -> None:
+def start_stores(
+    asked: argparse.Namespace, stores: list[Store], home: pathlib.Path, ending: contextlib.ExitStack
+) -> dict[str, Contestant]:
     # Reads COVEY_BIN.
     import nodes
 
@@ -360,40 +478,76 @@ def run(asked: argparse.Namespace, ending: contextlib.ExitStack) -> None:
     needed = "coveyd" if over_redis else "covey-bench"
     if not (nodes.BIN / needed).exists():
         sys.exit(f"compare: no {needed} in {nodes.BIN}: build it (make everything)")
-    home = pathlib.Path(tempfile.mkdtemp(prefix="covey-compare-"))
-    ending.callback(shutil.rmtree, home, ignore_errors=True)
     ports: Iterator[int] = iter(nodes.PORT_POOL.take, None)
-    chosen = [x(home, ports) for x in chosen_peers(asked.peers)]
     load = home / "peer_load"
-    if chosen or over_redis:
+    needs_load = over_redis or not all(isinstance(x, Variant) for x in stores)
+    if needs_load and not load.exists():
         compile_load(load)
 
-    def covey() -> Contestant:
-        if over_redis:
-            cluster = covey_cluster(asked, nodes)
-            return LoadedPeer(asked, CoveyOverRedis(home, ports, cluster), load)
-        return Covey(asked, nodes)
+    def make(store: Store) -> Contestant:
+        if not isinstance(store, Variant):
+            return LoadedPeer(asked, store(home, ports), load)
+        if not over_redis:
+            return Covey(asked, nodes, store)
+        cluster = covey_cluster(asked, nodes, store)
+        return LoadedPeer(asked, CoveyOverRedis(home, ports, store, cluster), load)
 
-    starters: list[Callable[[], Contestant]] = [covey]
-    starters += [lambda x=x: LoadedPeer(asked, x, load) for x in chosen]  # type: ignore
-    contestants: list[Contestant] = []
-    for make in starters:
-        contestant = make()
+    contestants: dict[str, Contestant] = {}
+    for store in dict.fromkeys(stores):
+        contestant = make(store)
         ending.callback(contestant.stop)
         contestant.start()
         contestant.fill()
-        contestants.append(contestant)
+        contestants[contestant.name] = contestant
         print(f"{contestant.name} acknowledges a put after: {contestant.promise}", flush=True)
-    # The library with fewer clients than connections is what it was with one connection.
-    cells = [x for x in CELLS if over_redis or x.clients >= asked.connections]
-    results = compare(contestants, cells, asked.rounds)
-    how = ", over Redis" if over_redis else ""
+    return contestants
+
+
+def measure_targets(asked: argparse.Namespace, stores: list[Store], home: pathlib.Path) -> Results:
+    """`stores` run all BUSY_CELLS; variants run only the workloads of their targets."""
+    results: Results = {}
+    # Idle clusters use CPU too, so only stores that are compared run at the same time.
+    for policy in None, *POLICIES:
+        runs = [] if policy else [(cell, x) for cell in BUSY_CELLS for x in stores]
+        for x in measurable_targets(stores):
+            if x.ours.policy == policy:
+                runs += [(x.cell, x.ours), (x.cell, x.theirs)]
+        plan: Plan = {}
+        for cell, store in dict.fromkeys(runs):
+            plan.setdefault(cell, []).append(store.name)
+        with contextlib.ExitStack() as ending:
+            contestants = start_stores(asked, [store for _, store in runs], home, ending)
+            for cell, measured in compare(contestants, plan, asked.rounds).items():
+                results.setdefault(cell, {}).update(measured)
+        print()
+    return results
+
+
+def print_summary(asked: argparse.Namespace, results: Results) -> None:
+    how = ", over Redis" if asked.over == "redis" else ""
     print_ratios(f"operations/s{how}", results, "per_s", 0)
     print_ratios(f"CPU time of the servers, us{how}", results, "servers_us", 1)
-    counting = [x for x in contestants if x.name in (Covey.name, peers.Redis.name)]
-    if over_redis and len(counting) > 1:
-        results = compare(counting, [COUNTER_CELL, PIPELINED_CELL], asked.rounds)
-        print_ratios("operations/s", results, "per_s", 0)
+
+
+def run(asked: argparse.Namespace, ending: contextlib.ExitStack) -> None:
+    home = pathlib.Path(tempfile.mkdtemp(prefix="covey-compare-"))
+    ending.callback(shutil.rmtree, home, ignore_errors=True)
+    stores: list[Store] = [COVEY, BASELINE] if asked.baseline else [COVEY]
+    stores += chosen_peers(asked.peers)
+    names = [x.name for x in stores]
+    if asked.targets:
+        results = measure_targets(asked, stores, home)
+        print_summary(asked, {x: {name: results[x][name] for name in names} for x in BUSY_CELLS})
+        print_targets(results)
+        return
+    over_redis = asked.over == "redis"
+    contestants = start_stores(asked, stores, home, ending)
+    # The library with fewer clients than connections is what it was with one connection.
+    plan = {x: names for x in CELLS if over_redis or x.clients >= asked.connections}
+    print_summary(asked, compare(contestants, plan, asked.rounds))
+    if over_redis and peers.Redis in stores:
+        plan = {x: [COVEY.name, peers.Redis.name] for x in (COUNTER_CELL, PIPELINED_PUTS)}
+        print_ratios("operations/s", compare(contestants, plan, asked.rounds), "per_s", 0)
 
 
 def main() -> None:

@@ -219,4 +219,20 @@ class Etcd(Peer):
             connection.close()
 
 
-PEERS: list[type[Peer]] = [Redis, ReplicatedRedis, Dynomite, Etcd]
+class Kvrocks(Peer):
+    name = "kvrocks"
+    promise = "one copy, on disk"
+    programs = {"kvrocks": "kvrocks from conda-forge"}
+
+    def start(self) -> None:
+        port = next(self.free_ports)
+        self.spawn(
+            self.name,
+            *["kvrocks", "--bind", "127.0.0.1", "--port", port, "--dir", self.home],
+            *["--log-dir", "stdout", "--rocksdb.write_options.sync", "yes"],
+        )
+        self.wait_until(lambda: ask_redis(port, "PING").startswith("+PONG"))
+        self.ports = [port]
+
+
+PEERS: list[type[Peer]] = [Redis, ReplicatedRedis, Dynomite, Etcd, Kvrocks]

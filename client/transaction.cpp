@@ -13,8 +13,8 @@ using wire_condition = wire::Transaction::Condition;
 using wire_step = wire::Transaction::Step;
 
 template <class Item>
-Item& describe(Item* item, typename Item::Kind kind, std::string key) {
-  item->set_kind(kind);
+Item& describe(Item* item, typename Item::Kind what, std::string key) {
+  item->set_kind(what);
   item->set_key(std::move(key));
   return *item;
 }

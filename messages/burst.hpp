@@ -65,6 +65,9 @@ void append_frame(std::string& burst, frame_kind kind,
 void append_frame(std::string& burst, frame_kind kind,
                   std::string_view message);
 
+/// The `size` bytes of the message must follow.
+void append_frame_header(std::string& burst, frame_kind kind, size_t size);
+
 /// Takes the frames of a burst one by one; a reader skips kinds that it does
 /// not know. Views point into the burst.
 class burst_reader {
@@ -95,7 +98,9 @@ inline bool parse(std::string_view bytes,
                                    static_cast<int>(bytes.size()));
 }
 
-/// The same, but the field `field.number` becomes a view into `bytes`.
+/// The same, but the field `field.number` becomes a view into `bytes` if it
+/// comes first. Earlier releases write it elsewhere, and it is then in
+/// `message`.
 bool parse(std::string_view bytes, google::protobuf::MessageLite& message,
            raw_field& field);
 

@@ -428,7 +428,8 @@ void to_wire_without_bytes(const replica_answer& a, wire::ReplicaAnswer& out) {
   out.set_id(a.id);
   out.set_kind(static_cast<uint32_t>(a.kind));
   out.set_code(static_cast<uint32_t>(a.code));
-  out.set_text(a.text);
+  if (!a.text.empty())
+    out.set_text(a.text);
   if (a.kind == answer_kind::digest) {
     out.set_digest_number(core::version_hash_number);
     out.set_digest(a.digest);
@@ -447,8 +448,10 @@ replica_answer from_wire(wire::ReplicaAnswer& in) {
   a.id = in.id();
   a.kind = kind_of(in.kind());
   a.code = code_of(in.code());
-  a.text = in.text();
-  a.bytes = core::shared_bytes::take(*in.mutable_bytes());
+  if (!in.text().empty())
+    a.text = in.text();
+  if (!in.bytes().empty())
+    a.bytes = core::shared_bytes::take(*in.mutable_bytes());
   a.digest = in.digest();
   a.asked = in.asked();
   a.slowed = in.slowed();

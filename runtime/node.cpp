@@ -1,5 +1,6 @@
 #include "covey/runtime/node.hpp"
 
+#include "covey/actors/consensus/partition_store.hpp"
 #include "covey/actors/scaling/program_runner.hpp"
 #include "covey/messages/network/dialer.hpp"
 #include "covey/messages/network/knocker.hpp"
@@ -39,6 +40,9 @@
 namespace covey::runtime {
 
 namespace {
+
+/// Of the write-out of the partitions' memtables when the node stops.
+constexpr uint64_t max_write_out_ms = 5'000;
 
 /// A machine that is there refuses within a round trip.
 constexpr auto knock_patience = std::chrono::milliseconds{500};
@@ -440,6 +444,15 @@ void node::stop() {
   x.context.reset();
   x.sys.reset();
   // Every actor that held a session of the engine is gone by now.
+  auto end_ms = steady_ms() + max_write_out_ms;
+  auto has_time = [end_ms] {
+    return steady_ms() < end_ms;
+  };
+  if (!write_out_partitions(x.directory->engine(), has_time))
+    spdlog::warn(
+      "node: some rows of linearizable keyspaces are only in their Raft logs; "
+      "nothing is lost, but before a rollback to 0.3.0, start this version "
+      "and stop it again without load");
   x.directory->close();
 }
 

@@ -70,6 +70,8 @@ struct wiring_options {
     connector;
   /// Told of each lane, which the supervisor does not start. May be empty.
   std::function<void(const caf::strong_actor_ptr&)> on_lane;
+  /// Likewise for each helper of a partition host.
+  std::function<void(const caf::strong_actor_ptr&)> on_partition_helper;
   knocker_actor knocker;
   /// Starts one worker's broker of the Redis port. Empty if the port is
   /// disabled.

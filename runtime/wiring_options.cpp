@@ -5,11 +5,19 @@
 
 #include <algorithm>
 #include <chrono>
+#include <ctime>
 #include <random>
 
 namespace covey::runtime {
 
 namespace {
+
+uint64_t thread_cpu_us() {
+  timespec now{};
+  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
+  return static_cast<uint64_t>(now.tv_sec) * 1'000'000
+         + static_cast<uint64_t>(now.tv_nsec) / 1'000;
+}
 
 uint64_t micros(std::chrono::milliseconds x) {
   return static_cast<uint64_t>(x.count()) * 1000;
@@ -133,10 +141,19 @@ wiring_options wiring_of(const node_config& config) {
   auto& partitions = out.partitions.partitions.replicas;
   partitions.limits.key_bytes = config.limits.key_bytes;
   partitions.limits.value_bytes = config.limits.value_bytes;
-  // A raised limit for Redis replies applies up to what an operation may read.
-  partitions.limits.bytes_returned = std::clamp<size_t>(
-    2 * (config.limits.client_answer_mb << 20),
-    partitions.limits.bytes_returned, partitions.limits.bytes_read);
+  // A raised limit for Redis replies applies up to 64 MB.
+  partitions.limits.bytes_returned
+    = std::clamp<size_t>(2 * (config.limits.client_answer_mb << 20),
+                         partitions.limits.bytes_returned, 64 << 20);
+  partitions.splits_strings = config.storage.split_strings;
+  partitions.execution.work.cpu_us = thread_cpu_us;
+  partitions.execution.work.operation_us = micros(config.limits.operation_cpu);
+  // The memtables and the row caches each get an eighth of the cache's size.
+  auto share = (config.storage.cache_mb << 20) / 8
+               / std::max<uint64_t>(config.runtime.workers, 1);
+  partitions.rows.memtable_bytes
+    = std::clamp<uint64_t>(share, 1 << 20, 64 << 20);
+  partitions.rows.cache_bytes = share;
   // An entry is written to the Raft log, the rows and the engine's log.
   partitions.reserve_bytes = (config.storage.min_free_mb << 20) / 16;
   partitions.snapshot_bytes_per_s = out.moves.bytes_per_s;

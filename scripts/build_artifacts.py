@@ -30,6 +30,7 @@ IMAGE_NAME, IMAGE_TAG = "localhost/covey", "latest"
 IMAGE_USER = 65532
 IMAGE_VOLUME = "var/lib/covey"
 OCI = "application/vnd.oci.image"
+STATICALLY_LINKED = {"liblua5.1-0-dev", "lua-cjson-dev", "lua-bitop-dev"}
 # Patterns in the source tree, by their directory under share/covey.
 SHARED_FILES = {
     ".": ["configs/annotated.conf", "configs/monitoring/*", "scripts/make-certs.sh"],
@@ -89,7 +90,7 @@ def install_covey(programs: Path, prefix: Path, packages: set[str]) -> None:
         for file in (x for pattern in patterns for x in SOURCE.glob(pattern)):
             install(file, prefix / "share/covey" / folder / file.name)
     install(SOURCE / "configs/debian/copyright", prefix / "share/doc/covey/copyright")
-    for package in packages:
+    for package in packages | STATICALLY_LINKED:
         notice = Path("share/doc", package, "copyright")
         install("/usr" / notice, prefix / notice)
 

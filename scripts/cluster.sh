@@ -126,11 +126,14 @@ start_all() {
     done
   done
   mkdir -p "$run"
+  # The nodes share the cores. More workers than cores would only make batches smaller.
+  local workers=$((($(nproc) + ${#nodes[@]} - 1) / ${#nodes[@]}))
+  [ "$workers" -le 64 ] || workers=64
   for node in "${nodes[@]}"; do
     [ -z "$certs" ] || security=(--security.certificate="$certs/$node.crt"
       --security.key="$certs/$node.key" --security.ca-file="$certs/ca.crt")
     # A session of its own keeps Ctrl-C from a node, so that we stop it in order.
-    setsid "$bin/coveyd" --config-file="$configs/$node.conf" \
+    COVEYD_RUNTIME_WORKERS=${COVEYD_RUNTIME_WORKERS:-$workers} setsid "$bin/coveyd" --config-file="$configs/$node.conf" \
       --node.data-directory="$data/$node" "${security[@]}" >>"$run/$node.log" 2>&1 </dev/null &
     echo $! >"$run/$node.pid"
     poll 10 launched "$node" $! || true

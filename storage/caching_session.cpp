@@ -48,6 +48,11 @@ public:
       value = *known;
     return known.has_value();
   }
+  void prefetch(table_id table, const std::vector<uint64_t>& hashes) override {
+    if (table == table_)
+      rows_.prefetch(hashes);
+  }
+
   bool needs_disk(table_id table, std::string_view key) override {
     return !(table == table_ && rows_.find(key))
            && inner_->needs_disk(table, key);

@@ -79,6 +79,9 @@ public:
                       std::string_view& /*value*/) {
     return false;
   }
+  /// A hint that rows are about to be read, by the core::hash64 of their keys.
+  virtual void prefetch(table_id, const std::vector<uint64_t>& /*hashes*/) {}
+
   /// Whether `get` would read a file. If so, an event loop has another thread
   /// `get` the key first: for a short time afterwards, the `get` of any session
   /// is served from memory. The answer may still be true then.
@@ -129,7 +132,7 @@ public:
     return status::ok;
   }
 
-  /// Whether those tables can be read without waiting for the disk, as of about
+  /// Whether their rows can be read without waiting for the disk, as of about
   /// a second ago. Cheap enough to call for every transaction.
   virtual bool partition_tables_are_cached() const {
     return true;

@@ -36,13 +36,16 @@ std::string record_key(uint32_t group, uint16_t slot, uint32_t keyspace,
 
 void assign_record_key(std::string& result, uint32_t group, uint16_t slot,
                        uint32_t keyspace, std::string_view key) {
-  result.clear();
-  result.reserve(10 + key.size());
-  core::byte_writer out{result};
-  out.u32(group);
-  out.u16(slot);
-  out.u32(keyspace);
-  out.raw(key);
+  // The previous key in a reused buffer usually has the same size.
+  constexpr size_t prefix_bytes = 10;
+  result.resize(prefix_bytes + key.size());
+  auto put = [&result](size_t offset, auto big_endian) {
+    std::memcpy(&result[offset], &big_endian, sizeof(big_endian));
+  };
+  put(0, uint32_t{htobe32(group)});
+  put(4, uint16_t{htobe16(slot)});
+  put(6, uint32_t{htobe32(keyspace)});
+  key.copy(&result[prefix_bytes], key.size());
 }
 
 bool parse_record_key(std::string_view bytes, record_position& out) {

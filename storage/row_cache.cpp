@@ -40,7 +40,8 @@ row_cache::row_cache(size_t capacity, uint64_t written)
 
 size_t row_cache::first_place(uint64_t hash) const {
   auto groups = places_.size() / places_together;
-  return position_of(hash) % groups * places_together;
+  // A multiplication is much faster than a division.
+  return ((hash & UINT32_MAX) * groups >> 32) * places_together;
 }
 
 bool row_cache::is_alive(place x) const {
@@ -68,6 +69,27 @@ std::optional<size_t> row_cache::find_place(std::string_view key,
 std::optional<std::string_view> row_cache::find(std::string_view key) const {
   auto i = find_place(key, core::hash64(key));
   return i ? std::optional{row_at(places_[*i]).value} : std::nullopt;
+}
+
+void row_cache::prefetch(const std::vector<uint64_t>& hashes) const {
+  constexpr size_t line_bytes = 64;
+  constexpr size_t usual_row_bytes = 5 * line_bytes;
+  for (auto hash : hashes) {
+    const auto* group = &places_[first_place(hash)];
+    __builtin_prefetch(group);
+    __builtin_prefetch(group + places_together - 1);
+  }
+  for (auto hash : hashes) {
+    const auto* group = &places_[first_place(hash)];
+    for (size_t i = 0; i < places_together; ++i) {
+      if (tag_of(group[i]) != tag_of(hash))
+        continue;
+      auto at = position_of(group[i]) % capacity_;
+      auto end = std::min<size_t>(at + usual_row_bytes, capacity_);
+      for (; at < end; at += line_bytes)
+        __builtin_prefetch(&bytes_[at]);
+    }
+  }
 }
 
 void row_cache::keep(std::string_view key, std::string_view value) {

@@ -27,6 +27,10 @@ public:
 
   /// Valid until the next call that is not const.
   std::optional<std::string_view> find(std::string_view key) const;
+  /// Starts loading the rows with these key hashes into the CPU's cache, so
+  /// that their cache misses overlap.
+  void prefetch(const std::vector<uint64_t>& hashes) const;
+
   /// `value` is no view of this cache.
   void keep(std::string_view key, std::string_view value);
   void forget(std::string_view key);

@@ -91,7 +91,8 @@ uint64_t memtable_limit(const wiredtiger_options& options) {
 
 std::string connection_config(const wiredtiger_options& options) {
   // A shard and its readers have up to three sessions.
-  auto sessions = 256 + 3 * options.shards;
+  // Each of 64 workers has a partition host with up to 17 helpers.
+  auto sessions = 256 + 3 * options.shards + 64 * 17;
   // recover=on and log=(enabled=true) are the defaults we cannot live without:
   // one open without the log loses what was not checkpointed, for good.
   auto result = "create,session_max=" + std::to_string(sessions)

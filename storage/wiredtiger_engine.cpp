@@ -35,9 +35,8 @@ constexpr std::chrono::milliseconds sync_limit{1000};
 /// Fewer bytes of changed pages are not worth a checkpoint of their own.
 constexpr uint64_t worth_saving = 16 << 20;
 
-std::vector<std::string> partition_files(const wiredtiger_options& options) {
-  return {options.directory + "/" + table_name(partition_log_table) + ".wt",
-          options.directory + "/" + table_name(partition_rows_table) + ".wt"};
+std::string partition_rows_file(const wiredtiger_options& options) {
+  return options.directory + "/" + table_name(partition_rows_table) + ".wt";
 }
 
 class wiredtiger_engine final : public engine {
@@ -49,7 +48,7 @@ public:
       flush_session_(connection_->open_session()),
       upkeep_session_(connection_->open_session()),
       checkpoint_session_(connection_->open_session()),
-      partition_files_(partition_files(options), options.cache_mb << 20) {
+      partition_files_({partition_rows_file(options)}, options.cache_mb << 20) {
     COVEY_CHECK(flush_session_ != nullptr && upkeep_session_ != nullptr
                 && checkpoint_session_ != nullptr);
     std::chrono::seconds interval{options_.checkpoint_interval_s};

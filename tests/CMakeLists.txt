@@ -125,9 +125,9 @@ foreach(row IN LISTS rows)
     ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/simulation/planted_bugs.py ${simulate} ${bug})
 endforeach()
 
-# Gossip of many members; `covey_gossip_sim` alone runs a thousand.
+# Gossip converges without false failure reports, also when messages are lost.
 covey_simulation_test(simulation.gossip
-  $<TARGET_FILE:covey_gossip_sim> --members 2,10,100 --loss 0,5 --seconds 60 --check)
+  $<TARGET_FILE:covey_members_sim> --gossip-only --members 2,10,100 --loss 0,5)
 # `make thousand-members` runs it with a thousand.
 covey_simulation_test(simulation.members $<TARGET_FILE:covey_members_sim> --members 60 --seeds 1,2,3)
 

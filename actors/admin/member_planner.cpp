@@ -120,6 +120,13 @@ change_plan member_planner::plan(const wire::MemberRequest& in,
   auto format = core::uses_batches(epoch)
                   ? core::format_of(core::target_of(epoch))
                   : core::format_of(epoch);
+  // Once all members are upgraded, partitions may have strings in pieces.
+  if (std::any_of(epoch.keyspaces.begin(), epoch.keyspaces.end(),
+                  [](const core::keyspace& ks) {
+                    return !ks.removed && ks.is_linearizable();
+                  })
+      && why_unsupported(core::string_pieces_epoch_format, cluster).empty())
+    format = core::string_pieces_epoch_format;
   if (joins && format >= core::replication_epoch_format
       && in.epoch_format() < format)
     return epoch_failure(errc::change_refused,

@@ -15,20 +15,27 @@ namespace covey {
 
 namespace {
 
+/// A response is charged only for its own bytes, so a small one must not keep a
+/// large batch in memory while its request waits for other replicas.
+core::shared_bytes response_in(const core::shared_bytes& batch,
+                               std::string_view bytes) {
+  constexpr size_t large_batch_bytes = 256 << 10;
+  constexpr size_t max_batch_to_response = 128;
+  auto size = batch.buffer_size();
+  return size > large_batch_bytes && size / max_batch_to_response > bytes.size()
+           ? core::shared_bytes::copy_of(bytes)
+           : batch.slice(bytes);
+}
+
 /// Received bytes are acknowledged in an otherwise empty batch after this many,
 /// or after an eighth of the peer's credit.
 constexpr uint64_t max_unacknowledged_bytes = 1 << 20;
 
-/// CAF frees what it has sent. A copy of a small batch therefore costs less
-/// than a buffer that grows from nothing each time.
-std::string take_bytes(std::string& buffer) {
-  constexpr size_t max_kept_bytes = 16 << 10;
-  if (buffer.capacity() <= max_kept_bytes)
-    return buffer;
-  std::string result;
-  result.swap(buffer);
-  return result;
-}
+/// A larger buffer is freed once its batch has been sent.
+constexpr size_t max_kept_batch_bytes = 16 << 10;
+
+/// A partition frame of this size ends its batch, and is not copied into it.
+constexpr size_t min_uncopied_frame_bytes = 8 << 10;
 
 /// Without this, a batch of large values is copied each time its buffer grows.
 void reserve_for(const std::vector<replica_op>& ops, std::string& buffer,
@@ -60,6 +67,8 @@ peer_channel::peer_channel(channel_owner self, const peer_link_config& config,
 
 void peer_channel::open(channel_session session) {
   session_ = std::move(session);
+  proxy_
+    = worker_proxy::of(caf::actor_cast<caf::strong_actor_ptr>(session_.remote));
   received_ = reported_ = 0;
   clock_.reset();
   clock_.assume(node_->wall_us(), session_.peer_clock_us);
@@ -69,6 +78,7 @@ void peer_channel::open(channel_session session) {
 
 void peer_channel::close() {
   session_ = {};
+  proxy_ = nullptr;
   outstanding_.take_all([this](const auto& x) {
     responses_.add(x.from, refusal(x.id, errc::connection_lost));
   });
@@ -176,8 +186,11 @@ void peer_channel::send(const partition_frame& frame) {
           && credit_.bytes_under_way() > config_.max_bytes_under_way))
     return;
   heartbeat_.note_use();
-  append_frame(batch_, frame_kind::partitions, frame.bytes.view());
   ++batch_frames_;
+  if (proxy_ == nullptr || frame.bytes.size() < min_uncopied_frame_bytes)
+    return append_frame(batch_, frame_kind::partitions, frame.bytes.view());
+  append_frame_header(batch_, frame_kind::partitions, frame.bytes.size());
+  send_batch(batch_, std::exchange(batch_frames_, 0), frame.bytes);
 }
 
 void peer_channel::append(frame_kind kind,
@@ -199,29 +212,36 @@ void peer_channel::send_now(frame_kind kind, std::string_view message) {
     return;
   std::string bytes;
   append_frame(bytes, kind, message);
-  send_batch(std::move(bytes), 1);
+  send_batch(bytes, 1);
 }
 
-void peer_channel::send_batch(std::string bytes, uint32_t frames) {
+void peer_channel::send_batch(std::string& bytes, uint32_t frames,
+                              std::string_view more_bytes) {
   // Flow control counts the uncompressed size.
-  credit_.sent(bytes.size());
+  credit_.sent(bytes.size() + more_bytes.size());
   reported_ = received_;
   auto& counters = node_->worker.counters;
   ++counters.bursts_sent;
   counters.frames_sent += frames;
   if (session_.compresses)
-    pack(bytes);
+    pack(bytes.append(std::exchange(more_bytes, {})));
   if (peer().data_centre != node_->me().data_centre)
-    counters.far_bytes += bytes.size();
-  self_->send(session_.remote, burst_atom::value, session_.id, received_,
-              std::move(bytes));
+    counters.far_bytes += bytes.size() + more_bytes.size();
+  if (proxy_ == nullptr
+      || !proxy_->try_send({self_.get()->id(), proxy_->id(), session_.id,
+                            received_, bytes, more_bytes}))
+    self_->send(session_.remote, burst_atom::value, session_.id, received_,
+                std::exchange(bytes.append(more_bytes), {}));
+  bytes.clear();
+  if (bytes.capacity() > max_kept_batch_bytes)
+    bytes.shrink_to_fit();
 }
 
 void peer_channel::flush() {
   auto threshold = std::clamp<uint64_t>(config_.max_bytes_under_way / 8, 1,
                                         max_unacknowledged_bytes);
   if (is_open() && (!batch_.empty() || received_ - reported_ >= threshold))
-    send_batch(take_bytes(batch_), batch_frames_);
+    send_batch(batch_, batch_frames_);
   batch_.clear();
   batch_frames_ = 0;
   incoming_.dispatch();
@@ -266,7 +286,8 @@ void peer_channel::receive_frame(const core::shared_bytes& burst,
       if (raw_field bytes{wire::ReplicaAnswer::kBytesFieldNumber, {}};
           parse(message, answer_, bytes)) {
         auto answer = from_wire(answer_);
-        answer.bytes = burst.slice(bytes.bytes);
+        if (answer.bytes.empty())
+          answer.bytes = response_in(burst, bytes.bytes);
         charge(answer);
         auto id = answer.id;
         complete(id, std::move(answer));
@@ -328,7 +349,7 @@ void peer_channel::charge(replica_answer& answer) {
                        "(limits.answers-mb); try again later");
 }
 
-void peer_channel::complete(uint64_t correlation, replica_answer answer) {
+void peer_channel::complete(uint64_t correlation, replica_answer&& answer) {
   // Unknown IDs belong to requests that have expired.
   if (auto request = outstanding_.take(correlation)) {
     credit_.closed();

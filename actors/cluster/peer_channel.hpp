@@ -11,6 +11,7 @@
 #include "covey/core/flow/credit_window.hpp"
 #include "covey/core/flow/link_heartbeat.hpp"
 #include "covey/messages/burst.hpp"
+#include "covey/messages/worker_proxy.hpp"
 
 #include <functional>
 #include <string>
@@ -87,13 +88,15 @@ private:
   }
   void append_request(const replica_op& op, uint64_t correlation);
   void append_ping();
-  void send_batch(std::string bytes, uint32_t frames);
+  /// Sends `bytes` and `more_bytes` as one batch, and leaves `bytes` empty.
+  void send_batch(std::string& bytes, uint32_t frames,
+                  std::string_view more_bytes = {});
   void receive_frame(const core::shared_bytes& burst, frame_kind kind,
                      std::string_view message);
   void receive_heartbeat(frame_kind kind, std::string_view message);
   /// Refuses a response that this node has no memory for.
   void charge(replica_answer& answer);
-  void complete(uint64_t correlation, replica_answer answer);
+  void complete(uint64_t correlation, replica_answer&& answer);
 
   channel_owner self_;
   peer_link_config config_;
@@ -101,6 +104,8 @@ private:
   view_ptr view_;
   frame_handler on_frame_;
   channel_session session_;
+  /// Of `session_.remote`; null in a system without workers.
+  const worker_proxy* proxy_ = nullptr;
   core::credit_window credit_;
   core::clock_offset clock_;
   core::link_heartbeat heartbeat_;

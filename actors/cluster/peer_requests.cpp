@@ -23,7 +23,10 @@ peer_requests::add_replica_request(const core::shared_bytes& burst,
   if (!parse(message, request_, record))
     return std::nullopt;
   replica_op op;
-  if (!from_wire(request_, burst.slice(record.bytes), op))
+  auto is_valid = request_.record().empty()
+                    ? from_wire(request_, burst.slice(record.bytes), op)
+                    : from_wire(request_, op);
+  if (!is_valid)
     return request_.id();
   if (auto* transfer = op.find<record_transfer>())
     for (const auto& near : std::exchange(transfer->hand_on, {})) {

@@ -1,6 +1,7 @@
 #include "covey/actors/consensus/client_translation.hpp"
 
 #include "covey/actors/node/operation_slot.hpp"
+#include "covey/core/base/spare_batches.hpp"
 #include "covey/core/mergeable/visible_entries.hpp"
 #include "covey/core/types/procedure_table.hpp"
 
@@ -108,13 +109,13 @@ operation_of(client_op& op, uint64_t date_ms,
     form = result_form::transaction;
     steps = std::move(transact->body);
   } else if (const auto* put = op.find<client_put>()) {
-    steps.steps.push_back({put->tombstone ? step_kind::remove : step_kind::put,
-                           op.key.str(), put->value.str(),
-                           ttl_of(*put, date_ms),
-                           put->has_absolute_expiry ? put->expires_at_ms : 0});
+    add_to_batch(steps.steps,
+                 {put->tombstone ? step_kind::remove : step_kind::put,
+                  op.key.str(), put->value.str(), ttl_of(*put, date_ms),
+                  put->has_absolute_expiry ? put->expires_at_ms : 0});
   } else {
     form = result_form::value;
-    steps.steps.push_back({step_kind::get, op.key.str()});
+    add_to_batch(steps.steps, {step_kind::get, op.key.str()});
   }
   return steps;
 }
@@ -179,6 +180,7 @@ bool read_answer(core::shared_result& x, result_form form, client_answer& out) {
       if (!result || result->steps.size() != 1)
         return false;
       out.written = result->steps.front().version;
+      out.values = spare_batch<std::string>();
       if (result->steps.front().value)
         add_value(result->steps.front(), out);
       out.outcome = std::move(result);
@@ -257,6 +259,8 @@ translate(client_op& op, const core::keyspace& ks, uint64_t date_ms,
   result.request.writes = write != nullptr;
   if (const auto* encoded = op.find<partition_operation>()) {
     result.request.item.operation = encoded->operation;
+    // The clients of ports have no deadline of their own.
+    result.request.is_patient = true;
     return result;
   }
   const auto* scan = op.find<client_scan>();
@@ -281,6 +285,9 @@ translate(client_op& op, const core::keyspace& ks, uint64_t date_ms,
   }
   result.request.item.operation
     = core::encode_operation(std::get<core::operation>(operation));
+  if (auto* x
+      = std::get_if<core::transaction>(&std::get<core::operation>(operation)))
+    recycle(x->steps);
   return result;
 }
 

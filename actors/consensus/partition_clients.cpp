@@ -22,7 +22,7 @@ uint64_t bytes_of_answer(const client_answer& x) {
 
 } // namespace
 
-void partition_clients::respond(const open_request& to, client_answer x) {
+void partition_clients::respond(const open_request& to, client_answer&& x) {
   x.id = to.id;
   x.verb = to.verb;
   x.needed = to.needed;
@@ -32,7 +32,7 @@ void partition_clients::respond(const open_request& to, client_answer x) {
   responses.add(to.from, std::move(x));
 }
 
-void partition_clients::add(const client_asker_actor& from, client_op op,
+void partition_clients::add(const client_asker_actor& from, client_op&& op,
                             const core::cluster_view& view, uint64_t now_ms) {
   open_request request{from, op.id, op.verb()};
   auto refuse = [&](errc code, const char* text, bool maybe_written = false) {

@@ -27,7 +27,7 @@ public:
       submit_(std::move(submit)) {}
 
   /// `now_ms` is on the router's clock.
-  void add(const client_asker_actor& from, client_op op,
+  void add(const client_asker_actor& from, client_op&& op,
            const core::cluster_view& view, uint64_t now_ms);
   /// Submits or fails the requests that wait for their keyspace to be founded,
   /// or for a newer view.
@@ -53,7 +53,7 @@ private:
     client_op op;
   };
 
-  void respond(const open_request& to, client_answer x);
+  void respond(const open_request& to, client_answer&& x);
 
   node_context_ptr node_;
   uint64_t max_retry_age_us_;

@@ -15,11 +15,25 @@ constexpr auto proposal_timeout = std::chrono::seconds{10};
 /// After a turn this long, other actors and the sockets get time first.
 constexpr auto yield_delay = std::chrono::milliseconds{1};
 
+uint64_t read_us(const caf::actor_clock& clock) {
+  return static_cast<uint64_t>(clock.now().time_since_epoch()
+                               / std::chrono::microseconds{1});
+}
+
+bool are_all_upgraded(const core::cluster_view& view,
+                      const node_context& node) {
+  for (core::member_index m = 0; m < view.members(); ++m)
+    if (m != node.self && view.at(m).state != core::member_state::removed
+        && node.cluster.peers[m].epoch_format
+             < core::string_pieces_epoch_format)
+      return false;
+  return true;
+}
+
 } // namespace
 
 uint64_t partition_host_state::now_us() const {
-  return static_cast<uint64_t>(self_->clock().now().time_since_epoch()
-                               / std::chrono::microseconds{1});
+  return read_us(self_->clock());
 }
 
 node_conditions partition_host_state::conditions() const {
@@ -30,6 +44,8 @@ node_conditions partition_host_state::conditions() const {
   result.clock_doubt_ms = clock_doubt_ms(*node_);
   result.disk_full = node_->disk.full;
   result.reserve_is_low = config_.engine->reserve_is_low();
+  result.rows_are_cached = config_.engine->partition_tables_are_cached();
+  result.is_upgraded = is_upgraded_;
   result.vouches_for_clock = [node = node_.get()](core::member_index m) {
     return node->cluster.clocks.vouches(m, node->self);
   };
@@ -40,6 +56,7 @@ void partition_host_state::adopt(view_ptr next) {
   if (next->at(node_->self).voter != view_->at(node_->self).voter)
     partitions_->stop_replicas();
   view_ = std::move(next);
+  is_upgraded_ = are_all_upgraded(*view_, *node_);
   has_partitions_
     = core::format_of(view_->epoch()) >= core::linearizable_epoch_format;
   for (auto m : view_->renewed()) {
@@ -150,6 +167,8 @@ void partition_host_state::publish() {
   if (replicas != nullptr) {
     auto activity = replicas->take_activity();
     worker.counters.raft_elections += activity.elections;
+    worker.counters.raft_long_operations += activity.long_operations;
+    worker.counters.raft_slowed_ticks += activity.slowed_ticks;
     worker.counters.raft_snapshot_bytes += activity.snapshot_bytes;
     auto epoch = view_->id().number;
     auto& configured = node_->cluster.moves.configured;
@@ -203,6 +222,7 @@ void partition_host_state::tick() {
   supervise_replicas();
   if (!has_partitions_ && partitions_->replicas() == nullptr)
     return;
+  is_upgraded_ = are_all_upgraded(*view_, *node_);
   propose_changes();
   clients_->retry_waiting(*view_, now_ms);
   partitions_->tick(conditions());
@@ -216,6 +236,21 @@ void partition_host_state::schedule_turn() {
   });
 }
 
+void partition_host_state::dispatch_jobs() {
+  while (auto next = helpers_->next())
+    self_->request(next->helper, caf::infinite, std::move(next->job))
+      .then(
+        [this, helper = next->helper](uint64_t id) {
+          helpers_->release(helper);
+          partitions_->job_done(id);
+          schedule_turn();
+        },
+        // The job is lost, so the supervisor must load the replicas again.
+        [this](caf::error& why) {
+          self_->quit(std::move(why));
+        });
+}
+
 void partition_host_state::run_turn() {
   // Nothing may leave a disk that has just come into doubt.
   supervise_replicas();
@@ -224,6 +259,9 @@ void partition_host_state::run_turn() {
   if (out.flush != 0)
     self_->send(flusher_, flush_atom::value,
                 node_->shards + node_->worker.index, out.flush);
+  for (auto& job : out.jobs)
+    helpers_->add(std::move(job));
+  dispatch_jobs();
   for (auto& [peer, bytes] : out.frames)
     if (auto link = links_.find(peer); link != links_.end())
       self_->send(link->second, partition_frame{peer, std::move(bytes)});
@@ -331,8 +369,9 @@ partition_host_actor::behavior_type partition_host_state::start(
   config_.partitions.survey = node->cluster.partition_hosts.survey;
   auto& execution = replicas.execution;
   execution.procedures = node->procedures;
-  execution.now_us = [this] {
-    return now_us();
+  // Helpers call it too, and may outlive this actor.
+  execution.now_us = [&clock = self_->clock()] {
+    return read_us(clock);
   };
   if (is_planted(config.planted, planted_bug::keep_effects_at_limit))
     execution.planted = core::raft::planted_bug::keep_effects_at_limit;
@@ -351,6 +390,13 @@ partition_host_actor::behavior_type partition_host_state::start(
                                 ++node->cluster.partition_hosts.last_batch};
     },
     random_());
+  helpers_.emplace([this] {
+    auto helper = config_.start_helper();
+    self_->attach_functor([helper] {
+      caf::anon_send_exit(helper, caf::exit_reason::kill);
+    });
+    return helper;
+  });
   clients_.emplace(
     node, execution.request_retention_ms * 1000 / 2,
     [this](const core::partition_id& partition, core::routed_request x) {
@@ -361,13 +407,10 @@ partition_host_actor::behavior_type partition_host_state::start(
 }
 
 partition_host_actor::behavior_type
-partition_host(movable_pointer<partition_host_actor, partition_host_state> self,
+partition_host(loop_pointer<partition_host_actor, partition_host_state> self,
                const partition_host_config& config,
                const node_context_ptr& node, const flusher_actor& flusher,
                const epoch_keeper_actor& keeper) {
-  self->may_block = [engine = config.engine] {
-    return !engine->partition_tables_are_cached();
-  };
   return self->state.start(config, node, flusher, keeper);
 }
 

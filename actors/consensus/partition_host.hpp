@@ -3,10 +3,11 @@
 #pragma once
 
 #include "covey/actors/consensus/partition_clients.hpp"
+#include "covey/actors/consensus/partition_helper.hpp"
 #include "covey/actors/consensus/partition_node.hpp"
 #include "covey/actors/consensus/voter_identity.hpp"
-#include "covey/actors/node/movable_actor.hpp"
 #include "covey/actors/node/planted_bug.hpp"
+#include "covey/messages/loop_actor.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
@@ -16,7 +17,9 @@ namespace covey {
 struct partition_host_config {
   /// Outlives the actor.
   storage::engine* engine = nullptr;
-  /// The actor supplies the clock, the share and the budget.
+  /// Spawns a `partition_helper`. It exits with the host.
+  std::function<partition_helper_actor()> start_helper;
+  /// The actor supplies the monotonic clock, the share and the budget.
   partition_node_options partitions;
   /// Ticks that arrive sooner after the last one were queued behind a stall of
   /// this node, and say nothing about its peers.
@@ -58,6 +61,7 @@ private:
   void publish();
   void schedule_turn();
   void run_turn();
+  void dispatch_jobs();
 
   partition_host_actor::pointer self_;
   partition_host_config config_;
@@ -74,6 +78,7 @@ private:
   // Constructed by `start`.
   std::optional<partition_node> partitions_;
   std::optional<partition_clients> clients_;
+  std::optional<helper_pool> helpers_;
   std::map<core::member_index, partition_link_actor> links_;
   /// Monotonic times, in milliseconds.
   struct {
@@ -87,15 +92,15 @@ private:
   } times_;
   /// `core::format_of` says that the epoch has, or has had, partitions.
   bool has_partitions_ = false;
+  bool is_upgraded_ = false;
   bool is_proposing_ = false;
   bool turn_scheduled_ = false;
   caf::typed_response_promise<bool> drained_;
 };
 
-/// Spawn with `sys.spawn(partition_host, config, node, flusher, keeper)`. It
-/// leaves the event loop while reading its tables may wait for the disk.
+/// Spawn with `sys.spawn(partition_host, config, node, flusher, keeper)`.
 partition_host_actor::behavior_type
-partition_host(movable_pointer<partition_host_actor, partition_host_state> self,
+partition_host(loop_pointer<partition_host_actor, partition_host_state> self,
                const partition_host_config& config,
                const node_context_ptr& node, const flusher_actor& flusher,
                const epoch_keeper_actor& keeper);

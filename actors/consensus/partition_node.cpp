@@ -2,10 +2,13 @@
 
 #include "covey/core/base/check.hpp"
 #include "covey/core/base/spare_batches.hpp"
+#include "covey/core/consensus/shared_sources.hpp"
 
 namespace covey {
 
 namespace {
+
+constexpr uint64_t max_stall_ms = 10'000;
 
 template <class Item>
 bool are_all_in(const core::host_share& share, const std::vector<Item>& items) {
@@ -46,7 +49,7 @@ partition_node::holders(const core::partition_id& id) const {
 }
 
 void partition_node::start_replicas() {
-  replicas_.emplace(engine_, options_.replicas, view_, self_, random_());
+  replicas_.emplace(engine_, jobs_, options_.replicas, view_, self_, random_());
   life_ = random_() | 1;
   requested_flush_ = replicas_->store().sequence();
   peers_are_stale_ = true;
@@ -55,6 +58,7 @@ void partition_node::start_replicas() {
 void partition_node::stop_replicas() {
   if (!replicas_)
     return;
+  jobs_.forget_all();
   replicas_.reset();
   life_ = 0;
   router_.peer_lost(self_, {}, now_ms());
@@ -86,17 +90,24 @@ void partition_node::submit(const core::partition_id& partition,
 
 void partition_node::take_response(core::member_index from,
                                    const core::batch_response& x) {
-  if (x.what != core::batch_response::kind::leader_report || x.results.empty())
-    router_.on_response(from, x, now_ms());
-  else if (auto epoch = core::decode_logged_epoch(x.results.view()))
+  auto results = x.results.view();
+  if (x.what != core::batch_response::kind::leader_report || results.empty())
+    return router_.on_response(from, x, now_ms());
+  if (results == core::notice::large_entry)
+    stall_until_ms_ = std::max(
+      stall_until_ms_, now_ms() + std::min(x.number.sequence, max_stall_ms));
+  if (results == core::notice::large_entry || results == core::notice::busy)
+    router_.on_busy(x.partition, now_ms());
+  else if (auto epoch = core::decode_logged_epoch(results))
     options_.survey->note_logged(x.partition, *epoch);
 }
 
 void partition_node::send_batch(core::member_index to, core::batch x) {
   if (to == self_)
-    take_batch(self_, std::move(x));
-  else
-    add_to_batch(frames_[to].batches, std::move(x));
+    return take_batch(self_, std::move(x));
+  if (is_upgraded_)
+    core::share_sources(x.items);
+  add_to_batch(frames_[to].batches, std::move(x));
 }
 
 void partition_node::query_settings() {
@@ -164,18 +175,25 @@ void partition_node::disconnected(core::member_index peer) {
   peer_lost({peer, {}});
 }
 
+void partition_node::job_done(uint64_t id) {
+  jobs_.finish(id);
+  if (replicas_)
+    replicas_->resume();
+}
+
 void partition_node::tick(const node_conditions& now) {
+  auto excuses_silence = now_ms() < stall_until_ms_;
   for (auto i = frames_.begin(); i != frames_.end();)
     i = is_empty(i->second) ? frames_.erase(i) : std::next(i);
   router_.tick(now_ms());
   query_settings();
   // A host that shares no group with this one may just have nothing to say.
-  for (const auto& peer : monitor_.tick())
+  for (const auto& peer : monitor_.tick(excuses_silence))
     if (peers_.count(peer.member) != 0)
       peer_lost(peer);
   if (!replicas_)
     return;
-  replicas_->tick(now, monitor_);
+  replicas_->tick(now, monitor_, excuses_silence);
   if (!monitor_.is_heartbeat_due())
     return;
   if (std::exchange(peers_are_stale_, false))
@@ -209,6 +227,7 @@ void partition_node::run_replicas(const node_conditions& now, output& out) {
 
 partition_node::output partition_node::run_turn(const node_conditions& now) {
   output out;
+  is_upgraded_ = now.is_upgraded;
   auto send_batches = [this] {
     auto batches = router_.take_batches(now_ms());
     for (auto& [to, batch] : batches)
@@ -223,6 +242,7 @@ partition_node::output partition_node::run_turn(const node_conditions& now) {
     stop_replicas();
   }
   send_batches();
+  out.jobs = jobs_.take();
   out.completions = router_.take_completions();
   core::frame_header header{life_, view_->id().number, options_.replicas.share};
   for (auto to : std::exchange(heartbeats_, {}))

@@ -26,6 +26,8 @@ public:
     /// Encoded `core::host_frame`s.
     std::vector<std::pair<core::member_index, core::shared_bytes>> frames;
     std::vector<core::routed_completion> completions;
+    /// Run each on another thread, and then call `job_done`.
+    std::vector<partition_job> jobs;
     /// As in `turn_output`.
     std::vector<core::partition_id> exhausted;
     /// Not 0: call `flushed` with it once the engine has been synced.
@@ -60,6 +62,7 @@ public:
   void disconnected(core::member_index peer);
   void tick(const node_conditions& now);
   void flushed(uint64_t sequence);
+  void job_done(uint64_t id);
 
   output run_turn(const node_conditions& now);
   /// If so, `run_turn` must be called again soon.
@@ -88,7 +91,11 @@ private:
   std::mt19937_64 random_;
   core::batch_router router_;
   core::host_monitor monitor_;
+  job_queue jobs_;
   std::optional<replica_set> replicas_;
+  /// Until then, a large entry may stall this host and its peers.
+  uint64_t stall_until_ms_ = 0;
+  bool is_upgraded_ = false;
   uint64_t life_ = 0;
   uint64_t requested_flush_ = 0;
   /// Who gets heartbeats, and whether that may be out of date.

@@ -1,5 +1,8 @@
 #include "covey/actors/consensus/partition_store.hpp"
 
+#include "covey/actors/consensus/partition_keys.hpp"
+#include "covey/actors/consensus/replica_rows.hpp"
+#include "covey/core/types/row_format.hpp"
 #include "covey/storage/layout.hpp"
 
 #include <utility>
@@ -9,30 +12,13 @@ namespace covey {
 namespace {
 
 constexpr auto raft_log = storage::partition_log_table;
-constexpr auto raft_rows = storage::partition_rows_table;
 
-// DO NOT CHANGE: the first bytes of the keys in the log table.
-constexpr char state_tag = 'p';
-constexpr char entry_tag = 'l';
-constexpr char garbage_tag = 'g';
-constexpr uint8_t state_format = 1;
+// DO NOT CHANGE: the first byte of a state. Release 0.3 refuses the second.
+constexpr uint8_t state_with_all_rows = 1;
+constexpr uint8_t state_with_unwritten_rows = 2;
 
 constexpr size_t max_entry_header_bytes = 32;
 constexpr size_t max_kept_buffer_bytes = 256 << 10;
-constexpr size_t max_page_rows = 4096;
-constexpr size_t max_collected_rows = 2000;
-
-std::string space_key(char tag, uint32_t space) {
-  std::string result(1, tag);
-  core::byte_writer{result}.u32(space);
-  return result;
-}
-
-std::string entry_key(uint32_t space, uint64_t index) {
-  auto result = space_key(entry_tag, space);
-  core::byte_writer{result}.u64(index);
-  return result;
-}
 
 std::string encode_partition_id(const core::partition_id& id) {
   std::string result;
@@ -49,37 +35,21 @@ core::partition_id decode_partition_id(std::string_view bytes) {
 }
 
 std::string state_key(const core::partition_id& id) {
-  return state_tag + encode_partition_id(id);
+  return partition_key::state_tag + encode_partition_id(id);
 }
 
 } // namespace
 
-std::optional<std::string_view>
-partition_store::rows::get(std::string_view key) {
-  std::string_view value;
-  auto result
-    = store_.session_->get(raft_rows, store_.key_in(space_, key), value);
-  if (result == storage::status::ok)
-    return value;
-  if (result != storage::status::not_found)
-    store_.check(result);
-  return std::nullopt;
-}
-
-void partition_store::rows::scan(std::string_view from, std::string_view to,
-                                 const core::row_visitor& visit) {
-  std::string first{store_.key_in(space_, from)};
-  store_.scan(raft_rows, first, std::string{store_.key_in(space_, to)},
-              [&](std::string_view key, std::string_view value) {
-                return visit(key.substr(sizeof(space_)), value);
-              });
-}
-
 partition_store::partition_store(storage::engine& engine,
-                                 core::host_share share)
-  : engine_(engine), share_(share) {
+                                 core::host_share share,
+                                 const applied_rows_options& options)
+  : engine_(engine), share_(share), rows_(options) {
   check(engine.add_partition_tables());
   session_ = engine.open_session();
+}
+
+partition_store::~partition_store() {
+  fence_->close();
 }
 
 void partition_store::check(storage::status result) {
@@ -93,17 +63,10 @@ bool partition_store::require(bool is_valid) {
   return is_valid;
 }
 
-std::string_view partition_store::key_in(uint32_t space, std::string_view key) {
-  key_.clear();
-  core::byte_writer{key_}.u32(space);
-  return key_.append(key);
-}
-
-void partition_store::scan(storage::table_id table, std::string_view from,
-                           std::string_view to,
-                           const core::row_visitor& visit) {
+void partition_store::scan_log(std::string_view from, std::string_view to,
+                               const core::row_visitor& visit) {
   if (!failed())
-    check(session_->scan(table, from, to, visit));
+    check(session_->scan(raft_log, from, to, visit));
 }
 
 void partition_store::load_sequence() {
@@ -124,47 +87,67 @@ void partition_store::load_sequence() {
 
 std::vector<partition_store::stored_replica> partition_store::load_states() {
   std::vector<stored_replica> result;
-  std::string prefix{state_tag};
-  scan(raft_log, prefix, core::prefix_end(prefix),
-       [&](std::string_view key, std::string_view value) {
-         stored_replica x;
-         x.id = decode_partition_id(key.substr(1));
-         core::byte_reader in{value};
-         auto format = in.u8();
-         x.space = in.u32();
-         last_space_ = std::max(last_space_, x.space);
-         auto is_valid
-           = format == state_format && core::raft::read_state(in, x.state);
-         if (share_.has(x.id))
-           result.push_back(std::move(x));
-         return require(is_valid);
-       });
+  std::string prefix{partition_key::state_tag};
+  scan_log(prefix, core::prefix_end(prefix),
+           [&](std::string_view key, std::string_view value) {
+             stored_replica x;
+             x.id = decode_partition_id(key.substr(1));
+             core::byte_reader in{value};
+             auto format = in.u8();
+             x.space = in.u32();
+             last_space_ = std::max(last_space_, x.space);
+             auto is_valid = (format == state_with_all_rows
+                              || format == state_with_unwritten_rows)
+                             && core::raft::read_state(in, x.state);
+             auto written
+               = format == state_with_all_rows ? x.state.applied : in.varint();
+             if (share_.has(x.id)) {
+               copies_[x.space] = {x.id, x.state, {}};
+               rows_.ledger().reset(x.space, written);
+               rows_.ledger().released(x.space, x.state.base.index);
+               result.push_back(std::move(x));
+             }
+             return require(is_valid && in.ok());
+           });
   return result;
 }
 
 void partition_store::load_garbage() {
-  std::string prefix{garbage_tag};
-  scan(raft_log, prefix, core::prefix_end(prefix),
-       [this](std::string_view key, std::string_view value) {
-         auto space = core::byte_reader{key.substr(1)}.u32();
-         last_space_ = std::max(last_space_, space);
-         if (share_.has(decode_partition_id(value)))
-           garbage_.push_back(space);
-         return true;
-       });
+  std::string prefix{partition_key::garbage_tag};
+  scan_log(prefix, core::prefix_end(prefix),
+           [this](std::string_view key, std::string_view value) {
+             auto space = core::byte_reader{key.substr(1)}.u32();
+             last_space_ = std::max(last_space_, space);
+             if (share_.has(decode_partition_id(value)))
+               rows_.discard(space);
+             return true;
+           });
 }
 
 void partition_store::load_entries(stored_replica& x) {
-  auto last = x.state.base.index;
-  scan(raft_log, entry_key(x.space, last + 1), entry_key(x.space, UINT64_MAX),
-       [&](std::string_view, std::string_view value) {
-         core::shared_bytes buffer{std::string{value}};
-         core::byte_reader in{buffer.view()};
-         auto& entry = x.entries.emplace_back();
-         return require(core::raft::read_entry(in, buffer, entry)
-                        && entry.index == ++last);
-       });
-  require(x.state.applied >= x.state.base.index && x.state.applied <= last);
+  // Raft discards what an unfinished snapshot has left.
+  if (x.state.missing || failed())
+    return;
+  // The table may have any of the later effects. Repeating them is harmless.
+  auto written = rows_.ledger().written(x.space);
+  auto last = std::min(written, x.state.base.index);
+  scan_log(partition_key::entry(x.space, last + 1),
+           partition_key::entry(x.space, UINT64_MAX),
+           [&](std::string_view, std::string_view value) {
+             core::shared_bytes buffer{std::string{value}};
+             core::byte_reader in{buffer.view()};
+             core::raft::entry entry;
+             if (!require(core::raft::read_entry(in, buffer, entry)
+                          && entry.index == ++last))
+               return false;
+             if (last > written && last <= x.state.applied)
+               apply(x.space, entry, {});
+             if (last > x.state.base.index)
+               x.entries.push_back(std::move(entry));
+             return true;
+           });
+  require(x.state.applied >= std::max(written, x.state.base.index)
+          && x.state.applied <= last);
 }
 
 std::vector<partition_store::stored_replica> partition_store::load() {
@@ -175,13 +158,47 @@ std::vector<partition_store::stored_replica> partition_store::load() {
   load_garbage();
   for (auto& x : result)
     load_entries(x);
+  rows_.commit();
   return result;
 }
 
-uint32_t partition_store::new_space() {
+void partition_store::load_settings(job_queue& jobs) {
+  struct findings {
+    std::map<uint32_t, core::partition_settings> settings;
+    storage::status failure = storage::status::ok;
+  };
+  auto found = std::make_shared<findings>();
+  auto read = [found, spaces = rows_.ledger().spaces(),
+               view = rows_.view()](storage::session& table) {
+    for (auto space : spaces) {
+      replica_rows stored{space};
+      stored.open(table, view);
+      found->settings[space] = core::read_settings(stored);
+      if (stored.failed())
+        found->failure = stored.failure();
+    }
+  };
+  auto adopt = [this, found] {
+    check(found->failure);
+    // Newer settings may have been applied meanwhile.
+    for (const auto& [space, settings] : found->settings)
+      if (auto x = copies_.find(space);
+          x != copies_.end() && x->second.settings.epoch < settings.epoch)
+        x->second.settings = settings;
+    knows_settings_ = true;
+  };
+  if (!engine_.partition_tables_are_cached())
+    return jobs.add({0, false, std::move(read)}, std::move(adopt));
+  read(*session_);
+  adopt();
+}
+
+uint32_t partition_store::new_space(const core::partition_id& id) {
   ++last_space_;
   while (last_space_ % share_.workers != share_.worker)
     ++last_space_;
+  copies_[last_space_].id = id;
+  rows_.ledger().reset(last_space_, 0);
   return last_space_;
 }
 
@@ -206,58 +223,97 @@ void partition_store::put(storage::table_id table, std::string_view key,
                 : session_->remove(table, key));
 }
 
-void partition_store::apply(uint32_t space, std::string_view effects,
+void partition_store::put_state(uint32_t space) {
+  const auto& [id, state, settings] = copies_.at(space);
+  auto written = rows_.ledger().written(space);
+  auto has_all_rows = written >= state.applied;
+  value_.clear();
+  core::byte_writer out{value_};
+  out.u8(has_all_rows ? state_with_all_rows : state_with_unwritten_rows);
+  out.u32(space);
+  core::raft::write_state(out, state);
+  if (!has_all_rows)
+    out.varint(written);
+  put(raft_log, state_key(id), value_);
+}
+
+void partition_store::put_entry(uint32_t space, const core::raft::entry& x) {
+  value_.clear();
+  value_.reserve(x.effects.size() + max_entry_header_bytes);
+  core::byte_writer out{value_};
+  core::raft::write_entry(out, x);
+  put(raft_log, partition_key::entry(space, x.index), value_);
+  if (value_.capacity() > max_kept_buffer_bytes)
+    std::string{}.swap(value_);
+}
+
+void partition_store::note_settings(uint32_t space, std::string_view effects) {
+  core::for_each_effect(effects, [&](std::string_view key, auto value) {
+    if (key == core::row_key::settings)
+      copies_.at(space).settings = core::decode_settings(value.value_or(""));
+  });
+}
+
+void partition_store::apply(uint32_t space, const core::raft::entry& x,
                             std::string_view end) {
-  auto is_valid = core::for_each_effect(
-    effects, [&](std::string_view key, std::optional<std::string_view> value) {
-      if (end.empty() || key < end)
-        put(raft_rows, key_in(space, key), value);
-    });
-  require(is_valid);
+  require(rows_.apply(space, x.effects.view(), end));
+  rows_.ledger().applied(space, x.index);
+  if (x.effects.size() <= core::max_settings_effects_bytes)
+    note_settings(space, x.effects.view());
 }
 
-void partition_store::discard(const core::partition_id& id, uint32_t space) {
-  put(raft_log, space_key(garbage_tag, space), encode_partition_id(id));
-  garbage_.push_back(space);
+void partition_store::put_snapshot_step(uint32_t space,
+                                        const core::raft::snapshot_step& step) {
+  if (step.cursor.empty())
+    rows_.ledger().reset(space, step.to.index);
+  // These change scattered rows, so they take the way of all other entries. The
+  // page lies beyond all rows of the space, so writing it reads nothing.
+  for (const auto& entry : step.entries) {
+    put_entry(space, entry);
+    apply(space, entry, step.cursor);
+  }
+  require(core::for_each_effect(
+    step.page.view(), [&](std::string_view key, auto value) {
+      put(storage::partition_rows_table, partition_key::row(space, key, key_),
+          value);
+    }));
+  note_settings(space, step.page.view());
+  rows_.ledger().released(space, step.to.index);
 }
 
-void partition_store::write(const core::partition_id& id, uint32_t& space,
-                            const core::raft::output& out) {
+void partition_store::discard(uint32_t space) {
+  put(raft_log, partition_key::tagged(partition_key::garbage_tag, space),
+      encode_partition_id(copies_.at(space).id));
+  copies_.erase(space);
+  rows_.discard(space);
+}
+
+void partition_store::write(uint32_t& space, const core::raft::output& out) {
   if (out.copy.discard)
-    discard(id, std::exchange(space, new_space()));
-  for (const auto& step : out.copy.steps) {
-    for (const auto& entry : step.entries)
-      apply(space, entry.effects.view(), step.cursor);
-    apply(space, step.page.view(), {});
-  }
+    discard(std::exchange(space, new_space(copies_.at(space).id)));
+  for (const auto& step : out.copy.steps)
+    put_snapshot_step(space, step);
+  // Trimmed entries stay until they are written out.
   for (auto [first, last] : out.erased)
-    for (auto index = first; index <= last; ++index)
-      put(raft_log, entry_key(space, index), std::nullopt);
-  auto& bytes = row_buffer_;
-  core::byte_writer writer{bytes};
-  for (const auto& entry : out.appended) {
-    bytes.clear();
-    bytes.reserve(entry.effects.size() + max_entry_header_bytes);
-    core::raft::write_entry(writer, entry);
-    put(raft_log, entry_key(space, entry.index), bytes);
-  }
+    if (!out.state || last > out.state->base.index)
+      for (auto index = first; index <= last; ++index)
+        put(raft_log, partition_key::entry(space, index), std::nullopt);
+  for (const auto& entry : out.appended)
+    put_entry(space, entry);
   for (const auto& entry : out.committed)
-    apply(space, entry.effects.view(), {});
+    apply(space, entry, {});
   if (out.state) {
-    bytes.clear();
-    writer.u8(state_format);
-    writer.u32(space);
-    core::raft::write_state(writer, *out.state);
-    put(raft_log, state_key(id), bytes);
+    copies_.at(space).state = *out.state;
+    if (!out.state->missing)
+      rows_.ledger().released(space, out.state->base.index);
+    put_state(space);
   }
-  if (bytes.capacity() > max_kept_buffer_bytes)
-    std::string{}.swap(bytes);
   needs_flush_ = needs_flush_ || out.write != 0;
 }
 
-void partition_store::remove(const core::partition_id& id, uint32_t space) {
-  put(raft_log, state_key(id), std::nullopt);
-  discard(id, space);
+void partition_store::remove(uint32_t space) {
+  put(raft_log, state_key(copies_.at(space).id), std::nullopt);
+  discard(space);
 }
 
 void partition_store::commit() {
@@ -270,50 +326,56 @@ void partition_store::commit() {
     session_->rollback();
   else
     check(session_->commit());
+  rows_.commit();
   sequence_ += counts && !failed() ? 1 : 0;
 }
 
-void partition_store::fill_page(uint32_t space,
-                                core::raft::snapshot_step& step) {
-  std::string page;
-  size_t count = 0;
-  rows{*this, space}.scan(
-    step.cursor, "\xff", [&](std::string_view key, std::string_view value) {
-      if (page.size() >= page_bytes || ++count > max_page_rows) {
-        step.next_cursor = key;
-        return false;
-      }
-      core::append_effect(page, key, value);
-      return true;
-    });
-  step.page = std::move(page);
+void partition_store::schedule_upkeep(job_queue& jobs) {
+  auto step = failed() ? nullptr : rows_.next_step();
+  if (!step)
+    return;
+  auto run = [step, fence = fence_](storage::session& tables) {
+    step->run(tables, *fence);
+  };
+  jobs.add({0, true, std::move(run)}, [this, step, &jobs] {
+    // The log has the rows, so reads go on while the step waits for space.
+    if (step->outcome != storage::status::disk_full)
+      check(step->outcome);
+    if (failed())
+      return;
+    for (auto space : rows_.finish(*step))
+      put_state(space);
+    commit();
+    schedule_upkeep(jobs);
+  });
 }
 
-void partition_store::collect_garbage() {
-  std::vector<std::pair<storage::table_id, std::string>> doomed;
-  while (!garbage_.empty() && doomed.size() < max_collected_rows) {
-    auto space = garbage_.front();
-    for (auto table : {raft_log, raft_rows}) {
-      auto prefix = table == raft_log ? space_key(entry_tag, space)
-                                      : std::string{key_in(space, {})};
-      auto& cursor = garbage_cursors_[table == raft_log ? 0 : 1];
-      scan(table, std::string{std::max(prefix, cursor)},
-           core::prefix_end(prefix),
-           [&](std::string_view key, std::string_view) {
-             doomed.emplace_back(table, cursor = key);
-             return doomed.size() < max_collected_rows;
-           });
-    }
-    if (doomed.size() >= max_collected_rows)
-      break;
-    doomed.emplace_back(raft_log, space_key(garbage_tag, space));
-    garbage_.pop_front();
-    for (auto& cursor : garbage_cursors_)
-      cursor.clear();
+bool write_out_partitions(storage::engine& engine,
+                          const std::function<bool()>& has_time) {
+  // A store would create the tables, so look for their first commit.
+  std::string_view sequence;
+  if (engine.open_session()->get(storage::system_table,
+                                 storage::partition_sequence_row(), sequence)
+      == storage::status::not_found)
+    return true;
+  applied_rows_options options;
+  options.cache_bytes = 1;
+  partition_store store{engine, {}, options};
+  store.load();
+  job_queue jobs;
+  // The second pass deletes the entries that the first has written out.
+  for (int pass = 0; pass < 2; ++pass) {
+    store.rows().tick(0, true);
+    store.schedule_upkeep(jobs);
+    while (jobs.has_jobs() && has_time())
+      for (const auto& job : jobs.take()) {
+        job.run(store.session());
+        jobs.finish(job.id);
+      }
+    if (pass == 0 && !store.rows().is_written_out())
+      return false;
   }
-  for (const auto& [table, key] : doomed)
-    put(table, key, std::nullopt);
-  commit();
+  return !store.failed();
 }
 
 } // namespace covey

@@ -3,12 +3,11 @@
 
 #pragma once
 
+#include "covey/actors/consensus/applied_rows.hpp"
+#include "covey/actors/consensus/job_queue.hpp"
 #include "covey/core/consensus/batch.hpp"
+#include "covey/core/consensus/partition_settings.hpp"
 #include "covey/core/raft/node.hpp"
-#include "covey/core/types/row_layer.hpp"
-#include "covey/storage/engine.hpp"
-
-#include <deque>
 
 namespace covey {
 
@@ -31,39 +30,25 @@ public:
     std::vector<core::raft::entry> entries;
   };
 
-  /// The rows of one replica. `scan` must not be called between a write and
-  /// `commit`.
-  class rows final : public core::row_reader {
-  public:
-    rows(partition_store& store, uint32_t space)
-      : store_(store), space_(space) {}
-
-    std::optional<std::string_view> get(std::string_view key) override;
-    void scan(std::string_view from, std::string_view to,
-              const core::row_visitor& visit) override;
-    bool failed() const override {
-      return store_.failed();
-    }
-
-  private:
-    partition_store& store_;
-    uint32_t space_;
-  };
-
   /// `engine` outlives the store.
-  explicit partition_store(storage::engine& engine,
-                           core::host_share share = {});
+  explicit partition_store(storage::engine& engine, core::host_share share = {},
+                           const applied_rows_options& options = {});
+  ~partition_store();
+  partition_store(const partition_store&) = delete;
+  partition_store& operator=(const partition_store&) = delete;
 
-  /// Returns the replicas of the share. Syncs the engine first, because Raft
-  /// takes what it loads to be durable.
+  /// Returns the replicas of the share, and applies again what was not written
+  /// out. Syncs the engine first, because Raft takes what it loads to be
+  /// durable.
   std::vector<stored_replica> load();
+  /// Follows `load`. Uses a job if reading may wait for the disk.
+  void load_settings(job_queue& jobs);
   /// Returns a space that is not in use, and that no other host can choose.
-  uint32_t new_space();
+  uint32_t new_space(const core::partition_id& id);
 
   /// Adds a replica's output to the open transaction. May change `space`.
-  void write(const core::partition_id& id, uint32_t& space,
-             const core::raft::output& out);
-  void remove(const core::partition_id& id, uint32_t space);
+  void write(uint32_t& space, const core::raft::output& out);
+  void remove(uint32_t space);
   /// Ends the transaction, if one is open. If anything in it must be flushed,
   /// `sequence` rises.
   void commit();
@@ -71,11 +56,26 @@ public:
     return sequence_;
   }
 
-  /// Must not be called between a write and `commit`.
-  void fill_page(uint32_t space, core::raft::snapshot_step& step);
-  /// Deletes a bounded number of discarded rows, in a transaction of its own.
-  void collect_garbage();
+  // These must not be used between a write and `commit`.
+  applied_rows& rows() {
+    return rows_;
+  }
+  storage::session& session() {
+    return *session_;
+  }
+  bool knows_settings() const {
+    return knows_settings_;
+  }
+  /// As applied, or older until `knows_settings`. Reads no row.
+  const core::partition_settings& settings(uint32_t space) const {
+    return copies_.at(space).settings;
+  }
+  /// Adds the next step of the write-out and of deletions, if one is due. The
+  /// queue must forget it if the store is destroyed first.
+  void schedule_upkeep(job_queue& jobs);
 
+  /// Fails the store unless `result` is `ok`.
+  void check(storage::status result);
   bool failed() const {
     return failure_ != storage::status::ok;
   }
@@ -83,10 +83,13 @@ public:
     return failure_;
   }
 
-  size_t page_bytes = 256 << 10;
-
 private:
-  void check(storage::status result);
+  struct copy {
+    core::partition_id id;
+    core::raft::stored_state state;
+    core::partition_settings settings;
+  };
+
   /// Fails the store unless `is_valid`, which it returns.
   bool require(bool is_valid);
   void load_sequence();
@@ -94,15 +97,17 @@ private:
   void load_garbage();
   void load_entries(stored_replica& x);
   void put_sequence(uint64_t value);
-  void scan(storage::table_id table, std::string_view from, std::string_view to,
-            const core::row_visitor& visit);
+  void put_state(uint32_t space);
+  void put_entry(uint32_t space, const core::raft::entry& x);
+  void put_snapshot_step(uint32_t space, const core::raft::snapshot_step& step);
+  void scan_log(std::string_view from, std::string_view to,
+                const core::row_visitor& visit);
   void put(storage::table_id table, std::string_view key,
            std::optional<std::string_view> value);
   /// Skips the rows from `end` on, unless `end` is empty.
-  void apply(uint32_t space, std::string_view effects, std::string_view end);
-  void discard(const core::partition_id& id, uint32_t space);
-  /// Valid until the next call.
-  std::string_view key_in(uint32_t space, std::string_view key);
+  void apply(uint32_t space, const core::raft::entry& x, std::string_view end);
+  void note_settings(uint32_t space, std::string_view effects);
+  void discard(uint32_t space);
 
   storage::engine& engine_;
   core::host_share share_;
@@ -110,13 +115,21 @@ private:
   storage::status failure_ = storage::status::ok;
   bool in_transaction_ = false;
   bool needs_flush_ = false;
+  bool knows_settings_ = false;
   uint64_t sequence_ = 0;
   uint32_t last_space_ = 0;
-  std::deque<uint32_t> garbage_;
-  /// The first row of `garbage_.front()` that is left, in each table.
-  std::string garbage_cursors_[2];
+  std::map<uint32_t, copy> copies_;
+  applied_rows rows_;
+  std::shared_ptr<storage::upkeep_fence> fence_
+    = std::make_shared<storage::upkeep_fence>();
   std::string key_;
-  std::string row_buffer_;
+  std::string value_;
 };
+
+/// Writes all applied entries to the rows table, as release 0.3 expects them.
+/// No other store may be open. Returns false after a failure, or once
+/// `has_time` is false.
+bool write_out_partitions(storage::engine& engine,
+                          const std::function<bool()>& has_time);
 
 } // namespace covey

@@ -14,19 +14,37 @@ bool involves(const core::raft::group_state& group, core::raft::voter_id id) {
   return group.entries.config().has_voter(id) || group.wanted.includes(id);
 }
 
+std::string interrupt_result(bool has_killed) {
+  auto replies = core::reply::array({core::reply::integer(has_killed ? 1 : 0)});
+  std::string result;
+  core::byte_writer out{result};
+  core::write_result(out,
+                     {core::operation_status::ok, {}, core::encode(replies)});
+  return result;
+}
+
 } // namespace
 
-replica_set::replica_set(storage::engine& engine,
+replica_set::replica_set(storage::engine& engine, job_queue& jobs,
                          const replica_set_options& options, view_handle view,
                          core::member_index self, uint64_t seed)
   : options_(options), self_(self), voter_(core::voter_of(view->at(self))),
-    random_(seed), store_(engine, options.share),
+    random_(seed), store_(engine, options.share, options.rows),
+    services_{store_, jobs, options.execution,
+              [this](core::partition_id id, bool was_long) {
+                budget_.long_operations += was_long ? 1 : 0;
+                waiting_.insert(id);
+              },
+              [this](core::partition_id id, uint64_t ms) {
+                announce_stall(id, ms);
+              }},
     retention_(*options.budget, options.retained_bytes),
     reserve_(options.reserve_bytes / options.share.workers) {
-  store_.page_bytes = options.snapshot_page_bytes;
+  budget_.long_operations = options.long_operations;
   auto stored = store_.load();
   if (store_.failed())
     return;
+  store_.load_settings(jobs);
   for (auto& x : stored)
     add(std::move(x));
   adopt(std::move(view));
@@ -48,9 +66,8 @@ replica_set::member_of(core::raft::voter_id id) const {
 replica_set::hosted& replica_set::add(partition_store::stored_replica stored) {
   auto disk = reserve_.state_of(stored.id);
   auto& x = replicas_[stored.id];
-  x.replica = std::make_unique<partition_replica>(store_, options_.execution,
-                                                  std::move(stored), voter_,
-                                                  options_.raft, random_());
+  x.replica = std::make_unique<partition_replica>(
+    services_, std::move(stored), voter_, options_.raft, random_());
   x.replica->raft().set_retained_bytes(retention_.per_replica());
   x.replica->raft().set_disk(disk);
   if (draining_)
@@ -60,7 +77,7 @@ replica_set::hosted& replica_set::add(partition_store::stored_replica stored) {
 
 replica_set::hosted& replica_set::create(const core::partition_id& id,
                                          const core::placed_keyspace& ks) {
-  partition_store::stored_replica stored{id, store_.new_space(), {}, {}};
+  partition_store::stored_replica stored{id, store_.new_space(id), {}, {}};
   if (core::raft::contains(ks.founders, voter_)) {
     stored.state.missing.reset();
     stored.state.base.config = {ks.instance, 0, ks.founders, {}};
@@ -90,7 +107,7 @@ void replica_set::adopt(view_handle view) {
       dirty_.insert(id);
       ++i;
     } else {
-      store_.remove(id, x.replica->space());
+      store_.remove(x.replica->space());
       dirty_.erase(id);
       i = replicas_.erase(i);
     }
@@ -111,6 +128,10 @@ void replica_set::receive(core::member_index from, core::group_message x) {
   if (ks == nullptr || x.body.to != voter_ || member_of(x.body.from) != from
       || !reserve_.admits(x.partition, x.body))
     return;
+  // The leader repeats the step. Other entries are slowed down by `resume`.
+  if (const auto* step = std::get_if<core::raft::snapshot_step>(&x.body.body))
+    if (!step->entries.empty() && store_.rows().is_stopped())
+      return;
   auto i = replicas_.find(x.partition);
   auto& to = i != replicas_.end() ? i->second : create(x.partition, *ks);
   auto exhausted = reserve_.note_received(x.partition, x.body);
@@ -132,18 +153,27 @@ void replica_set::report_disk(const core::partition_id& id) {
 void replica_set::submit(core::member_index from, core::batch x) {
   using kind = core::batch_response::kind;
   auto i = replicas_.find(x.partition);
-  if (i != replicas_.end() && !x.items.empty()) {
+  auto* replica = i != replicas_.end() ? i->second.replica.get() : nullptr;
+  auto report = [&](kind what, std::string results) {
+    reports_.push_back(
+      {from, {x.partition, x.lane, x.number, what, 0, {}, std::move(results)}});
+  };
+  if (replica == nullptr) {
+    report(x.items.empty() ? kind::leader_report : kind::refused, {});
+  } else if (x.items.empty() && x.writes) {
+    // That is the query of a `settings_survey`.
+    report(kind::leader_report,
+           core::encode_logged_epoch(store_.settings(replica->space()).epoch));
+  } else if (x.items.empty()) {
+    report(kind::leader_report, {});
+    if (replica->is_busy())
+      report(kind::leader_report, std::string{core::notice::busy});
+  } else if (core::is_interrupt(x.items.front().operation.view())
+             && replica->raft().as_leader() != nullptr) {
+    report(kind::executed, interrupt_result(replica->kill_script()));
+  } else {
     dirty_.insert(x.partition);
-    i->second.replica->submit({from, view_->at(from).id, std::move(x)});
-    return;
-  }
-  auto what = x.items.empty() ? kind::leader_report : kind::refused;
-  reports_.push_back({from, {x.partition, x.lane, x.number, what, 0, {}, {}}});
-  // An empty batch of writes is the query of a `settings_survey`.
-  if (i != replicas_.end() && x.writes) {
-    partition_store::rows rows{store_, i->second.replica->space()};
-    reports_.back().second.results
-      = core::encode_logged_epoch(core::read_settings(rows).epoch);
+    replica->submit({from, view_->at(from).id, std::move(x)});
   }
 }
 
@@ -174,8 +204,8 @@ void replica_set::share_retained_bytes() {
 }
 
 void replica_set::tick(const node_conditions& now,
-                       const core::host_monitor& hosts) {
-  chores_ = chores_per_tick;
+                       const core::host_monitor& hosts, bool excuses_silence) {
+  budget_.chores = chores_per_tick;
   share_retained_bytes();
   reserve_.set_low(now.reserve_is_low);
   auto disk_has_changed = reserve_.set_full(now.disk_full);
@@ -184,10 +214,10 @@ void replica_set::tick(const node_conditions& now,
       report_disk(id);
     auto& raft = x.replica->raft();
     if (!raft.is_asleep()) {
-      raft.tick();
+      raft.tick(excuses_silence);
       dirty_.insert(id);
     } else if (raft.as_leader() != nullptr) {
-      if (x.replica->has_runnable_batch()
+      if (x.replica->has_batches()
           || x.replica->has_chores(now.date_ms, trusts_clock(x, now)))
         dirty_.insert(id);
     } else if (raft.leader_id() != 0) {
@@ -197,7 +227,10 @@ void replica_set::tick(const node_conditions& now,
         raft.peer_lost(raft.leader_id());
     }
   }
-  store_.collect_garbage();
+  // A full disk gets its space back only from the table.
+  store_.rows().tick(options_.execution.now_us(), now.disk_full || draining_);
+  resume();
+  activity_.slowed_ticks += budget_.may_write ? 0 : 1;
 }
 
 void replica_set::flushed(uint64_t sequence) {
@@ -205,10 +238,30 @@ void replica_set::flushed(uint64_t sequence) {
        unflushed_.pop_front()) {
     const auto& done = unflushed_.front();
     if (auto i = replicas_.find(done.partition); i != replicas_.end()) {
-      i->second.replica->raft().flushed(done.write);
-      dirty_.insert(done.partition);
+      i->second.withheld_write = done.write;
+      waiting_.insert(done.partition);
     }
   }
+  resume();
+}
+
+void replica_set::resume() {
+  budget_.may_write = store_.rows().may_write(options_.execution.now_us());
+  for (const auto& id : waiting_)
+    if (replicas_.count(id) != 0)
+      dirty_.insert(id);
+  waiting_.clear();
+  for (const auto& id : dirty_) {
+    auto& x = replicas_.at(id);
+    auto& raft = x.replica->raft();
+    // Late acknowledgements slow the leader down. Votes must not wait.
+    auto follows = raft.leader_id() != 0 && raft.as_leader() == nullptr;
+    if (x.withheld_write != 0 && follows && !budget_.may_write)
+      waiting_.insert(id);
+    else if (x.withheld_write != 0)
+      raft.flushed(std::exchange(x.withheld_write, 0));
+  }
+  store_.schedule_upkeep(services_.jobs);
 }
 
 void replica_set::drain() {
@@ -242,6 +295,7 @@ core::execution_context replica_set::context_for(const core::partition_id& id,
   result.first_slot = core::first_slot_of_partition(ks, id.index);
   result.end_slot = core::first_slot_of_partition(ks, id.index + 1);
   result.limits = options_.limits;
+  result.may_split_strings = options_.splits_strings && now.is_upgraded;
   return result;
 }
 
@@ -255,20 +309,66 @@ void replica_set::describe_leader(core::batch_response& x) const {
   }
 }
 
+void replica_set::send_page(uint32_t space, core::member_index to,
+                            core::group_message x) {
+  auto page = std::make_shared<std::pair<replica_rows, core::group_message>>(
+    space, std::move(x));
+  auto read
+    = [page, view = store_.rows().view(), bytes = options_.snapshot_page_bytes](
+        storage::session& session) mutable {
+        auto& [rows, message] = *page;
+        rows.open(session, std::move(view));
+        rows.fill_page(std::get<core::raft::snapshot_step>(message.body.body),
+                       bytes);
+        rows.close();
+      };
+  auto send = [this, page, space, to, hold = store_.rows().hold_write_out()] {
+    auto& [rows, message] = *page;
+    store_.check(rows.failure());
+    // The rows of a discarded copy may have been deleted during the read.
+    auto i = replicas_.find(message.partition);
+    if (i == replicas_.end() || i->second.replica->space() != space)
+      return;
+    auto bytes
+      = std::get<core::raft::snapshot_step>(message.body.body).page.size();
+    options_.budget->note_snapshot_page(bytes, options_.snapshot_bytes_per_s,
+                                        options_.execution.now_us());
+    activity_.snapshot_bytes += bytes;
+    pages_.emplace_back(to, std::move(message));
+  };
+  if (!budget_.rows_are_cached)
+    return services_.jobs.add({0, false, std::move(read)}, std::move(send));
+  read(store_.session());
+  send();
+}
+
+void replica_set::announce_stall(const core::partition_id& id, uint64_t ms) {
+  core::batch_response x{id,
+                         0,
+                         {0, ms},
+                         core::batch_response::kind::leader_report,
+                         0,
+                         {},
+                         std::string{core::notice::large_entry}};
+  reports_.emplace_back(self_, x);
+  for (const auto& [voter, stream] :
+       replicas_.at(id).replica->raft().as_leader()->replicas())
+    if (auto member = member_of(voter))
+      reports_.emplace_back(*member, x);
+}
+
 void replica_set::finish(const core::partition_id& id, hosted& x,
                          turn_output& out) {
   std::vector<core::group_message> messages;
   if (auto write = x.replica->finish(messages, out.responses); write != 0)
     unflushed_.push_back({store_.sequence(), id, write});
   for (auto& message : messages) {
-    if (auto* step
-        = std::get_if<core::raft::snapshot_step>(&message.body.body)) {
-      options_.budget->note_snapshot_page(step->page.size(),
-                                          options_.snapshot_bytes_per_s,
-                                          options_.execution.now_us());
-      activity_.snapshot_bytes += step->page.size();
-    }
-    if (auto to = member_of(message.body.to))
+    auto to = member_of(message.body.to);
+    const auto* step
+      = std::get_if<core::raft::snapshot_step>(&message.body.body);
+    if (to && step != nullptr && step->has_page)
+      send_page(x.replica->space(), *to, std::move(message));
+    else if (to)
       add_to_batch(out.messages, {*to, std::move(message)});
   }
   recycle(messages);
@@ -283,7 +383,6 @@ void replica_set::finish(const core::partition_id& id, hosted& x,
 
 turn_output replica_set::run_turn(const node_conditions& now) {
   turn_output out;
-  out.responses = std::exchange(reports_, {});
   out.exhausted = std::exchange(newly_exhausted_, {});
   std::vector<std::pair<core::partition_id, hosted*>> active;
   for (const auto& id : dirty_)
@@ -293,16 +392,17 @@ turn_output replica_set::run_turn(const node_conditions& now) {
   // No partition is always last when a turn runs out of time or chores.
   std::shuffle(active.begin(), active.end(), random_);
   auto start_us = options_.execution.now_us();
-  for (auto [id, x] : active) {
+  budget_.end_us = start_us + options_.turn_us;
+  budget_.may_write = store_.rows().may_write(start_us);
+  budget_.rows_are_cached = now.rows_are_cached;
+  for (auto [id, x] : active)
     // An unchecked clock could end a time to live early, or start it early.
-    if (x->replica->raft().as_leader() == nullptr || !trusts_clock(*x, now))
-      continue;
-    x->replica->log_settings(core::settings_of(*keyspace_of(id), view_->id()));
-    auto deleted = x->replica->execute(context_for(id, now),
-                                       start_us + options_.turn_us, chores_);
-    chores_ -= std::min(chores_, deleted);
-  }
-  auto may_send_pages = options_.budget->may_send_snapshot_page(start_us);
+    if (x->replica->raft().as_leader() != nullptr && trusts_clock(*x, now))
+      x->replica->execute(core::settings_of(*keyspace_of(id), view_->id()),
+                          context_for(id, now), budget_);
+  out.responses = std::exchange(reports_, {});
+  auto may_send_pages = options_.budget->may_send_snapshot_page(start_us)
+                        && !store_.rows().awaits_write_out();
   // A page for each of many partitions at once would exceed the budget.
   auto max_senders
     = std::max<size_t>(1, max_pages_per_turn / options_.share.workers);
@@ -318,9 +418,14 @@ turn_output replica_set::run_turn(const node_conditions& now) {
   store_.commit();
   for (auto [id, x] : active) {
     finish(id, *x, out);
-    if (x->replica->has_runnable_batch() && trusts_clock(*x, now))
+    if (x->replica->has_work(budget_) && trusts_clock(*x, now))
       dirty_.insert(id);
+    else if (x->replica->has_batches())
+      waiting_.insert(id);
   }
+  for (auto& page : std::exchange(pages_, {}))
+    add_to_batch(out.messages, std::move(page));
+  store_.schedule_upkeep(services_.jobs);
   for (auto& [member, response] : out.responses)
     describe_leader(response);
   recycle(active);
@@ -393,6 +498,8 @@ std::vector<replica_report> replica_set::report() const {
 }
 
 partition_activity replica_set::take_activity() {
+  activity_.long_operations
+    = std::exchange(budget_.finished_long_operations, 0);
   return std::exchange(activity_, {});
 }
 

@@ -19,6 +19,12 @@ struct replica_set_options {
   core::raft::options raft;
   core::executor_options execution;
   core::operation_limits limits;
+  applied_rows_options rows;
+  /// False keeps large strings in the format of release 0.3.
+  bool splits_strings = true;
+  /// That many long operations of a host run at once, which bounds their
+  /// memory.
+  size_t long_operations = 2;
   /// The partitions of this host.
   core::host_share share;
   /// The hosts of a node share one, so that the next two limits are per node.
@@ -46,6 +52,10 @@ struct node_conditions {
   /// Unless the clock is trusted anyway, it is in each partition for which this
   /// accepts a majority of the voters.
   std::function<bool(core::member_index)> vouches_for_clock = nullptr;
+  /// Reading a row does not wait for the disk.
+  bool rows_are_cached = true;
+  /// Every member has `core::string_pieces_epoch_format`.
+  bool is_upgraded = true;
 };
 
 struct turn_output {
@@ -68,9 +78,11 @@ class replica_set {
 public:
   using view_handle = std::shared_ptr<const core::cluster_view>;
 
-  /// Loads the stored replicas. `engine` and `options` outlive the set.
-  replica_set(storage::engine& engine, const replica_set_options& options,
-              view_handle view, core::member_index self, uint64_t seed);
+  /// Loads the stored replicas. The references outlive the set, and `jobs` must
+  /// forget its jobs when the set is destroyed.
+  replica_set(storage::engine& engine, job_queue& jobs,
+              const replica_set_options& options, view_handle view,
+              core::member_index self, uint64_t seed);
 
   void adopt(view_handle view);
   // The partition must be in the share.
@@ -78,18 +90,21 @@ public:
   void submit(core::member_index from, core::batch x);
   /// `is_lost`: the replicas of the peer's host have stopped or restarted.
   void peer_changed(const core::peer_host& peer, bool is_lost);
-  void tick(const node_conditions& now, const core::host_monitor& hosts);
+  void tick(const node_conditions& now, const core::host_monitor& hosts,
+            bool excuses_silence);
+  /// Gives a turn to the replicas that may have waited for a job.
+  void resume();
   /// The store is durable up to this sequence.
   void flushed(uint64_t sequence);
   void drain();
 
   bool has_work() const {
-    return !dirty_.empty() || !reports_.empty();
+    return !dirty_.empty() || !reports_.empty() || !pages_.empty();
   }
   /// The output is void if the store has failed.
   turn_output run_turn(const node_conditions& now);
 
-  const partition_store& store() const {
+  partition_store& store() {
     return store_;
   }
   /// Whether the partitions that the epoch places here have its configuration.
@@ -112,6 +127,8 @@ private:
     /// The last leader and term that `run_turn` has reported.
     std::pair<core::raft::voter_id, uint64_t> reported;
     uint64_t elections = 0;
+    /// Not 0: this Raft write is durable, but the replica has not been told.
+    uint64_t withheld_write = 0;
   };
   struct pending_flush {
     uint64_t sequence;
@@ -128,6 +145,9 @@ private:
   core::execution_context context_for(const core::partition_id& id,
                                       const node_conditions& now);
   void finish(const core::partition_id& id, hosted& x, turn_output& out);
+  /// Reads the page of a snapshot step, and then sends it.
+  void send_page(uint32_t space, core::member_index to, core::group_message x);
+  void announce_stall(const core::partition_id& id, uint64_t ms);
   void describe_leader(core::batch_response& x) const;
   void share_retained_bytes();
   void report_disk(const core::partition_id& id);
@@ -137,6 +157,7 @@ private:
   core::raft::voter_id voter_;
   std::mt19937_64 random_;
   partition_store store_;
+  partition_leader::services services_;
   view_handle view_;
   std::optional<core::partition_placement> placement_;
   std::unordered_map<core::raft::voter_id, core::member_index> members_;
@@ -145,12 +166,14 @@ private:
   core::flat_set<core::partition_id> dirty_;
   /// Responses that need no replica.
   std::vector<addressed_response> reports_;
+  std::vector<std::pair<core::member_index, core::group_message>> pages_;
+  /// These wait for the write-out, or for another long operation to end.
+  core::flat_set<core::partition_id> waiting_;
   std::deque<pending_flush> unflushed_;
   core::log_retention retention_;
   core::reserve_guard reserve_;
   std::vector<core::partition_id> newly_exhausted_;
-  /// Rows that sweepers may still delete in this tick.
-  size_t chores_ = 0;
+  turn_budget budget_;
   bool draining_ = false;
   bool changed_ = true;
   bool log_has_grown_ = false;

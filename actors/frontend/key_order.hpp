@@ -1,4 +1,4 @@
-// Which keys the running commands of one connection name.
+// Which keys the running commands of one connection use.
 
 #pragma once
 
@@ -15,27 +15,33 @@ namespace covey {
 /// unless one changes a key that another one names.
 class key_order {
 public:
-  /// The keys of one command, as hashes. Most commands have one.
-  struct claim {
-    std::optional<uint64_t> first;
-    std::vector<uint64_t> others;
-    bool writes = false;
-  };
-
-  enum class conflict : uint8_t {
+  enum class rule : uint8_t {
+    /// The command uses no data.
     none,
-    /// With commands that are batched for the key, and so stay in order.
+    /// It waits for conflicting commands on its keys.
+    by_key,
+    /// The same, but it may follow other such commands into its key's batch.
     batched,
-    must_wait,
+    /// It follows the earlier commands to a partition's leader.
+    by_leader,
+    /// No other command uses data at the same time.
+    alone,
   };
 
-  bool empty() const {
-    return holds_.empty();
-  }
-  conflict conflict_of(std::string_view key, bool writes) const;
-  /// `x.writes` must not change until it is released.
-  void add(claim& x, std::string_view key, bool is_batched);
-  void release(const claim& x);
+  /// What one command needs. It must not change between `begin` and `end`.
+  struct claim {
+    void add(std::string_view key);
+
+    rule how = rule::none;
+    bool writes = false;
+    /// The hashes of the keys. Most commands have one.
+    std::optional<uint64_t> first{};
+    std::vector<uint64_t> others{};
+  };
+
+  bool may_start(const claim& x) const;
+  void begin(const claim& x);
+  void end(const claim& x);
 
 private:
   struct hold {
@@ -45,6 +51,8 @@ private:
   };
 
   core::flat_table<hold, 1 << 10> holds_;
+  uint32_t running_ = 0;
+  bool has_lone_command_ = false;
 };
 
 } // namespace covey

@@ -80,7 +80,11 @@ void request_board::answer(client_answer&& a, uint64_t now_ms) {
     queue_.observe_read(bytes);
   }
   complete(a);
+  // The rest of the batch may have to wait for another time slice.
   recycle(a.values);
+  a.reply = {};
+  a.entries.clear();
+  a.charge = {};
 }
 
 void request_board::complete(client_answer& a) {

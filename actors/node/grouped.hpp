@@ -14,7 +14,7 @@ namespace covey {
 template <class Handle, class Item>
 class grouped {
 public:
-  void add(const Handle& to, Item item) {
+  void add(const Handle& to, Item&& item) {
     for (auto& group : groups_)
       if (group.first == to) {
         group.second.push_back(std::move(item));

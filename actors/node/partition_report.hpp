@@ -37,6 +37,9 @@ struct partition_activity {
   /// Elections that the node has started.
   uint64_t elections = 0;
   uint64_t snapshot_bytes = 0;
+  uint64_t long_operations = 0;
+  /// Ticks at which writes waited for the write-out.
+  uint64_t slowed_ticks = 0;
 };
 
 } // namespace covey

@@ -15,15 +15,10 @@ size_t waited_key_bytes(std::string_view key) {
 
 } // namespace
 
-void blocked_clients::run(redis_call call, const core::keyspace& ks) {
-  slot_check check{ks};
+void blocked_clients::run(redis_call& call, const key_group& keys) {
   size_t bytes = 0;
-  for (auto key : call.spec->keys_in(call.arguments)) {
-    check.add(key);
+  for (auto key : call.spec->keys_in(call.arguments))
     bytes += waited_key_bytes(key);
-  }
-  if (auto error = check.error(); error.is_error())
-    return call.done(std::move(error));
   auto charge = host_.memory().charge();
   charge.resize(bytes);
   const auto& user = call.client.login.memory;
@@ -34,9 +29,8 @@ void blocked_clients::run(redis_call call, const core::keyspace& ks) {
   }
   auto id = call.client.id;
   auto may_wait = call.connection == nullptr || !call.connection->has_left;
-  blocking_command command{id,           core::keyspace_id(ks.name),
-                           check.slot(), check.key(),
-                           call.spec,    std::move(call.arguments)};
+  blocking_command command{id, scope_of(host_, call.client).keyspace, keys,
+                           call.spec, std::move(call.arguments)};
   clients_.emplace(id, wait_memory{std::move(charge), std::move(user_charge)});
   host_.workers().call<core::reply>(
     port_workers::first,

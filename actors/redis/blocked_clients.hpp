@@ -17,7 +17,7 @@ public:
     : commands(host, std::move(now_ms)), host_(host) {}
 
   /// The command is valid, and its client runs no other.
-  void run(redis_call call, const core::keyspace& ks);
+  void run(redis_call& call, const key_group& keys);
   /// Ends the wait of a client of this worker with `why`, now or later.
   void unblock(uint64_t client, core::reply why = core::reply::null_array());
   bool contains(uint64_t client) const {

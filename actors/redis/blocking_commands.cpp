@@ -2,6 +2,7 @@
 
 #include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/core/redis/arguments.hpp"
+#include "covey/core/types/row_format.hpp"
 
 namespace covey::redis {
 
@@ -35,13 +36,10 @@ void blocking_commands::run(blocking_command command, bool may_wait,
 void blocking_commands::attempt(const core::wait_queues::attempts& ids) {
   for (auto id : ids) {
     const auto& x = waiters_.at(id);
-    core::command_list request{
-      core::command_mode::blocking, {}, {x.line}, host_.self()};
-    host_.ask(operation_factory{x.keyspace, {}}.at_leader(
-                x.key, x.slot, request, x.spec->writes),
-              [this, id](client_answer& a) {
-                complete(id, a);
-              });
+    keyspace_client{host_, {x.keyspace, {}}}.call_blocking(
+      {x.keys, {x.line}, x.spec->writes}, [this, id](client_answer& a) {
+        complete(id, a);
+      });
   }
 }
 

@@ -11,8 +11,7 @@ namespace covey::redis {
 struct blocking_command {
   uint64_t client = 0;
   uint32_t keyspace = 0;
-  uint16_t slot = 0;
-  std::string key;
+  key_group keys;
   const core::command_spec* spec = nullptr;
   std::vector<std::string> line;
 };

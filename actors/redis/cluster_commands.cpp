@@ -1,10 +1,10 @@
 // What clients that know the slots of a Redis Cluster ask: they then send each
 // key to a home of it. Any other node answers it as well.
 
-#include "covey/actors/redis/leaderless_rules.hpp"
+#include "covey/actors/frontend/availability.hpp"
+#include "covey/actors/redis/redis_commands.hpp"
 #include "covey/core/changes/partition_placement.hpp"
 #include "covey/core/redis/arguments.hpp"
-#include "covey/core/requests/slot_availability.hpp"
 
 #include <algorithm>
 #include <initializer_list>
@@ -105,7 +105,9 @@ std::vector<slot_run> runs_of(const redis_call& call) {
     return {};
   return ks->is_linearizable()
            ? partition_runs(call.host, *ks)
-           : runs_of(call.host, *ks, uses_local_level(call.client, *ks));
+           : runs_of(
+             call.host, *ks,
+             uses_local_level(call.host, scope_of(call.host, call.client)));
 }
 
 void append(std::string& out, std::initializer_list<std::string_view> parts) {
@@ -183,43 +185,6 @@ void nodes(const redis_call& call) {
   call.done(reply::bulk(std::move(result)));
 }
 
-/// Slots of the partitions that have no majority among the members that are up.
-uint32_t slots_without_majority(const redis_host& host,
-                                const core::placed_keyspace& ks) {
-  core::partition_placement placement{host.view()};
-  uint32_t result = 0;
-  for (uint32_t i = 0; i < ks.partitions; ++i) {
-    auto voters = placement.members(ks, i).voters;
-    auto up = std::count_if(voters.begin(), voters.end(), [&host](auto m) {
-      return host.is_up(m);
-    });
-    if (2 * static_cast<size_t>(up) <= voters.size())
-      result += core::slot_count / ks.partitions;
-  }
-  return result;
-}
-
-/// Slots of the client's database that it cannot read, or cannot write.
-uint32_t failed_slots(const redis_call& call) {
-  const auto& view = call.host.view();
-  const auto* ks
-    = view.find_keyspace(call.host.databases()[call.client.database]);
-  if (ks == nullptr)
-    return core::slot_count;
-  if (ks->is_linearizable())
-    return slots_without_majority(call.host, *ks);
-  std::vector<bool> up(view.members());
-  for (member_index m = 0; m < up.size(); ++m)
-    up[m] = call.host.is_up(m);
-  auto at_level = [&](const core::consistency& level) {
-    return core::unavailable_slots(view, *ks, level,
-                                   view.at(call.host.self()).data_centre, up);
-  };
-  if (call.client.level.level != core::consistency_level::keyspace_default)
-    return at_level(call.client.level);
-  return std::max(at_level(ks->default_read), at_level(ks->default_write));
-}
-
 void cluster_info(const redis_call& call) {
   auto runs = runs_of(call);
   std::vector<bool> seen(call.host.view().members());
@@ -227,7 +192,7 @@ void cluster_info(const redis_call& call) {
     seen[run.home] = true;
   auto n = std::to_string(std::count(seen.begin(), seen.end(), true));
   auto epoch = std::to_string(call.host.view().id().number);
-  auto failed = failed_slots(call);
+  auto failed = failed_slots(call.host, scope_of(call.host, call.client));
   call.done(
     reply::bulk(std::string{"cluster_enabled:1\r\ncluster_state:"}
                 + (failed > 0 ? "fail" : "ok")

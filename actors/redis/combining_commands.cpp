@@ -1,7 +1,7 @@
 // Commands that make something of the values of several keys: each is read by
 // itself, and others may write between.
 
-#include "covey/actors/redis/key_batch.hpp"
+#include "covey/actors/redis/redis_commands.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/rows/row_commands.hpp"
 
@@ -31,7 +31,9 @@ void read_all(redis_call& call, std::vector<std::string> keys,
   };
   auto found = std::make_shared<operands>();
   found->values.resize(keys.size());
-  auto batch = read_batch(call, std::move(keys));
+  key_batch batch;
+  batch.keys = std::move(keys);
+  batch.on_error = call.done;
   batch.max_kept_bytes = most_bytes(kind);
   batch.consume = [found, kind](size_t i, client_answer& a) {
     auto value = state_of(a).value;
@@ -47,14 +49,20 @@ void read_all(redis_call& call, std::vector<std::string> keys,
     else
       then(found->values);
   };
-  run_batch(call.host, std::move(batch));
+  call.keyspace().for_each_key(std::move(batch));
 }
 
-/// An empty result deletes the destination key.
-client_op store_result(const operation_factory& operations,
-                       const std::string& key, std::string value) {
-  return value.empty() ? operations.remove(key)
-                       : operations.put(key, std::move(value));
+/// Replies with `size`. An empty result deletes the destination key.
+void store_result(const keyspace_client& keyspace, const std::string& key,
+                  std::string value, size_t size, const reply_to& done) {
+  std::optional<core::shared_bytes> bytes;
+  if (!value.empty())
+    bytes = std::move(value);
+  keyspace.write(
+    key, std::move(bytes), 0, [size, done](const client_answer& a) {
+      done(a.code == errc::none ? reply::integer(static_cast<int64_t>(size))
+                                : error_of(a));
+    });
 }
 
 /// `then` gets what the sets make together.
@@ -101,13 +109,12 @@ void keep(redis_call& call) {
   auto& xs = call.arguments;
   // The client may have gone on when the sets are there.
   combine(call, {xs.begin() + 2, xs.end()}, How,
-          [&host = call.host, operations = call.operations(), to = xs[1],
+          [keyspace = call.keyspace(), to = xs[1],
            done = call.done](const core::collection_items& items) {
             auto value = items.empty()
                            ? std::string{}
                            : core::encode_items(items, core::value_kind::set);
-            send_put(host, store_result(operations, to, std::move(value)),
-                     reply::integer(static_cast<int64_t>(items.size())), done);
+            store_result(keyspace, to, std::move(value), items.size(), done);
           });
 }
 
@@ -137,13 +144,12 @@ void bitop(redis_call& call) {
     return;
   }
   read_all(call, {xs.begin() + 3, xs.end()}, core::value_kind::string,
-           [how, &host = call.host, operations = call.operations(), to = xs[2],
+           [how, keyspace = call.keyspace(), to = xs[2],
             done = call.done](const std::vector<std::string>& values) {
              auto value = core::combined(how, {values.begin(), values.end()});
-             auto size = static_cast<int64_t>(value.size());
+             auto size = value.size();
              value = core::pack_string(std::move(value));
-             send_put(host, store_result(operations, to, std::move(value)),
-                      reply::integer(size), done);
+             store_result(keyspace, to, std::move(value), size, done);
            });
 }
 

@@ -1,8 +1,6 @@
 #include "covey/actors/redis/command_order.hpp"
 
-#include "covey/actors/redis/leaderless_rules.hpp"
 #include "covey/actors/redis/pubsub_hub.hpp"
-#include "covey/actors/redis/update_pipeline.hpp"
 
 namespace covey::redis {
 
@@ -11,50 +9,38 @@ namespace {
 /// A replica may run these back to back, each up to its time limit.
 constexpr size_t max_scripts_in_flight = 16;
 
+constexpr uint32_t runs_alone_flags
+  = flag::exclusive | flag::blocking | flag::spans_workers;
+
 } // namespace
 
-bool command_order::is_ordered_by_leader(const redis_request& request) const {
-  return runs_at_leader(*request.spec, request.arguments)
-         && linearizable_keyspace(host_, connection_.client.database)
-              != nullptr;
-}
-
-bool command_order::is_batched(const redis_request& request) const {
-  return update_pipeline::accepts(request) && !is_ordered_by_leader(request)
-         && !deletes_locally(host_, connection_.client, *request.spec,
-                             request.arguments);
-}
-
-bool command_order::is_exclusive(const redis_request& request) const {
-  const auto& spec = *request.spec;
-  return spec.has(flag::exclusive | flag::blocking | flag::spans_workers)
-         || (spec.keys.first != 0 && !runs_at_leader(spec, request.arguments)
-             && linearizable_keyspace(host_, connection_.client.database)
-                  != nullptr);
-}
-
 bool command_order::may_start(const redis_request& request,
-                              const reply_queue& replies) const {
+                              const reply_queue& replies,
+                              command_claim& claim) {
   if (alone_)
     return false;
   const auto& spec = *request.spec;
+  auto& keyspace = connection_.keyspace;
+  keyspace.select(scope_of(host_, connection_.client));
   if (connection_.multi.is_open() && !spec.has(flag::runs_queue))
     return true;
-  if (is_exclusive(request))
+  if (spec.has(runs_alone_flags))
     return replies.empty();
   if (spec.has(flag::publishes))
     return may_publish(replies);
-  if (spec.has(flag::script) && scripts_ >= max_scripts_in_flight)
+  claim.is_script = spec.has(flag::script);
+  if (claim.is_script && scripts_ >= max_scripts_in_flight)
     return false;
-  if (keys_.empty())
+  if (!request.is_valid())
     return true;
-  auto found = key_order::conflict::none;
-  spec.for_each_key(request.arguments, [&](std::string_view key) {
-    if (found == key_order::conflict::none)
-      found = keys_.conflict_of(key, spec.writes);
+  auto as_call = access_of(host_, keyspace, spec, request.arguments);
+  if (!as_call && spec.keys.first == 0)
+    return true;
+  claim.keys = keyspace.claim(spec.writes, as_call);
+  spec.for_each_key(request.arguments, [&claim](std::string_view key) {
+    claim.keys.add(key);
   });
-  return found == key_order::conflict::none
-         || (found == key_order::conflict::batched && is_batched(request));
+  return keyspace.order().may_start(claim.keys);
 }
 
 bool command_order::may_publish(const reply_queue& replies) const {
@@ -67,27 +53,19 @@ bool command_order::may_publish(const reply_queue& replies) const {
                connection_.client.id));
 }
 
-void command_order::begin(uint64_t number, const redis_request& request,
-                          command_claim& claim) {
-  const auto& spec = *request.spec;
-  claim.is_script = spec.has(flag::script);
+void command_order::begin(uint64_t number, const core::command_spec& spec,
+                          const command_claim& claim) {
   scripts_ += claim.is_script ? 1 : 0;
   if (!spec.has(flag::publishes))
     first_publisher_ = number + 1;
-  if (is_exclusive(request))
+  if (spec.has(runs_alone_flags))
     alone_ = number;
-  if (connection_.multi.is_open() || is_ordered_by_leader(request))
-    return;
-  claim.keys.writes = spec.writes;
-  spec.for_each_key(request.arguments,
-                    [&, batched = is_batched(request)](std::string_view key) {
-                      keys_.add(claim.keys, key, batched);
-                    });
+  connection_.keyspace.order().begin(claim.keys);
 }
 
 void command_order::end(uint64_t number, const command_claim& claim) {
   scripts_ -= claim.is_script ? 1 : 0;
-  keys_.release(claim.keys);
+  connection_.keyspace.order().end(claim.keys);
   if (alone_ == number)
     alone_.reset();
 }

@@ -26,23 +26,6 @@ struct command_slots {
     command_claim claim;
   };
 
-  /// A plain read or write of one key, until the gateway responds.
-  struct key_request {
-    reply_to done;
-    /// Of a write.
-    core::reply on_success;
-    // Of a read: `run` computes the reply from the value.
-    value_function* run = nullptr;
-    const core::command_spec* spec = nullptr;
-    std::vector<std::string> arguments;
-  };
-
-  /// Pipelined commands for one partition, until its leader responds.
-  struct partition_request {
-    std::shared_ptr<partition_pipeline> pipeline;
-    size_t lane = 0;
-  };
-
   /// A command whose client has gone may never get a reply.
   void remove_abandoned(uint64_t now_us) {
     constexpr uint64_t max_request_us = 120'000'000;
@@ -52,26 +35,7 @@ struct command_slots {
     });
   }
 
-  /// Keeps the memory of a small command that has ended, for the parser.
-  void recycle_arguments(std::vector<std::string>& line) {
-    constexpr size_t max_lines = 1024;
-    constexpr size_t max_arguments = 8;
-    constexpr size_t max_argument_bytes = 256;
-    if (line.empty() || line.capacity() > max_arguments
-        || spare_lines.size() >= max_lines)
-      return;
-    for (auto& x : line)
-      if (x.capacity() > max_argument_bytes)
-        std::string{}.swap(x);
-    spare_lines.push_back(std::move(line));
-  }
-
-  std::vector<std::vector<std::string>> spare_lines;
   request_table<running_command> commands;
-  request_table<key_request> key_requests;
-  request_table<partition_request> partition_requests;
-  /// For encoding a request.
-  std::string buffer;
 };
 
 } // namespace covey::redis

@@ -1,7 +1,7 @@
 #include "covey/actors/redis/commands_reference.hpp"
 
-#include "covey/actors/redis/leaderless_rules.hpp"
 #include "covey/actors/redis/port_access.hpp"
+#include "covey/actors/redis/redis_commands.hpp"
 
 #include <algorithm>
 #include <cctype>
@@ -58,7 +58,7 @@ std::string commands_reference() {
     result += spec.writes ? "writes" : spec.keys.first != 0 ? "reads" : "";
     result += spec.has(flag::blocking) ? ", may block | " : " | ";
     result += spec.needs_linearizable() ? "linearizable | "
-              : is_mergeable(spec, {std::string{spec.name}})
+              : can_be_merged(spec, {std::string{spec.name}})
                 ? "any | "
                 : "not mergeable | ";
     result += describe_rules(redis_rules().of(spec)) + " |\n";

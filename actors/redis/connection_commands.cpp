@@ -1,5 +1,6 @@
 // Commands that set up, test or end a connection.
 
+#include "covey/actors/frontend/availability.hpp"
 #include "covey/actors/redis/client_command.hpp"
 #include "covey/actors/redis/port_access.hpp"
 #include "covey/actors/redis/port_monitor.hpp"
@@ -175,24 +176,8 @@ void wait(redis_call& call) {
                                       : "ERR timeout is negative"));
     return;
   }
-  const auto& view = call.host.view();
-  const auto& name = call.host.databases()[call.client.database];
-  const auto* ks = view.find_keyspace(name);
-  uint32_t needed = 1;
-  if (ks != nullptr) {
-    auto homes = ks->at(0);
-    std::vector<std::string> places;
-    for (uint8_t i = 0; i < homes.homes; ++i)
-      places.push_back(view.at(homes[i]).data_centre);
-    auto level = call.client.level;
-    if (ks->is_linearizable())
-      level = {core::consistency_level::quorum};
-    else if (level.level == core::consistency_level::keyspace_default)
-      level = ks->default_write;
-    if (auto need = core::requirement_of(level, places,
-                                         view.at(call.host.self()).data_centre))
-      needed = need->needed();
-  }
+  auto needed
+    = acknowledged_replicas(call.host, scope_of(call.host, call.client));
   call.done(reply::integer(static_cast<int64_t>(needed) - 1));
 }
 

@@ -4,7 +4,7 @@
 
 #include "covey/actors/frontend/port_session.hpp"
 #include "covey/actors/redis/multi_queue.hpp"
-#include "covey/actors/redis/partition_pipeline.hpp"
+#include "covey/actors/redis/redis_commands.hpp"
 #include "covey/actors/redis/redis_transaction.hpp"
 
 #include <memory>
@@ -15,8 +15,9 @@ namespace covey::redis {
 /// Shared by the session and a running EXEC or WATCH, which may outlive it.
 struct connection_state : connection_flags,
                           std::enable_shared_from_this<connection_state> {
-  explicit connection_state(redis_client initial)
-    : client(std::move(initial)) {}
+  connection_state(redis_host& host, redis_client initial)
+    : client(std::move(initial)),
+      keyspace(keyspace_client::for_connection(host)) {}
   ~connection_state() {
     *client.is_there = false;
   }
@@ -39,8 +40,8 @@ struct connection_state : connection_flags,
   redis_client client;
   multi_queue multi;
   watched_keys watched;
-  std::shared_ptr<partition_pipeline> partitions
-    = std::make_shared<partition_pipeline>();
+  /// Has the database and level of `client` whenever a command starts.
+  keyspace_client keyspace;
   /// The database of the next queued command, which a queued SELECT changes.
   size_t queued_database = 0;
   /// The keyspace that was selected for all of its subscriptions, or

@@ -34,14 +34,12 @@ void restore_value(redis_call& call) {
     call.done(std::move(error));
     return;
   }
-  std::vector<std::string> set{"set", line[1], std::move(value.packed)};
-  if (value.expires_at_ms != 0)
-    set.insert(set.end(), {"pxat", std::to_string(value.expires_at_ms)});
+  core::value_state next{std::move(value.packed), value.expires_at_ms};
+  std::optional<core::value_state> expected;
   if (!options.replaces)
-    set.emplace_back("nx");
-  send_update(
-    call.host, call.operations().mutate(line[1], set),
-    [done = std::move(call.done)](const reply& x) {
+    expected.emplace();
+  call.keyspace().store(
+    line[1], next, expected, [done = std::move(call.done)](const reply& x) {
       done(x.what == reply::kind::nil ? reply::error(core::key_is_busy) : x);
     });
 }
@@ -54,11 +52,10 @@ void memory_usage(redis_call& call) {
     call.done(std::move(error));
     return;
   }
-  auto op = call.operations().get(call.arguments[2]);
-  op.as<client_get>().records = true;
-  call.host.ask(
-    std::move(op), [bytes = call.arguments[2].size(),
-                    done = std::move(call.done)](const client_answer& a) {
+  call.keyspace().read(
+    call.arguments[2],
+    [bytes = call.arguments[2].size(),
+     done = std::move(call.done)](const client_answer& a) {
       if (a.code != errc::none)
         done(error_of(a));
       else if (a.values.empty() || a.entries.empty())
@@ -66,7 +63,8 @@ void memory_usage(redis_call& call) {
       else
         done(reply::integer(
           static_cast<int64_t>(bytes + a.entries.front().record.size())));
-    });
+    },
+    read_form::latest_and_record);
 }
 
 } // namespace

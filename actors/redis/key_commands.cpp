@@ -1,10 +1,12 @@
 // Commands on several keys, and those with contexts and siblings.
 
-#include "covey/actors/redis/key_batch.hpp"
+#include "covey/actors/frontend/availability.hpp"
+#include "covey/actors/redis/redis_commands.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/object_command.hpp"
 #include "covey/core/redis/rows/row_commands.hpp"
 
+#include <algorithm>
 #include <string_view>
 #include <unordered_set>
 
@@ -31,7 +33,9 @@ std::vector<std::string> take_operands(redis_call& call) {
 }
 
 void mget(redis_call& call) {
-  auto batch = read_batch(call, take_operands(call));
+  key_batch batch;
+  batch.keys = take_operands(call);
+  batch.on_error = call.done;
   auto values = std::make_shared<std::vector<reply>>();
   batch.max_kept_bytes = call.host.most_answer_bytes();
   batch.consume = [values](size_t i, client_answer& a) {
@@ -43,7 +47,7 @@ void mget(redis_call& call) {
   batch.on_success = [values, done = call.done] {
     done(reply::array(std::move(*values)));
   };
-  run_batch(call.host, std::move(batch));
+  call.keyspace().for_each_key(std::move(batch));
 }
 
 void mset(redis_call& call) {
@@ -59,41 +63,33 @@ void mset(redis_call& call) {
     if (seen.insert(xs[i - 2]).second)
       places.push_back(i - 2);
   if (seen.count("") > 0) {
-    client_answer refused;
-    refused.code = errc::empty_key;
-    call.done(error_of(refused));
+    call.done(error_of(local_refusal(errc::empty_key)));
     return;
   }
   key_batch batch;
-  batch.size = places.size();
-  batch.request = [operations = call.operations(), xs = std::move(xs),
-                   places = std::move(places)](size_t i) mutable {
-    auto place = places[places.size() - 1 - i];
-    return operations.put(std::move(xs[place]),
-                          core::pack_string(std::move(xs[place + 1])));
-  };
-  batch.consume = [](size_t, client_answer&) {
-    return size_t{0};
-  };
+  batch.what = key_batch::action::write;
+  for (auto i = places.rbegin(); i != places.rend(); ++i) {
+    batch.keys.push_back(std::move(xs[*i]));
+    batch.values.push_back(core::pack_string(std::move(xs[*i + 1])));
+  }
   batch.on_success = [done = call.done] {
     done(reply::ok());
   };
   batch.on_error = call.done;
-  run_batch(call.host, std::move(batch));
+  call.keyspace().for_each_key(std::move(batch));
 }
 
 void object(redis_call& call) {
   if (auto early = core::object_reply_without_key(call.arguments))
     return call.done(std::move(*early));
   if (auto part = core::lower(call.arguments[1]); part != "encoding") {
-    auto op = call.operations().get(call.arguments[2]);
-    call.host.ask(std::move(op),
-                  [usage = core::object_usage(part),
-                   done = std::move(call.done)](const client_answer& a) {
-                    done(a.code != errc::none ? error_of(a)
-                         : a.values.empty()   ? reply{}
-                                              : usage);
-                  });
+    call.keyspace().read(call.arguments[2],
+                         [usage = core::object_usage(part),
+                          done = std::move(call.done)](const client_answer& a) {
+                           done(a.code != errc::none ? error_of(a)
+                                : a.values.empty()   ? reply{}
+                                                     : usage);
+                         });
     return;
   }
   call.arguments = {"object|encoding", std::move(call.arguments[2])};
@@ -102,8 +98,7 @@ void object(redis_call& call) {
 
 /// COVEY.GET key: the context, and all values.
 void get_all(redis_call& call) {
-  auto op = call.operations().get_siblings(std::move(call.arguments[1]));
-  call.host.ask(std::move(op), [done = std::move(call.done)](client_answer& a) {
+  auto on_response = [done = std::move(call.done)](client_answer& a) {
     if (a.code != errc::none) {
       done(error_of(a));
       return;
@@ -112,17 +107,19 @@ void get_all(redis_call& call) {
     for (auto& value : a.values)
       result.push_back(reply::bulk(std::move(value)));
     done(reply::array(std::move(result)));
-  });
+  };
+  call.keyspace().read(call.arguments[1], std::move(on_response),
+                       read_form::siblings);
 }
 
 /// The new context: it replaces what the given one has seen.
 void write_with(redis_call call, client_put body) {
-  auto op = call.operations().put_with_context(std::move(call.arguments[1]),
-                                               std::move(body));
-  call.host.ask(std::move(op), [done = std::move(call.done)](client_answer& a) {
-    done(a.code == errc::none ? reply::bulk(std::move(a.context))
-                              : error_of(a));
-  });
+  call.keyspace().write(call.arguments[1], std::move(body),
+                        [done = std::move(call.done)](client_answer& a) {
+                          done(a.code == errc::none
+                                 ? reply::bulk(std::move(a.context))
+                                 : error_of(a));
+                        });
 }
 
 /// COVEY.PUT key value context [milliseconds]
@@ -150,35 +147,64 @@ void delete_with(redis_call& call) {
   write_with(std::move(call), std::move(body));
 }
 
+/// Runs a DEL that cannot be atomic as reads, for the reply, and plain deletes.
+void delete_plainly(const redis_call& call, std::vector<std::string> keys) {
+  std::sort(keys.begin(), keys.end());
+  keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
+  // The keyspace's default for reads may need the other data centres.
+  auto scope = scope_of(call.host, call.client);
+  scope.level = write_level(call.host, scope);
+  keyspace_client keyspace{call.host, scope};
+  auto existing = std::make_shared<int64_t>(0);
+  key_batch reads;
+  reads.keys = std::move(keys);
+  reads.on_error = call.done;
+  auto deletes = reads;
+  deletes.what = key_batch::action::remove;
+  deletes.on_success = [existing, done = call.done] {
+    done(reply::integer(*existing));
+  };
+  reads.consume = [existing](size_t, const client_answer& a) {
+    *existing += a.values.empty() ? 0 : 1;
+    return size_t{0};
+  };
+  reads.on_success = [keyspace, deletes = std::move(deletes)]() mutable {
+    keyspace.for_each_key(std::move(deletes));
+  };
+  keyspace.for_each_key(std::move(reads));
+}
+
 } // namespace
 
 void sum_over_keys(redis_call& call) {
   const auto* spec = call.spec;
-  auto keys = std::make_shared<std::vector<std::string>>(take_operands(call));
-  auto total = std::make_shared<int64_t>(0);
   key_batch batch;
-  batch.size = keys->size();
-  batch.request = [spec, keys, operations = call.operations()](size_t i) {
-    const auto& key = (*keys)[i];
-    return spec->writes ? operations.mutate(key, {std::string{spec->name}, key})
-                        : operations.get(key);
-  };
-  batch.consume = [spec, keys, total, context = context_of(call.host)](
-                    size_t i, client_answer& a) {
-    if (spec->writes) {
-      *total += core::decode_reply(a.reply.view()).value_or(reply{}).number;
-    } else {
-      auto state = state_of(a);
-      std::vector<std::string> line{std::string{spec->name}, (*keys)[i]};
-      *total += spec->run({line, state, context}).number;
-    }
+  batch.keys = take_operands(call);
+  auto lacks_majority =
+    [&call, scope = scope_of(call.host, call.client)](const std::string& key) {
+      return allows_only_plain_writes(call.host, scope, key);
+    };
+  if (spec->writes
+      && std::any_of(batch.keys.begin(), batch.keys.end(), lacks_majority))
+    return delete_plainly(call, std::move(batch.keys));
+  batch.what = spec->writes ? key_batch::action::call : key_batch::action::read;
+  batch.procedure = spec->name;
+  auto total = std::make_shared<int64_t>(0);
+  // These commands do not look at the name of their key.
+  batch.consume = [spec, total, context = call.host.local_context(),
+                   line = core::argument_list{std::string{spec->name}, {}}](
+                    size_t, client_answer& a) {
+    auto state = state_of(a);
+    *total += spec->writes
+                ? core::decode_reply(a.reply).value_or(reply{}).number
+                : spec->run({line, state, context}).number;
     return size_t{0};
   };
   batch.on_success = [total, done = call.done] {
     done(reply::integer(*total));
   };
   batch.on_error = call.done;
-  run_batch(call.host, std::move(batch));
+  call.keyspace().for_each_key(std::move(batch));
 }
 
 void add_key_commands(command_rows& out) {

@@ -1,6 +1,6 @@
 #include "covey/actors/redis/key_counts.hpp"
 
-#include "covey/actors/redis/partition_pipeline.hpp"
+#include "covey/actors/redis/redis_commands.hpp"
 
 #include <algorithm>
 
@@ -31,7 +31,7 @@ void key_counts::start(size_t database) {
   client.database = database;
   auto& x = counts_[database];
   x.is_wanted = client.is_there;
-  x.scans = linearizable_keyspace(host_, database) == nullptr;
+  x.scans = !keyspace_of(host_, database).is_linearizable();
   x.started_us = host_.now_us();
   auto done = [this, &x, is_wanted = x.is_wanted](const core::reply& result) {
     if (!*is_wanted)

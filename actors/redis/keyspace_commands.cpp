@@ -1,6 +1,6 @@
 // Commands on a whole keyspace: SCAN, KEYS, DBSIZE, FLUSHDB.
 
-#include "covey/actors/redis/partition_commands.hpp"
+#include "covey/actors/redis/redis_commands.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/glob.hpp"
 #include "covey/core/redis/rows/row_commands.hpp"
@@ -24,18 +24,16 @@ constexpr size_t most_keys = 1'000'000;
 /// Goes through slots, page by page.
 struct walk {
   walk(const redis_call& call, std::string keys_like)
-    : host(call.host), operations(call.operations()),
-      pattern(std::move(keys_like)), is_wanted(call.client.is_there),
-      kept(host.memory().charge()) {
+    : host(call.host), keyspace(call.keyspace()), pattern(std::move(keys_like)),
+      is_wanted(call.client.is_there), kept(host.memory().charge()) {
     page.prefix = std::string{core::fixed_prefix(pattern)};
     page.max_bytes = page_bytes;
-    const auto* ks
-      = host.view().find_keyspace(host.databases()[call.client.database]);
+    const auto* ks = keyspace.keyspace();
     hash_tags = ks != nullptr && ks->hash_tags;
   }
 
   redis_host& host;
-  operation_factory operations;
+  keyspace_client keyspace;
   client_scan page;
   bool hash_tags = false;
   std::string after_key;
@@ -66,58 +64,57 @@ struct walk {
 void go_on(const std::shared_ptr<walk>& x) {
   if (!*x->is_wanted)
     return;
-  x->host.ask(
-    x->operations.scan(x->after_key, x->page), [x](const client_answer& a) {
-      if (a.code != errc::none) {
-        x->fail(error_of(a));
-        return;
+  x->keyspace.scan(x->after_key, x->page, [x](const client_answer& a) {
+    if (a.code != errc::none) {
+      x->fail(error_of(a));
+      return;
+    }
+    core::bounded_glob glob;
+    auto next_slot = a.next_slot;
+    x->after_key = a.next_after_key;
+    for (const auto& entry : a.entries) {
+      if (auto slot = core::slot_of(entry.key, x->hash_tags);
+          slot > x->last_slot) {
+        next_slot = slot;
+        x->after_key.clear();
+        break;
       }
-      core::bounded_glob glob;
-      auto next_slot = a.next_slot;
-      x->after_key = a.next_after_key;
-      for (const auto& entry : a.entries) {
-        if (auto slot = core::slot_of(entry.key, x->hash_tags);
-            slot > x->last_slot) {
-          next_slot = slot;
-          x->after_key.clear();
-          break;
-        }
-        if (entry.values.empty() || !glob.matches(x->pattern, entry.key)
-            || (!x->kind.empty()
-                && x->kind != to_string(core::kind_of(entry.values.front()))))
-          continue;
-        if (++x->count == x->wanted)
-          x->last_slot = core::slot_of(entry.key, x->hash_tags);
-        if (x->counts_only)
-          continue;
-        x->keys.push_back(reply::bulk(entry.key));
-        x->key_bytes += entry.key.size();
-      }
-      x->kept.resize(x->key_bytes + x->keys.size() * sizeof(reply));
-      const auto* error
-        = glob.exhausted() ? core::bounded_glob::too_complex
-          : x->key_bytes > x->host.most_answer_bytes()
-            ? "ERR the reply is too large: use SCAN with a small COUNT"
-          : x->host.memory().must_release(x->kept.bytes()) ? client_memory_full
-                                                           : nullptr;
-      if (error != nullptr) {
-        x->fail(reply::error(error));
-        return;
-      }
-      x->pages -= x->pages > 0 ? 1 : 0;
-      x->page.slot = static_cast<uint16_t>(next_slot);
-      x->page.max_bytes = std::min(x->page.max_bytes * 2, page_bytes);
-      auto ends = next_slot >= core::slot_count;
-      // Within a slot there is no number that says where to go on.
-      auto enough = x->count >= x->wanted || x->pages == 0;
-      if (ends || (enough && x->after_key.empty())
-          || x->keys.size() > most_keys) {
-        x->page.slot = ends ? 0 : x->page.slot;
-        x->done(*x, nullptr);
-        return;
-      }
-      go_on(x);
-    });
+      if (entry.values.empty() || !glob.matches(x->pattern, entry.key)
+          || (!x->kind.empty()
+              && x->kind != to_string(core::kind_of(entry.values.front()))))
+        continue;
+      if (++x->count == x->wanted)
+        x->last_slot = core::slot_of(entry.key, x->hash_tags);
+      if (x->counts_only)
+        continue;
+      x->keys.push_back(reply::bulk(entry.key));
+      x->key_bytes += entry.key.size();
+    }
+    x->kept.resize(x->key_bytes + x->keys.size() * sizeof(reply));
+    const auto* error
+      = glob.exhausted() ? core::bounded_glob::too_complex
+        : x->key_bytes > x->host.most_answer_bytes()
+          ? "ERR the reply is too large: use SCAN with a small COUNT"
+        : x->host.memory().must_release(x->kept.bytes()) ? client_memory_full
+                                                         : nullptr;
+    if (error != nullptr) {
+      x->fail(reply::error(error));
+      return;
+    }
+    x->pages -= x->pages > 0 ? 1 : 0;
+    x->page.slot = static_cast<uint16_t>(next_slot);
+    x->page.max_bytes = std::min(x->page.max_bytes * 2, page_bytes);
+    auto ends = next_slot >= core::slot_count;
+    // Within a slot there is no number that says where to go on.
+    auto enough = x->count >= x->wanted || x->pages == 0;
+    if (ends || (enough && x->after_key.empty())
+        || x->keys.size() > most_keys) {
+      x->page.slot = ends ? 0 : x->page.slot;
+      x->done(*x, nullptr);
+      return;
+    }
+    go_on(x);
+  });
 }
 
 void scan(redis_call& call) {
@@ -182,12 +179,20 @@ void keys(redis_call& call) {
   go_on(x);
 }
 
+/// Returns false, and leaves `done` alone, if the database has no partitions.
+bool run_on_partitions(redis_host& host, size_t database, const char* command,
+                       bool writes, reply_to& done) {
+  auto keyspace = keyspace_of(host, database);
+  if (!keyspace.is_linearizable())
+    return false;
+  keyspace.call_partitions({command}, writes, std::move(done));
+  return true;
+}
+
 void dbsize(redis_call& call) {
-  if (const auto* ks = linearizable_keyspace(call.host, call.client.database)) {
-    run_on_all_partitions(call.host, *ks, redis_request{{"dbsize"}},
-                          std::move(call.done));
+  if (run_on_partitions(call.host, call.client.database, "dbsize", false,
+                        call.done))
     return;
-  }
   auto x = std::make_shared<walk>(call, "*");
   x->counts_only = true;
   x->done = [done = std::move(call.done)](const walk& w, const reply* error) {
@@ -232,10 +237,7 @@ bool is_flush(redis_call& call) {
 }
 
 void flush_database(redis_host& host, size_t database, reply_to done) {
-  if (const auto* ks = linearizable_keyspace(host, database))
-    run_on_all_partitions(host, *ks, redis_request{{"flushdb"}},
-                          std::move(done));
-  else
+  if (!run_on_partitions(host, database, "flushdb", true, done))
     host.empty_keyspace(host.databases()[database], std::move(done));
 }
 

@@ -75,7 +75,8 @@ public:
   /// False if there is no memory.
   bool open();
   /// Null, with the reason in `error`, if the source does not compile.
-  const script* compile(const std::string& source, std::string& error);
+  const script* compile(const std::string& source, size_t max_bytes,
+                        std::string& error);
   script_outcome run(const script_request& request);
 
   /// Releases what the last script has left. False if the state must go.
@@ -133,8 +134,9 @@ bool interpreter::open() {
 }
 
 const interpreter::script* interpreter::compile(const std::string& source,
+                                                size_t max_bytes,
                                                 std::string& error) {
-  sandbox_.limit(max_load_us);
+  sandbox_.limit(max_load_us, max_bytes);
   if (auto known = scripts_.find(source); known != scripts_.end())
     return &known->second;
   script result{core::read_script_header(source)};
@@ -176,7 +178,10 @@ int interpreter::call(const script& x, const script_request& request) {
     return code;
   lua_rawgeti(lua_, LUA_REGISTRYINDEX, error_handler_);
   lua_rawgeti(lua_, LUA_REGISTRYINDEX, x.function);
-  sandbox_.limit_time(request.max_cpu_us);
+  if (request.limits.meter != nullptr)
+    sandbox_.limit_time(*request.limits.meter);
+  else
+    sandbox_.limit_time(request.limits.cpu_us);
   return lua_pcall(lua_, 0, 1, -2);
 }
 
@@ -184,7 +189,8 @@ script_outcome interpreter::failure(int code, const script_request& request) {
   if (sandbox_.stopped() == lua_sandbox::stop_reason::time)
     return {reply::error("ERR Error running script: the script ran for too "
                          "long and was rolled back; the limit is "
-                         + std::to_string(request.max_cpu_us / 1'000) + " ms"),
+                         + std::to_string(request.limits.cpu_us / 1'000)
+                         + " ms"),
             true};
   has_run_out_of_memory_
     = code == LUA_ERRMEM
@@ -193,7 +199,7 @@ script_outcome interpreter::failure(int code, const script_request& request) {
     return {reply::error(
               "ERR Error running script: the script used too much memory and "
               "was rolled back; the limits are "
-              + std::to_string(lua_sandbox::max_bytes >> 20) + " MB, and "
+              + std::to_string(request.limits.bytes >> 20) + " MB, and "
               + std::to_string(lua_sandbox::max_block_bytes >> 20)
               + " MB for one string or table"),
             true};
@@ -207,7 +213,7 @@ script_outcome interpreter::failure(int code, const script_request& request) {
 
 script_outcome interpreter::run(const script_request& request) {
   std::string error;
-  const auto* x = compile(request.line[1], error);
+  const auto* x = compile(request.line[1], request.limits.bytes, error);
   if (x == nullptr)
     return {reply::error(std::move(error))};
   if (request.reads_only && x->header.size > 0 && !x->header.no_writes)
@@ -221,8 +227,8 @@ script_outcome interpreter::run(const script_request& request) {
   if (code != 0 || sandbox_.stopped() != lua_sandbox::stop_reason::none)
     return failure(code, request);
   script_outcome result;
-  result.answer
-    = reply_at_top(lua_, client_.protocol, result.reply_is_too_large);
+  result.answer = reply_at_top(lua_, client_.protocol, request.of_reply,
+                               result.reply_is_too_large);
   result.exceeded_limit = result.reply_is_too_large;
   return result;
 }
@@ -259,7 +265,7 @@ script_outcome run_lua(const script_request& request) {
 std::string compile_error(const std::string& source) {
   auto outcome = with_interpreter([&source](interpreter& x) {
     script_outcome result;
-    x.compile(source, result.answer.text);
+    x.compile(source, script_limits{}.bytes, result.answer.text);
     return result;
   });
   return std::move(outcome.answer.text);

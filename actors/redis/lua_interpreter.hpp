@@ -3,6 +3,8 @@
 #pragma once
 
 #include "covey/actors/redis/lua_api.hpp"
+#include "covey/actors/redis/lua_values.hpp"
+#include "covey/core/types/work_meter.hpp"
 
 #include <cstdint>
 #include <string>
@@ -10,16 +12,26 @@
 
 namespace covey::redis {
 
+struct script_limits {
+  /// What the script may add to Lua's heap, including uncollected garbage.
+  size_t bytes = 64 << 20;
+  uint64_t cpu_us = 0;
+  /// Not null: it limits the time instead. Its verdict explains the outcome.
+  core::work_meter* meter = nullptr;
+};
+
 struct script_request {
   /// The command name, the source, a valid number of keys, the keys and the
   /// arguments.
   const std::vector<std::string>& line;
   /// EVAL_RO.
   bool reads_only;
-  uint64_t max_cpu_us;
+  script_limits limits;
   /// Seeds math.random.
   uint64_t random;
   script_command_runner run;
+  /// Read after the script has run, so `run` may change them.
+  const reply_limits& of_reply;
 };
 
 struct script_outcome {

@@ -37,7 +37,7 @@ lua_sandbox& lua_sandbox::of(lua_State* lua) {
   return *static_cast<lua_sandbox*>(sandbox);
 }
 
-void lua_sandbox::limit(uint64_t cpu_us) {
+void lua_sandbox::limit(uint64_t cpu_us, size_t max_bytes) {
   limited_ = true;
   bytes_allowed_ = bytes_ + max_bytes;
   limit_time(cpu_us);
@@ -46,6 +46,12 @@ void lua_sandbox::limit(uint64_t cpu_us) {
 void lua_sandbox::limit_time(uint64_t cpu_us) {
   cpu_deadline_us_ = read_clock_us(CLOCK_THREAD_CPUTIME_ID) + cpu_us;
   next_check_us_ = read_clock_us(CLOCK_MONOTONIC_COARSE) + cpu_us;
+  check_every(max_block_bytes / largest_block_);
+}
+
+void lua_sandbox::limit_time(core::work_meter& meter) {
+  meter_ = &meter;
+  next_check_us_ = read_clock_us(CLOCK_MONOTONIC_COARSE) + 1;
   check_every(max_block_bytes / largest_block_);
 }
 
@@ -83,6 +89,12 @@ bool lua_sandbox::must_stop() {
   auto now_us = read_clock_us(CLOCK_MONOTONIC_COARSE);
   if (now_us < next_check_us_)
     return false;
+  if (meter_ != nullptr) {
+    next_check_us_ = now_us + 1;
+    if (meter_->check() != core::work_meter::verdict::proceed)
+      stop(stop_reason::time);
+    return stopped_ != stop_reason::none;
+  }
   auto cpu_us = read_clock_us(CLOCK_THREAD_CPUTIME_ID);
   if (cpu_us >= cpu_deadline_us_) {
     stop(stop_reason::time);

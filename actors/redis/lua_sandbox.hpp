@@ -2,6 +2,8 @@
 
 #pragma once
 
+#include "covey/core/types/work_meter.hpp"
+
 #include <cstddef>
 #include <cstdint>
 #include <lua.hpp>
@@ -19,8 +21,6 @@ namespace covey::redis {
 /// variables with destructors.
 class lua_sandbox {
 public:
-  /// What one script may add to the heap, including uncollected garbage.
-  static constexpr size_t max_bytes = 64 << 20;
   /// Of one string or table, which bounds the time of one instruction.
   static constexpr size_t max_block_bytes = 16 << 20;
 
@@ -38,13 +38,17 @@ public:
     return lua_;
   }
   /// Enforces the limits for a new script, with `cpu_us` as in `limit_time`.
-  void limit(uint64_t cpu_us);
+  /// It may add `max_bytes` to the heap, including uncollected garbage.
+  void limit(uint64_t cpu_us, size_t max_bytes);
   /// Allows `cpu_us` of this thread's CPU time from now on.
   void limit_time(uint64_t cpu_us);
+  /// Lets `meter` decide instead, until the limits are lifted.
+  void limit_time(core::work_meter& meter);
   /// Required before API calls outside protected mode, where an error would
   /// abort the process.
   void lift_limits() {
     limited_ = false;
+    meter_ = nullptr;
   }
   /// Like luaL_loadbuffer. The result is meaningless if the script is stopped.
   int load(std::string_view source);
@@ -86,6 +90,7 @@ private:
   uint64_t cpu_deadline_us_ = 0;
   /// On the monotonic clock: the CPU deadline cannot pass before this.
   uint64_t next_check_us_ = 0;
+  core::work_meter* meter_ = nullptr;
   bool limited_ = false;
   stop_reason stopped_ = stop_reason::none;
   /// Set during `call_without_failed_allocations`.

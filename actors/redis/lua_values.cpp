@@ -14,8 +14,6 @@ using core::reply;
 namespace {
 
 constexpr int max_reply_depth = 16;
-constexpr size_t max_reply_items = 100'000;
-constexpr size_t max_script_reply_bytes = 16 << 20;
 /// The stack slots that one level of a reply needs.
 constexpr int slots_per_level = 6;
 /// The length of "txt" in "txt:text".
@@ -96,8 +94,8 @@ bool push_field_of_type(lua_State* lua, const char* name, int type) {
 /// Converts a script's result, and stops early at a limit.
 class result_reader {
 public:
-  result_reader(lua_State* lua, int protocol)
-    : lua_(lua), protocol_(protocol) {}
+  result_reader(lua_State* lua, int protocol, reply_limits limits)
+    : lua_(lua), protocol_(protocol), limits_(limits) {}
 
   /// Converts the value on top of the stack, and pops it.
   reply pop(int depth) {
@@ -110,8 +108,7 @@ public:
   }
 
   bool is_too_large() const {
-    return is_too_deep_ || items_ > max_reply_items
-           || bytes_ > max_script_reply_bytes;
+    return is_too_deep_ || items_ > limits_.items || bytes_ > limits_.bytes;
   }
 
 private:
@@ -191,6 +188,7 @@ private:
 
   lua_State* lua_;
   int protocol_;
+  reply_limits limits_;
   size_t items_ = 0;
   size_t bytes_ = 0;
   bool is_too_deep_ = false;
@@ -259,16 +257,17 @@ bool read_field(lua_State* lua, const char* name, std::string& out) {
   return true;
 }
 
-reply reply_at_top(lua_State* lua, int protocol, bool& is_too_large) {
-  result_reader reader{lua, protocol};
+reply reply_at_top(lua_State* lua, int protocol, reply_limits limits,
+                   bool& is_too_large) {
+  result_reader reader{lua, protocol, limits};
   auto result = reader.pop(0);
   is_too_large = reader.is_too_large();
   if (is_too_large)
     return reply::error(
       "ERR the script was executed, but its reply is too large, so it was "
       "rolled back: the limits are "
-      + std::to_string(max_reply_items) + " items, "
-      + std::to_string(max_script_reply_bytes >> 20) + " MB and "
+      + std::to_string(limits.items) + " items, "
+      + std::to_string(limits.bytes >> 20) + " MB and "
       + std::to_string(max_reply_depth) + " levels of nested tables");
   return result;
 }

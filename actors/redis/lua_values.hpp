@@ -27,8 +27,15 @@ std::string text_at(lua_State* lua, int index);
 /// If the table on top of the stack has a string in that field, copies it to
 /// `out` and returns true.
 bool read_field(lua_State* lua, const char* name, std::string& out);
+
+struct reply_limits {
+  size_t items = 100'000;
+  size_t bytes = 16 << 20;
+};
+
 /// The value on top of the stack as the reply of a script that uses RESP
 /// `protocol`, or an error that sets `is_too_large`.
-core::reply reply_at_top(lua_State* lua, int protocol, bool& is_too_large);
+core::reply reply_at_top(lua_State* lua, int protocol, reply_limits limits,
+                         bool& is_too_large);
 
 } // namespace covey::redis

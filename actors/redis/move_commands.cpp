@@ -1,6 +1,6 @@
 // COPY, MOVE and RENAME.
 
-#include "covey/actors/redis/partition_pipeline.hpp"
+#include "covey/actors/redis/redis_commands.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/rows/row_commands.hpp"
 
@@ -11,60 +11,6 @@ namespace covey::redis {
 namespace {
 
 using core::reply;
-
-bool is_mergeable_database(const redis_host& host, size_t database) {
-  const auto* ks = host.view().find_keyspace(host.databases()[database]);
-  return ks != nullptr && ks->is_mergeable();
-}
-
-/// Sends a write to a linearizable keyspace. Replies with `on_success`, with
-/// nil if its conditions do not hold, or with an error.
-void write_if(const redis_call& call, core::transaction body,
-              reply on_success) {
-  call.host.ask(call.operations().conditional_write(std::move(body)),
-                [on_success = std::move(on_success),
-                 done = call.done](const client_answer& a) {
-                  done(a.code != errc::none ? error_of(a)
-                       : a.outcome->applied ? on_success
-                                            : reply{});
-                });
-}
-
-/// Writes what `from` has to `to`, in the database of the client, if that fits
-/// the `condition`.
-void copy_to(redis_call call, const core::value_state& from,
-             const std::string& to, const std::vector<std::string>& condition) {
-  if (linearizable_keyspace(call.host, call.client.database) != nullptr) {
-    using kind = core::key_condition::kind;
-    core::transaction body{
-      {},
-      {{core::key_step::kind::put, to, *from.value, 0, from.expires_at_ms}}};
-    if (condition.size() == 1)
-      body.conditions.push_back({kind::has_version, to});
-    else if (!condition.empty())
-      body.conditions.push_back({kind::has_value, to, {}, condition.back()});
-    write_if(call, std::move(body), reply::ok());
-    return;
-  }
-  if (auto why = leaderless_refusal(from.kind()); !why.empty()) {
-    call.done(reply::error("ERR " + why + " as its destination"));
-    return;
-  }
-  // Unlike a command, a put can carry a hash or set as large as a record.
-  if (condition.empty()
-      && is_mergeable_database(call.host, call.client.database)) {
-    send_put(call.host,
-             call.operations().put(to, *from.value, from.expires_at_ms),
-             reply::ok(), std::move(call.done));
-    return;
-  }
-  std::vector<std::string> set{"set", to, *from.value};
-  if (from.expires_at_ms != 0)
-    set.insert(set.end(), {"pxat", std::to_string(from.expires_at_ms)});
-  set.insert(set.end(), condition.begin(), condition.end());
-  send_update(call.host, call.operations().mutate(to, set),
-              std::move(call.done));
-}
 
 /// COPY, RENAME and MOVE: others may write to the first key meanwhile, and lose
 /// nothing by that. Whoever is stopped in between leaves both. Of two that
@@ -85,18 +31,17 @@ public:
   }
 
   void begin() {
-    if (only_absent_ && is_mergeable_database(call_.host, there_.database)) {
+    if (only_absent_ && destination().is_mergeable()) {
       fail(reply::error(
         "ERR the destination has the policy 'mergeable', where replicas cannot "
         "agree that a key is missing: use COPY with REPLACE, or a keyspace "
         "with the policy 'linearizable'"));
       return;
     }
-    auto get = call_.operations().get(from());
-    call_.host.ask(std::move(get),
-                   [self = shared_from_this()](client_answer& a) {
-                     self->found(a);
-                   });
+    call_.keyspace().read(from(),
+                          [self = shared_from_this()](client_answer& a) {
+                            self->found(a);
+                          });
   }
 
 private:
@@ -105,6 +50,10 @@ private:
   }
   const std::string& to() const {
     return call_.arguments[2];
+  }
+
+  keyspace_client destination() const {
+    return {call_.host, scope_of(call_.host, there_)};
   }
 
   void found(client_answer& a) {
@@ -119,8 +68,8 @@ private:
     } else if (from() == to() && client_.database == there_.database) {
       call_.done(only_absent_ ? reply::integer(0) : done_well_);
     } else {
-      version_ = a.version;
-      written_ = a.written;
+      seen_.version = a.version;
+      seen_.written = a.written;
       copy(state_of(a));
     }
   }
@@ -137,19 +86,15 @@ private:
       call_.done(done_well_);
       return;
     }
-    std::vector<std::string> condition;
-    if (only_absent_ && copied_)
-      condition = {"ifeq", *source_.value};
-    else if (only_absent_)
-      condition = {"nx"};
+    // The destination is absent, or has the copy of an earlier attempt.
+    std::optional<core::value_state> expected;
+    if (only_absent_)
+      expected = std::move(source_);
     source_ = std::move(source);
-    copy_to({call_.host,
-             there_,
-             {},
-             [self = shared_from_this()](const reply& x) {
-               self->copied(x);
-             }},
-            source_, to(), condition);
+    destination().store(to(), source_, expected,
+                        [self = shared_from_this()](const reply& x) {
+                          self->copied(x);
+                        });
   }
 
   void copied(const reply& x) {
@@ -170,7 +115,7 @@ private:
   void removed(const reply& x) {
     if (x.is_error())
       fail(x);
-    else if (x.what == reply::kind::array)
+    else if (x.what != reply::kind::nil)
       call_.done(done_well_);
     else if (++attempts_ < most_attempts)
       begin();
@@ -180,19 +125,10 @@ private:
 
   /// Deletes the source unless it was written since it was read.
   void remove() {
-    auto done = [self = shared_from_this()](const reply& x) {
-      self->removed(x);
-    };
-    if (written_)
-      write_if({call_.host, client_, {}, done},
-               {{{core::key_condition::kind::has_version, from(), written_}},
-                {{core::key_step::kind::remove, from()}}},
-               reply::array());
-    else
-      send_update(
-        call_.host,
-        call_.operations().transact(from(), {{{"del", from()}}, version_}),
-        done);
+    call_.keyspace().remove_unchanged(
+      from(), seen_, [self = shared_from_this()](const reply& x) {
+        self->removed(x);
+      });
   }
 
   static constexpr int most_attempts = 32;
@@ -206,9 +142,8 @@ private:
   bool only_absent_;
   reply done_well_;
   core::value_state source_;
-  /// Of the source; `written_` in a linearizable keyspace.
-  uint64_t version_ = 0;
-  core::write_version written_;
+  /// The version of the source.
+  client_answer seen_;
   bool copied_ = false;
   int attempts_ = 0;
 };

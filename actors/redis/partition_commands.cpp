@@ -1,8 +1,6 @@
 #include "covey/actors/redis/partition_commands.hpp"
 
-#include "covey/actors/redis/key_batch.hpp"
 #include "covey/actors/redis/pubsub_commands.hpp"
-#include "covey/core/changes/partition_placement.hpp"
 
 #include <deque>
 
@@ -12,8 +10,7 @@ namespace {
 
 using core::reply;
 
-/// Of the replies that the gateway provides, and of the copy of its script that
-/// each EVALSHA holds.
+/// Of the replies that the gateway provides, and of the distinct scripts.
 constexpr size_t max_bytes_at_gateway = 32 << 20;
 constexpr const char* too_large_at_gateway
   = "its scripts are too large, or its replies; split the transaction";
@@ -30,7 +27,7 @@ bool goes_to_leader(const redis_request& x, const core::keyspace& ks) {
 
 /// Returns an error, or nil if the transaction can be atomic.
 reply check_transaction(const std::vector<redis_request>& requests,
-                        const core::keyspace& ks, slot_check& keys) {
+                        const core::keyspace& ks, key_group& keys) {
   for (const auto& x : requests) {
     if (goes_to_leader(x, ks)) {
       for (auto key : x.keys())
@@ -41,19 +38,55 @@ reply check_transaction(const std::vector<redis_request>& requests,
                          "keyspace; send it separately");
     }
   }
-  return keys.error();
+  return keys.is_scattered() ? reply::error(cross_slot_error) : reply{};
 }
+
+/// Lets the calls of one script in a transaction share its source.
+class sent_scripts {
+public:
+  /// If an earlier one of `calls` has the script, this turns `arguments` into a
+  /// reference to it, which it returns. Otherwise it returns 0, and expects the
+  /// command as the next call.
+  uint32_t share(const core::command_spec& spec, core::argument_list& arguments,
+                 const std::vector<core::argument_list>& calls) {
+    last_ = first_calls_.end();
+    if (!spec.has(flag::script))
+      return 0;
+    auto [first, is_new]
+      = first_calls_.try_emplace({&spec, arguments[1]}, calls.size());
+    if (is_new) {
+      last_ = first;
+      return 0;
+    }
+    arguments[0] = calls[first->second][0];
+    std::string{}.swap(arguments[1]);
+    return static_cast<uint32_t>(first->second + 1);
+  }
+  /// That command is not sent after all.
+  void forget_last() {
+    if (last_ != first_calls_.end())
+      first_calls_.erase(last_);
+  }
+
+private:
+  /// By command, and by source or SHA-1.
+  using call_map
+    = std::map<std::pair<const core::command_spec*, std::string>, size_t>;
+
+  call_map first_calls_;
+  call_map::iterator last_ = first_calls_.end();
+};
 
 /// An EXEC that is ready for the leader, except for the replies that other
 /// workers contribute to.
 struct prepared_exec {
-  client_op op;
+  atomic_calls body;
   std::shared_ptr<redis_client> client;
   /// Nil where the leader provides the reply.
   std::vector<reply> replies;
   /// The size of `replies` and of the scripts.
   size_t bytes = 0;
-  /// The positions of the commands in `op`.
+  /// The positions of the commands in `body`.
   std::vector<size_t> sent;
   /// With their positions. Of a PUBLISH, only the receivers are counted.
   std::deque<std::pair<size_t, redis_request>> deferred;
@@ -64,7 +97,8 @@ struct prepared_exec {
 };
 
 void send_exec(redis_host& host, const std::shared_ptr<prepared_exec>& exec) {
-  send_update(host, std::move(exec->op), [exec](reply x) {
+  keyspace_client keyspace{host, scope_of(host, *exec->client)};
+  keyspace.call_atomically(std::move(exec->body), [exec](reply x) {
     if (x.what != reply::kind::array)
       return exec->done(x.is_error() ? std::move(x) : reply::null_array());
     for (size_t i = 0; i < exec->sent.size(); ++i)
@@ -98,7 +132,7 @@ void run_deferred(redis_host& host,
     };
     auto& [arguments, spec] = request;
     if (spec->has(flag::publishes))
-      count_receivers(host, exec->op.keyspace,
+      count_receivers(host, scope_of(host, *exec->client).keyspace,
                       {arguments[1], {}, spec->name == "spublish"}, keep);
     else
       run_command(*spec, {host, *exec->client, std::move(arguments), keep});
@@ -112,41 +146,13 @@ void run_deferred(redis_host& host,
 
 } // namespace
 
-void watch_at_leader(redis_call& call, const core::keyspace& ks) {
-  core::command_list request{core::command_mode::watch, {}, {}};
-  slot_check keys{ks};
-  for (size_t i = 1; i < call.arguments.size(); ++i) {
-    keys.add(call.arguments[i]);
-    request.watched.push_back({call.arguments[i], {}});
-  }
-  if (auto error = keys.error(); error.is_error()) {
-    call.done(std::move(error));
-    return;
-  }
-  send_update(
-    call.host,
-    call.operations().at_leader(keys.key(), keys.slot(), request, false),
-    [connection = call.connection->shared_from_this(),
-     names = std::move(call.arguments), done = std::move(call.done)](reply x) {
-      connection->watched.database = connection->client.database;
-      // A key that is already watched keeps its earlier token.
-      for (size_t i = 0; i < x.items.size(); ++i)
-        connection->watched.tokens.emplace(names[i + 1], x.items[i].text);
-      done(x.is_error() ? std::move(x) : reply::ok());
-    });
-}
-
-void exec_at_leader(redis_call& call, const core::keyspace& ks,
-                    std::vector<redis_request> requests,
+void exec_at_leader(redis_call& call, std::vector<redis_request> requests,
                     const watched_keys& watched) {
-  core::operation operation;
-  auto& list = std::get<core::command_list>(operation);
-  list.mode = core::command_mode::atomic;
-  slot_check keys{ks};
-  for (const auto& [key, token] : watched.tokens) {
+  auto keyspace = call.keyspace();
+  const auto& ks = *keyspace.keyspace();
+  auto keys = keyspace.group_keys();
+  for (const auto& [key, token] : watched.tokens)
     keys.add(key);
-    list.watched.push_back({key, token});
-  }
   if (auto error = check_transaction(requests, ks, keys); error.is_error()) {
     call.done(std::move(error));
     return;
@@ -154,8 +160,9 @@ void exec_at_leader(redis_call& call, const core::keyspace& ks,
   auto exec = std::make_shared<prepared_exec>();
   auto& replies = exec->replies;
   replies.resize(requests.size());
-  auto writes = false;
+  auto& body = exec->body = {keys, {}, false, {{}, watched.tokens}};
   auto& bytes = exec->bytes;
+  sent_scripts scripts;
   for (size_t i = 0; i < requests.size() && bytes <= max_bytes_at_gateway;
        ++i) {
     auto& [arguments, spec] = requests[i];
@@ -173,48 +180,24 @@ void exec_at_leader(redis_call& call, const core::keyspace& ks,
     }
     if (spec->has(flag::publishes))
       exec->deferred.emplace_back(i, std::vector{arguments[0], arguments[1]});
-    replies[i] = prepare_for_leader(call, *spec, arguments);
-    if (replies[i].is_error())
+    auto reference = scripts.share(*spec, arguments, body.calls);
+    if (reference == 0)
+      replies[i] = prepare_for_leader(call, *spec, arguments);
+    if (replies[i].is_error()) {
+      scripts.forget_last();
       continue;
+    }
     bytes += spec->has(flag::script) ? arguments[1].size() : 0;
-    writes = writes || spec->writes;
+    body.references.push_back(reference);
+    body.writes = body.writes || spec->writes;
     exec->sent.push_back(i);
-    list.commands.push_back(std::move(arguments));
+    body.calls.push_back(std::move(arguments));
   }
   if (bytes > max_bytes_at_gateway)
     return call.done(discarded(too_large_at_gateway));
-  exec->op
-    = call.operations().at_leader(keys.key(), keys.slot(), operation, writes);
   exec->done = std::move(call.done);
   exec->client = call.connection->shared_client();
   run_deferred(call.host, exec);
-}
-
-void run_on_all_partitions(redis_host& host, const core::keyspace& ks,
-                           const redis_request& request, reply_to done) {
-  auto result = std::make_shared<reply>(reply::integer(0));
-  key_batch batch;
-  batch.size = ks.partitions;
-  batch.request = [ks, request](size_t i) {
-    auto slot = core::first_slot_of_partition(ks, static_cast<uint32_t>(i));
-    return operation_factory{core::keyspace_id(ks.name), {}}.at_leader(
-      {}, static_cast<uint16_t>(slot),
-      core::command_list{core::command_mode::atomic, {}, {request.arguments}},
-      request.spec->writes);
-  };
-  batch.consume = [result](size_t, client_answer& a) {
-    auto replies = core::decode_reply(a.reply.view()).value_or(reply{});
-    for (auto& x : replies.items) {
-      x.number += result->number;
-      *result = std::move(x);
-    }
-    return size_t{0};
-  };
-  batch.on_success = [result, done] {
-    done(std::move(*result));
-  };
-  batch.on_error = std::move(done);
-  run_batch(host, std::move(batch));
 }
 
 } // namespace covey::redis

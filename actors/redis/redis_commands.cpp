@@ -1,14 +1,13 @@
 #include "covey/actors/redis/redis_commands.hpp"
 
+#include "covey/actors/frontend/availability.hpp"
 #include "covey/actors/redis/blocked_clients.hpp"
-#include "covey/actors/redis/command_slots.hpp"
 #include "covey/actors/redis/connection_state.hpp"
-#include "covey/actors/redis/leaderless_rules.hpp"
-#include "covey/actors/redis/pubsub_hub.hpp"
+#include "covey/actors/redis/scripts.hpp"
 #include "covey/core/redis/arguments.hpp"
-#include "covey/core/redis/pack_arguments.hpp"
+#include "covey/core/redis/merge_commands.hpp"
+#include "covey/core/redis/procedures.hpp"
 #include "covey/core/redis/rows/row_commands.hpp"
-#include "covey/core/updates/update_command.hpp"
 
 #include <algorithm>
 #include <memory>
@@ -19,67 +18,40 @@ namespace {
 
 using core::reply;
 
-void blind_write(redis_call& call) {
-  core::pack_arguments(call.arguments);
-  core::value_state state;
-  auto answer = reply::ok();
-  // Without options there is nothing to check.
-  auto is_plain = call.arguments.size() == 3 && call.spec->name == "set";
-  if (!is_plain) {
-    answer = call.spec->run({call.arguments, state, context_of(call.host)});
-    if (!state.changed)
-      return call.done(std::move(answer));
-  }
-  auto value
-    = core::shared_bytes::take(is_plain ? call.arguments[2] : *state.value);
-  send_put(call.host,
-           call.operations().put(call.arguments[1], std::move(value),
-                                 state.expires_at_ms),
-           std::move(answer), std::move(call.done));
-  call.host.slots().recycle_arguments(call.arguments);
+/// `spec` is a row of `redis_commands`.
+const core::procedure& procedure_for(const core::command_spec& spec) {
+  static const auto& rows = redis_commands().rows();
+  static const auto all = [] {
+    std::vector<core::procedure> result;
+    result.reserve(rows.size());
+    for (const auto& x : rows)
+      result.push_back(core::procedure_of(x));
+    return result;
+  }();
+  return all.at(static_cast<size_t>(&spec - rows.data()));
 }
 
-void finish_key_request(redis_host& host, const ticket& id, client_answer& a) {
-  auto& requests = host.slots().key_requests;
-  auto x = std::move(*requests.find(id));
-  requests.remove(id);
-  if (a.code != errc::none)
-    return x.done(error_of(a));
-  if (x.run == nullptr)
-    return x.done(std::move(x.on_success));
-  auto state = state_of(a);
-  state.is_disposable = x.spec->name == "get";
-  auto result = x.run(*x.spec, {x.arguments, state, context_of(host)});
-  host.slots().recycle_arguments(x.arguments);
-  x.done(std::move(result));
-}
-
-void send_key_request(redis_host& host, client_op op,
-                      command_slots::key_request x) {
-  ticket id;
-  auto* slot = host.slots().key_requests.add(id);
-  if (slot == nullptr)
-    return x.done(reply::error(client_memory_full));
-  *slot = std::move(x);
-  host.ask(std::move(op), [&host, packed = id.pack()](client_answer& a) {
-    finish_key_request(host, ticket::unpack(packed), a);
+void call_procedure(redis_call& call, const keyspace_client& keyspace,
+                    call_access access) {
+  const auto& spec = *call.spec;
+  procedure_call x{procedure_for(spec), {}, access, keyspace.group_keys()};
+  spec.for_each_key(call.arguments, [&x](std::string_view key) {
+    x.keys.add(key);
   });
+  if (x.keys.is_scattered())
+    return call.done(reply::error(cross_slot_error));
+  if (spec.has(flag::blocking))
+    return call.host.blocked().run(call, x.keys);
+  if (spec.has(flag::script))
+    if (auto error = prepare_for_leader(call, spec, call.arguments);
+        error.is_error())
+      return call.done(std::move(error));
+  x.arguments = std::move(call.arguments);
+  keyspace.call(std::move(x), std::move(call.done));
 }
 
-void send_to_partition(redis_call call, const core::keyspace& ks) {
-  auto& host = call.host;
-  if (call.spec->has(flag::blocking)) {
-    host.blocked().run(std::move(call), ks);
-    return;
-  }
-  // A session flushes its pipeline after the last command that has arrived.
-  if (auto* connection = call.connection) {
-    connection->partitions->add(std::move(call), ks);
-    return;
-  }
-  auto pipeline = std::make_shared<partition_pipeline>();
-  pipeline->add(std::move(call), ks);
-  pipeline->flush(host);
+bool needs_merging(const core::command_spec& spec) {
+  return spec.keys.first != 0 && (spec.writes || spec.name == "watch");
 }
 
 void reject_unknown(redis_call& call) {
@@ -111,41 +83,6 @@ reply check_key_sizes(const redis_call& call) {
                           + std::to_string(key.size()) + " bytes, the limit is "
                           + std::to_string(limit));
   return {};
-}
-
-reply describe_error(const client_answer& a) {
-  auto text = a.text.empty() ? std::string{to_string(a.code)} : a.text;
-  // NOREPLICAS already means that the write may have happened.
-  if (a.maybe_written && a.code != errc::quorum_not_met)
-    return reply::error("UNKNOWN " + text);
-  switch (a.code) {
-    case errc::empty_key:
-      return reply::error(
-        "ERR an empty key cannot be written: use a key of at least one byte");
-    case errc::key_too_large:
-      return reply::error("ERR the key is too large: " + text);
-    // What clients of a Redis Cluster ask again for.
-    case errc::overloaded:
-    case errc::behind:
-    case errc::timed_out:
-    case errc::deadline_expired:
-    case errc::connection_lost:
-    case errc::stale_epoch:
-    case errc::not_owner:
-      return reply::error("TRYAGAIN " + text);
-    case errc::unavailable:
-    case errc::shutting_down:
-    case errc::disk_lost:
-      return reply::error("CLUSTERDOWN " + text);
-    case errc::quorum_not_met:
-      return reply::error("NOREPLICAS " + text);
-    case errc::read_only:
-      return reply::error("READONLY " + text);
-    case errc::disk_full:
-      return reply::error("MISCONF " + text);
-    default:
-      return reply::error("ERR " + text);
-  }
 }
 
 } // namespace
@@ -186,58 +123,105 @@ const core::command_table& redis_commands() {
   return result;
 }
 
-core::value_state state_of(client_answer& a) {
-  core::value_state result;
-  if (!a.values.empty())
-    result.value = std::move(a.values.front());
-  if (!a.expires_at_ms.empty())
-    result.expires_at_ms = a.expires_at_ms.front();
-  return result;
-}
-
-core::command_context context_of(redis_host& host) {
-  core::command_context result;
-  result.random = host.random();
-  result.now_ms = host.date_ms();
-  result.max_value_bytes = SIZE_MAX;
-  return result;
-}
-
 void read(redis_call call, std::string_view key, value_function* run) {
-  auto op = call.operations().get(key);
-  send_key_request(
-    call.host, std::move(op),
-    {std::move(call.done), {}, run, call.spec, std::move(call.arguments)});
+  auto keyspace = call.keyspace();
+  keyspace.read(key, [&host = call.host, spec = call.spec, run,
+                      arguments = std::move(call.arguments),
+                      done = std::move(call.done)](client_answer& a) {
+    auto state = state_of(a);
+    done(a.code != errc::none
+           ? error_of(a)
+           : run(*spec, {arguments, state, host.local_context()}));
+  });
 }
 
-void run_command(const core::command_spec& spec, redis_call call) {
+bool runs_at_leader(const core::command_spec& spec,
+                    const std::vector<std::string>& arguments) {
+  if (!spec.runs_on_rows() || spec.has(flag::exclusive | flag::publishes))
+    return false;
+  for (size_t i = 3; spec.has(flag::db_option) && i < arguments.size(); ++i)
+    if (core::lower(arguments[i]) == "db")
+      return false;
+  return true;
+}
+
+std::optional<call_access>
+access_of(const redis_host& host, const keyspace_client& keyspace,
+          const core::command_spec& spec,
+          const std::vector<std::string>& arguments) {
+  using namespace std::string_view_literals;
+  auto count = arguments.size();
+  if (!spec.is_value_command() || (spec.has(flag::per_key) && count > 2)) {
+    if (!runs_at_leader(spec, arguments) || !keyspace.is_linearizable())
+      return std::nullopt;
+    return spec.writes ? call_access::updates_alone : call_access::reads;
+  }
+  if (!spec.writes)
+    return spec.name == "get"sv ? call_access::gets : call_access::reads;
+  if (count == 3 && spec.name == "set"sv)
+    return call_access::sets;
+  if (spec.is_blind_write(arguments))
+    return call_access::overwrites;
+  if (spec.has(flag::per_key)
+      && allows_only_plain_writes(host, keyspace.scope(), arguments[1]))
+    return std::nullopt;
+  return spec.has(flag::no_batch) ? call_access::updates_alone
+                                  : call_access::updates;
+}
+
+bool can_be_merged(const core::command_spec& spec,
+                   const std::vector<std::string>& arguments) {
+  // The named commands consist of puts and deletes. COPY checks its
+  // destination itself.
+  return !needs_merging(spec) || core::can_merge(arguments)
+         || spec.name == "copy" || spec.name == "mset"
+         || spec.name == "covey.put" || spec.name == "covey.del";
+}
+
+std::optional<reply> merge_refusal(redis_host& host, size_t database,
+                                   const redis_request& request) {
+  const auto& spec = *request.spec;
+  if (!needs_merging(spec) || !keyspace_of(host, database).is_mergeable()
+      || spec.needs_linearizable() || can_be_merged(spec, request.arguments)
+      || request.keys().empty())
+    return std::nullopt;
+  return reply::error(core::cannot_merge_text(spec.name));
+}
+
+reply prepare_for_leader(const redis_call& call, const core::command_spec& spec,
+                         std::vector<std::string>& arguments) {
+  if (!spec.has(flag::script))
+    return {};
+  if (!resolve_script(spec, arguments, call.host.scripts()))
+    return reply::error(no_such_script);
+  auto may_flush = call.client.rights->has(core::keyspace_right::admin,
+                                           call.client.database);
+  arguments.front()
+    = spec.writes && !may_flush ? eval_without_flush : spec.single_key_form;
+  return {};
+}
+
+void run_command(const core::command_spec& spec, redis_call&& call) {
   call.spec = &spec;
-  const auto* ks = linearizable_keyspace(call.host, call.client.database);
-  if (!spec.accepts_count(call.arguments.size())) {
-    call.done(core::wrong_arity(spec.name));
-  } else if (ks != nullptr && runs_at_leader(spec, call.arguments)) {
-    send_to_partition(std::move(call), *ks);
+  if (!spec.accepts_count(call.arguments.size()))
+    return call.done(core::wrong_arity(spec.name));
+  std::optional<keyspace_client> own;
+  const auto& keyspace = call.connection != nullptr
+                           ? call.connection->keyspace
+                           : own.emplace(call.keyspace());
+  if (auto access = access_of(call.host, keyspace, spec, call.arguments)) {
+    call_procedure(call, keyspace, *access);
   } else if (spec.needs_linearizable()) {
     call.done(needs_linearizable(spec));
   } else if (auto error = check_key_sizes(call); error.is_error()) {
     call.done(std::move(error));
   } else if (spec.handler != nullptr) {
     spec.handler(call);
-  } else if (!spec.is_value_command()) {
-    core::value_state none;
-    call.done(spec.run({call.arguments, none, context_of(call.host)}));
-  } else if (deletes_locally(call.host, call.client, spec, call.arguments)) {
-    delete_locally(call);
   } else if (spec.has(flag::per_key)) {
     sum_over_keys(call);
-  } else if (spec.is_blind_write(call.arguments)) {
-    blind_write(call);
   } else {
-    core::key_bytes key{call.arguments[1]};
-    if (spec.writes)
-      update(std::move(call), key);
-    else
-      read(std::move(call), key, core::execute_command);
+    core::value_state none;
+    call.done(spec.run({call.arguments, none, call.host.local_context()}));
   }
 }
 
@@ -247,16 +231,12 @@ void run_rewritten(redis_call call) {
 }
 
 void update(redis_call call, std::string_view key) {
-  core::pack_arguments(call.arguments);
-  send_update(call.host, call.operations().mutate(key, call.arguments),
-              std::move(call.done));
-}
-
-core::operation_events take_events(client_answer& a) {
-  auto values = std::exchange(a.values, {});
-  auto events
-    = values.empty() ? std::nullopt : core::decode_events(values.front());
-  return events ? std::move(*events) : core::operation_events{};
+  const auto& called = procedure_for(row_of(call.arguments.front()));
+  key_group keys;
+  keys.add(key);
+  call.keyspace().call(
+    {called, std::move(call.arguments), call_access::updates_alone, keys},
+    std::move(call.done));
 }
 
 reply needs_linearizable(const core::command_spec& spec) {
@@ -265,52 +245,12 @@ reply needs_linearizable(const core::command_spec& spec) {
                         "create one, and list it in redis.databases");
 }
 
-void send_update(redis_host& host, client_op op, reply_to done) {
-  auto keyspace = op.keyspace;
-  auto at_leader = op.is<partition_operation>();
-  host.ask(std::move(op), [&host, keyspace, at_leader,
-                           done = std::move(done)](client_answer& a) mutable {
-    auto answer = core::decode_reply(a.reply.view());
-    auto result
-      = a.code == errc::none && answer ? std::move(*answer) : error_of(a);
-    if (!at_leader)
-      return done(std::move(result));
-    host.pubsub().dispatch(
-      keyspace, take_events(a),
-      [done = std::move(done), result = std::move(result)]() mutable {
-        done(std::move(result));
-      });
-  });
-}
-
-void send_put(redis_host& host, client_op op, reply on_success, reply_to done) {
-  send_key_request(
-    host, std::move(op),
-    {std::move(done), std::move(on_success), nullptr, nullptr, {}});
-}
-
-operation_factory operations_of(const redis_host& host,
-                                const redis_client& client) {
+keyspace_scope scope_of(const redis_host& host, const redis_client& client) {
   return {core::keyspace_id(host.databases()[client.database]), client.level};
 }
 
-core::reply partly_applied(const core::reply& error) {
-  auto result = reply::error("UNKNOWN the command may be partly applied; read "
-                             "its keys before you retry ("
-                             + error.text + ")");
-  result.number = error.number;
-  return result;
-}
-
-bool may_have_applied(const core::reply& error) {
-  return error.text.rfind("UNKNOWN ", 0) == 0
-         || error.text.rfind("NOREPLICAS ", 0) == 0;
-}
-
-core::reply error_of(const client_answer& a) {
-  auto result = describe_error(a);
-  result.number = static_cast<int64_t>(a.code);
-  return result;
+keyspace_client keyspace_of(redis_host& host, size_t database) {
+  return {host, {core::keyspace_id(host.databases()[database]), {}}};
 }
 
 } // namespace covey::redis

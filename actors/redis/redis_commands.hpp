@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/actors/redis/operation_factory.hpp"
+#include "covey/actors/frontend/keyspace_client.hpp"
 #include "covey/actors/redis/redis_host.hpp"
 #include "covey/core/redis/command_table.hpp"
 
@@ -54,8 +54,8 @@ struct redis_request {
   const core::command_spec* spec;
 };
 
-operation_factory operations_of(const redis_host& host,
-                                const redis_client& client);
+keyspace_scope scope_of(const redis_host& host, const redis_client& client);
+keyspace_client keyspace_of(redis_host& host, size_t database);
 
 /// A running command. Its handler must call `done`, now or later.
 struct redis_call {
@@ -69,40 +69,58 @@ struct redis_call {
   /// Set by `run_command`.
   const core::command_spec* spec = nullptr;
 
-  operation_factory operations() const {
-    return operations_of(host, client);
+  /// For the steps of a handler. It stays valid after the client has changed
+  /// its database or disconnected.
+  keyspace_client keyspace() const {
+    return {host, scope_of(host, client)};
   }
 };
 
+/// Whether a linearizable keyspace runs this command line at one partition's
+/// leader. Commands on a whole database and across databases have handlers.
+bool runs_at_leader(const core::command_spec& spec,
+                    const std::vector<std::string>& arguments);
+
+/// Set if `keyspace` runs this valid command line as one procedure call.
+std::optional<call_access> access_of(const redis_host& host,
+                                     const keyspace_client& keyspace,
+                                     const core::command_spec& spec,
+                                     const std::vector<std::string>& arguments);
+
+/// Whether a mergeable keyspace has this command of the leaderless policies.
+/// `arguments` must hold at least its name.
+bool can_be_merged(const core::command_spec& spec,
+                   const std::vector<std::string>& arguments);
+
+/// The error for a valid request that `database` refuses because it is
+/// mergeable.
+std::optional<core::reply> merge_refusal(redis_host& host, size_t database,
+                                         const redis_request& request);
+
+/// Replaces a script's SHA-1 by its source, and restricts the script to the
+/// rights of the client of `call`. Returns an error, or nil.
+core::reply prepare_for_leader(const redis_call& call,
+                               const core::command_spec& spec,
+                               std::vector<std::string>& arguments);
+
 /// Checks the arity and runs the command.
-void run_command(const core::command_spec& spec, redis_call call);
+void run_command(const core::command_spec& spec, redis_call&& call);
 /// Runs the command that a handler has put in `call.arguments`.
 void run_rewritten(redis_call call);
 /// Runs a command that has `flag::per_key`.
 void sum_over_keys(redis_call& call);
 
-/// The context for commands that the port evaluates itself.
-core::command_context context_of(redis_host& host);
 using value_function
   = core::reply(const core::command_spec&, const core::command_call&);
 /// Reads `key` and replies with the result of `run` on its value.
 void read(redis_call call, std::string_view key, value_function* run);
 /// Runs `call.arguments` as a read-modify-write of `key`.
 void update(redis_call call, std::string_view key);
-/// Sends a mutation and passes on its reply. For a transaction, that is an
-/// array of replies, an error, or nil if the key does not have the expected
-/// version.
-void send_update(redis_host& host, client_op op, reply_to done);
-/// Removes the events from the response of a partition's leader.
-core::operation_events take_events(client_answer& a);
 /// The error for a command that the selected keyspace's policy does not have.
 core::reply needs_linearizable(const core::command_spec& spec);
-/// Sends a put and replies with `on_success` or an error.
-void send_put(redis_host& host, client_op op, core::reply on_success,
-              reply_to done);
+inline constexpr const char* cross_slot_error
+  = "CROSSSLOT Keys in request don't hash to the same slot";
 
-/// Takes the latest value out of the response to a get.
-core::value_state state_of(client_answer& a);
 core::reply error_of(const client_answer& a);
 /// The reply of a command that has failed with `error` after writing something.
 core::reply partly_applied(const core::reply& error);

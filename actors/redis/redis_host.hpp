@@ -2,16 +2,12 @@
 
 #pragma once
 
-#include "covey/actors/frontend/request_board.hpp"
-#include "covey/core/flow/client_memory.hpp"
+#include "covey/actors/frontend/keyspace_host.hpp"
 #include "covey/core/flow/time_slicer.hpp"
 #include "covey/core/flow/user_accounts.hpp"
 #include "covey/core/redis/client_rights.hpp"
 #include "covey/core/redis/value_command.hpp"
-#include "covey/core/ring/cluster_view.hpp"
-#include "covey/core/types/operation_events.hpp"
 #include "covey/core/types/reply.hpp"
-#include "covey/messages/client_operations.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -33,9 +29,6 @@ class pubsub_hub;
 class redis_session;
 struct shared_port_state;
 
-/// Called once, or never if the client has gone.
-using reply_to = std::function<void(core::reply)>;
-
 using rights_ptr = std::shared_ptr<const core::client_rights>;
 
 /// A client, as its commands have made it.
@@ -56,13 +49,13 @@ struct redis_client {
 };
 
 /// One worker of the port; tests use a fake. Only its own thread may call it.
-class redis_host {
+class redis_host : public keyspace_host {
 public:
-  virtual ~redis_host() = default;
+  core::reply error_reply(const client_answer& failure) const final;
+  core::reply memory_error() const final;
+  void deliver_events(uint32_t keyspace, core::operation_events events,
+                      std::function<void()> then) final;
 
-  /// Asks the node's gateway, like any other client of it. Requests wait while
-  /// the node is overloaded.
-  virtual void ask(client_op op, answer_to done) = 0;
   /// Deletes all that a keyspace has.
   virtual void empty_keyspace(const std::string& name, reply_to done) = 0;
 
@@ -71,9 +64,6 @@ public:
   virtual void count_command(size_t database, client_verb verb, errc outcome,
                              uint64_t duration_us)
     = 0;
-  /// Counts writes to a leaderless keyspace that share the request of another,
-  /// which its coordinator counts.
-  virtual void count_shared_writes(size_t count) = 0;
 
   virtual port_workers& workers() = 0;
   virtual shared_port_state& shared() = 0;
@@ -85,10 +75,6 @@ public:
   /// This worker's sessions by client ID, for as long as they exist.
   virtual std::unordered_map<uint64_t, redis_session*>& sessions() = 0;
 
-  virtual const core::cluster_view& view() const = 0;
-  virtual core::member_index self() const = 0;
-  /// Whether this node is that member, or is connected to it.
-  virtual bool is_up(core::member_index m) const = 0;
   /// Where a member speaks this protocol; 0: it does not, has not said so, or
   /// cannot be reached.
   virtual uint16_t redis_port(core::member_index m) const = 0;
@@ -105,20 +91,12 @@ public:
   virtual bool is_cluster() const {
     return true;
   }
-  virtual uint64_t date_ms() const = 0;
+
   /// Monotonic.
   virtual uint64_t now_us() const = 0;
-  virtual uint64_t random() = 0;
+
   /// Keyspaces by the numbers of SELECT.
   virtual const std::vector<std::string>& databases() const = 0;
-  /// Of one answer.
-  virtual size_t most_answer_bytes() const {
-    return 32 << 20;
-  }
-  /// Of a transaction in a leaderless keyspace.
-  size_t max_transaction_reply_bytes() const {
-    return most_answer_bytes() / 8 * 7;
-  }
   /// limits.key-bytes.
   virtual size_t max_key_bytes() const {
     return 1024;
@@ -131,7 +109,7 @@ public:
   virtual std::map<std::string, std::string> settings() const {
     return {};
   }
-  virtual const core::client_memory& memory() const = 0;
+
   /// All work for clients runs through it.
   virtual core::time_slicer& slicer() = 0;
 };

@@ -1,8 +1,8 @@
 #include "covey/actors/redis/redis_session.hpp"
 
+#include "covey/actors/frontend/call_slots.hpp"
 #include "covey/actors/redis/blocked_clients.hpp"
 #include "covey/actors/redis/command_outcomes.hpp"
-#include "covey/actors/redis/leaderless_rules.hpp"
 #include "covey/actors/redis/port_access.hpp"
 #include "covey/actors/redis/pubsub_commands.hpp"
 #include "covey/actors/redis/pubsub_hub.hpp"
@@ -68,7 +68,8 @@ size_t argument_bytes(const std::vector<std::string>& xs, size_t first = 0) {
 redis_session::redis_session(redis_host& host, redis_client client,
                              const core::resp_parser::limits& limits,
                              std::function<void()> on_output)
-  : redis_session(host, std::make_shared<connection_state>(std::move(client)),
+  : redis_session(host,
+                  std::make_shared<connection_state>(host, std::move(client)),
                   limits, std::move(on_output)) {}
 
 redis_session::redis_session(redis_host& host,
@@ -140,16 +141,17 @@ bool redis_session::start_next(core::byte_queue& input, reply_queue& replies) {
     return false;
   auto limit = is_known() ? host_.memory().reply_limit()
                           : core::client_memory::small_bytes;
-  if (!replies.has_room(limit) || !order_.may_start(*held_, replies))
+  command_claim claim;
+  if (!replies.has_room(limit) || !order_.may_start(*held_, replies, claim))
     return false;
   auto request = std::move(*held_);
   held_.reset();
-  start(std::move(request), replies);
+  start(request, claim, replies);
   return true;
 }
 
 void redis_session::flush_commands() {
-  state_->partitions->flush(host_);
+  state_->keyspace.flush();
 }
 
 bool redis_session::parse(core::byte_queue& input, reply_queue& replies) {
@@ -158,7 +160,7 @@ bool redis_session::parse(core::byte_queue& input, reply_queue& replies) {
     return false;
   parser_.restrict_to(is_known() ? limits_ : anonymous_limits);
   for (;;) {
-    if (auto& spare = host_.slots().spare_lines;
+    if (auto& spare = host_.calls().spare_arguments;
         !spare.empty() && input.size() > 0 && parser_.needs_memory()) {
       parser_.reuse(std::move(spare.back()));
       spare.pop_back();
@@ -197,7 +199,8 @@ void redis_session::refuse(std::string why, reply_queue& replies) {
   finish(number, reply::error(std::move(why)));
 }
 
-void redis_session::start(redis_request request, reply_queue& replies) {
+void redis_session::start(redis_request& request, command_claim& claim,
+                          reply_queue& replies) {
   ticket id;
   auto* command = host_.slots().commands.add(id);
   if (command == nullptr) {
@@ -215,10 +218,11 @@ void redis_session::start(redis_request request, reply_queue& replies) {
   host_.monitor().begin(command->trace, request, state_->next_database());
   state_->active_us = command->trace.started_us;
   state_->last_command = spec.name;
-  order_.begin(command->number, request, command->claim);
+  command->claim = std::move(claim);
+  order_.begin(command->number, spec, command->claim);
   command->started = note_start(host_, *state_, spec);
   command->trace.is_queued = command->started.is_queued;
-  run(std::move(request), command->trace,
+  run(request, command->trace,
       [&host = host_, packed = id.pack()](const reply& x) {
         finish_command(host, ticket::unpack(packed), x);
       });
@@ -261,7 +265,7 @@ std::optional<reply> redis_session::intercept(const redis_request& request) {
   return std::nullopt;
 }
 
-void redis_session::run(redis_request request, command_trace& trace,
+void redis_session::run(redis_request& request, command_trace& trace,
                         reply_to done) {
   const auto& spec = *request.spec;
   if (auto result = intercept(request)) {
@@ -270,7 +274,8 @@ void redis_session::run(redis_request request, command_trace& trace,
     return;
   }
   if (!request.is_valid()
-      || (spec.needs_linearizable() && !order_.is_ordered_by_leader(request))) {
+      || (spec.needs_linearizable()
+          && !access_of(host_, state_->keyspace, spec, request.arguments))) {
     // run_command replies with the error.
     trace.is_rejected = true;
     state_->multi.abort();
@@ -284,13 +289,8 @@ void redis_session::run(redis_request request, command_trace& trace,
   } else {
     host_.access().audit(state_->client, request, state_->client.database);
   }
-  auto is_batched = order_.is_batched(request);
-  redis_call call{host_, state_->client, std::move(request.arguments),
-                  std::move(done), state_.get()};
-  if (is_batched)
-    updates_->run(std::move(call));
-  else
-    run_command(spec, std::move(call));
+  run_command(spec, {host_, state_->client, std::move(request.arguments),
+                     std::move(done), state_.get()});
 }
 
 void redis_session::finish(uint64_t number, const reply& x) {

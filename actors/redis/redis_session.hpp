@@ -5,7 +5,6 @@
 #include "covey/actors/frontend/port_session.hpp"
 #include "covey/actors/redis/command_order.hpp"
 #include "covey/actors/redis/command_slots.hpp"
-#include "covey/actors/redis/update_pipeline.hpp"
 #include "covey/core/redis/resp_parser.hpp"
 
 #include <memory>
@@ -58,10 +57,11 @@ private:
   bool parse(core::byte_queue& input, reply_queue& replies);
   /// Answers a command that cannot be read.
   void refuse(std::string why, reply_queue& replies);
-  void start(redis_request request, reply_queue& replies);
+  void start(redis_request& request, command_claim& claim,
+             reply_queue& replies);
   /// The reply to a command that this connection cannot run as usual.
   std::optional<core::reply> intercept(const redis_request& request);
-  void run(redis_request request, command_trace& trace, reply_to done);
+  void run(redis_request& request, command_trace& trace, reply_to done);
   /// Counts the command, even if its session has ended, and sends its reply.
   static void finish_command(redis_host& host, const ticket& id,
                              const core::reply& x);
@@ -76,8 +76,6 @@ private:
   /// Read, and not started yet.
   std::optional<redis_request> held_;
   command_order order_{host_, *state_};
-  std::shared_ptr<update_pipeline> updates_
-    = std::make_shared<update_pipeline>();
 };
 
 } // namespace covey::redis

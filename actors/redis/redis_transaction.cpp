@@ -1,9 +1,9 @@
 #include "covey/actors/redis/redis_transaction.hpp"
 
 #include "covey/actors/redis/command_outcomes.hpp"
-#include "covey/actors/redis/key_batch.hpp"
 #include "covey/actors/redis/scripts.hpp"
 #include "covey/core/redis/arguments.hpp"
+#include "covey/core/redis/pack_arguments.hpp"
 
 #include <algorithm>
 #include <numeric>
@@ -28,23 +28,6 @@ reply replies_too_large() {
                       "applied: use smaller transactions");
 }
 
-using key_versions = std::map<std::string, uint64_t>;
-
-/// An error is sent to `call.done` instead.
-void read_versions(const redis_call& call, const std::vector<std::string>& keys,
-                   const std::function<void(key_versions&)>& then) {
-  auto found = std::make_shared<key_versions>();
-  auto batch = read_batch(call, keys);
-  batch.consume = [found, keys](size_t i, const client_answer& a) {
-    found->emplace(keys[i], a.version);
-    return keys[i].size();
-  };
-  batch.on_success = [found, then] {
-    then(*found);
-  };
-  run_batch(call.host, std::move(batch));
-}
-
 /// Nothing if the command names a script that is not loaded.
 std::optional<std::vector<std::string>> to_step(redis_host& host,
                                                 redis_request& command) {
@@ -55,22 +38,11 @@ std::optional<std::vector<std::string>> to_step(redis_host& host,
   auto step = std::exchange(command.arguments, {});
   if (!spec.single_key_form.empty())
     step.front() = spec.single_key_form;
+  core::pack_arguments(step);
   return step;
 }
 
 } // namespace
-
-void watch(redis_host& host, const std::shared_ptr<redis_client>& client,
-           watched_keys& watched, const std::vector<std::string>& keys,
-           const reply_to& done) {
-  read_versions({host, *client, {}, done}, keys,
-                [client, done, &watched](key_versions& found) {
-                  watched.database = client->database;
-                  // What is watched already counts since then.
-                  watched.versions.merge(found);
-                  done(reply::ok());
-                });
-}
 
 redis_transaction::redis_transaction(redis_host& host,
                                      std::shared_ptr<redis_client> client,
@@ -197,17 +169,18 @@ void redis_transaction::run_if_same(watched_keys watched) {
   std::vector<std::string> others;
   for (const auto& x : watched.versions)
     others.push_back(x.first);
-  read_versions(
-    {host_, *client_, {}, done_}, others,
-    [self = shared_from_this(), key, watched_version,
-     expected = std::move(watched.versions)](const key_versions& found) {
-      if (found != expected)
-        self->done_(reply::null_array());
-      else if (key)
-        self->run_on_key(*key, watched_version);
-      else
-        self->go_on();
-    });
+  auto on_versions
+    = [self = shared_from_this(), key, watched_version,
+       expected = std::move(watched.versions)](const key_versions& found) {
+        if (found.versions != expected)
+          self->done_(reply::null_array());
+        else if (key)
+          self->run_on_key(*key, watched_version);
+        else
+          self->go_on();
+      };
+  keyspace_client{host_, scope_of(host_, *client_)}.watch(
+    others, std::move(on_versions), done_);
 }
 
 bool redis_transaction::is_of(size_t command, std::string_view key) const {
@@ -250,9 +223,7 @@ reply redis_transaction::find_changed(const watched_keys& watched) const {
 
 void redis_transaction::run_on_key(const std::string& key,
                                    std::optional<uint64_t> watched_version) {
-  // The first step keeps the list from being empty, and tells a mergeable
-  // keyspace that this is a transaction.
-  std::vector<std::vector<std::string>> steps{{"exists", key}};
+  std::vector<std::vector<std::string>> steps;
   std::vector<size_t> included;
   size_t bytes = 0;
   for (auto i : std::exchange(left_, {})) {
@@ -269,18 +240,19 @@ void redis_transaction::run_on_key(const std::string& key,
     steps.push_back(std::move(*step));
   }
   host_.count_shared_writes(std::max<size_t>(included.size(), 1) - 1);
-  auto op = operations_of(host_, *client_)
-              .transact(key, {std::move(steps), watched_version,
-                              host_.max_transaction_reply_bytes()});
-  send_update(
-    host_, std::move(op),
+  atomic_calls body{key_group{}, std::move(steps)};
+  body.keys.add(key);
+  if (watched_version)
+    body.watched.versions[key] = *watched_version;
+  keyspace_client{host_, scope_of(host_, *client_)}.call_atomically(
+    std::move(body),
     [self = shared_from_this(), included = std::move(included)](reply x) {
       if (x.what != reply::kind::array) {
         self->done_(x.is_error() ? x : reply::null_array());
         return;
       }
       for (size_t i = 0; i < included.size(); ++i) {
-        auto& item = x.items[i + 1];
+        auto& item = x.items[i];
         if (self->commands_[included[i]].spec->has(flag::array_reply))
           item = reply::array({item.is_error() ? reply{} : item});
         self->keep(included[i], std::move(item));

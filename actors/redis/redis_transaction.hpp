@@ -14,22 +14,13 @@
 namespace covey::redis {
 
 /// What a client has seen of the keys that it watches.
-struct watched_keys {
+struct watched_keys : key_versions {
   size_t database = 0;
-  /// The core::key_version of each key.
-  std::map<std::string, uint64_t> versions;
-  /// In a linearizable keyspace: the token of each key.
-  std::map<std::string, std::string> tokens;
 
   size_t size() const {
     return versions.size() + tokens.size();
   }
 };
-
-/// Adds keys to `watched`, which lives as long as the client.
-void watch(redis_host& host, const std::shared_ptr<redis_client>& client,
-           watched_keys& watched, const std::vector<std::string>& keys,
-           const reply_to& done);
 
 /// A transaction on a single key is one atomic command. Otherwise, commands on
 /// different keys run side by side, but for the last of all: it may tell others

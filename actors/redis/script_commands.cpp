@@ -13,6 +13,9 @@ namespace {
 
 using core::reply;
 
+constexpr const char* no_running_script
+  = "NOTBUSY No scripts in execution right now.";
+
 reply load_script(redis_host& host, const std::string& user,
                   const std::string& source) {
   if (auto why = compile_error(source); !why.empty())
@@ -52,7 +55,7 @@ void eval(redis_call& call) {
                             arguments = std::move(call.arguments),
                             done = std::move(call.done)] {
       core::value_state none;
-      done(run_script(*spec, {arguments, none, context_of(host)}));
+      done(run_script(*spec, {arguments, none, host.local_context()}));
     });
     return;
   }
@@ -89,14 +92,37 @@ reply script_subcommand(redis_host& host, const std::string& user,
   if (name == "exists" && count >= 3)
     return find_scripts(host.scripts(), arguments);
   if (name == "kill" && count == 2)
-    return reply::error("NOTBUSY No scripts in execution right now.");
+    return reply::error(no_running_script);
   if (name == "load" || name == "exists" || name == "kill")
     return core::wrong_arity("script|" + name);
   return reply::error("ERR unknown subcommand '" + arguments[1].substr(0, 128)
                       + "'. Try SCRIPT HELP.");
 }
 
+/// As in Redis, the selected database does not matter.
+void kill_scripts(redis_call& call) {
+  struct progress {
+    size_t left = 0;
+    reply result = reply::error(no_running_script);
+  };
+  auto databases = call.host.databases().size();
+  auto all = std::make_shared<progress>(progress{databases});
+  for (size_t i = 0; i < databases; ++i)
+    keyspace_of(call.host, i).kill_scripts([all, done = call.done](reply x) {
+      if (!x.is_error() && x.number > 0)
+        all->result = reply::ok();
+      else if (x.is_error() && all->result.is_error())
+        all->result = std::move(x);
+      if (--all->left == 0)
+        done(std::move(all->result));
+    });
+}
+
 void script(redis_call& call) {
+  // A command inside MULTI has no connection, and must reply at once.
+  if (call.connection != nullptr && call.arguments.size() == 2
+      && core::lower(call.arguments[1]) == "kill")
+    return kill_scripts(call);
   call.done(
     script_subcommand(call.host, call.client.rights->user(), call.arguments));
 }

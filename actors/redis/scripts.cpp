@@ -15,13 +15,12 @@ namespace {
 
 using core::reply;
 
-// Scripts block the event loop, so their CPU time is limited.
-
-/// A script on one value, which a node may run more than once.
-constexpr uint64_t max_value_script_us = 20'000;
-/// A MULTI block may start a script after 250 ms. The sum must stay below the
-/// election timeout of 600 ms.
-constexpr uint64_t max_row_script_us = 250'000;
+/// A script on one value blocks the event loop, and may run more than once.
+constexpr script_limits value_script_limits{64 << 20, 20'000};
+/// A script on rows may move the whole backlog of a queue.
+constexpr size_t max_row_script_bytes = 256 << 20;
+/// Applies if loading the script takes too long, or if there is no meter.
+constexpr uint64_t max_unmetered_script_us = 100'000;
 
 constexpr const char* not_allowed_in_script
   = "ERR This Redis command is not allowed from script";
@@ -152,8 +151,8 @@ reply run_script(const core::command_spec& spec,
   auto run = [&target](std::vector<std::string>& line, bool reads_only) {
     return call_on_value(target, line, reads_only);
   };
-  auto outcome = run_lua(
-    {arguments, !spec.writes, max_value_script_us, call.context.random, run});
+  auto outcome = run_lua({arguments, !spec.writes, value_script_limits,
+                          call.context.random, run, reply_limits{}});
   if (outcome.exceeded_limit) {
     call.state = std::move(before);
     // A script that runs out of time or memory fails alone.
@@ -166,16 +165,32 @@ reply run_script_on_rows(core::database& db,
                          const std::vector<std::string>& arguments) {
   if (const auto* error = key_count_error(arguments))
     return reply::error(error);
-  auto run = [&db, may_flush = arguments.front() != eval_without_flush](
-               const std::vector<std::string>& line, bool reads_only) {
-    if (!may_flush && core::lower(line.front()) == "flushdb")
-      return reply::error(
-        "NOPERM FLUSHDB needs the right admin on the keyspace");
-    return call_on_rows(db, line, reads_only);
-  };
+  reply_limits of_reply;
+  auto run
+    = [&db, &of_reply, may_flush = arguments.front() != eval_without_flush](
+        const std::vector<std::string>& line, bool reads_only) {
+        if (!may_flush && core::lower(line.front()) == "flushdb")
+          return reply::error(
+            "NOPERM FLUSHDB needs the right admin on the keyspace");
+        auto result = call_on_rows(db, line, reads_only);
+        // The executor admits a reply that is as large as the writes.
+        if (const auto& limits = db.context().limits;
+            !db.changes().changes().empty())
+          of_reply = {limits.rows_written, limits.bytes_written};
+        return result;
+      };
+  auto* meter = db.context().meter;
+  if (meter != nullptr)
+    meter->begin_script();
   auto outcome
-    = run_lua({arguments, !redis_commands().find(arguments.front())->writes,
-               max_row_script_us, db.next_command_context().random, run});
+    = run_lua({arguments,
+               !redis_commands().find(arguments.front())->writes,
+               {max_row_script_bytes, max_unmetered_script_us, meter},
+               db.next_command_context().random,
+               run,
+               of_reply});
+  if (outcome.exceeded_limit && meter != nullptr)
+    core::obey(meter->check(), db);
   if (outcome.exceeded_limit)
     db.fail(core::operation_status::invalid,
             outcome.answer.text.substr(outcome.answer.text.find(' ') + 1));

@@ -18,13 +18,13 @@ constexpr size_t most_watched = 10'000;
 
 /// The rest of such a transaction would not be atomic, as that keyspace
 /// promises.
-bool selects_linearizable(const redis_host& host, const redis_request& x) {
+bool selects_linearizable(redis_host& host, const redis_request& x) {
   if (x.spec->name != "select")
     return false;
   auto index
     = static_cast<size_t>(core::to_integer(x.arguments[1]).value_or(-1));
   return index < host.databases().size()
-         && linearizable_keyspace(host, index) != nullptr;
+         && keyspace_of(host, index).is_linearizable();
 }
 
 /// Checks the rights again, because they may have changed since the commands
@@ -80,14 +80,14 @@ void exec(redis_call& call) {
                            "selected database must not change"));
     return;
   }
-  const auto* ks = linearizable_keyspace(call.host, call.client.database);
+  auto at_leader = call.keyspace().is_linearizable();
   // The keyspace was replaced by one with another policy after WATCH.
-  if (ks != nullptr ? !watched.versions.empty() : !watched.tokens.empty()) {
+  if (at_leader ? !watched.versions.empty() : !watched.tokens.empty()) {
     call.done(reply::null_array());
     return;
   }
-  if (ks != nullptr) {
-    exec_at_leader(call, *ks, std::move(*requests), watched);
+  if (at_leader) {
+    exec_at_leader(call, std::move(*requests), watched);
     return;
   }
   if (std::any_of(requests->begin(), requests->end(), [&](const auto& x) {
@@ -115,6 +115,24 @@ void discard(redis_call& call) {
   call.done(reply::ok());
 }
 
+void start_watching(redis_call& call) {
+  auto keyspace = call.keyspace();
+  auto& keys = call.arguments;
+  keys.erase(keys.begin());
+  if (!keyspace.can_watch(keys))
+    return call.done(reply::error(cross_slot_error));
+  auto on_versions = [connection = call.connection->shared_from_this(),
+                      done = call.done](key_versions& found) {
+    auto& watched = connection->watched;
+    watched.database = connection->client.database;
+    // A key that is already watched keeps its earlier version.
+    watched.versions.merge(found.versions);
+    watched.tokens.merge(found.tokens);
+    done(reply::ok());
+  };
+  keyspace.watch(keys, std::move(on_versions), call.done);
+}
+
 void watch_keys(redis_call& call) {
   auto& connection = *call.connection;
   if (connection.multi.is_open()) {
@@ -128,12 +146,8 @@ void watch_keys(redis_call& call) {
   else if (watched.size() > 0 && watched.database != call.client.database)
     call.done(reply::error("ERR this connection is watching keys in another "
                            "database: run UNWATCH first"));
-  else if (const auto* ks
-           = linearizable_keyspace(call.host, call.client.database))
-    watch_at_leader(call, *ks);
   else
-    watch(call.host, connection.shared_client(), watched,
-          {call.arguments.begin() + 1, call.arguments.end()}, call.done);
+    start_watching(call);
 }
 
 void unwatch(redis_call& call) {

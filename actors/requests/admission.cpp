@@ -48,7 +48,7 @@ errc convert_to_batch(client_mutate& mutation, size_t max_bytes,
   }
   mutation.command = core::encode_batch(transaction->steps);
   mutation.is_batch = true;
-  // The Redis port adds one step of its own.
+  // `keyspace_client` adds one step of its own.
   if (transaction->steps.size() <= core::max_batch_commands + 1
       && mutation.command.size() <= max_bytes)
     return errc::none;
@@ -265,8 +265,9 @@ admission::exceeded_read_limit(uint64_t page_bytes,
 
 admission::reservation admission::reserve(const client_op& op,
                                           client_session* session) {
-  reservation held{op.verb(), op.size(), op.page_bytes(), node_->wall_us(),
-                   op.deadline_us};
+  reservation held{op.verb(),       op.size(),
+                   op.page_bytes(), node_->wall_us(),
+                   op.deadline_us,  op.is<partition_operation>()};
   ++requests_;
   bytes_ += held.bytes;
   if (session != nullptr) {

@@ -23,6 +23,8 @@ public:
     uint64_t page_bytes = 0;
     uint64_t admitted_us = 0;
     uint64_t deadline_us = 0;
+    /// The request may have waited for a long operation past its deadline.
+    bool is_patient = false;
   };
 
   admission(gateway_config config, node_context_ptr node);

@@ -1,5 +1,6 @@
 #include "covey/actors/requests/client_sessions.hpp"
 
+#include "covey/core/base/spare_batches.hpp"
 #include "covey/core/base/utf8.hpp"
 #include "covey/messages/burst.hpp"
 #include "covey/messages/convert.hpp"
@@ -131,6 +132,7 @@ bool client_sessions::append(client_session& session, client_answer& response,
     append_frame(session.output, frame_kind::put_reply, put_reply_);
   } else if (response.verb == client_verb::get) {
     to_wire(response, epoch, get_reply_);
+    recycle(response.values);
     append_frame(session.output, frame_kind::get_reply, get_reply_);
   } else {
     to_wire(response, scan_reply_);

@@ -5,6 +5,7 @@
 #include "covey/actors/requests/response_queue.hpp"
 #include "covey/messages/burst.hpp"
 #include "covey/messages/convert.hpp"
+#include "covey/messages/worker_proxy.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -175,7 +176,7 @@ void gateway_state::on_responses(client_answers& batch) {
     admission_->release(held, response, session, now_us);
     // The client has stopped waiting, so the values are not worth sending.
     if (held.verb != client_verb::put && response.code == errc::none
-        && held.deadline_us < now_us) {
+        && !held.is_patient && held.deadline_us < now_us) {
       ++node_->worker.counters.answers_late;
       response = error_response(
         errc::timed_out,
@@ -222,8 +223,7 @@ void gateway_state::respond(in_flight& request, client_answer& response,
 }
 
 void gateway_state::send_output(client_session& session) {
-  self_->send(session.handle, burst_atom::value,
-              sessions_->take_output(session));
+  send_client_burst(self_, session.handle, sessions_->take_output(session));
 }
 
 void gateway_state::evict_sessions() {
@@ -264,7 +264,14 @@ gateway_state::handlers(const admin_actor& admin) {
       decoder(sender_session()).local_time(in.deadline_us()));
     return self_->delegate(admin, std::move(in), terms);
   };
+  // CAF tries the handlers in order, so the most frequent come first.
   return {
+    [this](client_answers& batch) {
+      on_responses(batch);
+    },
+    [this](client_ops& batch) {
+      on_local_requests(batch);
+    },
     [this](wire::PutRequest& in) {
       return on_request<wire::PutReply>(in);
     },
@@ -301,12 +308,6 @@ gateway_state::handlers(const admin_actor& admin) {
     },
     [this](burst_atom, const std::string& bytes) {
       on_batch(bytes);
-    },
-    [this](client_answers& batch) {
-      on_responses(batch);
-    },
-    [this](client_ops& batch) {
-      on_local_requests(batch);
     },
     [this](const traffic_query& in) {
       auto clients = config_.clients->busiest(in.max_clients, node_->wall_us());

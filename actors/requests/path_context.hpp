@@ -55,7 +55,7 @@ struct path_context {
             Body body) {
     router.enqueue(r.list[place], r.operation(place, why, std::move(body)));
   }
-  void respond(const pending_request& r, client_answer response) {
+  void respond(const pending_request& r, client_answer&& response) {
     responses.complete(r, std::move(response), now_us);
   }
   /// An error that says which of the needed replicas are missing.

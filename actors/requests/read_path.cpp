@@ -189,10 +189,10 @@ void read_path::succeed(pending_request& r) {
   respond_all(r, std::move(a));
 }
 
-void read_path::respond_all(pending_request& r, client_answer response) {
+void read_path::respond_all(pending_request& r, client_answer&& response) {
   for (const auto& t : take_joined(r))
     if (const auto* other = requests_.find(t)) {
-      cx_.respond(*other, response);
+      cx_.respond(*other, client_answer{response});
       requests_.remove(t);
     }
   cx_.respond(r, std::move(response));

@@ -58,7 +58,7 @@ private:
   void record_latency(const pending_request& r, core::home_set replicas);
   void succeed(pending_request& r);
   /// Responds to `r` and to the gets that have joined it.
-  void respond_all(pending_request& r, client_answer response);
+  void respond_all(pending_request& r, client_answer&& response);
 
   path_context& cx_;
   request_table<pending_request>& requests_;

@@ -74,8 +74,10 @@ std::string encode_context(const path_context& cx, const pending_request& r,
 
 std::string read_context(const path_context& cx, const pending_request& r,
                          const core::record& record) {
-  return encode_context(
-    cx, r, {record.seen, record.highest_stamp(), core::requests_of(record)});
+  core::token token{record.seen, record.highest_stamp(), {}};
+  if (r.keyspace->policy != core::conflict_policy::lww)
+    token.requests = core::requests_of(record);
+  return encode_context(cx, r, std::move(token));
 }
 
 scan_entry visible_entry(const path_context& cx, const pending_request& r,

@@ -101,13 +101,17 @@ core::home_order replica_router::rank(const core::preference_list& list) const {
   }
   // Latency breaks ties. Small differences are noise, and following them would
   // send all reads to one replica.
+  constexpr uint64_t noise_us = 1'000;
   auto cost = tier;
   for (auto i : result) {
-    auto fastest = latency_of(list[i]);
+    auto own = latency_of(list[i]);
+    if (own <= noise_us)
+      continue;
+    auto fastest = own;
     for (auto j : result)
       if (tier[j] == tier[i])
         fastest = std::min(fastest, latency_of(list[j]));
-    if (auto own = latency_of(list[i]); own > 2 * fastest + 1'000)
+    if (own > 2 * fastest + noise_us)
       cost[i] += 64 - static_cast<uint64_t>(__builtin_clzll(own));
   }
   // Among equals a replica prefers the members that follow it, whatever the
@@ -140,7 +144,7 @@ std::optional<uint32_t> replica_router::common_token_format() const {
   return format;
 }
 
-void replica_router::enqueue(core::member_index to, replica_op op) {
+void replica_router::enqueue(core::member_index to, replica_op&& op) {
   auto& batch = to == node_->self
                   ? shard_batches_[core::shard_of(op.slot, node_->shards)]
                   : peers_[to].batch;

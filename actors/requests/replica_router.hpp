@@ -62,7 +62,7 @@ public:
   /// of them have reported one.
   std::optional<uint32_t> common_token_format() const;
 
-  void enqueue(core::member_index to, replica_op op);
+  void enqueue(core::member_index to, replica_op&& op);
   /// Calls `send(member, destination, operations)` for each batch.
   /// The destination is null if its link has been lost meanwhile.
   template <class Send>

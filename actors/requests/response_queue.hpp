@@ -28,13 +28,13 @@ public:
     : node_(std::move(node)), latency_(least_copied_per_s) {}
 
   void add(const client_asker_actor& to, uint64_t id, client_verb verb,
-           client_answer response) {
+           client_answer&& response) {
     response.id = id;
     response.verb = verb;
     batches_.add(to, std::move(response));
   }
   /// Responds to `r` and records its latency.
-  void complete(const pending_request& r, client_answer response,
+  void complete(const pending_request& r, client_answer&& response,
                 uint64_t now_us) {
     // The duration of a scan depends on its size, not on the load.
     if (r.verb != client_verb::scan && r.started_us != 0

@@ -135,9 +135,12 @@ bool update_path::advance() {
   auto has_more = runner_.advance(view, [this](const auto&... xs) {
     return route(xs...);
   });
-  for (auto& [to, op] : runner_.take_operations())
+  auto operations = runner_.take_operations();
+  for (auto& [to, op] : operations)
     cx_.router.enqueue(to, std::move(op));
-  for (auto& [client, a, bytes] : runner_.take_finished()) {
+  recycle(operations);
+  auto finished = runner_.take_finished();
+  for (auto& [client, a, bytes] : finished) {
     pending_request r;
     r.keyspace = view.find_keyspace(client.keyspace);
     r.key = client.key;
@@ -153,6 +156,7 @@ bool update_path::advance() {
     }
     cx_.responses.add(client.from, client.id, client.verb, std::move(a));
   }
+  recycle(finished);
   return has_more;
 }
 

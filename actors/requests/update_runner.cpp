@@ -1,6 +1,7 @@
 #include "covey/actors/requests/update_runner.hpp"
 
 #include "covey/actors/node/ttl_clock.hpp"
+#include "covey/core/base/spare_batches.hpp"
 #include "covey/core/repair/purge.hpp"
 #include "covey/messages/request_table.hpp"
 
@@ -252,16 +253,19 @@ replica_op update_runner::operation(key_ref key, replica_verb verb) const {
 void update_runner::send(key_ref key, core::home_set to, replica_verb verb,
                          const core::update_core::actions& what) {
   const auto& replicas = key->second.route.replicas;
+  core::shared_bytes proposal;
+  if (verb == replica_verb::accept && to != 0)
+    proposal = core::shared_bytes::copy_of(*what.proposal);
   for (uint8_t i = 0; i < replicas.homes; ++i) {
     if (!core::contains(to, i))
       continue;
     auto op = operation(key, verb);
     op.as<round_step>().requests = what.requests;
     if (auto* accept = op.find<replica_accept>()) {
-      accept->record = *what.proposal;
+      accept->record = proposal;
       accept->uses_reserve = !what.adds_data;
     }
-    operations_.push_back({replicas[i], std::move(op)});
+    add_to_batch(operations_, {replicas[i], std::move(op)});
   }
 }
 
@@ -324,8 +328,8 @@ void update_runner::finish(const key_state& state, core::update_result result) {
         a.text += " (" + route.text + ")";
       break;
   }
-  finished_.push_back({std::move(clients_.extract(result.ticket).mapped()),
-                       std::move(a), std::move(result.record)});
+  add_to_batch(finished_, {std::move(clients_.extract(result.ticket).mapped()),
+                           std::move(a), std::move(result.record)});
 }
 
 } // namespace covey

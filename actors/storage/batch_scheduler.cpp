@@ -1,6 +1,7 @@
 #include "covey/actors/storage/batch_scheduler.hpp"
 
 #include "covey/actors/node/outbox.hpp"
+#include "covey/core/base/hash.hpp"
 
 #include <chrono>
 #include <utility>
@@ -35,12 +36,14 @@ void batch_scheduler::run_batch(std::vector<shard_request> writes) {
     return;
   ++context_.node->worker.counters.batches;
   open_batch batch;
-  batch.writes = std::move(writes);
+  batch.writes
+    = writes.empty() ? spare_batch<shard_request>() : std::move(writes);
   auto& ready = batch.ready;
   update_pace();
   continue_backlog(ready);
   add_released(batch);
   for (auto& ops : queue_) {
+    prefetch(ops.ops);
     for (auto& op : ops.ops)
       admit(ops.from, op, batch);
     recycle(ops.ops);
@@ -57,6 +60,18 @@ void batch_scheduler::run_batch(std::vector<shard_request> writes) {
   send_answers(ready);
   durability_.request_flush(transaction_.sequence());
   schedule_next_batch();
+}
+
+void batch_scheduler::prefetch(const std::vector<replica_op>& ops) {
+  if (ops.size() < 2 || closed_)
+    return;
+  auto hashes = spare_batch<uint64_t>();
+  for (const auto& op : ops)
+    if (context_.view->find_keyspace(op.keyspace) != nullptr)
+      hashes.push_back(
+        core::hash64(locate(*context_.view, op, key_buffer_).key));
+  transaction_.session().prefetch(context_.config.shard, hashes);
+  recycle(hashes);
 }
 
 void batch_scheduler::add_released(open_batch& batch) {

@@ -62,6 +62,7 @@ private:
   /// arrived, and sends the responses.
   void run_batch(std::vector<shard_request> writes = {});
   void add_released(open_batch& batch);
+  void prefetch(const std::vector<replica_op>& ops);
   /// Adds an operation to `batch` unless it has to wait.
   void admit(const replica_asker_actor& from, replica_op& op,
              open_batch& batch);
@@ -97,6 +98,7 @@ private:
   /// When the next `go` message for held writes is due.
   uint64_t pace_check_us_ = 0;
   bool closed_ = false;
+  std::string key_buffer_;
 };
 
 } // namespace covey

@@ -26,7 +26,7 @@ void durability_queue::request_flush(uint64_t sequence) {
 }
 
 void durability_queue::respond(uint64_t key_hash, const shard_request& request,
-                               replica_answer answer, answer_groups& ready) {
+                               replica_answer&& answer, answer_groups& ready) {
   const auto* commit = last_commit_.find(key_hash);
   if (commit == nullptr)
     ready.add(request.from, std::move(answer));

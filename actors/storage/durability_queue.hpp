@@ -35,7 +35,7 @@ public:
   /// Adds `answer` to `ready` if the key's last commit is on disk, and holds it
   /// until then otherwise.
   void respond(uint64_t key_hash, const shard_request& request,
-               replica_answer answer, answer_groups& ready);
+               replica_answer&& answer, answer_groups& ready);
   /// Calls `callback` once `sequence` is on disk, which may be immediately.
   /// Sequence numbers must not decrease between calls.
   void after_flush(uint64_t sequence, std::function<void()> callback);

@@ -20,9 +20,9 @@ void read_queue::serve(answer_groups& ready) {
     return;
   auto now_us = context_.node->wall_us();
   served_bytes_ = 0;
-  while (!requests_.empty()
+  while (next_ < requests_.size()
          && served_bytes_ < context_.config.read_bytes_per_turn) {
-    auto request = requests_.pop_front();
+    const auto& request = requests_[next_++];
     if (request.op.deadline_us < now_us)
       ready.add(request.from, refusal(request.op.id, errc::deadline_expired));
     else if (request.op.is<replica_scan>())
@@ -30,13 +30,19 @@ void read_queue::serve(answer_groups& ready) {
     else
       read(request, request.op.as<replica_read>(), ready);
   }
+  // Each request is moved about once, however long the queue is.
+  if (2 * next_ >= requests_.size())
+    requests_.erase(requests_.begin(),
+                    requests_.begin()
+                      + static_cast<ptrdiff_t>(std::exchange(next_, 0)));
+  if (requests_.empty())
+    recycle(requests_);
 }
 
 void read_queue::reject_all(errc code, answer_groups& ready) {
-  while (!requests_.empty()) {
-    auto request = requests_.pop_front();
-    ready.add(request.from, refusal(request.op.id, code));
-  }
+  for (auto i = std::exchange(next_, 0); i < requests_.size(); ++i)
+    ready.add(requests_[i].from, refusal(requests_[i].op.id, code));
+  recycle(requests_);
 }
 
 void read_queue::read(const shard_request& request, const replica_read& body,

@@ -6,7 +6,6 @@
 #include "covey/actors/storage/page_scan.hpp"
 #include "covey/actors/storage/record_store.hpp"
 #include "covey/actors/storage/shard_request.hpp"
-#include "covey/core/base/ring_queue.hpp"
 
 #include <cstddef>
 #include <utility>
@@ -23,7 +22,7 @@ public:
 
   /// Takes a read or a scan.
   void push(shard_request&& request) {
-    requests_.push_back(std::move(request));
+    add_to_batch(requests_, std::move(request));
   }
   bool empty() const {
     return requests_.empty();
@@ -56,7 +55,9 @@ private:
   const shard_metadata& metadata_;
   record_store& records_;
   durability_queue& durability_;
-  core::ring_queue<shard_request, 512 << 10> requests_;
+  std::vector<shard_request> requests_;
+  /// The first request that has not been served.
+  size_t next_ = 0;
   std::string key_buffer_;
   /// Bytes read in the current call of `serve`.
   size_t served_bytes_ = 0;

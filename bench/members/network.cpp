@@ -8,7 +8,7 @@ namespace covey::bench {
 
 void network::send(frame x) {
   count(x.content);
-  if (sides_[x.from] != sides_[x.to])
+  if (sides_[x.from] != sides_[x.to] || drops(x.content))
     return;
   auto mixed = (seed_ + x.from * core::max_members + x.to) * 0x9e3779b97f4a7c15;
   auto arrival_ms = now_ms_ + 1 + (mixed >> 32) % max_delay_ms;
@@ -18,6 +18,13 @@ void network::send(frame x) {
 std::vector<frame> network::advance() {
   ++now_ms_;
   return std::exchange(in_flight_[now_ms_ % in_flight_.size()], {});
+}
+
+bool network::drops(const payload& x) {
+  auto is_gossip = std::holds_alternative<core::probe>(x)
+                   || std::holds_alternative<core::probe_answer>(x)
+                   || std::holds_alternative<gossip_ptr>(x);
+  return is_gossip && loss_(random_);
 }
 
 void network::count(const payload& x) {

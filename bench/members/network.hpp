@@ -9,6 +9,7 @@
 #include <array>
 #include <cstdint>
 #include <memory>
+#include <random>
 #include <variant>
 #include <vector>
 
@@ -57,7 +58,11 @@ struct sent_frames {
 /// order. Frames between different sides of a partition are lost.
 class network {
 public:
-  explicit network(uint64_t seed) : seed_(seed), sides_(core::max_members) {}
+  /// Drops `loss_percent` of the probes, probe responses and gossip messages.
+  /// TCP loses no frames, so this models stalls of the gossiper.
+  network(uint64_t seed, double loss_percent)
+    : seed_(seed), random_(seed), loss_(loss_percent / 100),
+      sides_(core::max_members) {}
 
   uint64_t now_ms() const {
     return now_ms_;
@@ -80,8 +85,11 @@ private:
   static constexpr uint64_t max_delay_ms = 15;
 
   void count(const payload& x);
+  bool drops(const payload& x);
 
   uint64_t seed_;
+  std::mt19937_64 random_;
+  std::bernoulli_distribution loss_;
   uint64_t now_ms_ = 1'000'000;
   std::vector<uint8_t> sides_;
   /// By arrival time, modulo the size.

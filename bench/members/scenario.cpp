@@ -3,6 +3,7 @@
 #include "covey/bench/members/simulated_cluster.hpp"
 
 #include <algorithm>
+#include <cmath>
 #include <cstdio>
 #include <iterator>
 #include <stdexcept>
@@ -13,10 +14,12 @@ namespace {
 
 using core::health;
 using core::member_index;
+using counters = core::membership_counters;
 using group = std::vector<member_index>;
 
 /// Two ping intervals of an idle link.
 constexpr uint64_t measure_ms = 2 * core::max_idle_ping_ms;
+constexpr uint64_t false_report_window_ms = 60'000;
 
 void show(const char* what, double value, const char* unit) {
   std::printf("  %-58s %8.1f %s\n", what, value, unit);
@@ -61,10 +64,14 @@ core::add_keyspace new_keyspace(const char* name) {
 
 class scenario {
 public:
-  scenario(size_t members, uint64_t seed) : cluster_(members, seed) {}
+  explicit scenario(const scenario_options& options)
+    : cluster_(options.members, options.seed, options.loss_percent) {}
 
   void form();
   void stay_idle();
+  void count_false_reports();
+  void spread_heartbeat();
+  void spread_failure();
   void isolate_one();
   void kill_rack();
   void add_members();
@@ -93,7 +100,13 @@ private:
   group reportable(const group& failed, const group& observers) const;
   double wait_until_whole();
   void move_to_side(const group& members, uint8_t side);
-  uint64_t downs();
+  /// Sums over the running members.
+  uint64_t total(uint64_t counters::*counter);
+  uint64_t downs() {
+    return total(&counters::downs);
+  }
+  size_t reports_about(member_index subject);
+  void require_fast_spread(const char* what, double seconds);
 
   simulated_cluster cluster_;
   group killed_;
@@ -135,11 +148,29 @@ void scenario::move_to_side(const group& members, uint8_t side) {
     cluster_.net().set_side(m, side);
 }
 
-uint64_t scenario::downs() {
+uint64_t scenario::total(uint64_t counters::*counter) {
   uint64_t result = 0;
   for (auto m : cluster_.running())
-    result += cluster_.at(m).membership().counters().downs;
+    result += cluster_.at(m).membership().counters().*counter;
   return result;
+}
+
+size_t scenario::reports_about(member_index subject) {
+  size_t result = 0;
+  for (auto m : cluster_.running()) {
+    const auto& table = cluster_.at(m).membership().table();
+    for (const auto& report : table.row(m).accuses)
+      result += report.member == table.row(subject).id ? 1 : 0;
+  }
+  return result;
+}
+
+void scenario::require_fast_spread(const char* what, double seconds) {
+  auto round_ms = static_cast<double>(core::membership_config{}.heartbeat_ms);
+  auto rounds = seconds * 1000 / round_ms;
+  show(what, rounds, "rounds");
+  require(rounds <= 3 * std::log2(cluster_.running().size()),
+          "gossip spreads within 3 log2 n rounds");
 }
 
 void scenario::form() {
@@ -161,8 +192,8 @@ void scenario::stay_idle() {
   net.counts_gossip_bytes = true;
   cluster_.run_for(measure_ms);
   net.counts_gossip_bytes = false;
-  auto rate = [this](uint64_t total) {
-    return static_cast<double>(total) * 1000
+  auto rate = [this](uint64_t count) {
+    return static_cast<double>(count) * 1000
            / static_cast<double>(measure_ms * cluster_.running().size());
   };
   const auto& after = net.sent();
@@ -173,6 +204,51 @@ void scenario::stay_idle() {
        rate(after.gossip_bytes - before.gossip_bytes) / 1000, "kB/s");
   require(after.dials == before.dials, "idle links stay up");
   require(downs() == downs_before, "no idle member is marked down");
+}
+
+void scenario::count_false_reports() {
+  auto suspects_before = total(&counters::suspects);
+  auto reports_before = total(&counters::accusations);
+  auto downs_before = downs();
+  cluster_.run_for(false_report_window_ms);
+  show("idle: false suspicions on all nodes in one minute",
+       static_cast<double>(total(&counters::suspects) - suspects_before), "");
+  require(total(&counters::accusations) == reports_before,
+          "no live member is reported as failed");
+  require(downs() == downs_before, "no live member is marked down");
+}
+
+void scenario::spread_heartbeat() {
+  auto known_to = [this](member_index m) {
+    return cluster_.at(m).membership().table().life_of(0).heartbeat;
+  };
+  auto old = known_to(0);
+  auto has_newer = [&known_to, old](member_index m) {
+    return known_to(m) > old;
+  };
+  cluster_.run_until("the next heartbeat", [&has_newer] {
+    return has_newer(0);
+  });
+  auto all = cluster_.running();
+  auto seconds = cluster_.run_until("all nodes have the heartbeat", [&] {
+    return std::all_of(all.begin(), all.end(), has_newer);
+  });
+  require_fast_spread("heartbeat: on all nodes after", seconds);
+}
+
+void scenario::spread_failure() {
+  const group silent{0};
+  auto others = without(cluster_.running(), silent);
+  move_to_side(silent, 1);
+  auto reported = cluster_.run_until("the silent member is reported", [&] {
+    return reports_about(silent.front()) >= std::min<size_t>(2, others.size());
+  });
+  auto spread = cluster_.run_until("the silent member is down", [&] {
+    return all_see(others, silent, health::down);
+  });
+  show("one silent member: down on all nodes after", reported + spread, "s");
+  require_fast_spread("one silent member: its failure reports spread in",
+                      spread);
 }
 
 void scenario::isolate_one() {
@@ -276,8 +352,16 @@ void scenario::partition_and_heal() {
 
 } // namespace
 
-void run_scenario(size_t members, uint64_t seed) {
-  scenario x{members, seed};
+void run_gossip_scenario(const scenario_options& options) {
+  scenario x{options};
+  x.form();
+  x.count_false_reports();
+  x.spread_heartbeat();
+  x.spread_failure();
+}
+
+void run_scenario(const scenario_options& options) {
+  scenario x{options};
   x.form();
   x.stay_idle();
   x.isolate_one();

@@ -17,15 +17,16 @@ core::epoch first_epoch(size_t members) {
     result.members.push_back(simulated_cluster::describe(m));
   auto& keyspace = result.keyspaces.emplace_back();
   keyspace.name = "default";
-  keyspace.replication.total = 3;
+  keyspace.replication.total = members < 3 ? 1 : 3;
   return result;
 }
 
 } // namespace
 
-simulated_cluster::simulated_cluster(size_t members, uint64_t seed)
-  : random_(seed), net_(random_()), catalog_(first_epoch(members)),
-    members_(core::max_members) {}
+simulated_cluster::simulated_cluster(size_t members, uint64_t seed,
+                                     double loss_percent)
+  : random_(seed), net_(random_(), loss_percent),
+    catalog_(first_epoch(members)), members_(core::max_members) {}
 
 core::member simulated_cluster::describe(size_t m) {
   core::member result;

@@ -17,7 +17,7 @@ public:
   static constexpr size_t racks = 10;
 
   /// No member is running yet. Member i is in rack i modulo `racks`.
-  simulated_cluster(size_t members, uint64_t seed);
+  simulated_cluster(size_t members, uint64_t seed, double loss_percent);
 
   /// How an epoch lists the member with index `m`.
   static core::member describe(size_t m);

@@ -19,8 +19,8 @@ constexpr size_t row_weight = 256;
 constexpr size_t max_weight_in_flight = 16 << 20;
 
 template <class Request>
-result until_settled(Request request) {
-  return with_retries(request, [](errc code) {
+result until_settled(Request attempt) {
+  return with_retries(attempt, [](errc code) {
     return is_transient(code) && !was_interrupted();
   });
 }

@@ -21,6 +21,19 @@ void byte_writer::raw(std::string_view x) {
 }
 
 uint64_t byte_reader::long_varint() {
+  // Timestamps take eight bytes, which one load decodes.
+  if (ok_ && in_.size() >= sizeof(uint64_t)) {
+    uint64_t x = 0;
+    std::memcpy(&x, in_.data(), sizeof(x));
+    x = le64toh(x);
+    if (auto ends = ~x & 0x8080808080808080; ends != 0) {
+      in_.remove_prefix(static_cast<size_t>(__builtin_ctzll(ends)) / 8 + 1);
+      x &= ends ^ (ends - 1);
+      x = (x & 0x7f007f007f007f00) >> 1 | (x & 0x007f007f007f007f);
+      x = (x & 0x3fff00003fff0000) >> 2 | (x & 0x00003fff00003fff);
+      return (x & 0x0fffffff00000000) >> 4 | (x & 0x000000000fffffff);
+    }
+  }
   uint64_t result = 0;
   size_t n = 0;
   for (int shift = 0; ok_ && shift < 64 && n < in_.size(); shift += 7) {
@@ -36,25 +49,6 @@ uint64_t byte_reader::long_varint() {
   }
   ok_ = false;
   return 0;
-}
-
-std::string_view byte_reader::bytes() {
-  auto n = varint();
-  if (!ok_ || n > in_.size()) {
-    ok_ = false;
-    return {};
-  }
-  return raw(static_cast<size_t>(n));
-}
-
-std::string_view byte_reader::raw(size_t n) {
-  if (!ok_ || n > in_.size()) {
-    ok_ = false;
-    return {};
-  }
-  auto result = in_.substr(0, n);
-  in_.remove_prefix(n);
-  return result;
 }
 
 } // namespace covey::core

@@ -77,8 +77,18 @@ public:
       return long_varint();
     return u8();
   }
-  std::string_view bytes();
-  std::string_view raw(size_t n);
+  std::string_view bytes() {
+    return raw(varint());
+  }
+  std::string_view raw(uint64_t n) {
+    if (!ok_ || n > in_.size()) {
+      ok_ = false;
+      return {};
+    }
+    std::string_view result{in_.data(), static_cast<size_t>(n)};
+    in_.remove_prefix(result.size());
+    return result;
+  }
 
   bool ok() const {
     return ok_;

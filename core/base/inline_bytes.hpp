@@ -2,6 +2,8 @@
 
 #pragma once
 
+#include "covey/core/base/shared_bytes.hpp"
+
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -31,16 +33,17 @@ public:
   /// `bytes` must not point into this object.
   void assign(std::string_view bytes) {
     if (bytes.size() > Capacity) {
-      long_.assign(bytes);
+      long_ = shared_bytes::copy_of(bytes);
       size_ = 0;
       return;
     }
-    long_.clear();
+    long_ = {};
     size_ = static_cast<uint8_t>(bytes.copy(short_.data(), Capacity));
   }
 
   std::string_view view() const {
-    return long_.empty() ? std::string_view{short_.data(), size_} : long_;
+    return long_.empty() ? std::string_view{short_.data(), size_}
+                         : long_.view();
   }
   operator std::string_view() const {
     return view();
@@ -63,7 +66,8 @@ public:
   }
 
 private:
-  std::string long_;
+  /// Unlike a std::string, it moves without a function call.
+  shared_bytes long_;
   std::array<char, Capacity> short_{};
   uint8_t size_ = 0;
 };

@@ -43,8 +43,10 @@ public:
     ++size_;
     return back();
   }
-  void push_back(T x) {
-    emplace_back() = std::move(x);
+  /// `x` must not be an element of this queue.
+  template <class From = T>
+  void push_back(From&& x) {
+    emplace_back() = std::forward<From>(x);
   }
   /// Removes the first element, and returns it.
   T pop_front() {

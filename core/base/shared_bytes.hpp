@@ -32,9 +32,20 @@ public:
   shared_bytes(shared_bytes&& other) noexcept
     : buffer_(std::exchange(other.buffer_, nullptr)),
       range_(std::exchange(other.range_, "")) {}
-  shared_bytes& operator=(shared_bytes other) noexcept {
-    std::swap(buffer_, other.buffer_);
-    range_ = other.range_;
+  shared_bytes& operator=(const shared_bytes& other) noexcept {
+    if (this != &other)
+      *this = shared_bytes{other};
+    return *this;
+  }
+  /// Releases the old buffer itself instead of leaving it in `other`: Clang 14
+  /// does not destroy the temporary of `x = {}` inside a template.
+  shared_bytes& operator=(shared_bytes&& other) noexcept {
+    auto* taken = std::exchange(other.buffer_, nullptr);
+    auto range = std::exchange(other.range_, "");
+    if (buffer_ != nullptr)
+      release();
+    buffer_ = taken;
+    range_ = range;
     return *this;
   }
   ~shared_bytes() {

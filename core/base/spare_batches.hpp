@@ -13,7 +13,7 @@ namespace covey {
 template <class Item>
 class spare_batches {
 public:
-  static constexpr size_t max_batch_bytes = 128 << 10;
+  static constexpr size_t max_batch_bytes = 512 << 10;
   static constexpr size_t max_total_bytes = 1 << 20;
 
   static spare_batches& of_this_thread() {
@@ -58,12 +58,11 @@ void recycle(std::vector<Item>& batch) {
 }
 
 /// The first item takes a spare vector, so an idle batch holds no memory.
-template <class Item>
-Item& add_to_batch(std::vector<Item>& batch,
-                   typename std::vector<Item>::value_type item) {
+template <class Item, class From = Item>
+Item& add_to_batch(std::vector<Item>& batch, From&& item) {
   if (batch.capacity() == 0)
     batch = spare_batch<Item>();
-  return batch.emplace_back(std::move(item));
+  return batch.emplace_back(std::forward<From>(item));
 }
 
 } // namespace covey

@@ -78,6 +78,16 @@ struct batch_response {
   shared_bytes results;
 };
 
+/// DO NOT CHANGE: these are the `results` of a `leader_report` that is a
+/// notice. Release 0.3 ignores such a report.
+namespace notice {
+/// The leader runs a long operation.
+inline constexpr std::string_view busy = "b";
+/// A large entry follows, which may stall its replicas for `number.sequence`
+/// milliseconds.
+inline constexpr std::string_view large_entry = "l";
+} // namespace notice
+
 struct group_message {
   partition_id partition;
   raft::message body;

@@ -16,14 +16,18 @@ bool has_completed(const routed_request& x) {
   return x.item.operation.empty();
 }
 
+size_t queue_of(const routed_request& x) {
+  return x.writes ? 1 : is_interrupt(x.item.operation.view()) ? 2 : 0;
+}
+
 } // namespace
 
 void batch_router::submit(const partition_id& partition, routed_request x,
                           uint64_t now_ms) {
   auto& r = routes_[partition];
-  r.lanes.resize(size_t{2} * options_.lanes);
+  r.lanes.resize(size_t{2} * options_.lanes + 1);
   r.last_request_ms = now_ms;
-  r.queues[x.writes ? 1 : 0].push_back(std::move(x));
+  r.queues[queue_of(x)].push_back(std::move(x));
   if (active_.insert(partition).second) {
     r.since_ms = now_ms;
     if (!r.leader)
@@ -63,6 +67,11 @@ void batch_router::on_leader(const partition_id& partition, member_index leader,
   ready_.insert(partition);
 }
 
+void batch_router::on_busy(const partition_id& partition, uint64_t now_ms) {
+  if (auto i = routes_.find(partition); i != routes_.end())
+    i->second.patient_until_ms = now_ms + options_.after_busy_ms;
+}
+
 void batch_router::peer_lost(member_index peer, const host_share& share,
                              uint64_t now_ms) {
   for (auto& [partition, r] : routes_)
@@ -73,7 +82,7 @@ void batch_router::peer_lost(member_index peer, const host_share& share,
 void batch_router::requeue(route& r, lane& l, size_t first) {
   for (auto i = l.requests.size(); i > first; --i)
     if (auto& x = l.requests[i - 1]; !has_completed(x))
-      r.queues[x.writes ? 1 : 0].push_front(std::move(x));
+      r.queues[queue_of(x)].push_front(std::move(x));
   recycle(l.requests);
   l = {};
 }
@@ -129,7 +138,10 @@ void batch_router::on_response(member_index from, const batch_response& x,
 void batch_router::fail(route& r, routed_completion::kind why,
                         uint64_t before_ms) {
   auto expire = [&](routed_request& x, bool was_sent) {
-    if (has_completed(x) || x.deadline_ms >= before_ms)
+    auto extended_ms
+      = std::min(r.patient_until_ms, x.deadline_ms + options_.max_overdue_ms);
+    if (has_completed(x) || x.deadline_ms >= before_ms
+        || (x.is_patient && extended_ms >= before_ms))
       return;
     completions_.push_back({x.ticket, why, was_sent && x.writes});
     x.item = {};
@@ -156,7 +168,8 @@ bool batch_router::supervise(const partition_id& partition, route& r,
   else
     fail(r, kind::no_leader,
          now_ms >= r.since_ms + options_.leaderless_ms ? UINT64_MAX : now_ms);
-  auto is_busy = !r.queues[0].empty() || !r.queues[1].empty();
+  auto is_busy
+    = !r.queues[0].empty() || !r.queues[1].empty() || !r.queues[2].empty();
   auto is_slow = false;
   for (auto& l : r.lanes) {
     is_busy = is_busy || !l.requests.empty();
@@ -166,7 +179,8 @@ bool batch_router::supervise(const partition_id& partition, route& r,
     if (now_ms < l.sent_ms + options_.resend_ms)
       continue;
     l.sent_ms = 0;
-    if (now_ms >= r.since_ms + options_.resend_ms)
+    // A busy leader may fall silent while it stores a large entry.
+    if (now_ms >= std::max(r.since_ms + options_.resend_ms, r.patient_until_ms))
       lose_leader(partition, r, now_ms);
   }
   // A refounded partition may continue with a lower term.
@@ -216,8 +230,9 @@ batch_router::take_batches(uint64_t now_ms) {
     auto& r = routes_.at(partition);
     for (size_t i = 0; r.leader && i < r.lanes.size(); ++i) {
       auto& l = r.lanes[i];
-      if (l.requests.empty() && !r.queues[i % 2].empty())
-        fill(l, r.queues[i % 2]);
+      auto& queue = r.queues[i + 1 == r.lanes.size() ? 2 : i % 2];
+      if (l.requests.empty() && !queue.empty())
+        fill(l, queue);
       if (l.requests.empty() || l.sent_ms != 0)
         continue;
       l.sent_ms = std::max<uint64_t>(now_ms, 1);

@@ -19,6 +19,8 @@ struct routed_request {
   bool writes = false;
   uint64_t deadline_ms = 0;
   batch_item item;
+  /// The deadline is suspended while the leader runs a long operation.
+  bool is_patient = false;
 };
 
 struct routed_completion {
@@ -42,6 +44,11 @@ struct router_options {
   uint64_t resend_ms = 1000;
   /// Requests fail once the partition has had no leader for this long.
   uint64_t leaderless_ms = 2000;
+  /// A patient request waits this long after the leader was last busy, which
+  /// leaves time for the commit, but at most `max_overdue_ms` past its
+  /// deadline.
+  uint64_t after_busy_ms = 8000;
+  uint64_t max_overdue_ms = 45'000;
 };
 
 /// Operations that wait for the same partition share a batch. A batch is sent
@@ -63,6 +70,8 @@ public:
   /// `leader` itself has claimed to lead in `term`.
   void on_leader(const partition_id& partition, member_index leader,
                  uint64_t term, uint64_t now_ms);
+  /// The leader has reported that it runs a long operation.
+  void on_busy(const partition_id& partition, uint64_t now_ms);
   /// `peer` no longer leads the partitions of `share`.
   void peer_lost(member_index peer, const host_share& share, uint64_t now_ms);
   /// Fails the requests of every keyspace instance for which `exists` is false.
@@ -93,9 +102,10 @@ private:
     /// With a leader: its last sign of life. Without: when the search began.
     uint64_t since_ms = 0;
     uint64_t last_request_ms = 0;
-    /// Reads, then writes.
-    std::deque<routed_request> queues[2];
-    /// Even lanes carry reads, odd lanes writes.
+    uint64_t patient_until_ms = 0;
+    /// Reads, writes and interrupts.
+    std::deque<routed_request> queues[3];
+    /// Even lanes carry reads and odd lanes writes. The last has interrupts.
     std::vector<lane> lanes;
   };
 

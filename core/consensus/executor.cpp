@@ -2,6 +2,7 @@
 
 #include "covey/core/consensus/native_operations.hpp"
 #include "covey/core/consensus/page_reader.hpp"
+#include "covey/core/consensus/shared_sources.hpp"
 
 #include <algorithm>
 
@@ -20,6 +21,21 @@ std::string result_too_large(const operation_limits& limits) {
   return "the reply would be larger than "
          + std::to_string(limits.bytes_returned >> 20)
          + " MB, so the operation was not applied; request less data at a time";
+}
+
+size_t written_bytes(database& db) {
+  size_t result = 0;
+  for (const auto& [key, change] : db.changes().changes())
+    result += key.size() + (change.value ? change.value->size() : 0);
+  return result;
+}
+
+/// What a retry gets in place of a reply that would double its log entry.
+operation_result without_reply(operation_result x) {
+  x.bytes = encode(
+    reply::error("UNKNOWN the operation was applied, but its reply was lost "
+                 "and too large to keep; read the keys"));
+  return x;
 }
 
 /// Moves the events of a successful operation of `x` to `out`. Returns the size
@@ -64,7 +80,8 @@ executor::executor(row_reader& stored, const executor_options& options,
 
 void executor::limit_result(database& db, size_t bytes) const {
   const auto& limits = db.context().limits;
-  if (bytes > limits.bytes_returned
+  // A script that moves the backlog of a queue may also return it.
+  if (bytes > limits.bytes_returned && bytes > written_bytes(db)
       && !is_planted(options_.planted,
                      raft::planted_bug::keep_effects_at_limit))
     db.fail(operation_status::too_large, result_too_large(limits));
@@ -79,7 +96,11 @@ operation_result executor::run_atomically(execution_context& context, Run run,
   context.random = hash64({}, context.random);
   rows_.atomically(context, [&](database& db) {
     auto counter = db.totals().counter;
+    if (context.meter != nullptr)
+      context.meter->begin_operation();
     result.bytes = run(db);
+    if (context.meter != nullptr)
+      obey(context.meter->end_operation(), db);
     limit_result(db, result.bytes.size());
     result.status = db.status();
     if (result.status != operation_status::ok) {
@@ -118,7 +139,21 @@ bool executor::is_unchanged(database& db, const watched_key& x) const {
          && db.notes().watches.is_unchanged_since(x.key, token.u64());
 }
 
-std::string executor::run_atomic(database& db, const command_list& x) const {
+void executor::call(database& db, command_list& x, size_t index,
+                    std::string& replies) const {
+  auto& line = x.commands[index];
+  if (x.references.empty() || x.references[index] == 0)
+    return options_.procedures->call_on_rows(db, line, replies);
+  auto& shared = x.commands[x.references[index] - 1][1];
+  line[1].swap(shared);
+  // The argument has not counted in the size of the request.
+  if (auto* meter = db.context().meter)
+    obey(meter->count(line[1].size()), db);
+  options_.procedures->call_on_rows(db, line, replies);
+  line[1].swap(shared);
+}
+
+std::string executor::run_atomic(database& db, command_list& x) const {
   std::string replies;
   size_t count = 0;
   auto count_reply = [&] {
@@ -134,16 +169,9 @@ std::string executor::run_atomic(database& db, const command_list& x) const {
       return encode(reply{});
     }
   }
-  auto end_us = options_.now_us() + options_.transaction_us;
-  for (const auto& line : x.commands) {
-    if (count > 0 && options_.now_us() > end_us)
-      db.fail(operation_status::too_large,
-              "the transaction ran for more than "
-                + std::to_string(options_.transaction_us / 1000)
-                + " ms and was not applied; split it");
-    if (db.status() != operation_status::ok)
-      break;
-    options_.procedures->call_on_rows(db, line, replies);
+  for (size_t i = 0;
+       i < x.commands.size() && db.status() == operation_status::ok; ++i) {
+    call(db, x, i, replies);
     count_reply();
   }
   return encode_array(count, replies);
@@ -154,7 +182,7 @@ bool executor::must_stop(size_t result_bytes) const {
          || options_.now_us() >= batch_end_us_;
 }
 
-operation_result executor::run_pipeline(const command_list& x,
+operation_result executor::run_pipeline(command_list& x,
                                         execution_context& context) {
   auto replies = std::exchange(result_buffer_, {});
   replies.clear();
@@ -170,7 +198,7 @@ operation_result executor::run_pipeline(const command_list& x,
     auto result = run_atomically(
       context,
       [&](database& db) {
-        options_.procedures->call_on_rows(db, x.commands[count], replies);
+        call(db, x, count, replies);
         limit_result(db, replies.size() - start);
         return std::string{};
       },
@@ -180,6 +208,10 @@ operation_result executor::run_pipeline(const command_list& x,
     if (result.status == operation_status::ok)
       continue;
     replies.resize(start);
+    if (result.status == operation_status::postponed && count == 0)
+      return result;
+    if (result.status == operation_status::postponed)
+      break;
     append_encoded(error_reply(result.status, result.bytes), replies);
   }
   if (count < x.commands.size())
@@ -207,6 +239,8 @@ operation_result executor::run_page(const page_request& x,
               + " minutes, one write replaced too much data, or the keyspace "
                 "was emptied; start again"};
   context.may_expire = false;
+  if (context.meter != nullptr)
+    context.meter->begin_operation();
   pinned_rows rows{rows_.reader(), x.snapshot};
   database db{rows, *totals, context, rows_.notes()};
   auto page = encode(read_page(db, x));
@@ -232,7 +266,7 @@ std::string executor::run_pin(database& db, const pin_request& x) {
   return encode(page_result{{}, db.context().end_slot, {}});
 }
 
-operation_result executor::run_commands(const command_list& x,
+operation_result executor::run_commands(command_list& x,
                                         execution_context& context) {
   if (x.mode == command_mode::pipeline)
     return run_pipeline(x, context);
@@ -287,33 +321,45 @@ operation_result executor::run_operation(operation x,
   });
 }
 
-void executor::run_item(const batch_item& item, execution_context& context,
-                        std::string& results) {
+bool executor::run_item(const batch& x, const batch_item& item,
+                        execution_context& context, std::string& results) {
   auto is_remembered
     = item.request
       && !is_planted(options_.planted, raft::planted_bug::forget_request_ids);
   if (is_remembered)
     if (auto known = retries_.find_request(item.request)) {
       results += *known;
-      return;
+      return true;
     }
   auto first = results.size();
   byte_writer out{results};
-  auto outcome = run_encoded(item.operation.view(), context);
+  std::string expanded;
+  auto outcome = run_encoded(expand_sources(x.items, item, expanded), context);
   if (!outcome) {
     write_result(out, {operation_status::invalid, {}, "malformed operation"});
-    return;
+    return true;
   }
   auto& result = *outcome;
+  if (result.status == operation_status::postponed)
+    return false;
   write_result(out, result);
+  if (x.writes && !item.request
+      && result.bytes.size()
+           > context.limits.bytes_returned + options_.batch_bytes) {
+    kept_results_ = results.substr(0, first);
+    byte_writer kept{kept_results_};
+    write_result(kept, without_reply(std::move(result)));
+    return true;
+  }
   if (result.bytes.capacity() <= max_reused_bytes)
     result_buffer_ = std::move(result.bytes);
   if (is_planted(options_.planted, raft::planted_bug::forget_failed_cas)
       && !result.version)
-    return;
+    return true;
   // A refusal is not stored, so that a retry can succeed once there is space.
   if (is_remembered && result.status != operation_status::disk_full)
     retries_.remember_request(item.request, results.substr(first));
+  return true;
 }
 
 std::optional<std::string> executor::run(const uuid& sender, const batch& x,
@@ -330,17 +376,20 @@ std::optional<std::string> executor::run(const uuid& sender, const batch& x,
   }
   batch_end_us_ = options_.now_us() + options_.batch_us;
   std::string results;
+  kept_results_.clear();
   for (const auto& item : x.items) {
     if (!results.empty() && must_stop(results.size()))
       break;
-    run_item(item, context, results);
+    if (!run_item(x, item, context, results))
+      break;
     // The other results are probably of the same size.
     if (&item == &x.items.front() && x.items.size() > 1)
       results.reserve(
         std::min((results.size() + 1) * x.items.size(), options_.batch_bytes));
   }
-  if (is_remembered)
-    retries_.remember_batch(sender, x, results);
+  if (is_remembered && !results.empty())
+    retries_.remember_batch(sender, x,
+                            kept_results_.empty() ? results : kept_results_);
   return results;
 }
 

@@ -19,8 +19,7 @@ struct executor_options {
   /// of effects in the open entry.
   uint64_t batch_us = 10'000;
   size_t batch_bytes = 1 << 20;
-  /// A transaction that runs for longer is refused whole.
-  uint64_t transaction_us = 250'000;
+  work_limits work;
   uint64_t request_retention_ms = 120'000;
   raft::planted_bug planted = raft::planted_bug::none;
 };
@@ -36,7 +35,8 @@ public:
 
   /// Returns the encoded results of at least the first item, or nothing if the
   /// sender has moved on to a later batch. The caller must not reveal them
-  /// before the open entry is committed and its leadership is confirmed.
+  /// before the open entry is committed and its leadership is confirmed. They
+  /// are empty if the context's meter has postponed the first operation.
   std::optional<std::string> run(const uuid& sender, const batch& x,
                                  execution_context context);
   bool has_chores(uint64_t date_ms, bool may_expire) const;
@@ -52,6 +52,9 @@ public:
 
   bool is_entry_full() const {
     return rows_.open_bytes() >= options_.batch_bytes;
+  }
+  size_t entry_bytes() const {
+    return rows_.open_bytes();
   }
   /// The effects of entry `index`; empty if nothing has changed.
   std::string seal(uint64_t index);
@@ -71,20 +74,21 @@ private:
   operation_result run_atomically(execution_context& context, Run run);
   /// Fails the operation if a result of this size is too large.
   void limit_result(database& db, size_t bytes) const;
-  void run_item(const batch_item& item, execution_context& context,
-                std::string& results);
+  /// Returns false if the operation was postponed.
+  bool run_item(const batch& x, const batch_item& item,
+                execution_context& context, std::string& results);
+  void call(database& db, command_list& x, size_t index,
+            std::string& replies) const;
   /// Nothing if the operation is malformed.
   std::optional<operation_result> run_encoded(std::string_view bytes,
                                               execution_context& context);
   operation_result run_operation(operation x, execution_context& context);
-  operation_result run_commands(const command_list& x,
-                                execution_context& context);
-  operation_result run_pipeline(const command_list& x,
-                                execution_context& context);
+  operation_result run_commands(command_list& x, execution_context& context);
+  operation_result run_pipeline(command_list& x, execution_context& context);
   operation_result run_page(const page_request& x, execution_context context);
   std::string run_pin(database& db, const pin_request& x);
   /// Returns the encoded reply.
-  std::string run_atomic(database& db, const command_list& x) const;
+  std::string run_atomic(database& db, command_list& x) const;
   std::string watch_token(database& db, const std::string& key) const;
   bool is_unchanged(database& db, const watched_key& x) const;
 
@@ -95,6 +99,8 @@ private:
   row_sweeper sweeper_;
   uint64_t batch_end_us_ = 0;
   size_t owed_chores_ = 0;
+  /// Not empty: the results of the batch for a retry, without its last reply.
+  std::string kept_results_;
   // Small operations and their results reuse this memory.
   command_list commands_;
   std::string result_buffer_;

@@ -30,8 +30,11 @@ bool host_monitor::is_alive(member_index peer,
   return false;
 }
 
-std::vector<peer_host> host_monitor::tick() {
+std::vector<peer_host> host_monitor::tick(bool excuses_silence) {
   ++ticks_;
+  if (excuses_silence)
+    for (auto& [host, last] : heard_)
+      last.tick = ticks_;
   std::vector<peer_host> silent;
   for (const auto& [host, last] : heard_)
     if (ticks_ >= last.tick + timeout_ticks_)

@@ -41,7 +41,8 @@ public:
   /// Whether the host that drives `partition` at `peer` is sending frames.
   bool is_alive(member_index peer, const partition_id& partition) const;
   /// Returns the hosts that have just fallen silent.
-  std::vector<peer_host> tick();
+  /// With `excuses_silence`, all hosts count as heard.
+  std::vector<peer_host> tick(bool excuses_silence = false);
   /// Whether this tick sends heartbeats.
   bool is_heartbeat_due() const {
     return ticks_ % heartbeat_ticks_ == 0;

@@ -10,6 +10,7 @@ namespace {
 
 /// The entry of a row that has changed since the last `seal`.
 constexpr uint64_t open_entry = UINT64_MAX;
+constexpr size_t max_new_garbage = 10'000;
 
 } // namespace
 
@@ -54,6 +55,13 @@ void leader_rows::preserve_for_pins(database& db) {
   }
 }
 
+void leader_rows::note_garbage(std::string_view prefix) {
+  if (new_garbage_.size() < max_new_garbage)
+    new_garbage_.emplace_back(prefix);
+  else
+    notes_.has_garbage = true;
+}
+
 void leader_rows::keep(database& db) {
   auto& changes = db.changes().changes();
   if (changes.empty())
@@ -69,6 +77,9 @@ void leader_rows::keep(database& db) {
       row_layer::recycle(std::move(moved.node));
     }
     mark_open(moved.position);
+    if (std::string_view key = moved.position->first;
+        key.front() == row_key::garbage.front())
+      note_garbage(key.substr(1));
   }
 }
 

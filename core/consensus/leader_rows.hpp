@@ -38,6 +38,11 @@ public:
   leader_notes& notes() {
     return notes_;
   }
+  /// The prefixes that operations have put on the garbage list, for the sweeper
+  /// to take. Beyond a limit they set `leader_notes::has_garbage` instead.
+  std::deque<std::string>& new_garbage() {
+    return new_garbage_;
+  }
   snapshot_pins& pins() {
     return pins_;
   }
@@ -63,6 +68,7 @@ private:
   void keep(database& db);
   void preserve_for_pins(database& db);
   void mark_open(row x);
+  void note_garbage(std::string_view prefix);
 
   row_layer overlay_;
   partition_totals totals_;
@@ -70,6 +76,7 @@ private:
   bool damaged_ = false;
   leader_notes notes_;
   snapshot_pins pins_;
+  std::deque<std::string> new_garbage_;
   std::vector<row> open_;
   size_t open_bytes_ = 0;
   /// The rows of each unapplied entry.

@@ -15,8 +15,6 @@ void with_operation_fields(T& x, F f) {
     f(x.era, x.counter);
   else if constexpr (std::is_same_v<type, watched_key>)
     f(x.key, x.token);
-  else if constexpr (std::is_same_v<type, command_list>)
-    f(x.mode, x.watched, x.commands, x.waiter, x.default_ttl_ms);
   else if constexpr (std::is_same_v<type, published_message>)
     f(x.channel, x.payload, x.is_sharded);
   else if constexpr (std::is_same_v<type, wake_notice>)
@@ -55,17 +53,14 @@ constexpr bool is_number = std::is_integral_v<T> || std::is_enum_v<T>;
 
 using command_lines = std::vector<std::vector<std::string>>;
 
-// A long first argument, such as a script, travels once per operation. Later
-// commands refer to the first command that has it.
-constexpr size_t min_shared_argument_bytes = 256;
 constexpr size_t max_shared_arguments = 16;
-/// The most that the references of one operation may expand to.
+/// Release 0.3 refuses an operation whose references expand to more.
 constexpr size_t max_expanded_bytes = 32 << 20;
 
 /// For each line, 1 plus the index of the line that it refers to, or 0. Empty
 /// if no line refers to another.
-std::vector<size_t> find_shared_arguments(const command_lines& lines) {
-  std::vector<size_t> result;
+std::vector<uint32_t> find_shared_arguments(const command_lines& lines) {
+  std::vector<uint32_t> result;
   std::vector<size_t> originals;
   auto room = max_expanded_bytes;
   for (size_t i = 0; i < lines.size(); ++i) {
@@ -77,7 +72,7 @@ std::vector<size_t> find_shared_arguments(const command_lines& lines) {
     });
     if (same != originals.end()) {
       result.resize(lines.size());
-      result[i] = *same + 1;
+      result[i] = static_cast<uint32_t>(*same + 1);
       room -= size;
     } else if (originals.size() < max_shared_arguments) {
       originals.push_back(i);
@@ -97,8 +92,18 @@ struct operation_writer {
     if (x)
       out.bytes(*x);
   }
-  void put(const command_lines& lines) const {
-    auto references = find_shared_arguments(lines);
+  void put(const command_list& x) const {
+    put(x.mode);
+    put(x.watched);
+    if (x.references.empty())
+      put(x.commands, find_shared_arguments(x.commands));
+    else
+      put(x.commands, x.references);
+    put(x.waiter);
+    put(x.default_ttl_ms);
+  }
+  void put(const command_lines& lines,
+           const std::vector<uint32_t>& references) const {
     out.varint(lines.size());
     for (size_t i = 0; i < lines.size(); ++i) {
       auto reference = references.empty() ? 0 : references[i];
@@ -143,8 +148,15 @@ struct operation_reader {
   static T& element(std::vector<T>& xs, size_t i) {
     return i < xs.size() ? xs[i] : xs.emplace_back();
   }
-  void get(command_lines& lines) const {
-    auto room = max_expanded_bytes;
+  void get(command_list& x) const {
+    get(x.mode);
+    get(x.watched);
+    get(x.commands, x.references);
+    get(x.waiter);
+    get(x.default_ttl_ms);
+  }
+  void get(command_lines& lines, std::vector<uint32_t>& references) const {
+    references.clear();
     size_t size = 0;
     for (auto count = in.varint(); size < count && in.ok();) {
       auto reference = in.varint();
@@ -152,17 +164,19 @@ struct operation_reader {
       get(line);
       if (reference == 0)
         continue;
+      references.resize(size);
       if (reference >= size || line.size() < 2
           || lines[reference - 1].size() < 2
-          || lines[reference - 1][1].size() > room) {
+          || references[reference - 1] != 0) {
         // Fails the reader.
         in.raw(in.remaining() + 1);
         return;
       }
-      line[1] = lines[reference - 1][1];
-      room -= line[1].size();
+      references.back() = static_cast<uint32_t>(reference);
     }
     lines.resize(size);
+    if (!references.empty())
+      references.resize(size);
   }
   template <class T>
   void get(std::vector<T>& xs) const {
@@ -198,9 +212,20 @@ size_t usual_encoded_size(const command_list& x) {
   return result;
 }
 
+/// Usually enough for the numbers and lengths of a step, or of its result.
+constexpr size_t usual_step_bytes = 24;
+
+size_t usual_encoded_size(const transaction& x) {
+  size_t result = 0;
+  for (const auto& step : x.steps)
+    result += usual_step_bytes + step.key.size() + step.value.size();
+  return result;
+}
+
 template <class T>
-std::string encode_fields(const T& x) {
+std::string encode_fields(const T& x, size_t usual_size = 0) {
   std::string result;
+  result.reserve(usual_size);
   byte_writer out{result};
   operation_writer{out}.put(x);
   return result;
@@ -225,6 +250,8 @@ bool transaction::writes() const {
 void append_operation(const operation& x, std::string& out) {
   if (const auto* list = std::get_if<command_list>(&x))
     out.reserve(out.size() + usual_encoded_size(*list));
+  else if (const auto* steps = std::get_if<transaction>(&x))
+    out.reserve(out.size() + usual_encoded_size(*steps));
   byte_writer writer{out};
   writer.u8(static_cast<uint8_t>(x.index()));
   std::visit(
@@ -248,6 +275,11 @@ bool decode_into(command_list& out, std::string_view bytes) {
   return in.done();
 }
 
+bool is_interrupt(std::string_view encoded) {
+  return encoded.size() > 1 && encoded[0] == 0
+         && encoded[1] == static_cast<char>(command_mode::interrupt);
+}
+
 std::optional<operation> decode_operation(std::string_view bytes) {
   if (bytes.empty())
     return std::nullopt;
@@ -269,7 +301,10 @@ std::optional<operation> decode_operation(std::string_view bytes) {
 }
 
 std::string encode(const transaction_result& x) {
-  return encode_fields(x);
+  size_t size = 0;
+  for (const auto& step : x.steps)
+    size += step.value ? usual_step_bytes + step.value->size() : 0;
+  return encode_fields(x, size);
 }
 
 std::optional<transaction_result>

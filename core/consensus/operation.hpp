@@ -29,7 +29,13 @@ enum class command_mode : uint8_t {
   watch = 2,
   /// As `atomic`, for one command that may block.
   blocking = 3,
+  /// No commands. Does not wait for other operations, and kills the long script
+  /// that is running. The result is an array with 1 if there was one, else 0.
+  interrupt = 4,
 };
+
+/// A first argument of this size, such as a script, is sent only once.
+inline constexpr size_t min_shared_argument_bytes = 256;
 
 /// Calls of procedures. The result is an encoded `reply`.
 struct command_list {
@@ -40,6 +46,9 @@ struct command_list {
   uint32_t waiter = 0;
   /// Not 0: replaces the keyspace's default TTL. Unused in a `pipeline`.
   uint64_t default_ttl_ms = 0;
+  /// Empty, or one for each command: 0, or 1 plus the index of an earlier
+  /// command whose first argument stands for this command's empty one.
+  std::vector<uint32_t> references{};
 };
 
 /// Reads a page of keys in the order of slot and key.
@@ -99,6 +108,7 @@ void append_operation(const operation& x, std::string& out);
 std::optional<operation> decode_operation(std::string_view bytes);
 /// Reuses the memory of `out`. False for other operations, too.
 bool decode_into(command_list& out, std::string_view bytes);
+bool is_interrupt(std::string_view encoded);
 
 std::string encode(const transaction_result& x);
 std::optional<transaction_result> decode_transaction_result(std::string_view);

@@ -1,6 +1,7 @@
 #include "covey/core/consensus/page_reader.hpp"
 
 #include "covey/core/types/collection_parts.hpp"
+#include "covey/core/types/string_pieces.hpp"
 
 #include <algorithm>
 
@@ -12,6 +13,9 @@ namespace {
 /// those of an unchanged collection unchanged.
 constexpr size_t max_part_rows = 4096;
 constexpr size_t max_part_bytes = 512 << 10;
+/// Of a collection that a page returns as one value.
+constexpr size_t max_whole_rows = 100'000;
+constexpr size_t max_whole_collection_bytes = 16 << 20;
 /// What a put writes besides the elements: head, expiry and garbage rows.
 constexpr size_t rows_besides_elements = 4;
 
@@ -61,7 +65,7 @@ private:
     if (request_.types_only)
       head.value.clear();
     else
-      rows_ += head.size;
+      (head.has_pieces() ? bytes_ : rows_) += head.size;
     bytes_ += key.size() + head.value.size();
     heads.emplace_back(key, std::move(head));
   }
@@ -77,9 +81,12 @@ private:
 void add_collection(database& db, const page_request& x, const std::string& key,
                     const key_head& head, page_result& page) {
   const auto& limits = db.context().limits;
-  auto max_rows
-    = x.in_parts ? max_part_rows : limits.rows_written - rows_besides_elements;
-  auto max_bytes = x.in_parts ? max_part_bytes : limits.bytes_written / 2;
+  auto max_rows = x.in_parts ? max_part_rows
+                             : std::min(limits.rows_written, max_whole_rows)
+                                 - rows_besides_elements;
+  auto max_bytes = x.in_parts ? max_part_bytes
+                              : std::min(limits.bytes_written / 2,
+                                         max_whole_collection_bytes);
   collection_part part{max_rows, max_bytes};
   page.next_element_cursor = read_part(db, head, x.element_cursor, part);
   if (page.next_element_cursor != 0 && !x.in_parts)
@@ -118,8 +125,10 @@ page_result read_page(database& db, const page_request& x) {
   result.next_slot = page.is_full ? page.last_slot : end_slot;
   result.next_after_key = page.is_full ? page.last_key : std::string{};
   auto max_bytes_read
-    = db.bytes_read() + std::max<size_t>(x.max_bytes, max_part_bytes);
+    = db.reads().bytes + std::max<size_t>(x.max_bytes, max_part_bytes);
   for (auto& [key, head] : page.heads) {
+    if (head.has_pieces() && !x.types_only)
+      head.value = string_pieces{db, head}.read(0, head.size);
     // The delete is logged, so that a slower clock cannot bring the key back.
     if (db.has_expired(head))
       db.remove(key, head);
@@ -131,7 +140,7 @@ page_result read_page(database& db, const page_request& x) {
       result.entries.push_back({key, {encode_items({}, head.kind), {}, 0}});
     else
       add_collection(db, x, key, head, result);
-    if (result.next_element_cursor != 0 || db.bytes_read() > max_bytes_read) {
+    if (result.next_element_cursor != 0 || db.reads().bytes > max_bytes_read) {
       result.next_slot = slot_of(key, db.context().hash_tags);
       result.next_after_key = key;
       break;

@@ -21,7 +21,11 @@ std::string effects_of(const partition_settings& x) {
 }
 
 partition_settings read_settings(row_reader& rows) {
-  byte_reader in{rows.get(row_key::settings).value_or("")};
+  return decode_settings(rows.get(row_key::settings).value_or(""));
+}
+
+partition_settings decode_settings(std::string_view row) {
+  byte_reader in{row};
   partition_settings result{
     {in.varint(), in.varint()}, in.u8() != 0, in.u8() != 0, in.varint()};
   return in.ok() ? result : partition_settings{};

@@ -23,6 +23,10 @@ partition_settings settings_of(const keyspace& ks, const epoch_id& epoch);
 
 /// The effects of an entry that stores `x`.
 std::string effects_of(const partition_settings& x);
+/// Such an entry has no other effects, and at most this size.
+inline constexpr size_t max_settings_effects_bytes = 64;
+
+partition_settings decode_settings(std::string_view row);
 /// A missing or damaged row gives the defaults, which any epoch replaces.
 partition_settings read_settings(row_reader& rows);
 

@@ -8,12 +8,18 @@ namespace {
 
 /// Reading a key's row reads its value, too.
 constexpr size_t max_swept_bytes = 8 << 20;
+constexpr size_t max_listed_prefixes = 1000;
 
 } // namespace
 
+bool row_sweeper::has_garbage() const {
+  return rows_.notes().has_garbage || !rows_.new_garbage().empty()
+         || !list_cursor_.empty() || !listed_.empty() || !prefix_.empty();
+}
+
 bool row_sweeper::has_work(uint64_t now_ms, bool may_expire) const {
-  const auto& notes = rows_.notes();
-  return notes.has_garbage || (may_expire && notes.next_expiry_ms <= now_ms);
+  return has_garbage()
+         || (may_expire && rows_.notes().next_expiry_ms <= now_ms);
 }
 
 size_t row_sweeper::expire(database& db, size_t budget) {
@@ -32,28 +38,51 @@ size_t row_sweeper::expire(database& db, size_t budget) {
                  return next_ms == UINT64_MAX;
                });
   size_t count = 0;
-  for (; count < due.size() && db.bytes_read() < max_swept_bytes; ++count)
-    db.find(due[count].second);
+  std::string_view value;
+  for (; count < due.size() && db.reads().bytes < max_swept_bytes; ++count)
+    db.find(due[count].second, value);
   if (db.status() == operation_status::ok)
     db.notes().next_expiry_ms = count < due.size() ? due[count].first : next_ms;
   return count;
 }
 
-size_t row_sweeper::collect(size_t budget) {
-  auto& reader = rows_.reader();
+void row_sweeper::read_list() {
   const std::string list{row_key::garbage};
-  // A pin may still read the data that became garbage after it was taken.
-  auto wanted = rows_.pins().empty() ? list : list + std::string{row_key::undo};
-  if (prefix_.empty())
-    reader.scan(wanted, prefix_end(wanted),
-                [&](std::string_view key, std::string_view) {
-                  prefix_ = cursor_ = key.substr(list.size());
-                  return false;
-                });
-  if (prefix_.empty()) {
+  if (list_cursor_.empty()) {
     rows_.notes().has_garbage = false;
-    return 0;
+    list_cursor_ = list;
   }
+  if (!rows_.pins().empty())
+    list_cursor_ = std::max(list_cursor_, list + std::string{row_key::undo});
+  rows_.reader().scan(std::exchange(list_cursor_, {}), prefix_end(list),
+                      [&](std::string_view key, std::string_view) {
+                        if (listed_.size() >= max_listed_prefixes)
+                          list_cursor_ = key;
+                        else
+                          listed_.emplace_back(key.substr(list.size()));
+                        return list_cursor_.empty();
+                      });
+}
+
+void row_sweeper::take_prefix() {
+  if (listed_.empty() && (!list_cursor_.empty() || rows_.notes().has_garbage))
+    return read_list();
+  auto& candidates = listed_.empty() ? rows_.new_garbage() : listed_;
+  auto next = std::move(candidates.front());
+  candidates.pop_front();
+  // A pin may still read the data that became garbage after it was taken. Its
+  // release starts another pass over the list.
+  auto is_pinned = !rows_.pins().empty() && next.rfind(row_key::undo, 0) != 0;
+  if (!is_pinned && rows_.reader().get(std::string{row_key::garbage} + next))
+    prefix_ = cursor_ = std::move(next);
+}
+
+size_t row_sweeper::collect(size_t budget) {
+  if (prefix_.empty())
+    take_prefix();
+  if (prefix_.empty())
+    return 0;
+  auto& reader = rows_.reader();
   std::vector<std::string> doomed;
   reader.scan(cursor_, prefix_end(prefix_),
               [&](std::string_view key, std::string_view) {
@@ -61,7 +90,8 @@ size_t row_sweeper::collect(size_t budget) {
                 return doomed.size() < budget;
               });
   if (doomed.size() < budget)
-    doomed.push_back(list + std::exchange(prefix_, {}));
+    doomed.push_back(std::string{row_key::garbage}
+                     + std::exchange(prefix_, {}));
   else
     cursor_ = doomed.back();
   for (auto& key : doomed)
@@ -75,13 +105,14 @@ size_t row_sweeper::sweep(const execution_context& context, size_t budget) {
     // Keys that a node with a higher limit has stored must expire, too.
     auto unlimited = context;
     unlimited.limits.key_bytes = SIZE_MAX;
+    unlimited.meter = nullptr;
     rows_.atomically(unlimited, [&](database& db) {
       count = expire(db, budget);
     });
   }
   // Garbage gets a share even while many keys expire.
   auto limit = std::max(budget, count + budget / 4);
-  while (count < limit && rows_.notes().has_garbage)
+  while (count < limit && has_garbage())
     count += collect(limit - count);
   return count;
 }

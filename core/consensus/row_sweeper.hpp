@@ -19,9 +19,19 @@ public:
 
 private:
   size_t expire(database& db, size_t budget);
+  bool has_garbage() const;
+  /// Reads the next part of the stored garbage list.
+  void read_list();
+  /// Sets `prefix_`, unless the next candidate must be skipped.
+  void take_prefix();
   size_t collect(size_t budget);
 
   leader_rows& rows_;
+  /// A scan passes the rows that were deleted recently, so the list is read in
+  /// one pass, and only if `leader_rows::new_garbage` may be incomplete. Empty
+  /// between passes.
+  std::string list_cursor_;
+  std::deque<std::string> listed_;
   /// The garbage prefix in progress, and its first row that is not deleted.
   std::string prefix_;
   std::string cursor_;

@@ -63,7 +63,7 @@ merge_result merge_write::run_batch(std::string_view payload,
                                     entry_writer& key) {
   byte_reader in{payload};
   auto count = in.varint();
-  // The Redis port adds one command to a transaction.
+  // `keyspace_client` adds one command to a transaction.
   if (!in.ok() || count > max_batch_commands + 1)
     return malformed("batch");
   std::string replies;

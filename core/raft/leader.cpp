@@ -286,13 +286,14 @@ bool leader::may_sleep() const {
          && std::all_of(replicas_.begin(), replicas_.end(), is_done);
 }
 
-bool leader::tick() {
+bool leader::tick(bool excuses_silence) {
   if (asleep_)
     return true;
   const auto& settings = group_.settings;
   update_replicas();
   for (auto& [id, replica] : replicas_)
-    replica.tick(settings, streams_);
+    if (!excuses_silence)
+      replica.tick(settings, streams_);
   auto has_quorum = group_.entries.config().has_quorum([&](voter_id id) {
     return id == group_.self || replicas_.at(id).is_responsive(settings);
   });

@@ -33,7 +33,7 @@ public:
   void on_campaign(voter_id from);
   void advance_commit();
   /// Returns false if no quorum responds, in which case the leader must resign.
-  bool tick();
+  bool tick(bool excuses_silence);
   /// Sends everything that is due. Snapshot steps need `may_send_pages`.
   void flush(bool may_send_pages);
 

@@ -152,13 +152,14 @@ bool node::may_campaign() const {
   return !group_.draining && (!follower_.missing() || needs_recovery());
 }
 
-void node::tick() {
+void node::tick(bool excuses_silence) {
   if (leader_) {
-    if (!leader_->tick()) {
+    if (!leader_->tick(excuses_silence)) {
       resign();
       restart_timer(group_.settings.election_ticks);
     }
-  } else if (!asleep_ && --ticks_left_ == 0) {
+  } else if (!asleep_ && !(excuses_silence && leader_id_ != 0)
+             && --ticks_left_ == 0) {
     leader_id_ = 0;
     // The first timeout proves that the leader is gone; retries can be quick.
     restart_timer(group_.settings.election_ticks / 2);

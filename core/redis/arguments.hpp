@@ -5,6 +5,7 @@
 #include "covey/core/base/text.hpp"
 #include "covey/core/redis/value_command.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -27,5 +28,20 @@ std::optional<std::string> sum_of(long double x, long double y);
 /// milliseconds since 1970. Nothing if that is no time, or before 1970.
 std::optional<int64_t> expiry(std::string_view unit, std::string_view text,
                               uint64_t now_ms);
+
+/// The offset and length that GETRANGE selects in a string of `size` bytes.
+inline std::pair<size_t, size_t> string_range(int64_t first, int64_t last,
+                                              size_t size) {
+  auto end = static_cast<int64_t>(size);
+  // A position before the string means its first byte.
+  auto place = [end](int64_t i) {
+    return std::max<int64_t>(i < 0 ? end + i : i, 0);
+  };
+  auto from = place(first);
+  auto to = std::min(place(last), end - 1);
+  if (from > to || (first < 0 && last < 0 && first > last))
+    return {0, 0};
+  return {from, to - from + 1};
+}
 
 } // namespace covey::core

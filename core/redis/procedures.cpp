@@ -1,6 +1,7 @@
 #include "covey/core/redis/procedures.hpp"
 
 #include "covey/core/redis/merge_commands.hpp"
+#include "covey/core/redis/pack_arguments.hpp"
 #include "covey/core/redis/rows/row_commands.hpp"
 #include "covey/core/redis/value_command.hpp"
 
@@ -26,6 +27,7 @@ procedure procedure_of(const command_spec& spec) {
   };
   result.effect = effect_of_command(spec.name);
   result.overwrites = command_overwrites;
+  result.pack = spec.writes ? pack_arguments : nullptr;
   result.is_native = true;
   return result;
 }

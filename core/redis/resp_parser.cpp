@@ -68,7 +68,9 @@ bool read_quoted(std::string_view text, size_t& i, char quote,
 size_t next_argument_limit(const std::vector<std::string>& arguments,
                            size_t count, size_t usual) {
   constexpr size_t max_payload_bytes = 32 << 20;
-  auto name = count == 3 ? lower(arguments.front()) : "";
+  if (count != 3)
+    return usual;
+  auto name = lower(arguments.front());
   return name == "restore" || name == "restore-asking"
            ? std::max(usual, max_payload_bytes)
            : usual;

@@ -1,5 +1,7 @@
 #include "covey/core/redis/resp_writer.hpp"
 
+#include <array>
+#include <charconv>
 #include <string_view>
 
 namespace covey::core {
@@ -15,9 +17,11 @@ void write_line(char sign, std::string_view text, std::string& out) {
 }
 
 void write_size(char sign, size_t n, std::string& out) {
-  out += sign;
-  out += std::to_string(n);
-  out += "\r\n";
+  std::array<char, 24> line{sign};
+  auto* end = std::to_chars(&line[1], &line[21], n).ptr;
+  *end++ = '\r';
+  *end++ = '\n';
+  out.append(line.data(), static_cast<size_t>(end - line.data()));
 }
 
 void write_string(char sign, std::string_view text, std::string& out) {

@@ -179,17 +179,10 @@ reply getrange(const command_call& x) {
   auto last = to_integer(x.arguments[3]);
   if (!first || !last)
     return reply::error(not_an_integer);
-  auto size = length_of(x.state);
-  // From the end; what lies before the value is its first byte.
-  auto place = [size](int64_t i) {
-    return std::max<int64_t>(i < 0 ? size + i : i, 0);
-  };
-  auto from = place(*first);
-  auto to = std::min(place(*last), size - 1);
-  if (size == 0 || from > to || (*first < 0 && *last < 0 && *first > *last))
-    return reply::bulk({});
-  return reply::bulk(x.state.value->substr(static_cast<size_t>(from),
-                                           static_cast<size_t>(to - from + 1)));
+  auto [offset, count]
+    = string_range(*first, *last, static_cast<size_t>(length_of(x.state)));
+  return reply::bulk(count == 0 ? std::string{}
+                                : x.state.value->substr(offset, count));
 }
 
 reply setrange(const command_call& x) {

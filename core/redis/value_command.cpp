@@ -51,14 +51,6 @@ reply wrong_arity(std::string_view name) {
                       + "' command");
 }
 
-reply execute(const std::vector<std::string>& arguments, value_state& state,
-              const command_context& context) {
-  const auto* command = find_value_command(arguments.front());
-  if (command == nullptr)
-    return reply::error("ERR unknown command '" + arguments.front() + "'");
-  return execute_command(*command, {arguments, state, context});
-}
-
 reply execute_command(const command_spec& command, const command_call& call) {
   auto count = call.arguments.size();
   if (!command.accepts_count(count)
@@ -76,7 +68,8 @@ reply execute_command(const command_spec& command, const command_call& call) {
 }
 
 void pack_arguments(std::vector<std::string>& line) {
-  auto name = lower(line.front());
+  auto lowered = lower(line.front());
+  std::string_view name = lowered;
   size_t value = name == "set" || name == "setnx"      ? 2
                  : name == "setex" || name == "psetex" ? 3
                                                        : line.size();

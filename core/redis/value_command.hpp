@@ -24,10 +24,6 @@ const std::vector<value_command>& value_commands();
 /// Checks the arity and the value's type, then calls `command.run`.
 reply execute_command(const command_spec& command, const command_call& call);
 
-/// Finds and runs it.
-reply execute(const std::vector<std::string>& arguments, value_state& state,
-              const command_context& context);
-
 /// "ERR wrong number of arguments for 'get' command".
 reply wrong_arity(std::string_view name);
 

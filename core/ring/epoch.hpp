@@ -222,7 +222,9 @@ inline constexpr uint32_t mergeable_epoch_format = 7;
 /// Epochs with closing keyspaces. Leaders of this level log the settings of
 /// their keyspace.
 inline constexpr uint32_t closing_epoch_format = 8;
-inline constexpr uint32_t newest_epoch_format = closing_epoch_format;
+/// Strings in pieces, and batches that share sources. No epoch needs it.
+inline constexpr uint32_t string_pieces_epoch_format = 9;
+inline constexpr uint32_t newest_epoch_format = string_pieces_epoch_format;
 
 struct epoch;
 /// What a node has to read to go by `x`.

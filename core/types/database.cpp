@@ -1,6 +1,17 @@
 #include "covey/core/types/database.hpp"
 
+#include "covey/core/types/string_pieces.hpp"
+
+#include <utility>
+
 namespace covey::core {
+
+void obey(work_meter::verdict x, database& db) {
+  if (x == work_meter::verdict::postpone)
+    db.fail(operation_status::postponed, {});
+  else if (x != work_meter::verdict::proceed)
+    db.fail(operation_status::too_large, db.context().meter->explain(x));
+}
 
 database::database(row_reader& rows, const partition_totals& totals,
                    const execution_context& context, leader_notes& notes)
@@ -33,6 +44,8 @@ bool database::count_read(size_t bytes) {
            + " rows or " + std::to_string(limits.bytes_read >> 20)
            + " MB and was not applied; split it, or read in ranges or with a "
              "SCAN command");
+  else if (context_.meter != nullptr)
+    obey(context_.meter->count(bytes), *this);
   return status_ == operation_status::ok;
 }
 
@@ -71,6 +84,8 @@ void database::change_row(std::string_view key, Write write) {
          "the operation writes more than " + std::to_string(limits.rows_written)
            + " rows or " + std::to_string(limits.bytes_written >> 20)
            + " MB and was not applied; split it");
+  else if (context_.meter != nullptr)
+    obey(context_.meter->count(stored ? stored->size() : 0), *this);
 }
 
 void database::put_row(std::string_view key, std::optional<std::string> value) {
@@ -126,7 +141,9 @@ bool database::has_expired(const key_head& head) const {
 std::optional<key_head> database::find(std::string_view key) {
   std::string_view value;
   auto head = find(key, value);
-  if (head)
+  if (head && head->has_pieces())
+    head->value = string_pieces{*this, *head}.read(0, head->size);
+  else if (head)
     head->value = value;
   return head;
 }
@@ -143,6 +160,7 @@ std::optional<key_head> database::find(std::string_view key,
     if (context_.logs_expiry)
       remove(key, *head);
     head.reset();
+    value = {};
   }
   return head;
 }
@@ -155,7 +173,6 @@ write_version database::next_version() {
 
 void database::add_garbage(const std::string& prefix) {
   put_row(std::string{row_key::garbage} + prefix, "");
-  notes_.has_garbage = true;
 }
 
 /// Removes what belongs to `old` and not to `next`.
@@ -197,6 +214,8 @@ void database::store(std::string_view key, key_head& head,
     put_row(row_key::expiry(totals_.generation, head.expires_at_ms, key), "");
     notes_.next_expiry_ms = std::min(notes_.next_expiry_ms, head.expires_at_ms);
   }
+  if (head.has_pieces() && !value.empty())
+    string_pieces{*this, head}.assign(std::exchange(value, {}));
   head.version = next_version();
   note_change(key);
   change_row(head_key(key), [&](std::optional<std::string>& row) {

@@ -9,6 +9,7 @@
 #include "covey/core/types/row_format.hpp"
 #include "covey/core/types/row_layer.hpp"
 #include "covey/core/types/value_state.hpp"
+#include "covey/core/types/work_meter.hpp"
 
 namespace covey::core {
 
@@ -23,20 +24,23 @@ enum class operation_status : uint8_t {
   disk_full = 4,
   storage_failed = 5,
   read_only = 6,
+  /// The operation must run again where it may take long. Never sent or stored.
+  postponed = 7,
 };
 
 /// The text of `storage_failed`.
 inline constexpr std::string_view damaged_rows_text
   = "the partition's leader cannot read its data; check its log and disk";
 
-/// Keep one operation well below the election timeout.
+/// These bound the memory of one operation. A `work_meter` bounds its time.
 struct operation_limits {
   size_t key_bytes = 1024;
   size_t value_bytes = 1 << 20;
-  size_t rows_read = 250'000;
-  size_t rows_written = 100'000;
-  size_t bytes_read = 64 << 20;
-  size_t bytes_written = 32 << 20;
+  /// Reads count for each command of a script or transaction separately.
+  size_t rows_read = 1'000'000;
+  size_t rows_written = 1'000'000;
+  size_t bytes_read = 256 << 20;
+  size_t bytes_written = 128 << 20;
   size_t bytes_published = 4 << 20;
   /// Of the encoded result. The executor checks it.
   size_t bytes_returned = 32 << 20;
@@ -62,7 +66,11 @@ struct execution_context {
   bool hash_tags = false;
   uint32_t first_slot = 0;
   uint32_t end_slot = slot_count;
+  /// Every member can read strings that are stored in pieces.
+  bool may_split_strings = false;
   operation_limits limits;
+  /// Null: the time is not limited.
+  work_meter* meter = nullptr;
 
   /// What counts from this time does not end early.
   uint64_t latest_ms() const {
@@ -82,6 +90,11 @@ struct leader_notes {
   std::string key_buffer;
 };
 
+struct row_count {
+  size_t rows = 0;
+  size_t bytes = 0;
+};
+
 /// Collects changes in a layer of its own, which the caller keeps only if
 /// `status` is `ok`. After a failure, reads find nothing and writes do nothing,
 /// so commands need not check each step.
@@ -94,13 +107,14 @@ public:
   /// Deletes the key first if it has expired.
   std::optional<key_head> find(std::string_view key);
   /// Returns the value as a view, valid until the next call, and not in the
-  /// head.
+  /// head. The view is empty for a string in pieces.
   std::optional<key_head> find(std::string_view key, std::string_view& value);
   /// Replaces whatever the key has. An `expires_at_ms` of 0 means never.
   void store_string(std::string_view key, std::string_view value,
                     uint64_t expires_at_ms);
   /// `old` is what `find` has returned; its `value` is not used. The elements
-  /// of a replaced collection become garbage.
+  /// of a replaced collection become garbage. For a string in pieces, a `value`
+  /// that is not empty replaces the pieces that differ from it.
   void store(std::string_view key, key_head head,
              const std::optional<key_head>& old);
   /// With `keeps_elements`, the caller has deleted them or takes them over.
@@ -159,8 +173,9 @@ public:
   const partition_totals& totals() const {
     return totals_;
   }
-  size_t bytes_read() const {
-    return read_.bytes;
+  /// A command resets it when it starts.
+  row_count& reads() {
+    return read_;
   }
   leader_notes& notes() {
     return notes_;
@@ -190,14 +205,15 @@ private:
   uint64_t first_counter_;
   uint64_t commands_ = 0;
   bool is_expiring_ = false;
-  struct {
-    size_t rows = 0;
-    size_t bytes = 0;
-  } read_, written_;
+  row_count read_;
+  row_count written_;
   operation_events events_;
   size_t bytes_published_ = 0;
   operation_status status_ = operation_status::ok;
   std::string error_;
 };
+
+/// Fails the operation unless the verdict of its meter is `proceed`.
+void obey(work_meter::verdict x, database& db);
 
 } // namespace covey::core

@@ -33,6 +33,9 @@ struct procedure {
   std::function<reply(entry_writer&, const argument_list&)> on_entries;
   /// For the policy `linearizable`. Appends its encoded reply to the string.
   std::function<void(database&, const argument_list&, std::string&)> on_rows;
+  /// Turns a client's strings into the packed values that `on_value` and
+  /// `on_entries` take. Null if they take none.
+  void (*pack)(argument_list&) = nullptr;
   /// Of `on_entries`.
   edit_effect effect = edit_effect::reads_or_removes;
   /// Whether `on_entries` replaces the key, and neither its effect nor its

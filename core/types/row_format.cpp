@@ -4,6 +4,13 @@
 
 namespace covey::core {
 
+namespace {
+
+// DO NOT CHANGE: stored in place of the `value_kind` of a string in pieces.
+constexpr uint8_t string_in_pieces = 0x80;
+
+} // namespace
+
 std::string encode(const key_head& x) {
   std::string result;
   encode(x, x.value, result);
@@ -14,11 +21,11 @@ void encode(const key_head& x, std::string_view value, std::string& result) {
   result.clear();
   result.reserve(value.size() + 15);
   byte_writer out{result};
-  out.u8(static_cast<uint8_t>(x.kind));
+  out.u8(x.has_pieces() ? string_in_pieces : static_cast<uint8_t>(x.kind));
   out.varint(x.version.era);
   out.varint(x.version.counter);
   out.varint(x.expires_at_ms);
-  if (x.kind != value_kind::string) {
+  if (x.kind != value_kind::string || x.has_pieces()) {
     out.varint(x.collection);
     out.varint(x.size);
   }
@@ -37,10 +44,12 @@ std::optional<key_head> decode_head(std::string_view bytes,
                                     std::string_view& value) {
   byte_reader in{bytes};
   key_head result;
-  result.kind = static_cast<value_kind>(in.u8());
+  auto type = in.u8();
+  result.kind = type == string_in_pieces ? value_kind::string
+                                         : static_cast<value_kind>(type);
   result.version = {in.varint(), in.varint()};
   result.expires_at_ms = in.varint();
-  if (result.kind != value_kind::string) {
+  if (result.kind != value_kind::string || type == string_in_pieces) {
     result.collection = in.varint();
     result.size = in.varint();
   }

@@ -21,8 +21,13 @@ struct key_head {
   /// A string's bytes, or what a list or stream keeps about itself.
   std::string value;
   /// Of a collection: the id in the keys of its elements, and their number.
+  /// Of a string in pieces: the id in their keys, and the string's length.
   uint64_t collection = 0;
   uint64_t size = 0;
+
+  bool has_pieces() const {
+    return kind == value_kind::string && collection != 0;
+  }
 };
 
 std::string encode(const key_head& x);

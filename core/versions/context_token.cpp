@@ -53,19 +53,19 @@ bool decode_requests(byte_reader& in, token& t) {
 std::string encode_token(const token& t, const token_binding& binding) {
   if (t.seen.empty() && t.stamp == 0)
     return {};
-  std::string body;
-  body.reserve(64);
-  byte_writer body_out{body};
-  body_out.varint(t.stamp);
-  encode(t.seen, body_out);
-  if (!t.requests.empty())
-    encode_requests(t, body_out);
   std::string result;
-  result.reserve(header_size + body.size());
-  byte_writer out{result};
+  result.reserve(64);
+  result.resize(header_size);
+  byte_writer body{result};
+  body.varint(t.stamp);
+  encode(t.seen, body);
+  if (!t.requests.empty())
+    encode_requests(t, body);
+  std::string header;
+  byte_writer out{header};
   out.u8(t.requests.empty() ? plain_format : newest_token_format);
-  out.u64(checksum(body, binding));
-  out.raw(body);
+  out.u64(checksum(std::string_view{result}.substr(header_size), binding));
+  header.copy(result.data(), header_size);
   return result;
 }
 

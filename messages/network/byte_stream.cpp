@@ -22,6 +22,12 @@ constexpr size_t input_step = 64 << 10;
 /// Read at once, whatever it holds: CAF asks for the header of a message, then
 /// for the rest. What is larger is read to where it belongs.
 constexpr size_t ahead_bytes = 64 << 10;
+/// Replaces `ahead_bytes` if messages announce their size, so that most of a
+/// large one is read to where it belongs.
+constexpr size_t sized_ahead_bytes = 8 << 10;
+
+/// Copying less than this is cheaper than passing pieces to the kernel.
+constexpr size_t min_uncopied_bytes = 2 << 10;
 /// Larger buffers are given back once they are empty.
 constexpr size_t kept_bytes = 1 << 20;
 /// What is left to send at the end may wait so long for the peer.
@@ -89,6 +95,31 @@ void byte_stream::flush() {
   }
   if (state_.writing)
     want_writable(true);
+}
+
+void byte_stream::write(const pieces& bytes) {
+  std::array<iovec, std::tuple_size_v<pieces>> parts{};
+  size_t size = 0;
+  for (size_t i = 0; i < parts.size(); ++i) {
+    parts[i] = {const_cast<char*>(bytes[i].data()), bytes[i].size()};
+    size += bytes[i].size();
+  }
+  size_t moved = 0;
+  if (size >= min_uncopied_bytes && !session_ && reader_ && output_.empty()
+      && !state_.writing && !state_.ack_writes && !state_.shutting_down) {
+    msghdr message{};
+    message.msg_iov = parts.data();
+    message.msg_iovlen = parts.size();
+    // After a failure, `flush` fails too, and the loop ends the connection.
+    plain_result(::sendmsg(fd(), &message, MSG_NOSIGNAL), moved,
+                 io_step::wants_write);
+  }
+  for (auto piece : bytes) {
+    auto sent = std::min(moved, piece.size());
+    moved -= sent;
+    output_.insert(output_.end(), piece.begin() + sent, piece.end());
+  }
+  flush();
 }
 
 bool byte_stream::overfull() {
@@ -189,8 +220,9 @@ void byte_stream::read_some() {
         && (!session_ || session_->pending() < least_ - received_))
       return;
     size_t moved = 0;
-    auto ahead = !session_ && most_ - received_ < ahead_bytes;
-    switch (ahead ? read_ahead(moved) : read_wanted(moved)) {
+    auto limit = least_ == most_ ? sized_ahead_bytes : ahead_bytes;
+    auto ahead = !session_ && most_ - received_ < limit;
+    switch (ahead ? read_ahead(limit, moved) : read_wanted(moved)) {
       case io_step::wants_read:
         return;
       case io_step::wants_write:
@@ -204,7 +236,7 @@ void byte_stream::read_some() {
     }
     taken += moved;
     // The socket is empty: asking it again would only say so.
-    if (ahead && moved < ahead_bytes)
+    if (ahead && moved < limit)
       return;
   }
 }
@@ -221,14 +253,13 @@ io_step byte_stream::read_wanted(size_t& moved) {
   return result;
 }
 
-io_step byte_stream::read_ahead(size_t& moved) {
+io_step byte_stream::read_ahead(size_t limit, size_t& moved) {
   static thread_local std::vector<char> bytes(ahead_bytes);
-  auto result = receive(bytes.data(), bytes.size(), moved);
+  auto result = receive(bytes.data(), limit, moved);
   for (size_t i = 0; i < moved && reader_;) {
     auto size = std::min(most_ - received_, moved - i);
-    if (input_.size() < received_ + size)
-      input_.resize(received_ + size);
-    std::memcpy(input_.data() + received_, bytes.data() + i, size);
+    input_.resize(received_);
+    input_.insert(input_.end(), bytes.data() + i, bytes.data() + i + size);
     received_ += size;
     i += size;
     if (received_ >= least_ && !take())

@@ -8,9 +8,11 @@
 #include <caf/io/network/stream_manager.hpp>
 #include <caf/io/receive_policy.hpp>
 
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <string_view>
 #include <vector>
 
 namespace covey::network {
@@ -25,6 +27,7 @@ using caf::io::network::native_socket;
 class byte_stream final : public caf::io::network::event_handler {
 public:
   using buffer = std::vector<char>;
+  using pieces = std::array<std::string_view, 3>;
   using manager_ptr = caf::intrusive_ptr<caf::io::network::stream_manager>;
 
   struct events {
@@ -51,6 +54,10 @@ public:
   void configure_read(caf::io::receive_policy::config config);
   /// Sends what is in the output buffer; before the end of the handshake, then.
   void flush();
+
+  /// Appends the pieces to the output, and flushes. Large ones are copied only
+  /// if the socket cannot take them now.
+  void write(const pieces& bytes);
   /// Reads no more; what is to be sent still is.
   void stop();
   /// Ends the connection at once.
@@ -75,7 +82,7 @@ private:
   /// Into the buffer of the manager, no more than it wants.
   io_step read_wanted(size_t& moved);
   /// All that the socket has, and hands it over piece by piece.
-  io_step read_ahead(size_t& moved);
+  io_step read_ahead(size_t limit, size_t& moved);
   /// False if the manager wants no more, which ends reading as an empty socket
   /// does.
   bool take();

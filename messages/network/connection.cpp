@@ -1,5 +1,6 @@
 #include "covey/messages/network/connection.hpp"
 
+#include <caf/io/abstract_broker.hpp>
 #include <caf/io/network/default_multiplexer.hpp>
 
 #include <atomic>
@@ -68,6 +69,20 @@ void connection::flush() {
   stream_.flush();
 }
 
+void connection::write(const byte_stream::pieces& message) {
+  dropped_heartbeats_ = 0;
+  stream_.write(message);
+}
+
+bool connection::deliver_burst(std::string_view payload) {
+  auto burst = decode_burst_message({header_.data(), header_.size()}, payload);
+  if (!burst)
+    return false;
+  if (!carrier_)
+    carrier_ = dynamic_cast<burst_carrier*>(parent());
+  return *carrier_ != nullptr && (*carrier_)->deliver_burst(hdl(), *burst);
+}
+
 std::string connection::addr() const {
   auto x = caf::io::network::remote_addr_of_fd(stream_.fd());
   return x ? *x : std::string{};
@@ -116,6 +131,10 @@ bool connection::consume(caf::execution_unit* loop, const void* bytes,
       return false;
     case verdict::deliver:
       break;
+  }
+  if (is_payload && deliver_burst({input.data(), size})) {
+    stream_.configure_read(receive_policy::exactly(header_.size()));
+    return true;
   }
   if (is_payload) {
     input.swap(header_);

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/messages/burst_carrier.hpp"
 #include "covey/messages/network/byte_stream.hpp"
 #include "covey/messages/network/connection_guard.hpp"
 
@@ -32,6 +33,9 @@ public:
   bool consume(caf::execution_unit* loop, const void* bytes,
                size_t size) override;
 
+  /// Sends a whole message of the broker, as `byte_stream::write`.
+  void write(const byte_stream::pieces& message);
+
   /// Has a guard screen all input from now on. Fills in the address of the peer
   /// and the function that closes the connection.
   void guard_with(connection_guard::setup setup);
@@ -47,6 +51,8 @@ public:
 private:
   /// Removes the output if it is a heartbeat that another node can do without.
   void drop_needless_heartbeat();
+  /// False if the message of `header_` needs CAF's usual path.
+  bool deliver_burst(std::string_view payload);
 
   bool launched_ = false;
   uint32_t dropped_heartbeats_ = 0;
@@ -57,6 +63,8 @@ private:
   /// The broker gets a header only once the guard has passed its payload.
   std::vector<char> header_;
   bool holds_header_ = false;
+  /// The broker, or null if it is no carrier. Set by the first burst.
+  std::optional<burst_carrier*> carrier_;
 };
 
 } // namespace covey::network

@@ -158,7 +158,7 @@ void port_broker::take_answers(std::vector<client_answer> answers,
   slicer_.run([this, answers = std::move(answers), next = first]() mutable {
     auto now = now_ms();
     while (next < answers.size()) {
-      board_.answer(std::exchange(answers[next++], {}), now);
+      board_.answer(std::move(answers[next++]), now);
       if (next < answers.size() && !slicer_.has_time())
         return take_answers(std::move(answers), next);
     }

@@ -46,7 +46,7 @@ public:
   void flush();
 
   /// The request waits while the node is overloaded.
-  void ask(client_op op, answer_to done) {
+  void ask(client_op&& op, answer_to done) {
     board_.add(std::move(op), std::move(done), now_ms());
   }
   const core::client_memory& memory() const {

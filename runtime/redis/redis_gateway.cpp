@@ -202,7 +202,7 @@ void redis_gateway_state::tick() {
 }
 
 void redis_gateway_state::empty_keyspace(const std::string& keyspace,
-                                         redis::reply_to done) {
+                                         reply_to done) {
   wire::KeyspaceRequest request;
   request.set_name(keyspace);
   request.set_alter(true);

@@ -43,14 +43,13 @@ public:
                       const std::shared_ptr<redis_gateway_config>& settings,
                       const redis_worker& with);
 
-  void ask(client_op op, answer_to done) override {
+  void ask(client_op&& op, answer_to done) override {
     broker_->ask(std::move(op), std::move(done));
   }
   redis::command_slots& slots() override {
     return slots_;
   }
-  void empty_keyspace(const std::string& keyspace,
-                      redis::reply_to done) override;
+  void empty_keyspace(const std::string& keyspace, reply_to done) override;
   redis::port_workers& workers() override {
     return mail_->workers;
   }

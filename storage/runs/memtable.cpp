@@ -3,6 +3,7 @@
 #include "covey/core/base/hash.hpp"
 
 #include <algorithm>
+#include <array>
 #include <endian.h>
 
 namespace covey::storage {
@@ -23,9 +24,9 @@ void increase(std::atomic<uint64_t>& counter, uint64_t amount) {
 } // namespace
 
 memtable::ordered_key::ordered_key(std::string_view key) : bytes(key) {
-  std::copy_n(key.begin(), std::min(key.size(), sizeof(head)),
-              reinterpret_cast<char*>(&head));
-  head = be64toh(head);
+  std::array<uint64_t, 2> words{};
+  key.copy(reinterpret_cast<char*>(words.data()), sizeof(words));
+  head = {be64toh(words[0]), be64toh(words[1])};
 }
 
 memtable::memtable(uint64_t expected_bytes)
@@ -110,8 +111,9 @@ std::optional<packed_row> memtable::find(std::string_view key,
   return x == nullptr ? std::nullopt : row_at(*x, snapshot);
 }
 
-memtable::reader::reader(const memtable& rows, std::string_view from)
-  : rows_(rows), snapshot_(rows.commits()) {
+memtable::reader::reader(const memtable& rows, std::string_view from,
+                         uint64_t snapshot)
+  : rows_(rows), snapshot_(snapshot) {
   std::lock_guard<std::mutex> lock{rows_.mutex_};
   position_ = rows_.index_.lower_bound(ordered_key{from});
 }

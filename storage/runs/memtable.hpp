@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/runs/packed_rows.hpp"
+#include "covey/storage/runs/block_arena.hpp"
 
 #include <atomic>
 #include <cstdint>
@@ -29,14 +30,15 @@ class memtable {
     bool deleted;
   };
 
-  /// The first eight bytes decide most comparisons without a cache miss.
+  /// The first 16 bytes decide most comparisons without a cache miss. The rows
+  /// of a partition have their first ten in common.
   struct ordered_key {
     explicit ordered_key(std::string_view key);
     bool operator<(const ordered_key& other) const {
       return head != other.head ? head < other.head : bytes < other.bytes;
     }
 
-    uint64_t head = 0;
+    std::pair<uint64_t, uint64_t> head;
     std::string_view bytes;
   };
 
@@ -56,7 +58,9 @@ public:
   /// Reads a snapshot in key order, deletion markers included.
   class reader {
   public:
-    reader(const memtable& rows, std::string_view from);
+    reader(const memtable& rows, std::string_view from)
+      : reader(rows, from, rows.commits()) {}
+    reader(const memtable& rows, std::string_view from, uint64_t snapshot);
     bool next(packed_row& out);
 
   private:
@@ -101,7 +105,7 @@ private:
   entry& add_entry(size_t bucket, std::string_view key);
 
   mutable std::mutex mutex_;
-  std::pmr::monotonic_buffer_resource arena_;
+  block_arena arena_;
   /// Lives in the arena and is never destroyed, which would visit every node.
   index& index_;
   std::vector<entry*> buckets_;

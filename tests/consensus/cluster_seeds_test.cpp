@@ -31,6 +31,11 @@ partition_node_options options_for(uint64_t seed, planted_bug bug) {
   replicas.snapshot_page_bytes = 500;
   replicas.execution.batch_bytes = seed % 3 == 0 ? 1 : 1'000'000;
   replicas.execution.request_retention_ms = 30'000;
+  replicas.rows.memtable_bytes = seed % 5 < 2 ? 8'000 : 100'000;
+  replicas.rows.step_rows = 5;
+  // Transactions of more than a few rows are long.
+  replicas.execution.work.units_per_check = 2;
+  replicas.long_operations = 1;
   return result;
 }
 
@@ -39,7 +44,11 @@ public:
   scenario(uint64_t seed, planted_bug bug)
     : cluster_(seed, 3 + seed % 3, 3, seed % 4 == 0 ? 4 : 1,
                options_for(seed, bug)),
-      bug_(bug), histories_{serial_history{"a"}, serial_history{"b"}} {}
+      bug_(bug), histories_{serial_history{"a"}, serial_history{"b"}} {
+    cluster_.cpu_us_per_check = seed % 7 < 2 ? 8'000 : 0;
+    for (auto& x : cluster_.nodes)
+      x.rows_are_cached = cluster_.chance(50);
+  }
 
   /// Returns the first violation, or nothing.
   std::string run() {
@@ -306,9 +315,9 @@ CAF_TEST(the seeds find planted bugs) {
   CAF_CHECK(is_found(planted_bug::expire_unlogged));
   CAF_CHECK(is_found(planted_bug::forget_failed_cas));
   // Few seeds find these, so each search starts at such a seed.
-  CAF_CHECK(is_found(planted_bug::read_without_quorum, 196));
-  CAF_CHECK(is_found(planted_bug::read_uncommitted, 356));
-  CAF_CHECK(is_found(planted_bug::keep_voter_id, 130));
+  CAF_CHECK(is_found(planted_bug::read_without_quorum, 218));
+  CAF_CHECK(is_found(planted_bug::read_uncommitted, 430));
+  CAF_CHECK(is_found(planted_bug::keep_voter_id, 142));
 }
 
 } // namespace cluster_seeds_test

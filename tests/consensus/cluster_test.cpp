@@ -85,6 +85,23 @@ struct cluster : test::partition_cluster {
     }
     run(10'000);
   }
+  /// Submits an operation, and sets the result when it arrives.
+  std::shared_ptr<std::optional<core::routed_completion>>
+  begin(node_index via, std::string_view key, const core::operation& x,
+        bool writes = true) {
+    auto result = std::make_shared<std::optional<core::routed_completion>>();
+    submit(via, key, x, writes, {}, [result](core::routed_completion done) {
+      *result = std::move(done);
+    });
+    return result;
+  }
+  uint64_t term() {
+    return worker_of(leader(), "k")
+      .host->replicas()
+      ->report()
+      .at(partition_of("k").index)
+      .term;
+  }
   size_t stored_rows(node_index i) {
     nodes[i].engine->sync();
     return nodes[i].disk->durable[storage::partition_rows_table].size();
@@ -123,6 +140,88 @@ CAF_TEST(a write in flight survives a pause of a sleeping leader) {
   CAF_CHECK_LESS(result.elapsed_ms, 1500U);
   x.run(5000);
   CAF_CHECK_EQUAL(x.get(via), "2");
+}
+
+CAF_TEST(a long operation delays only its partition and causes no election) {
+  cluster x{3, 4};
+  x.cpu_us_per_check = 10'000;
+  auto via = x.follower();
+  auto term = x.term();
+  x.nodes[x.leader()].helper_speed = 0;
+  auto hasty = x.begin(
+    via, "k",
+    core::command_list{core::command_mode::atomic, {}, {1000, {"incr", "k"}}});
+  x.run(100);
+  x.is_patient = true;
+  auto patient = x.begin(
+    via, "k",
+    core::command_list{core::command_mode::atomic, {}, {{"incr", "k"}}});
+  for (int i = 0; i < 100; ++i) {
+    x.run(100);
+    if (auto key = std::to_string(i);
+        x.partition_of(key).index != x.partition_of("k").index)
+      CAF_CHECK(x.succeeds(via, {"set", key, "v"}));
+  }
+  auto kill = x.begin(
+    via, "k", core::command_list{core::command_mode::interrupt, {}, {}}, false);
+  x.run(200);
+  CAF_CHECK(kill->value().what == outcome::done);
+  CAF_CHECK(hasty->value().what == outcome::timed_out);
+  CAF_CHECK(!patient->has_value());
+  x.nodes[x.leader()].helper_speed = 50;
+  x.run(500);
+  CAF_CHECK(patient->value().what == outcome::done);
+  CAF_CHECK_EQUAL(x.get(via), "1001");
+  CAF_CHECK_EQUAL(x.term(), term);
+}
+
+CAF_TEST(a request that waits for a stuck disk still times out) {
+  cluster x;
+  x.is_patient = true;
+  x.nodes[x.leader()].rows_are_cached = false;
+  x.nodes[x.leader()].helper_speed = 0;
+  auto result = x.call(x.follower(), {"get", "k"});
+  CAF_CHECK(result.what == outcome::timed_out);
+  CAF_CHECK_LESS(result.elapsed_ms, 3200U);
+}
+
+CAF_TEST(a leader may stall after it has announced a large entry) {
+  cluster x;
+  auto term = x.term();
+  auto leader = x.leader();
+  core::command_list large{core::command_mode::atomic, {}, {}};
+  for (const auto* key : {"a", "b", "c", "d", "k"})
+    large.commands.push_back({"set", key, std::string(1'000'000, 'v')});
+  auto done = x.begin(leader, "k", large);
+  x.step();
+  x.nodes[leader].paused_until_ms = x.now_ms + 1600;
+  x.run(2500);
+  CAF_CHECK(done->value().what == outcome::done);
+  CAF_CHECK_EQUAL(x.term(), term);
+}
+
+CAF_TEST(writes wait for the write out of a majority and reads go on) {
+  for (auto leader_lags : {true, false}) {
+    cluster x;
+    auto via = x.leader();
+    auto term = x.term();
+    x.call(via, {"set", "k", "kept"});
+    for (node_index i = 0; i < 3; ++i)
+      x.nodes[i].upkeep_speed = (i == via) == leader_lags ? 0 : 50;
+    // Two memtables hold about 50 of these.
+    int accepted = 0;
+    while (accepted < 100
+           && x.succeeds(
+             via, {"set", std::to_string(accepted), std::string(10'000, 'v')}))
+      ++accepted;
+    CAF_CHECK(accepted > 20 && accepted < 60);
+    if (leader_lags)
+      CAF_CHECK_EQUAL(x.get(via), "kept");
+    for (auto& node : x.nodes)
+      node.upkeep_speed = 50;
+    CAF_CHECK(x.succeeds(via, {"set", "k", "v"}));
+    CAF_CHECK_EQUAL(x.term(), term);
+  }
 }
 
 CAF_TEST(a split vote does not double the time of a failover) {
@@ -395,6 +494,7 @@ CAF_TEST(full nodes give their partitions to the nodes that join) {
   cluster x{1, 16, 1};
   for (int i = 0; i < 64; ++i)
     x.call(0, {"set", std::to_string(i), "v"});
+  x.run(1000);
   auto rows = x.stored_rows(0);
   x.nodes[0].disk_full = true;
   CAF_REQUIRE(x.decide(core::add_member{core::test::make_member("new")}));

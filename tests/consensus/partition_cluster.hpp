@@ -21,6 +21,10 @@ public:
   struct worker {
     std::unique_ptr<partition_node> host;
     std::deque<std::pair<index, core::shared_bytes>> mailbox;
+    /// What the host's helpers have not run yet, and what they have not
+    /// reported.
+    std::vector<partition_job> jobs;
+    std::vector<uint64_t> finished_jobs;
     uint64_t unflushed = 0;
     uint64_t paused_until_ms = 0;
     uint64_t next_tick_ms = 0;
@@ -45,15 +49,27 @@ public:
     int side = 0;
     bool disk_full = false;
     bool hears_epochs = true;
+    bool rows_are_cached = true;
+    /// The chance that a job runs in a step, in percent.
+    uint64_t upkeep_speed = 50;
+    uint64_t helper_speed = 50;
   };
 
   partition_cluster(uint64_t seed, size_t members, uint32_t replicas,
                     uint32_t partitions, partition_node_options options)
     : random(seed), options_(std::move(options)) {
-    options_.replicas.execution.procedures = &core::redis_data_procedures();
+    if (options_.replicas.execution.procedures == nullptr)
+      options_.replicas.execution.procedures = &core::redis_data_procedures();
     options_.replicas.execution.now_us = [this] {
       return now_ms * 1000;
     };
+    options_.replicas.execution.work.cpu_us = [this] {
+      return cpu_us_ += cpu_us_per_check;
+    };
+    auto& rows = options_.replicas.rows;
+    rows.memtable_bytes = std::min<uint64_t>(rows.memtable_bytes, 256 << 10);
+    rows.cache_bytes = 2000;
+    rows.max_age_us = std::min<uint64_t>(rows.max_age_us, 200'000);
     core::epoch first;
     first.id = {1, 1};
     first.cluster = "test";
@@ -174,9 +190,12 @@ public:
   void submit(index i, std::string_view key, const core::operation& operation,
               bool writes, core::request_id id, callback done) {
     waiting_.emplace(++last_ticket_, std::move(done));
-    worker_of(i, key).host->submit(
-      partition_of(key),
-      {last_ticket_, writes, now_ms + 3000, {id, encode_operation(operation)}});
+    worker_of(i, key).host->submit(partition_of(key),
+                                   {last_ticket_,
+                                    writes,
+                                    now_ms + 3000,
+                                    {id, encode_operation(operation)},
+                                    is_patient});
   }
 
   void step() {
@@ -206,6 +225,9 @@ public:
   std::vector<replica_set::view_handle> views;
   uint64_t loss_percent = 0;
   uint64_t bytes_sent = 0;
+  uint64_t cpu_us_per_check = 0;
+  /// Of the requests that are submitted.
+  bool is_patient = false;
   /// A planted bug: membership changes do not wait for the partitions.
   bool finishes_early = false;
 
@@ -241,9 +263,25 @@ private:
         run_worker(i, w);
   }
 
+  void run_jobs(node& x, worker& w) {
+    if (!w.finished_jobs.empty() && chance(70))
+      for (auto id : std::exchange(w.finished_jobs, {}))
+        w.host->job_done(id);
+    for (auto& job : std::exchange(w.jobs, {})) {
+      if (!chance(job.is_upkeep ? x.upkeep_speed : x.helper_speed)) {
+        w.jobs.push_back(std::move(job));
+        continue;
+      }
+      job.run(*x.engine->open_session());
+      w.finished_jobs.push_back(job.id);
+    }
+  }
+
   void run_worker(index i, worker& w) {
     auto& x = nodes[i];
     node_conditions conditions{now_ms + x.clock_ahead_ms, true, x.disk_full};
+    conditions.rows_are_cached = x.rows_are_cached;
+    run_jobs(x, w);
     for (; !w.mailbox.empty(); w.mailbox.pop_front()) {
       auto& [from, frame] = w.mailbox.front();
       COVEY_CHECK(w.host->receive(from, std::move(frame)));
@@ -262,6 +300,8 @@ private:
     }
     auto out = w.host->run_turn(conditions);
     w.unflushed = std::max(w.unflushed, out.flush);
+    for (auto& job : out.jobs)
+      w.jobs.push_back(std::move(job));
     for (auto& [to, frame] : out.frames) {
       bytes_sent += frame.size();
       if (is_up(to) && nodes[to].side == x.side && !chance(loss_percent))
@@ -276,6 +316,7 @@ private:
   std::map<std::pair<index, index>, std::deque<core::shared_bytes>> links_;
   std::map<uint64_t, callback> waiting_;
   uint64_t last_ticket_ = 0;
+  uint64_t cpu_us_ = 0;
 };
 
 } // namespace covey::test

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/core/consensus/operation.hpp"
-#include "covey/core/redis/value_command.hpp"
+#include "covey/tests/core/redis_calls.hpp"
 
 #include <deque>
 #include <map>
@@ -145,7 +145,8 @@ private:
         latest_begin = std::max(latest_begin, x.began);
         std::vector<core::reply> replies;
         for (const auto& line : x.commands)
-          replies.push_back(core::execute(line, model[line[1]], {}));
+          replies.push_back(
+            core::test::call_on_value(line, model[line[1]], {}));
         if (x.replies
             && encode(*x.replies) != encode(core::reply::array(replies)))
           return "the replies of " + label(number) + " differ from the model";

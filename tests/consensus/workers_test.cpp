@@ -27,16 +27,28 @@ worker_set receivers(const core::host_frame& frame, uint32_t workers) {
   return result;
 }
 
+void run_upkeep(partition_store& store) {
+  job_queue jobs;
+  store.rows().tick(0, true);
+  store.schedule_upkeep(jobs);
+  while (jobs.has_jobs())
+    for (const auto& job : jobs.take()) {
+      job.run(store.session());
+      jobs.finish(job.id);
+    }
+}
+
 /// Stores a replica with one row, and returns its space.
 uint32_t add_replica(partition_store& store, const core::partition_id& id) {
   std::string effects;
   core::append_effect(effects, "key", "value");
   core::raft::output out;
-  out.committed.emplace_back().effects = std::move(effects);
-  out.state.emplace();
-  auto space = store.new_space();
-  store.write(id, space, out);
+  out.appended = out.committed = {{1, 1, nullptr, std::move(effects)}};
+  out.state = {1, 0, {}, 1, std::nullopt};
+  auto space = store.new_space(id);
+  store.write(space, out);
   store.commit();
+  run_upkeep(store);
   return space;
 }
 
@@ -154,12 +166,12 @@ CAF_TEST(no space is used twice when the number of workers changes) {
 CAF_TEST(only the worker of a partition deletes its discarded rows) {
   core::partition_id id{1, 1};
   auto before = load(1);
-  before[0].remove(id, add_replica(before[0], id));
+  before[0].remove(add_replica(before[0], id));
   before[0].commit();
   auto stores = load(3);
   for (auto& store : stores) {
     CAF_CHECK_EQUAL(stored_rows(), 1U);
-    store.collect_garbage();
+    run_upkeep(store);
   }
   CAF_CHECK_EQUAL(stored_rows(), 0U);
 }
@@ -171,7 +183,7 @@ CAF_TEST(the first worker deletes discarded rows that name no partition) {
   session->put(storage::partition_log_table, "g" + space, "");
   session->put(storage::partition_rows_table, space + "key", "value");
   session->commit();
-  load(3)[0].collect_garbage();
+  run_upkeep(load(3)[0]);
   CAF_CHECK_EQUAL(stored_rows(), 0U);
 }
 

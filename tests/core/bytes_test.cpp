@@ -83,6 +83,18 @@ CAF_TEST(varints of every length come back) {
   }
 }
 
+CAF_TEST(the bytes after a varint do not change it) {
+  for (int bits = 0; bits < 64; ++bits)
+    for (uint64_t pattern : {UINT64_MAX, uint64_t{0x9e3779b97f4a7c15}})
+      for (char next : {'\0', '\x7f', '\xff'}) {
+        std::string buffer;
+        byte_writer{buffer}.varint(pattern >> bits);
+        byte_reader in{buffer.append(9, next)};
+        CAF_CHECK_EQUAL(in.varint(), pattern >> bits);
+        CAF_CHECK_EQUAL(in.remaining(), 9U);
+      }
+}
+
 CAF_TEST(a varint beyond 64 bits is malformed) {
   for (const auto& bytes :
        {"\xff\xff\xff\xff\xff\xff\xff\xff\xff\x02"s,

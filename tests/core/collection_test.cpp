@@ -4,6 +4,7 @@
 
 #include "covey/core/redis/value_command.hpp"
 #include "covey/core/types/collection.hpp"
+#include "covey/tests/core/redis_calls.hpp"
 
 #include <caf/test/unit_test.hpp>
 
@@ -20,7 +21,7 @@ std::string run(value_state& state, std::vector<std::string> arguments,
   arguments.insert(arguments.begin() + 1, "key");
   command_context context;
   context.random = random;
-  auto x = execute(arguments, state, context);
+  auto x = test::call_on_value(arguments, state, context);
   std::string result;
   for (const auto& item : x.items)
     result += (result.empty() ? "" : " ")

@@ -6,6 +6,7 @@
 #include "covey/core/redis/procedures.hpp"
 #include "covey/core/redis/rows/row_commands.hpp"
 #include "covey/core/redis/value_command.hpp"
+#include "covey/tests/core/redis_calls.hpp"
 
 namespace covey::core::test {
 
@@ -19,8 +20,8 @@ public:
   void scan(std::string_view from, std::string_view to,
             const row_visitor& visit) override {
     for (auto i = rows.lower_bound(from);
-         i != rows.end() && i->first < to && visit(i->first, i->second); ++i) {
-    }
+         i != rows.end() && i->first < to && visit(i->first, i->second); ++i)
+      ++scanned_rows;
   }
   bool failed() const override {
     return false;
@@ -40,6 +41,7 @@ public:
   }
 
   std::map<std::string, std::string, std::less<>> rows;
+  size_t scanned_rows = 0;
 };
 
 /// Nothing is stored until `commit`, so reads go through the overlay.

@@ -69,8 +69,9 @@ CAF_TEST(rows give the same replies as whole values) {
     auto& state = model[key];
     if (state.expires_at_ms != 0 && state.expires_at_ms <= context.now_ms)
       state = {};
-    CAF_REQUIRE_EQUAL(encode(call(command)),
-                      encode(execute(command, state, {context.now_ms})));
+    CAF_REQUIRE_EQUAL(
+      encode(call(command)),
+      encode(test::call_on_value(command, state, {context.now_ms})));
     context.now_ms += random() % 2;
     if (random() % 5 == 0)
       commit();
@@ -190,14 +191,44 @@ CAF_TEST(deletion keeps up with commands that replace many rows) {
   }
 }
 
-CAF_TEST(a slow transaction is refused whole and a slow pipeline stops early) {
+CAF_TEST(elapsed time stops a pipeline early but fails no transaction) {
   us_per_look = 1000;
-  command_list list{command_mode::atomic, {}, {1000, {"incr", "n"}}};
-  CAF_CHECK(run(list).status == operation_status::too_large);
-  list.mode = command_mode::pipeline;
+  command_list list{command_mode::atomic, {}, {1000, {"incr", "other"}}};
+  CAF_CHECK(run(list).status == operation_status::ok);
+  list = {command_mode::pipeline, {}, {1000, {"incr", "n"}}};
   auto done = run_list(list).items.size();
   CAF_CHECK(done > 0 && done < 20);
   CAF_CHECK_EQUAL(call({"get", "n"}).text, std::to_string(done));
+}
+
+CAF_TEST(deleting many collections reads each of their rows about once) {
+  for (size_t count : {3'000U, 12'000U}) {
+    line remove{"del"};
+    for (size_t i = 0; i < count; ++i)
+      call({"sadd", remove.emplace_back(std::to_string(i)), "member"});
+    commit();
+    call(remove);
+    commit();
+    stored.scanned_rows = 0;
+    while (leader->has_chores(context.now_ms, true)) {
+      leader->do_chores(context, 2000);
+      commit();
+    }
+    CAF_CHECK_LESS(stored.scanned_rows, 3 * count);
+    CAF_CHECK_EQUAL(stored.count("d") + stored.count("g"), 0U);
+  }
+}
+
+CAF_TEST(a reply may be as large as the writes but is not kept for a retry) {
+  std::string value(5000, 'v');
+  call({"set", "a", value});
+  context.limits.bytes_returned = options.batch_bytes = 1000;
+  auto x = batch_of(command_list{
+    command_mode::atomic, {}, {{"set", "b", value}, {"getdel", "a"}}});
+  CAF_CHECK(decode_reply(run_batch(x).bytes).value().items.at(1).text == value);
+  CAF_CHECK_LESS(commit().size(), 6000U);
+  CAF_CHECK_EQUAL(decode_reply(run_batch(x).bytes).value().text.substr(0, 7),
+                  "UNKNOWN");
 }
 
 CAF_TEST(a full disk accepts only what frees space) {
@@ -410,7 +441,12 @@ CAF_TEST(a repeated script travels once per operation) {
   list.commands.resize(40, {"eval", script, "0"});
   auto decoded = decode_operation(encode_operation(list));
   CAF_REQUIRE(decoded);
-  CAF_CHECK(std::get<command_list>(*decoded).commands == list.commands);
+  auto& [mode, watched, commands, waiter, ttl_ms, references]
+    = std::get<command_list>(*decoded);
+  for (size_t i = 0; i < references.size(); ++i)
+    if (references[i] != 0)
+      commands[i][1] = commands[references[i] - 1][1];
+  CAF_CHECK(commands == list.commands);
   // One command, which refers to itself.
   CAF_CHECK(!decode_operation({"\0\0\0\1\1\2\0\0\0\0", 10}));
   CAF_CHECK(decode_operation({"\0\0\0\1\0\2\0\0\0\0", 10}));

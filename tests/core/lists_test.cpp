@@ -190,7 +190,7 @@ CAF_TEST(a pattern of SORT cannot name a key in another partition) {
 
 CAF_TEST(a list is rebuilt from parts that may repeat) {
   database db{stored, {}, context, notes};
-  on_rows::run_value_command(db, {"lpush", "l", "a", "", "c", "a", "e"});
+  test::call_on_rows(db, {"lpush", "l", "a", "", "c", "a", "e"});
   auto source = db.find("l").value_or(key_head{});
   auto target = db.new_collection(value_kind::list);
   uint64_t cursor = 0;

@@ -30,7 +30,7 @@ struct fixture {
       append_effect(effects, key, change.value);
     if (status == operation_status::ok)
       stored.apply(effects);
-    return db.bytes_read();
+    return db.reads().bytes;
   }
   void append(uint64_t first, uint64_t end) {
     with_index([&](ranked_index& index) {

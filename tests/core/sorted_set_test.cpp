@@ -174,7 +174,7 @@ CAF_TEST(items can be copied in repeated parts) {
   db.store("copy", copy, std::nullopt);
   auto contents = [&db](const std::string& key) {
     return encode(
-      on_rows::run_value_command(db, {"zrange", key, "0", "-1", "withscores"}));
+      test::call_on_rows(db, {"zrange", key, "0", "-1", "withscores"}));
   };
   CAF_CHECK(contents("copy") == contents("z"));
   CAF_CHECK_EQUAL(copy.size, 500U);
@@ -198,7 +198,7 @@ CAF_TEST(a missing row fails the command) {
       continue;
     stored.rows.erase(key);
     auto db = open_database();
-    on_rows::run_value_command(db, {"zpopmin", "z", "100"});
+    test::call_on_rows(db, {"zpopmin", "z", "100"});
     CAF_REQUIRE(db.status() == operation_status::storage_failed);
     stored.rows[key] = value;
   }

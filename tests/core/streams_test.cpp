@@ -144,7 +144,7 @@ CAF_TEST(a command on one entry of a long stream touches few rows) {
         "xinfo groups s", "xgroup delconsumer s g a", "xgroup destroy s g",
         "xtrim s maxlen 0"}) {
     auto rows = rows_touched([&](database& db) {
-      CAF_CHECK(!on_rows::run_value_command(db, words_of(text)).is_error());
+      CAF_CHECK(!test::call_on_rows(db, words_of(text)).is_error());
     });
     if (rows > 30)
       CAF_FAIL(text << " touches " << rows << " rows");

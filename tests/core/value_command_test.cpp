@@ -3,6 +3,7 @@
 #define CAF_SUITE core.value_command
 
 #include "covey/core/redis/value_command.hpp"
+#include "covey/tests/core/redis_calls.hpp"
 
 #include <caf/test/unit_test.hpp>
 
@@ -43,7 +44,7 @@ struct key_fixture {
     command_context context;
     context.now_ms = now_ms;
     context.max_value_bytes = 100;
-    auto answer = execute(xs, state, context);
+    auto answer = test::call_on_value(xs, state, context);
     // It comes through between nodes.
     CAF_CHECK_EQUAL(shown(decode_reply(encode(answer)).value()), shown(answer));
     return shown(answer);

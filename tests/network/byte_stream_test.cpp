@@ -157,6 +157,32 @@ CAF_TEST(what the other end takes has none) {
   CAF_CHECK(!lost);
 }
 
+CAF_TEST(pieces arrive in order whatever part the socket takes at once) {
+  std::string expected;
+  std::string received;
+  std::vector<char> buffer(step);
+  for (size_t size : {10, 3'000, 100'000, 9'000'000}) {
+    // The later writes find the socket full.
+    for (char first : {'a', 'd', 'g'}) {
+      std::string head(size / 7, first);
+      std::string tail(size, static_cast<char>(first + 1));
+      us->stream.write({"<", head, tail});
+      expected.append("<").append(head).append(tail);
+      // Room in the socket must not let a write overtake buffered bytes.
+      auto n = ::recv(peer, buffer.data(), buffer.size(), 0);
+      CAF_REQUIRE(n > 0);
+      received.append(buffer.data(), static_cast<size_t>(n));
+    }
+    for (int i = 0; i < 10'000'000 && received.size() < expected.size(); ++i) {
+      run();
+      if (auto n = ::recv(peer, buffer.data(), buffer.size(), MSG_DONTWAIT);
+          n > 0)
+        received.append(buffer.data(), static_cast<size_t>(n));
+    }
+    CAF_REQUIRE(received == expected);
+  }
+}
+
 CAF_TEST(a pause that ends at once loses nothing) {
   us->stream.configure_read(caf::io::receive_policy::at_most(step));
   auto hear = [this] {

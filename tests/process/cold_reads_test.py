@@ -11,6 +11,7 @@ LIBRARY = BIN / "tests/process/libcovey_held_reads.so"
 KEYS = 6000
 KEYSPACES = {
     "default": {"policy": "lww", "replication": 1},
+    "hot": {"policy": "linearizable", "replication": 1},
     "strong": {"policy": "linearizable", "replication": 1},
 }
 
@@ -20,8 +21,12 @@ def value_of(i: int) -> str:
 
 
 class ColdCase(ProcessTest):
-    def load(self, keyspace: str, keys: int) -> None:
+    # 0: the default.
+    workers = 0
+
+    def load(self, keyspace: str, keys: int, *others: str) -> None:
         knobs = {
+            "runtime.workers": self.workers,
             "storage.cache-mb": 16,
             "storage.table-type": "runs",
             # The sweeper repeats its scans on the event loop, from the page cache.
@@ -29,7 +34,7 @@ class ColdCase(ProcessTest):
         }
         # The event loop reads small partition tables from the page cache, and the gate would
         # hold those reads too.
-        self.cluster = Cluster(1, {x: KEYSPACES[x] for x in ("default", keyspace)}, knobs)
+        self.cluster = Cluster(1, {x: KEYSPACES[x] for x in ("default", keyspace, *others)}, knobs)
         self.own(self.cluster)
         self.cluster.start()
         lines = (json.dumps({"key": f"key {i}", "value": value_of(i)}) for i in range(keys))
@@ -117,6 +122,22 @@ class ColdPartitionsTest(ColdCase):
         self.assertEqual(len(json_lines(reading.communicate(timeout=60)[0])), KEYS)
         self.assert_no_read_on_the_loop()
         self.cluster.terminate_all()
+
+    def test_a_miss_does_not_delay_another_partition_of_the_worker(self) -> None:
+        self.workers = 1
+        self.load("strong", KEYS, "hot")
+        wait_until(lambda: self.get_strong(0), START_SECONDS, "a leader")
+        hot = ("--keyspace", "hot", "key")
+        wait_until(lambda: self.cluster.covey("put", *hot, "old").code == 0, START_SECONDS, "a put")
+        self.done(self.cluster.covey("get", *hot))
+        before = len(self.reads())
+        self.gate.touch()
+        reading = self.start_command("export", "--keyspace", "strong")
+        wait_until(lambda: len(self.reads()) > before, START_SECONDS, "a read waits")
+        self.assertEqual(self.done(self.cluster.covey("get", *hot)), b"old")
+        self.assertIsNone(reading.poll())
+        self.gate.unlink()
+        self.assertEqual(len(json_lines(reading.communicate(timeout=60)[0])), KEYS)
 
     def test_small_tables_are_loaded_and_then_served_by_the_event_loop(self) -> None:
         self.load("strong", 200)

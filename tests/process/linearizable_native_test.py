@@ -137,7 +137,8 @@ class SingleNodeTest(NativeCase):
         for words, steps in {
             "too large": [step("put", f"big{i}", value=megabyte) for i in range(33)],
             "value is too large": [step("put", "big", value=megabyte + "x")],
-            "100000 rows": [step("put", f"row{i}", value="") for i in range(100_001)],
+            # A key with a TTL has two rows.
+            "1000000 rows": [step("put", f"{i}", value="", ttl_ms=9000) for i in range(500_001)],
             "increment failed: value is not an integer": [step("increment", "first")],
         }.items():
             outcome = self.transact([step("put", "first", value="text"), *steps])

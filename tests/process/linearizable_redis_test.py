@@ -48,6 +48,7 @@ class LinearizableCase(ProcessTest):
     """Shares a cluster with three replicas of each keyspace."""
 
     size = 3
+    knobs: dict[str, Any] = {}
     cluster: Any
     ports: dict[str, int]
 
@@ -56,7 +57,8 @@ class LinearizableCase(ProcessTest):
         cls.cluster = Cluster(cls.size, KEYSPACES)
         cls.addClassCleanup(cls.cluster.close)
         cls.shared = [cls.cluster]
-        cls.ports = with_redis(cls.cluster, **{"redis.databases": json.dumps([*KEYSPACES])})
+        databases = {"redis.databases": json.dumps([*KEYSPACES])}
+        cls.ports = with_redis(cls.cluster, **databases, **cls.knobs)
         cls.cluster.start()
         for port in cls.ports.values():
             wait_until_served(port)
@@ -196,17 +198,10 @@ class CommandsTest(LinearizableCase):
         popped = client.spop("set", 1000)
         self.assertEqual(len(set(popped)), 1000)
         self.assertFalse(any(client.smismember("set", popped)))
-        add(200_000, 260_000)
-        self.assertEqual(client.scard("set"), 259_000)
-
-        def is_refused_as_too_large() -> bool:
-            # On a busy machine, this read can outlast the election timeout.
-            with self.fails("250000 rows.*SCAN command|^TRYAGAIN|CLUSTERDOWN") as failure:
-                client.smembers("set")
-            return "250000" in str(failure.exception)
-
-        wait_until(is_refused_as_too_large, 120, "the read is refused")
-        wait_until_served(self.ports["n1"])
+        add(200_000, 1_020_000)
+        self.assertEqual(client.scard("set"), 1_019_000)
+        with self.fails("1000000 rows.*SCAN command"):
+            client.smembers("set")
         self.assertEqual(client.delete("set"), 1)
         client.sadd("set", "new")
         self.assertEqual(client.smembers("set"), {"new"})
@@ -215,8 +210,9 @@ class CommandsTest(LinearizableCase):
         client = self.client()
         client.set("megabyte", "x" * 1_000_000)
         too_much_to_write, too_much_to_send = client.pipeline(), client.pipeline()
-        for i in range(34):
+        for i in range(135):
             too_much_to_write.copy("megabyte", i)
+        for i in range(34):
             too_much_to_send.set(i, "x" * 1_000_000)
         one_value_too_large = client.pipeline().set("a", 1).set("b", "x" * 2_000_000)
         for pipe in too_much_to_write, too_much_to_send:

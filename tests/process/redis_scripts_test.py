@@ -78,6 +78,8 @@ WITNESS = """return {
 
 class ScriptsTest(LinearizableCase):
     size = 1
+    # Twenty scripts run until they reach this limit.
+    knobs = {"limits.operation-cpu-ms": 250}
 
     def setUp(self) -> None:
         self.process = pathlib.Path(f"/proc/{self.cluster['n1'].process.pid}")
@@ -114,7 +116,8 @@ class ScriptsTest(LinearizableCase):
     def test_cjson_frees_its_buffers_when_it_fails(self) -> None:
         client = self.client()
         # The limit is reached inside the parser, after it has buffered the string of 12 MB.
-        decode = LARGE + "local t = ('{},'):rep(3e5) "
+        decode = LARGE + "local full = {} for i = 1, 195 do full[i] = s .. i end "
+        decode += "local t = ('{},'):rep(3e5) "
         decode += """pcall(cjson.decode, '["' .. """ + "s .. " * 12 + """'",' .. t .. t .. '1]')"""
         encode = LARGE + "local c = cjson.new() c.encode_keep_buffer(true) c.encode({s, type})"
         before_mb = self.memory_mb("VmRSS")

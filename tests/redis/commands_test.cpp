@@ -26,6 +26,16 @@ CAF_TEST(every row replies inside and outside a transaction) {
   }
 }
 
+CAF_TEST(neither clients nor scripts can call the procedures of other ports) {
+  CAF_CHECK_EQUAL(run("FOREIGN k").substr(0, 20), "-ERR unknown command");
+  CAF_CHECK_NOT_EQUAL(
+    run("MULTI", "INCR k", "FOREIGN k", "EXEC").find("EXECABORT"),
+    std::string::npos);
+  CAF_CHECK_EQUAL(
+    run(R"x(EVAL "return redis.call('foreign', KEYS[1])" 1 k)x").substr(0, 26),
+    "-ERR Unknown Redis command");
+}
+
 CAF_TEST(rows give the key positions) {
   CAF_CHECK_EQUAL(run("COMMAND GETKEYS MsEt a 1 b 2"), "*2 $1 a $1 b");
   CAF_CHECK_EQUAL(run("COMMAND GETKEYS EVAL s 1 a b"), "*1 $1 a");

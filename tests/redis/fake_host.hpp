@@ -9,6 +9,7 @@
 #include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/actors/redis/redis_session.hpp"
 #include "covey/actors/redis/scripts.hpp"
+#include "covey/core/updates/update_command.hpp"
 #include "covey/messages/network/digest.hpp"
 #include "covey/tests/core/epochs.hpp"
 
@@ -96,7 +97,7 @@ public:
   redis::port_access& access() override {
     return access_;
   }
-  void ask(client_op op, answer_to done) override {
+  void ask(client_op&& op, answer_to done) override {
     pending.push_back({std::move(op), std::move(done)});
   }
   redis::command_slots& slots() override {
@@ -112,7 +113,7 @@ public:
   size_t most_answer_bytes() const override {
     return reply_limit;
   }
-  void empty_keyspace(const std::string& name, redis::reply_to done) override {
+  void empty_keyspace(const std::string& name, reply_to done) override {
     if (failures.count(name) > 0)
       return done(core::reply::error("ERR not applied"));
     values_.clear();
@@ -236,6 +237,12 @@ private:
     static const auto result = [] {
       core::procedure_table table;
       redis::register_procedures(table);
+      core::procedure of_another_port;
+      of_another_port.name = "foreign";
+      of_another_port.on_value = [](const core::command_call&) {
+        return core::reply::ok();
+      };
+      table.add(of_another_port);
       return table;
     }();
     return result;

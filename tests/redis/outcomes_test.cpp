@@ -98,8 +98,8 @@ CAF_TEST(FLUSHALL says when it has flushed only some databases) {
 }
 
 CAF_TEST(a wait is charged for each key and refused beyond the budget) {
-  core::keyspace ks;
-  ks.partitions = 1;
+  key_group group{1};
+  group.add("0");
   auto wait_for = [&](size_t keys) {
     std::vector<std::string> line(keys + 2, "0");
     line.front() = "blpop";
@@ -109,7 +109,7 @@ CAF_TEST(a wait is charged for each key and refused beyond the budget) {
                              *error = x.text;
                            }};
     call.spec = redis::redis_commands().find("blpop");
-    host.blocked().run(std::move(call), ks);
+    host.blocked().run(call, group);
     return *error;
   };
   CAF_CHECK_EQUAL(wait_for(200'000).substr(0, 3), "OOM");

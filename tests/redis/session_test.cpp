@@ -38,6 +38,23 @@ CAF_TEST(pipelined updates of one key share a request) {
   CAF_CHECK_EQUAL(replies(), ":1 :2 :3");
 }
 
+CAF_TEST(a delete does not share its request with the writes after it) {
+  session->feed("DEL a\r\nHSET a f v\r\n");
+  CAF_CHECK_EQUAL(
+    host.pending.at(0).op.as<client_mutate>().transaction->steps.size(), 1u);
+  CAF_CHECK_EQUAL(replies(), ":0 :1");
+}
+
+CAF_TEST(a pipelined update follows a change of database and level) {
+  send("INCR a", "SELECT 1", "COVEY.CONSISTENCY ALL", "INCR a");
+  CAF_CHECK_EQUAL(host.pending.at(0).op.keyspace, core::keyspace_id("carts"));
+  host.respond();
+  const auto& second = host.pending.at(0).op;
+  CAF_CHECK_EQUAL(second.keyspace, core::keyspace_id("users"));
+  CAF_CHECK(second.level.level == core::consistency_level::all);
+  replies();
+}
+
 CAF_TEST(only an unconditional SET is sent as a put) {
   send("SET a 1 PX 7", "SET b 1 NX");
   CAF_CHECK_EQUAL(host.pending.at(0).op.as<client_put>().expires_at_ms, 5'007u);

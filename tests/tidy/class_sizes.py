@@ -46,7 +46,6 @@ LIMITS = {
     "leader": Size(1, ANY, 34, ANY),
     "membership": Size(2, ANY, 33, ANY),
     "peer_link_state": Size(4, ANY, 37, ANY),
-    "redis_host": Size(1, ANY, 31, ANY),
     "router_state": Size(7, ANY, 67, ANY),
     "scaler": Size(2, ANY, 30, ANY),
     "slot_mover_state": Size(4, ANY, 33, ANY),

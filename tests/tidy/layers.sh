@@ -54,7 +54,7 @@ done
 
 # Protocol front ends share actors/frontend and never include each other.
 no_io='caf/io/|openssl|wiredtiger|fstream|iostream|thread'
-allow actors/frontend 'actors/frontend/|messages/[^/]*"|core/(base|flow)/' "$no_io"
+allow actors/frontend 'actors/frontend/|messages/[^/]*"|core/' "$no_io"
 allow actors/redis    'actors/(frontend|redis)/|messages/([^/]*"|network/digest)|core/' "$no_io|caf/|mutex"
 
 allow runtime  '(runtime|actors|messages|storage|core)/' 'wiredtiger|openssl'
@@ -64,6 +64,13 @@ allow runtime/ports 'runtime/(ports/|workers/|node_clocks)|actors/(frontend|node
 # Only a protocol's own folders, and the files that list all protocols, include it.
 grep -rnE '#include "covey/(core|actors)/(redis|rdb|pubsub)/' actors messages storage runtime \
   | grep -vE '^(actors|runtime)/redis/|^runtime/(config|procedures)[.]cpp' && bad=1
+
+# A port reaches data only through keyspace_client, and rarely asks for the policy.
+grep -nE '\bclient_op\b|[.>]ask\(' actors/redis/* && bad=1
+policy_tests=$(cat actors/redis/* | grep -oE 'is_(linearizable|mergeable)\(|has_leader\(|conflict_policy' | wc -l)
+[ "$policy_tests" -le 8 ] || {
+  echo "actors/redis has $policy_tests policy tests, the limit is 8; let keyspace_client decide" && bad=1
+}
 
 for folder in core/*/ actors/*/; do
   case "$ruled " in

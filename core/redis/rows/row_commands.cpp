@@ -5,7 +5,9 @@
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/glob.hpp"
 #include "covey/core/redis/object_command.hpp"
+#include "covey/core/redis/rows/string_part_commands.hpp"
 #include "covey/core/types/row_collection.hpp"
+#include "covey/core/types/string_pieces.hpp"
 
 #include <cmath>
 
@@ -61,17 +63,18 @@ reply run_on_value(const command_spec& spec, database& db,
     next.value = std::move(*state.value);
     if (overwrites || !head || next.value.size() > old_size)
       db.admit_value(next.value.size());
+    // BITFIELD and EXPIRE then write only the pieces that they change.
+    if (head && head->has_pieces() && !overwrites
+        && next.value.size() >= old_size)
+      next.collection = head->collection;
+    else if (spec.name == "bitfield" && should_split(db, next.value.size()))
+      next.collection = db.new_collection(value_kind::string).collection;
   }
   next.expires_at_ms = state.expires_at_ms != 0 || state.keeps_expiry
                          ? state.expires_at_ms
                          : db.default_expiry_ms();
   db.store(line[1], std::move(next), head);
   return result;
-}
-
-const command_spec* find_command(std::string_view name) {
-  const auto* spec = find_value_command(name);
-  return spec != nullptr ? spec : linearizable_commands().find(name);
 }
 
 reply move_key(database& db, const command_line& line, bool replaces) {
@@ -93,6 +96,7 @@ reply move_key(database& db, const command_line& line, bool replaces) {
 reply run(const command_spec& spec, database& db, const command_line& line) {
   if (!spec.accepts_count(line.size()))
     return wrong_arity(spec.name);
+  db.reads() = {};
   if (spec.on_rows != nullptr)
     return spec.on_rows(db, line);
   if (spec.name == "set" && line.size() == 3) {
@@ -105,6 +109,9 @@ reply run(const command_spec& spec, database& db, const command_line& line) {
       total += run_on_value(spec, db, {line[0], line[i]}).number;
     return reply::integer(total);
   }
+  if (spec.of == value_kind::string)
+    if (auto result = run_on_part(spec, db, line))
+      return std::move(*result);
   return spec.of && *spec.of != value_kind::string
            ? run_on_collection(spec, db, line)
            : run_on_value(spec, db, line);
@@ -115,18 +122,14 @@ void append_result(const command_spec& spec, database& db,
   if (spec.name != "get" || line.size() != 2)
     return append_encoded(run(spec, db, line), out);
   std::string_view value;
+  db.reads() = {};
   auto head = db.find(line[1], value);
-  if (head && head->kind == value_kind::string)
+  if (head && head->has_pieces())
+    append_bulk(string_pieces{db, *head}.read(0, head->size), out);
+  else if (head && head->kind == value_kind::string)
     append_bulk(value, out);
   else
     append_encoded(head ? reply::error(wrong_kind) : reply{}, out);
-}
-
-reply run_value_command(database& db, const command_line& line) {
-  const auto* spec = find_command(line.front());
-  return spec != nullptr
-           ? run(*spec, db, line)
-           : reply::error("ERR unknown command '" + line.front() + "'");
 }
 
 reply parse_timeout(const std::string& text, uint64_t& timeout_ms) {
@@ -209,13 +212,14 @@ reply object(database& db, const command_line& line) {
     return reply::bulk(head->kind == value_kind::list ? "quicklist" : "stream");
   if (head->kind == value_kind::sorted_set)
     return reply::bulk(head->size <= 128 ? "listpack" : "skiplist");
-  if (head->size >= sampled)
+  if (head->kind != value_kind::string && head->size >= sampled)
     return reply::bulk("hashtable");
   auto state = state_of(head);
   if (!state.is_string)
     state.value = pack_collection(db, *head);
-  return execute({"object|encoding", line[2]}, state,
-                 db.next_command_context());
+  static const auto& encoding = *find_value_command("object|encoding");
+  return execute_command(
+    encoding, {{line[0], line[2]}, state, db.next_command_context()});
 }
 
 reply dbsize(database& db, const command_line&) {

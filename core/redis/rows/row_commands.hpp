@@ -19,8 +19,6 @@ void append_result(const command_spec& spec, database& db,
                    const command_line& line, std::string& out);
 /// The commands that only linearizable keyspaces have.
 const command_table& linearizable_commands();
-/// Looks up and runs one of those, or a command of core/redis.
-reply run_value_command(database& db, const command_line& line);
 
 /// Reads the timeout of BLPOP and similar commands, which is in seconds.
 /// Returns an error, or nil.

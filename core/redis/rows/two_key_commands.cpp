@@ -4,6 +4,7 @@
 #include "covey/core/redis/common_subsequence.hpp"
 #include "covey/core/redis/rows/linearizable_commands.hpp"
 #include "covey/core/redis/rows/row_commands.hpp"
+#include "covey/core/redis/value_command.hpp"
 #include "covey/core/types/row_collection.hpp"
 
 namespace covey::core::two_keys {
@@ -20,11 +21,14 @@ reply smove(database& db, const command_line& line) {
   if (source->kind != value_kind::set
       || (target && target->kind != value_kind::set))
     return reply::error(wrong_kind);
+  static const auto& sismember = *find_value_command("sismember");
+  static const auto& srem = *find_value_command("srem");
+  static const auto& sadd = *find_value_command("sadd");
   if (line[1] == line[2])
-    return on_rows::run_value_command(db, {"sismember", line[1], line[3]});
-  auto removed = on_rows::run_value_command(db, {"srem", line[1], line[3]});
+    return on_rows::run(sismember, db, {"sismember", line[1], line[3]});
+  auto removed = on_rows::run(srem, db, {"srem", line[1], line[3]});
   if (removed.number == 1)
-    on_rows::run_value_command(db, {"sadd", line[2], line[3]});
+    on_rows::run(sadd, db, {"sadd", line[2], line[3]});
   return removed;
 }
 

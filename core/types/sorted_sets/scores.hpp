@@ -8,7 +8,6 @@
 
 namespace covey::core::sorted_sets {
 
-inline constexpr const char* not_a_float = "ERR value is not a valid float";
 inline constexpr size_t score_bytes = 8;
 
 /// The whole text as a double. Accepts infinities, but not NaN or overflow.

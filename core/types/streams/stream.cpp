@@ -158,7 +158,10 @@ void stream::trim(uint64_t count) {
   auto max_deletes = count == length()
                        ? max_entries_emptied_at_once
                        : db_.context().limits.rows_written / 10 * 9;
-  if (count > max_deletes)
+  // Deleting reads each entry, so moving a much smaller remainder is cheaper.
+  constexpr uint64_t many_entries = 90'000;
+  if (count > max_deletes
+      || (count > many_entries && length() - count <= many_entries))
     return move_entries(count);
   for (const auto& key : ids_->range(0, count))
     erase(id_of_key(key));

@@ -1,7 +1,7 @@
 #include "covey/tests/simulation/checks/key_history.hpp"
 
 #include "covey/core/base/check.hpp"
-#include "covey/core/redis/value_command.hpp"
+#include "covey/tests/core/redis_calls.hpp"
 
 #include <algorithm>
 #include <set>
@@ -18,7 +18,8 @@ bool apply_event(const key_event& event, core::value_state& state) {
     state.remove();
     return is_due;
   }
-  auto reply = core::encode(core::execute(event.command, state, {}));
+  auto reply
+    = core::encode(core::test::call_on_value(event.command, state, {}));
   return event.reply ? reply == *event.reply : state.changed;
 }
 

@@ -226,6 +226,10 @@ public:
   bool has_record(const std::string& keyspace, const std::string& key);
   /// The gateway of `n` as a client on `from` sees it.
   gateway_actor gateway(host from, host n);
+  /// The first gateway of `n` as a port of that node sees it.
+  caf::actor local_gateway(host n) const {
+    return caf::actor_cast<caf::actor>(nodes_[n].gateways.front());
+  }
   /// The date that `n` goes by.
   uint64_t date_us(host n) const {
     const auto& context = nodes_[n].context;

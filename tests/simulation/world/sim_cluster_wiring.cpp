@@ -116,6 +116,19 @@ runtime::wiring_options sim_cluster::wiring_of(host n) {
     replicas.limits.bytes_returned = small_reply_bytes;
     replicas.execution.request_retention_ms = short_retention_ms;
   }
+  auto& partitions = result.partitions.partitions.replicas;
+  partitions.rows = {16 << 10, 1 << 10, 300'000, 20};
+  // An operation on more than about 20 rows is long.
+  partitions.execution.work.units_per_check = 8;
+  partitions.execution.work.operation_us = UINT64_MAX;
+  partitions.execution.work.cpu_us = [used_us = uint64_t{0}]() mutable {
+    return used_us += 15'000;
+  };
+  result.on_partition_helper = [this, n](const caf::strong_actor_ptr& helper) {
+    net_.place(helper, n);
+    net_.slow_down(helper, options_.read_time);
+    nodes_[n].actors.push_back(helper);
+  };
   result.partitions.planted = options_.planted;
   result.gateway.planted = options_.planted;
   result.moves.planted = options_.planted;

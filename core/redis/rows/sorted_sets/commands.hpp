@@ -8,6 +8,8 @@ namespace covey::core::sorted_sets {
 
 using on_rows::command_line;
 
+inline constexpr const char* not_a_float = "ERR value is not a valid float";
+
 /// GEOADD uses it too.
 reply zadd(database& db, const command_line& line);
 

@@ -155,8 +155,8 @@ reply check_group(stream_key& key, const std::string& name,
 reply read_entries(stream& entries, std::vector<entry_id>& ids,
                    const read_options& options) {
   auto result = reply::array();
-  auto max_bytes = entries.db().bytes_read() + options.max_bytes;
-  for (size_t i = 0; i < ids.size() && entries.db().bytes_read() < max_bytes;
+  auto max_bytes = entries.db().reads().bytes + options.max_bytes;
+  for (size_t i = 0; i < ids.size() && entries.db().reads().bytes < max_bytes;
        ++i)
     result.items.push_back(entries.entry_reply(ids[i]));
   ids.resize(result.items.size());
@@ -194,13 +194,13 @@ reply deliver_again(stream_key& key, consumer_group& group, entry_id position,
   auto& db = key->db();
   auto consumer = group.see_consumer(options.consumer, db.context().now_ms);
   auto result = reply::array();
-  auto max_bytes = db.bytes_read() + options.max_bytes;
+  auto max_bytes = db.reads().bytes + options.max_bytes;
   group.visit_pending(consumer, ids_after(position), [&](const auto& x) {
     auto& entry = result.items.emplace_back(key->entry_reply(x.id));
     if (entry.items.back().has_items())
       group.put_pending(
         {x.id, consumer, db.context().latest_ms(), x.deliveries + 1});
-    return result.items.size() < options.count && db.bytes_read() < max_bytes;
+    return result.items.size() < options.count && db.reads().bytes < max_bytes;
   });
   key.store();
   return result;

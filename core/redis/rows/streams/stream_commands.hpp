@@ -4,6 +4,7 @@
 
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/rows/row_commands.hpp"
+#include "covey/core/redis/rows/streams/id_arguments.hpp"
 #include "covey/core/types/streams/consumer_group.hpp"
 
 namespace covey::core::streams {

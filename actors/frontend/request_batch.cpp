@@ -1,19 +1,21 @@
-#include "covey/actors/redis/key_batch.hpp"
+#include "covey/actors/frontend/request_batch.hpp"
 
-namespace covey::redis {
+namespace covey {
 
 namespace {
 
 class batch_run : public std::enable_shared_from_this<batch_run> {
 public:
-  batch_run(redis_host& host, key_batch batch)
-    : host_(host), batch_(std::move(batch)), kept_(host.memory().charge()) {}
+  batch_run(keyspace_host& host, size_t size, request_source request,
+            batch_handlers batch)
+    : host_(host), size_(size), request_(std::move(request)),
+      batch_(std::move(batch)), kept_(host.memory().charge()) {}
 
   void advance() {
-    while (!failed() && next_ < batch_.size && in_flight_ < max_in_flight) {
+    while (!failed() && next_ < size_ && in_flight_ < max_in_flight) {
       ++in_flight_;
       auto index = next_++;
-      host_.ask(batch_.request(index),
+      host_.ask(request_(index),
                 [self = shared_from_this(), index](client_answer& a) {
                   self->receive(index, a);
                 });
@@ -37,7 +39,8 @@ private:
     auto ok = a.code == errc::none;
     written_ |= a.verb == client_verb::put && (ok || a.maybe_written);
     if (!failed() && ok) {
-      kept_.resize(kept_.bytes() + batch_.consume(index, a));
+      kept_.resize(kept_.bytes()
+                   + (batch_.consume ? batch_.consume(index, a) : 0));
       out_of_memory_ = host_.memory().must_release(kept_.bytes());
     } else if (!failed()) {
       failure_ = std::move(a);
@@ -49,24 +52,25 @@ private:
     if (failure_) {
       // Clients must not retry a partly applied command automatically.
       failure_->maybe_written = written_;
-      batch_.on_error(error_of(*failure_));
+      batch_.on_error(host_.error_reply(*failure_));
     } else if (too_large()) {
-      auto error = core::reply::error(
-        "ERR the values are too large: their total size is limited to "
-        + std::to_string(batch_.max_kept_bytes >> 20)
-        + " MB; request fewer keys");
-      error.number = static_cast<int64_t>(errc::value_too_large);
-      batch_.on_error(std::move(error));
+      batch_.on_error(host_.error_reply(local_refusal(
+        errc::value_too_large,
+        "the values are too large: their total size is limited to "
+          + std::to_string(batch_.max_kept_bytes >> 20)
+          + " MB; request fewer keys")));
     } else if (out_of_memory_) {
-      batch_.on_error(core::reply::error(client_memory_full));
+      batch_.on_error(host_.memory_error());
     } else {
       kept_.resize(0);
       batch_.on_success();
     }
   }
 
-  redis_host& host_;
-  key_batch batch_;
+  keyspace_host& host_;
+  size_t size_;
+  request_source request_;
+  batch_handlers batch_;
   core::answer_charge kept_;
   size_t next_ = 0;
   size_t in_flight_ = 0;
@@ -77,19 +81,11 @@ private:
 
 } // namespace
 
-key_batch read_batch(const redis_call& call, std::vector<std::string> keys) {
-  key_batch result;
-  result.size = keys.size();
-  result.request
-    = [operations = call.operations(), keys = std::move(keys)](size_t i) {
-        return operations.get(keys[i]);
-      };
-  result.on_error = call.done;
-  return result;
+void run_batch(keyspace_host& host, size_t size, request_source request,
+               batch_handlers handlers) {
+  std::make_shared<batch_run>(host, size, std::move(request),
+                              std::move(handlers))
+    ->advance();
 }
 
-void run_batch(redis_host& host, key_batch batch) {
-  std::make_shared<batch_run>(host, std::move(batch))->advance();
-}
-
-} // namespace covey::redis
+} // namespace covey

@@ -1,0 +1,101 @@
+#include "covey/actors/frontend/availability.hpp"
+
+#include "covey/core/changes/partition_placement.hpp"
+#include "covey/core/requests/slot_availability.hpp"
+#include "covey/core/updates/update_level.hpp"
+
+#include <algorithm>
+
+namespace covey {
+
+namespace {
+
+core::consistency level_or(const keyspace_scope& scope,
+                           const core::consistency& keyspace_default) {
+  return scope.level.level == core::consistency_level::keyspace_default
+           ? keyspace_default
+           : scope.level;
+}
+
+template <class Iterator>
+bool lacks_majority(const keyspace_host& host, Iterator first, Iterator last) {
+  auto up = std::count_if(first, last, [&host](core::member_index m) {
+    return host.is_up(m);
+  });
+  return 2 * up <= std::distance(first, last);
+}
+
+uint32_t slots_without_majority(const keyspace_host& host,
+                                const core::placed_keyspace& ks) {
+  core::partition_placement placement{host.view()};
+  uint32_t result = 0;
+  for (uint32_t i = 0; i < ks.partitions; ++i) {
+    auto voters = placement.members(ks, i).voters;
+    if (lacks_majority(host, voters.begin(), voters.end()))
+      result += core::slot_count / ks.partitions;
+  }
+  return result;
+}
+
+} // namespace
+
+core::consistency write_level(const keyspace_host& host,
+                              const keyspace_scope& scope) {
+  const auto& ks = *host.view().find_keyspace(scope.keyspace);
+  return ks.is_linearizable()
+           ? core::consistency{core::consistency_level::quorum}
+           : level_or(scope, ks.default_write);
+}
+
+bool uses_local_level(const keyspace_host& host, const keyspace_scope& scope) {
+  const auto& ks = *host.view().find_keyspace(scope.keyspace);
+  return core::is_local(level_or(scope, ks.default_read))
+         || core::is_local(level_or(scope, ks.default_write));
+}
+
+bool allows_only_plain_writes(const keyspace_host& host,
+                              const keyspace_scope& scope,
+                              std::string_view key) {
+  const auto* ks = host.view().find_keyspace(scope.keyspace);
+  if (ks == nullptr || ks->is_mergeable()
+      || !core::is_local(write_level(host, scope)))
+    return false;
+  auto list = ks->at(core::slot_of(key, ks->hash_tags));
+  return lacks_majority(host, list.begin(), list.begin() + list.homes);
+}
+
+uint32_t acknowledged_replicas(const keyspace_host& host,
+                               const keyspace_scope& scope) {
+  const auto& view = host.view();
+  const auto* ks = view.find_keyspace(scope.keyspace);
+  if (ks == nullptr)
+    return 1;
+  auto list = ks->at(0);
+  std::vector<std::string> data_centres;
+  for (uint32_t i = 0; i < list.homes; ++i)
+    data_centres.push_back(view.at(list[i]).data_centre);
+  auto need = core::requirement_of(write_level(host, scope), data_centres,
+                                   view.at(host.self()).data_centre);
+  return need ? need->needed() : 1;
+}
+
+uint32_t failed_slots(const keyspace_host& host, const keyspace_scope& scope) {
+  const auto& view = host.view();
+  const auto* ks = view.find_keyspace(scope.keyspace);
+  if (ks == nullptr)
+    return core::slot_count;
+  if (ks->is_linearizable())
+    return slots_without_majority(host, *ks);
+  std::vector<bool> up(view.members());
+  for (size_t m = 0; m < up.size(); ++m)
+    up[m] = host.is_up(static_cast<core::member_index>(m));
+  auto at_level = [&](const core::consistency& level) {
+    return core::unavailable_slots(view, *ks, level,
+                                   view.at(host.self()).data_centre, up);
+  };
+  if (scope.level.level != core::consistency_level::keyspace_default)
+    return at_level(scope.level);
+  return std::max(at_level(ks->default_read), at_level(ks->default_write));
+}
+
+} // namespace covey

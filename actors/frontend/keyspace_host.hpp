@@ -1,0 +1,82 @@
+// What keyspace clients need from their worker and their protocol.
+
+#pragma once
+
+#include "covey/actors/frontend/request_board.hpp"
+#include "covey/core/flow/client_memory.hpp"
+#include "covey/core/ring/cluster_view.hpp"
+#include "covey/core/types/operation_events.hpp"
+#include "covey/core/types/procedure_table.hpp"
+
+#include <functional>
+#include <memory>
+
+namespace covey {
+
+struct call_slots;
+
+/// Called once, or never if the client has disconnected.
+using reply_to = std::function<void(core::reply)>;
+
+/// One worker of a port. Only its own thread may call it.
+class keyspace_host {
+public:
+  keyspace_host();
+  virtual ~keyspace_host();
+  keyspace_host(const keyspace_host&) = delete;
+  keyspace_host& operator=(const keyspace_host&) = delete;
+
+  /// Sends a request to the node's gateway. It waits while the node is
+  /// overloaded.
+  virtual void ask(client_op&& op, answer_to done) = 0;
+  /// Counts writes to a leaderless keyspace that share the request of another,
+  /// which its coordinator counts.
+  virtual void count_shared_writes(size_t count) = 0;
+
+  /// The protocol's error for the `code` and `maybe_written` of a response.
+  virtual core::reply error_reply(const client_answer& failure) const = 0;
+  /// The protocol's error for a request that `memory` has no room for.
+  virtual core::reply memory_error() const = 0;
+  /// Handles the events of a committed operation. `then` sends its reply.
+  virtual void deliver_events(uint32_t keyspace, core::operation_events events,
+                              std::function<void()> then)
+    = 0;
+
+  virtual const core::cluster_view& view() const = 0;
+  virtual core::member_index self() const = 0;
+  /// Whether this node is that member, or is connected to it.
+  virtual bool is_up(core::member_index m) const = 0;
+  virtual uint64_t date_ms() const = 0;
+  virtual uint64_t random() = 0;
+  virtual const core::client_memory& memory() const = 0;
+  /// The size limit of one reply.
+  virtual size_t most_answer_bytes() const {
+    return 32 << 20;
+  }
+
+  /// Of a transaction in a leaderless keyspace.
+  size_t max_transaction_reply_bytes() const {
+    return most_answer_bytes() / 8 * 7;
+  }
+  /// For procedures that run in the port.
+  core::command_context local_context() {
+    return {date_ms(), SIZE_MAX, random()};
+  }
+  call_slots& calls() {
+    return *calls_;
+  }
+
+private:
+  std::unique_ptr<call_slots> calls_;
+};
+
+/// A response for a request that was refused before it was sent.
+client_answer local_refusal(errc code, std::string text = {});
+
+/// Takes the latest value out of the response to a read.
+core::value_state state_of(client_answer& a);
+
+/// Removes the events from the response of a partition's leader.
+core::operation_events take_events(client_answer& a);
+
+} // namespace covey

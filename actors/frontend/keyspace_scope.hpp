@@ -1,0 +1,93 @@
+// Where a port's request goes: its keyspace, and its keys.
+
+#pragma once
+
+#include "covey/core/ring/slot.hpp"
+#include "covey/messages/client_operations.hpp"
+
+#include <optional>
+#include <string_view>
+#include <utility>
+
+namespace covey {
+
+/// The keys of one atomic operation. `keyspace_client::group_keys` creates it.
+class key_group {
+public:
+  /// A leaderless keyspace has 0 partitions.
+  explicit key_group(uint32_t partitions = 0) : partitions_(partitions) {}
+
+  void add(std::string_view key) {
+    auto slot = partitions_ > 1 ? core::slot_of(key, true) : uint16_t{0};
+    if (!slot_)
+      first_.assign(key);
+    else if (*slot_ != slot || (!has_leader() && key != first_.view()))
+      is_scattered_ = true;
+    slot_ = slot;
+  }
+
+  /// No atomic operation can use all of these keys.
+  bool is_scattered() const {
+    return is_scattered_;
+  }
+  bool has_leader() const {
+    return partitions_ != 0;
+  }
+  /// Any slot of the keys' partition.
+  uint16_t slot() const {
+    return slot_.value_or(0);
+  }
+  /// Empty if there are no keys.
+  std::string_view first() const {
+    return first_;
+  }
+
+private:
+  uint32_t partitions_;
+  std::optional<uint16_t> slot_;
+  bool is_scattered_ = false;
+  core::key_bytes first_;
+};
+
+/// Builds gateway operations that read or replace the latest sibling.
+struct keyspace_scope {
+  uint32_t keyspace = 0;
+  core::consistency level;
+
+  template <class Body>
+  client_op operation(std::string_view key, Body body) const {
+    return {{std::move(body)}, 0, keyspace, level, true, 0, {}, key, {}};
+  }
+
+  /// Deletes the key if there is no value.
+  client_op put(std::string_view key, std::optional<core::shared_bytes> value,
+                uint64_t expires_at_ms = 0) const {
+    auto op = operation(key, client_put{});
+    auto& body = op.as<client_put>();
+    body.replaces = true;
+    body.tombstone = !value;
+    body.expires_at_ms = expires_at_ms;
+    if (value)
+      body.value = std::move(*value);
+    return op;
+  }
+
+  /// Runs either an encoded call or a transaction.
+  client_op mutate(std::string_view key, core::shared_bytes call,
+                   std::shared_ptr<core::key_transaction> steps = {}) const {
+    client_mutate body;
+    body.replaces = true;
+    body.command = std::move(call);
+    body.transaction = std::move(steps);
+    return operation(key, std::move(body));
+  }
+
+  /// `key` is only for the statistics of hot keys, and may be empty.
+  client_op at_leader(std::string_view key, partition_operation body,
+                      bool writes) const {
+    return writes ? operation(key, client_execute{{}, std::move(body)})
+                  : operation(key, client_query{{}, std::move(body)});
+  }
+};
+
+} // namespace covey

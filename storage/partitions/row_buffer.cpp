@@ -1,0 +1,138 @@
+#include "covey/storage/partitions/row_buffer.hpp"
+
+#include "covey/core/base/check.hpp"
+#include "covey/core/runs/compaction_policy.hpp"
+
+#include <array>
+#include <utility>
+
+namespace covey::storage {
+
+namespace {
+
+/// The newest version of each row of two memtables, within a range.
+class buffered_range {
+public:
+  buffered_range(const memtable& active, uint64_t snapshot,
+                 const memtable* frozen, std::string_view from,
+                 std::string_view to)
+    : to_(to) {
+    inputs_[0].reader.emplace(active, from, snapshot);
+    if (frozen != nullptr)
+      inputs_[1].reader.emplace(*frozen, from);
+    for (auto& x : inputs_)
+      advance(x);
+  }
+
+  /// Null at the end.
+  const packed_row* front() const {
+    const auto& [newer, older] = inputs_;
+    if (newer.reader && (!older.reader || newer.row.key <= older.row.key))
+      return &newer.row;
+    return older.reader ? &older.row : nullptr;
+  }
+  /// There must be a row.
+  packed_row pop() {
+    auto result = *front();
+    for (auto& x : inputs_)
+      if (x.reader && x.row.key == result.key)
+        advance(x);
+    return result;
+  }
+
+private:
+  struct input {
+    /// Empty at the end.
+    std::optional<memtable::reader> reader;
+    packed_row row;
+  };
+
+  void advance(input& x) const {
+    if (x.reader && (!x.reader->next(x.row) || x.row.key >= to_))
+      x.reader.reset();
+  }
+
+  std::string_view to_;
+  std::array<input, 2> inputs_;
+};
+
+} // namespace
+
+status row_view::get(session& table, std::string_view key, std::string& buffer,
+                     std::string_view& value) const {
+  auto row = active_->find(key, snapshot_);
+  if (!row && frozen_)
+    row = frozen_->find(key, memtable::uncommitted);
+  if (!row && cache_->find(key, buffer))
+    row = packed_row{key, buffer, buffer.empty()};
+  if (row) {
+    value = row->value;
+    return row->deleted ? status::not_found : status::ok;
+  }
+  auto result = table.get(partition_rows_table, key, value);
+  if (result == status::not_found)
+    cache_->keep(key, "", era_);
+  else if (result == status::ok && !value.empty())
+    cache_->keep(key, value, era_);
+  return result;
+}
+
+status row_view::scan(session& table, std::string_view from,
+                      std::string_view to, const visitor& visit) const {
+  struct merger {
+    buffered_range rows;
+    const visitor& visit;
+    bool goes_on = true;
+
+    void visit_next() {
+      auto row = rows.pop();
+      goes_on = row.deleted || visit(row.key, row.value);
+    }
+    void visit_before(std::string_view end) {
+      while (goes_on && rows.front() != nullptr && rows.front()->key < end)
+        visit_next();
+    }
+  } x{{*active_, snapshot_, frozen_.get(), from, to}, visit};
+  auto result = table.scan(partition_rows_table, from, to,
+                           [&x](std::string_view key, std::string_view value) {
+                             x.visit_before(key);
+                             if (x.goes_on && x.rows.front() != nullptr
+                                 && x.rows.front()->key == key)
+                               x.visit_next();
+                             else if (x.goes_on)
+                               x.goes_on = x.visit(key, value);
+                             return x.goes_on;
+                           });
+  if (result == status::ok)
+    x.visit_before(to);
+  return result;
+}
+
+row_buffer::row_buffer(uint64_t memtable_bytes, size_t cache_bytes)
+  : limit_(memtable_bytes), active_(std::make_shared<memtable>(limit_)),
+    cache_(std::make_shared<shared_row_cache>(cache_bytes)) {}
+
+row_view row_buffer::view() const {
+  row_view result;
+  result.active_ = active_;
+  result.snapshot_ = active_->commits();
+  result.frozen_ = frozen_;
+  result.cache_ = cache_;
+  result.era_ = era_;
+  return result;
+}
+
+write_pace row_buffer::pace() const {
+  auto fill
+    = static_cast<double>(active_->bytes()) / static_cast<double>(limit_);
+  auto rate = core::runs::write_rate(0, fill, frozen_ || is_full());
+  return {rate.value_or(0), rate == 0};
+}
+
+void row_buffer::freeze() {
+  COVEY_CHECK(frozen_ == nullptr);
+  frozen_ = std::exchange(active_, std::make_shared<memtable>(limit_));
+  era_ = cache_->begin_era();
+}
+
+} // namespace covey::storage

@@ -1,0 +1,51 @@
+// One background transaction on the tables of the partitions.
+
+#pragma once
+
+#include "covey/storage/partitions/row_buffer.hpp"
+
+#include <atomic>
+#include <vector>
+
+namespace covey::storage {
+
+/// Keeps the steps of a closed store from writing behind its successor.
+class upkeep_fence {
+public:
+  /// Waits for the step that is running. Later steps do nothing.
+  void close();
+
+private:
+  friend struct upkeep_step;
+
+  std::mutex running_;
+  std::atomic<bool> is_closed_{false};
+};
+
+struct key_range {
+  table_id table = 0;
+  std::string from;
+  std::string to;
+};
+
+/// Writes the next rows of a memtable to the table, and deletes the next rows
+/// of some ranges. Any thread may run it.
+struct upkeep_step {
+  /// Null once all its rows are written.
+  std::shared_ptr<const memtable> rows;
+  /// The first row that is not written yet.
+  std::string cursor;
+  /// Rows for which it is false are skipped.
+  std::function<bool(std::string_view key)> is_wanted;
+  std::shared_ptr<shared_row_cache> cache;
+  /// Deleted in order. `run` leaves the ranges that remain.
+  std::vector<key_range> doomed;
+  /// For the writes, and again for the deletes.
+  size_t max_rows = 0;
+  status outcome = status::ok;
+
+  /// After a failure, only `outcome` has changed.
+  void run(session& tables, upkeep_fence& fence);
+};
+
+} // namespace covey::storage
