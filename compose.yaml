@@ -63,6 +63,17 @@ services:
     hostname: n3
     ports: ["127.0.0.1:6381:6379", "127.0.0.1:7203:7201"]
     volumes: ["n3:/var/lib/covey"]
+  # One address that moves its clients to a healthy node. See docs/how-to/failover.md.
+  proxy:
+    image: docker.io/library/haproxy:2.6
+    environment:
+      COVEY_PROXY_ADDRESS: 0.0.0.0:6379
+    ports: ["127.0.0.1:6378:6379"]
+    volumes: ["./configs/haproxy.cfg:/usr/local/etc/haproxy/haproxy.cfg:ro"]
+    restart: unless-stopped
+    read_only: true
+    cap_drop: [ALL]
+    security_opt: ["no-new-privileges:true"]
 
 volumes:
   n1:

@@ -33,7 +33,12 @@ OCI = "application/vnd.oci.image"
 STATICALLY_LINKED = {"liblua5.1-0-dev", "lua-cjson-dev", "lua-bitop-dev"}
 # Patterns in the source tree, by their directory under share/covey.
 SHARED_FILES = {
-    ".": ["configs/annotated.conf", "configs/monitoring/*", "scripts/make-certs.sh"],
+    ".": [
+        "configs/annotated.conf",
+        "configs/haproxy.cfg",
+        "configs/monitoring/*",
+        "scripts/make-certs.sh",
+    ],
     "scaling": ["configs/scaling/*.sh"],
     "kubernetes": ["configs/kubernetes/*.yaml"],
 }

@@ -23,14 +23,14 @@ if [[ ${1:-} == @(artifacts|containers|ci) ]]; then
   packages+=(patchelf busybox curl)
 fi
 if [[ ${1:-} == @(containers|ci) ]]; then
-  packages+=(umoci skopeo mmdebstrap iproute2 procps mount python3-yaml python3-redis redis-tools)
+  packages+=(umoci skopeo mmdebstrap iproute2 procps mount python3-yaml python3-redis redis-tools haproxy)
 fi
 if [ "${1:-}" = apps ]; then
   packages+=(python3-redis python3-celery python3-rq python3-django-redis python3-django-cacheops
              python3-channels-redis ruby-redis ruby-actioncable ruby-activesupport)
 fi
 if [[ ${1:-} == @(ci|apps) ]]; then
-  packages+=(ruby-sidekiq)
+  packages+=(ruby-sidekiq haproxy php-cli php-redis)
   # Others than Debian's may be there: they hold both.
   command -v npm >/dev/null || packages+=(nodejs npm)
 fi

@@ -6,6 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { FlowProducer, Queue, QueueEvents, Worker } from "bullmq";
 
 import { each, range } from "./promises.js";
+import { writeNumbers } from "./writer.js";
 
 const at = (url) => ({ connection: { url } });
 
@@ -73,4 +74,21 @@ export async function enqueue(url, first, end) {
       await sleep(100);
     }
   }
+}
+
+function through(mode, ports) {
+  const nodes = ports.map((port) => ({ host: "127.0.0.1", port: Number(port) }));
+  return { connection: mode === "sentinel" ? { name: "mymaster", sentinels: nodes } : nodes[0] };
+}
+
+export async function write(name, mode, ...ports) {
+  const queue = new Queue(name, through(mode, ports)).on("error", (error) => console.error(`event: ${error}`));
+  await writeNumbers((n) => queue.add("job", { n }));
+}
+
+export async function consume(name, mode, ...ports) {
+  const run = async (job) => void writeSync(1, `ran ${job.data.n}\n`);
+  await new Worker(name, run, { ...through(mode, ports), autorun: false })
+    .on("error", (error) => console.error(`event: ${error}`))
+    .run();
 }

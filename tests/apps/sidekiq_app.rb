@@ -66,4 +66,27 @@ def enqueue(url, first, last)
   end
 end
 
+def through(mode, *ports)
+  return { url: "redis://127.0.0.1:#{ports[0]}" } unless mode == "sentinel"
+
+  { url: "redis://mymaster", role: :master, sentinels: ports.map { |port| { host: "127.0.0.1", port: port.to_i } } }
+end
+
+def write(queue, *route)
+  Sidekiq.redis = through(*route)
+  0.step do |number|
+    Numbered.set(queue: queue).perform_async(number)
+    $stdout.write("acknowledged #{number}\n")
+  rescue Redis::BaseError => e
+    $stdout.write("#{e.is_a?(Redis::CommandError) ? 'error reply' : 'no reply'}: #{e.message}\n")
+  ensure
+    sleep 0.05
+  end
+end
+
+def consume(queue, *route)
+  exec({ "COVEY_ROUTE" => route.join(" ") }, "sidekiq", "--require", File.expand_path(__FILE__), "-q", queue, "-c", "1")
+end
+
+Sidekiq.redis = through(*ENV["COVEY_ROUTE"].split) if ENV["COVEY_ROUTE"]
 send(*ARGV) unless Sidekiq.server?

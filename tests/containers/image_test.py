@@ -4,12 +4,13 @@ import functools
 import json
 import re
 import shlex
+import subprocess
 import unittest
 import urllib.request
 
 import yaml
 from load import Load, connect
-from network import Endpoint, Relay, isolate
+from network import GATEWAY, Endpoint, Relay, isolate
 from runtime import Container, ContainerTest, Settings, runtime
 from support import IMAGE, SOURCE, TOOLS, run, wait_until
 
@@ -47,6 +48,7 @@ class ImageTest(ContainerTest):
 class ComposeTest(ContainerTest):
     def setUp(self) -> None:
         self.services = yaml.safe_load(COMPOSE.read_text())["services"]
+        self.proxy = self.services.pop("proxy")
         self.nodes: dict[str, Container] = {}
         self.new_volume = functools.cache(lambda name, path: runtime().volume_from_image(path))
         runtime().network.resolve = self.resolve
@@ -80,6 +82,24 @@ class ComposeTest(ContainerTest):
                 published.setdefault(int(inner), []).append(int(outer))
         return published
 
+    def start_proxy(self) -> int:
+        """Debian's HAProxy stands in for the image. Returns the published port."""
+        address, namespace = runtime().network.attach()
+        self.addCleanup(runtime().network.detach, address)
+        resolver = runtime().directory() / "resolv.conf"
+        resolver.write_text(f"nameserver {GATEWAY}\n")
+        config = SOURCE / self.proxy["volumes"][0].split(":")[0]
+        script = 'mount --bind "$0" /etc/resolv.conf; exec haproxy -db -q -f "$1"'
+        enter = ["nsenter", f"--net={namespace}", "unshare", "--mount", "sh", "-ec", script]
+        environment = self.proxy["environment"] | {"PATH": "/usr/sbin:/usr/bin:/bin"}
+        process = subprocess.Popen([*enter, resolver, config], env=environment)
+        self.addCleanup(process.wait)
+        self.addCleanup(process.kill)
+        host, outer, inner = self.proxy["ports"][0].split(":")
+        self.assertEqual(host, "127.0.0.1")
+        self.addCleanup(Relay((host, int(outer)), lambda: (address, int(inner))).close)
+        return int(outer)
+
     @unittest.skipUnless((TOOLS / "docker-compose").exists(), "run make container-tools")
     def test_docker_compose_accepts_the_file(self) -> None:
         home = runtime().directory()
@@ -88,6 +108,8 @@ class ComposeTest(ContainerTest):
 
     def test_three_nodes_serve_the_host_and_survive_a_crash_and_a_restart(self) -> None:
         ports = self.publish_ports()
+        # The proxy starts before any name resolves, and must follow each new address.
+        proxy = {"host": "127.0.0.1", "port": self.start_proxy()}
         self.up(*self.services)
         status = json.loads(self.nodes["n1"].execute("covey", "status", "--json"))
         keyspaces = [(x["policy"], str(x["replication"])) for x in status["keyspaces"]]
@@ -96,7 +118,7 @@ class ComposeTest(ContainerTest):
             with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics") as response:
                 self.assertIn(b"covey_member_up", response.read())
         clients = [{"host": "127.0.0.1", "port": x} for x in ports[6379]]
-        load = Load([x | {"db": db} for x, db in zip(clients, (0, 1, 15))])
+        load = Load([x | {"db": db} for x, db in zip([*clients, proxy], (0, 1, 15, 0))])
         self.addCleanup(load.close)
         load.wait_for_progress()
         connect(**clients[0]).mset({"a": "1", "b": "2"})

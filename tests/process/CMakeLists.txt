@@ -35,7 +35,7 @@ set_tests_properties(process.linearizable_redis PROPERTIES RUN_SERIAL ON)
 foreach(long data_centres:60 purge:70 availability:60 durability:60 join:60 overload:40 membership:30
         hints:30 semantics:30 watch:25 clocks:30 bench:20 disaster:20 tls:20 identity:30 package:30 backup:40 replication:40
         linearizable_members:60 linearizable_recovery:80 linearizable_disaster:40 redis_compare:50
-        users:40 mergeable_cluster:35 mergeable_purge:60)
+        users:40 redis_failover:60 mergeable_cluster:35 mergeable_purge:60)
   string(REPLACE ":" ";" long ${long})
   list(GET long 0 name)
   list(GET long 1 seconds)
@@ -43,5 +43,6 @@ foreach(long data_centres:60 purge:70 availability:60 durability:60 join:60 over
 endforeach()
 
 covey_test_slots(1 process.release_from_git_history process.purge process.mergeable_purge)
-covey_test_slots(4 process.autoscale process.kill process.moves process.redis_apps process.upgrade)
+covey_test_slots(4 process.autoscale process.kill process.moves process.redis_apps
+  process.redis_failover process.upgrade)
 covey_default_test_slots()

@@ -5,6 +5,10 @@ An application takes an action and its arguments. It connects only to the URLs i
   scenario URL...        asserts results, and exits with 0 if they hold
   work URL [THREADS]     job queues only: runs jobs, and prints "ran N" for each numbered job
   enqueue URL FIRST END  job queues only: retries each job until it can print "acknowledged N"
+
+A writer takes KEY MODE PORT..., where MODE is proxy, sentinel or cluster. It appends numbers to
+the list KEY for ever, and prints "acknowledged N", "error reply: ..." or "no reply: ..." for each.
+Sidekiq and BullMQ enqueue them in the queue KEY instead, and their `consume` runs those jobs.
 """
 
 import contextlib
@@ -23,7 +27,11 @@ from programs import BIN
 SOURCES = Path(__file__).resolve().parent.parent / "apps"
 INSTALL_SECONDS = 300
 # Debian's interpreters, which find Debian's packages.
-INTERPRETERS = {".py": ["/usr/bin/python3", "-B"], ".rb": ["/usr/bin/ruby"]}
+INTERPRETERS = {
+    ".php": ["/usr/bin/php"],
+    ".py": ["/usr/bin/python3", "-B"],
+    ".rb": ["/usr/bin/ruby"],
+}
 
 
 def url(port: int) -> str:
