@@ -143,6 +143,12 @@ container-tools: ## Install the validators for make test-containers in build/too
 	@micromamba create --quiet --yes --prefix "$(CURDIR)/build/tools" --override-channels --channel conda-forge \
 	  docker-compose=5.5 etcd=3.4 kubernetes-client=1.34 kubernetes-server=1.34
 
+.PHONY: redis-servers
+redis-servers: ## Install Redis 8 and Valkey 9 for the import tests in build/redis-servers (needs micromamba)
+	@for server in redis-server=8.8 valkey-server=9.1; do \
+	  micromamba create --quiet --yes --prefix "$(CURDIR)/build/redis-servers/$${server%%-*}" \
+	    --override-channels --channel conda-forge $$server || exit 1; done
+
 .PHONY: certs
 certs: setup ## Create a CA and TLS certificates [CERTS=data/certs NODES="n1 n2 n3" CLIENTS=alice]
 	@scripts/make-certs.sh $(or $(CERTS),data/certs) $(NODES) $(addprefix --client=,$(CLIENTS))

@@ -2,6 +2,7 @@
 
 #include "covey/client/command/commands.hpp"
 #include "covey/client/command/json_lines.hpp"
+#include "covey/client/command/rdb_export.hpp"
 #include "covey/client/command/report.hpp"
 #include "covey/core/ring/slot.hpp"
 #include "covey/scanner.hpp"
@@ -103,6 +104,8 @@ int export_run::run() {
 } // namespace
 
 int run_export(const options& opts, client& kv) {
+  if (!opts.file.empty())
+    return export_rdb(opts, kv);
   return export_run{opts, kv}.run();
 }
 

@@ -130,7 +130,8 @@ void import_run::reject(const std::string& why, std::string_view record) {
 void import_run::take_line(std::string_view line) {
   if (!begun_ && line.find_first_not_of(" \t\r") != std::string_view::npos) {
     begun_ = true;
-    if (line.substr(0, core::rdb::signature.size()) == core::rdb::signature) {
+    if (line.rfind(core::rdb::signature, 0) == 0
+        || line.rfind(core::rdb::valkey_signature, 0) == 0) {
       broken_ = "the file is an RDB file that was compressed or converted as "
                 "text; unpack it with 'gzip -d', or copy it again as binary";
       return;
@@ -386,7 +387,7 @@ int import_run::run() {
   if (!opts_.databases.empty() || !opts_.skipped_databases.empty())
     return report_not_written("import",
                               "--database and --skip-database need an RDB "
-                              "file, which begins with 'REDIS'",
+                              "file, which begins with 'REDIS' or 'VALKEY'",
                               exits::usage);
   importer_.accept_merged_keys();
   read_all(source.head());

@@ -198,7 +198,7 @@ void add_import(CLI::App& app, options& out, raw_options& raw) {
     "milliseconds since 1970. Lines with the same key are applied in order. "
     "JSON\n"
     "arrays, gzip and UTF-16 are also accepted.\n"
-    "An RDB file of Redis 6 to 7.2 is recognized by its content. Database 0 "
+    "An RDB file of Redis or Valkey is recognized by its content. Database 0 "
     "goes to\n"
     "the keyspace and, without --keyspace, database N to keyspace dbN.\n"
     "Examples:\n"
@@ -318,6 +318,12 @@ void add_commands(CLI::App& app, options& out, raw_options& raw) {
     = add_command(app, "export", "Export the keyspace to stdout as JSON Lines",
                   "Example:\n  covey --keyspace users export > users.jsonl");
   add_prefix(dump, out);
+  dump
+    .add_option("--rdb", out.file,
+                "Write an RDB file for Redis 7.0 or later instead. Repeat\n"
+                "the command to resume an interrupted export")
+    ->excludes("--prefix")
+    ->option_text("FILE");
   auto& keys = add_command(app, "keys", "List the keys in the keyspace",
                            "Prints one key per line, unsorted.\n"
                            "Example:\n"

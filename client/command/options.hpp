@@ -30,7 +30,7 @@ struct options : cluster_options {
   std::string key;
   std::string value;
   bool value_from_stdin = false;
-  // import and transact only.
+  // import, export and transact only.
   std::string file;
   // import only.
   size_t in_flight = 512;

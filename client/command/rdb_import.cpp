@@ -83,12 +83,15 @@ private:
     uint64_t skipped = 0;
     uint64_t expired = 0;
     uint64_t unsupported = 0;
+    /// Keys that were sent without something that they had.
+    uint64_t incomplete = 0;
     /// Said at the first key without an expiry time, and then cleared.
     std::string ttl_warning;
   };
 
   void on_part(const file_key& key, core::rdb::value_part& part) override;
   void on_skipped_key(const file_key& key, const std::string& why) override;
+  void on_expired_key(const file_key& key) override;
   void on_skipped_data(const std::string& what) override;
   bool is_base_complete() override {
     return has_only_empty_increments(opts_.file);
@@ -194,6 +197,12 @@ void rdb_import::on_part(const file_key& key, core::rdb::value_part& part) {
   } else {
     if (key.expires_at_ms == 0 && !to->ttl_warning.empty())
       say(std::exchange(to->ttl_warning, {}));
+    if (part.is_last && part.lost != core::rdb::loss::none) {
+      ++to->incomplete;
+      say("covey: key '" + key.name + "' of database "
+          + std::to_string(key.database) + " loses " + to_string(part.lost)
+          + '.');
+    }
     to->loader->add(key, part);
   }
   if (was_interrupted())
@@ -211,6 +220,11 @@ void rdb_import::on_skipped_key(const file_key& key, const std::string& why) {
   to->loader->abandon_key();
   ++to->unsupported;
   say("covey: key '" + key.name + "' was not stored: " + why + '.');
+}
+
+void rdb_import::on_expired_key(const file_key& key) {
+  if (auto* to = target_of(key.database))
+    ++(to->loader != nullptr ? to->expired : to->skipped);
 }
 
 void rdb_import::on_skipped_data(const std::string& what) {
@@ -262,6 +276,7 @@ void rdb_import::read(core::rdb::file_visitor& visitor) {
       show_progress();
     });
   });
+  in_->now_ms = wall_clock_ms();
   auto why = core::rdb::read_file(*in_, visitor);
   if (source_.error() != 0)
     stop("cannot read '" + opts_.file + "': " + std::strerror(source_.error()),
@@ -289,13 +304,14 @@ int rdb_import::summarize() {
   for (const auto& [database, to] : targets_) {
     auto counts = to.loader != nullptr ? to.loader->counts() : import_counts{};
     auto failed = counts.failures() + to.unsupported;
-    refused += failed;
+    refused += failed + to.incomplete;
     databases.push_back({{"database", database},
                          {"keyspace", to.keyspace},
                          {"imported", counts.acknowledged},
                          {"failed", failed},
                          {"expired", to.expired},
-                         {"skipped", to.skipped}});
+                         {"skipped", to.skipped},
+                         {"incomplete", to.incomplete}});
     auto line = "covey: import: database " + std::to_string(database);
     if (to.loader == nullptr)
       say(line + ": " + std::to_string(to.skipped) + " keys skipped");

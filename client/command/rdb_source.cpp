@@ -12,9 +12,12 @@
 namespace covey::client {
 
 using core::rdb::signature;
+using core::rdb::valkey_signature;
 
 rdb_source::rdb_source(int fd) : fd_(fd) {
-  while (!is_rdb() && signature.substr(0, head_.size()) == head_) {
+  while (!is_rdb()
+         && (signature.rfind(head_, 0) == 0
+             || valkey_signature.rfind(head_, 0) == 0)) {
     auto byte = read(1, [] {});
     if (byte.empty())
       break;
@@ -25,7 +28,7 @@ rdb_source::rdb_source(int fd) : fd_(fd) {
 }
 
 bool rdb_source::is_rdb() const {
-  return head_ == signature;
+  return head_ == signature || head_ == valkey_signature;
 }
 
 std::string_view rdb_source::read(size_t most,

@@ -25,6 +25,15 @@ size_t trailer_bytes(size_t size) {
 
 container_reader::container_reader(container format, std::string_view bytes)
   : format_(format), in_(bytes) {
+  if (format == container::zipmap) {
+    constexpr uint64_t saturated_pairs = 254;
+    uint64_t pairs = in_.u8();
+    declared_ = pairs < saturated_pairs ? pairs * 2 : unknown_count;
+    is_valid_ = bytes.size() >= 2 && bytes.back() == terminator;
+    if (is_valid_)
+      in_ = byte_reader{in_.raw(in_.remaining() - 1)};
+    return;
+  }
   auto first = little_endian(in_.raw(4));
   if (format == container::intset) {
     width_ = first;
@@ -88,7 +97,25 @@ std::string container_reader::next_in_listpack() {
   } else {
     fail();
   }
-  in_.raw(trailer_bytes(before - in_.remaining()));
+  // For a size such as 16,383, Redis writes a leading zero that Valkey omits.
+  auto size = before - in_.remaining();
+  auto trailer = trailer_bytes(size);
+  if (in_.u8() != 0 && trailer > trailer_bytes(size - 1) && size != 128)
+    --trailer;
+  in_.raw(trailer - 1);
+  return result;
+}
+
+std::string container_reader::next_in_zipmap() {
+  uint64_t size = in_.u8();
+  if (size == 0xff)
+    fail();
+  if (size == 0xfe)
+    size = little_endian(in_.raw(4));
+  // A value is followed by unused bytes.
+  size_t unused = read_ % 2 == 0 ? in_.u8() : 0;
+  std::string result{in_.raw(size)};
+  in_.raw(unused);
   return result;
 }
 
@@ -100,6 +127,7 @@ std::string container_reader::next() {
   ++read_;
   return format_ == container::listpack  ? next_in_listpack()
          : format_ == container::ziplist ? next_in_ziplist()
+         : format_ == container::zipmap  ? next_in_zipmap()
                                          : integer_of(width_);
 }
 

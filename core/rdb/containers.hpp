@@ -1,4 +1,4 @@
-// Ziplists, listpacks and intsets, which hold many elements in one string.
+// The encodings that hold many elements in one string.
 
 #pragma once
 
@@ -6,7 +6,7 @@
 
 namespace covey::core::rdb {
 
-enum class container : uint8_t { ziplist, listpack, intset };
+enum class container : uint8_t { ziplist, listpack, intset, zipmap };
 
 class container_reader {
 public:
@@ -36,6 +36,7 @@ private:
   std::string integer_of(size_t bytes);
   std::string next_in_ziplist();
   std::string next_in_listpack();
+  std::string next_in_zipmap();
 
   container format_;
   /// Without header and terminator.

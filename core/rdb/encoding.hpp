@@ -1,5 +1,4 @@
-// The numbers, checksum and compression of Redis's RDB format, versions 9 to
-// 11.
+// The numbers, checksum and compression of the RDB format of Redis and Valkey.
 
 #pragma once
 
@@ -10,12 +9,18 @@
 
 namespace covey::core::rdb {
 
-/// The first bytes of a file. Four digits with the version follow.
+/// The first bytes of a file. The version fills the header with digits.
 inline constexpr std::string_view signature = "REDIS";
-/// Redis 5 and 6 write version 9, Redis 7.0 version 10, and Redis 7.2 version
-/// 11.
-inline constexpr uint64_t oldest_version = 9;
-inline constexpr uint64_t newest_version = 11;
+inline constexpr std::string_view valkey_signature = "VALKEY";
+inline constexpr size_t header_bytes = 9;
+/// Of Redis 8.8.
+inline constexpr uint64_t newest_version = 14;
+/// Of Valkey 9. Earlier releases write the format of Redis 7.2.
+inline constexpr uint64_t valkey_version = 80;
+
+constexpr bool is_known_version(uint64_t x) {
+  return x <= newest_version || x == valkey_version;
+}
 
 /// How a value is encoded. DO NOT REORDER: Redis defines the numbers.
 enum class value_type : uint8_t {
@@ -25,7 +30,9 @@ enum class value_type : uint8_t {
   sorted_set_with_text_scores = 3,
   hash = 4,
   sorted_set = 5,
+  unframed_module = 6,
   module = 7,
+  hash_zipmap = 9,
   list_ziplist = 10,
   intset = 11,
   sorted_set_ziplist = 12,
@@ -38,6 +45,30 @@ enum class value_type : uint8_t {
   stream_2 = 19,
   set_listpack = 20,
   stream_3 = 21,
+  /// Release candidates of Redis 7.4 had another format under this number.
+  valkey_expiring_hash = 22,
+  expiring_hash = 24,
+  expiring_hash_listpack = 25,
+  stream_4 = 26,
+  stream_5 = 27,
+  array = 28,
+};
+
+/// DO NOT REORDER: Redis defines the numbers. Lower ones are value types.
+enum class opcode : uint8_t {
+  /// Metadata of a module in Redis, and an unfinished slot import in Valkey.
+  extension = 243,
+  slot_sizes = 244,
+  function_library = 245,
+  module_data = 247,
+  idle_time = 248,
+  frequency = 249,
+  metadata = 250,
+  table_sizes = 251,
+  expiry_ms = 252,
+  expiry_s = 253,
+  database = 254,
+  end = 255,
 };
 
 /// The flags of an entry in a stream's listpack.

@@ -9,42 +9,38 @@ namespace covey::core::rdb {
 
 namespace {
 
-/// DO NOT REORDER: Redis defines the numbers. Lower ones are value types.
-enum class opcode : uint8_t {
-  function_library = 245,
-  module_data = 247,
-  idle_time = 248,
-  frequency = 249,
-  metadata = 250,
-  table_sizes = 251,
-  expiry_ms = 252,
-  expiry_s = 253,
-  database = 254,
-  end = 255,
-};
-
 /// Of keys and libraries in messages.
 constexpr size_t max_quoted_bytes = 128;
 
 void read_header(input& in) {
-  if (in.raw(signature.size()) != signature)
-    in.fail("the file is not an RDB file");
-  uint64_t version = 0;
-  for (auto digit : in.raw(4)) {
+  auto header = in.raw(header_bytes);
+  auto is_valkey = header.rfind(valkey_signature, 0) == 0;
+  if (!is_valkey && header.rfind(signature, 0) != 0)
+    return in.fail("the file is not an RDB file");
+  for (auto digit :
+       header.substr((is_valkey ? valkey_signature : signature).size())) {
     if (digit < '0' || digit > '9')
       in.fail_damaged("the version is invalid");
-    version = version * 10 + static_cast<uint64_t>(digit - '0');
+    in.version = in.version * 10 + static_cast<uint64_t>(digit - '0');
   }
-  if (version < oldest_version || version > newest_version)
-    in.fail("the file has RDB version " + std::to_string(version)
-            + ", but only versions 9 to 11 (Redis 6 to 7.2) are supported");
+  if (in.version == 0 || !is_known_version(in.version)
+      || is_valkey != (in.version == valkey_version))
+    in.fail("the file has RDB version " + std::to_string(in.version)
+            + ", but only versions 1 to 14 (Redis up to 8.8) and 80 (Valkey 9) "
+              "are supported");
 }
 
-void read_footer(input& in) {
+void read_checksum(input& in) {
+  constexpr uint64_t first_version_with_checksum = 5;
+  if (in.version < first_version_with_checksum)
+    return;
   auto expected = in.checksum();
   // With `rdbchecksum no`, Redis writes zero.
   if (auto found = little_endian(in.raw(8)); found != 0 && found != expected)
     in.fail("the file is damaged: its checksum does not match");
+}
+
+void expect_end(input& in) {
   // `redis-cli --rdb -` passes on the mark that ends a diskless transfer.
   constexpr int mark_digits = 40;
   auto end = in.offset();
@@ -80,6 +76,24 @@ std::string skip_module_fields(input& in) {
   return name;
 }
 
+void skip_array(input& in) {
+  auto count = in.length();
+  // The position of ARINSERT, if there is one.
+  if (in.length() != 0)
+    in.length();
+  for (; count > 0 && in.ok(); --count) {
+    // The index, and a string, an integer, a double or a short string.
+    in.length();
+    auto tag = in.length();
+    if (tag == 0 || tag == 3)
+      in.string();
+    else if (tag < 3)
+      in.raw(8);
+    else
+      in.fail_damaged("an element of an array is invalid");
+  }
+}
+
 /// The source begins with a line such as "#!lua name=mylib".
 std::string library_name(std::string_view source) {
   constexpr std::string_view label = "name=";
@@ -95,16 +109,25 @@ void read_key(input& in, value_type type, file_key& key,
   in.skipped_bytes = 0;
   key.name = in.string().value_or("(too long to show)");
   std::string why;
-  if (type == value_type::module)
+  if (type == value_type::module) {
     why = "it has the module type '" + skip_module_fields(in)
           + "', and covey has no modules";
-  else
+  } else if (type == value_type::unframed_module) {
+    in.fail("a module value of a Redis 4.0 release candidate cannot be "
+            "skipped; delete the key and save again");
+  } else if (type == value_type::array) {
+    skip_array(in);
+    why = "it has the type 'array', which covey lacks";
+  } else {
     read_value(in, type, [&](value_part& part) {
-      if (part.kind != value_kind::string && part.items.empty())
-        why = "it has no elements";
-      else
+      if (part.kind == value_kind::string || !part.items.empty())
         visitor.on_part(key, part);
+      else if (type >= value_type::valkey_expiring_hash)
+        visitor.on_expired_key(key);
+      else
+        why = "it has no elements";
     });
+  }
   if (why.empty() && in.skipped_bytes != 0)
     why = "it has a string of " + std::to_string(in.skipped_bytes)
           + " bytes, which is above any limits.value-bytes";
@@ -117,10 +140,9 @@ void read_metadata(input& in, file_visitor& visitor) {
   auto value = in.string();
   if (in.ok() && name == "aof-base" && value != "0"
       && !visitor.is_base_complete())
-    in.fail(
-      "this is the base file of an append-only directory, which lacks the "
-      "writes since the last rewrite; start Redis on that directory, run "
-      "SAVE, and import its dump.rdb");
+    in.fail("this is the base file of an append-only directory, which lacks "
+            "the writes since the last rewrite; start Redis on that directory, "
+            "run SAVE, and import its dump.rdb");
 }
 
 /// Returns false if `code` is not an opcode.
@@ -141,6 +163,16 @@ bool read_record(input& in, opcode code, file_key& next,
     case opcode::module_data:
       report("global data of module '", skip_module_fields(in));
       return true;
+    case opcode::extension:
+      in.fail(in.version == valkey_version
+                ? "the file was saved during a slot migration; save it again "
+                  "when that has ended"
+                : "a module has attached metadata to a key, and covey has no "
+                  "modules");
+      return true;
+    case opcode::slot_sizes:
+      in.length();
+      [[fallthrough]];
     case opcode::table_sizes:
       in.length();
       [[fallthrough]];
@@ -169,7 +201,7 @@ bool read_record(input& in, opcode code, file_key& next,
 
 } // namespace
 
-std::string read_file(input& in, file_visitor& visitor) {
+std::string read_snapshot(input& in, file_visitor& visitor) {
   read_header(in);
   file_key key;
   for (auto code = opcode{in.u8()}; in.ok() && code != opcode::end;
@@ -182,7 +214,14 @@ std::string read_file(input& in, file_visitor& visitor) {
              + "' of database " + std::to_string(key.database) + ")";
     key.expires_at_ms = 0;
   }
-  read_footer(in);
+  read_checksum(in);
+  return in.error();
+}
+
+std::string read_file(input& in, file_visitor& visitor) {
+  if (auto error = read_snapshot(in, visitor); !error.empty())
+    return error;
+  expect_end(in);
   return in.error();
 }
 

@@ -22,6 +22,8 @@ public:
   /// The key cannot be read. This may follow some of its parts, but not the
   /// last.
   virtual void on_skipped_key(const file_key& key, const std::string& why) = 0;
+  /// The key is a hash whose fields have all expired by `input::now_ms`.
+  virtual void on_expired_key(const file_key&) {}
   /// The file has data that belongs to no key, such as "function library 'x'".
   virtual void on_skipped_data(const std::string& what) = 0;
   /// Asked before the first key if the file is the base of an append-only
@@ -31,8 +33,12 @@ public:
   }
 };
 
-/// Reads until the end of the file or a failure of `in`, which the visitor may
-/// cause. The checksum is verified last. Returns the error, or an empty string.
+/// Reads until the end of the snapshot or a failure of `in`, which the visitor
+/// may cause. The checksum is verified last. Returns the error, or an empty
+/// string.
+std::string read_snapshot(input& in, file_visitor& visitor);
+
+/// As `read_snapshot`, but no other data may follow.
 std::string read_file(input& in, file_visitor& visitor);
 
 } // namespace covey::core::rdb

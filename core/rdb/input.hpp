@@ -32,6 +32,10 @@ public:
   /// Skips a string that is too large, and returns nothing for it.
   std::optional<std::string> string();
   bool at_end();
+  /// What the source has delivered beyond `offset`.
+  std::string_view unread() const {
+    return chunk_;
+  }
 
   /// Only the first failure is kept.
   void fail(std::string why);
@@ -45,6 +49,10 @@ public:
 
   /// The size of the last skipped string, or 0. The caller resets it.
   uint64_t skipped_bytes = 0;
+  /// Of the format. Set by the reader of the header.
+  uint64_t version = 0;
+  /// Hash fields that expire by this time are left out.
+  uint64_t now_ms = 0;
 
   uint64_t offset() const {
     return offset_;

@@ -4,6 +4,12 @@
 
 namespace covey::core::rdb {
 
+const char* to_string(loss x) {
+  return x == loss::field_expiry      ? "the expiry times of its hash fields"
+         : x == loss::idempotency_ids ? "the IDs that make XADD idempotent"
+                                      : "nothing";
+}
+
 void part_builder::add(std::string field, std::string value) {
   auto size = field.size() + value.size();
   if (items_.size() == max_items
@@ -14,7 +20,7 @@ void part_builder::add(std::string field, std::string value) {
 }
 
 void part_builder::flush(bool is_last) {
-  value_part part{kind_, {}, {items_.begin(), items_.end()}, is_last};
+  value_part part{kind_, {}, {items_.begin(), items_.end()}, is_last, lost};
   auto& items = part.items;
   if (kind_ == value_kind::stream)
     items.emplace_back("a", stream_head);
@@ -37,7 +43,7 @@ bool part_joiner::add(value_part& part) {
   kind_ = part.kind;
   text_ = std::move(part.text);
   bytes_ += text_.size();
-  if (kind_ == value_kind::stream)
+  if (kind_ == value_kind::stream && find_item(part.items, "a") != nullptr)
     items_.erase("a");
   auto expected = items_.size() + part.items.size();
   for (const auto& [field, value] : part.items) {

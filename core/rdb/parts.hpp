@@ -7,6 +7,17 @@
 
 namespace covey::core::rdb {
 
+/// What a value has in Redis, and covey cannot keep.
+enum class loss : uint8_t {
+  none,
+  field_expiry,
+  /// The IDs by which XADD with IDMP recognizes a repeated entry.
+  idempotency_ids,
+};
+
+/// Completes the phrase "key 'x' loses".
+const char* to_string(loss x);
+
 /// A string, or some items of a collection
 /// (docs/internals/format/collections.md).
 struct value_part {
@@ -16,6 +27,8 @@ struct value_part {
   /// or a collection without elements.
   collection_items items;
   bool is_last = true;
+  /// Complete only in the last part.
+  loss lost = loss::none;
 };
 
 using part_consumer = std::function<void(value_part&)>;
@@ -39,6 +52,7 @@ public:
 
   /// Of a stream: the value of item "a", with which each part begins.
   std::string stream_head;
+  loss lost = loss::none;
 
 private:
   void flush(bool is_last);

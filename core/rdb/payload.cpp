@@ -11,12 +11,30 @@ namespace {
 
 constexpr size_t version_bytes = 2;
 constexpr size_t checksum_bytes = 8;
+/// Of Redis 5 and 6.
+constexpr uint64_t plain_version = 9;
 /// The version that has introduced `value_type::stream_2`.
 constexpr uint64_t stream_version = 10;
+
+void append_length(std::string& bytes, uint64_t x) {
+  byte_writer out{bytes};
+  if (x < 0x40) {
+    out.u8(static_cast<uint8_t>(x));
+  } else if (x < 0x4000) {
+    out.u16(static_cast<uint16_t>(0x4000 | x));
+  } else if (x <= UINT32_MAX) {
+    out.u8(0x80);
+    out.u32(static_cast<uint32_t>(x));
+  } else {
+    out.u8(0x81);
+    out.u64(x);
+  }
+}
 
 /// Writes each type in its simplest encoding, which Redis converts.
 class payload_writer {
 public:
+  /// The type, followed by the value.
   std::string write(const std::string& packed_value);
 
 private:
@@ -39,7 +57,9 @@ private:
     }
   };
 
-  void length(uint64_t x);
+  void length(uint64_t x) {
+    append_length(out_, x);
+  }
   void string(std::string_view x);
   /// Copies an ID from `in`.
   void id(byte_reader& in);
@@ -52,21 +72,6 @@ private:
   collection_items items_;
   std::string out_;
 };
-
-void payload_writer::length(uint64_t x) {
-  byte_writer out{out_};
-  if (x < 0x40) {
-    out.u8(static_cast<uint8_t>(x));
-  } else if (x < 0x4000) {
-    out.u16(static_cast<uint16_t>(0x4000 | x));
-  } else if (x <= UINT32_MAX) {
-    out.u8(0x80);
-    out.u32(static_cast<uint32_t>(x));
-  } else {
-    out.u8(0x81);
-    out.u64(x);
-  }
-}
 
 void payload_writer::string(std::string_view x) {
   length(x.size());
@@ -211,16 +216,48 @@ std::string payload_writer::write(const std::string& packed_value) {
   } else {
     elements(kind);
   }
-  auto version = kind == value_kind::stream ? stream_version : oldest_version;
-  append_little_endian(out_, version, version_bytes);
-  append_little_endian(out_, crc64(0, out_), checksum_bytes);
   return std::move(out_);
 }
 
 } // namespace
 
 std::string encode_payload(const std::string& packed_value) {
-  return payload_writer{}.write(packed_value);
+  auto result = payload_writer{}.write(packed_value);
+  auto is_stream = result.front() == static_cast<char>(value_type::stream_2);
+  append_little_endian(result, is_stream ? stream_version : plain_version,
+                       version_bytes);
+  append_little_endian(result, crc64(0, result), checksum_bytes);
+  return result;
+}
+
+std::string file_header() {
+  return std::string{signature} + "00" + std::to_string(stream_version);
+}
+
+std::string database_record(uint64_t database) {
+  std::string result(1, static_cast<char>(opcode::database));
+  append_length(result, database);
+  return result;
+}
+
+std::string key_record(std::string_view key, const std::string& packed_value,
+                       uint64_t expires_at_ms) {
+  std::string result;
+  if (expires_at_ms != 0) {
+    result += static_cast<char>(opcode::expiry_ms);
+    append_little_endian(result, std::min<uint64_t>(expires_at_ms, INT64_MAX),
+                         8);
+  }
+  auto value = payload_writer{}.write(packed_value);
+  result += value.front();
+  append_length(result, key.size());
+  return result.append(key).append(value, 1);
+}
+
+std::string file_footer(uint64_t checksum) {
+  std::string result(1, static_cast<char>(opcode::end));
+  append_little_endian(result, crc64(checksum, result), checksum_bytes);
+  return result;
 }
 
 decoded_payload decode_payload(std::string_view payload, size_t max_items) {
@@ -229,19 +266,23 @@ decoded_payload decode_payload(std::string_view payload, size_t max_items) {
   auto body = sections.raw(payload.size() - version_bytes - checksum_bytes);
   auto version = sections.raw(version_bytes);
   auto checksum = little_endian(sections.raw(checksum_bytes));
-  if (!sections.done() || little_endian(version) > newest_version
+  if (!sections.done() || !is_known_version(little_endian(version))
       || crc64(crc64(0, body), version) != checksum)
     return {payload_status::wrong_version_or_checksum, {}};
   input in{[&body] {
              return std::exchange(body, {});
            },
            max_bytes};
+  in.version = little_endian(version);
   part_joiner value;
+  auto status = payload_status::ok;
   auto is_too_large = false;
   read_value(in, value_type{in.u8()}, [&](value_part& part) {
     auto is_empty = part.kind != value_kind::string && part.items.empty();
     if (is_empty || !value.add(part))
       in.fail("the collection is empty or has an element twice");
+    if (part.lost == loss::field_expiry)
+      status = payload_status::has_field_expiry;
     is_too_large = value.items() > max_items || value.bytes() > max_bytes;
     if (is_too_large)
       in.fail("the value is too large");
@@ -250,7 +291,7 @@ decoded_payload decode_payload(std::string_view payload, size_t max_items) {
     return {payload_status::too_large, {}};
   if (!in.ok() || !in.at_end())
     return {payload_status::malformed, {}};
-  return {payload_status::ok, value.take_packed_value()};
+  return {status, value.take_packed_value()};
 }
 
 } // namespace covey::core::rdb

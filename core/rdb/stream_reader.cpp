@@ -44,6 +44,11 @@ private:
   void read_counters();
   void read_group();
   void read_consumer(const std::string& group, std::deque<delivery>& pending);
+  /// Gives `consumer` the pending entries whose IDs follow.
+  void read_owned(const std::string& group, const std::string& consumer,
+                  std::deque<delivery>& pending, uint64_t count);
+  void skip_idempotency_ids();
+  uint64_t derived_entries_read(entry_id delivered) const;
   void set_head(entry_id max_deleted, uint64_t added);
   entry_id read_id() {
     return {in_.length(), in_.length()};
@@ -56,8 +61,11 @@ private:
   input& in_;
   value_type type_;
   part_builder parts_;
+  entry_id first_;
   entry_id last_;
   uint64_t entries_ = 0;
+  /// Of the group that is being read.
+  bool has_unnamed_consumer_ = false;
 };
 
 void stream_reader::set_head(entry_id max_deleted, uint64_t added) {
@@ -97,6 +105,8 @@ void stream_reader::read_entry(container_reader& node, entry_id base,
   byte_writer name{field};
   write_id(name, id);
   parts_.add(std::move(field), std::move(value));
+  if (entries_ == 0)
+    first_ = id;
   last_ = id;
   set_head({}, ++entries_);
 }
@@ -123,20 +133,19 @@ void stream_reader::read_node() {
 }
 
 void stream_reader::read_counters() {
-  auto length = in_.length();
+  // Redis 7.0 can save a length that differs from the number of entries.
+  in_.length();
   auto last = read_id();
   entry_id max_deleted;
-  auto added = length;
+  auto added = entries_;
   if (type_ != value_type::stream_1) {
     // The ID of the first entry.
     read_id();
     max_deleted = read_id();
     added = in_.length();
   }
-  if (length != entries_ && in_.skipped_bytes == 0)
-    in_.fail_damaged("a stream has the wrong length");
   last_ = std::max(last_, last);
-  set_head(max_deleted, std::max(added, length));
+  set_head(max_deleted, std::max(added, entries_));
 }
 
 void stream_reader::read_consumer(const std::string& group,
@@ -145,10 +154,17 @@ void stream_reader::read_consumer(const std::string& group,
   std::string seen;
   byte_writer{seen}.varint(read_time_ms());
   // The time of its last successful read, which Redis 7.0 does not have.
-  if (type_ == value_type::stream_3)
+  if (type_ >= value_type::stream_3)
     read_time_ms();
   parts_.add("h" + group + name, std::move(seen));
-  for (auto n = in_.length(); n > 0 && in_.ok(); --n) {
+  has_unnamed_consumer_ = has_unnamed_consumer_ || name.empty();
+  read_owned(group, name, pending, in_.length());
+}
+
+void stream_reader::read_owned(const std::string& group,
+                               const std::string& consumer,
+                               std::deque<delivery>& pending, uint64_t count) {
+  for (auto n = count; n > 0 && in_.ok(); --n) {
     auto id = id_in(in_.raw(id_bytes));
     auto x = std::partition_point(pending.begin(), pending.end(),
                                   [id](const delivery& other) {
@@ -163,9 +179,16 @@ void stream_reader::read_consumer(const std::string& group,
     byte_writer out{value};
     out.varint(x->time_ms);
     out.varint(x->count);
-    out.raw(name);
+    out.raw(consumer);
     parts_.add(std::move(field), std::move(value));
   }
+}
+
+/// For a stream without counters; UINT64_MAX if it is not certain.
+uint64_t stream_reader::derived_entries_read(entry_id delivered) const {
+  if (entries_ == 0 || delivered == last_)
+    return entries_;
+  return delivered < first_ ? 0 : delivered == first_ ? 1 : UINT64_MAX;
 }
 
 void stream_reader::read_group() {
@@ -173,9 +196,14 @@ void stream_reader::read_group() {
   byte_writer{group}.bytes(in_.string().value_or(""));
   std::string value;
   byte_writer out{value};
-  write_id(out, read_id());
+  auto delivered = read_id();
+  write_id(out, delivered);
   // Redis stores -1 if the number of entries read is unknown.
-  out.varint(type_ != value_type::stream_1 ? in_.length() + 1 : 0);
+  auto entries_read = type_ == value_type::stream_1
+                        ? derived_entries_read(delivered)
+                        : in_.length();
+  out.varint(entries_read + 1);
+  has_unnamed_consumer_ = false;
   parts_.add("g" + group, std::move(value));
   std::deque<delivery> pending;
   for (auto n = in_.length(); n > 0 && in_.ok(); --n) {
@@ -186,9 +214,31 @@ void stream_reader::read_group() {
   }
   for (auto n = in_.length(); n > 0 && in_.ok(); --n)
     read_consumer(group, pending);
+  // Entries that XNACK has released. XPENDING shows them with an empty name.
+  auto released = type_ >= value_type::stream_5 ? in_.length() : 0;
+  if (released > 0 && !has_unnamed_consumer_)
+    parts_.add("h" + group, std::string(1, '\0'));
+  read_owned(group, "", pending, released);
   for (const auto& x : pending)
     if (!x.has_owner)
       return in_.fail_damaged("a pending entry has no consumer");
+}
+
+void stream_reader::skip_idempotency_ids() {
+  // For how long, and how many, IDs are kept.
+  in_.length();
+  in_.length();
+  for (auto producers = in_.length(); producers > 0 && in_.ok(); --producers) {
+    in_.string();
+    for (auto n = in_.length(); n > 0 && in_.ok(); --n) {
+      in_.string();
+      read_id();
+      parts_.lost = loss::idempotency_ids;
+    }
+  }
+  // The numbers of added and of repeated IDs.
+  in_.length();
+  in_.length();
 }
 
 void stream_reader::read() {
@@ -197,6 +247,8 @@ void stream_reader::read() {
   read_counters();
   for (auto n = in_.length(); n > 0 && in_.ok(); --n)
     read_group();
+  if (type_ >= value_type::stream_4)
+    skip_idempotency_ids();
   parts_.finish();
 }
 

@@ -21,6 +21,7 @@ public:
   void read_container(container format);
   /// A list as a sequence of containers.
   void read_quicklist(container format);
+  void read_expiring_hash(value_type type);
 
 private:
   bool has_pairs() const {
@@ -30,6 +31,9 @@ private:
   /// `second` is a hash's value, or the text of a score.
   void add(std::string first, std::string second = {});
   void add_score(std::string member, double score);
+  /// An `expires_at_ms` of 0 means never.
+  void add_field(std::string field, std::string value, uint64_t expires_at_ms);
+  void add_expiring_listpack();
   std::string score_text();
 
   input& in_;
@@ -98,7 +102,7 @@ void element_reader::add_container(container format) {
     add(std::move(first), has_pairs() ? elements.next() : "");
   }
   if (!elements.done())
-    in_.fail_damaged("a listpack, ziplist or intset is invalid");
+    in_.fail_damaged("a listpack, ziplist, zipmap or intset is invalid");
 }
 
 void element_reader::read_container(container format) {
@@ -117,6 +121,49 @@ void element_reader::read_quicklist(container format) {
       add(in_.string().value_or(""));
     else
       in_.fail_damaged("a node of a list is invalid");
+  }
+  parts_.finish();
+}
+
+void element_reader::add_field(std::string field, std::string value,
+                               uint64_t expires_at_ms) {
+  if (expires_at_ms != 0 && expires_at_ms <= in_.now_ms)
+    return;
+  if (expires_at_ms != 0)
+    parts_.lost = loss::field_expiry;
+  parts_.add(std::move(field), std::move(value));
+}
+
+void element_reader::add_expiring_listpack() {
+  auto bytes = in_.string();
+  if (!bytes)
+    return;
+  container_reader elements{container::listpack, *bytes};
+  while (elements.has_next() && in_.ok()) {
+    auto field = elements.next();
+    auto value = elements.next();
+    add_field(std::move(field), std::move(value), elements.next_integer());
+  }
+  if (!elements.done())
+    in_.fail_damaged("the listpack of a hash is invalid");
+}
+
+void element_reader::read_expiring_hash(value_type type) {
+  auto is_valkey = type == value_type::valkey_expiring_hash;
+  auto earliest_ms = is_valkey ? 0 : little_endian(in_.raw(8));
+  if (type == value_type::expiring_hash_listpack) {
+    add_expiring_listpack();
+    return parts_.finish();
+  }
+  for (auto n = in_.length(); n > 0 && in_.ok(); --n) {
+    // Redis counts from 1 at the earliest time. Valkey has -1 for no expiry.
+    auto distance = is_valkey ? 0 : in_.length();
+    auto field = in_.string().value_or("");
+    auto value = in_.string().value_or("");
+    auto ms = distance != 0 ? earliest_ms + distance - 1 : 0;
+    if (is_valkey)
+      ms = little_endian(in_.raw(8));
+    add_field(std::move(field), std::move(value), ms == UINT64_MAX ? 0 : ms);
   }
   parts_.finish();
 }
@@ -150,6 +197,15 @@ void read_value(input& in, value_type type, const part_consumer& consume) {
       return reader(value_kind::set).read_container(container::listpack);
     case value_type::hash:
       return reader(value_kind::hash).read_strings();
+    case value_type::valkey_expiring_hash:
+      if (in.version != valkey_version)
+        break;
+      [[fallthrough]];
+    case value_type::expiring_hash:
+    case value_type::expiring_hash_listpack:
+      return reader(value_kind::hash).read_expiring_hash(type);
+    case value_type::hash_zipmap:
+      return reader(value_kind::hash).read_container(container::zipmap);
     case value_type::hash_ziplist:
       return reader(value_kind::hash).read_container(container::ziplist);
     case value_type::hash_listpack:
@@ -165,11 +221,14 @@ void read_value(input& in, value_type type, const part_consumer& consume) {
     case value_type::stream_1:
     case value_type::stream_2:
     case value_type::stream_3:
+    case value_type::stream_4:
+    case value_type::stream_5:
       return read_stream(in, type, consume);
     default:
-      in.fail_damaged("the value has the unknown type "
-                      + std::to_string(static_cast<int>(type)));
+      break;
   }
+  in.fail_damaged("the value has the unknown type "
+                  + std::to_string(static_cast<int>(type)));
 }
 
 } // namespace covey::core::rdb

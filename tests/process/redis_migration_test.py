@@ -180,7 +180,7 @@ class ImportTest(MigrationCase):
         whole = self.file.read_bytes()
         flipped = whole[:-1] + bytes([whole[-1] ^ 1])
         cases = {"truncated": whole[:-999], "checksum": flipped, "gzip -d": gzip.compress(whole)}
-        for phrase, data in (cases | {"version 12": b"REDIS0012" + whole[9:]}).items():
+        for phrase, data in (cases | {"version 15": b"REDIS0015" + whole[9:]}).items():
             self.file.write_bytes(data)
             self.assert_says(self.covey("default", "import", self.file), 3, phrase)
         # A pipe cannot be checked in advance.
