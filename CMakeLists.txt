@@ -102,7 +102,7 @@ endforeach()
 # Sources that no request runs through. They compile faster with less optimization.
 string(JOIN "|" cold_sources
   "actors/(access|admin|node|scaling)/" "actors/cluster/(epoch_keeper|gossiper|slot_mover)"
-  "client/(backup|command)/" "core/(changes|scaling)/" "runtime/(http/|[^/]*$)")
+  "client/(backup|command|migration)/" "core/(changes|migration|scaling)/" "runtime/(http/|[^/]*$)")
 
 # Each unit parses and instantiates the same library templates, so a release build has large ones.
 function(covey_unity target)
@@ -258,7 +258,8 @@ if(NOT COVEY_FUZZ AND NOT COVEY_CLIENT_ONLY)
     target_link_libraries(coveyd PRIVATE ${MIMALLOC})
   endif()
 
-  file(GLOB sources CONFIGURE_DEPENDS client/command/*.cpp client/backup/*.cpp)
+  file(GLOB sources CONFIGURE_DEPENDS client/command/*.cpp client/backup/*.cpp
+       client/migration/*.cpp)
   list(REMOVE_ITEM sources ${PROJECT_SOURCE_DIR}/client/command/main.cpp)
   covey_library(command ${sources}
                 LINKS covey_client $<BUILD_INTERFACE:CLI11::CLI11>

@@ -7,9 +7,10 @@
 #include "covey/client/command/interrupt.hpp"
 #include "covey/client/command/json_lines.hpp"
 #include "covey/client/command/line_reader.hpp"
-#include "covey/client/command/rdb_import.hpp"
 #include "covey/client/command/record_splitter.hpp"
 #include "covey/client/command/report.hpp"
+#include "covey/client/migration/file_import.hpp"
+#include "covey/client/migration/live_import.hpp"
 #include "covey/core/rdb/encoding.hpp"
 #include "covey/core/types/collection.hpp"
 
@@ -42,6 +43,19 @@ import_mode mode_of(const options& opts) {
   if (opts.overwrite)
     return import_mode::overwrite;
   return opts.skip_acked.empty() ? import_mode::plain : import_mode::resume;
+}
+
+bool has_record_options(const options& opts) {
+  return !opts.ack_log.empty() || !opts.skip_acked.empty()
+         || !opts.rejects.empty();
+}
+
+int refuse_record_options() {
+  return report_not_written(
+    "import",
+    "--ack-log, --skip-acked and --rejects do not apply to an RDB file, an "
+    "append-only file or a server",
+    exits::usage);
 }
 
 class import_run {
@@ -137,9 +151,8 @@ void import_run::take_line(std::string_view line) {
       return;
     }
     if (is_append_only_file(line)) {
-      broken_
-        = "this is a Redis append-only file or its manifest; load it into "
-          "Redis, run SAVE, and import its dump.rdb";
+      broken_ = "this is a Redis append-only file or its manifest; import the "
+                "uncompressed file or its directory by path";
       return;
     }
     if (record_splitter::is_for(line))
@@ -382,8 +395,9 @@ int import_run::run() {
   terminal_ = ::isatty(STDERR_FILENO) == 1;
   catch_interrupt();
   rdb_source source{files_.input};
-  if (source.is_rdb())
-    return import_rdb(opts_, kv_, source, files_.input_bytes);
+  if (source.is_rdb() || source.is_append_only())
+    return has_record_options(opts_) ? refuse_record_options()
+                                     : import_redis_file(opts_, kv_, source);
   if (!opts_.databases.empty() || !opts_.skipped_databases.empty())
     return report_not_written("import",
                               "--database and --skip-database need an RDB "
@@ -407,7 +421,21 @@ int import_run::run() {
 } // namespace
 
 int run_import(const options& opts, client& kv) {
-  return import_run{opts, kv}.run();
+  auto is_server = is_server_url(opts.file);
+  const auto& mode = opts.migration;
+  if (!is_server
+      && (mode.follows || mode.finishes || mode.verifies || mode.may_resync))
+    return report_not_written("import",
+                              "--follow, --finish, --verify and --resync need "
+                              "a source such as redis://HOST:6379",
+                              exits::usage);
+  if (!is_server && !is_append_only_directory(opts.file))
+    return import_run{opts, kv}.run();
+  if (has_record_options(opts))
+    return refuse_record_options();
+  catch_interrupt();
+  return is_server ? import_server(opts, kv)
+                   : import_append_only_directory(opts, kv);
 }
 
 } // namespace covey::client

@@ -58,6 +58,9 @@ void add_keyspace_command(CLI::App& app, options& out,
 /// Throws CLI::ValidationError.
 void check_keyspace(options& out, const raw_keyspace_options& raw);
 
+/// The options of import for replayed writes.
+void add_migration_options(CLI::App& import, options& out);
+
 /// --database and --skip-database of import.
 void add_database_options(CLI::App& import, options& out);
 

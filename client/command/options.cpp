@@ -190,7 +190,7 @@ void add_repair(CLI::App& app, raw_options& raw) {
 
 void add_import(CLI::App& app, options& out, raw_options& raw) {
   auto& import = add_command(
-    app, "import", "Import records from a JSON Lines file or a Redis RDB file",
+    app, "import", "Import JSON Lines, or the files or live data of Redis",
     "Each line has the form {\"key\":\"...\",\"value\":\"...\"}. Use key64 "
     "and\n"
     "value64 for base64-encoded binary data, and expires_at_ms for an expiry "
@@ -203,9 +203,14 @@ void add_import(CLI::App& app, options& out, raw_options& raw) {
     "the keyspace and, without --keyspace, database N to keyspace dbN.\n"
     "Examples:\n"
     "  covey import dump.rdb --database 0=jobs --skip-database 1\n"
+    "  covey import appendonlydir --redis-port 7379\n"
+    "  covey import redis://old-redis:6379 --redis-port 7379 --follow\n"
     "  covey import records.jsonl\n"
     "  covey import records.jsonl --ack-log acked.log --skip-acked acked.log");
-  import.add_option("FILE", out.file, "Input file; '-' reads stdin")
+  import
+    .add_option("FILE", out.file,
+                "Input file, append-only directory, or\n"
+                "redis://[USER:PASSWORD@]HOST[:PORT]; '-' reads stdin")
     ->required()
     ->option_text(" ");
   import
@@ -234,6 +239,7 @@ void add_import(CLI::App& app, options& out, raw_options& raw) {
                   "Read each key first and replace its values; by default,\n"
                   "imported records become siblings of existing values");
   add_database_options(import, out);
+  add_migration_options(import, out);
 }
 
 void add_commands(CLI::App& app, options& out, raw_options& raw) {

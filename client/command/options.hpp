@@ -23,6 +23,16 @@ struct scaling_options {
   core::scaling_goals goals;
 };
 
+/// Of an import from a server or from append-only files.
+struct migration_options {
+  /// One for each node; the last one is also that of all further nodes.
+  std::vector<uint16_t> redis_ports;
+  bool follows = false;
+  bool finishes = false;
+  bool verifies = false;
+  bool may_resync = false;
+};
+
 struct options : cluster_options {
   bool json = false;
   std::string command;
@@ -41,6 +51,7 @@ struct options : cluster_options {
   /// Of an RDB file: the keyspace of each Redis database.
   std::map<uint64_t, std::string> databases;
   std::vector<uint64_t> skipped_databases;
+  migration_options migration;
   // export, keys and count only.
   std::string prefix;
   // keys only; nothing: all.
@@ -64,7 +75,8 @@ struct options : cluster_options {
   std::string source;
   /// empty and remove: --yes was given.
   bool is_sure = false;
-  // decommission, remove, weight, cancel and accept-loss only.
+  // decommission, remove, weight, cancel and accept-loss; `no_wait` also
+  // import.
   wire::MemberRequest member_change;
   bool no_wait = false;
   // user only. With `value_from_stdin`, the password is still to be read.

@@ -1,4 +1,4 @@
-// The options that map the databases of an RDB file to keyspaces.
+// The options of an import from Redis or Valkey.
 
 #include "covey/client/command/option_groups.hpp"
 #include "covey/core/base/text.hpp"
@@ -40,6 +40,36 @@ void map_database(options& out, const std::string& text) {
 }
 
 } // namespace
+
+void add_migration_options(CLI::App& import, options& out) {
+  auto& mode = out.migration;
+  import
+    .add_option("--redis-port", mode.redis_ports,
+                "Server or AOF: covey's redis.port, through which writes are\n"
+                "replayed; one port, or one for each --node")
+    ->allow_extra_args(false)
+    ->delimiter(',')
+    ->check(CLI::Range(1, 65535))
+    ->option_text("PORT");
+  auto* follow
+    = import.add_flag("--follow", mode.follows,
+                      "Server: keep replaying its writes, and show the lag");
+  auto* finish
+    = import
+        .add_flag("--finish", mode.finishes,
+                  "Server: wait until its writes stop, then end the import")
+        ->excludes(follow);
+  auto* verify = import.add_flag("--verify", mode.verifies,
+                                 "Server: compare every key with its copy");
+  import.add_flag(
+    "--resync", mode.may_resync,
+    "Server: empty the keyspaces and copy again if it cannot resume");
+  import
+    .add_flag("--no-wait", out.no_wait,
+              "With --finish: do not contact the server")
+    ->needs(finish)
+    ->excludes(verify);
+}
 
 void add_database_options(CLI::App& import, options& out) {
   using texts = std::vector<std::string>;

@@ -1,5 +1,6 @@
 #include "covey/core/rdb/file_reader.hpp"
 
+#include "covey/core/base/text.hpp"
 #include "covey/core/rdb/value_reader.hpp"
 
 #include <algorithm>
@@ -38,19 +39,6 @@ void read_checksum(input& in) {
   // With `rdbchecksum no`, Redis writes zero.
   if (auto found = little_endian(in.raw(8)); found != 0 && found != expected)
     in.fail("the file is damaged: its checksum does not match");
-}
-
-void expect_end(input& in) {
-  // `redis-cli --rdb -` passes on the mark that ends a diskless transfer.
-  constexpr int mark_digits = 40;
-  auto end = in.offset();
-  auto is_mark = true;
-  for (int i = 0; i < mark_digits && is_mark && in.ok() && !in.at_end(); ++i)
-    is_mark = std::isxdigit(in.u8()) != 0;
-  if (in.ok() && (!is_mark || !in.at_end()))
-    in.fail("other data follows the snapshot, from byte " + std::to_string(end)
-            + " on; if this is an append-only file, load it into Redis and "
-              "run SAVE");
 }
 
 /// Returns the name of the module's type.
@@ -141,8 +129,10 @@ void read_metadata(input& in, file_visitor& visitor) {
   if (in.ok() && name == "aof-base" && value != "0"
       && !visitor.is_base_complete())
     in.fail("this is the base file of an append-only directory, which lacks "
-            "the writes since the last rewrite; start Redis on that directory, "
-            "run SAVE, and import its dump.rdb");
+            "the writes since the last rewrite; import the whole directory");
+  if (auto number = to_integer(value.value_or("")).value_or(-1);
+      name == "repl-stream-db" && number >= 0)
+    visitor.on_stream_database(static_cast<uint64_t>(number));
 }
 
 /// Returns false if `code` is not an opcode.
@@ -171,8 +161,10 @@ bool read_record(input& in, opcode code, file_key& next,
                   "modules");
       return true;
     case opcode::slot_sizes:
-      in.length();
-      [[fallthrough]];
+      // The slot, its keys, and those of them that expire.
+      for (int i = 0; i < 3; ++i)
+        in.length();
+      return true;
     case opcode::table_sizes:
       in.length();
       [[fallthrough]];
@@ -216,6 +208,18 @@ std::string read_snapshot(input& in, file_visitor& visitor) {
   }
   read_checksum(in);
   return in.error();
+}
+
+void expect_end(input& in) {
+  // `redis-cli --rdb -` passes on the mark that ends a diskless transfer.
+  constexpr int mark_digits = 40;
+  auto end = in.offset();
+  auto is_mark = true;
+  for (int i = 0; i < mark_digits && is_mark && in.ok() && !in.at_end(); ++i)
+    is_mark = std::isxdigit(in.u8()) != 0;
+  if (in.ok() && (!is_mark || !in.at_end()))
+    in.fail("other data follows the snapshot, from byte " + std::to_string(end)
+            + " on; if this is an append-only file, import it by its path");
 }
 
 std::string read_file(input& in, file_visitor& visitor) {

@@ -26,6 +26,8 @@ public:
   virtual void on_expired_key(const file_key&) {}
   /// The file has data that belongs to no key, such as "function library 'x'".
   virtual void on_skipped_data(const std::string& what) = 0;
+  /// The database that is selected when the replication stream begins.
+  virtual void on_stream_database(uint64_t) {}
   /// Asked before the first key if the file is the base of an append-only
   /// directory. The file is refused unless no write has followed it.
   virtual bool is_base_complete() {
@@ -38,7 +40,10 @@ public:
 /// string.
 std::string read_snapshot(input& in, file_visitor& visitor);
 
-/// As `read_snapshot`, but no other data may follow.
+/// Fails `in` if other data follows a snapshot.
+void expect_end(input& in);
+
+/// `read_snapshot`, followed by `expect_end`.
 std::string read_file(input& in, file_visitor& visitor);
 
 } // namespace covey::core::rdb

@@ -205,9 +205,11 @@ class ImportTest(MigrationCase):
         self.done(self.covey("default", "import", base))
         self.assertEqual(self.default.getdel("balance"), b"100")
         server.set("balance", 40)
-        for file in base.parent.iterdir():
-            self.assert_says(self.covey("default", "import", file), 3, "append-only", "run SAVE")
-        self.assert_says(self.covey("default", "import", "-", stdin=base.read_bytes()), 3, "SAVE")
+        for file in base, *base.parent.glob("*.incr.aof"):
+            outcome = self.covey("default", "import", file)
+            self.assert_says(outcome, 3, "append-only", "whole directory")
+        outcome = self.covey("default", "import", "-", stdin=base.read_bytes())
+        self.assert_says(outcome, 3, "whole directory")
         self.assertEqual(self.default.dbsize(), 0)
 
     def test_expiry_times_arrive_unchanged_whatever_the_local_clock_says(self) -> None:

@@ -38,6 +38,7 @@ allow core/space      'core/(base|versions|mergeable|space)/'       "$no_caf"
 # The Redis protocol.
 allow core/rdb        'core/(base|types|rdb)/'                      "$no_caf"
 allow core/redis      'core/(base|access|types|mergeable|rdb|redis)/' "$no_caf"
+allow core/migration  'core/(base|types|rdb|redis|migration)/'      "$no_caf"
 allow core/pubsub     'core/(base|types|redis|pubsub)/'             "$no_caf"
 
 allow messages '(messages|core)/'         'wiredtiger|spdlog'

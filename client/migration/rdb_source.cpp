@@ -1,4 +1,4 @@
-#include "covey/client/command/rdb_source.hpp"
+#include "covey/client/migration/rdb_source.hpp"
 
 #include "covey/client/command/interrupt.hpp"
 #include "covey/core/rdb/encoding.hpp"
@@ -14,10 +14,14 @@ namespace covey::client {
 using core::rdb::signature;
 using core::rdb::valkey_signature;
 
+constexpr std::string_view timestamp_annotation = "#TS:";
+
 rdb_source::rdb_source(int fd) : fd_(fd) {
-  while (!is_rdb()
-         && (signature.rfind(head_, 0) == 0
-             || valkey_signature.rfind(head_, 0) == 0)) {
+  auto is_incomplete = [this](std::string_view start) {
+    return head_.size() < start.size() && start.rfind(head_, 0) == 0;
+  };
+  while (is_incomplete(signature) || is_incomplete(valkey_signature)
+         || is_incomplete(timestamp_annotation)) {
     auto byte = read(1, [] {});
     if (byte.empty())
       break;
@@ -29,6 +33,10 @@ rdb_source::rdb_source(int fd) : fd_(fd) {
 
 bool rdb_source::is_rdb() const {
   return head_ == signature || head_ == valkey_signature;
+}
+
+bool rdb_source::is_append_only() const {
+  return can_rewind() && (head_ == "*" || head_ == timestamp_annotation);
 }
 
 std::string_view rdb_source::read(size_t most,

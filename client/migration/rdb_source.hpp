@@ -1,4 +1,4 @@
-// The input of an import, if it is an RDB file.
+// The input of an import, if it is an RDB file or an append-only file.
 
 #pragma once
 
@@ -11,10 +11,12 @@ namespace covey::client {
 
 class rdb_source {
 public:
-  /// Does not own `fd`. Reads just enough to recognize an RDB file.
+  /// Does not own `fd`. Reads just enough to recognize the format.
   explicit rdb_source(int fd);
 
   bool is_rdb() const;
+  /// A regular file that begins with commands.
+  bool is_append_only() const;
   /// What the constructor has read.
   const std::string& head() const {
     return head_;

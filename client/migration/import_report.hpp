@@ -1,0 +1,52 @@
+// What an import from Redis tells the user, and why it has stopped.
+
+#pragma once
+
+#include "covey/client/command/report.hpp"
+
+#include <chrono>
+#include <unordered_set>
+
+namespace covey::client {
+
+class import_report {
+public:
+  import_report();
+
+  /// A line on stderr.
+  void say(const std::string& line) const;
+  /// Names data that covey does not get. A repeated line is only counted.
+  void lose(const std::string& line);
+  /// True every second on a terminal, and otherwise every 10 seconds.
+  bool is_progress_due();
+  void show_progress(const std::string& line) const;
+  /// Only the first reason is kept.
+  void stop(std::string why, int code = exits::unavailable);
+  /// False after `stop` or an interrupt.
+  bool ok();
+
+  const std::string& error() const {
+    return error_;
+  }
+  int exit_code() const {
+    return error_.empty() && losses > 0 ? exits::rejected : code_;
+  }
+  double seconds() const {
+    return std::chrono::duration<double>(clock::now() - start_).count();
+  }
+
+  /// Includes those of earlier runs of the same import.
+  uint64_t losses = 0;
+
+private:
+  using clock = std::chrono::steady_clock;
+
+  bool is_terminal_;
+  std::string error_;
+  int code_ = exits::done;
+  std::unordered_set<std::string> named_;
+  clock::time_point start_ = clock::now();
+  clock::time_point last_progress_ = start_;
+};
+
+} // namespace covey::client

@@ -1,0 +1,264 @@
+#include "covey/client/migration/redis_connection.hpp"
+
+#include "covey/client/command/interrupt.hpp"
+#include "covey/core/base/text.hpp"
+#include "covey/messages/network/socket.hpp"
+
+#include <cerrno>
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+namespace covey::client {
+
+namespace {
+
+using network::io_step;
+
+constexpr std::chrono::milliseconds connect_timeout{5000};
+/// How often a wait looks for an interrupt.
+constexpr std::chrono::milliseconds wait_slice{200};
+constexpr size_t receive_bytes = 64 << 10;
+constexpr size_t max_reply_line = 64 << 10;
+constexpr int64_t max_reply_string = 128 << 20;
+constexpr int64_t max_reply_items = 4 << 20;
+constexpr int max_reply_depth = 16;
+
+/// A percent sign without two hexadecimal digits stands for itself.
+std::string percent_decoded(std::string_view text) {
+  std::string result;
+  for (size_t i = 0; i < text.size(); ++i) {
+    auto digits = text.substr(i + 1, 2);
+    const auto* end = digits.data() + digits.size();
+    uint8_t byte = 0;
+    auto is_escape
+      = text[i] == '%' && digits.size() == 2
+        && std::from_chars(digits.data(), end, byte, 16).ptr == end;
+    result += is_escape ? static_cast<char>(byte) : text[i];
+    i += is_escape ? 2 : 0;
+  }
+  return result;
+}
+
+} // namespace
+
+std::optional<redis_endpoint> parse_redis_url(std::string_view url,
+                                              std::string& error) {
+  auto scheme = core::lower(url.substr(0, url.find("://")));
+  if (scheme != "redis" && scheme != "valkey") {
+    error = "TLS to the source is not supported; use redis:// through a TLS "
+            "tunnel such as stunnel";
+    return std::nullopt;
+  }
+  url.remove_prefix(std::min(url.size(), scheme.size() + 3));
+  redis_endpoint result;
+  if (auto at = url.rfind('@'); at != std::string_view::npos) {
+    auto login = url.substr(0, at);
+    if (auto colon = login.find(':'); colon != std::string_view::npos) {
+      result.login.user = percent_decoded(login.substr(0, colon));
+      login.remove_prefix(colon + 1);
+    }
+    result.login.password = percent_decoded(login);
+    url.remove_prefix(at + 1);
+  }
+  std::string host{url.substr(0, url.find_first_of("/?"))};
+  if (auto rest = url.substr(host.size()); !rest.empty() && rest != "/") {
+    error = "the URL must end after the port, because all databases are "
+            "copied; choose them with --database and --skip-database";
+    return std::nullopt;
+  }
+  auto has_port = host.find(':') != std::string::npos && host.back() != ']';
+  auto address = parse_node_address(has_port ? host : host + ":6379");
+  if (!address) {
+    error = "expected redis://[USER:PASSWORD@]HOST[:PORT]";
+    return std::nullopt;
+  }
+  result.address = std::move(*address);
+  return result;
+}
+
+redis_connection::~redis_connection() {
+  close({});
+}
+
+void redis_connection::close(std::string why) {
+  if (!is_open())
+    return;
+  tls_.reset();
+  ::close(std::exchange(socket_, -1));
+  error_ = std::move(why);
+}
+
+bool redis_connection::open(const redis_endpoint& to) {
+  close({});
+  buffer_.clear();
+  used_ = 0;
+  waited_ = {};
+  socket_ = network::connect_tcp(to.address.host, to.address.port,
+                                 connect_timeout, error_);
+  if (!is_open())
+    return false;
+  int on = 1;
+  ::setsockopt(socket_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+  ::fcntl(socket_, F_SETFL, O_NONBLOCK);
+  if (std::string why; to.tls && !(tls_ = to.tls->connect(socket_, why)))
+    close(why);
+  while (tls_) {
+    auto step = tls_->shake_hands();
+    if (step == io_step::done)
+      break;
+    await(step, wait_slice);
+  }
+  if (const auto& [user, password] = to.login; !password.empty()) {
+    auto answer = call(user.empty() ? redis_command{"AUTH", password}
+                                    : redis_command{"AUTH", user, password});
+    if (answer.is_error())
+      close(answer.text);
+  }
+  return is_open();
+}
+
+io_step redis_connection::transfer(char* in, const char* out, size_t size,
+                                   size_t& moved) {
+  moved = 0;
+  if (tls_)
+    return in != nullptr ? tls_->read(in, size, moved)
+                         : tls_->write(out, size, moved);
+  auto result = in != nullptr ? ::recv(socket_, in, size, 0)
+                              : ::send(socket_, out, size, MSG_NOSIGNAL);
+  if (result > 0) {
+    moved = static_cast<size_t>(result);
+    return io_step::done;
+  }
+  if (result == 0 || (errno != EAGAIN && errno != EINTR))
+    return io_step::failed;
+  return in != nullptr ? io_step::wants_read : io_step::wants_write;
+}
+
+void redis_connection::await(io_step step, std::chrono::milliseconds wait) {
+  if (step == io_step::failed)
+    return close(tls_ && !tls_->reason().empty() ? tls_->reason()
+                                                 : "the connection was closed");
+  if (was_interrupted())
+    return close("interrupted");
+  if (waited_ > timeout_)
+    return close("no response for " + std::to_string(timeout_.count()) + " s");
+  pollfd watched{socket_, POLLIN, 0};
+  if (step == io_step::wants_write)
+    watched.events = POLLOUT;
+  if (::poll(&watched, 1, static_cast<int>(wait.count())) == 0)
+    waited_ += wait;
+}
+
+void redis_connection::send(const std::vector<redis_command>& commands) {
+  std::string bytes;
+  for (const auto& x : commands) {
+    bytes += '*' + std::to_string(x.size()) + "\r\n";
+    for (const auto& word : x)
+      bytes.append('$' + std::to_string(word.size()) + "\r\n")
+        .append(word)
+        .append("\r\n");
+  }
+  for (size_t sent = 0, moved = 0; sent < bytes.size() && is_open();
+       sent += moved)
+    if (auto step
+        = transfer(nullptr, bytes.data() + sent, bytes.size() - sent, moved);
+        step != io_step::done)
+      await(step, wait_slice);
+}
+
+void redis_connection::fill(std::chrono::milliseconds wait) {
+  buffer_.erase(0, std::exchange(used_, 0));
+  char chunk[receive_bytes];
+  for (auto may_wait : {true, false}) {
+    if (!is_open())
+      return;
+    size_t moved = 0;
+    auto step = transfer(chunk, nullptr, sizeof(chunk), moved);
+    if (step == io_step::done) {
+      waited_ = {};
+      buffer_.append(chunk, moved);
+      return;
+    }
+    if (may_wait || step == io_step::failed)
+      await(step, wait);
+  }
+}
+
+std::string_view redis_connection::receive(std::chrono::milliseconds wait) {
+  if (used_ == buffer_.size())
+    fill(wait);
+  return std::string_view{buffer_}.substr(std::exchange(used_, buffer_.size()));
+}
+
+std::string redis_connection::read_line() {
+  while (is_open()) {
+    auto end = buffer_.find('\n', used_);
+    if (end == std::string::npos) {
+      if (buffer_.size() - used_ > max_reply_line)
+        close("the server does not speak the Redis protocol");
+      fill(wait_slice);
+      continue;
+    }
+    auto line = buffer_.substr(used_, end - used_);
+    used_ = end + 1;
+    if (line.size() > 1)
+      return line.substr(0, line.size() - 1);
+  }
+  return {};
+}
+
+core::reply redis_connection::read_reply(int depth) {
+  using core::reply;
+  auto line = read_line();
+  if (line.empty())
+    return reply::error(error_);
+  auto sign = line.front();
+  line.erase(0, 1);
+  if (sign == '+' || sign == '-')
+    return sign == '+' ? reply::status(line) : reply::error(line);
+  auto parsed = core::to_integer(line);
+  auto number = parsed.value_or(-2);
+  if (parsed && sign == ':')
+    return reply::integer(number);
+  if (number == -1 && (sign == '$' || sign == '*'))
+    return {};
+  auto size = static_cast<size_t>(number);
+  reply result;
+  if (sign == '$' && number >= 0 && number <= max_reply_string) {
+    while (is_open() && buffer_.size() - used_ < size + 2)
+      fill(wait_slice);
+    if (is_open())
+      result = reply::bulk(
+        buffer_.substr(std::exchange(used_, used_ + size + 2), size));
+  } else if (sign == '*' && number >= 0 && number <= max_reply_items
+             && depth < max_reply_depth) {
+    result = reply::array();
+    while (is_open() && result.items.size() < size)
+      result.items.push_back(read_reply(depth + 1));
+  } else {
+    close("a reply is too large, or not in the Redis protocol");
+  }
+  if (!is_open())
+    return reply::error(error_);
+  return result;
+}
+
+std::vector<core::reply>
+redis_connection::pipeline(const std::vector<redis_command>& commands) {
+  send(commands);
+  std::vector<core::reply> result;
+  while (result.size() < commands.size())
+    result.push_back(read_reply(0));
+  return result;
+}
+
+core::reply redis_connection::call(redis_command x) {
+  send({std::move(x)});
+  return read_reply(0);
+}
+
+} // namespace covey::client

@@ -1,0 +1,341 @@
+#include "covey/client/migration/replay_target.hpp"
+
+#include "covey/client/backup/manifest.hpp"
+#include "covey/client/backup/retries.hpp"
+#include "covey/client/command/importer.hpp"
+#include "covey/client/command/interrupt.hpp"
+
+#include <algorithm>
+
+namespace covey::client {
+
+namespace {
+
+using core::migration::import_phase;
+using core::migration::marker_key;
+using core::migration::source_position;
+
+constexpr const char* take_over_script = R"(
+if redis.call('EXISTS', KEYS[1]) == 1 then
+  redis.call('SETRANGE', KEYS[1], 0, ARGV[1])
+end
+return redis.call('GET', KEYS[1]))";
+
+/// As `released_expiry`. It is atomic, because applications may already write.
+constexpr const char* release_script = R"(
+local hold = tonumber(ARGV[1])
+for _, key in ipairs(KEYS) do
+  local at = redis.call('PEXPIRETIME', key)
+  if at > hold and at < 2 * hold then
+    redis.call('PEXPIREAT', key, string.format('%.0f', at - hold))
+  end
+end)";
+
+bool can_replay_into(const wire::KeyspaceStatus& x) {
+  return is_linearizable(x) && x.partitions() == 1 && x.default_ttl_s() == 0;
+}
+
+/// Notes the errors among `replies`, one for each command, as losses of their
+/// writes, whose commands it removes. Returns true if there were any.
+bool note_refusals(std::vector<core::migration::replayed_write>& writes,
+                   const target_port::replies& replies) {
+  auto found = false;
+  size_t next = 0;
+  for (auto& x : writes)
+    for (auto n = x.effect.commands.size(); n > 0; --n, ++next)
+      if (next < replies.size() && replies[next].is_error()) {
+        const auto& error = replies[next].text;
+        x.effect = {{}, error.substr(0, error.find(", with args"))};
+        found = true;
+      }
+  return found;
+}
+
+} // namespace
+
+replay_target::replay_target(const options& opts, client& kv,
+                             const database_map& map, import_report& report)
+  : port(opts, kv, report), opts_(opts), kv_(kv), map_(map), report_(report) {
+  // The highest bit gives the number 19 digits.
+  state_.owner = std::to_string(kv.new_request_id().high >> 2 | 1ULL << 62);
+  state_.mapping = map.to_string();
+}
+
+std::optional<import_phase> replay_target::find() {
+  std::vector<marker> all;
+  for (const auto& [database, status] : map_.all()) {
+    if (!can_replay_into(*status) || !report_.ok())
+      continue;
+    auto how = with_long_timeout(opts_.request);
+    how.keyspace = status->name();
+    auto found = with_retries(
+      [&] {
+        return kv_.get(marker_key, how);
+      },
+      [](errc code) {
+        return is_transient(code) && !was_interrupted();
+      });
+    if (!found.ok() && found.code != errc::permission_denied)
+      report_.stop("cannot read keyspace " + how.keyspace + ": " + found.text,
+                   exit_code(found.code));
+    auto x = core::migration::decode_marker(
+      found.values.empty() ? std::string{} : found.values.front());
+    if (!x)
+      continue;
+    if (x->mapping != state_.mapping)
+      report_.stop("keyspace " + how.keyspace
+                     + " has an unfinished import with the databases "
+                     + x->mapping + ", not " + state_.mapping
+                     + "; use the same options, or empty its keyspaces",
+                   exits::usage);
+    found_[database] = how.keyspace;
+    all.push_back(std::move(*x));
+  }
+  auto whole = core::migration::combine_markers(all);
+  return whole ? std::optional{whole->phase} : std::nullopt;
+}
+
+void replay_target::take_over() {
+  std::vector<marker> all;
+  for (const auto& [database, name] : found_) {
+    auto number = port.find_database(name);
+    if (!number)
+      return;
+    auto stored = port.require(
+      *number, {{"EVAL", take_over_script, "1", marker_key, state_.owner}});
+    auto x = core::migration::decode_marker(
+      stored.empty() ? std::string{} : stored.front().text);
+    if (!x)
+      return report_.stop("another covey import has just finished");
+    claimed_[database] = {*number, stored.front().text, x->applied};
+    all.push_back(std::move(*x));
+  }
+  state_ = core::migration::combine_markers(all).value_or(state_);
+  report_.losses = state_.losses;
+}
+
+bool replay_target::claim(uint64_t database) {
+  if (claimed_.count(database) > 0)
+    return true;
+  const auto* status = map_.require(database, report_);
+  if (status == nullptr)
+    return false;
+  if (!can_replay_into(*status)) {
+    report_.stop("writes can be replayed only into a linearizable keyspace "
+                 "with one partition and no default TTL, which "
+                   + status->name()
+                   + " is not; use another keyspace, or import an RDB file",
+                 exits::usage);
+    return false;
+  }
+  auto number = port.find_database(status->name());
+  if (!number)
+    return false;
+  auto size = port.require(*number, {{"DBSIZE"}});
+  if (!size.empty() && size.front().number != 0)
+    report_.stop("keyspace " + status->name()
+                   + " has keys, but replayed writes need an empty one; run "
+                     "'covey keyspace empty "
+                   + status->name() + "', or use another keyspace",
+                 exits::usage);
+  if (report_.ok())
+    commit(claimed_[database] = {*number}, {}, 0);
+  return report_.ok();
+}
+
+target_port::replies replay_target::commit(keyspace& to,
+                                           std::vector<redis_command> commands,
+                                           uint64_t applied) {
+  ++state_.sequence;
+  state_.applied = applied;
+  state_.losses = report_.losses;
+  auto next = core::migration::encode_marker(state_);
+  commands.insert(commands.begin(), {"MULTI"});
+  commands.push_back({"SET", marker_key, next});
+  commands.push_back({"EXEC"});
+  target_port::replies result;
+  port.retry([&] {
+    auto seen
+      = port.attempt(to.port_database,
+                     {{"UNWATCH"}, {"WATCH", marker_key}, {"GET", marker_key}});
+    if (!seen || seen->at(1).is_error())
+      return false;
+    // An earlier attempt was applied, and only its reply was lost.
+    if (seen->back().text == next)
+      return true;
+    if (seen->back().text != to.stored) {
+      report_.stop("another covey import has taken over, or the key "
+                   + std::string{marker_key} + " was changed");
+      return true;
+    }
+    auto replies = port.attempt(to.port_database, commands);
+    if (!replies || replies->back().what == core::reply::kind::nil)
+      return false;
+    result = std::move(*replies);
+    return true;
+  });
+  if (result.empty() || !result.back().is_error()) {
+    to.stored = std::move(next);
+    to.applied = applied;
+  } else if (commands.size() == 3) {
+    report_.stop("cannot store the marker: " + result.back().text);
+  }
+  if (!result.empty())
+    result.erase(result.begin());
+  return result;
+}
+
+void replay_target::store_state(const std::vector<redis_command>& commands) {
+  for (auto& [database, to] : claimed_) {
+    auto replies = commit(
+      to, commands, state_.phase == import_phase::copying ? 0 : to.applied);
+    if (!replies.empty() && replies.back().is_error())
+      report_.stop("covey's Redis port replies " + replies.back().text);
+  }
+}
+
+void replay_target::start_again() {
+  state_.phase = import_phase::copying;
+  state_.replication_id = "?";
+  state_.resume = {};
+  report_.losses = 0;
+  store_state({{"FLUSHDB"}});
+}
+
+void replay_target::follow(const std::string& replication_id,
+                           source_position at) {
+  // Even an empty source needs a place for its position.
+  if (auto all = map_.all(); claimed_.empty())
+    claim(all.empty() ? 0 : all.begin()->first);
+  state_.phase = import_phase::following;
+  state_.replication_id = replication_id;
+  state_.resume = at;
+  store_state();
+}
+
+void replay_target::read_copied_key(write& x) {
+  if (!x.copy)
+    return;
+  auto from = claimed_.find(x.copy->database);
+  if (from == claimed_.end()) {
+    x.effect.loss = "its key is in a database that is not imported";
+    return;
+  }
+  auto found
+    = port.run(from->second.port_database,
+               {{"DUMP", x.copy->from}, {"PEXPIRETIME", x.copy->from}});
+  if (found.empty() || found[0].what != core::reply::kind::bulk) {
+    x.effect.loss = "its key is missing or too large";
+    return;
+  }
+  x.effect.commands.push_back(
+    {"RESTORE", x.copy->to,
+     std::to_string(std::max<int64_t>(found[1].number, 0)),
+     std::move(found[0].text), "REPLACE", "ABSTTL"});
+}
+
+void replay_target::apply_writes(uint64_t database, write_list writes,
+                                 source_position resume) {
+  auto& to = claimed_[database];
+  std::vector<redis_command> commands;
+  uint64_t known_losses = 0;
+  for (const auto& x : writes) {
+    commands.insert(commands.end(), x.effect.commands.begin(),
+                    x.effect.commands.end());
+    known_losses += x.effect.loss.empty() ? 0 : 1;
+  }
+  auto before = std::exchange(state_.resume, resume);
+  // The marker counts them even if this process ends before it can name them.
+  report_.losses += known_losses;
+  auto replies = commit(to, std::move(commands), writes.back().offset);
+  report_.losses -= known_losses;
+  if (!report_.ok() || (!replies.empty() && replies.back().is_error()))
+    state_.resume = before;
+  if (!report_.ok())
+    return;
+  if (!replies.empty() && replies.back().is_error()) {
+    // Nothing was applied. Find the writes that covey refuses.
+    if (note_refusals(writes, replies))
+      return apply_writes(database, std::move(writes), resume);
+    auto middle = writes.begin() + static_cast<long>(writes.size() / 2);
+    if (writes.size() == 1)
+      middle->effect = {{}, replies.back().text};
+    else
+      apply_writes(database, {writes.begin(), middle}, before);
+    return apply_writes(database, {middle, writes.end()}, resume);
+  }
+  auto has_new_losses
+    = !replies.empty() && note_refusals(writes, replies.back().items);
+  for (const auto& x : writes) {
+    ++replayed;
+    client_writes += x.is_deletion ? 0 : 1;
+    if (!x.effect.loss.empty())
+      report_.lose("covey: " + x.title + " in database "
+                   + std::to_string(database) + " was not "
+                   + (x.effect.commands.empty() ? "" : "fully ")
+                   + "replayed: " + x.effect.loss + '.');
+  }
+  if (has_new_losses)
+    commit(to, {}, to.applied);
+}
+
+void replay_target::apply(core::migration::write_batch batch) {
+  if (auto all = batch.writes.extract(batch.all_databases))
+    for (const auto& [database, to] : claimed_)
+      batch.writes[database] = all.mapped();
+  std::vector<std::pair<uint64_t, write_list>> due;
+  for (auto& [database, writes] : batch.writes) {
+    if (map_.is_skipped(database) || !report_.ok() || !claim(database))
+      continue;
+    write_list fresh;
+    for (auto& x : writes)
+      if (x.offset > claimed_[database].applied) {
+        read_copied_key(x);
+        fresh.push_back(std::move(x));
+      }
+    if (!fresh.empty())
+      due.emplace_back(database, std::move(fresh));
+  }
+  for (auto& x : due)
+    apply_writes(x.first, std::move(x.second),
+                 &x == &due.back() ? batch.end : batch.start);
+  if (due.empty() && !claimed_.empty() && report_.ok()) {
+    // The source keeps only the end of its stream, so the position must
+    // advance.
+    state_.resume = batch.end;
+    auto& any = claimed_.begin()->second;
+    commit(any, {}, any.applied);
+  }
+}
+
+void replay_target::release_expiry(const keyspace& in) {
+  uint64_t seen = 0;
+  port.scan(in.port_database, [&](std::vector<std::string> keys) {
+    seen += keys.size();
+    auto count = std::to_string(keys.size());
+    keys.insert(keys.begin(), {"EVAL", release_script, count});
+    keys.push_back(std::to_string(core::migration::expiry_hold_ms));
+    port.require(in.port_database, {keys});
+    if (report_.is_progress_due())
+      report_.show_progress("restoring expiry times, " + std::to_string(seen)
+                            + " keys");
+  });
+}
+
+void replay_target::finish() {
+  state_.phase = import_phase::finishing;
+  store_state();
+  for (const auto& [database, to] : claimed_)
+    release_expiry(to);
+  for (const auto& [database, to] : claimed_)
+    port.require(to.port_database, {{"DEL", marker_key}});
+}
+
+std::map<uint64_t, uint64_t> replay_target::databases() const {
+  std::map<uint64_t, uint64_t> result;
+  for (const auto& [database, to] : claimed_)
+    result[database] = to.port_database;
+  return result;
+}
+
+} // namespace covey::client

@@ -1,0 +1,84 @@
+// Applies the writes of a source to keyspaces, each exactly once
+// (docs/internals/design/migration.md).
+
+#pragma once
+
+#include "covey/client/migration/database_map.hpp"
+#include "covey/client/migration/target_port.hpp"
+#include "covey/core/migration/marker.hpp"
+
+namespace covey::client {
+
+/// A failure stops the import in the report.
+class replay_target {
+public:
+  using marker = core::migration::import_marker;
+
+  /// The arguments outlive this object.
+  replay_target(const options& opts, client& kv, const database_map& map,
+                import_report& report);
+
+  /// Looks for an unfinished import, and changes nothing.
+  std::optional<core::migration::import_phase> find();
+  /// Continues the import that `find` has found. Its process, if it still runs,
+  /// can replay no more writes.
+  void take_over();
+  /// Gives the database's keyspace, which must be empty, a marker unless it has
+  /// one.
+  bool claim(uint64_t database);
+  /// Empties the claimed keyspaces for a new copy.
+  void start_again();
+  /// The keyspaces have all writes of this history up to `at`.
+  void follow(const std::string& replication_id,
+              core::migration::source_position at);
+  void apply(core::migration::write_batch batch);
+  /// Lets keys expire, and removes the markers.
+  void finish();
+
+  /// Of the import as a whole.
+  const marker& state() const {
+    return state_;
+  }
+  /// For each claimed database of the source, its number on `port`.
+  std::map<uint64_t, uint64_t> databases() const;
+
+  target_port port;
+  /// Writes of the source that this process has replayed.
+  uint64_t replayed = 0;
+  /// Of these, the ones that an expiry cannot have caused.
+  uint64_t client_writes = 0;
+
+private:
+  using write = core::migration::replayed_write;
+  using write_list = std::vector<write>;
+
+  struct keyspace {
+    uint64_t port_database = 0;
+    /// The marker as the keyspace has it; empty if it has none.
+    std::string stored{};
+    uint64_t applied = 0;
+  };
+
+  /// Runs `commands` and stores the state, in one transaction. Returns the
+  /// replies to the commands and to EXEC, or none if they were lost.
+  target_port::replies commit(keyspace& to, std::vector<redis_command> commands,
+                              uint64_t applied);
+  /// `resume` is stored with the last write.
+  void apply_writes(uint64_t database, write_list writes,
+                    core::migration::source_position resume);
+  /// Gives a MOVE or COPY the command that creates its key.
+  void read_copied_key(write& x);
+  void store_state(const std::vector<redis_command>& commands = {});
+  void release_expiry(const keyspace& in);
+
+  const options& opts_;
+  client& kv_;
+  const database_map& map_;
+  import_report& report_;
+  marker state_;
+  /// The keyspaces in which `find` has found a marker, by database.
+  std::map<uint64_t, std::string> found_;
+  std::map<uint64_t, keyspace> claimed_;
+};
+
+} // namespace covey::client

@@ -1,0 +1,233 @@
+"""covey import replays append-only files and follows running servers."""
+
+import contextlib
+import json
+import os
+import signal
+import subprocess
+import tempfile
+import threading
+import time
+import unittest
+from typing import Any
+
+from apps import App, url
+from cluster import wait_until
+from programs import BIN
+from rdb_files_test import REDIS_8, VALKEY
+from redis_clients_test import require_node_packages
+from redis_differential import SERVER
+from redis_migration_test import EXPIRY_S, MigrationCase, contents, fill_basic_types
+
+
+def port_of(client: Any) -> int:
+    return int(client.connection_pool.connection_kwargs["port"])
+
+
+def run(client: Any, *commands: str) -> None:
+    for command in commands:
+        client.execute_command(*command.split())
+
+
+def write_in_many_ways(server: Any) -> None:
+    """Uses the databases 0 and 1."""
+    run(server, "SET gone 1", "FLUSHALL", "RPUSH list a b c", "LPOP list", "INCRBYFLOAT f 1.5")
+    run(server, f"SET moved v EXAT {EXPIRY_S}", "MOVE moved 1", "COPY list copied DB 1")
+    run(server, "SADD set 1 2 3", "SPOP set", "ZADD z 1 a", f"EXPIREAT z {EXPIRY_S} NX")
+    run(server, "SET kept v PX 500", "PERSIST kept", "PUBLISH channel message")
+    server.eval("redis.call('incr', 'n'); redis.call('select', 1); redis.call('incr', 'n')", 0)
+
+
+class ReplayCase(MigrationCase):
+    def replay(self, *arguments: Any) -> Any:
+        return self.cluster.covey("import", "--redis-port", self.port, *arguments)
+
+    def assert_copied(self, server: Any) -> None:
+        self.assert_holds(self.default, contents(server))
+        self.assert_holds(self.db1, contents(self.connect(port_of(server), 1)))
+
+
+class AppendOnlyTest(ReplayCase):
+    def start_logging(self, preamble: str) -> Any:
+        server = self.start_server()
+        fill_basic_types(server)
+        server.set("extended", "v", px=2000)
+        run(server, f"CONFIG SET aof-use-rdb-preamble {preamble} aof-timestamp-enabled yes")
+        run(server, "CONFIG SET appendfsync always appendonly yes")
+        wait_until(lambda: not server.info()["aof_rewrite_in_progress"], 20, "the base file")
+        run(server, "PERSIST extended", "INCR number")
+        return server
+
+    def test_a_directory_with_a_truncated_tail(self) -> None:
+        server = self.start_logging("yes")
+        (increment,) = self.home.glob("appendonlydir/*.incr.aof")
+        whole = increment.read_bytes()
+        self.assert_says(self.cluster.covey("import", self.home), 2, "--redis-port")
+        increment.write_bytes(whole + b"nonsense\r\n")
+        self.assert_says(self.replay(self.home), 3, "nothing was imported", "redis-check-aof")
+        increment.write_bytes(whole + b"*1\r\n$5\r\nMULTI\r\n*2\r\n$4\r\nINCR\r\n$1\r\nx\r\n*1\r")
+        # The expiry time in the base file passes.
+        time.sleep(2)
+        self.assert_says(self.replay(self.home), 0, "incomplete write")
+        self.assert_copied(server)
+        self.assert_says(self.replay(self.home), 2, "keyspace default has keys")
+
+    def test_single_files_with_and_without_a_preamble(self) -> None:
+        for preamble in "yes", "no":
+            server = self.start_logging(preamble)
+            if preamble == "no":
+                write_in_many_ways(server)
+            run(server, "CONFIG SET appendonly no")
+            parts = sorted(self.home.glob("appendonlydir/*.[0-9]*.*.*"))
+            file = self.home / "appendonly.aof"
+            # Redis 6 has no such mark.
+            data = b"".join(x.read_bytes() for x in parts).replace(b"aof-base", b"aof-else")
+            if preamble == "yes":
+                end = parts[0].stat().st_size
+                data = data[: end - 8] + bytes(8) + data[end:]
+            for x in self.home.glob("appendonlydir/*"):
+                x.unlink()
+            file.write_bytes(data)
+            self.default.flushdb()
+            self.done(self.replay(file))
+            file.unlink()
+            self.assert_copied(server)
+
+
+class FollowTest(ReplayCase):
+    def source(self, program: Any = SERVER, diskless: str = "yes") -> Any:
+        if not os.path.exists(program):
+            self.skipTest("run make redis-servers")
+        self.server = self.start_server(program)
+        self.url = url(port_of(self.server))
+        run(self.server, f"CONFIG SET repl-diskless-sync {diskless} repl-diskless-sync-delay 0")
+        run(self.server, "CONFIG SET repl-backlog-size 64mb")
+        return self.server
+
+    def follow(self) -> Any:
+        log = tempfile.NamedTemporaryFile(dir=self.home)
+        self.addCleanup(log.close)
+        node = "--node", self.cluster["n1"].address, "--redis-port", str(self.port)
+        command = [BIN / "covey", "import", self.url, "--follow", *node]
+        process = subprocess.Popen(command, stderr=log)
+        self.addCleanup(process.wait)
+        self.addCleanup(process.kill)
+
+        def follows() -> bool:
+            with open(log.name) as said:
+                text = said.read()
+            self.assertIsNone(process.poll(), text)
+            return "following" in text
+
+        wait_until(follows, 60, "the import follows")
+        return process
+
+    def finish(self, code: int = 0) -> Any:
+        outcome = self.replay(self.url, "--finish", "--verify")
+        self.assert_says(outcome, code, " 0 different", "finished with")
+        return outcome
+
+    def test_writes_of_many_kinds_after_a_transfer_from_disk(self) -> None:
+        server = self.source(diskless="no")
+        fill_basic_types(server)
+        follower = self.follow()
+        write_in_many_ways(server)
+        self.assert_says(self.replay(self.url), 2, "--follow or --finish")
+        self.finish()
+        self.assert_copied(server)
+        server.set("too late", 1)
+        self.assertEqual(follower.wait(60), 3)
+        self.assertEqual(self.default.exists("too late"), 0)
+
+    def test_no_write_is_applied_twice_after_kills(self) -> None:
+        server = self.source()
+        stop = threading.Event()
+
+        def count() -> None:
+            while not stop.wait(0.001):
+                server.pipeline().incr("n").select(1).rpush("l", "x").select(0).execute()
+
+        writer = threading.Thread(target=count)
+        writer.start()
+        self.addCleanup(writer.join)
+        self.addCleanup(stop.set)
+        for _ in range(4):
+            follower = self.follow()
+            run(server, "CLIENT KILL TYPE replica")
+            reached = int(server.get("n") or 0) + 50
+            wait_until(lambda: int(self.default.get("n") or 0) > reached, 60, "more writes")
+            follower.kill()
+        self.assert_says(self.replay(self.url, "--verify"), 0, " 0 different", "paused")
+        stop.set()
+        writer.join()
+        self.finish()
+        self.assert_copied(server)
+        self.assertEqual(server.info("stats")["sync_full"], 1)
+
+    def test_a_key_expires_only_when_the_source_says_so(self) -> None:
+        server = self.source()
+        follower = self.follow()
+        server.mset({"kept": 1, "expired": 1})
+        server.pipeline().pexpire("kept", 3000).pexpire("expired", 3000).execute()
+        wait_until(lambda: self.default.ttl("expired") > 0, 60, "the expiry times arrive")
+        follower.send_signal(signal.SIGINT)
+        self.assertEqual(follower.wait(60), 3)
+        server.persist("kept")
+        wait_until(lambda: not server.exists("expired"), 60, "the key expires")
+        self.finish()
+        self.assert_copied(server)
+
+    def test_differences_losses_and_a_lost_position_are_reported(self) -> None:
+        server = self.source()
+        server.mset({"changed": 1, "missing": 1})
+        server.config_set("requirepass", "p@ss")
+        self.assert_says(self.replay(self.url, "--verify"), 3, "NOAUTH")
+        self.url = self.url.replace("//", "//default:p%40ss@")
+        self.done(self.replay(self.url, "--verify"))
+        run(self.default, "INCR changed", "DEL missing", "SET extra 1")
+        server.pipeline().set("huge", bytes(2 << 20)).set("fine", 1).execute()
+        outcome = self.replay(self.url, "--finish", "--verify")
+        self.assert_says(outcome, 5, "'changed'", "'missing'", "'extra'", "SET 'huge'", "4 diff")
+        run(server, "DEL huge", "CONFIG SET repl-backlog-size 16384")
+        for _ in range(50):
+            server.set("filler", bytes(10_000))
+        self.assert_says(self.replay(self.url, "--finish"), 3, "--resync")
+        report = json.loads(self.done(self.replay(self.url, "--finish", "--resync", "--json")))
+        self.assertEqual(report["acknowledged"], 4)
+        self.assert_holds(self.default, contents(server))
+
+    def test_new_commands_of_redis_8(self) -> None:
+        server = self.source(REDIS_8)
+        self.follow()
+        run(server, "MSETEX 2 a 1 b 2 EX 1000", "SET a 2 IFNE 0", "HSETEX h EX 1000 FIELDS 1 f v")
+        for i in range(1, 300):
+            run(server, f"XADD s KEEPREF MAXLEN ~ 10 LIMIT 1000 {i}-1 f v")
+        run(server, "XGROUP CREATE s g 0", "XREADGROUP GROUP g c STREAMS s >")
+        run(server, "XACKDEL s g IDS 1 299-1", "PFADD p a b", "ARSET array 0 a", "DEL array")
+        said = self.finish(5).err
+        self.assertIn("2 keys or writes were named", said)
+
+    def migrate_under_bullmq(self, program: Any) -> None:
+        require_node_packages()
+        server = self.source(program)
+        with contextlib.ExitStack() as stack:
+            worker = stack.enter_context(App("bullmq.js", "work", self.url, 4))
+            stack.enter_context(App("bullmq.js", "enqueue", self.url, 0, 10**6))
+            wait_until(lambda: len(worker.jobs()) > 100, 60, "jobs before the copy")
+            follower = self.follow()
+            reached = len(worker.jobs()) + 500
+            wait_until(lambda: len(worker.jobs()) > reached, 60, "jobs after the copy")
+            follower.kill()
+        self.finish()
+        completed = "bull:numbered:completed"
+        self.assertEqual(self.default.zrange(completed, 0, -1), server.zrange(completed, 0, -1))
+
+    def test_bullmq_on_debians_redis(self) -> None:
+        self.migrate_under_bullmq(SERVER)
+
+    def test_bullmq_on_valkey(self) -> None:
+        self.migrate_under_bullmq(VALKEY)
+
+
+if __name__ == "__main__":
+    unittest.main()
