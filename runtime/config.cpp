@@ -80,11 +80,35 @@ void add_defaults_without_file(config_draft& draft) {
     config.http.port = 7201;
 }
 
+/// The settings of configs/redis/, for any number of nodes.
+std::vector<override_argument> redis_preset() {
+  constexpr int databases = 16;
+  std::vector<override_argument> result{{"redis.port", "6379"},
+                                        {"redis.cluster", "false"},
+                                        {"limits.value-bytes", "16777216"}};
+  std::string names;
+  for (int i = 0; i < databases; ++i) {
+    auto name = i == 0 ? "default" : "db" + std::to_string(i);
+    result.push_back({"keyspaces." + name + ".policy", "linearizable"});
+    names.append(name).append(",");
+  }
+  result.push_back({"redis.databases", names});
+  return result;
+}
+
 /// Reads one configuration into a draft. Later sources override earlier ones.
 class reader {
 public:
   config_draft draft;
   std::vector<std::string> errors;
+
+  void read_preset(const std::string& name) {
+    if (name != "redis")
+      return problem("the preset \"" + name
+                     + "\" is unknown; use --preset=redis");
+    for (const auto& x : redis_preset())
+      take(x);
+  }
 
   /// Returns false if the rest of the configuration is unknown.
   bool read_file(const std::string& path) {
@@ -208,6 +232,7 @@ private:
 /// What the command line asks for.
 struct command_line {
   std::string file;
+  std::optional<std::string> preset;
   std::optional<std::string> reference;
   bool help = false;
   bool version = false;
@@ -249,6 +274,8 @@ command_line parse_arguments(const std::vector<std::string>& arguments) {
                                    "as in --config-file=configs/single.conf");
       else if (name == "config-file")
         result.file = value.value_or("");
+      else if (name == "preset")
+        result.preset = value.value_or("");
       else if (name == "reference")
         result.reference = value.value_or("");
       else
@@ -300,6 +327,8 @@ parse_result parse_node_config(const std::vector<std::string>& arguments,
   if (!line.errors.empty())
     return failed(std::move(line.errors));
   reader input;
+  if (line.preset || !variables.preset.empty())
+    input.read_preset(line.preset.value_or(variables.preset));
   const auto& file = line.file.empty() ? variables.file : line.file;
   auto readable = file.empty() || input.read_file(file);
   input.read_variables(variables.settings);

@@ -61,7 +61,7 @@ std::string unknown_variable(const std::string& variable) {
            + "; write COVEYD_KEYSPACES_<NAME>_<SETTING>, as in "
              "COVEYD_KEYSPACES_DEFAULT_POLICY";
   // Without the prefix, which would make all names look alike.
-  text_list names{variable_case("config-file")};
+  text_list names{variable_case("config-file"), variable_case("preset")};
   for (const auto& k : schema())
     names.push_back(variable_case(k.section + "." + k.key));
   auto rest = variable.substr(variable_prefix.size());
@@ -89,6 +89,8 @@ environment_settings read_environment(const std::vector<std::string>& entries) {
       continue;
     if (variable == file_variable)
       result.file = value;
+    else if (variable == "COVEYD_PRESET")
+      result.preset = value;
     else if (auto name = setting_of(variable); !name.empty())
       result.settings.push_back({variable, name, value});
     else

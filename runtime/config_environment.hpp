@@ -18,6 +18,8 @@ struct environment_setting {
 struct environment_settings {
   /// COVEYD_CONFIG_FILE, or empty.
   std::string file;
+  /// COVEYD_PRESET, or empty.
+  std::string preset;
   std::vector<environment_setting> settings;
   /// One line for each COVEYD_ variable that names no setting.
   std::vector<std::string> errors;

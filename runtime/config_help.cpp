@@ -12,6 +12,9 @@ constexpr const char* usage = R"(coveyd: run one node of a covey cluster
 usage: coveyd [--config-file=FILE] [--SECTION.KEY=VALUE ...]
 
   --config-file=FILE     Read settings from FILE, such as configs/single.conf.
+  --preset=redis         Behave as a Redis server: 16 linearizable databases on
+                         port 6379, with values of up to 16 MB. Other settings
+                         override it. Its variable is COVEYD_PRESET.
   --SECTION.KEY=VALUE    Override a setting from the file or the environment.
   --dump-config          Validate and print the effective settings, then exit.
   --verify               Check a stopped node's store for damage, then exit.

@@ -386,7 +386,7 @@ bool node::drain() {
     x.http->stops();
   caf::scoped_actor self{*x.sys};
   auto patience
-    = x.config.limits.drain_timeout * 3 + saving_timeout(x.config.limits);
+    = x.config.limits.drain_timeout * 4 + saving_timeout(x.config.limits);
   self->request(x.supervisor, caf::timespan{patience}, drain_atom::value)
     .receive(
       [&](bool all_clean) {

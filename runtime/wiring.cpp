@@ -438,7 +438,7 @@ supervisor_config wire_node(caf::actor_system& sys,
       = role::authenticator;
   // Before the links, so that their restarts do not disconnect Redis clients.
   if (options.redis_port)
-    add_group("redis-gateway", &node_actors::start_redis_port, role::plain);
+    add_group("redis-gateway", &node_actors::start_redis_port, role::port);
 
   tree.make_link = [actors, node](core::member_index peer) {
     auto link

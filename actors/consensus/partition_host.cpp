@@ -366,6 +366,7 @@ partition_host_actor::behavior_type partition_host_state::start(
   auto& replicas = config_.partitions.replicas;
   replicas.share = {node->worker.index, node->worker.count()};
   replicas.budget = node->cluster.partition_hosts.budget;
+  replicas.changes = node->cluster.partition_hosts.changes;
   config_.partitions.survey = node->cluster.partition_hosts.survey;
   auto& execution = replicas.execution;
   execution.procedures = node->procedures;

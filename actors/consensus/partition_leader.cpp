@@ -33,7 +33,8 @@ partition_leader::partition_leader(const services& host, core::raft::node& raft,
   : host_(host), raft_(raft), id_(id), settings_(host.store.settings(space)),
     work_(std::make_shared<leader_work>(host.execution, space,
                                         raft.group().term,
-                                        raft.group().entries.last_index())) {}
+                                        raft.group().entries.last_index())),
+    changes_(host.changes, host.keyspace_of(id)) {}
 
 partition_leader::~partition_leader() {
   work_->meter().cancel();
@@ -152,6 +153,8 @@ void partition_leader::propose(std::vector<received_batch>& queue,
   auto& results = work_->results;
   const auto& group = raft_.group();
   auto effects = work_->executor()->seal(group.entries.last_index() + 1);
+  changes_.proposed(group.entries.last_index() + 1,
+                    work_->executor()->take_changes());
   // A committed entry also proves that this replica led after the execution.
   uint64_t round = 0;
   if (!effects.empty())
@@ -195,6 +198,7 @@ void partition_leader::execute(std::vector<received_batch>& queue,
   }
   context.era = raft_.group().era();
   context.disk_full = !raft_.as_leader()->may_grow();
+  context.records_changes = changes_.is_wanted();
   context.read_only = settings_.is_read_only;
   context.default_ttl_ms = settings_.default_ttl_s * 1000;
   needs_long_run_ = needs_long_run_ && !queue.empty();
@@ -207,6 +211,7 @@ void partition_leader::release(std::vector<addressed_response>& out) {
   const auto& group = raft_.group();
   if (*phase_ != phase::lent && work_->executor() != nullptr)
     work_->executor()->applied(group.applied);
+  changes_.applied(group.applied);
   auto confirmed = held_.empty() ? 0 : raft_.as_leader()->confirmed_round();
   for (auto i = held_.begin(); i != held_.end();) {
     if (i->index > group.applied || i->round > confirmed) {

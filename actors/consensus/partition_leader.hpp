@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/actors/consensus/change_reporter.hpp"
 #include "covey/actors/consensus/leader_work.hpp"
 #include "covey/actors/consensus/partition_store.hpp"
 
@@ -37,6 +38,9 @@ public:
     std::function<void(core::partition_id, bool was_long)> on_returned;
     /// Tells the partition's replicas that they may stall for this long.
     std::function<void(core::partition_id, uint64_t ms)> announce_stall;
+    std::shared_ptr<change_queue> changes;
+    /// The ID of the partition's keyspace.
+    std::function<uint32_t(core::partition_id)> keyspace_of;
   };
 
   /// `host` and `raft` outlive the leader, which serves.
@@ -105,6 +109,7 @@ private:
   uint64_t expects_long_until_us_ = 0;
   uint64_t announced_us_ = 0;
   std::deque<held_response> held_;
+  change_reporter changes_;
 };
 
 addressed_response response_to(const received_batch& x,

@@ -30,13 +30,19 @@ replica_set::replica_set(storage::engine& engine, job_queue& jobs,
                          core::member_index self, uint64_t seed)
   : options_(options), self_(self), voter_(core::voter_of(view->at(self))),
     random_(seed), store_(engine, options.share, options.rows),
-    services_{store_, jobs, options.execution,
+    services_{store_,
+              jobs,
+              options.execution,
               [this](core::partition_id id, bool was_long) {
                 budget_.long_operations += was_long ? 1 : 0;
                 waiting_.insert(id);
               },
               [this](core::partition_id id, uint64_t ms) {
                 announce_stall(id, ms);
+              },
+              options.changes,
+              [this](core::partition_id id) {
+                return keyspace_of(id)->id;
               }},
     retention_(*options.budget, options.retained_bytes),
     reserve_(options.reserve_bytes / options.share.workers) {
@@ -295,6 +301,7 @@ core::execution_context replica_set::context_for(const core::partition_id& id,
   result.first_slot = core::first_slot_of_partition(ks, id.index);
   result.end_slot = core::first_slot_of_partition(ks, id.index + 1);
   result.limits = options_.limits;
+  result.may_defer = now.is_upgraded;
   result.may_split_strings = options_.splits_strings && now.is_upgraded;
   return result;
 }

@@ -27,6 +27,7 @@ struct replica_set_options {
   size_t long_operations = 2;
   /// The partitions of this host.
   core::host_share share;
+  std::shared_ptr<change_queue> changes = std::make_shared<change_queue>();
   /// The hosts of a node share one, so that the next two limits are per node.
   std::shared_ptr<core::replica_budget> budget
     = std::make_shared<core::replica_budget>();

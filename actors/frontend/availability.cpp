@@ -17,17 +17,17 @@ core::consistency level_or(const keyspace_scope& scope,
            : scope.level;
 }
 
-template <class Iterator>
-bool lacks_majority(const keyspace_host& host, Iterator first, Iterator last) {
+template <class Members, class Iterator>
+bool lacks_majority(const Members& host, Iterator first, Iterator last) {
   auto up = std::count_if(first, last, [&host](core::member_index m) {
     return host.is_up(m);
   });
   return 2 * up <= std::distance(first, last);
 }
 
-uint32_t slots_without_majority(const keyspace_host& host,
+uint32_t slots_without_majority(const reachable_members& host,
                                 const core::placed_keyspace& ks) {
-  core::partition_placement placement{host.view()};
+  core::partition_placement placement{host.view};
   uint32_t result = 0;
   for (uint32_t i = 0; i < ks.partitions; ++i) {
     auto voters = placement.members(ks, i).voters;
@@ -79,23 +79,50 @@ uint32_t acknowledged_replicas(const keyspace_host& host,
   return need ? need->needed() : 1;
 }
 
-uint32_t failed_slots(const keyspace_host& host, const keyspace_scope& scope) {
-  const auto& view = host.view();
+reachable_members reachable_from(const keyspace_host& host) {
+  return {host.view(), host.self(), [&host](core::member_index m) {
+            return host.is_up(m);
+          }};
+}
+
+uint32_t failed_slots(const reachable_members& members,
+                      const keyspace_scope& scope) {
+  const auto& view = members.view;
   const auto* ks = view.find_keyspace(scope.keyspace);
   if (ks == nullptr)
     return core::slot_count;
   if (ks->is_linearizable())
-    return slots_without_majority(host, *ks);
+    return slots_without_majority(members, *ks);
   std::vector<bool> up(view.members());
   for (size_t m = 0; m < up.size(); ++m)
-    up[m] = host.is_up(static_cast<core::member_index>(m));
+    up[m] = members.is_up(static_cast<core::member_index>(m));
   auto at_level = [&](const core::consistency& level) {
     return core::unavailable_slots(view, *ks, level,
-                                   view.at(host.self()).data_centre, up);
+                                   view.at(members.self).data_centre, up);
   };
   if (scope.level.level != core::consistency_level::keyspace_default)
     return at_level(scope.level);
   return std::max(at_level(ks->default_read), at_level(ks->default_write));
+}
+
+bool is_in_minority(const reachable_members& members) {
+  size_t voters = 0;
+  size_t up = 0;
+  for (core::member_index m = 0; m < members.view.members(); ++m)
+    if (core::votes(members.view.at(m))) {
+      ++voters;
+      up += members.is_up(m) ? 1 : 0;
+    }
+  return 2 * up <= voters;
+}
+
+bool is_cut_off(const reachable_members& members, const keyspace_scope& scope) {
+  return is_in_minority(members) && failed_slots(members, scope) > 0;
+}
+
+bool has_leaders(const keyspace_host& host, uint32_t keyspace) {
+  const auto* ks = host.view().find_keyspace(keyspace);
+  return ks != nullptr && ks->is_linearizable();
 }
 
 } // namespace covey

@@ -118,7 +118,7 @@ client_op conditional_write(const keyspace_scope& scope,
 }
 
 client_op leader_request(const keyspace_scope& scope, core::command_mode mode,
-                         atomic_calls x, uint32_t waiter = 0) {
+                         atomic_calls x, uint64_t waiter = 0) {
   COVEY_CHECK(!x.keys.is_scattered());
   core::command_list list{mode,   {}, std::move(x.calls),
                           waiter, 0,  std::move(x.references)};
@@ -357,9 +357,10 @@ void keyspace_client::watch(const std::vector<std::string>& keys,
   for_each_key(std::move(reads));
 }
 
-void keyspace_client::call_blocking(atomic_calls x, answer_to done) const {
+void keyspace_client::call_blocking(atomic_calls x, uint32_t ticket,
+                                    answer_to done) const {
   host_->ask(leader_request(scope_, core::command_mode::blocking, std::move(x),
-                            host_->self()),
+                            uint64_t{ticket} << 32 | host_->self()),
              std::move(done));
 }
 

@@ -132,7 +132,9 @@ public:
 
   // These two need a linearizable keyspace.
   /// One attempt of a call that may block. The response includes its events.
-  void call_blocking(atomic_calls x, answer_to done) const;
+  /// `ticket` increases with the node's waiters. Without a call, this tells the
+  /// leader that the waiter has left.
+  void call_blocking(atomic_calls x, uint32_t ticket, answer_to done) const;
   /// Runs a call without keys on each partition. Replies with the sum of the
   /// replies if they are integers, and otherwise with one of them.
   void call_partitions(const core::argument_list& arguments, bool writes,

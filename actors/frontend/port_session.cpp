@@ -48,6 +48,11 @@ void port_session::kill(std::string_view why) {
   on_output_();
 }
 
+void port_session::drain() {
+  flags_->closing = true;
+  on_output_();
+}
+
 bool port_session::ends() const {
   return flags_->closing && replies_.empty() && replies_.output.size() == 0;
 }

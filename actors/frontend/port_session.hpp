@@ -76,8 +76,11 @@ public:
   std::optional<std::string_view> kill_reason() const {
     return kill_reason_;
   }
-  void close_after_replies() {
-    flags_->closing = true;
+  /// Starts no more commands, and ends those that wait for other clients. The
+  /// connection closes after the last reply.
+  virtual void drain();
+  const reply_queue& replies() const {
+    return replies_;
   }
   /// The connection is closing, and all replies have been sent.
   bool ends() const;

@@ -11,6 +11,8 @@
 
 namespace covey {
 
+class change_queue;
+
 namespace core {
 class replica_budget;
 class settings_survey;
@@ -52,6 +54,7 @@ public:
   voting_permit permit;
   const std::shared_ptr<core::replica_budget> budget;
   const std::shared_ptr<core::settings_survey> survey;
+  const std::shared_ptr<change_queue> changes;
   /// The sequence of the last batch sent to any partition.
   std::atomic<uint64_t> last_batch{0};
 

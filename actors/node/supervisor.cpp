@@ -129,6 +129,12 @@ void supervisor_state::drain_all(child_spec::kind role, caf::timespan timeout,
 
 void supervisor_state::drain() {
   stopping = true;
+  drain_all(child_spec::kind::port, config.drain_timeout, [this](bool) {
+    drain_gateways();
+  });
+}
+
+void supervisor_state::drain_gateways() {
   drain_all(child_spec::kind::gateway, config.drain_timeout, [this](bool all) {
     if (!all)
       node->log->warn(

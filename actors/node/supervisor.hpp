@@ -28,6 +28,8 @@ struct child_spec {
     partitions,
     authenticator,
     gateway,
+    /// Serves the clients of another protocol, through a gateway.
+    port,
     link,
     ticker
   };
@@ -82,6 +84,7 @@ struct supervisor_state {
   void child_down(const caf::down_msg& msg);
   void end_node(wire::ChildEvent&& event, const std::string& why);
   void drain();
+  void drain_gateways();
   void hand_over_partitions();
   void drain_shards();
   /// Drains all children with `role`. `done` learns whether all have succeeded.

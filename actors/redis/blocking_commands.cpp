@@ -37,7 +37,8 @@ void blocking_commands::attempt(const core::wait_queues::attempts& ids) {
   for (auto id : ids) {
     const auto& x = waiters_.at(id);
     keyspace_client{host_, {x.keyspace, {}}}.call_blocking(
-      {x.keys, {x.line}, x.spec->writes}, [this, id](client_answer& a) {
+      {x.keys, {x.line}, x.spec->writes}, static_cast<uint32_t>(id),
+      [this, id](client_answer& a) {
         complete(id, a);
       });
   }
@@ -57,6 +58,8 @@ void blocking_commands::complete(waiter_id id, client_answer& response) {
   auto ignores_error = !x.blocked.keys.empty() && result.is_error()
                        && result.text == core::wrong_kind
                        && x.spec->has(flag::outwaits_type);
+  if (!replies.items.empty() && !result.is_error())
+    x.is_in_line = !blocks.empty() && !blocks.front().queue.empty();
   if (blocks.empty() && !ignores_error)
     return finish(id, std::move(result));
   if (!blocks.empty())
@@ -83,6 +86,10 @@ void blocking_commands::finish(waiter_id id, core::reply x) {
   auto ended = std::move(waiters_.extract(id).mapped());
   deadlines_.erase({ended.deadline_ms, id});
   by_client_.erase(ended.client);
+  if (ended.is_in_line)
+    keyspace_client{host_, {ended.keyspace, {}}}.call_blocking(
+      {ended.keys, {}, false}, static_cast<uint32_t>(id),
+      [](client_answer&) {});
   attempt(queues_.remove(id));
   ended.done(std::move(x));
 }

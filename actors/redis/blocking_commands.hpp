@@ -47,6 +47,8 @@ private:
     core::reply at_deadline = core::reply::null_array();
     /// Of the last attempt; no keys until one has found nothing.
     core::block_request blocked{};
+    /// The leader may be keeping a place for it.
+    bool is_in_line = false;
   };
 
   void attempt(const core::wait_queues::attempts& ids);

@@ -15,6 +15,11 @@ namespace {
 using core::lower;
 using core::reply;
 
+using client_line = std::vector<std::string>;
+
+constexpr const char* client_list_too_large
+  = "ERR the reply is too large: use CLIENT LIST ID";
+
 /// An empty field matches every connection.
 struct client_filter {
   std::set<uint64_t> ids;
@@ -65,12 +70,17 @@ std::string describe_session(redis_host& host, const redis_session& session) {
   auto seconds_since = [now_us = host.now_us()](uint64_t then_us) {
     return to_string((now_us - then_us) / 1'000'000);
   };
+  const auto* tracking = host.pubsub().tracking().find(x.id);
   auto flags = std::string{table.contains(x.id) ? "P" : ""}
                + (state.multi.is_open() ? "x" : "")
-               + (host.blocked().contains(x.id) ? "b" : "");
+               + (host.blocked().contains(x.id) ? "b" : "")
+               + (host.monitor().commands.contains(x.id) ? "O" : "")
+               + (tracking != nullptr ? "t" : "");
   const auto& output = session.unsent();
-  return "id=" + to_string(x.id) + " addr=" + x.address + " laddr= fd=0 name="
-         + x.name + " age=" + seconds_since(state.opened_us)
+  return "id=" + to_string(x.id) + " addr=" + x.address
+         + " laddr=" + host.redis_address(host.self()) + ":"
+         + to_string(host.redis_port(host.self())) + " fd=0 name=" + x.name
+         + " age=" + seconds_since(state.opened_us)
          + " idle=" + seconds_since(state.active_us) + " flags="
          + (flags.empty() ? "N" : flags) + " db=" + to_string(x.database)
          + " sub=" + to_string(table.count_of(x.id, channel_kind::plain))
@@ -85,8 +95,9 @@ std::string describe_session(redis_host& host, const redis_session& session) {
          + " events=r cmd="
          + (state.last_command.empty() ? "NULL"
                                        : std::string{state.last_command})
-         + " user=" + x.rights->user()
-         + " redir=-1 resp=" + to_string(x.protocol) + "\n";
+         + " user=" + x.rights->user() + " redir="
+         + (tracking != nullptr ? to_string(tracking->options.redirect) : "-1")
+         + " resp=" + to_string(x.protocol) + "\n";
 }
 
 /// By client ID. Stops once they are too large for a reply.
@@ -111,7 +122,7 @@ reply join_descriptions(std::vector<descriptions> parts, size_t max_bytes) {
   for (const auto& entry : all) {
     result.text += entry.second;
     if (result.text.size() > max_bytes)
-      return reply::error("ERR the reply is too large: use CLIENT LIST ID");
+      return reply::error(client_list_too_large);
   }
   return result;
 }
@@ -142,16 +153,17 @@ reply parse_list_filter(const std::vector<std::string>& xs,
   return {};
 }
 
-void client_list(redis_call& call) {
+void list_clients(redis_host& host, const client_line& line,
+                  uint64_t /*caller*/, reply_to done) {
   auto filter = std::make_shared<client_filter>();
-  if (auto error = parse_list_filter(call.arguments, *filter); error.is_error())
-    return call.done(std::move(error));
-  call.host.workers().gather<descriptions>(
-    [filter](redis_host& host) {
-      return describe_sessions(host, *filter);
+  if (auto error = parse_list_filter(line, *filter); error.is_error())
+    return done(std::move(error));
+  host.workers().gather<descriptions>(
+    [filter](redis_host& worker) {
+      return describe_sessions(worker, *filter);
     },
-    [done = std::move(call.done), max_bytes = call.host.most_answer_bytes()](
-      std::vector<descriptions> parts) {
+    [done = std::move(done),
+     max_bytes = host.most_answer_bytes()](std::vector<descriptions> parts) {
       done(join_descriptions(std::move(parts), max_bytes));
     });
 }
@@ -183,59 +195,115 @@ int64_t kill_sessions(redis_host& host, const client_filter& filter) {
   auto found = find_sessions(host, filter);
   for (const auto& [id, session] : found)
     if (id == filter.caller)
-      session->close_after_replies();
+      session->drain();
     else
       session->kill();
   return static_cast<int64_t>(found.size());
 }
 
-void client_kill(redis_call& call) {
-  const auto& xs = call.arguments;
+void kill_clients(redis_host& host, const client_line& xs, uint64_t caller,
+                  reply_to done) {
   auto has_filters = xs.size() != 3;
   if (has_filters && xs.size() % 2 != 0)
-    return call.done(reply::error(core::syntax_error));
+    return done(reply::error(core::syntax_error));
   client_filter filter;
-  filter.caller = call.client.id;
+  filter.caller = caller;
   filter.skips_caller = has_filters;
   if (!has_filters)
     filter.address = xs[2];
   for (size_t i = 2; i + 1 < xs.size(); i += 2)
     if (auto error = add_kill_filter(filter, lower(xs[i]), xs[i + 1]);
         error.is_error())
-      return call.done(std::move(error));
-  call.host.workers().sum(
-    [filter](redis_host& host) {
-      return kill_sessions(host, filter);
+      return done(std::move(error));
+  host.workers().sum(
+    [filter](redis_host& worker) {
+      return kill_sessions(worker, filter);
     },
-    [has_filters, done = std::move(call.done)](int64_t count) {
+    [has_filters, done = std::move(done)](int64_t count) {
       done(has_filters  ? reply::integer(count)
            : count == 0 ? reply::error("ERR No such client")
                         : reply::ok());
     });
 }
 
-void client_unblock(redis_call& call) {
-  const auto& xs = call.arguments;
+void unblock_client(redis_host& host, const client_line& xs,
+                    uint64_t /*caller*/, reply_to done) {
   if (xs.size() > 4)
-    return call.done(core::misused_subcommand(xs));
+    return done(core::misused_subcommand(xs));
   auto reason = xs.size() == 4 ? lower(xs[3]) : "timeout";
   if (reason != "timeout" && reason != "error")
-    return call.done(
+    return done(
       reply::error("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR"));
   auto id = core::to_integer(xs[2]);
   if (!id)
-    return call.done(reply::error(core::not_an_integer));
+    return done(reply::error(core::not_an_integer));
   auto why = reason == "error"
                ? reply::error("UNBLOCKED client unblocked via CLIENT UNBLOCK")
                : reply::null_array();
-  call.host.workers().call<reply>(
+  host.workers().call<reply>(
     port_workers::first,
-    [client = static_cast<uint64_t>(*id), why](redis_host& host,
-                                               const reply_to& done) {
-      done(
-        reply::integer(host.blocked().commands.unblock(client, why) ? 1 : 0));
+    [client = static_cast<uint64_t>(*id), why](redis_host& first,
+                                               const reply_to& respond) {
+      respond(
+        reply::integer(first.blocked().commands.unblock(client, why) ? 1 : 0));
     },
-    std::move(call.done));
+    std::move(done));
+}
+
+/// Whether a peer may know what this node's reply to `line` lacks. KILL by type
+/// or user stays on this node, so that operators can empty one node.
+bool concerns_peers(const client_line& line, const reply& own) {
+  auto part = lower(line[1]);
+  if (part == "list")
+    return !own.is_error();
+  if (part == "kill" && line.size() == 3)
+    return own.is_error();
+  auto names_client = part == "unblock";
+  for (size_t i = 2; i < line.size(); i += 2)
+    names_client
+      = names_client || lower(line[i]) == "id" || lower(line[i]) == "addr";
+  return names_client && !own.is_error() && own.number == 0;
+}
+
+/// Ignores errors, with which nodes of earlier releases reply.
+void add_peer_reply(reply& total, reply x, size_t max_bytes) {
+  if (x.what == reply::kind::verbatim && !total.is_error())
+    total.text.append(x.text, std::min<size_t>(4, x.text.size()));
+  else if (x.what == reply::kind::status || x.number > 0)
+    total = std::move(x);
+  if (total.text.size() > max_bytes)
+    total = reply::error(client_list_too_large);
+}
+
+void add_peer_replies(redis_host& first, const client_line& line, reply own,
+                      const reply_to& done) {
+  auto total = std::make_shared<reply>(std::move(own));
+  first.pubsub().surveys().ask_peers(
+    line, {},
+    [total, max_bytes = first.most_answer_bytes()](reply x) {
+      add_peer_reply(*total, std::move(x), max_bytes);
+    },
+    [total, done] {
+      done(std::move(*total));
+    });
+}
+
+template <void (*Run)(redis_host&, const client_line&, uint64_t, reply_to)>
+void across_nodes(redis_call& call) {
+  // A transaction cannot wait for other nodes.
+  auto finish = [&host = call.host, line = call.arguments,
+                 asks_peers = call.connection != nullptr,
+                 done = std::move(call.done)](reply own) {
+    if (!asks_peers || !concerns_peers(line, own))
+      return done(std::move(own));
+    host.workers().call<reply>(
+      port_workers::first,
+      [line, own = std::move(own)](redis_host& first, const reply_to& respond) {
+        add_peer_replies(first, line, own, respond);
+      },
+      done);
+  };
+  Run(call.host, call.arguments, call.client.id, std::move(finish));
 }
 
 reply client_id(redis_call& call) {
@@ -253,27 +321,17 @@ reply client_setname(redis_call& call) {
   return reply::ok();
 }
 
-reply client_tracking(redis_call& call) {
-  return lower(call.arguments[2]) == "off"
-           ? reply::ok()
-           : reply::error("ERR CLIENT TRACKING is not supported: turn off "
-                          "client-side caching");
-}
-
-reply client_getredir(redis_call&) {
-  return reply::integer(-1);
-}
-
 reply ignore_client_option(redis_call&) {
   return reply::ok();
 }
 
 reply client_help(redis_call&) {
   return core::list_subcommands(
-    {"GETNAME", "ID", "INFO", "KILL address",
+    {"CACHING YES|NO", "GETNAME", "GETREDIR", "ID", "INFO", "KILL address",
      "KILL [ID id] [ADDR address] [TYPE type] [USER user] [SKIPME yes|no]",
      "LIST [TYPE type | ID id ...]", "SETNAME name",
-     "UNBLOCK id [TIMEOUT|ERROR]"});
+     "TRACKING ON|OFF [REDIRECT id] [BCAST] [PREFIX prefix ...] [OPTIN|OPTOUT]",
+     "TRACKINGINFO", "UNBLOCK id [TIMEOUT|ERROR]"});
 }
 
 template <reply (*Run)(redis_call&)>
@@ -288,19 +346,21 @@ void client(redis_call& call) {
     void (*run)(redis_call&);
   };
   static const std::map<std::string, subcommand> all{
+    {"caching", {3, 3, at_once<set_caching>}},
     {"getname", {2, 2, at_once<client_getname>}},
-    {"getredir", {2, 2, at_once<client_getredir>}},
+    {"getredir", {2, 2, at_once<tracking_redirect>}},
     {"help", {2, 2, at_once<client_help>}},
     {"id", {2, 2, at_once<client_id>}},
     {"info", {2, 2, at_once<client_info>}},
-    {"kill", {3, SIZE_MAX, client_kill}},
-    {"list", {2, SIZE_MAX, client_list}},
+    {"kill", {3, SIZE_MAX, across_nodes<kill_clients>}},
+    {"list", {2, SIZE_MAX, across_nodes<list_clients>}},
     {"no-evict", {3, 3, at_once<ignore_client_option>}},
     {"no-touch", {3, 3, at_once<ignore_client_option>}},
     {"setinfo", {4, 4, at_once<ignore_client_option>}},
     {"setname", {3, 3, at_once<client_setname>}},
-    {"tracking", {3, SIZE_MAX, at_once<client_tracking>}},
-    {"unblock", {3, SIZE_MAX, client_unblock}}};
+    {"tracking", {3, SIZE_MAX, set_tracking}},
+    {"trackinginfo", {2, 2, at_once<tracking_info>}},
+    {"unblock", {3, SIZE_MAX, across_nodes<unblock_client>}}};
   auto i = all.find(lower(call.arguments[1]));
   auto count = call.arguments.size();
   if (i == all.end())
@@ -321,6 +381,19 @@ reply check_client_name(const std::string& name) {
            ? reply{}
            : reply::error("ERR Client names cannot contain spaces, newlines or "
                           "special characters.");
+}
+
+void run_client_query(redis_host& host, const client_line& line,
+                      reply_to done) {
+  auto part = lower(line[1]);
+  if (part == "list")
+    list_clients(host, line, 0, std::move(done));
+  else if (part == "kill" && line.size() > 2)
+    kill_clients(host, line, 0, std::move(done));
+  else if (part == "unblock" && line.size() > 2)
+    unblock_client(host, line, 0, std::move(done));
+  else
+    done(core::unknown_subcommand(line));
 }
 
 void add_client_command(command_rows& out) {

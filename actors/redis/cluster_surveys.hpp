@@ -1,10 +1,9 @@
-// Runs PUBSUB over all workers and all nodes.
+// Runs PUBSUB and CLIENT over all workers and all nodes.
 
 #pragma once
 
 #include "covey/actors/redis/redis_host.hpp"
 #include "covey/core/pubsub/message_bus.hpp"
-#include "covey/core/pubsub/subscription_survey.hpp"
 
 #include <set>
 
@@ -18,9 +17,15 @@ public:
   cluster_surveys(redis_host& host, core::message_bus& bus)
     : host_(host), bus_(bus) {}
 
-  /// Unless `keyspace` is empty, it covers only the subscriptions made there.
+  /// Runs PUBSUB. Unless `keyspace` is empty, it covers only the subscriptions
+  /// made there.
   void run(const std::vector<std::string>& line, const std::string& keyspace,
            bool asks_peers, reply_to done);
+  /// Passes each peer's reply for `line` to `add`. Calls `done` after the last
+  /// one, or after a second.
+  void ask_peers(const std::vector<std::string>& line,
+                 const std::string& keyspace, reply_to add,
+                 std::function<void()> done);
   void handle_query(peer_id from, const core::bus_record& x);
   void handle_response(peer_id from, const core::bus_record& x);
   /// Whether a peer's query waits for the other workers.
@@ -31,10 +36,10 @@ public:
 
 private:
   struct open_survey {
-    core::subscription_survey survey;
     std::set<peer_id> awaited;
     uint64_t deadline_us = 0;
-    reply_to done;
+    reply_to add;
+    std::function<void()> done;
   };
 
   /// Passes this node's report to `done`.

@@ -2,6 +2,7 @@
 
 #include "covey/actors/frontend/availability.hpp"
 #include "covey/actors/redis/client_command.hpp"
+#include "covey/actors/redis/failover_watch.hpp"
 #include "covey/actors/redis/port_access.hpp"
 #include "covey/actors/redis/port_monitor.hpp"
 #include "covey/actors/redis/pubsub_hub.hpp"
@@ -129,7 +130,17 @@ reply greet(redis_client& client, const hello_options& options) {
      reply::bulk("modules"), reply::array()});
 }
 
+bool serves_no_database(redis_host& host) {
+  for (size_t i = 0; i < host.databases().size(); ++i)
+    if (!must_leave(host, i))
+      return false;
+  return true;
+}
+
 void hello(redis_call& call) {
+  // node-redis looks for other nodes only while its handshakes fail.
+  if (serves_no_database(call.host))
+    return disconnect(call);
   const auto& xs = call.arguments;
   hello_options options{call.client.protocol, call.client.name};
   if (auto error = parse_hello(xs, options); error.is_error())
@@ -196,6 +207,8 @@ void reset(redis_call& call) {
   call.connection->discard_transaction();
   auto& x = call.client;
   call.host.pubsub().subscriptions().remove_client(x.id);
+  call.host.pubsub().tracking().stop(x.id);
+  call.host.monitor().commands.remove(x.id);
   x.protocol = 2;
   x.database = 0;
   x.name.clear();

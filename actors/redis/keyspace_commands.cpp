@@ -4,6 +4,7 @@
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/glob.hpp"
 #include "covey/core/redis/rows/row_commands.hpp"
+#include "covey/core/redis/scan_options.hpp"
 
 #include <algorithm>
 #include <memory>
@@ -118,41 +119,15 @@ void go_on(const std::shared_ptr<walk>& x) {
 }
 
 void scan(redis_call& call) {
-  const auto& xs = call.arguments;
-  auto cursor = core::to_integer(xs[1]);
-  if (!cursor) {
-    call.done(reply::error("ERR invalid cursor"));
-    return;
-  }
-  std::string pattern = "*";
-  int64_t wanted = 10;
-  std::string kind;
-  for (size_t i = 2; i < xs.size(); i += 2) {
-    auto option = core::lower(xs[i]);
-    auto known = option == "match" || option == "count" || option == "type";
-    if (!known || i + 1 == xs.size()) {
-      call.done(reply::error(core::syntax_error));
-      return;
-    }
-    if (option == "match")
-      pattern = xs[i + 1];
-    else if (option == "type")
-      kind = core::lower(xs[i + 1]);
-    else if (auto n = core::to_integer(xs[i + 1]); n && *n > 0) {
-      wanted = *n;
-    } else {
-      call.done(reply::error(n ? core::syntax_error : core::not_an_integer));
-      return;
-    }
-  }
-  if (*cursor < 0 || *cursor >= core::slot_count) {
-    call.done(reply::array({reply::bulk("0"), reply::array()}));
-    return;
-  }
-  auto x = std::make_shared<walk>(call, std::move(pattern));
-  x->page.slot = static_cast<uint16_t>(*cursor);
-  x->kind = std::move(kind);
-  x->wanted = static_cast<size_t>(wanted);
+  core::key_scan_options options;
+  if (auto error = options.parse(call.arguments); error.is_error())
+    return call.done(std::move(error));
+  if (options.cursor < 0 || options.cursor >= core::slot_count)
+    return call.done(reply::array({reply::bulk("0"), reply::array()}));
+  auto x = std::make_shared<walk>(call, std::move(options.pattern));
+  x->page.slot = static_cast<uint16_t>(options.cursor);
+  x->kind = std::move(options.type);
+  x->wanted = options.count;
   x->pages = scanned_pages;
   // The pages double in size if the first has too few keys.
   x->page.max_bytes = static_cast<uint32_t>(
@@ -276,7 +251,8 @@ void flushall(redis_call& call) {
 
 void add_keyspace_commands(command_rows& out) {
   out.insert(out.end(),
-             {{"scan", -2, flag::exclusive | flag::scan, scan},
+             {row{"scan", -2, flag::exclusive | flag::scan, scan}.with(
+                core::on_rows::scan),
               row{"keys", 2, flag::exclusive | flag::scan, keys}.with(
                 core::on_rows::keys),
               row{"dbsize", 1, flag::exclusive | flag::scan, dbsize}.with(

@@ -53,16 +53,6 @@ reply message_for(const core::subscription_table::match& match,
   return result;
 }
 
-core::shared_message_ptr share_message(const reply& message, int protocol,
-                                       core::answer_charge charge) {
-  auto result = std::make_shared<core::shared_message>();
-  core::write_reply(message, protocol, result->bytes);
-  result->bytes.shrink_to_fit();
-  result->charge = std::move(charge);
-  result->charge.resize(result->bytes.size() + sizeof(*result));
-  return result;
-}
-
 bool may_receive(const redis_session& session, std::string_view keyspace) {
   return session.state().client.rights->may().has(core::keyspace_right::read,
                                                   keyspace);
@@ -78,6 +68,15 @@ local_subscribers::local_subscribers(redis_host& host, shared_port_state& node,
 std::string_view local_subscribers::name_of(uint32_t keyspace) const {
   const auto* found = host_.view().find_keyspace(keyspace);
   return found != nullptr ? std::string_view{found->name} : core::all_keyspaces;
+}
+
+core::shared_message_ptr local_subscribers::share(std::string bytes) {
+  auto result = std::make_shared<core::shared_message>();
+  result->bytes = std::move(bytes);
+  result->bytes.shrink_to_fit();
+  result->charge = backlog.charge();
+  result->charge.resize(result->bytes.size() + sizeof(*result));
+  return result;
 }
 
 int64_t local_subscribers::count_receivers(const publication& x) const {
@@ -111,9 +110,12 @@ int64_t local_subscribers::deliver(const publication& x) {
         slow.insert(session);
         continue;
       }
-      if (!message)
-        message = share_message(message_for(match, channel, payload), protocol,
-                                backlog.charge());
+      if (!message) {
+        std::string bytes;
+        core::write_reply(message_for(match, channel, payload), protocol,
+                          bytes);
+        message = share(std::move(bytes));
+      }
       session->deliver(message);
       ++count;
     }

@@ -4,6 +4,7 @@
 
 #include "covey/actors/redis/redis_host.hpp"
 #include "covey/core/flow/budget_share.hpp"
+#include "covey/core/flow/output_queue.hpp"
 #include "covey/core/pubsub/subscription_survey.hpp"
 
 namespace covey::redis {
@@ -25,6 +26,9 @@ public:
   /// Unless `keyspace` is empty, it covers only the subscriptions made there.
   core::reply report(const core::subscription_survey& survey,
                      std::string_view keyspace) const;
+
+  /// Stores encoded output that counts against `backlog`.
+  core::shared_message_ptr share(std::string bytes);
 
   /// Reports the backlog to the other workers, and disconnects the subscribers
   /// that are furthest behind if the node holds too much.

@@ -1,7 +1,8 @@
 #include "covey/actors/redis/lua_api.hpp"
 
 #include "covey/actors/redis/lua_values.hpp"
-#include "covey/actors/redis/redis_commands.hpp"
+#include "covey/actors/redis/port_access.hpp"
+#include "covey/core/redis/script_rights.hpp"
 #include "covey/messages/network/digest.hpp"
 
 #include <array>
@@ -58,14 +59,16 @@ int call_or_raise(lua_State* lua) {
   return client_of(lua).answer.is_error() ? lua_error(lua) : 1;
 }
 
-/// Every user may run every command.
 int acl_check_cmd(lua_State* lua) {
   auto& line = client_of(lua).line;
   if (const auto* error = read_line(lua, line))
     return raise(lua, error);
-  if (redis_commands().find(line.front()) == nullptr)
+  const auto* spec = redis_commands().find(line.front());
+  if (spec == nullptr)
     return raise(lua, "ERR Invalid command passed to redis.acl_check_cmd()");
-  lua_pushboolean(lua, 1);
+  const auto* rule = redis_rules().find(*spec, line);
+  auto need = rule != nullptr ? rule->need : core::command_need::cluster_admin;
+  lua_pushboolean(lua, core::script_meets(client_of(lua).source, need) ? 1 : 0);
   return 1;
 }
 

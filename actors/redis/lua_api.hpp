@@ -20,6 +20,7 @@ using script_command_runner
 struct script_client {
   const script_command_runner* run = nullptr;
   bool reads_only = false;
+  std::string_view source{};
   /// Set by redis.setresp.
   int protocol = 2;
   /// Of the current redis.call. A Lua error would skip the destructors of local

@@ -1,6 +1,8 @@
-// INFO, CONFIG, SLOWLOG and LATENCY.
+// INFO, CONFIG, SLOWLOG, LATENCY and MONITOR.
 
+#include "covey/actors/frontend/availability.hpp"
 #include "covey/actors/redis/blocked_clients.hpp"
+#include "covey/actors/redis/failover_watch.hpp"
 #include "covey/actors/redis/port_monitor.hpp"
 #include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/actors/redis/shared_port_state.hpp"
@@ -20,6 +22,7 @@ using core::lower;
 using core::reply;
 
 constexpr const char* slowlog_threshold = "slowlog-log-slower-than";
+constexpr const char* notification_option = "notify-keyspace-events";
 constexpr const char* slowlog_length = "slowlog-max-len";
 
 std::string keyspace_lines(redis_host& host,
@@ -75,7 +78,8 @@ info_sections(redis_host& host, const worker_figures& total,
                             + info_line("redis_mode", "standalone")
                             + info_line("covey_version", core::build_version));
   result["Clients"]
-    += info_line("blocked_clients", host.blocked().commands.size());
+    += info_line("blocked_clients", host.blocked().commands.size())
+       + info_line("tracking_clients", host.shared().tracking_clients.load());
   result["Memory"] += core::info_bytes("maxmemory", 0)
                       + info_line("maxmemory_policy", "noeviction")
                       + info_line("mem_clients_normal", total.client_bytes)
@@ -88,7 +92,10 @@ info_sections(redis_host& host, const worker_figures& total,
       + info_line("pubsub_channels", channels(core::channel_kind::plain))
       + info_line("pubsub_patterns", channels(core::channel_kind::pattern))
       + info_line("pubsubshard_channels", channels(core::channel_kind::shard)));
-  result["Replication"] = "role:master\r\nconnected_slaves:0\r\n";
+  result["Replication"]
+    = is_cut_off(host, 0)
+        ? "role:slave\r\nmaster_link_status:down\r\nconnected_slaves:0\r\n"
+        : "role:master\r\nconnected_slaves:0\r\n";
   result["Commandstats"] = statistics.by_command();
   result["Errorstats"] = statistics.by_error();
   result["Cluster"]
@@ -159,15 +166,16 @@ void info(redis_host& host, const node_command& command, const reply_to& done) {
 reply config_get(redis_host& host, const std::vector<std::string>& line) {
   const auto& slow = host.monitor().slow_commands;
   auto all = host.settings();
-  all.insert({{"appendonly", "yes"},
-              {"databases", std::to_string(host.databases().size())},
-              {"latency-monitor-threshold", "0"},
-              {"maxmemory", "0"},
-              {"maxmemory-policy", "noeviction"},
-              {"notify-keyspace-events", ""},
-              {"save", ""},
-              {slowlog_threshold, std::to_string(slow.threshold_us)},
-              {slowlog_length, std::to_string(slow.max_length)}});
+  all.insert(
+    {{"appendonly", "yes"},
+     {"databases", std::to_string(host.databases().size())},
+     {"latency-monitor-threshold", "0"},
+     {"maxmemory", "0"},
+     {"maxmemory-policy", "noeviction"},
+     {notification_option, host.pubsub().changes().exchange.flags().text()},
+     {"save", ""},
+     {slowlog_threshold, std::to_string(slow.threshold_us)},
+     {slowlog_length, std::to_string(slow.max_length)}});
   std::vector<reply> found;
   core::bounded_glob glob;
   for (size_t i = 2; i < line.size() && !glob.exhausted(); ++i) {
@@ -223,6 +231,27 @@ void set_slowlog_option(redis_host& host, const std::string& name,
   collect_slow_commands(host, change, change, done);
 }
 
+void set_notifications(redis_host& host, const std::string& text,
+                       const reply_to& done) {
+  auto flags = core::notification_flags::parse(text);
+  if (!flags)
+    return done(reply::error(
+      "ERR CONFIG SET failed (possibly related to argument "
+      "'notify-keyspace-events') - Invalid event class character. Use "
+      "'Ag$lshzxeKEtmdn'."));
+  const auto& names = host.databases();
+  if (flags->is_active()
+      && std::none_of(names.begin(), names.end(), [&](const auto& name) {
+           return has_leaders(host, core::keyspace_id(name));
+         }))
+    return done(reply::error(
+      "ERR keyspace notifications need a keyspace with the policy "
+      "'linearizable': create one, and list it in redis.databases"));
+  host.pubsub().changes().set_flags(*flags, [done] {
+    done(reply::ok());
+  });
+}
+
 void reset_statistics(redis_host& host, const reply_to& done) {
   host.workers().sum(
     [](redis_host& worker) {
@@ -246,10 +275,13 @@ void config(redis_host& host, const node_command& command,
   else if (part == "set"
            && (name == slowlog_threshold || name == slowlog_length))
     set_slowlog_option(host, name, xs[3], done);
+  else if (part == "set" && name == notification_option)
+    set_notifications(host, xs[3], done);
   else
     done(reply::error(
       "ERR only CONFIG GET <pattern>, RESETSTAT and SET of one slowlog option "
-      "are supported: change settings in the node's configuration file"));
+      "or notify-keyspace-events are supported: change settings in the node's "
+      "configuration file"));
 }
 
 reply slowlog_subcommand(core::slow_log& log, const node_command& command) {
@@ -302,6 +334,18 @@ void latency(redis_call& call) {
     call.done(core::unknown_subcommand(xs));
 }
 
+void start_monitor(redis_call& call) {
+  if (call.connection == nullptr)
+    return call.done(
+      reply::error("ERR MONITOR isn't allowed for DENY BLOCKING client"));
+  if (!call.client.rights->may().has(core::keyspace_right::read,
+                                     core::all_keyspaces))
+    return call.done(reply::error(
+      "NOPERM MONITOR also needs the right read on all keyspaces"));
+  call.host.monitor().commands.add(call.client.id);
+  call.done(reply::ok());
+}
+
 } // namespace
 
 void add_monitoring_commands(command_rows& out) {
@@ -309,6 +353,7 @@ void add_monitoring_commands(command_rows& out) {
              {{"info", -1, flag::spans_workers, on_first_worker<info>},
               {"config", -2, flag::spans_workers, on_first_worker<config>},
               {"slowlog", -2, flag::spans_workers, on_first_worker<slowlog>},
+              {"monitor", 1, flag::exclusive, start_monitor},
               {"latency", -2, flag::read, latency}});
 }
 

@@ -199,7 +199,7 @@ reply port_access::finish_login(uint64_t client, const file_check& in_file,
     return login_error(login_outcome::wrong);
   if (assign(session->second->client(), std::move(next)))
     return reply::ok();
-  session->second->close_after_replies();
+  session->second->drain();
   return reply::error(too_many_clients);
 }
 

@@ -1,7 +1,8 @@
-// What one worker of a Redis port records for INFO and SLOWLOG.
+// What one worker of a Redis port records for INFO, SLOWLOG and MONITOR.
 
 #pragma once
 
+#include "covey/actors/redis/command_feed.hpp"
 #include "covey/actors/redis/key_counts.hpp"
 #include "covey/core/base/inline_bytes.hpp"
 #include "covey/core/redis/command_spec.hpp"
@@ -30,13 +31,15 @@ struct command_trace {
 
 class port_monitor {
 public:
-  explicit port_monitor(redis_host& host) : keys(host), host_(host) {}
+  explicit port_monitor(redis_host& host)
+    : commands(host), keys(host), host_(host) {}
 
   void begin(command_trace& trace, const redis_request& request,
              size_t database);
   void end(const command_trace& trace, const redis_client& client,
            const core::reply& result);
 
+  command_feed commands;
   core::port_statistics statistics;
   /// Those that the first worker has not collected yet.
   core::slow_log slow_commands;

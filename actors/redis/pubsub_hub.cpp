@@ -1,6 +1,7 @@
 #include "covey/actors/redis/pubsub_hub.hpp"
 
 #include "covey/actors/redis/blocked_clients.hpp"
+#include "covey/actors/redis/port_monitor.hpp"
 #include "covey/actors/redis/shared_port_state.hpp"
 
 namespace covey::redis {
@@ -19,7 +20,7 @@ constexpr size_t relay_overhead_bytes = 256;
 pubsub_hub::pubsub_hub(redis_host& host, shared_port_state& node,
                        uint32_t worker, std::function<bool()> is_busy)
   : host_(host), subscribers_(host, node, worker), surveys_(host, bus_),
-    broadcasts_([this] {
+    changes_(host, bus_), tracking_(host), broadcasts_([this] {
       return !bus_.is_congested();
     }),
     deliveries_([is_busy = std::move(is_busy)] {
@@ -145,13 +146,15 @@ bool pubsub_hub::resume() {
   has_work |= broadcasts_.resume(host_.slicer());
   has_work |= publish_committed();
   has_work |= read_bus();
+  has_work |= changes_.resume();
+  has_work |= host_.monitor().commands.flush();
   return has_work;
 }
 
 bool pubsub_hub::read_bus() {
   auto may_read = [this] {
     return bus_.has_input() && relayed_bytes_ < max_relayed_bytes
-           && !surveys_.is_responding();
+           && !surveys_.is_responding() && !changes_.is_congested();
   };
   if (!may_read() || std::exchange(is_reading_, true))
     return false;
@@ -178,6 +181,9 @@ void pubsub_hub::handle(peer_id from, const core::bus_record& x) {
       return surveys_.handle_query(from, x);
     case bus_kind::response:
       return surveys_.handle_response(from, x);
+    case bus_kind::change_interest:
+    case bus_kind::key_changes:
+      return changes_.handle(from, x);
   }
 }
 

@@ -1,7 +1,10 @@
-// Routes pub/sub messages and wake notices between workers and over the bus.
+// Routes pub/sub messages, wake notices and changes between workers and over
+// the bus.
 
 #pragma once
 
+#include "covey/actors/redis/change_feed.hpp"
+#include "covey/actors/redis/client_tracking.hpp"
 #include "covey/actors/redis/cluster_surveys.hpp"
 #include "covey/actors/redis/local_subscribers.hpp"
 #include "covey/actors/redis/port_workers.hpp"
@@ -34,9 +37,20 @@ public:
   cluster_surveys& surveys() {
     return surveys_;
   }
+  change_feed& changes() {
+    return changes_;
+  }
+  client_tracking& tracking() {
+    return tracking_;
+  }
 
   /// `done` gets the number of deliveries on this node.
   void publish(publication x, result_to<int64_t> done);
+  /// As `publish`, for the subscribers of this node. Only for the first worker.
+  void publish_here(publication x, result_to<int64_t> done) {
+    distribute(std::make_shared<const publication>(std::move(x)),
+               std::move(done));
+  }
   /// Delivers the wake notices of a committed operation, and publishes its
   /// messages in time slices, after those of earlier operations. Calls `then`
   /// after the last message, or immediately if there is none.
@@ -72,6 +86,8 @@ private:
   local_subscribers subscribers_;
   core::message_bus bus_;
   cluster_surveys surveys_;
+  change_feed changes_;
+  client_tracking tracking_;
   /// Waits for room on the bus. Sessions limit their messages in flight.
   core::gated_queue broadcasts_;
   /// Waits until earlier messages have been written.

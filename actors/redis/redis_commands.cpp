@@ -8,6 +8,7 @@
 #include "covey/core/redis/merge_commands.hpp"
 #include "covey/core/redis/procedures.hpp"
 #include "covey/core/redis/rows/row_commands.hpp"
+#include "covey/core/redis/script_rights.hpp"
 
 #include <algorithm>
 #include <memory>
@@ -116,6 +117,7 @@ const core::command_table& redis_commands() {
     add_dump_commands(all);
     add_keyspace_commands(all);
     add_cluster_commands(all);
+    add_sentinel_commands(all);
     add_script_commands(all);
     add_combining_commands(all);
     return core::command_table{std::move(all)};
@@ -194,6 +196,7 @@ reply prepare_for_leader(const redis_call& call, const core::command_spec& spec,
     return {};
   if (!resolve_script(spec, arguments, call.host.scripts()))
     return reply::error(no_such_script);
+  core::attach_rights(arguments[1], *call.client.rights, call.client.database);
   auto may_flush = call.client.rights->has(core::keyspace_right::admin,
                                            call.client.database);
   arguments.front()
@@ -240,9 +243,11 @@ void update(redis_call call, std::string_view key) {
 }
 
 reply needs_linearizable(const core::command_spec& spec) {
-  return reply::error("ERR the command '" + std::string{spec.name}
-                      + "' needs a keyspace with the policy 'linearizable': "
-                        "create one, and list it in redis.databases");
+  return reply::error(
+    "ERR the command '" + std::string{spec.name}
+    + "' needs a keyspace with the policy 'linearizable': "
+      "start a new node with --preset=redis, or create such a "
+      "keyspace and list it in redis.databases");
 }
 
 keyspace_scope scope_of(const redis_host& host, const redis_client& client) {

@@ -34,6 +34,7 @@ void add_move_commands(command_rows& out);
 void add_dump_commands(command_rows& out);
 void add_keyspace_commands(command_rows& out);
 void add_cluster_commands(command_rows& out);
+void add_sentinel_commands(command_rows& out);
 void add_script_commands(command_rows& out);
 void add_combining_commands(command_rows& out);
 
@@ -120,6 +121,11 @@ void update(redis_call call, std::string_view key);
 core::reply needs_linearizable(const core::command_spec& spec);
 inline constexpr const char* cross_slot_error
   = "CROSSSLOT Keys in request don't hash to the same slot";
+
+/// Nothing is sent for this reply, so its connection must be closing.
+inline core::reply no_reply() {
+  return {core::reply::kind::nil, 2, {}, {}};
+}
 
 core::reply error_of(const client_answer& a);
 /// The reply of a command that has failed with `error` after writing something.

@@ -21,6 +21,7 @@ namespace covey::redis {
 
 class blocked_clients;
 struct command_slots;
+class failover_watch;
 class known_scripts;
 class port_access;
 class port_monitor;
@@ -65,6 +66,9 @@ public:
                              uint64_t duration_us)
     = 0;
 
+  /// Changes of keys were discarded because the port had fallen behind.
+  virtual void count_lost_changes() {}
+
   virtual port_workers& workers() = 0;
   virtual shared_port_state& shared() = 0;
   virtual port_access& access() = 0;
@@ -72,6 +76,7 @@ public:
   virtual pubsub_hub& pubsub() = 0;
   virtual port_monitor& monitor() = 0;
   virtual command_slots& slots() = 0;
+  virtual failover_watch& failover() = 0;
   /// This worker's sessions by client ID, for as long as they exist.
   virtual std::unordered_map<uint64_t, redis_session*>& sessions() = 0;
 

@@ -6,6 +6,7 @@
 #include "covey/actors/redis/port_access.hpp"
 #include "covey/actors/redis/pubsub_commands.hpp"
 #include "covey/actors/redis/pubsub_hub.hpp"
+#include "covey/actors/redis/shared_port_state.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/resp_writer.hpp"
 
@@ -88,6 +89,8 @@ redis_session::redis_session(redis_host& host,
 
 redis_session::~redis_session() {
   host_.pubsub().subscriptions().remove_client(state_->client.id);
+  host_.pubsub().tracking().stop(state_->client.id);
+  host_.monitor().commands.remove(state_->client.id);
   host_.sessions().erase(state_->client.id);
 }
 
@@ -108,7 +111,13 @@ bool redis_session::must_keep_reading() const {
 }
 
 bool redis_session::may_stay_silent() const {
-  return host_.pubsub().subscriptions().contains(state_->client.id);
+  return host_.pubsub().subscriptions().contains(state_->client.id)
+         || host_.monitor().commands.contains(state_->client.id);
+}
+
+void redis_session::drain() {
+  port_session::drain();
+  host_.blocked().unblock(state_->client.id, no_reply());
 }
 
 port_session::input_state redis_session::state_of_input() const {
@@ -222,10 +231,9 @@ void redis_session::start(redis_request& request, command_claim& claim,
   order_.begin(command->number, spec, command->claim);
   command->started = note_start(host_, *state_, spec);
   command->trace.is_queued = command->started.is_queued;
-  run(request, command->trace,
-      [&host = host_, packed = id.pack()](const reply& x) {
-        finish_command(host, ticket::unpack(packed), x);
-      });
+  run(request, *command, [&host = host_, packed = id.pack()](const reply& x) {
+    finish_command(host, ticket::unpack(packed), x);
+  });
 }
 
 void redis_session::finish_command(redis_host& host, const ticket& id,
@@ -265,14 +273,19 @@ std::optional<reply> redis_session::intercept(const redis_request& request) {
   return std::nullopt;
 }
 
-void redis_session::run(redis_request& request, command_trace& trace,
+void redis_session::run(redis_request& request,
+                        command_slots::running_command& command,
                         reply_to done) {
+  auto& trace = command.trace;
   const auto& spec = *request.spec;
   if (auto result = intercept(request)) {
     trace.is_rejected = result->is_error();
     done(std::move(*result));
     return;
   }
+  if (host_.shared().monitors.load(std::memory_order_relaxed) > 0)
+    host_.monitor().commands.record(state_->client, request,
+                                    state_->next_database());
   if (!request.is_valid()
       || (spec.needs_linearizable()
           && !access_of(host_, state_->keyspace, spec, request.arguments))) {
@@ -288,6 +301,8 @@ void redis_session::run(redis_request& request, command_trace& trace,
     return;
   } else {
     host_.access().audit(state_->client, request, state_->client.database);
+    if (auto& tracking = host_.pubsub().tracking(); !tracking.empty())
+      tracking.note_command(*state_, request, command.number);
   }
   run_command(spec, {host_, state_->client, std::move(request.arguments),
                      std::move(done), state_.get()});
@@ -297,8 +312,11 @@ void redis_session::finish(uint64_t number, const reply& x) {
   if (x.is_error())
     ++activity().failed;
   complete(number, [&](std::string& out) {
-    write_reply(x, state_->client.protocol, out);
+    if (x.what != reply::kind::nil || x.number != no_reply().number)
+      write_reply(x, state_->client.protocol, out);
   });
+  if (auto& tracking = host_.pubsub().tracking(); !tracking.empty())
+    tracking.release(state_->client.id);
 }
 
 } // namespace covey::redis

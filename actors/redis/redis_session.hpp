@@ -36,6 +36,11 @@ public:
   /// Ends a blocking command, so that it takes no element that would be lost.
   void client_left() override;
   bool may_stay_silent() const override;
+  void drain() override;
+  /// Whether the replies of all commands before that number are in the output.
+  bool has_answered(uint64_t end) const {
+    return replies().first() >= end;
+  }
 
 private:
   redis_session(redis_host& host, std::shared_ptr<connection_state> state,
@@ -61,7 +66,8 @@ private:
              reply_queue& replies);
   /// The reply to a command that this connection cannot run as usual.
   std::optional<core::reply> intercept(const redis_request& request);
-  void run(redis_request& request, command_trace& trace, reply_to done);
+  void run(redis_request& request, command_slots::running_command& command,
+           reply_to done);
   /// Counts the command, even if its session has ended, and sends its reply.
   static void finish_command(redis_host& host, const ticket& id,
                              const core::reply& x);

@@ -36,6 +36,10 @@ struct shared_port_state {
   const std::shared_ptr<core::node_budget> unsent_messages;
   /// By worker.
   std::vector<std::atomic<bool>> has_subscribers;
+  /// Connections in MONITOR, and connections with CLIENT TRACKING.
+  std::atomic<uint32_t> monitors{0};
+  std::atomic<uint32_t> tracking_clients{0};
+  std::atomic<size_t> monitor_transit_bytes{0};
   /// Increases whenever `scripts` may have lost an entry.
   std::atomic<uint64_t> scripts_version{0};
   alignas(64) guarded<core::script_cache> scripts;

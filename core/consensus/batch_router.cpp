@@ -92,10 +92,14 @@ void batch_router::finish(route& r, lane& l, const shared_bytes& results) {
   size_t count = 0;
   for (; count < l.requests.size() && in.ok() && in.remaining() > 0; ++count) {
     auto result = read_result(in, results);
-    if (!has_completed(l.requests[count]))
-      add_to_batch(completions_,
-                   {l.requests[count].ticket, routed_completion::kind::done,
-                    false, std::move(result)});
+    auto& x = l.requests[count];
+    if (has_completed(x))
+      continue;
+    if (result.status == operation_status::deferred)
+      r.queues[queue_of(x)].push_back(std::move(x));
+    else
+      add_to_batch(completions_, {x.ticket, routed_completion::kind::done,
+                                  false, std::move(result)});
   }
   requeue(r, l, count);
 }

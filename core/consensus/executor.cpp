@@ -38,6 +38,22 @@ operation_result without_reply(operation_result x) {
   return x;
 }
 
+waiter_order::waiter waiter_of(const command_list& x) {
+  return {static_cast<uint32_t>(x.waiter),
+          static_cast<uint32_t>(x.waiter >> 32)};
+}
+
+void join_lines(database& db, const command_list& x) {
+  const auto& request = db.events().blocks.front();
+  std::vector<waiter_order::line_id> lines;
+  for (const auto& key : request.keys) {
+    db.notes().awaited.add(key, waiter_of(x).member);
+    lines.push_back(waiter_order::line_of(key, request.queue));
+  }
+  if (!request.queue.empty() && db.context().may_defer)
+    db.notes().waiters.join(waiter_of(x), std::move(lines));
+}
+
 /// Moves the events of a successful operation of `x` to `out`. Returns the size
 /// of its messages.
 size_t take_events(database& db, const command_list& x, operation_events& out) {
@@ -45,11 +61,12 @@ size_t take_events(database& db, const command_list& x, operation_events& out) {
   auto& awaited = db.notes().awaited;
   // An attempt that finds nothing wakes no one, or two would wake each other.
   if (x.mode == command_mode::blocking && !events.blocks.empty()) {
-    for (const auto& key : events.blocks.front().keys)
-      awaited.add(key, x.waiter);
+    join_lines(db, x);
     out.blocks = std::move(events.blocks);
     return 0;
   }
+  if (x.mode == command_mode::blocking)
+    db.notes().waiters.leave(waiter_of(x));
   for (const auto& change : events.wakes)
     for (auto member : awaited.take(change.key))
       out.wakes.push_back({member, change.key});
@@ -85,6 +102,15 @@ void executor::limit_result(database& db, size_t bytes) const {
       && !is_planted(options_.planted,
                      raft::planted_bug::keep_effects_at_limit))
     db.fail(operation_status::too_large, result_too_large(limits));
+}
+
+void executor::defer_if_overtaking(database& db, const command_list& x) const {
+  auto& notes = db.notes();
+  for (auto [line, remaining] : notes.takes)
+    if (db.context().may_defer
+        && !notes.waiters.admits(waiter_of(x), line, remaining, now_ms()))
+      db.fail(operation_status::deferred, {});
+  notes.takes.clear();
 }
 
 /// `run` returns the encoded result. `on_success` is called after all limits
@@ -174,6 +200,7 @@ std::string executor::run_atomic(database& db, command_list& x) const {
     call(db, x, i, replies);
     count_reply();
   }
+  defer_if_overtaking(db, x);
   return encode_array(count, replies);
 }
 
@@ -200,6 +227,7 @@ operation_result executor::run_pipeline(command_list& x,
       [&](database& db) {
         call(db, x, count, replies);
         limit_result(db, replies.size() - start);
+        defer_if_overtaking(db, x);
         return std::string{};
       },
       [&](database& db) {
@@ -208,9 +236,11 @@ operation_result executor::run_pipeline(command_list& x,
     if (result.status == operation_status::ok)
       continue;
     replies.resize(start);
-    if (result.status == operation_status::postponed && count == 0)
+    auto runs_later = result.status == operation_status::postponed
+                      || result.status == operation_status::deferred;
+    if (runs_later && count == 0)
       return result;
-    if (result.status == operation_status::postponed)
+    if (runs_later)
       break;
     append_encoded(error_reply(result.status, result.bytes), replies);
   }
@@ -357,7 +387,8 @@ bool executor::run_item(const batch& x, const batch_item& item,
       && !result.version)
     return true;
   // A refusal is not stored, so that a retry can succeed once there is space.
-  if (is_remembered && result.status != operation_status::disk_full)
+  if (is_remembered && result.status != operation_status::disk_full
+      && result.status != operation_status::deferred)
     retries_.remember_request(item.request, results.substr(first));
   return true;
 }

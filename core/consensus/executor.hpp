@@ -58,6 +58,10 @@ public:
   }
   /// The effects of entry `index`; empty if nothing has changed.
   std::string seal(uint64_t index);
+  /// The recorded changes of keys since the last call.
+  std::vector<std::string> take_changes() {
+    return rows_.kept_changes().take_encoded();
+  }
   void applied(uint64_t index) {
     rows_.applied(index);
   }
@@ -74,6 +78,8 @@ private:
   operation_result run_atomically(execution_context& context, Run run);
   /// Fails the operation if a result of this size is too large.
   void limit_result(database& db, size_t bytes) const;
+  /// Fails the operation if it has taken what a blocked client must get.
+  void defer_if_overtaking(database& db, const command_list& x) const;
   /// Returns false if the operation was postponed.
   bool run_item(const batch& x, const batch_item& item,
                 execution_context& context, std::string& results);

@@ -68,6 +68,8 @@ void leader_rows::keep(database& db) {
     return;
   if (!pins_.empty())
     preserve_for_pins(db);
+  for (auto& x : notes_.changes.items())
+    kept_changes_.add(std::move(x));
   totals_ = db.totals();
   totals_changed_ = true;
   while (!changes.empty()) {

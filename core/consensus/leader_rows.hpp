@@ -28,6 +28,9 @@ public:
     f(db);
     if (db.status() == operation_status::ok)
       keep(db);
+    notes_.takes.clear();
+    if (context.records_changes)
+      notes_.changes = {};
   }
   /// For bookkeeping rows, which no limit applies to.
   row_reader& reader() {
@@ -48,6 +51,10 @@ public:
   }
   const snapshot_pins& pins() const {
     return pins_;
+  }
+  /// The recorded changes of the operations that were kept.
+  change_list& kept_changes() {
+    return kept_changes_;
   }
   /// Of the changes since the last entry.
   size_t open_bytes() const {
@@ -76,6 +83,7 @@ private:
   bool damaged_ = false;
   leader_notes notes_;
   snapshot_pins pins_;
+  change_list kept_changes_;
   std::deque<std::string> new_garbage_;
   std::vector<row> open_;
   size_t open_bytes_ = 0;

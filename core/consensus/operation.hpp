@@ -27,7 +27,8 @@ enum class command_mode : uint8_t {
   atomic = 1,
   /// No commands. The result is an array with a token for each watched key.
   watch = 2,
-  /// As `atomic`, for one command that may block.
+  /// As `atomic`, for one command that may block. Without a command, it reports
+  /// that the waiter has left.
   blocking = 3,
   /// No commands. Does not wait for other operations, and kills the long script
   /// that is running. The result is an array with 1 if there was one, else 0.
@@ -42,8 +43,9 @@ struct command_list {
   command_mode mode = command_mode::pipeline;
   std::vector<watched_key> watched;
   std::vector<std::vector<std::string>> commands;
-  /// For `blocking`: the member to wake.
-  uint32_t waiter = 0;
+  /// For `blocking`: the member to wake, and the waiter's ticket in the upper
+  /// 32 bits, which release 0.3 ignores.
+  uint64_t waiter = 0;
   /// Not 0: replaces the keyspace's default TTL. Unused in a `pipeline`.
   uint64_t default_ttl_ms = 0;
   /// Empty, or one for each command: 0, or 1 plus the index of an earlier

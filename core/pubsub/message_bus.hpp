@@ -20,6 +20,8 @@ enum class bus_kind : uint8_t {
   wake = 3,
   query = 4,
   response = 5,
+  change_interest = 6,
+  key_changes = 7,
 };
 
 struct bus_record {

@@ -80,6 +80,16 @@ client_rights::refusal(const command_rule* rule,
          + "' command: " + *missing;
 }
 
+uint32_t client_rights::met_needs(size_t database) const {
+  const std::vector<std::string> within_database(3);
+  uint32_t result = 0;
+  for (uint32_t i = 0; i <= static_cast<uint32_t>(command_need::cluster_admin);
+       ++i)
+    if (!lacks(static_cast<command_need>(i), within_database, database))
+      result |= 1U << i;
+  return result;
+}
+
 std::optional<std::string>
 client_rights::lacks(command_need need, const std::vector<std::string>& line,
                      size_t database) const {

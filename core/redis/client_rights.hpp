@@ -62,6 +62,9 @@ public:
                                      const std::vector<std::string>& line,
                                      size_t database) const;
 
+  /// Has bit N set if the connection meets the `command_need` N in `database`.
+  uint32_t met_needs(size_t database) const;
+
 private:
   /// These say what is missing, or return nothing.
   std::optional<std::string> lacks(command_need need,

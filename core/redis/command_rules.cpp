@@ -21,17 +21,19 @@ std::vector<command_rule> listed_rules() {
       result.push_back({command, x, name});
   };
   commands(need::nothing, {"auth", "hello", "quit", "reset"});
-  commands(need::login, {"asking",       "command",   "covey.consistency",
-                         "discard",      "echo",      "exec",
-                         "host:",        "info",      "multi",
-                         "ping",         "post",      "punsubscribe",
-                         "readonly",     "readwrite", "select",
-                         "sunsubscribe", "time",      "unsubscribe",
-                         "unwatch",      "wait"});
+  commands(need::login, {"asking",   "command",     "covey.consistency",
+                         "discard",  "echo",        "exec",
+                         "host:",    "info",        "multi",
+                         "ping",     "post",        "punsubscribe",
+                         "readonly", "readwrite",   "role",
+                         "select",   "sentinel",    "sunsubscribe",
+                         "time",     "unsubscribe", "unwatch",
+                         "wait"});
   subcommands(need::login, "acl", {"help", "whoami"});
   subcommands(need::login, "client",
-              {"getname", "getredir", "help", "id", "info", "no-evict",
-               "no-touch", "setinfo", "setname", "tracking"});
+              {"caching", "getname", "getredir", "help", "id", "info",
+               "no-evict", "no-touch", "setinfo", "setname", "tracking",
+               "trackinginfo"});
   subcommands(need::login, "cluster",
               {"info", "keyslot", "myid", "nodes", "shards", "slots"});
   subcommands(need::login, "command",
@@ -51,6 +53,7 @@ std::vector<command_rule> listed_rules() {
   subcommands(need::monitor, "client", {"list"});
   subcommands(need::monitor, "latency", {"help", "history", "latest"});
   subcommands(need::monitor, "slowlog", {"get", "help", "len"});
+  commands(need::cluster_admin, {"monitor"});
   subcommands(need::cluster_admin, "client", {"kill", "unblock"});
   subcommands(need::cluster_admin, "config", {"resetstat", "set"});
   subcommands(need::cluster_admin, "latency", {"reset"});

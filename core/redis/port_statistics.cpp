@@ -36,7 +36,7 @@ std::string info_bytes(std::string_view name, uint64_t bytes) {
 
 void port_statistics::count_error(std::string_view text) {
   constexpr size_t max_code_bytes = 32;
-  auto end = text.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ");
+  auto end = text.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_");
   count_code(std::string{text.substr(0, std::min(end, max_code_bytes))}, 1);
 }
 

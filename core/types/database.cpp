@@ -13,6 +13,19 @@ void obey(work_meter::verdict x, database& db) {
     db.fail(operation_status::too_large, db.context().meter->explain(x));
 }
 
+void note_take(database& db, std::string_view key, std::string_view queue,
+               uint64_t remaining) {
+  auto& notes = db.notes();
+  if (notes.waiters.empty())
+    return;
+  auto line = waiter_order::line_of(key, queue);
+  // Blocked clients have no claim to what the same operation has added.
+  auto head = row_key::head(db.totals().generation,
+                            slot_of(key, db.context().hash_tags), key);
+  if (notes.waiters.length(line) > 0 && db.changes().changes().count(head) == 0)
+    notes.takes.push_back({line, remaining});
+}
+
 database::database(row_reader& rows, const partition_totals& totals,
                    const execution_context& context, leader_notes& notes)
   : layer_(rows), totals_(totals), context_(context), notes_(notes),
@@ -110,7 +123,10 @@ void database::publish(published_message x) {
     events_.messages.push_back(std::move(x));
 }
 
-void database::note_change(std::string_view key) {
+void database::note_change(std::string_view key, key_change::action what,
+                           value_kind kind) {
+  if (context_.records_changes)
+    notes_.changes.add({what, kind, std::string{key}});
   auto& wakes = events_.wakes;
   if (notes_.awaited.contains(key)
       && (wakes.empty() || wakes.back().key != key))
@@ -217,7 +233,9 @@ void database::store(std::string_view key, key_head& head,
   if (head.has_pieces() && !value.empty())
     string_pieces{*this, head}.assign(std::exchange(value, {}));
   head.version = next_version();
-  note_change(key);
+  note_change(key,
+              old ? key_change::action::updated : key_change::action::created,
+              head.kind);
   change_row(head_key(key), [&](std::optional<std::string>& row) {
     encode(head, value, row ? *row : row.emplace());
   });
@@ -230,7 +248,10 @@ void database::remove(std::string_view key, const key_head& old,
   next.collection = keeps_elements ? old.collection : 0;
   unlink(key, old, next);
   --totals_.keys;
-  note_change(key);
+  note_change(key,
+              is_expiring_ ? key_change::action::expired
+                           : key_change::action::removed,
+              old.kind);
   notes_.watches.deleted(key, next_version().counter);
   put_row(head_key(key), {});
   is_expiring_ = false;
@@ -243,6 +264,8 @@ void database::clear() {
   totals_.keys = 0;
   next_version();
   notes_.watches.flushed();
+  if (context_.records_changes)
+    notes_.changes.add({});
 }
 
 key_head database::new_collection(value_kind kind) {

@@ -5,10 +5,12 @@
 #include "covey/core/ring/slot.hpp"
 #include "covey/core/types/absent_watches.hpp"
 #include "covey/core/types/awaited_keys.hpp"
+#include "covey/core/types/key_change.hpp"
 #include "covey/core/types/operation_events.hpp"
 #include "covey/core/types/row_format.hpp"
 #include "covey/core/types/row_layer.hpp"
 #include "covey/core/types/value_state.hpp"
+#include "covey/core/types/waiter_order.hpp"
 #include "covey/core/types/work_meter.hpp"
 
 namespace covey::core {
@@ -26,6 +28,8 @@ enum class operation_status : uint8_t {
   read_only = 6,
   /// The operation must run again where it may take long. Never sent or stored.
   postponed = 7,
+  /// It would overtake a blocked client. The router sends it again.
+  deferred = 8,
 };
 
 /// The text of `storage_failed`.
@@ -68,6 +72,10 @@ struct execution_context {
   uint32_t end_slot = slot_count;
   /// Every member can read strings that are stored in pieces.
   bool may_split_strings = false;
+  /// Every member understands `operation_status::deferred`.
+  bool may_defer = false;
+  /// Changes of keys are added to `leader_notes::changes`.
+  bool records_changes = false;
   operation_limits limits;
   /// Null: the time is not limited.
   work_meter* meter = nullptr;
@@ -78,6 +86,12 @@ struct execution_context {
   }
 };
 
+/// An operation has taken elements for which blocked clients wait.
+struct contested_take {
+  waiter_order::line_id line = 0;
+  uint64_t remaining = 0;
+};
+
 /// What a leader keeps in memory between operations. A discarded operation may
 /// leave it too cautious, but never wrong.
 struct leader_notes {
@@ -86,6 +100,10 @@ struct leader_notes {
   bool has_garbage = true;
   absent_watches watches;
   awaited_keys awaited;
+  waiter_order waiters;
+  /// These two belong to the current operation.
+  std::vector<contested_take> takes;
+  change_list changes;
   /// For the key of a row that is being read.
   std::string key_buffer;
 };
@@ -196,7 +214,8 @@ private:
              const std::optional<key_head>& old);
   write_version next_version();
   void unlink(std::string_view key, const key_head& old, const key_head& next);
-  void note_change(std::string_view key);
+  void note_change(std::string_view key, key_change::action what,
+                   value_kind kind);
 
   row_layer layer_;
   partition_totals totals_;
@@ -212,6 +231,11 @@ private:
   operation_status status_ = operation_status::ok;
   std::string error_;
 };
+
+/// A command calls this when it takes elements from `key` for which clients in
+/// `queue` compete. `remaining` elements are left.
+void note_take(database& db, std::string_view key, std::string_view queue,
+               uint64_t remaining);
 
 /// Fails the operation unless the verdict of its meter is `proceed`.
 void obey(work_meter::verdict x, database& db);

@@ -1,5 +1,6 @@
 #include "covey/runtime/http/operator_port.hpp"
 
+#include "covey/actors/frontend/availability.hpp"
 #include "covey/messages/client_rules.hpp"
 #include "covey/runtime/http/metrics.hpp"
 #include "covey/runtime/http/status_json.hpp"
@@ -14,7 +15,8 @@ namespace covey::runtime {
 namespace {
 
 constexpr const char* unknown_path
-  = "not found; try /, /metrics, /health/live or /health/ready";
+  = "not found; try /, /metrics, /health/live, /health/ready or "
+    "/health/serving";
 constexpr const char* no_status
   = "the node's status is unavailable; retry later";
 
@@ -32,6 +34,8 @@ operator_port::open(const node_config& settings, worker_latencies latencies,
                     std::shared_ptr<loop_monitor> loop, std::string& error) {
   std::unique_ptr<operator_port> result{
     new operator_port{std::move(latencies), std::move(loop)}};
+  if (!settings.redis.databases.empty())
+    result->first_database_ = settings.redis.databases.front();
   const auto& at = settings.http;
   http_server_config config;
   if (at.tls) {
@@ -96,6 +100,24 @@ std::string operator_port::why_not_ready() {
   return {};
 }
 
+std::string operator_port::why_not_serving(const std::string& keyspace) {
+  auto why = why_not_ready();
+  if (!why.empty())
+    return why;
+  auto context = node();
+  auto view = context->newest_view();
+  if (!keyspace.empty() && view->find_keyspace(keyspace) == nullptr)
+    return "the keyspace does not exist";
+  reachable_members members{*view, context->self, [&](core::member_index m) {
+                              return m == context->self
+                                     || context->cluster.peers[m].up;
+                            }};
+  auto id = core::keyspace_id(keyspace.empty() ? first_database_ : keyspace);
+  return is_cut_off(members, {id, {}})
+           ? "the node reaches too few members to serve the keyspace"
+           : "";
+}
+
 void operator_port::sample() {
   // Keeps probing, so that infrequent health checks see a blocked loop too.
   loop_->is_blocked(steady_ms());
@@ -124,12 +146,19 @@ void operator_port::answer(const http_request& request,
 
 void operator_port::answer_health(const std::string& path,
                                   const http_server::reply& reply) {
-  if (path != "/health/live" && path != "/health/ready") {
+  const std::string serving = "/health/serving/";
+  auto asks_serving = (path + '/').rfind(serving, 0) == 0;
+  if (path != "/health/live" && path != "/health/ready" && !asks_serving) {
     say(reply, 404, unknown_path);
   } else if (loop_->is_blocked(steady_ms())) {
     say(reply, 503, "the event loop is blocked");
   } else if (path == "/health/live") {
     say(reply, 200, "the node is running");
+  } else if (asks_serving) {
+    auto why
+      = why_not_serving(path.substr(std::min(serving.size(), path.size())));
+    say(reply, why.empty() ? 200 : 503,
+        why.empty() ? "the node is serving" : why);
   } else {
     auto why = why_not_ready();
     say(reply, why.empty() ? 200 : 503,

@@ -48,6 +48,8 @@ private:
   node_context_ptr node();
   void answer(const http_request& request, const http_server::reply& reply);
   void answer_health(const std::string& path, const http_server::reply& reply);
+  /// Why the node cannot serve the keyspace; empty if it can.
+  std::string why_not_serving(const std::string& keyspace);
   void log_in(const http_request& request, const http_server::reply& reply);
   /// Responds if access control is off, or the client has the role monitor.
   void answer_user(const std::string& path, const core::credentials& who,
@@ -73,6 +75,8 @@ private:
   node_context_ptr node_;
   std::string why_waiting_ = "the node is starting";
   bool stopping_ = false;
+  /// For /health/serving without a keyspace.
+  std::string first_database_;
   /// Of the server's thread.
   history minutes_;
   /// Ends first.

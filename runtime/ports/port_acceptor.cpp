@@ -8,9 +8,11 @@
 
 namespace covey::runtime {
 
-port_acceptor::port_acceptor(worker_actors brokers, size_t max_clients)
+port_acceptor::port_acceptor(worker_actors brokers, size_t max_clients,
+                             uint16_t member)
   : brokers_(std::move(brokers)), max_clients_(max_clients),
-    balance_(static_cast<uint32_t>(brokers_.by_worker.size())) {}
+    balance_(static_cast<uint32_t>(brokers_.by_worker.size())),
+    last_id_(uint64_t{member} << 40) {}
 
 void port_acceptor::accept(int socket) {
   auto chosen = balance_.assign();

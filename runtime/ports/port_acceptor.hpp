@@ -29,7 +29,8 @@ struct accepted_client {
 /// that listens.
 class port_acceptor {
 public:
-  port_acceptor(worker_actors brokers, size_t max_clients);
+  /// Client IDs of different members differ, and fit into 53 bits.
+  port_acceptor(worker_actors brokers, size_t max_clients, uint16_t member);
 
   /// Takes over `socket`.
   void accept(int socket);
@@ -40,7 +41,7 @@ private:
   connection_balance balance_;
   std::shared_ptr<std::atomic<size_t>> clients_
     = std::make_shared<std::atomic<size_t>>(0);
-  uint64_t last_id_ = 0;
+  uint64_t last_id_;
 };
 
 } // namespace covey::runtime

@@ -22,6 +22,8 @@ constexpr uint64_t sweep_period_ms = 1'000;
 constexpr size_t max_read_bytes = 32 << 10;
 /// The node answers by the deadline; this limit covers lost responses.
 constexpr uint64_t longest_answer_ms = 60'000;
+/// A stopping node waits this long for clients to take their replies.
+constexpr uint64_t max_last_reply_ms = 2'000;
 constexpr size_t min_worker_handshakes = 32;
 
 caf::io::network::default_multiplexer& socket_loop(event_loop& loop) {
@@ -85,6 +87,13 @@ caf::message_handler port_broker::handlers() {
       fan_out_.next_slice();
       flush();
     },
+    [this](drain_atom) {
+      drained_ = self_.make_response_promise();
+      draining_since_ms_ = now_ms();
+      connections_.drain();
+      flush();
+      check_drained();
+    },
     [this](resend_atom) {
       is_retry_scheduled_ = false;
       flush();
@@ -112,10 +121,11 @@ network::middleman_config port_broker::connection_settings() {
 
 void port_broker::listen(const worker_actors& brokers) {
   auto settings = connection_settings();
-  settings.hand_off = [to = std::make_shared<port_acceptor>(
-                         brokers, config_.max_clients)](int socket) {
-    to->accept(socket);
-  };
+  settings.hand_off
+    = [to = std::make_shared<port_acceptor>(brokers, config_.max_clients,
+                                            worker_.node->self)](int socket) {
+        to->accept(socket);
+      };
   if (auto doorman = network::make_shared_doorman(socket_loop(loop_),
                                                   config_.socket, settings))
     self_.add_doorman(std::move(doorman));
@@ -125,6 +135,8 @@ void port_broker::listen(const worker_actors& brokers) {
 }
 
 void port_broker::welcome(accepted_client accepted) {
+  if (draining_since_ms_ != 0)
+    return;
   auto socket = factory_->adopt(accepted.socket->release());
   if (!socket)
     return;
@@ -190,7 +202,18 @@ void port_broker::send_requests() {
              client_ops{me, std::move(ops)});
 }
 
+void port_broker::check_drained() {
+  if (!drained_.pending())
+    return;
+  connections_.close_drained();
+  if (!connections_.has_running_commands()
+      && (connections_.size() == 0
+          || now_ms() >= draining_since_ms_ + max_last_reply_ms))
+    drained_.deliver(true);
+}
+
 bool port_broker::sweep() {
+  check_drained();
   auto now = now_ms();
   if (now < next_sweep_ms_)
     return false;

@@ -11,6 +11,7 @@
 #include "covey/runtime/ports/port_connections.hpp"
 
 #include <caf/message_handler.hpp>
+#include <caf/response_promise.hpp>
 
 #include <optional>
 
@@ -39,7 +40,8 @@ public:
   caf::message_handler handlers();
   /// Accepts the clients of all `brokers`. Only one worker calls it.
   void listen(const worker_actors& brokers);
-  /// Applies the timeouts if a second has passed, and returns whether it has.
+  /// Call it on every tick. Applies the timeouts if a second has passed, and
+  /// returns whether it has.
   bool sweep();
   /// Sends what sessions have for their clients, and requests to the gateway.
   /// Each handler of the protocol that may run commands must end with it.
@@ -72,6 +74,7 @@ private:
   void receive(const caf::io::new_data_msg& x);
   void take_answers(std::vector<client_answer> answers, size_t first);
   void send_requests();
+  void check_drained();
 
   caf::io::broker& self_;
   event_loop& loop_;
@@ -85,6 +88,9 @@ private:
   port_connections connections_;
   request_board board_;
   uint64_t next_sweep_ms_ = 0;
+  /// Not 0: the node has been stopping since then.
+  uint64_t draining_since_ms_ = 0;
+  caf::response_promise drained_;
   bool is_flush_scheduled_ = false;
   bool is_retry_scheduled_ = false;
 };

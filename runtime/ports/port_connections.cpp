@@ -3,6 +3,8 @@
 #include "covey/core/base/spare_batches.hpp"
 
 #include <algorithm>
+#include <linux/sockios.h>
+#include <sys/ioctl.h>
 
 namespace covey::runtime {
 
@@ -10,6 +12,12 @@ namespace {
 
 /// A connection buffers two such chunks outside the memory budget.
 constexpr size_t max_write_bytes = 128 << 10;
+
+/// Closing a socket that has unread input discards such bytes.
+bool has_unacknowledged_bytes(port_connections::handle x) {
+  int bytes = 0;
+  return ::ioctl(static_cast<int>(x.id()), SIOCOUTQ, &bytes) == 0 && bytes > 0;
+}
 
 } // namespace
 
@@ -118,7 +126,7 @@ void port_connections::send(handle x, connection& to) {
   if (auto& buffer = self_.wr_buf(x);
       buffer.empty() && buffer.capacity() > core::byte_queue::kept_bytes)
     std::vector<char>{}.swap(buffer);
-  if (to.session->ends())
+  if (to.session->ends() && !is_draining_)
     return disconnect(x);
   set_halted(x, to, to.session->is_full());
   send_messages(x, to);
@@ -183,6 +191,32 @@ void port_connections::disconnect(handle x) {
   connections_.at(x).session->abandon();
   connections_.erase(x);
   self_.close(x);
+}
+
+void port_connections::drain() {
+  is_draining_ = true;
+  std::vector<std::shared_ptr<port_session>> all;
+  all.reserve(connections_.size());
+  for (const auto& [x, c] : connections_)
+    all.push_back(c.session);
+  for (const auto& session : all)
+    session->drain();
+}
+
+void port_connections::close_drained() {
+  for (auto i = connections_.begin(); i != connections_.end();) {
+    auto x = i->first;
+    const auto& c = (i++)->second;
+    if (c.session->ends() && !c.congested && !has_unacknowledged_bytes(x))
+      disconnect(x);
+  }
+}
+
+bool port_connections::has_running_commands() const {
+  return std::any_of(connections_.begin(), connections_.end(),
+                     [](const auto& x) {
+                       return !x.second.session->replies().empty();
+                     });
 }
 
 void port_connections::sweep() {

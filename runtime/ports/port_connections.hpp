@@ -48,6 +48,11 @@ public:
   bool has_output() const {
     return !dirty_.empty();
   }
+  /// Drains all sessions, because the node is stopping.
+  void drain();
+  /// Closes the drained connections whose replies have arrived.
+  void close_drained();
+  bool has_running_commands() const;
   /// Applies the timeouts. Call it about once a second.
   void sweep();
 
@@ -92,6 +97,7 @@ private:
   std::unordered_map<handle, connection> connections_;
   std::vector<handle> dirty_;
   std::vector<admitted_client> leaving_;
+  bool is_draining_ = false;
 };
 
 } // namespace covey::runtime

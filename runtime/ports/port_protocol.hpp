@@ -36,7 +36,7 @@ struct port_config {
 };
 
 struct new_client {
-  /// Unique within the node's port.
+  /// Unique within the cluster's ports of this protocol.
   uint64_t id = 0;
   std::string address;
   /// The port has `max_clients` connections already. Further ones are for users

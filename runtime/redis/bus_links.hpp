@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/actors/node/node_context.hpp"
-#include "covey/core/pubsub/message_bus.hpp"
+#include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/messages/handles.hpp"
 
 #include <map>
@@ -12,8 +12,8 @@ namespace covey::runtime {
 
 class bus_links {
 public:
-  bus_links(core::message_bus& bus, node_context_ptr node)
-    : bus_(bus), node_(std::move(node)) {}
+  bus_links(redis::pubsub_hub& hub, node_context_ptr node)
+    : bus_(hub.bus()), changes_(hub.changes()), node_(std::move(node)) {}
 
   void up(core::member_index peer, gossip_link_actor link);
   void down(core::member_index peer);
@@ -23,6 +23,7 @@ public:
 
 private:
   core::message_bus& bus_;
+  redis::change_feed& changes_;
   node_context_ptr node_;
   std::map<core::member_index, gossip_link_actor> links_;
 };

@@ -7,6 +7,9 @@ namespace covey::runtime {
 
 namespace {
 
+/// The leaders of this node have reported changes.
+using changes_atom = caf::atom_constant<caf::atom("changes")>;
+
 constexpr auto login_timeout = std::chrono::seconds{30};
 constexpr auto emptying_patience = std::chrono::seconds{10};
 
@@ -41,7 +44,15 @@ caf::behavior redis_gateway_state::start(
   pubsub_.emplace(*this, shared(), worker.index, [this] {
     return !broker_->has_fan_out_time();
   });
-  links_.emplace(pubsub_->bus(), with.node);
+  links_.emplace(*pubsub_, with.node);
+  if (is_first_worker(node())) {
+    const auto& changes = node().cluster.partition_hosts.changes;
+    changes->set_reader([address = actor->address()] {
+      if (auto reader = caf::actor_cast<caf::actor>(address))
+        caf::anon_send(reader, changes_atom::value);
+    });
+    pubsub_->changes().attach(changes, settings->notifications);
+  }
   start_access(settings);
   return broker_->handlers().or_else(handlers());
 }
@@ -62,6 +73,10 @@ caf::message_handler redis_gateway_state::handlers() {
       reload_users();
       broker_->flush();
     },
+    [this](changes_atom) {
+      refresh();
+      broker_->flush();
+    },
     [this](gossip_frame& frame) {
       refresh();
       pubsub_->bus().receive(frame.peer, std::move(frame.message));
@@ -69,6 +84,7 @@ caf::message_handler redis_gateway_state::handlers() {
     },
     [this](peer_up_atom, uint16_t peer, gossip_link_actor& link) {
       links_->up(peer, std::move(link));
+      broker_->flush();
     },
     [this](peer_down_atom, uint16_t peer) {
       links_->down(peer);
@@ -188,6 +204,9 @@ void redis_gateway_state::tick() {
   blocked_.commands.tick();
   pubsub_->surveys().tick();
   monitor_.keys.tick();
+  failover().tick();
+  if (is_first_worker(node()))
+    pubsub_->changes().tick();
   if (!broker_->sweep())
     return;
   links_->drop_removed(view());

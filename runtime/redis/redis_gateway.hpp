@@ -102,7 +102,7 @@ private:
   redis_worker with_;
   std::optional<worker_mail> mail_;
   std::optional<redis::port_access> access_;
-  // A session's destructor uses these two, so they must outlive `broker_`.
+  // A session's destructor uses these, so they must outlive `broker_`.
   std::unordered_map<uint64_t, redis::redis_session*> sessions_;
   std::optional<redis::pubsub_hub> pubsub_;
   std::optional<bus_links> links_;

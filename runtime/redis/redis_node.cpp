@@ -2,6 +2,8 @@
 
 #include "covey/runtime/redis/process_figures.hpp"
 
+#include <algorithm>
+
 namespace covey::runtime {
 
 void redis_node::attach(std::shared_ptr<redis_gateway_config> settings,
@@ -10,6 +12,11 @@ void redis_node::attach(std::shared_ptr<redis_gateway_config> settings,
   node_ = std::move(worker);
   view_ = node_->newest_view();
   random_.seed(std::random_device{}());
+  failover_.closes_connections = config_->close_when_cut_off;
+  auto& names = failover_.master_names = config_->sentinel_names;
+  if (const auto& cluster = view_->epoch().cluster;
+      std::find(names.begin(), names.end(), cluster) == names.end())
+    names.push_back(cluster);
 }
 
 void redis_node::count_command(size_t database, client_verb verb, errc outcome,

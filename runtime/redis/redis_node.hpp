@@ -4,8 +4,9 @@
 
 #include "covey/actors/node/node_context.hpp"
 #include "covey/actors/node/ttl_clock.hpp"
-#include "covey/actors/redis/redis_host.hpp"
+#include "covey/actors/redis/failover_watch.hpp"
 #include "covey/actors/requests/request_latencies.hpp"
+#include "covey/core/redis/keyspace_events.hpp"
 #include "covey/core/redis/resp_parser.hpp"
 #include "covey/runtime/node_clocks.hpp"
 #include "covey/runtime/ports/port_protocol.hpp"
@@ -21,6 +22,9 @@ struct redis_gateway_config : port_config {
   core::resp_parser::limits limits;
   std::vector<std::string> databases;
   bool cluster = true;
+  bool close_when_cut_off = true;
+  std::vector<std::string> sentinel_names;
+  core::notification_flags notifications;
   redis_users users;
   /// By worker.
   worker_latencies latencies;
@@ -35,6 +39,12 @@ public:
                      uint64_t duration_us) override;
   void count_shared_writes(size_t count) override {
     node_->worker.counters.puts += count;
+  }
+  void count_lost_changes() override {
+    ++node_->worker.counters.bus_messages_dropped;
+  }
+  redis::failover_watch& failover() override {
+    return failover_;
   }
   const core::cluster_view& view() const override {
     return *view_;
@@ -93,6 +103,7 @@ private:
   node_context_ptr node_;
   view_ptr view_;
   std::mt19937_64 random_;
+  redis::failover_watch failover_{*this};
 };
 
 } // namespace covey::runtime

@@ -12,7 +12,12 @@ std::shared_ptr<redis_gateway_config> open_redis_port(const node_config& config,
                                                       storage::failure& error) {
   const auto& at = config.redis;
   auto out = std::make_shared<redis_gateway_config>();
-  if (!at.users_file.empty())
+  auto notifications
+    = core::notification_flags::parse(at.notify_keyspace_events);
+  if (!notifications)
+    error.text = "redis.notify-keyspace-events has an unknown letter; use "
+                 "those of Ag$lshzxeKEtmdn";
+  else if (!at.users_file.empty())
     error = out->users.read(at.users_file);
   if (!error.text.empty())
     return nullptr;
@@ -33,6 +38,9 @@ std::shared_ptr<redis_gateway_config> open_redis_port(const node_config& config,
   out->limits.argument_bytes = config.limits.value_bytes;
   out->databases = at.databases;
   out->cluster = at.cluster;
+  out->close_when_cut_off = at.close_when_cut_off;
+  out->sentinel_names = at.sentinel_names;
+  out->notifications = *notifications;
   return out;
 }
 

@@ -84,7 +84,7 @@ CAF_TEST(input that cannot start yet outlives the buffer that it came in) {
 
 CAF_TEST(a closing session starts nothing and ends after its last reply) {
   session->feed("a");
-  session->close_after_replies();
+  session->drain();
   session->feed("b");
   session->answer(0);
   CAF_CHECK(!session->ends());

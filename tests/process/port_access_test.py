@@ -141,6 +141,10 @@ class PortAccessTest(RedisCase):
         with self.assertRaisesRegex(redis.ResponseError, "read-only"):
             app.execute_command("EVAL_RO", "return redis.call('publish', 'news', 'x')", 0)
         self.assertEqual(app.get("k"), b"v")
+        check = "return {redis.acl_check_cmd('get', 'k'), redis.acl_check_cmd('set', 'k', 'v')}"
+        viewer = self.client("n1", "viewer", CACHE)
+        self.assertEqual(app.execute_command("EVAL_RO", check, 0), [1, 1])
+        self.assertEqual(viewer.execute_command("EVAL_RO", check, 0), [1, None])
 
     def check_http(self) -> None:
         self.assertEqual(self.http_status("/health/ready"), 200)

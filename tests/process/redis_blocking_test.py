@@ -40,6 +40,34 @@ class BlockingTest(BlockingCase):
         self.assertEqual([x.read()[1] for x in waiters], [b"a", b"b", b"c"])
         self.assertEqual(self.client("n3").lrange("fifo", 0, -1), ["d"])
 
+    def test_waiters_of_all_nodes_are_served_in_order_of_arrival(self) -> None:
+        nodes = ["n3", "n1", "n2", "n2", "n1", "n3"]
+        client = self.client("n2")
+        client.xgroup_create("events", "g", mkstream=True)
+        for wait, push in [
+            ("BLPOP line 0", "RPUSH line {}"),
+            ("BZPOPMIN ranks 0", "ZADD ranks {0} {0}"),
+            ("XREADGROUP GROUP g c COUNT 1 BLOCK 0 STREAMS events >", "XADD events * n {}"),
+        ]:
+            waiters = [self.block(node, wait) for node in nodes]
+            for i, waiter in enumerate(waiters):
+                client.execute_command(*push.format(100 + i).split())
+                self.assertIn(f"b'{100 + i}'", str(waiter.read()))
+
+    def test_a_later_pop_does_not_overtake_a_waiter(self) -> None:
+        client = self.client("n2")
+        for pop in ["LPOP", "first"], ["EVAL", "return redis.call('lpop', 'first')", 0]:
+            waiter = self.block("n3", "BLPOP first 0")
+            pipeline = client.pipeline(transaction=False).rpush("first", "job")
+            self.assertEqual(pipeline.execute_command(*pop).execute(), [1, None])
+            self.assertEqual(waiter.read(), [b"first", b"job"])
+
+    def test_a_transaction_takes_back_its_own_element(self) -> None:
+        waiter, client = self.block("n3", "BLPOP own 0"), self.client()
+        self.assertEqual(client.pipeline().rpush("own", "a").lpop("own").execute(), [1, "a"])
+        client.rpush("own", "b")
+        self.assertEqual(waiter.read(), [b"own", b"b"])
+
     def test_a_timeout_holds_back_the_rest_of_the_pipeline(self) -> None:
         pipeline = self.client().pipeline(transaction=False)
         pipeline.blpop("late", 0.2).rpush("late", "x").blpop("late", 0)
@@ -123,6 +151,20 @@ class FailoverTest(BlockingCase):
         self.cluster[leader].freeze()
         self.addCleanup(self.cluster[leader].thaw)
         self.client(far).rpush("queue", "job")
+        self.assertEqual(waiter.read(), [b"queue", b"job"])
+
+
+class LostWaiterTest(BlockingCase):
+    def test_the_waiters_of_a_dead_node_take_nothing(self) -> None:
+        def reported() -> Any:
+            return self.partitions("default")[0]["leader"]
+
+        leader = wait_until(reported, WAIT_SECONDS, "the status names a leader")
+        lost, other = (x for x in self.ports if x != leader)
+        self.block(lost, "BLPOP queue 0")
+        waiter = self.block(other, "BLPOP queue 0")
+        self.cluster[lost].kill()
+        self.client(other).rpush("queue", "job")
         self.assertEqual(waiter.read(), [b"queue", b"job"])
 
 

@@ -49,7 +49,8 @@ class RedisCompareTest(DifferentialCase):
             {name.decode() for name in self.connect(port).run(["COMMAND", "LIST"])}
             for port in (ports["n1"], self.start_server())
         )
-        sent = {"quit"}  # It ends each comparison.
+        # QUIT ends each comparison. Other tests check the commands that describe the server.
+        sent = {"quit", "monitor", "role"}
         for generator in generators():
             lines = draw_lines(generator.command, Author(2), COMMANDS // 2)
             sent |= {words[0].lower() for group in lines for words in group}

@@ -27,9 +27,10 @@ const std::vector<command_group> groups{
   {"stranger guest reader writer owner dba monitor admin",
    "auth hello quit reset"},
   {"guest reader writer owner dba monitor admin",
-   "acl|help acl|whoami asking client|getname client|getredir "
+   "acl|help acl|whoami asking client|caching client|getname client|getredir "
    "client|help client|id client|info client|no-evict client|no-touch "
-   "client|setinfo client|setname client|tracking cluster|info "
+   "client|setinfo client|setname client|tracking "
+   "client|trackinginfo role sentinel cluster|info "
    "cluster|keyslot cluster|myid cluster|nodes cluster|shards "
    "cluster|slots command command|count command|docs command|getkeys "
    "command|help command|info command|list config|get covey.consistency "
@@ -69,7 +70,7 @@ const std::vector<command_group> groups{
   {"monitor admin", "client|list latency|help latency|history latency|latest "
                     "slowlog|get slowlog|help slowlog|len"},
   {"admin", "client|kill client|unblock config|resetstat config|set "
-            "latency|reset script|flush script|kill slowlog|reset"}};
+            "latency|reset monitor script|flush script|kill slowlog|reset"}};
 
 std::set<std::string> words_of(const std::string& text) {
   std::istringstream in{text};

@@ -4,6 +4,7 @@
 
 #include "covey/actors/redis/blocked_clients.hpp"
 #include "covey/actors/redis/command_slots.hpp"
+#include "covey/actors/redis/failover_watch.hpp"
 #include "covey/actors/redis/known_scripts.hpp"
 #include "covey/actors/redis/port_access.hpp"
 #include "covey/actors/redis/pubsub_hub.hpp"
@@ -124,6 +125,9 @@ public:
   }
   redis::pubsub_hub& pubsub() override {
     return pubsub_;
+  }
+  redis::failover_watch& failover() override {
+    return failover_;
   }
   redis::port_monitor& monitor() override {
     return monitor_;
@@ -284,6 +288,7 @@ private:
                               return is_fan_out_busy;
                             }};
   redis::port_monitor monitor_{*this};
+  redis::failover_watch failover_{*this};
   core::client_memory memory_{shared_->client_buffers, 16 << 20};
   uint64_t slicer_clock_us_ = 0;
   core::time_slicer slicer_{[this] {

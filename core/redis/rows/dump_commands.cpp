@@ -100,6 +100,10 @@ reply parse_restored_value(const on_rows::command_line& line,
   auto value = rdb::decode_payload(line[3], operation_limits{}.rows_written);
   out.packed = std::move(value.packed_value);
   switch (value.status) {
+    case rdb::payload_status::has_field_expiry:
+      return reply::error(
+        "ERR the hash has expiring fields, which covey lacks; "
+        "load it from an RDB file with 'covey import'");
     case rdb::payload_status::ok:
       return {};
     case rdb::payload_status::wrong_version_or_checksum:

@@ -4,8 +4,10 @@
 
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/glob.hpp"
+#include "covey/core/redis/keyspace_events.hpp"
 #include "covey/core/redis/object_command.hpp"
 #include "covey/core/redis/rows/string_part_commands.hpp"
+#include "covey/core/redis/scan_options.hpp"
 #include "covey/core/types/row_collection.hpp"
 #include "covey/core/types/string_pieces.hpp"
 
@@ -91,12 +93,8 @@ reply move_key(database& db, const command_line& line, bool replaces) {
   return replaces ? reply::ok() : reply::integer(1);
 }
 
-} // namespace
-
-reply run(const command_spec& spec, database& db, const command_line& line) {
-  if (!spec.accepts_count(line.size()))
-    return wrong_arity(spec.name);
-  db.reads() = {};
+reply run_valid(const command_spec& spec, database& db,
+                const command_line& line) {
   if (spec.on_rows != nullptr)
     return spec.on_rows(db, line);
   if (spec.name == "set" && line.size() == 3) {
@@ -115,6 +113,20 @@ reply run(const command_spec& spec, database& db, const command_line& line) {
   return spec.of && *spec.of != value_kind::string
            ? run_on_collection(spec, db, line)
            : run_on_value(spec, db, line);
+}
+
+} // namespace
+
+reply run(const command_spec& spec, database& db, const command_line& line) {
+  if (!spec.accepts_count(line.size()))
+    return wrong_arity(spec.name);
+  db.reads() = {};
+  auto& changes = db.notes().changes.items();
+  auto first = changes.size();
+  auto result = run_valid(spec, db, line);
+  if (changes.size() > first && !spec.has(command_flag::script))
+    label_changes(changes, first, spec, line, result);
+  return result;
 }
 
 void append_result(const command_spec& spec, database& db,
@@ -232,6 +244,42 @@ reply flushdb(database& db, const command_line& line) {
     return reply::error(syntax_error);
   db.clear();
   return reply::ok();
+}
+
+reply scan(database& db, const command_line& line) {
+  key_scan_options options;
+  if (auto error = options.parse(line); error.is_error())
+    return error;
+  if (options.cursor < 0 || options.cursor >= slot_count)
+    return reply::array({reply::bulk("0"), reply::array()});
+  std::vector<std::string> names;
+  auto generation = db.totals().generation;
+  auto slot = static_cast<uint32_t>(options.cursor);
+  uint32_t next = 0;
+  // A cursor is a slot, so a page cannot end within one.
+  db.scan_rows(row_key::head(generation, slot, {}),
+               row_key::head(generation, slot_count, {}),
+               [&](std::string_view row, std::string_view) {
+                 byte_reader in{row.substr(row_key::kind_prefix_bytes)};
+                 auto previous = std::exchange(slot, in.u16());
+                 if (slot != previous && names.size() >= options.count)
+                   next = slot;
+                 else
+                   names.emplace_back(in.raw(in.remaining()));
+                 return next == 0;
+               });
+  bounded_glob glob;
+  std::vector<reply> found;
+  std::string_view value;
+  for (auto& key : names)
+    if (auto head = glob.matches(options.pattern, key) ? db.find(key, value)
+                                                       : std::nullopt;
+        head && (options.type.empty() || options.type == to_string(head->kind)))
+      found.push_back(reply::bulk(std::move(key)));
+  if (glob.exhausted())
+    return reply::error(bounded_glob::too_complex);
+  return reply::array(
+    {reply::bulk(std::to_string(next)), reply::array(std::move(found))});
 }
 
 reply keys(database& db, const command_line& line) {

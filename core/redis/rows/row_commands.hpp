@@ -33,6 +33,7 @@ reply copy(database& db, const command_line& line);
 reply object(database& db, const command_line& line);
 reply dbsize(database& db, const command_line& line);
 reply flushdb(database& db, const command_line& line);
+reply scan(database& db, const command_line& line);
 reply keys(database& db, const command_line& line);
 
 /// SINTER, SUNION and SDIFF.

@@ -45,8 +45,10 @@ reply pop_some(database& db, const std::string& key, side from,
                 + std::to_string(max_popped_bytes >> 20)
                 + " MB and was not applied; use a smaller count");
   }
-  if (count > 0)
-    list.save(key, head);
+  if (count == 0)
+    return result;
+  note_take(db, key, wait_queue, list.size());
+  list.save(key, head);
   return result;
 }
 
@@ -121,6 +123,7 @@ reply move_element(database& db, const command_line& line, side from, side to) {
     return reply::error(wrong_kind);
   row_list list{db, source};
   auto element = list.pop(from);
+  note_take(db, line[1], wait_queue, list.size());
   if (line[1] == line[2]) {
     list.push(to, element);
   } else {

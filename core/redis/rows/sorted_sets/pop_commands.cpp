@@ -10,13 +10,17 @@ namespace covey::core::sorted_sets {
 
 namespace {
 
+constexpr const char* sorted_set_queue = "zset";
+
 /// Returns pairs of member and score, or an error.
 reply pop(database& db, std::string_view key, bool lowest, uint64_t count) {
-  return with_set(db, key, [lowest, count](sorted_set& set) {
+  return with_set(db, key, [&db, key, lowest, count](sorted_set& set) {
     auto n = std::min(count, set.size());
     auto first = lowest ? 0 : set.size() - n;
     auto elements = set.read({first, first + n});
     set.erase({first, first + n});
+    if (n > 0)
+      note_take(db, key, sorted_set_queue, set.size());
     if (!lowest)
       std::reverse(elements.begin(), elements.end());
     return to_reply(std::move(elements), true);
@@ -67,7 +71,7 @@ reply pop_or_block(database& db, on_rows::multi_pop what,
     return error;
   auto result = pop_first(db, what);
   if (result.what == reply::kind::nil)
-    db.block({std::move(what.keys), timeout_ms, "zset"});
+    db.block({std::move(what.keys), timeout_ms, sorted_set_queue});
   return result;
 }
 

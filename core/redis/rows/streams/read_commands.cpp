@@ -170,6 +170,23 @@ reply read_after(stream_key& key, entry_id position,
   return ids.empty() ? reply{} : read_entries(*key, ids, options);
 }
 
+/// The name of a group may be empty, but that of its queue must not be.
+std::string group_queue(const read_options& options) {
+  return std::string{"group "}.append(*options.group);
+}
+
+void note_group_take(stream_key& key, entry_id last,
+                     const read_options& options) {
+  auto& db = key->db();
+  if (db.notes().waiters.empty())
+    return;
+  auto queue = group_queue(options);
+  if (auto waiting
+      = db.notes().waiters.length(waiter_order::line_of(key.name(), queue)))
+    note_take(db, key.name(), queue,
+              key->ids_in(ids_after(last), waiting).size());
+}
+
 /// Nil if there are no entries.
 reply deliver_new(stream_key& key, consumer_group& group,
                   const read_options& options) {
@@ -178,6 +195,8 @@ reply deliver_new(stream_key& key, consumer_group& group,
   if (ids.empty())
     return {};
   auto result = read_entries(*key, ids, options);
+  if (!ids.empty())
+    note_group_take(key, ids.back(), options);
   auto now_ms = key->db().context().now_ms;
   auto consumer = group.see_consumer(options.consumer, now_ms);
   for (auto id : ids) {
@@ -225,9 +244,8 @@ void wait_for_entries(database& db, const command_line& line,
                       const std::vector<entry_id>& positions) {
   block_request request{{}, *options.timeout_ms, {}, line};
   request.retry[0] = options.group ? blocked_xreadgroup : blocked_xread;
-  // The name of a group may be empty, but that of its queue must not be.
   if (options.group)
-    request.queue = std::string{"group "}.append(*options.group);
+    request.queue = group_queue(options);
   for (size_t i = 0; i < options.key_count; ++i) {
     request.keys.push_back(line[options.first_key + i]);
     request.retry[options.first_key + options.key_count + i]

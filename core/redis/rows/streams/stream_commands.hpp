@@ -19,6 +19,9 @@ public:
   stream_key(const stream_key&) = delete;
   stream_key& operator=(const stream_key&) = delete;
 
+  std::string_view name() const {
+    return name_;
+  }
   bool has_wrong_type() const {
     return old_ && !stream_;
   }

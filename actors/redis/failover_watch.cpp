@@ -1,0 +1,105 @@
+#include "covey/actors/redis/failover_watch.hpp"
+
+#include "covey/actors/frontend/availability.hpp"
+#include "covey/actors/redis/pubsub_hub.hpp"
+#include "covey/actors/redis/redis_session.hpp"
+#include "covey/actors/redis/shared_port_state.hpp"
+#include "covey/actors/redis/slot_map.hpp"
+
+#include <algorithm>
+
+namespace covey::redis {
+
+namespace {
+
+constexpr uint64_t failover_check_us = 100'000;
+constexpr uint64_t first_majority_us = 10'000'000;
+constexpr uint64_t reconnection_us = 500'000;
+/// Lets health checks and operators ask a node that is cut off.
+constexpr uint64_t min_connection_us = 1'000'000;
+
+} // namespace
+
+bool is_cut_off(redis_host& host, size_t database) {
+  return host.failover().is_in_minority()
+         && is_cut_off(reachable_from(host),
+                       keyspace_of(host, database).scope());
+}
+
+bool must_leave(redis_host& host, size_t database) {
+  return host.failover().closes_connections
+         && has_leaders(host, core::keyspace_id(host.databases()[database]))
+         && is_cut_off(host, database);
+}
+
+void disconnect(redis_call& call) {
+  if (call.connection == nullptr)
+    return call.done(core::reply::error(
+      "CLUSTERDOWN this node cannot reach a majority; use another node"));
+  call.connection->closing = true;
+  call.done(no_reply());
+}
+
+void failover_watch::tick() {
+  auto now_us = host_.now_us();
+  if (now_us < next_check_us_)
+    return;
+  auto was_paused = now_us > next_check_us_ + reconnection_us;
+  next_check_us_ = now_us + failover_check_us;
+  if (!trusted_until_us_)
+    trusted_until_us_ = now_us + first_majority_us;
+  else if (!covey::is_in_minority(reachable_from(host_))
+           || (was_paused && !is_in_minority_))
+    trusted_until_us_ = now_us + reconnection_us;
+  is_in_minority_ = now_us > *trusted_until_us_;
+  if (is_in_minority_)
+    close_connections();
+  else if (host_.workers().index() == port_workers::first)
+    announce_master();
+}
+
+void failover_watch::close_connections() {
+  std::vector<std::optional<bool>> leaves(host_.databases().size());
+  std::vector<std::shared_ptr<port_session>> closed;
+  auto now_us = host_.now_us();
+  for (const auto& [id, session] : host_.sessions()) {
+    const auto& state = session->state();
+    auto& verdict = leaves[state.client.database];
+    if (!verdict)
+      verdict = must_leave(host_, state.client.database);
+    if (*verdict && !state.closing
+        && now_us >= state.opened_us + min_connection_us)
+      closed.push_back(session->shared_from_this());
+  }
+  for (const auto& session : closed)
+    session->drain();
+}
+
+void failover_watch::announce_master() {
+  const auto& listens = host_.shared().has_subscribers;
+  if (std::find(listens.begin(), listens.end(), true) == listens.end())
+    return master_.clear();
+  auto m = sentinel_master(host_);
+  auto old = std::exchange(master_, host_.redis_address(m) + ' '
+                                      + std::to_string(host_.redis_port(m)));
+  if (old.empty() || old == master_)
+    return;
+  auto publish = [this](const char* channel,
+                        std::initializer_list<std::string_view> words) {
+    std::string text;
+    for (auto word : words)
+      text.append(text.empty() ? "" : " ").append(word);
+    host_.pubsub().publish_here(
+      {core::keyspace_id(host_.databases().front()), {channel, text}},
+      [](int64_t) {});
+  };
+  auto old_name = old;
+  old_name[old.rfind(' ')] = ':';
+  for (const auto& name : master_names) {
+    publish("+switch-master", {name, old, master_});
+    // node-redis does not listen for the notice above.
+    publish("+slave", {"slave", old_name, old, "@", name, master_});
+  }
+}
+
+} // namespace covey::redis

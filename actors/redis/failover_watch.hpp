@@ -1,0 +1,49 @@
+// Sends clients to other nodes when this one is cut off, or the master changes
+// (docs/how-to/failover.md).
+
+#pragma once
+
+#include "covey/actors/redis/redis_commands.hpp"
+
+namespace covey::redis {
+
+/// Each worker has one.
+class failover_watch {
+public:
+  explicit failover_watch(redis_host& host) : host_(host) {}
+
+  void tick();
+  /// The node has reached no majority for more than a moment.
+  bool is_in_minority() const {
+    return is_in_minority_;
+  }
+
+  /// redis.close-when-cut-off.
+  bool closes_connections = true;
+  /// The names under which sentinels list and announce the master.
+  std::vector<std::string> master_names;
+
+private:
+  void close_connections();
+  void announce_master();
+
+  redis_host& host_;
+  /// A start or a pause of this node looks like a partition until this time.
+  std::optional<uint64_t> trusted_until_us_;
+  uint64_t next_check_us_ = 0;
+  bool is_in_minority_ = false;
+  /// The address and port of the master, if any client has subscriptions.
+  std::string master_;
+};
+
+/// Whether this node cannot serve the database, and other nodes may.
+bool is_cut_off(redis_host& host, size_t database);
+
+/// Whether clients of the database are disconnected because it is cut off.
+bool must_leave(redis_host& host, size_t database);
+
+/// Closes the connection of `call` without a reply. Unlike an error, that makes
+/// every client library try its next address.
+void disconnect(redis_call& call);
+
+} // namespace covey::redis

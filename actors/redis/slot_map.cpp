@@ -1,0 +1,161 @@
+#include "covey/actors/redis/slot_map.hpp"
+
+#include "covey/actors/frontend/availability.hpp"
+#include "covey/core/changes/partition_placement.hpp"
+
+#include <algorithm>
+
+namespace covey::redis {
+
+namespace {
+
+using core::member_index;
+
+constexpr size_t runs_a_member = 8;
+
+/// As few runs as can be, since clients ask for them again and again: any home
+/// will do. Of those that a run could name it is the one with the fewest slots.
+/// With `local`, only replicas in this node's data centre are named.
+std::vector<slot_run> runs_of(const redis_host& host,
+                              const core::placed_keyspace& ks, bool local) {
+  const auto& data_centre = host.view().at(host.self()).data_centre;
+  std::vector<slot_run> result;
+  std::vector<uint32_t> slots(host.view().members());
+  std::vector<member_index> common;
+  auto homes_at = [&](uint32_t slot) {
+    auto list = ks.at(static_cast<uint16_t>(slot));
+    std::vector<member_index> homes;
+    for (uint32_t i = 0; i < list.homes; ++i)
+      if (host.redis_port(list[i]) != 0
+          && (!local || host.view().at(list[i]).data_centre == data_centre))
+        homes.push_back(list[i]);
+    // Every node answers for every key.
+    if (homes.empty())
+      homes.push_back(host.self());
+    return homes;
+  };
+  // Else one home would be named for all where every member is one of all.
+  auto longest = core::slot_count / (runs_a_member * slots.size()) + 1;
+  uint32_t first = 0;
+  auto close = [&](uint32_t end) {
+    if (common.empty())
+      return;
+    auto home
+      = *std::min_element(common.begin(), common.end(), [&](auto x, auto y) {
+          return slots[x] < slots[y];
+        });
+    slots[home] += end - first;
+    result.push_back({first, end - 1, home});
+  };
+  for (uint32_t slot = 0; slot < core::slot_count; ++slot) {
+    auto homes = homes_at(slot);
+    std::vector<member_index> both;
+    for (auto m : common)
+      if (std::find(homes.begin(), homes.end(), m) != homes.end())
+        both.push_back(m);
+    if (both.empty() || slot - first >= longest) {
+      close(slot);
+      first = slot;
+      both = std::move(homes);
+    }
+    common = std::move(both);
+  }
+  close(core::slot_count);
+  return result;
+}
+
+/// One run for each partition, with its leader or the replica most likely to
+/// be.
+std::vector<slot_run> partition_runs(const redis_host& host,
+                                     const core::placed_keyspace& ks) {
+  std::vector<slot_run> result;
+  core::partition_placement placement{host.view()};
+  auto leaders = host.leaders(ks.id);
+  for (uint32_t i = 0; i < ks.partitions; ++i) {
+    auto candidates = placement.members(ks, i).voters;
+    if (auto known = leaders.find(i); known != leaders.end())
+      candidates.insert(candidates.begin(), known->second);
+    auto chosen
+      = std::find_if(candidates.begin(), candidates.end(), [&](auto m) {
+          return m < host.view().members() && host.redis_port(m) != 0;
+        });
+    result.push_back({core::first_slot_of_partition(ks, i),
+                      core::first_slot_of_partition(ks, i + 1) - 1,
+                      chosen != candidates.end() ? *chosen : host.self()});
+  }
+  return result;
+}
+
+/// Some clients learn only of masters that have slots. They need the other
+/// members after a failure, so each gets the last slot of the longest run.
+void add_spare_slots(std::vector<slot_run>& runs,
+                     const std::vector<member_index>& members) {
+  std::vector<bool> has_slots(core::max_members);
+  for (const auto& run : runs)
+    has_slots[run.home] = true;
+  for (auto m : members) {
+    if (has_slots[m])
+      continue;
+    auto longest
+      = std::max_element(runs.begin(), runs.end(), [](auto x, auto y) {
+          return x.last - x.first < y.last - y.first;
+        });
+    auto slot = longest->last--;
+    runs.insert(longest + 1, {slot, slot, m});
+  }
+}
+
+bool is_in_same_centre(const redis_host& host, member_index m) {
+  return host.view().at(m).data_centre
+         == host.view().at(host.self()).data_centre;
+}
+
+} // namespace
+
+std::vector<member_index> redis_members(const redis_host& host) {
+  std::vector<member_index> result;
+  for (member_index m = 0; m < host.view().members(); ++m)
+    if (m == host.self()
+        || (core::votes(host.view().at(m)) && host.redis_port(m) != 0))
+      result.push_back(m);
+  return result;
+}
+
+std::vector<slot_run> slot_map(const redis_host& host,
+                               const keyspace_scope& scope) {
+  const auto* ks = host.view().find_keyspace(scope.keyspace);
+  if (ks == nullptr)
+    return {};
+  auto is_local = !ks->is_linearizable() && uses_local_level(host, scope);
+  auto result = has_leaders(host, ks->id) ? partition_runs(host, *ks)
+                                          : runs_of(host, *ks, is_local);
+  auto members = redis_members(host);
+  auto is_far = [&](member_index m) {
+    return is_local && !is_in_same_centre(host, m);
+  };
+  members.erase(std::remove_if(members.begin(), members.end(), is_far),
+                members.end());
+  add_spare_slots(result, members);
+  return result;
+}
+
+member_index sentinel_master(const redis_host& host) {
+  auto id = core::keyspace_id(host.databases().front());
+  if (has_leaders(host, id))
+    return partition_runs(host, *host.view().find_keyspace(id)).front().home;
+  auto members = redis_members(host);
+  return *std::find_if(members.begin(), members.end(), [&](member_index m) {
+    return is_in_same_centre(host, m);
+  });
+}
+
+std::string node_id(const redis_host& host, member_index m) {
+  std::string result;
+  for (auto c : core::to_string(host.view().at(m).id))
+    if (c != '-')
+      result += c;
+  result.resize(40, '0');
+  return result;
+}
+
+} // namespace covey::redis

@@ -1,0 +1,31 @@
+// The nodes to which cluster clients and Sentinel clients are sent.
+
+#pragma once
+
+#include "covey/actors/frontend/keyspace_scope.hpp"
+#include "covey/actors/redis/redis_host.hpp"
+
+namespace covey::redis {
+
+/// Adjacent slots, and the member that clients should send them to.
+struct slot_run {
+  uint32_t first = 0;
+  uint32_t last = 0;
+  core::member_index home = 0;
+};
+
+/// Covers all slots in order, unless the keyspace does not exist. Every member
+/// that clients may use has at least one slot.
+std::vector<slot_run> slot_map(const redis_host& host,
+                               const keyspace_scope& scope);
+
+/// This node, and the connected members that have a Redis port.
+std::vector<core::member_index> redis_members(const redis_host& host);
+
+/// The leader of database 0, or else the first member of this data centre.
+core::member_index sentinel_master(const redis_host& host);
+
+/// Forty digits, as clients expect.
+std::string node_id(const redis_host& host, core::member_index m);
+
+} // namespace covey::redis

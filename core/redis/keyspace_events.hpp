@@ -1,0 +1,38 @@
+// The keyspace notifications of Redis (docs/reference/redis-pubsub.md).
+
+#pragma once
+
+#include "covey/core/redis/command_spec.hpp"
+#include "covey/core/types/key_change.hpp"
+#include "covey/core/types/operation_events.hpp"
+
+namespace covey::core {
+
+/// Labels the changes from `first` on that have no label. A command with this
+/// `result` has just made them.
+void label_changes(std::vector<key_change>& changes, size_t first,
+                   const command_spec& spec,
+                   const std::vector<std::string>& line, const reply& result);
+
+/// The value of notify-keyspace-events.
+class notification_flags {
+public:
+  static constexpr std::string_view letters = "g$lshzxetdnKEm";
+
+  /// Nothing if `text` has an unknown letter.
+  static std::optional<notification_flags> parse(std::string_view text);
+  /// As Redis writes it.
+  std::string text() const;
+  /// Whether any event can be published.
+  bool is_active() const;
+  /// Appends the messages for a change in the database with that number.
+  void add_messages(const key_change& x, size_t database,
+                    std::vector<published_message>& out) const;
+
+private:
+  bool has(char letter) const;
+
+  uint32_t bits_ = 0;
+};
+
+} // namespace covey::core
