@@ -11,7 +11,7 @@ spec:
     - {name: native, port: 7101, targetPort: native}
     - {name: http, port: 7201, targetPort: http}
 ---
-# For applications. Routes to ready pods only.
+# For applications. Routes only to pods that pass /health/serving.
 apiVersion: v1
 kind: Service
 metadata:

@@ -89,8 +89,10 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+          # Also fails on a pod that is cut off from the majority. Nodes find each other
+          # through the headless Service, which ignores readiness.
           readinessProbe:
-            httpGet: {path: /health/ready, port: http}
+            httpGet: {path: /health/serving, port: http}
             periodSeconds: 2
             timeoutSeconds: 5
           # A pod is ready before it has received the writes that it missed. A serving node

@@ -1,5 +1,5 @@
 <?php
-// phpredis with default options appends numbers to a list. See tests/process/apps.py.
+// phpredis appends numbers to a list. See tests/process/apps.py.
 
 // phpredis leaves it to the application to ask the sentinels in turn.
 function master_of(array $ports): array {
@@ -22,7 +22,10 @@ function connect(string $mode, array $ports): object {
     return $client;
 }
 
-[, , $key, $mode] = $argv;
+$key = $argv[2];
+$mode = strtok($argv[3], '+');
+$timeouts = strtok('+');
+if ($timeouts) ini_set('default_socket_timeout', '1');
 for ($client = null, $number = 0; ; ++$number, usleep(50000)) {
     try {
         $client ??= connect($mode, array_slice($argv, 4));
@@ -31,7 +34,8 @@ for ($client = null, $number = 0; ; ++$number, usleep(50000)) {
         // Most error replies are thrown too. They begin with a code in capitals.
         $replied = preg_match('/^[A-Z]{3,} /', $error->getMessage());
         echo $replied ? 'error reply' : 'no reply', ": {$error->getMessage()}\n";
-        // A Redis object stays closed after a failure; a RedisCluster object reconnects.
-        if ($mode != 'cluster') $client = null;
+        // A Redis object stays closed after a failure; a RedisCluster object reconnects,
+        // but returns to the same node after a timeout.
+        if ($mode != 'cluster' || $timeouts) $client = null;
     }
 }

@@ -1,4 +1,4 @@
-// ioredis and node-redis with default options append numbers to a list. See tests/process/apps.py.
+// ioredis and node-redis append numbers to a list. See tests/process/apps.py.
 import { writeSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 
@@ -27,6 +27,9 @@ export async function ioredis(key, mode, ...ports) {
     proxy: () => new Redis(nodes[0]),
     sentinel: () => new Redis({ name: "mymaster", sentinels: nodes }),
     cluster: () => new Cluster(nodes),
+    "sentinel+timeouts": () =>
+      new Redis({ name: "mymaster", sentinels: nodes, socketTimeout: 1000, sentinelCommandTimeout: 1000 }),
+    "cluster+timeouts": () => new Cluster(nodes, { redisOptions: { socketTimeout: 1000 } }),
   }[mode]();
   client.on("error", log);
   await writeNumbers((value) => client.rpush(key, value));
@@ -34,10 +37,21 @@ export async function ioredis(key, mode, ...ports) {
 
 export async function nodeRedis(key, mode, ...ports) {
   const nodes = at(ports);
+  const rootNodes = nodes.map((socket) => ({ socket }));
+  const timeouts = { pingInterval: 500, socket: { socketTimeout: 1000, reconnectStrategy: 100 } };
   const client = {
     proxy: () => createClient({ socket: nodes[0] }),
     sentinel: () => createSentinel({ name: "mymaster", sentinelRootNodes: nodes }),
-    cluster: () => createCluster({ rootNodes: nodes.map((socket) => ({ socket })) }),
+    cluster: () => createCluster({ rootNodes }),
+    "sentinel+timeouts": () =>
+      createSentinel({
+        name: "mymaster",
+        sentinelRootNodes: nodes,
+        nodeClientOptions: timeouts,
+        sentinelClientOptions: timeouts,
+      }),
+    "cluster+timeouts": () =>
+      createCluster({ rootNodes, defaults: timeouts, topologyRefreshOnReconnectionAttemptStrategy: 500 }),
   }[mode]();
   await client.on("error", log).connect();
   await writeNumbers((value) => client.rPush(key, value));

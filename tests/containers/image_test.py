@@ -36,6 +36,8 @@ class ImageTest(ContainerTest):
             node = self.start(settings)
             wait_until(lambda: node.exited() or "is ready at" in node.log(), "the node is ready")
             self.assertEqual(run("redis-cli", "-h", node.address, "incr", "starts").strip(), count)
+            pushed = run("redis-cli", "-h", node.address, "-n", "15", "lpush", "jobs", "x")
+            self.assertEqual(pushed.strip(), count)
             self.assertEqual(node.execute("covey", "get", "starts").strip(), count)
             status = node.execute("cat", "/proc/1/status")
             self.assertRegex(status, r"(?s)Name:\tcoveyd\n.*Uid:\t65532\t.*CapEff:\t0+\n")

@@ -8,6 +8,7 @@ An application takes an action and its arguments. It connects only to the URLs i
 
 A writer takes KEY MODE PORT..., where MODE is proxy, sentinel or cluster. It appends numbers to
 the list KEY for ever, and prints "acknowledged N", "error reply: ..." or "no reply: ..." for each.
+It has its library's default options, unless MODE ends in "+timeouts".
 Sidekiq and BullMQ enqueue them in the queue KEY instead, and their `consume` runs those jobs.
 """
 

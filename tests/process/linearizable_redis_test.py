@@ -311,6 +311,9 @@ class CommandsTest(LinearizableCase):
 
 
 class LeadersTest(LinearizableCase):
+    # One test checks the replies of a node without a majority.
+    knobs = {"redis.close-when-cut-off": "false"}
+
     def setUp(self) -> None:
         for port in self.ports.values():
             wait_until_served(port)

@@ -58,7 +58,7 @@ class Checkout:
             for name, value in os.environ.items()
             if not name.startswith(("COVEY_", "MAKE"))
         } | {"COVEY_NODES": self.with_free_ports("127.0.0.1:7101")}
-        for pattern in "Makefile", "scripts/cluster.sh", "configs/*/n?.conf":
+        for pattern in "Makefile", "scripts/cluster.sh", "configs/*/n?.conf", "examples/*.py":
             for source in ROOT.glob(pattern):
                 copy = self.home / source.relative_to(ROOT)
                 copy.parent.mkdir(parents=True, exist_ok=True)

@@ -16,10 +16,11 @@ from redis_clients_test import require_node_packages
 from redis_test import redis
 
 ALL_APPS = bool(os.environ.get("COVEY_ALL_APPS"))
+MODES = "sentinel", "cluster", "proxy"
 
 
 class ClientsTest(ProcessTest):
-    """All clients are connected to the leader, which then fails."""
+    """The node that leads when the clients start is the one that fails."""
 
     @classmethod
     def setUpClass(cls) -> None:
@@ -37,14 +38,15 @@ class ClientsTest(ProcessTest):
         stack = contextlib.ExitStack()
         self.addCleanup(stack.close)
         proxy = stack.enter_context(cluster.proxy(nodes))
+        # The queues take many processes, so by default they use only the first mode.
+        queue_modes = {"proxy", "sentinel"}.intersection(modes if ALL_APPS else modes[:1])
         writers, producers, workers = {}, {}, {}
         for mode in modes:
             ports = [proxy] if mode == "proxy" else [cluster.ports[x.name] for x in nodes]
             for library, program in WRITERS.items():
                 key = f"{library}-{mode}"
                 writers[key] = stack.enter_context(App(*program, key, mode, *ports))
-            # The queues use one mode, because each takes two more processes.
-            for library, file in QUEUES.items() if mode == modes[0] else ():
+            for library, file in QUEUES.items() if mode in queue_modes else ():
                 key = f"{library}-{mode}"
                 producers[key] = stack.enter_context(App(file, "write", key, mode, *ports))
                 workers[key] = stack.enter_context(App(file, "consume", key, mode, *ports))
@@ -53,7 +55,7 @@ class ClientsTest(ProcessTest):
         longest_pauses(apps, cluster.wait_until_whole)
         cause, repair = cluster.fault(fault, nodes[0])
         for key, seconds in longest_pauses(apps, cause).items():
-            print(f"{fault:5} {key:24} {seconds:4.1f} s", flush=True)
+            print(f"{fault:5} {key:30} {seconds:4.1f} s", flush=True)
         repair()
         longest_pauses(apps, cluster.wait_until_whole)
 
@@ -79,7 +81,18 @@ class ClientsTest(ProcessTest):
             print(f"{key} lost {len(lost)} fetched job(s)", flush=True)
 
     def test_clients_continue_when_their_node_is_killed(self) -> None:
-        self.survive("kill", "proxy")
+        self.survive("kill", *MODES)
+
+    def test_clients_continue_when_their_node_is_cut_off(self) -> None:
+        self.survive("cut", "sentinel", "proxy")
+
+    def test_a_planned_restart_gives_no_error_reply(self) -> None:
+        for key, app in self.survive("stop", *MODES).items():
+            self.assertNotIn("error reply", app.output(), key)
+
+    @unittest.skipUnless(ALL_APPS, "run make test-apps")
+    def test_clients_with_timeouts_continue_when_their_node_is_paused(self) -> None:
+        self.survive("pause", "sentinel+timeouts", "cluster+timeouts")
 
     def test_clients_of_the_proxy_continue_when_their_node_is_paused(self) -> None:
         self.survive("pause", "proxy")

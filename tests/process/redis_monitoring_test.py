@@ -132,6 +132,8 @@ class MonitoringTest(MonitoringCase):
 
 
 class MinorityTest(MonitoringCase):
+    knobs = {"redis.close-when-cut-off": "false"}
+
     def test_info_needs_no_majority(self) -> None:
         self.fill(DEFAULT, 7)
         for name in "n2", "n3":
