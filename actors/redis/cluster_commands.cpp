@@ -104,12 +104,20 @@ void cluster_info(const redis_call& call) {
                 + "\r\ncluster_my_epoch:" + epoch + "\r\n"));
 }
 
+/// A client that gets a map of the minority forgets the other nodes for good,
+/// so this does not wait until the node counts as cut off.
+bool lacks_full_map(const redis_call& call) {
+  auto scope = scope_of(call.host, call.client);
+  return call.host.failover().closes_connections
+         && has_leaders(call.host, scope.keyspace)
+         && is_cut_off(reachable_from(call.host), scope);
+}
+
 void cluster(redis_call& call) {
   auto part = core::lower(call.arguments[1]);
   if (!call.host.is_cluster())
     call.done(reply::error("ERR This instance has cluster support disabled"));
-  else if ((part == "slots" || part == "shards")
-           && must_leave(call.host, call.client.database))
+  else if ((part == "slots" || part == "shards") && lacks_full_map(call))
     disconnect(call);
   else if (part == "slots")
     slots(call);

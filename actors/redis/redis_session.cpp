@@ -3,6 +3,7 @@
 #include "covey/actors/frontend/call_slots.hpp"
 #include "covey/actors/redis/blocked_clients.hpp"
 #include "covey/actors/redis/command_outcomes.hpp"
+#include "covey/actors/redis/failover_watch.hpp"
 #include "covey/actors/redis/port_access.hpp"
 #include "covey/actors/redis/pubsub_commands.hpp"
 #include "covey/actors/redis/pubsub_hub.hpp"
@@ -266,6 +267,12 @@ std::optional<reply> redis_session::intercept(const redis_request& request) {
   if (error) {
     state_->multi.abort();
     return error;
+  }
+  // Some clients look for other nodes only after a lost connection.
+  if (request.spec->keys.first != 0 && host_.failover().is_in_minority()
+      && must_leave(host_, database)) {
+    state_->closing = true;
+    return no_reply();
   }
   if (client.protocol == 2 && host_.pubsub().subscriptions().contains(client.id)
       && request.is_valid())

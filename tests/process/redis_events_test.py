@@ -152,7 +152,7 @@ class TrackingTest(EventsCase):
 
     def test_optin_tracks_only_the_next_transaction(self) -> None:
         reader = self.tracker("n2", "OPTIN")
-        for command in "GET before", "CLIENT CACHING YES", "MULTI", "GET chosen", "EXEC", "GET after":
+        for command in "GET before;CLIENT CACHING YES;MULTI;GET chosen;EXEC;GET after".split(";"):
             reader.run(command.split())
         for key in "before", "after", "chosen":
             self.client().set(key, 1)
