@@ -69,6 +69,7 @@ test-upgrades: setup-all build ## Test a rolling upgrade from every release
 test-apps: build ## Test 17 Redis libraries, and four job queues during a failover [ONLY=sidekiq]
 	@scripts/setup-debian.sh apps
 	@COVEY_BIN=build/release COVEY_ALL_APPS=1 python3 -B tests/process/redis_apps_test.py -v $(if $(ONLY),-k $(ONLY))
+	@$(if $(ONLY),true,COVEY_BIN=build/release COVEY_ALL_APPS=1 python3 -B tests/process/redis_failover_test.py -v)
 
 .PHONY: histories
 histories: setup-all build ## Check Redis commands for linearizability under faults [SECONDS=60 per fault]

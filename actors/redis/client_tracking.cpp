@@ -105,18 +105,23 @@ void client_tracking::note_keys(const redis_client& client,
   auto is_reported
     = has_leaders(host_, core::keyspace_id(host_.databases()[database]));
   std::set<uint64_t> affected;
+  // The client must not read its old value after the reply to its write.
+  if (spec.writes)
+    spec.for_each_key(request.arguments, [&](std::string_view key) {
+      if (table_.remove_key(client.id, key)) {
+        mark_stale(client.id, key);
+        affected.insert(client.id);
+      }
+    });
   spec.for_each_key(request.arguments, [&](std::string_view key) {
-    // The client must not read its old value after the reply to its write.
-    auto is_stale = spec.writes && !spec.has(flag::script)
-                    && table_.remove_key(client.id, key);
-    if (reads) {
-      state.has_keys = true;
-      state.reads_end = number + 1;
-    }
-    if (is_stale || (reads && !is_reported)) {
+    if (!reads)
+      return;
+    state.has_keys = true;
+    state.reads_end = number + 1;
+    if (!is_reported) {
       mark_stale(client.id, key);
       affected.insert(client.id);
-    } else if (reads && !options.is_broadcast) {
+    } else if (!options.is_broadcast) {
       for (const auto& evicted : table_.add_key(client.id, key))
         for (auto id : evicted.clients) {
           mark_stale(id, evicted.key);

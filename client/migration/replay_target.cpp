@@ -134,9 +134,9 @@ bool replay_target::claim(uint64_t database) {
   auto size = port.require(*number, {{"DBSIZE"}});
   if (!size.empty() && size.front().number != 0)
     report_.stop("keyspace " + status->name()
-                   + " has keys, but replayed writes need an empty one; run "
-                     "'covey keyspace empty "
-                   + status->name() + "', or use another keyspace",
+                   + " has keys and no import in progress. If an import has "
+                     "finished, nothing is left to do; a new import needs an "
+                     "empty keyspace",
                  exits::usage);
   if (report_.ok())
     commit(claimed_[database] = {*number}, {}, 0);

@@ -93,14 +93,19 @@ target_port::attempt(uint64_t database,
 bool target_port::retry(const std::function<bool()>& step) {
   using clock = std::chrono::steady_clock;
   auto deadline = clock::now() + std::chrono::seconds{60};
+  auto has_reported = false;
   while (report_.ok() && !step()) {
     if (clock::now() >= deadline)
       report_.stop("covey's Redis port has failed for a minute (" + failure_
                    + "); check the cluster, then repeat the command");
-    else if (report_.ok() && report_.is_progress_due())
+    else if (report_.ok() && report_.is_progress_due()) {
       report_.show_progress("waiting for covey: " + for_terminal(failure_));
+      has_reported = true;
+    }
     std::this_thread::sleep_for(std::chrono::milliseconds{100});
   }
+  if (has_reported && report_.ok())
+    report_.say("covey: import: covey answers again; continuing.");
   return report_.ok();
 }
 

@@ -62,6 +62,14 @@ void leader_rows::note_garbage(std::string_view prefix) {
     notes_.has_garbage = true;
 }
 
+void leader_rows::finish(database& db) {
+  if (db.status() == operation_status::ok)
+    keep(db);
+  notes_.takes.clear();
+  if (db.context().records_changes)
+    notes_.changes = change_list{};
+}
+
 void leader_rows::keep(database& db) {
   auto& changes = db.changes().changes();
   if (changes.empty())

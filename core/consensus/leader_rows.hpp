@@ -26,11 +26,7 @@ public:
     if (damaged_)
       db.fail_damaged();
     f(db);
-    if (db.status() == operation_status::ok)
-      keep(db);
-    notes_.takes.clear();
-    if (context.records_changes)
-      notes_.changes = {};
+    finish(db);
   }
   /// For bookkeeping rows, which no limit applies to.
   row_reader& reader() {
@@ -72,6 +68,7 @@ public:
 private:
   using row = row_layer::change_map::iterator;
 
+  void finish(database& db);
   void keep(database& db);
   void preserve_for_pins(database& db);
   void mark_open(row x);

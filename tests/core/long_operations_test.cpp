@@ -59,7 +59,7 @@ CAF_TEST(a small operation reads no clock) {
 
 CAF_TEST(a long operation is postponed without a trace and then runs once) {
   auto x = batch_of(increments(1000), {1, 2});
-  CAF_CHECK_EQUAL(leader->run({1, 1}, x, context).value(), "");
+  CAF_CHECK(leader->run({1, 1}, x, context).value().empty());
   CAF_CHECK(meter.has_met_long_operation());
   CAF_CHECK_EQUAL(commit(), "");
   meter.begin_series(true);

@@ -138,6 +138,15 @@ class TrackingTest(EventsCase):
                 self.expect_invalidation(reader, key)
             writer.read()
 
+    def test_an_own_write_invalidates_before_its_reply(self) -> None:
+        reader = self.tracker("n4")
+        for write in "INCR own", "EVAL return(redis.call('incr',KEYS[1])) 1 own":
+            self.fetch(reader, "own")
+            reader.send(write.split())
+            self.expect_invalidation(reader, "own")
+            while isinstance(reader.read(), list):
+                pass
+
     def test_prefixes_and_redirection(self) -> None:
         target = self.open("n2")
         number = target.run(["CLIENT", "ID"])[1:]

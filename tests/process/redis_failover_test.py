@@ -84,7 +84,7 @@ class ClientsTest(ProcessTest):
         self.survive("kill", *MODES)
 
     def test_clients_continue_when_their_node_is_cut_off(self) -> None:
-        self.survive("cut", "sentinel", "proxy")
+        self.survive("cut", *MODES)
 
     def test_a_planned_restart_gives_no_error_reply(self) -> None:
         for key, app in self.survive("stop", *MODES).items():
