@@ -67,8 +67,8 @@ enum class errc : uint8_t {
   outdated = 28,
   /// No longer used.
   changed = 29,
-  /// A node of release 056316c is updating the key. Only between nodes, which
-  /// retry.
+  /// A node of release 056316c is updating the key, or it is the turn of
+  /// another blocked client. Only within the cluster, which retries.
   leased = 30,
   /// The replica has seen a higher ballot. Only between nodes, which retry.
   ballot_too_low = 31,

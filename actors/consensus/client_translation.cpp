@@ -221,6 +221,8 @@ errc code_of_status(core::operation_status x) {
       return errc::disk_full;
     case core::operation_status::read_only:
       return errc::read_only;
+    case core::operation_status::deferred:
+      return errc::leased;
     case core::operation_status::storage_failed:
       return errc::storage_failed;
     default:

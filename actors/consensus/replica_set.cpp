@@ -174,7 +174,8 @@ void replica_set::submit(core::member_index from, core::batch x) {
     report(kind::leader_report, {});
     if (replica->is_busy())
       report(kind::leader_report, std::string{core::notice::busy});
-  } else if (core::is_interrupt(x.items.front().operation.view())
+  } else if (core::has_mode(x.items.front().operation.view(),
+                            core::command_mode::interrupt)
              && replica->raft().as_leader() != nullptr) {
     report(kind::executed, interrupt_result(replica->kill_script()));
   } else {

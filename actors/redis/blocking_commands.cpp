@@ -46,6 +46,9 @@ void blocking_commands::attempt(const core::wait_queues::attempts& ids) {
 
 void blocking_commands::complete(waiter_id id, client_answer& response) {
   auto& x = waiters_.at(id);
+  if (response.code == errc::leased)
+    return now_ms_() >= x.deadline_ms ? finish(id, std::move(x.at_deadline))
+                                      : attempt({id});
   auto events = take_events(response);
   auto blocks = std::exchange(events.blocks, {});
   // A blocking command publishes nothing that its reply would have to wait for.

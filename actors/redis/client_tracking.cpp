@@ -5,6 +5,7 @@
 #include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/actors/redis/redis_session.hpp"
 #include "covey/actors/redis/shared_port_state.hpp"
+#include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/resp_writer.hpp"
 
 namespace covey::redis {
@@ -23,6 +24,16 @@ void push_to(redis_host& host, redis_session& session, const reply& message) {
   std::string bytes;
   core::write_reply(message, session.state().client.protocol, bytes);
   session.deliver(host.pubsub().subscribers().share(std::move(bytes)));
+}
+
+/// A tracked read delays invalidations until its reply.
+bool may_block(const redis_request& request) {
+  if (request.spec->name != "xread")
+    return request.spec->has(flag::blocking);
+  for (const auto& argument : request.arguments)
+    if (auto word = core::lower(argument); word == "block" || word == "streams")
+      return word == "block";
+  return false;
 }
 
 /// Returns false if this worker has no such client.
@@ -101,7 +112,7 @@ void client_tracking::note_keys(const redis_client& client,
   const auto& options = state.options;
   auto may_cache = options.opts_in ? state.has_exception : !state.has_exception;
   auto reads = may_cache && (!spec.writes || spec.has(flag::script))
-               && !spec.has(flag::blocking) && spec.name != "watch";
+               && !may_block(request) && spec.name != "watch";
   auto is_reported
     = has_leaders(host_, core::keyspace_id(host_.databases()[database]));
   std::set<uint64_t> affected;
@@ -122,15 +133,20 @@ void client_tracking::note_keys(const redis_client& client,
       mark_stale(client.id, key);
       affected.insert(client.id);
     } else if (!options.is_broadcast) {
-      for (const auto& evicted : table_.add_key(client.id, key))
-        for (auto id : evicted.clients) {
-          mark_stale(id, evicted.key);
-          affected.insert(id);
-        }
+      track(client.id, key, affected);
     }
   });
   for (auto id : affected)
     release(id);
+}
+
+void client_tracking::track(uint64_t client, std::string_view key,
+                            std::set<uint64_t>& affected) {
+  for (const auto& evicted : table_.add_key(client, key))
+    for (auto id : evicted.clients) {
+      mark_stale(id, evicted.key);
+      affected.insert(id);
+    }
 }
 
 void client_tracking::mark_stale(uint64_t client,
@@ -210,14 +226,16 @@ void client_tracking::invalidate(uint32_t keyspace,
     }
     for (auto id : table_.take_clients(x.key)) {
       const auto* state = find(id);
-      // A prefix must not reveal the keys of other users.
-      if (state == nullptr
-          || (state->options.is_broadcast
-              && !host_.sessions().at(id)->client().rights->may().has(
-                core::keyspace_right::read, name)))
+      if (state == nullptr)
         continue;
-      mark_stale(id, x.key);
-      affected.insert(id);
+      // An invalidation must not reveal the keys of other users.
+      if (host_.sessions().at(id)->client().rights->may().has(
+            core::keyspace_right::read, name)) {
+        mark_stale(id, x.key);
+        affected.insert(id);
+      } else if (!state->options.is_broadcast) {
+        track(id, x.key, affected);
+      }
     }
   }
   for (auto id : affected)

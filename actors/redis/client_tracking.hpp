@@ -66,6 +66,9 @@ public:
 private:
   void note_keys(const redis_client& client, const redis_request& request,
                  size_t database, uint64_t number);
+  /// Adds the clients of the keys that make room to `affected`.
+  void track(uint64_t client, std::string_view key,
+             std::set<uint64_t>& affected);
   /// No key: all keys.
   void mark_stale(uint64_t client, std::optional<std::string_view> key);
   void send(uint64_t client, uint64_t redirect, core::reply keys);

@@ -1,6 +1,7 @@
 #include "covey/actors/redis/port_access.hpp"
 
 #include "covey/actors/redis/blocked_clients.hpp"
+#include "covey/actors/redis/port_monitor.hpp"
 #include "covey/actors/redis/redis_session.hpp"
 #include "covey/actors/redis/shared_port_state.hpp"
 #include "covey/messages/network/digest.hpp"
@@ -212,6 +213,8 @@ bool port_access::assign(redis_client& client, rights_ptr rights) {
       return false;
     client.login = std::move(*login);
   }
+  if (!is_same_user)
+    host_.monitor().commands.remove(client.id);
   client.rights = std::move(rights);
   return true;
 }

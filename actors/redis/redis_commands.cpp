@@ -8,7 +8,6 @@
 #include "covey/core/redis/merge_commands.hpp"
 #include "covey/core/redis/procedures.hpp"
 #include "covey/core/redis/rows/row_commands.hpp"
-#include "covey/core/redis/script_rights.hpp"
 
 #include <algorithm>
 #include <memory>
@@ -194,9 +193,8 @@ reply prepare_for_leader(const redis_call& call, const core::command_spec& spec,
                          std::vector<std::string>& arguments) {
   if (!spec.has(flag::script))
     return {};
-  if (!resolve_script(spec, arguments, call.host.scripts()))
+  if (!resolve_script(spec, arguments, call.host.scripts(), call.client))
     return reply::error(no_such_script);
-  core::attach_rights(arguments[1], *call.client.rights, call.client.database);
   auto may_flush = call.client.rights->has(core::keyspace_right::admin,
                                            call.client.database);
   arguments.front()

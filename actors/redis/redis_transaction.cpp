@@ -29,11 +29,11 @@ reply replies_too_large() {
 }
 
 /// Nothing if the command names a script that is not loaded.
-std::optional<std::vector<std::string>> to_step(redis_host& host,
-                                                redis_request& command) {
+std::optional<std::vector<std::string>>
+to_step(redis_host& host, const redis_client& client, redis_request& command) {
   const auto& spec = *command.spec;
   if (spec.has(flag::script)
-      && !resolve_script(spec, command.arguments, host.scripts()))
+      && !resolve_script(spec, command.arguments, host.scripts(), client))
     return std::nullopt;
   auto step = std::exchange(command.arguments, {});
   if (!spec.single_key_form.empty())
@@ -227,7 +227,8 @@ void redis_transaction::run_on_key(const std::string& key,
   std::vector<size_t> included;
   size_t bytes = 0;
   for (auto i : std::exchange(left_, {})) {
-    auto step = is_of(i, key) ? to_step(host_, commands_[i]) : std::nullopt;
+    auto step
+      = is_of(i, key) ? to_step(host_, *client_, commands_[i]) : std::nullopt;
     (step ? included : left_).push_back(i);
     if (!step)
       continue;

@@ -29,7 +29,8 @@ reply load_script(redis_host& host, const std::string& user,
 
 /// EVAL, EVALSHA and their read-only forms.
 void eval(redis_call& call) {
-  if (!resolve_script(*call.spec, call.arguments, call.host.scripts())) {
+  if (!resolve_script(*call.spec, call.arguments, call.host.scripts(),
+                      call.client)) {
     call.done(reply::error(no_such_script));
     return;
   }

@@ -7,6 +7,7 @@
 #include "covey/core/redis/pack_arguments.hpp"
 #include "covey/core/redis/procedures.hpp"
 #include "covey/core/redis/rows/row_commands.hpp"
+#include "covey/core/redis/script_rights.hpp"
 #include "covey/messages/network/digest.hpp"
 
 namespace covey::redis {
@@ -119,15 +120,16 @@ void use_released_kinds(reply& x) {
 } // namespace
 
 bool resolve_script(const core::command_spec& spec,
-                    std::vector<std::string>& arguments, known_scripts& cache) {
-  if (!spec.has(flag::by_hash)) {
+                    std::vector<std::string>& arguments, known_scripts& cache,
+                    const redis_client& client) {
+  if (!spec.has(flag::by_hash))
     cache.remember(network::sha1(arguments[1]), arguments[1]);
-    return true;
-  }
-  const auto* source = cache.find(core::lower(arguments[1]));
-  if (source != nullptr)
+  else if (const auto* source = cache.find(core::lower(arguments[1])))
     arguments[1] = *source;
-  return source != nullptr;
+  else
+    return false;
+  core::attach_rights(arguments[1], *client.rights, client.database);
+  return true;
 }
 
 const char* key_count_error(const std::vector<std::string>& arguments) {

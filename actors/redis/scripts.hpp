@@ -10,6 +10,8 @@
 
 namespace covey::redis {
 
+struct redis_client;
+
 class known_scripts;
 
 /// The internal form of EVAL for a user who may not run FLUSHDB.
@@ -32,9 +34,11 @@ core::reply run_script_on_rows(core::database& db,
                                const std::vector<std::string>& arguments);
 
 /// Caches the script in `arguments`, or replaces its SHA-1 with the cached
-/// source. Returns false if the SHA-1 is unknown.
+/// source, and attaches the client's rights. Returns false if the SHA-1 is
+/// unknown.
 bool resolve_script(const core::command_spec& spec,
-                    std::vector<std::string>& arguments, known_scripts& cache);
+                    std::vector<std::string>& arguments, known_scripts& cache,
+                    const redis_client& client);
 
 /// Adds every command that runs at the data, including scripts.
 void register_procedures(core::procedure_table& table);

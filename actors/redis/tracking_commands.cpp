@@ -13,6 +13,10 @@ using core::lower;
 using core::reply;
 
 constexpr size_t max_client_prefixes = 1'024;
+/// The keys of a transaction are tracked before its commands run.
+constexpr const char* not_in_transaction
+  = "ERR CLIENT TRACKING and CLIENT CACHING do not work in a transaction: send "
+    "them before MULTI";
 
 /// Returns an error, or nil.
 reply parse_tracking(const std::vector<std::string>& line,
@@ -106,6 +110,8 @@ void begin_tracking(redis_host& host, uint64_t client, tracking_options options,
 
 void set_tracking(redis_call& call) {
   auto& host = call.host;
+  if (call.connection == nullptr)
+    return call.done(reply::error(not_in_transaction));
   auto mode = lower(call.arguments[2]);
   tracking_options options;
   auto error = parse_tracking(call.arguments, options);
@@ -143,6 +149,8 @@ void set_tracking(redis_call& call) {
 }
 
 reply set_caching(redis_call& call) {
+  if (call.connection == nullptr)
+    return reply::error(not_in_transaction);
   auto* state = call.host.pubsub().tracking().find(call.client.id);
   if (state == nullptr)
     return reply::error(

@@ -23,13 +23,15 @@ return redis.call('GET', KEYS[1]))";
 
 /// As `released_expiry`. It is atomic, because applications may already write.
 constexpr const char* release_script = R"(
-local hold = tonumber(ARGV[1])
+local hold, released = tonumber(ARGV[1]), 0
 for _, key in ipairs(KEYS) do
   local at = redis.call('PEXPIRETIME', key)
   if at > hold and at < 2 * hold then
     redis.call('PEXPIREAT', key, string.format('%.0f', at - hold))
+    released = released + 1
   end
-end)";
+end
+return released)";
 
 bool can_replay_into(const wire::KeyspaceStatus& x) {
   return is_linearizable(x) && x.partitions() == 1 && x.default_ttl_s() == 0;
@@ -308,25 +310,32 @@ void replay_target::apply(core::migration::write_batch batch) {
   }
 }
 
-void replay_target::release_expiry(const keyspace& in) {
+bool replay_target::release_expiry(const keyspace& in) {
   uint64_t seen = 0;
+  auto has_released = false;
   port.scan(in.port_database, [&](std::vector<std::string> keys) {
     seen += keys.size();
     auto count = std::to_string(keys.size());
     keys.insert(keys.begin(), {"EVAL", release_script, count});
     keys.push_back(std::to_string(core::migration::expiry_hold_ms));
-    port.require(in.port_database, {keys});
+    for (const auto& released : port.require(in.port_database, {keys}))
+      has_released = has_released || released.number > 0;
     if (report_.is_progress_due())
       report_.show_progress("restoring expiry times, " + std::to_string(seen)
                             + " keys");
   });
+  return has_released;
 }
 
 void replay_target::finish() {
   state_.phase = import_phase::finishing;
   store_state();
-  for (const auto& [database, to] : claimed_)
-    release_expiry(to);
+  // Applications can rename or move a held key to where a scan has passed.
+  for (auto has_released = true; has_released && report_.ok();) {
+    has_released = false;
+    for (const auto& [database, to] : claimed_)
+      has_released = release_expiry(to) || has_released;
+  }
   for (const auto& [database, to] : claimed_)
     port.require(to.port_database, {{"DEL", marker_key}});
 }

@@ -69,7 +69,8 @@ private:
   /// Gives a MOVE or COPY the command that creates its key.
   void read_copied_key(write& x);
   void store_state(const std::vector<redis_command>& commands = {});
-  void release_expiry(const keyspace& in);
+  /// Returns false if no key was held.
+  bool release_expiry(const keyspace& in);
 
   const options& opts_;
   client& kv_;

@@ -17,7 +17,9 @@ bool has_completed(const routed_request& x) {
 }
 
 size_t queue_of(const routed_request& x) {
-  return x.writes ? 1 : is_interrupt(x.item.operation.view()) ? 2 : 0;
+  if (x.writes)
+    return 1;
+  return has_mode(x.item.operation.view(), command_mode::interrupt) ? 2 : 0;
 }
 
 } // namespace
@@ -95,7 +97,9 @@ void batch_router::finish(route& r, lane& l, const shared_bytes& results) {
     auto& x = l.requests[count];
     if (has_completed(x))
       continue;
-    if (result.status == operation_status::deferred)
+    // Only the caller knows whether a blocked client is still there.
+    if (result.status == operation_status::deferred
+        && !has_mode(x.item.operation.view(), command_mode::blocking))
       r.queues[queue_of(x)].push_back(std::move(x));
     else
       add_to_batch(completions_, {x.ticket, routed_completion::kind::done,

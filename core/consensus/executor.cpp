@@ -50,8 +50,10 @@ void join_lines(database& db, const command_list& x) {
     db.notes().awaited.add(key, waiter_of(x).member);
     lines.push_back(waiter_order::line_of(key, request.queue));
   }
-  if (!request.queue.empty() && db.context().may_defer)
-    db.notes().waiters.join(waiter_of(x), std::move(lines));
+  if (request.queue.empty() || !db.context().may_defer)
+    return;
+  db.notes().waiters.note_boot(waiter_of(x).member, db.context().sender_boot);
+  db.notes().waiters.join(waiter_of(x), std::move(lines));
 }
 
 /// Moves the events of a successful operation of `x` to `out`. Returns the size
@@ -405,6 +407,7 @@ std::optional<std::string> executor::run(const uuid& sender, const batch& x,
     if (x.number == last.number)
       return std::move(last.results);
   }
+  context.sender_boot = x.number.run;
   batch_end_us_ = options_.now_us() + options_.batch_us;
   std::string results;
   kept_results_.clear();

@@ -275,9 +275,9 @@ bool decode_into(command_list& out, std::string_view bytes) {
   return in.done();
 }
 
-bool is_interrupt(std::string_view encoded) {
+bool has_mode(std::string_view encoded, command_mode mode) {
   return encoded.size() > 1 && encoded[0] == 0
-         && encoded[1] == static_cast<char>(command_mode::interrupt);
+         && encoded[1] == static_cast<char>(mode);
 }
 
 std::optional<operation> decode_operation(std::string_view bytes) {

@@ -110,7 +110,8 @@ void append_operation(const operation& x, std::string& out);
 std::optional<operation> decode_operation(std::string_view bytes);
 /// Reuses the memory of `out`. False for other operations, too.
 bool decode_into(command_list& out, std::string_view bytes);
-bool is_interrupt(std::string_view encoded);
+/// Whether the operation is a `command_list` in that mode.
+bool has_mode(std::string_view encoded, command_mode mode);
 
 std::string encode(const transaction_result& x);
 std::optional<transaction_result> decode_transaction_result(std::string_view);

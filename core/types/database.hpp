@@ -28,7 +28,7 @@ enum class operation_status : uint8_t {
   read_only = 6,
   /// The operation must run again where it may take long. Never sent or stored.
   postponed = 7,
-  /// It would overtake a blocked client. The router sends it again.
+  /// It would overtake a blocked client, and must be sent again.
   deferred = 8,
 };
 
@@ -74,6 +74,8 @@ struct execution_context {
   bool may_split_strings = false;
   /// Every member understands `operation_status::deferred`.
   bool may_defer = false;
+  /// The boot generation of the node that has sent the operation.
+  uint64_t sender_boot = 0;
   /// Changes of keys are added to `leader_notes::changes`.
   bool records_changes = false;
   operation_limits limits;

@@ -3,12 +3,18 @@
 #include "covey/core/base/hash.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace covey::core {
 
 waiter_order::line_id waiter_order::line_of(std::string_view key,
                                             std::string_view queue) {
   return hash64(key, hash64(queue));
+}
+
+void waiter_order::note_boot(uint32_t member, uint64_t boot) {
+  if (std::exchange(boots_[member], boot) != boot)
+    remove_member(member);
 }
 
 void waiter_order::join(waiter who, std::vector<line_id> lines) {
@@ -61,13 +67,19 @@ bool waiter_order::admits(waiter who, line_id id, uint64_t remaining,
   auto i = lines_.find(id);
   if (i == lines_.end())
     return true;
-  auto& [places, stalled_ms] = i->second;
+  auto& [places, stalled_ms, contested_ms] = i->second;
   auto own = waiters_.find(who);
   auto place = own != waiters_.end() ? places.find({own->second.arrival, who})
                                      : places.end();
   if (place == places.begin()
-      || (place == places.end() && remaining >= places.size()))
+      || (place == places.end() && remaining >= places.size())
+      || (contested_ms != 0 && now_ms + 1 >= contested_ms + max_contest_ms)) {
+    if (remaining == 0)
+      contested_ms = 0;
     return true;
+  }
+  if (contested_ms == 0)
+    contested_ms = now_ms + 1;
   if (stalled_ms == 0)
     stalled_ms = now_ms + 1;
   if (now_ms + 1 < stalled_ms + patience_ms)

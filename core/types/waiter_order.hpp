@@ -31,10 +31,15 @@ public:
 
   /// A line waits this long for its first waiter, whose node may have failed.
   static constexpr uint64_t patience_ms = 1'000;
+  /// A line whose key has had elements for this long admits everyone, so that
+  /// no request reaches its deadline behind a long line.
+  static constexpr uint64_t max_contest_ms = 2'000;
   static constexpr size_t max_places = 200'000;
 
   static line_id line_of(std::string_view key, std::string_view queue);
 
+  /// Forgets the member's waiters if it has restarted, as its tickets have.
+  void note_boot(uint32_t member, uint64_t boot);
   /// A waiter that has joined before keeps its place.
   void join(waiter who, std::vector<line_id> lines);
   void leave(waiter who);
@@ -53,6 +58,8 @@ private:
     std::set<std::pair<uint64_t, waiter>> places;
     /// Since when others have waited for the first waiter, plus 1. 0: none has.
     uint64_t stalled_ms = 0;
+    /// Likewise for any waiter, since the key was last empty.
+    uint64_t contested_ms = 0;
   };
   struct entry {
     uint64_t arrival = 0;
@@ -63,6 +70,7 @@ private:
 
   std::map<line_id, line> lines_;
   std::map<waiter, entry> waiters_;
+  std::map<uint32_t, uint64_t> boots_;
   uint64_t last_arrival_ = 0;
   size_t places_ = 0;
 };

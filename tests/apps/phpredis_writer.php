@@ -26,16 +26,17 @@ $key = $argv[2];
 $mode = strtok($argv[3], '+');
 $timeouts = strtok('+');
 if ($timeouts) ini_set('default_socket_timeout', '1');
-for ($client = null, $number = 0; ; ++$number, usleep(50000)) {
+for ($client = null, $number = 0, $failures = 0; ; ++$number, usleep(50000)) {
     try {
         $client ??= connect($mode, array_slice($argv, 4));
         echo $client->rPush($key, $number) ? "acknowledged $number\n" : "error reply: {$client->getLastError()}\n";
+        $failures = 0;
     } catch (RedisException | RedisClusterException $error) {
         // Most error replies are thrown too. They begin with a code in capitals.
         $replied = preg_match('/^[A-Z]{3,} /', $error->getMessage());
         echo $replied ? 'error reply' : 'no reply', ": {$error->getMessage()}\n";
         // A Redis object stays closed after a failure; a RedisCluster object reconnects,
-        // but returns to the same node after a timeout.
-        if ($mode != 'cluster' || $timeouts) $client = null;
+        // but returns to the same node if that is paused or cut off.
+        if ($mode != 'cluster' || $timeouts || ++$failures >= 10) $client = null;
     }
 }

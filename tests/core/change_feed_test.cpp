@@ -126,6 +126,31 @@ CAF_TEST(the waiters of a member keep the order of their tickets) {
   CAF_CHECK(order.admits({1, 1}, 9, 0, 0));
 }
 
+CAF_TEST(a restarted member does not inherit the places of its old waiters) {
+  waiter_order order;
+  order.note_boot(1, 7);
+  order.join({1, 100}, {10});
+  order.join({2, 1}, {9});
+  order.note_boot(1, 8);
+  order.join({1, 1}, {9});
+  CAF_CHECK(!order.admits({1, 1}, 9, 0, 0));
+  CAF_CHECK_EQUAL(order.length(10), 0U);
+}
+
+CAF_TEST(a long line defers others only for a limited time) {
+  waiter_order order;
+  for (uint32_t i = 1; i <= 100; ++i)
+    order.join({1, i}, {9});
+  uint32_t served = 0;
+  for (uint64_t now = 0; now < waiter_order::max_contest_ms; now += 100) {
+    CAF_CHECK(!order.admits({}, 9, 1, now));
+    order.leave({1, ++served});
+  }
+  CAF_CHECK(order.admits({}, 9, 0, waiter_order::max_contest_ms));
+  // The key was empty, so the next element belongs to the line again.
+  CAF_CHECK(!order.admits({}, 9, 0, waiter_order::max_contest_ms));
+}
+
 CAF_TEST(a silent member loses all its places at once) {
   waiter_order order;
   order.join({1, 1}, {9});

@@ -267,12 +267,13 @@ class CommandsTest(LinearizableCase):
 
     def test_a_transaction_that_cannot_be_atomic_is_refused(self) -> None:
         client = self.client()
-        for command in ("SELECT", LWW), ("MOVE", "a", LWW), ("FLUSHALL",), ("SCAN", 0):
+        for command in ("SELECT", LWW), ("MOVE", "a", LWW), ("FLUSHALL",):
             with self.fails("cannot be part of a transaction"):
                 client.pipeline().set("a", 1).execute_command(*command).execute()
         with self.fails("SELECT a linearizable database before MULTI"):
             self.client(database=LWW).pipeline().select(DEFAULT).set("a", 1).execute()
         self.assertEqual(client.keys(), [])
+        self.assertEqual(client.pipeline().set("a", 1).scan().execute(), [True, (0, ["a"])])
 
     def test_with_several_partitions_keys_must_share_a_slot(self) -> None:
         client = self.client(database=SHARDED)
@@ -323,7 +324,9 @@ class LeadersTest(LinearizableCase):
 
         def lists_leaders() -> bool:
             slots = self.client("n1", SHARDED).execute_command("CLUSTER", "SLOTS")
-            self.assertEqual([x[:2] for x in slots], [[i, i + 2047] for i in range(0, 16384, 2048)])
+            # A node that leads no partition gets a single slot at the end of one.
+            slots = [x for x in slots if x[0] != x[1]]
+            self.assertEqual([x[0] for x in slots], list(range(0, 16384, 2048)))
             leaders = [x["leader"] for x in self.partitions("sharded")]
             return [names[x[2][1]] for x in slots] == leaders
 

@@ -103,6 +103,7 @@ class PortAccessTest(RedisCase):
         self.user("enable")
         self.assertRaisesRegex(redis.ResponseError, "right write", blocked.read_response)
         self.check_scripts()
+        self.check_monitor()
         self.check_http()
         self.check_pubsub(early)
         self.check_revocation(early)
@@ -145,6 +146,18 @@ class PortAccessTest(RedisCase):
         viewer = self.client("n1", "viewer", CACHE)
         self.assertEqual(app.execute_command("EVAL_RO", check, 0), [1, 1])
         self.assertEqual(viewer.execute_command("EVAL_RO", check, 0), [1, None])
+
+    def check_monitor(self) -> None:
+        self.user("add", "operator", "--password-stdin", "--role", "admin")
+        monitor = self.connection("n1", "operator", JOBS, "MONITOR")
+        self.assertEqual(monitor.read_response(), b"OK")
+        monitor.send_command("AUTH", "app", PASSWORD)
+        while monitor.read_response() != b"OK":
+            pass
+        for _ in range(2):
+            self.client("n1", "app").get("k")
+            monitor.send_command("PING")
+            self.assertEqual(monitor.read_response(), b"PONG")
 
     def check_http(self) -> None:
         self.assertEqual(self.http_status("/health/ready"), 200)

@@ -135,7 +135,9 @@ class TrackingTest(EventsCase):
             key = f"race{i}"
             writer.send(["SET", key, "new"])
             if self.fetch(reader, key) != b"new":
-                self.expect_invalidation(reader, key)
+                # The invalidation of an earlier key may come first.
+                while (push := reader.read()) != INVALIDATE_ALL and key.encode() not in push[1]:
+                    self.assertEqual(push[0], b"invalidate")
             writer.read()
 
     def test_an_own_write_invalidates_before_its_reply(self) -> None:
@@ -146,6 +148,16 @@ class TrackingTest(EventsCase):
             self.expect_invalidation(reader, "own")
             while isinstance(reader.read(), list):
                 pass
+
+    def test_xread_is_tracked(self) -> None:
+        reader = self.tracker("n2")
+        self.assertEqual(reader.run("XREAD STREAMS log 0".split()), "_")
+        self.client().xadd("log", {"a": 2})
+        self.expect_invalidation(reader, "log")
+
+    def test_tracking_cannot_start_in_a_transaction(self) -> None:
+        client = self.open("n1", "MULTI", "CLIENT TRACKING ON")
+        self.assertIn("send them before MULTI", str(client.run(["EXEC"])))
 
     def test_prefixes_and_redirection(self) -> None:
         target = self.open("n2")
