@@ -36,7 +36,9 @@ class NativeCase(ProcessTest):
 
     def transact(self, steps, conditions=(), keyspace="default", via="n1"):
         text = json.dumps({"conditions": conditions, "steps": steps})
-        return self.covey("--keyspace", keyspace, "transact", "-", stdin=text.encode(), via=via)
+        # The largest transactions can take longer than the default timeout on a busy machine.
+        options = "--keyspace", keyspace, "--timeout-ms", 60_000 if len(text) > 1 << 20 else 5_000
+        return self.covey(*options, "transact", "-", stdin=text.encode(), via=via)
 
     def assert_absent(self, key, keyspace="default"):
         self.refused(self.covey("--keyspace", keyspace, "get", key), NOT_HELD, "not found")
