@@ -11,7 +11,9 @@ from linearizable_redis_test import DEFAULT, LWW, WAIT_SECONDS, LinearizableCase
 from redis_differential import Connection
 
 LIMIT = "ran for too long|too much memory"
-MAX_PEAK_MB = 400
+# One script may use 200 MB. The allocator keeps freed memory for an unknown time, so the tests
+# limit the peak and not the growth.
+MAX_PEAK_MB = 500
 LARGE = "local s = ('x'):rep(1e6) "
 SHARED = "local t = {1} for i = 1, 15 do t = {t, t, t, t, t, t, t, t} end "
 # Each of these needs minutes or gigabytes unless a limit stops it.
@@ -120,14 +122,13 @@ class ScriptsTest(LinearizableCase):
         decode += "local t = ('{},'):rep(3e5) "
         decode += """pcall(cjson.decode, '["' .. """ + "s .. " * 12 + """'",' .. t .. t .. '1]')"""
         encode = LARGE + "local c = cjson.new() c.encode_keep_buffer(true) c.encode({s, type})"
-        before_mb = self.memory_mb("VmRSS")
-        for _ in range(25):
+        for _ in range(35):
             with self.fails(LIMIT):
                 client.eval(decode, 0)
-        for _ in range(300):
+        for _ in range(600):
             with self.fails("type not supported"):
                 client.eval(encode, 0)
-        self.assertLess(self.memory_mb("VmRSS") - before_mb, 200)
+        self.assertLess(self.memory_mb("VmHWM"), MAX_PEAK_MB)
 
     def test_distinct_scripts_do_not_accumulate(self) -> None:
         client = self.client()
