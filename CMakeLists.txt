@@ -241,7 +241,7 @@ if(NOT COVEY_FUZZ AND NOT COVEY_CLIENT_ONLY)
   target_include_directories(covey_actors SYSTEM PRIVATE ${ZSTD_INCLUDE_DIR})
 
   file(GLOB sources CONFIGURE_DEPENDS runtime/*.cpp runtime/http/*.cpp runtime/ports/*.cpp
-       runtime/redis/*.cpp runtime/workers/*.cpp)
+       runtime/memcached/*.cpp runtime/redis/*.cpp runtime/workers/*.cpp)
   list(REMOVE_ITEM sources ${PROJECT_SOURCE_DIR}/runtime/main.cpp)
   covey_library(runtime ${sources} LINKS covey_actors covey_redis covey_network spdlog::spdlog)
   target_include_directories(covey_runtime SYSTEM PRIVATE ${BOOST_INCLUDE_DIR})

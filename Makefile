@@ -72,8 +72,9 @@ test-apps: build ## Test 17 Redis libraries, and four job queues during a failov
 	@$(if $(ONLY),true,COVEY_BIN=build/release COVEY_ALL_APPS=1 python3 -B tests/process/redis_failover_test.py -v)
 
 .PHONY: histories
-histories: setup-all build ## Check Redis commands for linearizability under faults [SECONDS=60 per fault]
+histories: setup-all build ## Check Redis and Memcached commands for anomalies under faults [SECONDS=60 per fault]
 	@COVEY_BIN=build/release tests/histories/histories.py --seconds $(or $(SECONDS),60) --out build/histories
+	@COVEY_BIN=build/release tests/histories/cache_histories.py --seconds $(or $(SECONDS),60)
 
 .PHONY: build
 build: configure ## Build the server (coveyd) and the CLI (covey) in build/release
@@ -103,6 +104,15 @@ redis: build ## Run three local nodes for Redis applications until Ctrl-C [DETAC
 .PHONY: redis-stop
 redis-stop: ## Stop the nodes started by make redis DETACH=1
 	@scripts/cluster.sh stop redis
+
+.PHONY: memcached
+memcached: build ## Run three local nodes for Memcached applications until Ctrl-C [DETACH=1 for background]
+	@COVEY_CERTS= scripts/cluster.sh $(if $(DETACH),start,foreground) memcached
+	@$(if $(DETACH),echo "Stop the nodes with: make memcached-stop")
+
+.PHONY: memcached-stop
+memcached-stop: ## Stop the nodes started by make memcached DETACH=1
+	@scripts/cluster.sh stop memcached
 
 .PHONY: cluster
 cluster: build ## Run three local nodes until Ctrl-C [DETACH=1 for background, CERTS=data/certs for TLS]

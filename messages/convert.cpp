@@ -82,6 +82,9 @@ bool read_body(const wire::ReplicaRequest& in, core::shared_bytes record,
       out.body = replica_hint{{{in.hint_for_high(), in.hint_for_low()}},
                               std::move(record)};
       break;
+    case replica_verb::cache:
+      out.body = replica_cache{std::move(record)};
+      break;
     default:
       return false;
   }

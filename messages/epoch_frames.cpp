@@ -121,11 +121,14 @@ std::optional<core::epoch_change> change_of(const wire::KeyspaceRequest& in,
   }
   asked.policy = core::parse_policy(in.policy());
   if (!asked.policy && !in.policy().empty())
-    error = "the policy must be siblings, lww, mergeable or linearizable";
+    error
+      = "the policy must be siblings, lww, mergeable, linearizable or cache";
   if (in.read_only() != 0)
     asked.read_only = in.read_only() == 2;
   if (in.partitions() != 0)
     asked.partitions = in.partitions();
+  if (in.cache_mb() != 0)
+    asked.cache_mb = in.cache_mb();
   asked.default_read = level_of(in.read_level(), in.read_count());
   asked.default_write = level_of(in.write_level(), in.write_count());
   if (in.quorum() > static_cast<uint32_t>(core::quorum_kind::strict))
@@ -158,6 +161,7 @@ std::optional<core::epoch_change> change_of(const wire::KeyspaceRequest& in,
   k.default_write = asked.default_write.value_or(k.default_write);
   k.strict_puts = asked.strict_puts.value_or(k.strict_puts);
   k.default_ttl_s = asked.default_ttl_s.value_or(k.default_ttl_s);
+  k.cache_mb = asked.cache_mb.value_or(k.cache_mb);
   k.partitions = asked.partitions.value_or(k.partitions);
   k.hash_tags = asked.hash_tags.value_or(k.partitions > 1);
   return added;

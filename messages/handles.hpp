@@ -122,7 +122,8 @@ using coordinator_actor = caf::typed_actor<
   caf::reacts_to<view_atom, view_ptr>, caf::reacts_to<go_atom>,
   caf::reacts_to<hurry_atom>, caf::reacts_to<tick_atom>>;
 
-/// The coordinator or the partition host, as the gateway sees them.
+/// The coordinator, the partition host or the cache host, as the gateway sees
+/// them.
 using request_executor_actor = caf::typed_actor<caf::reacts_to<client_ops>>;
 
 /// A link as the partition host sees it. Frames beyond its credit are dropped.
@@ -138,6 +139,14 @@ using partition_host_actor = caf::typed_actor<
   caf::reacts_to<go_atom>, caf::reacts_to<tick_atom>,
   // Responds once other replicas have taken over all leadership.
   caf::replies_to<drain_atom>::with<bool>>;
+
+/// Serves cache keyspaces, for the gateway of its worker and for peers.
+using cache_host_actor = caf::typed_actor<
+  caf::reacts_to<client_ops>, caf::reacts_to<replica_ops>,
+  caf::reacts_to<replica_answers>,
+  // Comes again with another handle when a lane opens within the session.
+  caf::reacts_to<peer_up_atom, uint16_t, replica_actor>,
+  caf::reacts_to<peer_down_atom, uint16_t>, caf::reacts_to<tick_atom>>;
 
 /// A link as the gossiper sees it: what it takes goes out at once, without
 /// credit and before everything else that waits.

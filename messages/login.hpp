@@ -13,7 +13,7 @@ struct login_attempt {
   std::string password;
   /// The client's address, without the port.
   std::string address;
-  /// For the log: "native", "Redis" or "HTTP".
+  /// For the log: "native", "Redis", "memcached" or "HTTP".
   const char* port = "native";
 };
 

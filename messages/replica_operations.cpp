@@ -25,6 +25,8 @@ std::string_view replica_op::payload() const {
     return x->request.view();
   if (const auto* x = find<replica_scan>())
     return x->prefix.view();
+  if (const auto* x = find<replica_cache>())
+    return x->request.view();
   return "";
 }
 

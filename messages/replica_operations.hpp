@@ -35,6 +35,7 @@ enum class replica_verb : uint8_t {
   release = 10,
   restore = 11,
   edit = 12,
+  cache = 13,
 };
 
 /// Returns the record of a key.
@@ -129,6 +130,13 @@ struct replica_forward {
   core::shared_bytes request;
 };
 
+/// For the peer's cache host. Only peer links accept it.
+struct replica_cache {
+  static constexpr auto verb = replica_verb::cache;
+  /// An encoded core::cache_request.
+  core::shared_bytes request;
+};
+
 /// A write that the replica `hint_for` has missed.
 struct missed_write {
   core::uuid hint_for;
@@ -176,7 +184,7 @@ struct replica_op
   : operation_body<replica_read, replica_scan, replica_put, replica_restore,
                    replica_write, replica_forward, replica_hint, replica_mark,
                    replica_prepare, replica_accept, replica_release,
-                   replica_edit> {
+                   replica_edit, replica_cache> {
   /// Chosen by the sender, and returned in the response.
   uint64_t id = 0;
   core::epoch_id epoch;

@@ -96,6 +96,12 @@ std::vector<override_argument> redis_preset() {
   return result;
 }
 
+std::vector<override_argument> memcached_preset() {
+  return {{"memcached.port", "11211"},
+          {"redis.port", "0"},
+          {"keyspaces.default.policy", "cache"}};
+}
+
 /// Reads one configuration into a draft. Later sources override earlier ones.
 class reader {
 public:
@@ -103,10 +109,11 @@ public:
   std::vector<std::string> errors;
 
   void read_preset(const std::string& name) {
-    if (name != "redis")
-      return problem("the preset \"" + name
-                     + "\" is unknown; use --preset=redis");
-    for (const auto& x : redis_preset())
+    if (name != "redis" && name != "memcached")
+      return problem(
+        "the preset \"" + name
+        + "\" is unknown; use --preset=redis or --preset=memcached");
+    for (const auto& x : name == "redis" ? redis_preset() : memcached_preset())
       take(x);
   }
 

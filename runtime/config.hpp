@@ -46,10 +46,10 @@ inline const std::string& listen_host(const node_section& x) {
   return x.listen_address.empty() ? x.address : x.listen_address;
 }
 
-inline const std::string& listen_host(const node_section& node,
-                                      const redis_section& redis) {
-  return redis.listen_address.empty() ? listen_host(node)
-                                      : redis.listen_address;
+/// `port` is a redis or memcached section.
+template <class Section>
+const std::string& listen_host(const node_section& node, const Section& port) {
+  return port.listen_address.empty() ? listen_host(node) : port.listen_address;
 }
 
 /// Of a node or redis section. 0 if the port is off.

@@ -71,6 +71,9 @@ std::vector<std::string> address_problems(const node_config& config) {
   if (!redis.listen_address.empty())
     report("redis.listen-address", redis.listen_address,
            listen_problem(redis.listen_address, config.security));
+  if (const auto& address = config.memcached.listen_address; !address.empty())
+    report("memcached.listen-address", address,
+           listen_problem(address, config.security));
   if (!redis.announce_address.empty())
     report("redis.announce-address", redis.announce_address,
            advertised_problem(redis.announce_address));

@@ -34,6 +34,7 @@ public:
     check_security();
     if (lists_members)
       add_keyspaces();
+    check_memcached();
     check_combinations();
     if (epoch_complete_ && lists_members)
       for (auto& line : core::validate(config_.epoch))
@@ -92,6 +93,24 @@ private:
       problem("redis.port = " + std::to_string(x.port)
               + " is already used by node.port or http.port; choose a "
                 "different port");
+  }
+
+  void check_memcached() {
+    const auto& x = config_.memcached;
+    check_name("memcached.keyspace", x.keyspace);
+    if (x.port == 0)
+      return;
+    if (x.port == config_.node.port || x.port == config_.http.port
+        || x.port == config_.redis.port)
+      problem("memcached.port = " + std::to_string(x.port)
+              + " is already used by node.port, http.port or redis.port; "
+                "choose a different port");
+    const auto* ks = config_.epoch.find_keyspace(x.keyspace);
+    if (ks != nullptr && !ks->is_cache() && !ks->is_linearizable())
+      problem("memcached.keyspace = " + to_string(x.keyspace)
+              + " has the policy " + core::to_string(ks->policy)
+              + "; name a keyspace with the policy cache or linearizable, or "
+                "start a new node with --preset=memcached");
   }
 
   void check_autoscale() {
@@ -243,7 +262,8 @@ private:
       k.name = name;
       k.hash_tags = k.hash_tags || k.partitions > 1;
       if (k.replication.replicas() == 0)
-        k.replication.total = static_cast<uint32_t>(replicas);
+        k.replication.total
+          = k.is_cache() ? 1 : static_cast<uint32_t>(replicas);
       config_.epoch.keyspaces.push_back(k);
     }
   }

@@ -70,7 +70,8 @@ void add_keyspace_knobs(std::vector<knob>& out) {
             return core::to_string(k.replication);
           });
   replication.example = int64_t{1};
-  replication.default_note = "3, or the number of members if that is less";
+  replication.default_note
+    = "3, or the number of members if that is less; 1 for a cache";
   auto& policy = add(
     out, "policy", knob_type::choice,
     "How concurrent writes are resolved. `siblings` keeps all of them until a "
@@ -80,7 +81,8 @@ void add_keyspace_knobs(std::vector<knob>& out) {
     "changes merge automatically, also across a network partition. "
     "`linearizable` orders all requests with Raft and supports transactions, "
     "but needs a majority of the replicas for every request, and ignores "
-    "consistency levels.",
+    "consistency levels. `cache` keeps one copy of each item in memory only, "
+    "and evicts items to stay within `cache-mb`.",
     [](keyspace& k, const knob_value& x) -> problem {
       k.policy
         = core::parse_policy(std::get<std::string>(x)).value_or(k.policy);
@@ -89,7 +91,7 @@ void add_keyspace_knobs(std::vector<knob>& out) {
     [](const keyspace& k) -> std::string {
       return core::to_string(k.policy);
     });
-  policy.choices = {"siblings", "lww", "mergeable", "linearizable"};
+  policy.choices = {"siblings", "lww", "mergeable", "linearizable", "cache"};
   auto& partitions = add(
     out, "partitions", knob_type::number,
     "Number of Raft groups of a linearizable keyspace: a power of two that "
@@ -105,6 +107,23 @@ void add_keyspace_knobs(std::vector<knob>& out) {
     });
   partitions.min = 1;
   partitions.max = core::max_partitions;
+  auto& cache_size = add(
+    out, "cache-mb", knob_type::number,
+    "Memory for a cache keyspace on each node, including keys and the index. "
+    "It "
+    "adds to the node's other memory. Higher values evict fewer items. A "
+    "change "
+    "empties the cache.",
+    [](keyspace& k, const knob_value& x) -> problem {
+      k.cache_mb = static_cast<uint32_t>(std::get<int64_t>(x));
+      return {};
+    },
+    [](const keyspace& k) {
+      return static_cast<int64_t>(k.cache_mb);
+    });
+  cache_size.unit = "megabytes";
+  cache_size.min = 1;
+  cache_size.max = core::max_cache_mb;
   add(
     out, "read", knob_type::number_or_text,
     "Default consistency level for reads: `ONE`, `TWO`, `THREE`, `QUORUM`, "

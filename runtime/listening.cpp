@@ -59,19 +59,30 @@ storage::failure why_not_listening(const node_section& node,
                        "redis.port");
 }
 
+storage::failure why_not_listening(const node_section& node,
+                                   const memcached_section& memcached) {
+  return diagnose_port(listen_host(node, memcached), memcached.port,
+                       memcached.listen_address.empty()
+                         ? listen_setting(node)
+                         : "memcached.listen-address",
+                       "memcached.port");
+}
+
 bool can_open_ports(const node_config& config, storage::failure& error) {
   const auto& node = config.node;
-  const auto& redis = config.redis;
   if (!network::can_listen(listen_host(node), node.port)) {
     error = why_not_listening(node);
     return false;
   }
-  if (redis.port != 0
-      && !network::can_listen(listen_host(node, redis), redis.port)) {
-    error = why_not_listening(node, redis);
-    return false;
-  }
-  return true;
+  auto can_open = [&](const auto& section) {
+    auto is_free
+      = section.port == 0
+        || network::can_listen(listen_host(node, section), section.port);
+    if (!is_free)
+      error = why_not_listening(node, section);
+    return is_free;
+  };
+  return can_open(config.redis) && can_open(config.memcached);
 }
 
 } // namespace covey::runtime

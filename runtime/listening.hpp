@@ -13,8 +13,10 @@ storage::failure why_not_listening(const node_section& node);
 storage::failure why_not_listening(const http_section& http);
 storage::failure why_not_listening(const node_section& node,
                                    const redis_section& redis);
+storage::failure why_not_listening(const node_section& node,
+                                   const memcached_section& memcached);
 
-/// Whether the native and Redis ports could be opened now.
+/// Whether the native, Redis and Memcached ports could be opened now.
 bool can_open_ports(const node_config& config, storage::failure& error);
 
 } // namespace covey::runtime

@@ -9,6 +9,7 @@
 #include "covey/runtime/http/operator_port.hpp"
 #include "covey/runtime/ignored_settings.hpp"
 #include "covey/runtime/listening.hpp"
+#include "covey/runtime/memcached/memcached_port.hpp"
 #include "covey/runtime/met_peers.hpp"
 #include "covey/runtime/node_clocks.hpp"
 #include "covey/runtime/process_time.hpp"
@@ -79,7 +80,7 @@ struct node::impl {
     config.runtime.workers = worker_count(c.runtime.workers, usable_cores());
     for (uint32_t i = 0; i < config.runtime.workers; ++i) {
       latencies.push_back(std::make_shared<request_latencies>());
-      redis_latencies.push_back(std::make_shared<request_latencies>());
+      port_latencies.push_back(std::make_shared<request_latencies>());
     }
   }
 
@@ -87,7 +88,8 @@ struct node::impl {
   node_config config;
   /// By worker.
   worker_latencies latencies;
-  worker_latencies redis_latencies;
+  /// The ports of one worker run on one thread, and share these.
+  worker_latencies port_latencies;
   std::shared_ptr<loop_monitor> loop;
   /// Null if there is none.
   std::unique_ptr<operator_port> http;
@@ -106,6 +108,7 @@ struct node::impl {
   std::unique_ptr<native_port> published;
   /// The open Redis port, if any, until the supervisor takes it over.
   std::shared_ptr<redis_gateway_config> redis_settings;
+  std::shared_ptr<basic_port_config> memcached_settings;
   /// Children by name, noted as they are started.
   std::mutex children_mutex;
   std::map<std::string, caf::strong_actor_ptr> children;
@@ -121,6 +124,7 @@ struct node::impl {
   bool publish(storage::failure& error);
   bool open_http(storage::failure& error);
   bool open_redis(storage::failure& error);
+  bool open_memcached(storage::failure& error);
   void serve_http();
   caf::strong_actor_ptr child(const std::string& name);
 };
@@ -136,7 +140,7 @@ bool node::impl::open_http(storage::failure& error) {
     return true;
   std::string why;
   auto all = latencies;
-  all.insert(all.end(), redis_latencies.begin(), redis_latencies.end());
+  all.insert(all.end(), port_latencies.begin(), port_latencies.end());
   http = operator_port::open(config, std::move(all), loop, why);
   if (!http)
     error = why_not_listening(config.http);
@@ -148,6 +152,13 @@ bool node::impl::open_redis(storage::failure& error) {
     return true;
   redis_settings = open_redis_port(config, error);
   return redis_settings != nullptr;
+}
+
+bool node::impl::open_memcached(storage::failure& error) {
+  if (config.memcached.port == 0)
+    return true;
+  memcached_settings = open_memcached_port(config, error);
+  return memcached_settings != nullptr;
 }
 
 void node::impl::serve_http() {
@@ -266,9 +277,15 @@ void node::impl::start_actors(node_events events) {
   options.scaling.program = scaling_program;
   if (redis_settings) {
     redis_settings->tls = tls;
-    redis_settings->latencies = redis_latencies;
+    redis_settings->latencies = port_latencies;
     redis_settings->clients = options.gateway.clients;
     options.redis_port = redis_port_starter(*sys, std::move(redis_settings));
+  }
+  if (memcached_settings) {
+    memcached_settings->tls = tls;
+    memcached_settings->latencies = port_latencies;
+    memcached_settings->clients = options.gateway.clients;
+    options.ports.push_back(std::move(memcached_settings));
   }
   auto tree = wire_node(*sys, context, options);
   auto note = [this](child_spec& spec) {
@@ -352,7 +369,7 @@ std::unique_ptr<node> node::start(const node_config& config, node_events events,
   if (!x->first_epoch || !can_enforce(*x->first_epoch, config.security, error)
       || (is_copy
           && !mark_restored(config.node.data_directory, *x->first_epoch, error))
-      || !x->open_redis(error)) {
+      || !x->open_redis(error) || !x->open_memcached(error)) {
     x->directory->close();
     return nullptr;
   }

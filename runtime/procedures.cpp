@@ -1,6 +1,7 @@
 #include "covey/runtime/procedures.hpp"
 
 #include "covey/actors/redis/scripts.hpp"
+#include "covey/core/memcached/item_procedure.hpp"
 
 namespace covey::runtime {
 
@@ -8,6 +9,8 @@ const core::procedure_table& node_procedures() {
   static const auto result = [] {
     core::procedure_table table;
     redis::register_procedures(table);
+    table.add(core::memcached::item_procedure());
+    table.add(core::memcached::flush_procedure());
     return table;
   }();
   return result;

@@ -31,6 +31,11 @@ std::string welcome_text(const node_config& config) {
     add_port("Redis port", at,
              fmt::format("redis-cli -h {} -p {}", at.host, at.port));
   }
+  if (auto port = config.memcached.port; port != 0) {
+    const auto& listening = listen_host(node, config.memcached);
+    node_address at{is_wildcard(listening) ? node.address : listening, port};
+    add_port("Memcached port", at, "memcstat --servers=" + address_text(at));
+  }
   if (http.port != 0) {
     const auto& host = is_wildcard(http.address) ? node.address : http.address;
     result += fmt::format("  {:<16}{}://{}/\n", "Status page",

@@ -1,6 +1,8 @@
 #include "covey/runtime/wiring.hpp"
 
+#include "covey/actors/cache/cache_host.hpp"
 #include "covey/core/base/hash.hpp"
+#include "covey/runtime/ports/basic_port.hpp"
 #include "covey/runtime/procedures.hpp"
 
 #include <algorithm>
@@ -82,6 +84,7 @@ public:
     servers_.replicas.resize(node_->shards);
     servers_.coordinators.resize(workers_->count());
     servers_.partitions.resize(workers_->count());
+    servers_.caches.resize(options_.cache ? workers_->count() : 0);
   }
 
   password_hasher_actor start_password_hasher() {
@@ -179,6 +182,11 @@ public:
     return hosts[worker];
   }
 
+  cache_host_actor start_cache_host(uint32_t worker) {
+    return servers_.caches[worker] = workers_->spawn(
+             worker, cache_host, seeded(cache_host_config{options_.cache}));
+  }
+
   admin_actor start_admin() {
     return admin_ = sys_.spawn(administrator, options_.admin, node_, flusher_,
                                keeper_);
@@ -188,6 +196,8 @@ public:
     auto config = seeded(options_.gateway);
     config.partitions.assign(servers_.partitions.begin(),
                              servers_.partitions.end());
+    if (options_.cache)
+      config.cache = servers_.caches[worker];
     config.latencies = options_.latencies.empty()
                          ? std::make_shared<request_latencies>()
                          : options_.latencies[worker];
@@ -237,10 +247,26 @@ public:
       = options_.redis_port(workers_->context(worker), workers_->loop(worker),
                             gateways_[worker], authenticator_);
     if (is_last(worker))
-      for (const auto& port : redis_ports_)
-        caf::anon_send(caf::actor_cast<caf::actor>(port),
-                       all_of_kind(redis_ports_));
+      introduce(redis_ports_);
     return redis_ports_[worker];
+  }
+
+  /// The workers of a port start one after the other.
+  ticked_actor start_port(size_t port, uint32_t worker) {
+    const auto& node = workers_->context(worker);
+    if (worker == 0)
+      starting_port_ = {{},
+                        std::make_shared<core::node_budget>(
+                          node->worker.answers->limit(), workers_->count())};
+    auto& brokers = starting_port_.brokers;
+    brokers.push_back(caf::actor_cast<ticked_actor>(spawn_on(
+      sys_, workers_->loop(worker), basic_port, options_.ports[port],
+      basic_port_worker{{node, gateways_[worker], starting_port_.budget},
+                        authenticator_,
+                        options_.cache})));
+    if (is_last(worker))
+      introduce(brokers);
+    return brokers.back();
   }
 
   local_peer_link_actor start_link(core::member_index peer) {
@@ -284,6 +310,11 @@ public:
 private:
   bool is_last(uint32_t worker) const {
     return worker + 1 == workers_->count();
+  }
+
+  static void introduce(const std::vector<ticked_actor>& brokers) {
+    for (const auto& broker : brokers)
+      caf::anon_send(caf::actor_cast<caf::actor>(broker), all_of_kind(brokers));
   }
 
   /// Links call the result on their own threads.
@@ -340,6 +371,10 @@ private:
   slot_mover_actor mover_;
   gossiper_actor gossiper_;
   std::vector<ticked_actor> redis_ports_;
+  struct {
+    std::vector<ticked_actor> brokers;
+    std::shared_ptr<core::node_budget> budget;
+  } starting_port_;
   std::map<core::member_index, caf::actor_id> link_ids_;
 };
 
@@ -389,15 +424,16 @@ supervisor_config wire_node(caf::actor_system& sys,
     return tree.children.emplace_back(make_child(actors, name, start...));
   };
   // The actor of worker 0 has the plain name.
-  auto add_group = [&](const std::string& name, auto start, role kind) {
-    for (uint32_t i = 0; i < node->worker.count(); ++i) {
-      auto& spec
-        = add(i == 0 ? name : name + "/" + std::to_string(i), start, i);
-      spec.role = kind;
-      spec.peer = static_cast<core::member_index>(i);
-      spec.earlier_in_group = i;
-    }
-  };
+  auto add_group
+    = [&](const std::string& name, auto start, role kind, auto... first) {
+        for (uint32_t i = 0; i < node->worker.count(); ++i) {
+          auto& spec = add(i == 0 ? name : name + "/" + std::to_string(i),
+                           start, first..., i);
+          spec.role = kind;
+          spec.peer = static_cast<core::member_index>(i);
+          spec.earlier_in_group = i;
+        }
+      };
   add("flusher", &node_actors::start_flusher);
   for (uint32_t i = 0; i < std::min(node->shards, max_table_readers); ++i)
     add("table-reader/" + std::to_string(i), &node_actors::start_reader, i);
@@ -424,6 +460,8 @@ supervisor_config wire_node(caf::actor_system& sys,
   add("epoch-keeper", &node_actors::start_keeper).role = role::keeper;
   add_group("partition-host", &node_actors::start_partition_host,
             role::partitions);
+  if (options.cache)
+    add_group("cache-host", &node_actors::start_cache_host, role::plain);
   add("admin", &node_actors::start_admin);
   add_group("gateway", &node_actors::start_gateway, role::gateway);
   add("hint-store", &node_actors::start_hint_store);
@@ -439,6 +477,9 @@ supervisor_config wire_node(caf::actor_system& sys,
   // Before the links, so that their restarts do not disconnect Redis clients.
   if (options.redis_port)
     add_group("redis-gateway", &node_actors::start_redis_port, role::port);
+  for (size_t i = 0; i < options.ports.size(); ++i)
+    add_group(options.ports[i]->protocol + std::string{"-gateway"},
+              &node_actors::start_port, role::port, i);
 
   tree.make_link = [actors, node](core::member_index peer) {
     auto link

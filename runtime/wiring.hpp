@@ -27,7 +27,13 @@
 #include <optional>
 #include <vector>
 
+namespace covey {
+class node_cache;
+}
+
 namespace covey::runtime {
+
+struct basic_port_config;
 
 /// Everything that differs between a process and a simulation.
 struct wiring_options {
@@ -79,6 +85,10 @@ struct wiring_options {
                              const local_gateway_actor&,
                              const authenticator_actor&)>
     redis_port;
+  /// Null: the node has no cache hosts, and cannot serve cache keyspaces.
+  std::shared_ptr<node_cache> cache;
+  /// The other open ports. They need a `cache`.
+  std::vector<std::shared_ptr<const basic_port_config>> ports;
 };
 
 struct node_config;

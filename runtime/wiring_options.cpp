@@ -1,5 +1,6 @@
 // What the configuration of a node means for its actors.
 
+#include "covey/actors/cache/node_cache.hpp"
 #include "covey/runtime/config.hpp"
 #include "covey/runtime/wiring.hpp"
 
@@ -167,6 +168,8 @@ wiring_options wiring_of(const node_config& config) {
     = millis(2 * config.limits.drain_timeout) / 1000;
   std::random_device entropy;
   out.seed = uint64_t{entropy()} << 32 | entropy();
+  out.cache = std::make_shared<node_cache>(
+    uint64_t{entropy()} << 32 | entropy(), config.limits.value_bytes);
   return out;
 }
 

@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
-# Starts and stops three nodes on this machine, from configs/three-nodes/ or configs/redis/.
+# Starts and stops three nodes on this machine, from configs/three-nodes/, configs/redis/ or
+# configs/memcached/.
 #
-# usage: scripts/cluster.sh start|stop|foreground [redis]
+# usage: scripts/cluster.sh start|stop|foreground [redis|memcached]
 #
-# Data goes to $COVEY_DATA/n1 to n3 (./data or ./data/redis if unset), process ids and logs to
+# Data goes to $COVEY_DATA/n1 to n3 (./data, or ./data/redis and so on), process ids and logs to
 # $COVEY_DATA/run. With $COVEY_CERTS, a folder of scripts/make-certs.sh, they speak
 # TLS. foreground stops the nodes at Ctrl-C. A node that does not stop
 # within $COVEY_STOP_SECONDS (60 if unset) is killed.
@@ -12,16 +13,16 @@ cd "$(dirname "$0")/.."
 
 bin=${COVEY_BIN:-build/release}
 nodes=(n1 n2 n3)
-if [ "${2:-}" = redis ]; then
-  configs=configs/redis target=redis data=${COVEY_DATA:-data/redis}
+if [[ ${2:-} == @(redis|memcached) ]]; then
+  configs=configs/$2 target=$2 data=${COVEY_DATA:-data/$2}
 else
   configs=configs/three-nodes target=cluster data=${COVEY_DATA:-data}
 fi
 run=$data/run
-declare -A port redis_port
+declare -A port client_port
 for node in "${nodes[@]}"; do
-  # The first port of a file is in [node], and the second in [redis].
-  { read -r "port[$node]"; read -r "redis_port[$node]"; } < <(sed -n 's/^port = //p' "$configs/$node.conf")
+  # The first port of a file is in [node], and the second in [redis] or [memcached].
+  { read -r "port[$node]"; read -r "client_port[$node]"; } < <(sed -n 's/^port = //p' "$configs/$node.conf")
 done
 start_seconds=60
 certs=${COVEY_CERTS:-}
@@ -85,7 +86,7 @@ serves_redis() {
     printf 'SELECT %s\r\nEXISTS key\r\n' "$database" >&3
     read -r -t 10 selected <&3 && read -r -t 10 reply <&3 || return 1
     [[ $selected == +OK* && $reply == :* ]] || return 1
-  done 2>/dev/null 3<>"/dev/tcp/127.0.0.1/${redis_port[$1]}"
+  done 2>/dev/null 3<>"/dev/tcp/127.0.0.1/${client_port[$1]}"
 }
 
 # Asks all at once, so that they drain side by side; then waits for each.
@@ -121,7 +122,7 @@ start_all() {
   done
   for node in "${nodes[@]}"; do
     ! alive "$node" || fail "$node is already running (process $(cat "$run/$node.pid")): run make $target-stop"
-    for number in "${port[$node]}" "${redis_port[$node]}"; do
+    for number in "${port[$node]}" "${client_port[$node]}"; do
       ! port_taken "$number" || fail "port $number for $node is in use: stop the program that is using it"
     done
   done
@@ -148,12 +149,14 @@ start_all() {
     fi
   done
   say "n1, n2 and n3 are listening on ports ${port[n1]} to ${port[n3]}; data and logs are in $data"
+  [ "$target" != memcached ] ||
+    say "Memcached clients can use 127.0.0.1:${client_port[n1]}, or port ${client_port[n2]} or ${client_port[n3]}"
   [ "$target" = redis ] || return 0
   for node in "${nodes[@]}"; do
     poll "$start_seconds" serves_redis "$node" ||
       start_failed "$node" "did not serve all Redis databases within $start_seconds seconds"
   done
-  say "Redis clients can use redis://127.0.0.1:${redis_port[n1]}, or port ${redis_port[n2]} or ${redis_port[n3]}"
+  say "Redis clients can use redis://127.0.0.1:${client_port[n1]}, or port ${client_port[n2]} or ${client_port[n3]}"
 }
 
 foreground() {
@@ -161,7 +164,8 @@ foreground() {
   trap stop_all EXIT
   start_all
   local node example="$bin/covey put greeting hello"
-  [ "$target" != redis ] || example="redis-cli -p ${redis_port[n1]} SET greeting hello"
+  [ "$target" != redis ] || example="redis-cli -p ${client_port[n1]} SET greeting hello"
+  [ "$target" != memcached ] || example="memcstat --servers=127.0.0.1:${client_port[n1]}"
   say "try: $example; stop with Ctrl-C"
   declare -A told=()
   while [ ${#told[@]} -lt ${#nodes[@]} ]; do
@@ -186,5 +190,5 @@ case "${1:-}" in
     say "stopped"
     ;;
   foreground) foreground ;;
-  *) fail "usage: scripts/cluster.sh start|stop|foreground [redis]" ;;
+  *) fail "usage: scripts/cluster.sh start|stop|foreground [redis|memcached]" ;;
 esac

@@ -2,7 +2,7 @@
 # Installs the Debian 12 or 13 packages that are missing: what the programs are built
 # with; with the argument `all` what tests, benchmarks and checks need too; with
 # `ci` also what some tests of the HTTP and the Redis port do without if it is missing;
-# with `apps` the Redis libraries of `make test-apps`; with `artifacts` what the tarball and
+# with `apps` the Redis and Memcached libraries of `make test-apps`; with `artifacts` what the tarball and
 # the image need; with `containers` also what their tests need.
 set -euo pipefail
 
@@ -31,6 +31,8 @@ if [ "${1:-}" = apps ]; then
 fi
 if [[ ${1:-} == @(ci|apps) ]]; then
   packages+=(ruby-sidekiq haproxy php-cli php-redis)
+  packages+=(memcached libmemcached-tools libsasl2-modules python3-pymemcache python3-pylibmc
+             python3-django ruby-dalli php-memcached)
   # Others than Debian's may be there: they hold both.
   command -v npm >/dev/null || packages+=(nodejs npm)
 fi

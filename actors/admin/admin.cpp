@@ -2,6 +2,7 @@
 
 #include "covey/actors/admin/keyspace_changes.hpp"
 #include "covey/actors/admin/user_changes.hpp"
+#include "covey/core/cache/epoch_lease.hpp"
 #include "covey/core/changes/copy_pace.hpp"
 #include "covey/core/changes/partition_placement.hpp"
 #include "covey/messages/client_rules.hpp"
@@ -84,7 +85,7 @@ wire::RingReply locate_key(const wire::RingRequest& in,
     const auto& member = view.at(list[i]);
     if (i < list.homes)
       out.add_homes(member.name);
-    else if (!ks->is_linearizable())
+    else if (!ks->is_linearizable() && !ks->is_cache())
       out.add_fallbacks(member.name);
   }
   return out;
@@ -351,25 +352,40 @@ void admin_state::propose_keyspace_change(
   if (is_planted(config_.planted, planted_bug::empty_without_closing))
     request.set_force(true);
   auto planned = plan_keyspace_change(request, cluster());
-  auto finish
-    = [this, to, in, effect = planned.effect](const epoch_outcome& outcome) {
-        wire::KeyspaceReply reply;
-        reply.set_id(in.id());
-        to_wire(outcome, reply);
-        if (outcome.code == errc::none && !in.dry_run()
-            && (effect == keyspace_effect::empties
-                || effect == keyspace_effect::changes_admission)) {
-          // Writes sent after the reply must survive, whichever node gets them.
-          reply_once_adopted(std::move(reply), to);
-          return;
-        }
-        std::optional<core::move_counts> moves;
-        if (outcome.made && effect == keyspace_effect::changes_replication)
-          moves = replication_moves(*outcome.made, in.name());
-        reply.set_begins(moves.has_value());
-        reply_with_moves(std::move(reply), moves.value_or(core::move_counts{}),
-                         outcome.made, to);
-      };
+  auto finish = [this, to, in,
+                 effect = planned.effect](const epoch_outcome& outcome) {
+    wire::KeyspaceReply reply;
+    reply.set_id(in.id());
+    to_wire(outcome, reply);
+    const auto* ks = outcome.made && !in.dry_run()
+                       ? outcome.made->find_keyspace(in.name())
+                       : nullptr;
+    // An owner that misses this epoch serves its items until its lease ends.
+    if (ks != nullptr && ks->is_cache() && effect == keyspace_effect::empties) {
+      deferred_.add(
+        node_->wall_us() + core::lease_wait_us(*outcome.made),
+        [] {
+          return false;
+        },
+        [reply, promise = to]() mutable {
+          promise.deliver(std::move(reply));
+        });
+      return;
+    }
+    if (outcome.code == errc::none && !in.dry_run()
+        && (effect == keyspace_effect::empties
+            || effect == keyspace_effect::changes_admission)) {
+      // Writes sent after the reply must survive, whichever node gets them.
+      reply_once_adopted(std::move(reply), to);
+      return;
+    }
+    std::optional<core::move_counts> moves;
+    if (outcome.made && effect == keyspace_effect::changes_replication)
+      moves = replication_moves(*outcome.made, in.name());
+    reply.set_begins(moves.has_value());
+    reply_with_moves(std::move(reply), moves.value_or(core::move_counts{}),
+                     outcome.made, to);
+  };
   propose(std::move(planned.plan), in.dry_run(), terms,
           [this, finish, name = in.name(), deadline_us = terms.deadline_us,
            awaits = planned.awaits_partitions](const epoch_outcome& outcome) {

@@ -52,14 +52,19 @@ lagging_member member_without_support(uint32_t format,
   return result;
 }
 
-/// A new linearizable keyspace has three replicas, or one on each member.
+/// A new linearizable keyspace has three replicas, or one on each member. A new
+/// cache has one.
 wire::KeyspaceRequest with_default_replication(wire::KeyspaceRequest in,
                                                const core::epoch& now) {
   auto members
     = std::count_if(now.members.begin(), now.members.end(), core::holds_slots);
-  if (!in.alter() && in.replication().empty()
-      && core::parse_policy(in.policy()) == core::conflict_policy::linearizable)
+  if (in.alter() || !in.replication().empty())
+    return in;
+  auto policy = core::parse_policy(in.policy());
+  if (policy == core::conflict_policy::linearizable)
     in.set_replication(std::to_string(std::min<long>(members, 3)));
+  else if (policy == core::conflict_policy::cache)
+    in.set_replication("1");
   return in;
 }
 
@@ -153,16 +158,17 @@ keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& request,
       effect = keyspace_effect::changes_replication;
   }
   const auto* added = std::get_if<core::add_keyspace>(&*change);
-  auto format = added != nullptr && added->what.is_mergeable()
-                  ? core::mergeable_epoch_format
-                : (added != nullptr && added->what.is_linearizable())
-                    || in.read_only() != 0
-                  ? core::linearizable_epoch_format
-                : effect == keyspace_effect::empties
-                  ? core::emptied_epoch_format
-                : effect == keyspace_effect::changes_replication
-                  ? core::replication_epoch_format
-                  : 0;
+  auto format
+    = added != nullptr && added->what.is_cache() ? core::cache_epoch_format
+      : added != nullptr && added->what.is_mergeable()
+        ? core::mergeable_epoch_format
+      : (added != nullptr && added->what.is_linearizable())
+          || in.read_only() != 0
+        ? core::linearizable_epoch_format
+      : effect == keyspace_effect::empties ? core::emptied_epoch_format
+      : effect == keyspace_effect::changes_replication
+        ? core::replication_epoch_format
+        : 0;
   if (error = why_unsupported(format, cluster); !error.empty())
     return {epoch_failure(errc::change_refused, error), keyspace_effect::none,
             false, format};

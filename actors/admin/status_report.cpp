@@ -59,7 +59,9 @@ void report_member(const cluster_snapshot& cluster, core::member_index m,
   row.set_weight(member.weight);
   row.set_up(m == cluster.node.self || peer.up);
   row.set_round_trip_us(peer.round_trip_us);
-  row.set_slots(cluster.view.keyspaces().front().homes().slots_of(m));
+  const auto& stored = cluster.view.keyspaces();
+  const auto& shown = stored.empty() ? cluster.view.caches() : stored;
+  row.set_slots(shown.front().homes().slots_of(m));
   row.set_id(core::to_string(member.id));
   row.set_state(static_cast<uint32_t>(member.state));
   report_health(cluster, m, row);
@@ -88,6 +90,7 @@ void report_keyspaces(const core::epoch& epoch, wire::StatusReply& out) {
     if (ks.is_closing())
       row->set_closing(ks.closes_for_good ? "removed" : "emptied");
     row->set_partitions(ks.is_linearizable() ? ks.partitions : 0);
+    row->set_cache_mb(ks.is_cache() ? ks.cache_mb : 0);
     row->set_default_read(core::to_string(ks.default_read));
     row->set_default_write(core::to_string(ks.default_write));
     row->set_default_ttl_s(ks.default_ttl_s);

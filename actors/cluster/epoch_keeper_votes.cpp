@@ -104,8 +104,10 @@ void epoch_keeper_state::vote(core::member_index from,
     send(from, answer->message);
     return;
   }
-  if (acceptor_.state().accepted && open_since_ms_ == 0)
+  if (acceptor_.state().accepted && open_since_ms_ == 0) {
     open_since_ms_ = now_ms();
+    node->cluster.voted_epoch = next_id().number;
+  }
   self
     ->request(rows, row_timeout,
               kept_rows{{{vote_name, core::encode(acceptor_.state())}}})

@@ -110,6 +110,9 @@ void link_lanes::on_ready(const caf::actor_addr& lane_address) {
       continue;
     link_->send(servers_.coordinators[worker], peer_up_atom::value,
                 config_.peer, caf::actor_cast<replica_actor>(x->handle));
+    if (!servers_.caches.empty())
+      link_->send(servers_.caches[worker], peer_up_atom::value, config_.peer,
+                  caf::actor_cast<replica_actor>(x->handle));
     if (!servers_.partitions.empty())
       link_->send(servers_.partitions[worker], peer_up_atom::value,
                   config_.peer,

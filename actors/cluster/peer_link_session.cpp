@@ -125,6 +125,8 @@ void peer_link_state::tell_down() {
   tell(with.gossiper, with.hints, with.keeper, with.repairs, with.mover);
   for (const auto& host : with.servers.partitions)
     tell(host);
+  for (const auto& host : with.servers.caches)
+    tell(host);
   if (with.bus)
     tell(with.bus);
 }
@@ -155,6 +157,8 @@ void peer_link_state::go_up(channel_session session, uint64_t run) {
   for (const auto& host : with.servers.partitions)
     self->send(host, peer_up_atom::value, config.peer,
                caf::actor_cast<partition_link_actor>(self));
+  for (const auto& host : with.servers.caches)
+    self->send(host, peer_up_atom::value, config.peer, me);
   if (with.bus && has_bus_)
     self->send(with.bus, peer_up_atom::value, config.peer,
                caf::actor_cast<gossip_link_actor>(self));

@@ -26,8 +26,12 @@ peer_requests::add_replica_request(const core::shared_bytes& burst,
   auto is_valid = request_.record().empty()
                     ? from_wire(request_, burst.slice(record.bytes), op)
                     : from_wire(request_, op);
-  if (!is_valid)
+  if (!is_valid || (op.is<replica_cache>() && servers_.caches.empty()))
     return request_.id();
+  if (op.is<replica_cache>()) {
+    add_to_batch(to_cache_, std::move(op));
+    return std::nullopt;
+  }
   if (auto* transfer = op.find<record_transfer>())
     for (const auto& near : std::exchange(transfer->hand_on, {})) {
       to_neighbours_.push_back(op);
@@ -84,6 +88,9 @@ void peer_requests::dispatch() {
     if (!to_replicas_[i].empty())
       self_->send(servers_.replicas[i],
                   replica_ops{me, std::exchange(to_replicas_[i], {})});
+  if (!to_cache_.empty())
+    self_->send(servers_.caches[worker_],
+                replica_ops{me, std::exchange(to_cache_, {})});
   if (!to_neighbours_.empty())
     self_->send(servers_.coordinators[worker_],
                 replica_ops{me, std::exchange(to_neighbours_, {})});

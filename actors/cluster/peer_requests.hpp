@@ -23,9 +23,10 @@ using channel_owner = caf::detail::tl_apply<peer_lane_actor::signatures,
 struct request_servers {
   /// By shard.
   std::vector<replica_actor> replicas;
-  /// Both by worker.
+  /// These three are by worker.
   std::vector<coordinator_actor> coordinators;
   std::vector<partition_host_actor> partitions;
+  std::vector<cache_host_actor> caches{};
 };
 
 class peer_requests {
@@ -50,6 +51,7 @@ private:
   std::vector<std::vector<client_op>> to_coordinators_;
   /// Writes for other replicas in this data centre.
   std::vector<replica_op> to_neighbours_;
+  std::vector<replica_op> to_cache_;
   // Reused to avoid allocations.
   wire::ReplicaRequest request_;
   wire::Forward forward_;

@@ -91,6 +91,9 @@ uint32_t failed_slots(const reachable_members& members,
   const auto* ks = view.find_keyspace(scope.keyspace);
   if (ks == nullptr)
     return core::slot_count;
+  // A miss is a valid result, so a cache fails only where no lease is granted.
+  if (ks->is_cache())
+    return is_in_minority(members) ? core::slot_count : 0;
   if (ks->is_linearizable())
     return slots_without_majority(members, *ks);
   std::vector<bool> up(view.members());

@@ -18,6 +18,9 @@ public:
     T* operator->() const {
       return &value_;
     }
+    T& operator*() const {
+      return value_;
+    }
 
   private:
     std::lock_guard<std::mutex> lock_;

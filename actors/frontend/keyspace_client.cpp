@@ -2,6 +2,8 @@
 
 #include "covey/actors/frontend/call_slots.hpp"
 #include "covey/core/base/hash.hpp"
+#include "covey/core/cache/cache_request.hpp"
+#include "covey/core/cache/slot_ownership.hpp"
 #include "covey/core/changes/partition_placement.hpp"
 #include "covey/core/consensus/operation.hpp"
 #include "covey/core/updates/update_command.hpp"
@@ -128,6 +130,24 @@ client_op leader_request(const keyspace_scope& scope, core::command_mode mode,
   return scope.at_leader(x.keys.first(),
                          {core::encode_operation(operation), x.keys.slot()},
                          x.writes);
+}
+
+/// Sends a call with `on_item` to the owner of its key.
+void call_on_item(keyspace_host& host, const keyspace_scope& scope,
+                  procedure_call& x, reply_to& done) {
+  const auto* ks = host.view().find_keyspace(scope.keyspace);
+  if (ks == nullptr || !ks->is_cache())
+    return done(host.error_reply(
+      local_refusal(errc::unknown_keyspace, needs_item_keyspace)));
+  auto call = core::encode(x.arguments);
+  core::cache_request request{core::cache_request::kind::item_call, call};
+  request.is_read = x.access <= call_access::reads;
+  auto key = x.keys.first();
+  ask_for_reply(
+    host,
+    scope.at_leader(key, {encode(request), core::slot_of(key, ks->hash_tags)},
+                    !request.is_read),
+    std::move(done));
 }
 
 } // namespace
@@ -269,6 +289,8 @@ void keyspace_client::call(procedure_call&& x, reply_to done) const {
     add_to(*own, partition);
     return own->flush();
   }
+  if (x.procedure.on_item != nullptr)
+    return call_on_item(*host_, scope_, x, done);
   if (x.procedure.pack != nullptr)
     x.procedure.pack(x.arguments);
   if (x.access <= call_access::overwrites)
@@ -369,6 +391,25 @@ void keyspace_client::call_partitions(const core::argument_list& arguments,
   send_to_partitions(core::encode_operation(core::command_list{
                        core::command_mode::atomic, {}, {arguments}}),
                      writes, std::move(done));
+}
+
+void keyspace_client::flush_cache(uint64_t at_ms, reply_to done) const {
+  const auto* ks = keyspace();
+  COVEY_CHECK(ks != nullptr && ks->is_cache());
+  core::shared_bytes flush = encode(core::cache_request{
+    core::cache_request::kind::flush, {}, at_ms, ks->placements});
+  auto slots = core::slot_of_each_owner(*ks);
+  batch_handlers handlers;
+  handlers.on_success = [done] {
+    done(reply::ok());
+  };
+  handlers.on_error = std::move(done);
+  run_batch(
+    *host_, slots.size(),
+    [scope = scope_, flush, slots](size_t i) {
+      return scope.at_leader({}, {flush, slots[i]}, true);
+    },
+    std::move(handlers));
 }
 
 void keyspace_client::kill_scripts(reply_to done) const {

@@ -68,6 +68,11 @@ struct key_batch : batch_handlers {
   std::string_view procedure;
 };
 
+/// The error text for a call with `on_item` in any other keyspace.
+inline constexpr const char* needs_item_keyspace
+  = "the port's keyspace does not exist, or has a policy other than cache or "
+    "linearizable; create it with 'covey keyspace add NAME --policy cache'";
+
 enum class read_form : uint8_t { latest, latest_and_record, siblings };
 
 /// Chooses between a plain read or write, a read-modify-write round, a merge
@@ -123,6 +128,12 @@ public:
                         reply_to done) const;
 
   void call(procedure_call&& x, reply_to done) const;
+  /// A shortcut for a call with `on_item`, which `order` must allow. False if
+  /// the item is not at hand, and `call` is needed.
+  bool visit_local_item(std::string_view key, bool writes,
+                        const item_visitor& visit) const {
+    return host_->visit_local_item(scope_.keyspace, key, writes, visit);
+  }
   /// Replies with an array of replies, or nil if a watched key has changed.
   void call_atomically(atomic_calls x, reply_to done) const;
   /// False if the keys must be in one slot, and are not.
@@ -139,6 +150,10 @@ public:
   /// replies if they are integers, and otherwise with one of them.
   void call_partitions(const core::argument_list& arguments, bool writes,
                        reply_to done) const;
+
+  /// Needs a cache keyspace. Each owner drops its items at `at_ms`, or now if
+  /// that is 0. Replies OK, or an error if any owner is unavailable.
+  void flush_cache(uint64_t at_ms, reply_to done) const;
 
   /// Kills the long script that each partition is running, and replies with
   /// their number. Other keyspaces have none.

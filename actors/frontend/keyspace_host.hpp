@@ -18,6 +18,8 @@ struct call_slots;
 /// Called once, or never if the client has disconnected.
 using reply_to = std::function<void(core::reply)>;
 
+using item_visitor = std::function<void(core::item_access&)>;
+
 /// One worker of a port. Only its own thread may call it.
 class keyspace_host {
 public:
@@ -54,6 +56,13 @@ public:
     return 32 << 20;
   }
 
+  /// Calls `visit` now if the key is in a cache slot that this node can serve.
+  virtual bool visit_local_item(uint32_t /*keyspace*/, std::string_view /*key*/,
+                                bool /*writes*/,
+                                const item_visitor& /*visit*/) {
+    return false;
+  }
+
   /// Of a transaction in a leaderless keyspace.
   size_t max_transaction_reply_bytes() const {
     return most_answer_bytes() / 8 * 7;
@@ -72,6 +81,13 @@ private:
 
 /// A response for a request that was refused before it was sent.
 client_answer local_refusal(errc code, std::string text = {});
+
+/// Whether a failure means that the owner of a cache's key could not serve the
+/// request, so that a read counts as a miss.
+inline bool is_owner_unavailable(errc code) {
+  return code == errc::unavailable || code == errc::timed_out
+         || code == errc::deadline_expired || code == errc::connection_lost;
+}
 
 /// Takes the latest value out of the response to a read.
 core::value_state state_of(client_answer& a);

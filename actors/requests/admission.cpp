@@ -67,7 +67,8 @@ admission::admission(gateway_config config, node_context_ptr node)
 errc admission::check_sizes(const client_op& op, const core::keyspace& ks,
                             std::string& text) const {
   auto needs_leader = op.is<client_transact>() || op.is<partition_operation>();
-  if (needs_leader && !ks.is_linearizable()) {
+  auto is_for_cache_owner = ks.is_cache() && op.is<partition_operation>();
+  if (needs_leader && !ks.is_linearizable() && !is_for_cache_owner) {
     text = "transactions need a keyspace with the policy linearizable, but "
            + ks.name + " has the policy " + core::to_string(ks.policy);
     return errc::bad_message;

@@ -14,20 +14,27 @@
 namespace covey {
 
 /// The partition hosts share the requests of linearizable keyspaces by
-/// partition. The coordinators share the others by slot.
+/// partition, and the cache host takes those of caches. The coordinators share
+/// the others by slot.
 class executor_queues {
 public:
   executor_queues(const std::vector<coordinator_actor>& coordinators,
-                  const std::vector<request_executor_actor>& partition_hosts)
+                  const std::vector<request_executor_actor>& partition_hosts,
+                  const request_executor_actor& cache_host)
     : coordinators_(static_cast<uint32_t>(coordinators.size())) {
     for (const auto& x : coordinators)
       queues_.push_back({x, {}});
     for (const auto& x : partition_hosts)
       queues_.push_back({x, {}});
+    queues_.push_back({cache_host, {}});
   }
 
   void add(client_op&& op, const core::keyspace& ks) {
-    auto hosts = static_cast<uint32_t>(queues_.size()) - coordinators_;
+    if (ks.is_cache()) {
+      add_to_batch(queues_.back().ops, std::move(op));
+      return;
+    }
+    auto hosts = static_cast<uint32_t>(queues_.size()) - 1 - coordinators_;
     auto i = ks.is_linearizable()
                ? coordinators_ + core::worker_of(partition_of(op, ks), hosts)
                : core::shard_of(slot_of(op, ks), coordinators_);

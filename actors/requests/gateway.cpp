@@ -342,7 +342,7 @@ gateway_state::start(const gateway_config& config, const node_context_ptr& node,
   config_ = config;
   node_ = node;
   view_ = node->newest_view();
-  executors_.emplace(coordinators, config.partitions);
+  executors_.emplace(coordinators, config.partitions, config.cache);
   admission_.emplace(config, node);
   sessions_.emplace(config, node);
   node->cluster.callers.gateway_ids[node->worker.index] = self_->id();

@@ -16,7 +16,9 @@ namespace covey {
 struct gateway_config {
   /// By worker. They execute the requests of linearizable keyspaces.
   std::vector<request_executor_actor> partitions;
-  /// Of one transaction or command line in such a keyspace.
+  /// Executes the requests of cache keyspaces, on the same worker.
+  request_executor_actor cache;
+  /// Of one transaction or command line in a linearizable keyspace.
   size_t max_transaction_bytes = 32 << 20;
   /// Requests in flight in this gateway.
   uint32_t max_requests = 20'000;

@@ -121,7 +121,7 @@ private:
   std::atomic<size_t> size_{0};
 };
 
-/// One for each gateway and each worker of the Redis port.
+/// One for each gateway, and one for the ports of each worker.
 using worker_latencies = std::vector<std::shared_ptr<request_latencies>>;
 
 /// The node's histograms, with one entry for each keyspace name. Any thread may

@@ -52,6 +52,10 @@ inline bool is_mergeable(const wire::KeyspaceStatus& x) {
   return x.policy() == "mergeable";
 }
 
+inline bool is_cache(const wire::KeyspaceStatus& x) {
+  return x.policy() == "cache";
+}
+
 /// Null if the cluster has no such keyspace.
 const wire::KeyspaceStatus* find_keyspace(const wire::StatusReply& status,
                                           const std::string& name);

@@ -1,6 +1,6 @@
 #include "covey/client/command/ack_log.hpp"
 
-#include "covey/client/command/base64.hpp"
+#include "covey/core/base/base64.hpp"
 
 #include <algorithm>
 #include <cerrno>
@@ -49,7 +49,7 @@ bool for_each_line(const std::string& path, std::string& why, const Add& add) {
   for (size_t number = 1; std::getline(in, line); ++number) {
     if (in.eof())
       break;
-    auto key = base64_decode(line);
+    auto key = core::base64_decode(line);
     if (!key) {
       why = "line " + std::to_string(number) + " of '" + path
             + "' is not a base64 key: expected a file written by --ack-log";
@@ -172,7 +172,7 @@ bool ack_log::append(std::string_view key, std::optional<uint64_t> mark) {
       && std::fprintf(marks_.get(), "%016" PRIx64 "\n", mark.value_or(no_mark))
            < 0)
     return false;
-  auto line = base64_encode(key) + '\n';
+  auto line = core::base64_encode(key) + '\n';
   return std::fwrite(line.data(), 1, line.size(), file_.get()) == line.size();
 }
 

@@ -141,11 +141,22 @@ bool backup_run::ask_keyspaces() {
   manifest_.cluster = status.cluster();
   if (opts_.keyspace_given)
     manifest_.only = opts_.request.keyspace;
-  for (const auto& ks : status.keyspaces())
-    if (!opts_.keyspace_given || ks.name() == opts_.request.keyspace) {
-      manifest_.keyspaces.emplace_back();
-      manifest_.keyspaces.back().settings = ks;
-    }
+  auto has_cache = false;
+  for (const auto& ks : status.keyspaces()) {
+    if (opts_.keyspace_given && ks.name() != opts_.request.keyspace)
+      continue;
+    has_cache = has_cache || is_cache(ks);
+    if (is_cache(ks))
+      std::fprintf(stderr,
+                   "covey: backup: skipped keyspace %s, which is a cache\n",
+                   ks.name().c_str());
+    else
+      manifest_.keyspaces.emplace_back().settings = ks;
+  }
+  if (manifest_.keyspaces.empty() && has_cache)
+    return fail(
+      "a cache cannot be backed up; choose a keyspace with another policy",
+      errc::bad_message);
   if (manifest_.keyspaces.empty())
     return fail("there is no keyspace " + opts_.request.keyspace,
                 errc::unknown_keyspace);

@@ -162,6 +162,11 @@ bool conversion::check_source() {
   const auto* found = find_keyspace(status_, opts_.source);
   if (found == nullptr)
     return stop("there is no keyspace " + opts_.source, exits::rejected);
+  if (is_cache(*found))
+    return stop("keyspace " + opts_.source
+                  + " is a cache, whose keys cannot be copied; add a new "
+                    "keyspace instead",
+                exits::rejected);
   source_ = *found;
   return wait_for_members([](const wire::StatusReply&) {
     return true;

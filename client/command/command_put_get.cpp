@@ -1,11 +1,11 @@
 // covey put, get and delete.
 
 #include "covey/client/backup/manifest.hpp"
-#include "covey/client/command/base64.hpp"
 #include "covey/client/command/commands.hpp"
 #include "covey/client/command/json_lines.hpp"
 #include "covey/client/command/report.hpp"
 #include "covey/client/command/value_output.hpp"
+#include "covey/core/base/base64.hpp"
 
 #include <cerrno>
 #include <cstdio>
@@ -211,7 +211,7 @@ int run_get(const options& opts, client& kv) {
     if (opts.json && !r.context.empty()) {
       nlohmann::ordered_json object;
       set_bytes(object, "key", opts.key);
-      object["context"] = base64_encode(r.context);
+      object["context"] = core::base64_encode(r.context);
       print(json_text(object) + '\n');
     }
     return report_no_value(opts.command, opts.request.keyspace);

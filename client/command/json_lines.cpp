@@ -1,6 +1,6 @@
 #include "covey/client/command/json_lines.hpp"
 
-#include "covey/client/command/base64.hpp"
+#include "covey/core/base/base64.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -17,7 +17,7 @@ void set_bytes(nlohmann::ordered_json& object, const std::string& name,
   if (is_utf8(bytes))
     object[name] = std::string{bytes};
   else
-    object[name + "64"] = base64_encode(bytes);
+    object[name + "64"] = core::base64_encode(bytes);
 }
 
 std::string record_line(std::string_view key, std::string_view value) {
@@ -61,7 +61,7 @@ bool take_bytes(const nlohmann::json& object, const std::string& name,
     out = *bytes;
     return true;
   }
-  auto decoded = base64_decode(*bytes);
+  auto decoded = core::base64_decode(*bytes);
   if (!decoded) {
     why = '"' + name + "64\" is not base64";
     return false;

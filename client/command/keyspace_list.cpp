@@ -11,7 +11,7 @@ std::string keyspaces_text(const wire::StatusReply& s) {
                 "TTL", "HASH TAGS", "PARTITIONS", "READ-ONLY"}};
   for (const auto& k : s.keyspaces()) {
     auto if_leaderless = [&k](const std::string& setting) {
-      return k.partitions() == 0 ? setting : "-";
+      return k.partitions() == 0 && k.cache_mb() == 0 ? setting : "-";
     };
     result.add(
       {k.name(), k.replication(), k.policy(), if_leaderless(k.default_read()),
@@ -22,6 +22,10 @@ std::string keyspaces_text(const wire::StatusReply& s) {
        k.read_only() ? "on" : "off"});
   }
   auto text = result.str();
+  for (const auto& k : s.keyspaces())
+    if (k.cache_mb() != 0)
+      text += "keyspace " + k.name() + " uses up to "
+              + std::to_string(k.cache_mb()) + " MB on each node\n";
   for (const auto& k : s.keyspaces())
     if (!k.closing().empty())
       text += "keyspace " + k.name() + " is being " + k.closing()
@@ -44,7 +48,8 @@ nlohmann::ordered_json keyspaces_json(const wire::StatusReply& s) {
                       {"hash_tags", k.hash_tags()},
                       {"partitions", k.partitions()},
                       {"read_only", k.read_only()},
-                      {"closing", k.closing()}});
+                      {"closing", k.closing()},
+                      {"cache_mb", k.cache_mb()}});
   return result;
 }
 

@@ -1,7 +1,7 @@
 #include "covey/client/command/options.hpp"
 
-#include "covey/client/command/base64.hpp"
 #include "covey/client/command/option_groups.hpp"
+#include "covey/core/base/base64.hpp"
 #include "covey/core/ring/epoch.hpp"
 
 #include <CLI/CLI.hpp>
@@ -442,7 +442,7 @@ void check(options& out, const raw_options& raw) {
   else if (raw.sloppy)
     out.request.quorum = core::quorum_kind::sloppy;
   if (raw.context) {
-    auto context = base64_decode(*raw.context);
+    auto context = core::base64_decode(*raw.context);
     if (!context || context->empty())
       throw CLI::ValidationError(
         "--context",
@@ -454,7 +454,7 @@ void check(options& out, const raw_options& raw) {
   if (raw.if_version)
     check_if_version(out, *raw.if_version);
   if (raw.key64) {
-    auto key = base64_decode(out.key);
+    auto key = core::base64_decode(out.key);
     if (!key)
       throw CLI::ValidationError("--key64", "KEY is not base64");
     out.key = std::move(*key);

@@ -25,9 +25,19 @@ void add_keyspace_options(CLI::App& cmd, options& out,
     ->option_text("N or DC:N,...");
   text("--policy", out.change.mutable_policy(),
        "Keep siblings, let the last write win, merge counters, sets and maps, "
-       "or order all requests with Raft")
-    ->check(CLI::IsMember({"siblings", "lww", "mergeable", "linearizable"}))
-    ->option_text("siblings|lww|mergeable|linearizable");
+       "order all requests with Raft, or cache items in memory")
+    ->check(
+      CLI::IsMember({"siblings", "lww", "mergeable", "linearizable", "cache"}))
+    ->option_text("siblings|lww|mergeable|linearizable|cache");
+  cmd
+    .add_option_function<uint32_t>(
+      "--cache-mb",
+      [&out](uint32_t mb) {
+        out.change.set_cache_mb(mb);
+      },
+      "Memory of a cache on each node, 64 MB by default; a change empties it")
+    ->check(CLI::Range(1U, core::max_cache_mb))
+    ->option_text("MB");
   text("--read", &raw.read_level, "Default consistency level for reads")
     ->option_text("LEVEL");
   text("--write", &raw.write_level, "Default consistency level for writes")
@@ -144,6 +154,7 @@ void add_keyspace_command(CLI::App& app, options& out,
     "  covey keyspace add photos --replication 3 --dry-run\n"
     "  covey keyspace add photos --replication 3 --policy lww\n"
     "  covey keyspace add accounts --policy linearizable\n"
+    "  covey keyspace add pages --policy cache --cache-mb 1024\n"
     "  covey keyspace alter photos --read ONE --ttl-s 86400\n"
     "  covey keyspace alter photos --replication dc1:3,dc2:3\n"
     "  covey keyspace convert photos albums --partitions 16\n"
@@ -158,7 +169,8 @@ void add_keyspace_command(CLI::App& app, options& out,
     "1, a transaction can use any keys");
   add.callback([&out] {
     if (out.change.replication().empty()
-        && out.change.policy() != "linearizable")
+        && out.change.policy() != "linearizable"
+        && out.change.policy() != "cache")
       throw CLI::RequiredError{"--replication"};
   });
   auto& alter = *cmd.add_subcommand(

@@ -101,6 +101,9 @@ replication_objections(const wire::StatusReply& status,
                        const wire::MemberStatus& member) {
   std::vector<std::string> result;
   for (const auto& keyspace : status.keyspaces()) {
+    // A cache may lose its items at any time.
+    if (keyspace.cache_mb() != 0)
+      continue;
     auto why = stop_objection(keyspace, keyspace.replication(), status, member);
     for (const auto& pending : status.changes()) {
       const auto& names = pending.keyspaces();

@@ -1,8 +1,8 @@
 #include "covey/client/command/value_output.hpp"
 
-#include "covey/client/command/base64.hpp"
 #include "covey/client/command/json_lines.hpp"
 #include "covey/client/command/report.hpp"
+#include "covey/core/base/base64.hpp"
 
 #include <cstdio>
 #include <unistd.h>
@@ -13,7 +13,7 @@ void set_version_or_context(nlohmann::ordered_json& object, const result& r) {
   if (r.version || r.linearizable)
     object["version"] = to_string(r.version);
   else
-    object["context"] = base64_encode(r.context);
+    object["context"] = core::base64_encode(r.context);
 }
 
 void set_elements(nlohmann::ordered_json& object, const typed_value& value) {
@@ -23,7 +23,7 @@ void set_elements(nlohmann::ordered_json& object, const typed_value& value) {
     if (is_utf8(member))
       object["members"].push_back(member);
     else
-      object["members64"].push_back(base64_encode(member));
+      object["members64"].push_back(core::base64_encode(member));
   // Inserting into an ordered_json takes linear time.
   std::map<std::string, std::string> text;
   std::map<std::string, std::string> binary;
@@ -31,7 +31,7 @@ void set_elements(nlohmann::ordered_json& object, const typed_value& value) {
     if (is_utf8(name) && is_utf8(held))
       text.emplace(name, held);
     else
-      binary.emplace(base64_encode(name), base64_encode(held));
+      binary.emplace(core::base64_encode(name), core::base64_encode(held));
   if (value.type == typed_value::kind::map)
     object["fields"] = text;
   if (!binary.empty())

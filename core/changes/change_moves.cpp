@@ -12,7 +12,8 @@ namespace {
 std::map<uint32_t, const keyspace*> groups_of(const epoch& x) {
   std::map<uint32_t, const keyspace*> result;
   for (const auto& k : x.keyspaces)
-    result.emplace(group_of(k), &k);
+    if (!k.is_cache())
+      result.emplace(group_of(k), &k);
   return result;
 }
 

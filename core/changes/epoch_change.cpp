@@ -497,6 +497,7 @@ changed_epoch make_next(const epoch& from, const epoch_change& change) {
     return result;
   }
   found_partitions(with.next);
+  count_cache_placement(from, with.next);
   COVEY_CHECK(continues(from, with.next));
   result.next = std::move(with.next);
   return result;

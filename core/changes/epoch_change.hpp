@@ -31,6 +31,7 @@ struct alter_keyspace {
   bool together = false;
   std::optional<uint32_t> partitions{};
   std::optional<bool> read_only{};
+  std::optional<uint32_t> cache_mb{};
 };
 
 /// What it has had until then, by the stamps of versions, does not count any

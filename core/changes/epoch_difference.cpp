@@ -127,6 +127,9 @@ std::string difference(const epoch& from, const epoch& to) {
     else if (old->replication != k.replication)
       add("keyspace " + k.name + " has replication "
           + to_string(k.replication));
+    else if (old->cache_mb != k.cache_mb)
+      add("keyspace " + k.name + " has " + std::to_string(k.cache_mb)
+          + " MB on each node, and starts empty");
     else if (!same_defaults(*old, k))
       add("new defaults for keyspace " + k.name);
   }

@@ -107,7 +107,24 @@ void discard_data(keyspace& k, uint64_t emptied_us, bool remove) {
   k.closes_for_good = false;
 }
 
+/// The members that own cache slots in `x`, and their weights.
+std::map<uuid, uint32_t> cache_owners(const epoch& x) {
+  std::map<uuid, uint32_t> result;
+  for (const auto& m : members_after_change(x))
+    if (holds_slots(m))
+      result.emplace(m.id, m.weight);
+  return result;
+}
+
 } // namespace
+
+void count_cache_placement(const epoch& from, epoch& next) {
+  if (format_of(from) < cache_epoch_format
+      || cache_owners(from) == cache_owners(next))
+    return;
+  for (auto& k : next.keyspaces)
+    k.placements += k.is_cache() ? 1 : 0;
+}
 
 std::string describe_closing(const keyspace& x) {
   return "keyspace " + x.name
@@ -121,6 +138,11 @@ std::string change(epoch& next, const add_keyspace& x) {
       return still_closing(*k);
     if (!k->removed)
       return "keyspace " + x.what.name + " already exists; use another name";
+    if (x.what.is_cache() != k->is_cache())
+      return "keyspace " + x.what.name + " was removed with the policy "
+             + to_string(k->policy)
+             + ", and a cache cannot share its name with a stored keyspace; "
+               "use another name";
     // Its records may still lie on disks, and have to go.
     if (x.what.replication != k->replication)
       return "keyspace " + x.what.name + " was removed with replication "
@@ -138,12 +160,15 @@ std::string change(epoch& next, const add_keyspace& x) {
     // Who had not heard of the removal may have written since.
     auto emptied_us = next_cutoff(k->emptied_us, x.what.emptied_us);
     auto own_group = k->own_group;
+    auto placements = k->placements;
     *k = x.what;
+    k->placements = placements;
     k->emptied_us = emptied_us;
     k->own_group = own_group;
     return {};
   }
-  auto own_group = own_group_for(next, x.what.replication);
+  auto own_group
+    = x.what.is_cache() ? 0 : own_group_for(next, x.what.replication);
   auto at = std::lower_bound(all.begin(), all.end(), x.what,
                              [](const keyspace& a, const keyspace& b) {
                                return a.name < b.name;
@@ -174,7 +199,12 @@ std::string change(epoch& next, const alter_keyspace& x) {
     return label
            + "the number of partitions cannot be changed; create a new "
              "keyspace and copy the data";
+  if (k.is_cache() && x.replication && *x.replication != k.replication)
+    return label
+           + "the replication of a cache cannot be changed; create a new "
+             "keyspace";
   auto before = k;
+  k.cache_mb = x.cache_mb.value_or(k.cache_mb);
   k.default_read = x.default_read.value_or(k.default_read);
   k.default_write = x.default_write.value_or(k.default_write);
   k.strict_puts = x.strict_puts.value_or(k.strict_puts);
@@ -186,7 +216,8 @@ std::string change(epoch& next, const alter_keyspace& x) {
   if (same(before.default_read, k.default_read)
       && same(before.default_write, k.default_write)
       && before.strict_puts == k.strict_puts && before.read_only == k.read_only
-      && before.default_ttl_s == k.default_ttl_s)
+      && before.default_ttl_s == k.default_ttl_s
+      && before.cache_mb == k.cache_mb)
     return label + settings_already_apply;
   return {};
 }

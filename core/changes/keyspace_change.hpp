@@ -23,4 +23,8 @@ inline constexpr const char* settings_already_apply
 /// "keyspace carts is being emptied", for a keyspace that is closing.
 std::string describe_closing(const keyspace& x);
 
+/// Increments `placements` of each cache keyspace if `next`, which follows
+/// `from`, may give any slot another owner.
+void count_cache_placement(const epoch& from, epoch& next);
+
 } // namespace covey::core

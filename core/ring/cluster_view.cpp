@@ -61,7 +61,7 @@ cluster_view::make_group(const keyspace& ks, const cluster_view* before) const {
   for (size_t i = 0; before != nullptr && i < before->keyspaces_.size(); ++i)
     if (before->keyspaces_[i].group == group_of(ks)) {
       known = before->keyspaces_[i].slots;
-      old = &before->epoch().keyspaces[i];
+      old = &before->keyspaces_[i];
     }
   // Rings take milliseconds, and the one after a change is that before the
   // next.
@@ -103,6 +103,18 @@ cluster_view::make_group(const keyspace& ks, const cluster_view* before) const {
   return result;
 }
 
+std::shared_ptr<const slot_group>
+cluster_view::make_cache_group(const keyspace& ks,
+                               const cluster_view* before) const {
+  if (before != nullptr && same_places(members_after_, before->members_after_))
+    for (const auto& known : before->caches_)
+      if (known.group == group_of(ks))
+        return known.slots;
+  auto owners = std::make_shared<const ring>(members_after_, ks.replication);
+  return std::make_shared<const slot_group>(slot_group{
+    owners, owners, owners, std::vector<epoch_id>(slot_count, epoch_->id)});
+}
+
 void cluster_view::build(const cluster_view* before) {
   members_after_ = members_after_change(*epoch_);
   std::map<uint32_t, std::shared_ptr<const slot_group>> groups;
@@ -115,13 +127,14 @@ void cluster_view::build(const cluster_view* before) {
     x.since = epoch_->id;
     auto& group = groups[x.group];
     if (!group)
-      group = make_group(ks, before);
+      group
+        = ks.is_cache() ? make_cache_group(ks, before) : make_group(ks, before);
     x.slots = group;
     if (before != nullptr)
       if (const auto* old = before->find_keyspace(x.id);
           old != nullptr && same_rules(*old, x))
         x.since = old->since;
-    keyspaces_.push_back(std::move(x));
+    (ks.is_cache() ? caches_ : keyspaces_).push_back(std::move(x));
   }
 }
 
@@ -131,16 +144,18 @@ std::optional<member_index> cluster_view::member_of(const uuid& id) const {
 
 const placed_keyspace*
 cluster_view::find_keyspace(std::string_view name) const {
-  for (const auto& x : keyspaces_)
-    if (x.name == name)
-      return &x;
+  for (const auto* all : {&keyspaces_, &caches_})
+    for (const auto& x : *all)
+      if (x.name == name)
+        return &x;
   return nullptr;
 }
 
 const placed_keyspace* cluster_view::find_keyspace(uint32_t id) const {
-  for (const auto& x : keyspaces_)
-    if (x.id == id)
-      return &x;
+  for (const auto* all : {&keyspaces_, &caches_})
+    for (const auto& x : *all)
+      if (x.id == id)
+        return &x;
   return nullptr;
 }
 

@@ -86,8 +86,14 @@ public:
   /// Null if there is none. Both are valid as long as the view.
   const placed_keyspace* find_keyspace(std::string_view name) const;
   const placed_keyspace* find_keyspace(uint32_t id) const;
+  /// The keyspaces whose data is on disk: all but the caches.
   const std::vector<placed_keyspace>& keyspaces() const {
     return keyspaces_;
+  }
+  /// Their slots never move. They have their next owners as soon as a change of
+  /// the members starts.
+  const std::vector<placed_keyspace>& caches() const {
+    return caches_;
   }
   /// The change that slots move for, null if there is none.
   const member_change* change() const {
@@ -98,6 +104,8 @@ private:
   void build(const cluster_view* before);
   std::shared_ptr<const slot_group>
   make_group(const keyspace& ks, const cluster_view* before) const;
+  std::shared_ptr<const slot_group>
+  make_cache_group(const keyspace& ks, const cluster_view* before) const;
 
   std::shared_ptr<const core::epoch> epoch_;
   /// The members as they will be once the change under way is finished.
@@ -105,6 +113,7 @@ private:
   std::vector<member_index> renewed_;
   /// In the order of the epoch's.
   std::vector<placed_keyspace> keyspaces_;
+  std::vector<placed_keyspace> caches_;
 };
 
 /// Empty if a node may go on from `before` to `next`: it `continues`, and no

@@ -56,6 +56,10 @@ void mix(byte_writer& out, const keyspace& x) {
     out.u32(x.own_group);
   if (x.read_only)
     out.u8(1);
+  if (x.is_cache()) {
+    out.u32(x.cache_mb);
+    out.u64(x.placements);
+  }
   if (!x.is_linearizable())
     return;
   out.u32(x.partitions);
@@ -120,10 +124,15 @@ uint32_t group_id(const replication_spec& x) {
 }
 
 uint32_t group_of(const keyspace& x) {
+  if (x.is_cache())
+    return id_of("cache " + to_string(x.replication));
   return x.own_group != 0 ? x.own_group : group_id(x.replication);
 }
 
 uint32_t format_of(const epoch& x) {
+  if (std::any_of(x.keyspaces.begin(), x.keyspaces.end(),
+                  std::mem_fn(&keyspace::is_cache)))
+    return cache_epoch_format;
   if (std::any_of(x.keyspaces.begin(), x.keyspaces.end(),
                   std::mem_fn(&keyspace::is_closing)))
     return closing_epoch_format;

@@ -149,6 +149,9 @@ inline uuid id_of_group(uint32_t group) {
 /// A hundred years.
 inline constexpr uint64_t max_default_ttl_s = 3'153'600'000;
 
+inline constexpr uint32_t default_cache_mb = 64;
+inline constexpr uint32_t max_cache_mb = 1 << 20;
+
 struct keyspace {
   std::string name;
   replication_spec replication;
@@ -185,6 +188,11 @@ struct keyspace {
   epoch_id closing_since{};
   /// It is closing in order to be removed.
   bool closes_for_good = false;
+  // Only of a cache keyspace.
+  /// The memory for its items on each node.
+  uint32_t cache_mb = default_cache_mb;
+  /// The number of epochs that have changed the owners of its slots.
+  uint64_t placements = 0;
 
   bool is_closing() const {
     return closing_since.number != 0;
@@ -194,6 +202,9 @@ struct keyspace {
   }
   bool is_mergeable() const {
     return policy == conflict_policy::mergeable;
+  }
+  bool is_cache() const {
+    return policy == conflict_policy::cache;
   }
 };
 
@@ -224,7 +235,9 @@ inline constexpr uint32_t mergeable_epoch_format = 7;
 inline constexpr uint32_t closing_epoch_format = 8;
 /// Strings in pieces, and batches that share sources. No epoch needs it.
 inline constexpr uint32_t string_pieces_epoch_format = 9;
-inline constexpr uint32_t newest_epoch_format = string_pieces_epoch_format;
+/// Epochs with cache keyspaces.
+inline constexpr uint32_t cache_epoch_format = 10;
+inline constexpr uint32_t newest_epoch_format = cache_epoch_format;
 
 struct epoch;
 /// What a node has to read to go by `x`.

@@ -89,6 +89,10 @@ void append(byte_writer& out, const keyspace& x) {
     out.u64(x.emptied_us);
   if (x.own_group != 0)
     out.u32(x.own_group);
+  if (x.is_cache()) {
+    out.u32(x.cache_mb);
+    out.u64(x.placements);
+  }
   if (!x.is_linearizable())
     return;
   out.u32(x.partitions);
@@ -196,6 +200,10 @@ bool read(byte_reader& in, keyspace& x) {
     x.emptied_us = in.u64();
   if ((flags & flag_own_group) != 0)
     x.own_group = in.u32();
+  if (x.is_cache()) {
+    x.cache_mb = in.u32();
+    x.placements = in.u64();
+  }
   if (x.is_linearizable()) {
     x.partitions = in.u32();
     x.instance = in.u64();
@@ -207,7 +215,7 @@ bool read(byte_reader& in, keyspace& x) {
       x.closes_for_good = (flags & flag_closes_for_good) != 0;
     }
   }
-  return in.ok() && x.policy <= conflict_policy::mergeable;
+  return in.ok() && x.policy <= conflict_policy::cache;
 }
 
 bool read(byte_reader& in, member_change& x) {

@@ -235,11 +235,27 @@ private:
               + "; change one of them");
     check_replication(label, x.replication);
     check_partitions(label, x);
+    check_cache(label, x);
     if (x.default_ttl_s > max_default_ttl_s)
       problem(label + ": the default TTL of " + std::to_string(x.default_ttl_s)
               + " s exceeds 100 years; lower it");
     check_default(label + ": default read", x.default_read, x.replication);
     check_default(label + ": default write", x.default_write, x.replication);
+  }
+
+  void check_cache(const std::string& label, const keyspace& x) {
+    if (!x.is_cache() && x.cache_mb != default_cache_mb)
+      problem(label
+              + ": only a cache keyspace has a cache size; set the policy to "
+                "cache, or omit the size");
+    else if (x.cache_mb == 0 || x.cache_mb > max_cache_mb)
+      problem(label + ": a cache of " + std::to_string(x.cache_mb)
+              + " MB is not possible; use 1 to "
+              + std::to_string(max_cache_mb));
+    if (x.is_cache() && x.replication.replicas() != 1)
+      problem(label
+              + ": a cache keeps one copy of each item; omit the replication, "
+                "or name one data centre as in dc1:1");
   }
 
   void check_partitions(const std::string& label, const keyspace& x) {

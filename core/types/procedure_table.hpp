@@ -16,6 +16,7 @@ namespace covey::core {
 
 class database;
 class entry_writer;
+class item_access;
 
 /// A call: the name of a procedure, and its arguments. It is never empty.
 using argument_list = std::vector<std::string>;
@@ -27,7 +28,7 @@ enum class edit_effect : uint8_t { reads_or_removes, sets_expiry, adds };
 struct procedure {
   /// In lower case, with static storage. Names travel between nodes.
   std::string_view name;
-  /// For the policies `siblings` and `lww`.
+  /// For the policies `siblings`, `lww` and `cache`.
   std::function<reply(const command_call&)> on_value;
   /// For the policy `mergeable`.
   std::function<reply(entry_writer&, const argument_list&)> on_entries;
@@ -43,6 +44,8 @@ struct procedure {
   bool (*overwrites)(const argument_list&) = nullptr;
   /// Native clients may call it in a linearizable keyspace.
   bool is_native = false;
+  /// For the policy `cache`, in place of `on_value`: it also sees the version.
+  reply (*on_item)(item_access&, const argument_list&) = nullptr;
 };
 
 /// All executors of a node share one table, which does not change once they

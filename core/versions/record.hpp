@@ -24,6 +24,9 @@ enum class conflict_policy : uint8_t {
   /// Each sibling is an entry of a counter, set, map or register, and
   /// concurrent writes merge (docs/internals/design/mergeable.md).
   mergeable = 3,
+  /// One node keeps each item in memory, and the keyspace stores no records
+  /// (docs/internals/design/cache.md).
+  cache = 4,
 };
 
 /// The name in configuration files and on the command line.

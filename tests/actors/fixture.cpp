@@ -286,6 +286,9 @@ replica_op node_fixture::operation(replica_verb verb, const std::string& key,
     case replica_verb::forward:
       op.emplace<replica_forward>().request = bytes;
       break;
+    case replica_verb::cache:
+      op.emplace<replica_cache>().request = bytes;
+      break;
     case replica_verb::read:
       op.emplace<replica_read>();
       break;

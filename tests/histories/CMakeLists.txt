@@ -5,7 +5,9 @@ set_tests_properties(histories.checker PROPERTIES LABELS "unit;histories" TIMEOU
 
 add_test(NAME histories.short
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/histories.py --seconds 4 --cut-if-able)
-set_tests_properties(histories.short PROPERTIES
+add_test(NAME histories.cache
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/cache_histories.py --seconds 1)
+set_tests_properties(histories.short histories.cache PROPERTIES
   LABELS "process;histories" TIMEOUT 600 COST 60
   ENVIRONMENT "COVEY_BIN=$<TARGET_FILE_DIR:coveyd>")
 

@@ -39,10 +39,13 @@ class RedisNode(Node):
     def __init__(self, name: str, port: int, home: Path) -> None:
         super().__init__(name, port, home)
         self.redis = Endpoint(name, "127.0.0.1", PORT_POOL.take())
+        # It serves the keyspace "cache", which only some testbeds have.
+        self.memcached_port = PORT_POOL.take()
 
     def command(self, **replaced: Any) -> list[str]:
         redis = {"redis.port": self.redis.port, "redis.databases": json.dumps([*DATABASES])}
-        return super().command(**redis, **replaced)
+        memcached = {"memcached.port": self.memcached_port, "memcached.keyspace": "cache"}
+        return super().command(**redis, **memcached, **replaced)
 
 
 class IsolatedNode(RedisNode):
@@ -78,13 +81,13 @@ class IsolatedNode(RedisNode):
 
 
 class Testbed(Cluster):
-    def __init__(self, size: int, isolated: bool) -> None:
+    def __init__(self, size: int, isolated: bool, keyspaces: Any = DATABASES) -> None:
         """`isolated`: this process runs under UNSHARE."""
         if isolated:
             ip("link add name hub address 02:00:00:00:00:fe type bridge")
             ip("addr add 192.0.2.254/24 dev hub", "link set hub up", "link set lo up")
         self.node_type = IsolatedNode if isolated else RedisNode
-        super().__init__(size, DATABASES)
+        super().__init__(size, keyspaces)
         # The nodes that new clients connect to.
         self.members = list(self)
         self.events: list[Event] = []

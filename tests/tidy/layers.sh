@@ -29,7 +29,8 @@ allow core/changes    'core/(base|access|flow|ring|raft|membership|changes)/' "$
 allow core/scaling    'core/(base|ring|changes|scaling)/'          "$no_caf"
 allow core/types      'core/(base|ring|types)/'                     "$no_caf"
 
-# The three executors know no protocol.
+# The executors know no protocol.
+allow core/cache      'core/(base|ring|types|cache)/'               "$no_caf"
 allow core/consensus  'core/(base|versions|ring|raft|types|consensus)/' "$no_caf"
 allow core/mergeable  'core/(base|versions|types|mergeable)/'       "$no_caf"
 allow core/updates    'core/(base|versions|ring|requests|repair|types|updates)/' "$no_caf"
@@ -41,12 +42,15 @@ allow core/redis      'core/(base|access|types|mergeable|rdb|redis)/' "$no_caf"
 allow core/migration  'core/(base|types|rdb|redis|migration)/'      "$no_caf"
 allow core/pubsub     'core/(base|types|redis|pubsub)/'             "$no_caf"
 
+# The Memcached protocol.
+allow core/memcached  'core/(base|types|memcached)/'                "$no_caf"
+
 allow messages '(messages|core)/'         'wiredtiger|spdlog'
 allow storage  '(storage|core)/'          'caf/|google/|spdlog'
 
 # The actors: columns on one base. Only the shard's and Raft's touch the engine, and
 # none knows sockets.
-for column in node access admin requests storage consensus cluster repair scaling; do
+for column in node access admin requests storage consensus cache cluster repair scaling; do
   engine=
   case $column in storage | consensus) engine='|storage/' ;; esac
   allow actors/$column "(actors/(node|frontend|$column)/|messages/[^/]*\"|core/$engine)" \
@@ -57,17 +61,20 @@ done
 no_io='caf/io/|openssl|wiredtiger|fstream|iostream|thread'
 allow actors/frontend 'actors/frontend/|messages/[^/]*"|core/' "$no_io"
 allow actors/redis    'actors/(frontend|redis)/|messages/([^/]*"|network/digest)|core/' "$no_io|caf/|mutex"
+allow actors/memcached 'actors/(frontend|memcached)/|core/' "$no_io|caf/|mutex"
 
 allow runtime  '(runtime|actors|messages|storage|core)/' 'wiredtiger|openssl'
 
-allow runtime/ports 'runtime/(ports/|workers/|node_clocks)|actors/(frontend|node)/|messages/|core/' ''
+allow runtime/ports 'runtime/(ports/|workers/|node_clocks)|actors/(frontend|node|cache)/|actors/requests/request_latencies|messages/|core/' ''
 
 # Only a protocol's own folders, and the files that list all protocols, include it.
 grep -rnE '#include "covey/(core|actors)/(redis|rdb|pubsub)/' actors messages storage runtime \
   | grep -vE '^(actors|runtime)/redis/|^runtime/(config|procedures)[.]cpp' && bad=1
+grep -rnE '#include "covey/(core|actors)/memcached/' actors messages storage runtime \
+  | grep -vE '^(actors|runtime)/memcached/|^runtime/procedures[.]cpp' && bad=1
 
 # A port reaches data only through keyspace_client, and rarely asks for the policy.
-grep -nE '\bclient_op\b|[.>]ask\(' actors/redis/* && bad=1
+grep -nE '\bclient_op\b|[.>]ask\(' actors/redis/* actors/memcached/* && bad=1
 policy_tests=$(cat actors/redis/* | grep -oE 'is_(linearizable|mergeable)\(|has_leader\(|conflict_policy' | wc -l)
 [ "$policy_tests" -le 8 ] || {
   echo "actors/redis has $policy_tests policy tests, the limit is 8; let keyspace_client decide" && bad=1

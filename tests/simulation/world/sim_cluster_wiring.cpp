@@ -1,5 +1,6 @@
 // What differs between a node of the simulation and a process.
 
+#include "covey/actors/cache/node_cache.hpp"
 #include "covey/tests/simulation/world/sim_cluster.hpp"
 
 #include <caf/all.hpp>
@@ -139,6 +140,9 @@ runtime::wiring_options sim_cluster::wiring_of(host n) {
   result.moves.patience_us = result.repair.patience_us;
   result.knocker = spawn_knocker(n);
   result.seed = net_.random()();
+  if (!options_.shape.view->caches().empty())
+    result.cache
+      = std::make_shared<node_cache>(net_.random()(), small_value_bytes);
   result.connector = [this, n](uint32_t, std::optional<uint32_t>) {
     return spawn_connector(n);
   };

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace covey::client {
+namespace covey::core {
 
 /// With padding, without line breaks.
 std::string base64_encode(std::string_view bytes);
@@ -14,4 +14,4 @@ std::string base64_encode(std::string_view bytes);
 /// Nothing unless `text` is exactly what `base64_encode` could have written.
 std::optional<std::string> base64_decode(std::string_view text);
 
-} // namespace covey::client
+} // namespace covey::core

@@ -1,8 +1,8 @@
-#include "covey/client/command/base64.hpp"
+#include "covey/core/base/base64.hpp"
 
 #include <cstdint>
 
-namespace covey::client {
+namespace covey::core {
 
 namespace {
 
@@ -62,4 +62,4 @@ std::optional<std::string> base64_decode(std::string_view text) {
   return result;
 }
 
-} // namespace covey::client
+} // namespace covey::core

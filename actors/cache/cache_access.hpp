@@ -1,0 +1,79 @@
+// One actor's access to the cache slots that this node owns.
+
+#pragma once
+
+#include "covey/actors/cache/node_cache.hpp"
+#include "covey/core/base/hash.hpp"
+#include "covey/core/cache/cached_item.hpp"
+
+#include <memory>
+#include <string_view>
+#include <utility>
+
+namespace covey {
+
+/// Decides by the view and the time of the last `refresh`. A request may be
+/// served only if it has arrived before that call.
+class cache_access {
+public:
+  enum class slot_state : uint8_t {
+    ready,
+    /// Another node owns the slot.
+    remote,
+    /// A later epoch may have given the slot to another node.
+    unconfirmed,
+    /// The previous owner may still serve the slot.
+    taking_over,
+  };
+
+  cache_access(node_context_ptr node, std::shared_ptr<node_cache> cache);
+
+  void refresh();
+  const cache_view& view() const {
+    return *view_;
+  }
+  uint64_t now_us() const {
+    return now_us_;
+  }
+  slot_state state_of(const cache_keyspace& ks, uint16_t slot) const;
+
+  /// Calls `use(core::item_access&)` under the lock of the key's stripe. The
+  /// key's slot must be ready.
+  template <class Use>
+  void visit(const cache_keyspace& ks, uint16_t slot, std::string_view key,
+             Use&& use) {
+    auto hash = core::hash64(key);
+    auto log
+      = (*ks.stripes)[(hash & UINT32_MAX) * ks.stripes->size() >> 32].lock();
+    core::cached_item item{*log,
+                           {key, hash},
+                           {ks.slots.at(slot).first_era, ks.slots.era()},
+                           context_for(*ks.settings)};
+    std::forward<Use>(use)(item);
+    auto& counters = node_->worker.counters;
+    if (auto was_hit = item.was_hit())
+      ++(*was_hit ? counters.cache_hits : counters.cache_misses);
+  }
+  /// Drops this node's items at `at_ms`, or now if that is 0.
+  void flush(const cache_keyspace& ks, uint64_t at_ms) const;
+  /// Frees some expired items in this worker's share of the stripes, and
+  /// publishes their statistics. Call it on every tick.
+  void sweep();
+
+private:
+  core::item_context context_for(const core::keyspace& ks) const {
+    return {now_ms_, latest_ms_, ks.default_ttl_s * 1000,
+            cache_->max_value_bytes(), ks.read_only};
+  }
+
+  node_context_ptr node_;
+  std::shared_ptr<node_cache> cache_;
+  std::shared_ptr<const cache_view> view_;
+  uint64_t now_us_ = 0;
+  bool has_lease_ = false;
+  // As in core::item_context.
+  uint64_t now_ms_ = 0;
+  uint64_t latest_ms_ = 0;
+};
+
+} // namespace covey

@@ -1,0 +1,63 @@
+#include "covey/actors/cache/lease_keeper.hpp"
+
+#include "covey/core/cache/cache_request.hpp"
+#include "covey/messages/request_table.hpp"
+
+namespace covey {
+
+namespace {
+
+/// The ID of a request is the time at which it was sent, followed by the bits
+/// of a ticket's purpose.
+constexpr uint64_t lease_id_step = ticket::max_purpose + 1;
+
+} // namespace
+
+bool confirms(const node_context& node, const core::epoch_id& x) {
+  // A node that has lost data may have forgotten a vote.
+  return !node.disk.lost && node.cluster.voted_epoch <= x.number;
+}
+
+bool can_get_lease(const node_context& node, const core::epoch& current) {
+  size_t reachable = 0;
+  for (size_t m = 0; m < current.members.size(); ++m)
+    if (core::votes(current.members[m])
+        && (m == node.self || node.cluster.peers[m].up))
+      ++reachable;
+  return reachable >= core::confirmations_needed(current);
+}
+
+std::optional<replica_op>
+lease_keeper::next_request(const core::epoch& current) {
+  auto now_us = node_->wall_us();
+  if (!lease_.starts_round(current, now_us))
+    return std::nullopt;
+  if (confirms(*node_, current.id))
+    confirm(current, node_->self, now_us);
+  replica_op op;
+  op.emplace<replica_cache>().request
+    = encode(core::cache_request{core::cache_request::kind::confirm});
+  op.id = now_us * lease_id_step + ticket::max_purpose;
+  op.epoch = current.id;
+  op.deadline_us = now_us + core::lease_duration_us(current);
+  return op;
+}
+
+bool lease_keeper::is_request(uint64_t id) {
+  return id % lease_id_step == ticket::max_purpose;
+}
+
+void lease_keeper::receive(const core::epoch& current, core::member_index from,
+                           const replica_answer& response) {
+  if (response.code == errc::none && from < current.members.size())
+    confirm(current, from, response.id / lease_id_step);
+}
+
+void lease_keeper::confirm(const core::epoch& current, core::member_index voter,
+                           uint64_t asked_us) {
+  lease_.confirm(current, current.members[voter].id, asked_us);
+  if (lease_.end_us() > cache_->lease_end_us)
+    cache_->lease_end_us = lease_.end_us();
+}
+
+} // namespace covey

@@ -1,0 +1,69 @@
+#include "covey/actors/cache/node_cache.hpp"
+
+#include "covey/core/cache/epoch_lease.hpp"
+
+#include <algorithm>
+#include <cmath>
+
+namespace covey {
+
+namespace {
+
+/// More stripes mean fewer waits for a lock, and larger stripes admit larger
+/// items, so both grow with the size.
+std::shared_ptr<cache_stripes> make_stripes(uint32_t cache_mb,
+                                            std::mt19937_64& random) {
+  auto count
+    = std::max<uint64_t>(static_cast<uint64_t>(std::sqrt(cache_mb)) / 2, 1);
+  auto result = std::make_shared<cache_stripes>();
+  // Versions stay below 2^53, which clients can hold in a floating-point
+  // number.
+  for (uint64_t i = 0; i < count; ++i)
+    result->emplace_back(
+      core::item_log{(uint64_t{cache_mb} << 20) / count, (random() >> 12) + 1});
+  return result;
+}
+
+} // namespace
+
+const cache_keyspace* cache_view::find(uint32_t id) const {
+  for (const auto& x : keyspaces)
+    if (x.settings->id == id)
+      return &x;
+  return nullptr;
+}
+
+node_cache::node_cache(uint64_t seed, size_t max_value_bytes)
+  : max_value_bytes_(max_value_bytes),
+    state_(state{std::make_shared<const cache_view>(), std::mt19937_64{seed}}) {
+}
+
+std::shared_ptr<const cache_view>
+node_cache::newest_view(const node_context& node) {
+  auto current = state_.lock();
+  auto cluster = node.newest_view();
+  if (current->view->cluster == cluster)
+    return current->view;
+  auto next = std::make_shared<cache_view>();
+  next->cluster = cluster;
+  auto leases_end_us = node.wall_us() + core::lease_wait_us(cluster->epoch());
+  for (const auto& ks : cluster->caches()) {
+    if (ks.removed)
+      continue;
+    const auto* old = current->view->find(ks.id);
+    auto has_same_size
+      = old != nullptr && old->settings->cache_mb == ks.cache_mb;
+    next->keyspaces.push_back(
+      {&ks,
+       {ks, old != nullptr ? &old->slots : nullptr, leases_end_us},
+       has_same_size ? old->stripes
+                     : make_stripes(ks.cache_mb, current->random)});
+    // The new era has invalidated the items; this frees their memory at once.
+    if (has_same_size && old->settings->emptied_us != ks.emptied_us)
+      for (auto& stripe : *old->stripes)
+        stripe.lock()->flush(0, node.expired_us() / 1000);
+  }
+  return current->view = std::move(next);
+}
+
+} // namespace covey

@@ -1,0 +1,62 @@
+// The items of a node's cache keyspaces, which all its workers share.
+
+#pragma once
+
+#include "covey/actors/frontend/guarded.hpp"
+#include "covey/actors/node/node_context.hpp"
+#include "covey/core/cache/item_log.hpp"
+#include "covey/core/cache/slot_ownership.hpp"
+
+#include <atomic>
+#include <deque>
+#include <memory>
+#include <random>
+#include <vector>
+
+namespace covey {
+
+/// The items of one keyspace, divided by the hash of the key.
+using cache_stripes = std::deque<guarded<core::item_log>>;
+
+struct cache_keyspace {
+  const core::placed_keyspace* settings = nullptr;
+  core::slot_ownership slots;
+  std::shared_ptr<cache_stripes> stripes;
+};
+
+/// Immutable, apart from the items.
+struct cache_view {
+  std::shared_ptr<const core::cluster_view> cluster;
+  /// Without removed ones.
+  std::vector<cache_keyspace> keyspaces;
+
+  /// Null if there is no such cache.
+  const cache_keyspace* find(uint32_t id) const;
+};
+
+/// Thread-safe. It lasts as long as the process.
+class node_cache {
+public:
+  /// `seed` must differ between processes, so that versions do not repeat.
+  node_cache(uint64_t seed, size_t max_value_bytes);
+
+  /// Of the node's newest epoch.
+  std::shared_ptr<const cache_view> newest_view(const node_context& node);
+  size_t max_value_bytes() const {
+    return max_value_bytes_;
+  }
+
+  /// As `core::epoch_lease::end_us`, on `node_context::wall_us`.
+  std::atomic<uint64_t> lease_end_us{0};
+
+private:
+  struct state {
+    std::shared_ptr<const cache_view> view;
+    std::mt19937_64 random;
+  };
+
+  size_t max_value_bytes_;
+  guarded<state> state_;
+};
+
+} // namespace covey

@@ -1,0 +1,271 @@
+#include "covey/actors/memcached/memcached_session.hpp"
+
+#include "covey/core/memcached/item_procedure.hpp"
+
+#include <utility>
+
+namespace covey::memcached {
+
+namespace {
+
+using core::keyspace_right;
+using protocol::action;
+using protocol::status;
+
+/// For a client that has not logged in.
+constexpr protocol::parser_limits anonymous_limits{4 << 10, 4 << 10, true};
+
+bool is_one_of_several_keys(const protocol::reply_form& x) {
+  return x.language == protocol::dialect::text && x.what == action::item
+         && x.operation_kind == protocol::operation::kind::get
+         && !x.is_only_key;
+}
+
+errc code_of(const core::reply& x) {
+  if (!x.is_error())
+    return errc::none;
+  // An error from a partition's leader has no code.
+  return x.number != 0 ? static_cast<errc>(x.number) : errc::bad_message;
+}
+
+} // namespace
+
+struct memcached_session::saved_command {
+  open_command position;
+  /// Its views point to the two strings.
+  protocol::reply_form form;
+  std::string key;
+  std::string flags;
+  bool writes = false;
+};
+
+memcached_session::memcached_session(session_start start, session_config config)
+  : basic_session(std::move(start), config.keyspace),
+    config_(std::move(config)) {}
+
+basic_session::step memcached_session::start_command(std::string_view& input) {
+  protocol::parser_limits limits;
+  limits.value_bytes = config_.max_value_bytes;
+  auto rest = input;
+  auto next_state = parser_;
+  protocol::command x;
+  auto is_whole
+    = parse(rest, next_state, may().is_known() ? limits : anonymous_limits, x);
+  if (is_whole && !run(x))
+    return step::must_wait;
+  input = rest;
+  parser_ = next_state;
+  if (!is_whole)
+    return step::needs_input;
+  return x.closes ? step::started_last : step::started;
+}
+
+bool memcached_session::run(const protocol::command& x) {
+  switch (x.what) {
+    case action::item:
+      return run_item(x);
+    case action::flush:
+      return run_flush(x);
+    case action::end_of_keys:
+      if (open_keys_ > 0)
+        return false;
+      if (auto error = std::exchange(keys_error_, std::nullopt))
+        reply(x, {error->first, error->second});
+      else
+        reply(x, {});
+      break;
+    case action::statistics:
+      run_statistics(x);
+      break;
+    case action::list_mechanisms:
+    case action::log_in:
+      run_login(x);
+      break;
+    case action::version:
+      reply(x, {status::ok, reported_version});
+      break;
+    case action::refuse:
+      reply(x, x.error);
+      break;
+    default:
+      reply(x, {});
+  }
+  return true;
+}
+
+bool memcached_session::allows(const protocol::command& x,
+                               keyspace_right needed) {
+  if (may().is_unrestricted())
+    return true;
+  auto why = refusal(needed);
+  if (!why.empty())
+    reply(x,
+          {status::denied, may().is_known() ? why : "unauthenticated: " + why});
+  return why.empty();
+}
+
+bool memcached_session::run_item(const protocol::command& x) {
+  auto writes = x.op.writes();
+  if (!allows(x, writes ? keyspace_right::write : keyspace_right::read))
+    return true;
+  auto key = x.item_key();
+  auto access = writes ? call_access::updates_alone : call_access::reads;
+  auto claim = [&] {
+    auto result = keyspace().claim(writes, access);
+    result.add(key);
+    return result;
+  };
+  if (has_open_commands() && !keyspace().order().may_start(claim()))
+    return false;
+  auto verb = writes ? client_verb::put : client_verb::get;
+  activity().requests[static_cast<size_t>(verb)].fetch_add(
+    1, std::memory_order_relaxed);
+  auto run_here = [this, &x](core::item_access& item) {
+    std::string buffer;
+    reply(x, execute(x.op, item, buffer));
+  };
+  if (keyspace().visit_local_item(key, writes, run_here))
+    return true;
+  open_keys_ += is_one_of_several_keys(x) ? 1 : 0;
+  procedure_call call{protocol::item_procedure(), protocol::call_of(key, x.op),
+                      access, keyspace().group_keys()};
+  call.keys.add(key);
+  keyspace().call(std::move(call), while_open([this, saved = save(x, claim())](
+                                                const core::reply& result) {
+                    finish_item(*saved, result);
+                  }));
+  return true;
+}
+
+memcached_session::saved_ptr memcached_session::save(const protocol::command& x,
+                                                     key_order::claim claim) {
+  auto result = std::make_shared<saved_command>();
+  result->position
+    = open(std::move(claim), x.key.size() + x.flags.size() + x.op.value.size());
+  result->form = x;
+  result->form.key = result->key = x.key;
+  result->form.flags = result->flags = x.flags;
+  result->writes = x.op.writes();
+  return result;
+}
+
+void memcached_session::finish_item(const saved_command& x,
+                                    const core::reply& result) {
+  auto code = code_of(result);
+  host().count_call(keyspace().scope().keyspace,
+                    x.writes ? client_verb::put : client_verb::get, code,
+                    x.position.started_us);
+  auto outcome = protocol::outcome_of(result).value_or(
+    protocol::outcome{status::failed, result.text});
+  const auto* ks = keyspace().keyspace();
+  if (code == errc::value_too_large)
+    outcome = {status::too_large};
+  else if (x.form.operation_kind == protocol::operation::kind::get
+           && ks != nullptr && ks->is_cache() && is_owner_unavailable(code))
+    outcome = {status::not_found};
+  open_keys_ -= is_one_of_several_keys(x.form) ? 1 : 0;
+  finish(x.position, [&](std::string& out) {
+    write(x.form, outcome, out);
+  });
+}
+
+bool memcached_session::run_flush(const protocol::command& x) {
+  if (!allows(x, keyspace_right::admin))
+    return true;
+  key_order::claim alone{key_order::rule::alone, true};
+  if (!keyspace().order().may_start(alone))
+    return false;
+  auto delay = std::max<protocol::expiry>(x.op.ttl.value_or(0), 0);
+  const auto* ks = keyspace().keyspace();
+  auto done
+    = while_open([this, saved = save(x, alone)](const core::reply& result) {
+        finish_flush(*saved, result);
+      });
+  if (ks != nullptr && ks->is_cache()) {
+    // An epoch also fences the owners that cannot be reached.
+    auto or_else_empty = [this, delay, done](const core::reply& result) {
+      if (delay == 0 && is_owner_unavailable(code_of(result)))
+        host().empty_keyspace(config_.keyspace, done);
+      else
+        done(result);
+    };
+    keyspace().flush_cache(
+      delay != 0 ? protocol::expiry_ms(delay, host().date_ms()) : 0,
+      while_open(or_else_empty));
+  } else if (!keyspace().is_linearizable()) {
+    done(core::reply::error(needs_item_keyspace));
+  } else if (delay != 0) {
+    done(core::reply::error("a delayed flush needs a cache keyspace"));
+  } else {
+    keyspace().call_partitions({std::string{protocol::flush_procedure().name}},
+                               true, done);
+  }
+  return true;
+}
+
+void memcached_session::finish_flush(const saved_command& x,
+                                     const core::reply& result) {
+  finish(x.position, [&](std::string& out) {
+    write(x.form,
+          result.is_error() ? protocol::outcome{status::failed, result.text}
+                            : protocol::outcome{},
+          out);
+  });
+}
+
+void memcached_session::run_login(const protocol::command& x) {
+  // Clients then go on without a login, as with a server without SASL.
+  if (may().is_unrestricted() && host().users()->users.empty())
+    return reply(x, {status::unknown_command});
+  if (x.what == action::list_mechanisms)
+    return reply(x, {});
+  log_in(x.key, x.op.value,
+         [this, saved = save(x, {})](core::login_outcome outcome) {
+           auto text
+             = std::string{"authentication failure: "} + to_string(outcome);
+           finish(saved->position, [&](std::string& out) {
+             write(saved->form,
+                   outcome == core::login_outcome::accepted
+                     ? protocol::outcome{}
+                     : protocol::outcome{status::denied, text},
+                   out);
+           });
+         });
+}
+
+void memcached_session::run_statistics(const protocol::command& x) {
+  if (!may().has(core::cluster_role::monitor)
+      && !allows(x, keyspace_right::read))
+    return;
+  auto lines = config_.statistics(x.key);
+  if (!lines)
+    return reply(x, {x.language == protocol::dialect::binary
+                       ? status::not_found
+                       : status::unknown_command});
+  reply_now([&](std::string& out) {
+    write_statistics(x, *lines, out);
+  });
+}
+
+void memcached_session::reply(const protocol::reply_form& form,
+                              const protocol::outcome& x) {
+  reply_now([&](std::string& out) {
+    write(form, x, out);
+  });
+}
+
+void memcached_session::write(const protocol::reply_form& form,
+                              const protocol::outcome& x, std::string& out) {
+  auto is_error = x.what >= status::too_large;
+  if (is_error && is_one_of_several_keys(form)) {
+    // A client stops reading at an error, so the error has to come last.
+    if (!keys_error_)
+      keys_error_.emplace(x.what, x.value);
+    return;
+  }
+  if (is_error)
+    ++activity().failed;
+  write_reply(form, x, out);
+}
+
+} // namespace covey::memcached

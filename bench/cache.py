@@ -1,0 +1,115 @@
+#!/usr/bin/env python3
+"""Compares the Memcached port of one node with memcached, with the same threads and memory.
+
+  throughput  get, set and multi-get from 64 connections, with memcaslap; runs alternate
+  hits        the hit rate of a look-aside cache under a Zipf load that is larger than the cache
+
+`scripts/setup-debian.sh apps` installs memcached and memcaslap.
+"""
+
+import argparse
+import contextlib
+import itertools
+import random
+import re
+import statistics
+import subprocess
+import tempfile
+from collections.abc import Iterator
+
+from nodes import Cluster, process_tests
+
+client = process_tests("memcached")
+
+# The share of sets, and the keys in one get.
+LOADS = {"get": (0.0, 1), "set": (1.0, 1), "multi-get": (0.0, 20)}
+ZIPF_KEYS = 1_000_000
+ZIPF_REQUESTS = 3_000_000
+BATCH = 100
+
+
+@contextlib.contextmanager
+def covey_port(threads: int, memory_mb: int) -> Iterator[int]:
+    keyspaces = {"default": {"policy": "cache", "cache-mb": memory_mb}}
+    with contextlib.closing(Cluster(1, keyspaces, {"runtime.workers": threads})) as cluster:
+        client.add_ports(cluster)
+        cluster.start()
+        yield client.port_of(cluster["n1"])
+
+
+@contextlib.contextmanager
+def memcached_port(threads: int, memory_mb: int) -> Iterator[int]:
+    with client.reference_server("-t", str(threads), "-m", str(memory_mb)) as port:
+        yield port
+
+
+def keys_per_second(port: int, sets: float, keys: int, seconds: int) -> float:
+    with tempfile.NamedTemporaryFile("w") as settings:
+        settings.write(f"key\n32 32 1\nvalue\n100 100 1\ncmd\n0 {sets}\n1 {1 - sets}\n")
+        settings.flush()
+        command = ["memcaslap", "-s", f"127.0.0.1:{port}", "-F", settings.name, "-T", "1"]
+        command += ["-c", "64", "-w", "1k", "-d", str(keys), "-t", f"{seconds}s"]
+        output = subprocess.run(command, capture_output=True, text=True, check=True).stdout
+    if re.search(r"get_misses: [1-9]", output):
+        raise SystemExit(f"the gets have missed:\n{output}")
+    return float(re.findall(r"TPS: (\d+)", output)[-1])
+
+
+def throughput(options: argparse.Namespace) -> None:
+    print("| Load | covey, keys/s | memcached, keys/s | Ratio |\n| --- | --- | --- | --- |")
+    with covey_port(options.threads, 1024) as ours, memcached_port(options.threads, 1024) as theirs:
+        for name, load in LOADS.items():
+            runs = [
+                [keys_per_second(port, *load, options.seconds) for port in (ours, theirs)]
+                for _ in range(options.runs)
+            ]
+            covey, memcached = map(statistics.median, zip(*runs))
+            print(
+                f"| {name} | {covey:,.0f} | {memcached:,.0f} | {covey / memcached:.2f} |",
+                flush=True,
+            )
+
+
+def hit_rate(port: int, requests: list[int], largest: int) -> float:
+    """Of the second half of the requests. Each key has a size of its own."""
+    connection, hits = client.Connection(port), 0
+    for start in range(0, len(requests), BATCH):
+        keys = {f"key:{x}": x * 7919 % largest for x in requests[start : start + BATCH]}
+        found = set(
+            re.findall(r"HD k(\S+)", connection.text("\r\n".join(f"mg {x} k q" for x in keys)))
+        )
+        missed = [(key, size) for key, size in keys.items() if key not in found]
+        connection.text("\r\n".join(f"ms {key} {size} q\r\n{'x' * size}" for key, size in missed))
+        hits += BATCH - len(missed) if start >= len(requests) // 2 else 0
+    connection.close()
+    return hits / (len(requests) // 2)
+
+
+def hit_rates(options: argparse.Namespace) -> None:
+    weights = list(itertools.accumulate(1 / rank**0.99 for rank in range(1, ZIPF_KEYS + 1)))
+    requests = random.Random(1).choices(range(ZIPF_KEYS), cum_weights=weights, k=ZIPF_REQUESTS)
+    print("| Values | covey, hits | memcached, hits |\n| --- | --- | --- |")
+    for largest in 400, 4000:
+        rates = []
+        for server in covey_port, memcached_port:
+            with server(options.threads, 64) as port:
+                rates.append(hit_rate(port, requests, largest))
+        print(f"| Up to {largest} bytes | {rates[0]:.1%} | {rates[1]:.1%} |", flush=True)
+
+
+def main() -> None:
+    sections = {"throughput": throughput, "hits": hit_rates}
+    parser = argparse.ArgumentParser(
+        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
+    parser.add_argument("--sections", nargs="+", choices=sections, default=sections)
+    parser.add_argument("--threads", type=int, default=1)
+    parser.add_argument("--seconds", type=int, default=5, help="of each run")
+    parser.add_argument("--runs", type=int, default=3, help="the median is reported")
+    options = parser.parse_args()
+    for name in options.sections:
+        sections[name](options)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,53 @@
+#include "covey/core/cache/cached_item.hpp"
+
+#include "covey/core/base/check.hpp"
+
+#include <algorithm>
+
+namespace covey::core {
+
+std::optional<item> cached_item::find() {
+  found_ = log_.find(key_, context_.now_ms);
+  if (found_ != nullptr && found_->era < eras_.first_valid)
+    remove();
+  if (found_ == nullptr)
+    return std::nullopt;
+  auto now_s = static_cast<uint32_t>(context_.now_ms / 1000);
+  return item{found_->value(), found_->expires_at_ms, found_->version,
+              now_s - std::min(now_s, found_->used_s), found_->was_read != 0};
+}
+
+void cached_item::count_read(bool marks) {
+  was_hit_ = found_ != nullptr;
+  if (found_ == nullptr || !marks)
+    return;
+  item_log::note_use(*found_, context_.now_ms);
+  found_->was_read = 1;
+}
+
+uint64_t cached_item::store(std::string_view value, uint64_t expires_at_ms,
+                            uint64_t same_version) {
+  if (value.size() > context_.max_value_bytes)
+    return 0;
+  auto was_read = same_version != 0 && found_ != nullptr && found_->was_read;
+  found_ = log_.store(key_, {value, expires_at_ms, same_version}, eras_.current,
+                      context_.now_ms);
+  if (found_ == nullptr)
+    return 0;
+  found_->was_read = was_read ? 1 : 0;
+  return found_->version;
+}
+
+uint64_t cached_item::set_expiry(uint64_t expires_at_ms) {
+  COVEY_CHECK(found_ != nullptr);
+  log_.set_expiry(*found_, expires_at_ms);
+  item_log::note_use(*found_, context_.now_ms);
+  return found_->version;
+}
+
+void cached_item::remove() {
+  log_.remove(key_);
+  found_ = nullptr;
+}
+
+} // namespace covey::core

@@ -1,0 +1,46 @@
+// A key of a cache keyspace as an item.
+
+#pragma once
+
+#include "covey/core/cache/item_log.hpp"
+
+namespace covey::core {
+
+class cached_item final : public item_access {
+public:
+  struct eras {
+    /// An item from an earlier era may have been replaced on another node.
+    uint32_t first_valid = 0;
+    uint32_t current = 0;
+  };
+
+  /// Nothing else may use `log` while this object exists.
+  cached_item(item_log& log, const item_key& key, eras valid,
+              const item_context& context)
+    : log_(log), key_(key), eras_(valid), context_(context) {}
+
+  const item_context& context() const override {
+    return context_;
+  }
+  std::optional<item> find() override;
+  void count_read(bool marks) override;
+  uint64_t store(std::string_view value, uint64_t expires_at_ms,
+                 uint64_t same_version) override;
+  uint64_t set_expiry(uint64_t expires_at_ms) override;
+  void remove() override;
+
+  /// Empty unless `count_read` was called.
+  std::optional<bool> was_hit() const {
+    return was_hit_;
+  }
+
+private:
+  item_log& log_;
+  item_key key_;
+  eras eras_;
+  item_context context_;
+  item_log::entry* found_ = nullptr;
+  std::optional<bool> was_hit_;
+};
+
+} // namespace covey::core

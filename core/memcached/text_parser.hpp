@@ -1,0 +1,13 @@
+// The lines and data blocks of the text and meta protocols.
+
+#pragma once
+
+#include "covey/core/memcached/command.hpp"
+
+namespace covey::core::memcached {
+
+/// As `parse`, for input that is not empty and an `out` that is.
+bool parse_text(std::string_view& input, parser_state& state,
+                const parser_limits& limits, command& out);
+
+} // namespace covey::core::memcached

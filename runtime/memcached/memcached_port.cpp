@@ -1,0 +1,98 @@
+#include "covey/runtime/memcached/memcached_port.hpp"
+
+#include "covey/actors/memcached/memcached_session.hpp"
+#include "covey/runtime/listening.hpp"
+#include "covey/runtime/node_clocks.hpp"
+
+#include <caf/io/network/default_multiplexer.hpp>
+
+#include <unistd.h>
+
+namespace covey::runtime {
+
+namespace {
+
+using memcached::protocol::statistics;
+
+struct memcached_limits {
+  size_t clients = 0;
+  size_t value_bytes = 0;
+  uint64_t started_us = 0;
+};
+
+/// The figures are those of the whole node, under Memcached's names.
+std::optional<statistics> memcached_statistics(std::string_view group,
+                                               const node_context& node,
+                                               const memcached_limits& limits) {
+  using std::to_string;
+  auto total = [&node](worker_state::counter field) {
+    return to_string(node.worker.total(field));
+  };
+  if (group == "settings")
+    return statistics{{"maxbytes", total(&node_counters::cache_limit_bytes)},
+                      {"maxconns", to_string(limits.clients)},
+                      {"num_threads", to_string(node.worker.count())},
+                      {"item_size_max", to_string(limits.value_bytes)}};
+  // There are no slab classes to list.
+  if (group == "items" || group == "slabs")
+    return statistics{};
+  if (!group.empty())
+    return std::nullopt;
+  return statistics{
+    {"pid", to_string(::getpid())},
+    {"uptime", to_string((uptime_us() - limits.started_us) / 1'000'000)},
+    {"time", to_string(node.date_us() / 1'000'000)},
+    {"version", std::string{memcached::reported_version}},
+    {"pointer_size", to_string(8 * sizeof(void*))},
+    {"max_connections", to_string(limits.clients)},
+    {"curr_connections", total(&node_counters::memcached_clients)},
+    {"cmd_get", total(&node_counters::gets)},
+    {"cmd_set", total(&node_counters::puts)},
+    {"get_hits", total(&node_counters::cache_hits)},
+    {"get_misses", total(&node_counters::cache_misses)},
+    {"limit_maxbytes", total(&node_counters::cache_limit_bytes)},
+    {"threads", to_string(node.worker.count())},
+    {"bytes", total(&node_counters::cache_item_bytes)},
+    {"curr_items", total(&node_counters::cache_items)},
+    {"evictions", total(&node_counters::cache_evictions)}};
+}
+
+} // namespace
+
+std::shared_ptr<basic_port_config>
+open_memcached_port(const node_config& config, storage::failure& error) {
+  const auto& at = config.memcached;
+  auto socket = caf::io::network::new_tcp_acceptor_impl(
+    at.port, listen_host(config.node, at).c_str(), true);
+  if (!socket) {
+    error = why_not_listening(config.node, at);
+    return nullptr;
+  }
+  auto out = std::make_shared<basic_port_config>();
+  out->protocol = "memcached";
+  out->socket = *socket;
+  out->socket_owner.emplace(*socket);
+  out->client_answer_bytes = config.limits.client_answer_mb << 20;
+  out->max_clients = at.clients;
+  out->idle_ms
+    = static_cast<uint64_t>(std::chrono::milliseconds{at.idle}.count());
+  out->rejection = "ERROR Too many open connections\r\n";
+  out->connections = &node_counters::memcached_clients;
+  constexpr auto overhead = memcached::protocol::envelope_bytes;
+  memcached_limits limits{at.clients,
+                          std::max<size_t>(config.limits.value_bytes, overhead)
+                            - overhead,
+                          uptime_us()};
+  out->open_session = [keyspace = at.keyspace, limits](
+                        session_start start, const node_context& worker) {
+    auto report = [&worker, limits](std::string_view group) {
+      return memcached_statistics(group, worker, limits);
+    };
+    return std::make_shared<memcached::memcached_session>(
+      std::move(start),
+      memcached::session_config{keyspace, limits.value_bytes, report});
+  };
+  return out;
+}
+
+} // namespace covey::runtime

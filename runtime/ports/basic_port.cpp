@@ -1,0 +1,146 @@
+#include "covey/runtime/ports/basic_port.hpp"
+
+namespace covey::runtime {
+
+namespace {
+
+constexpr auto port_request_timeout = std::chrono::seconds{30};
+
+} // namespace
+
+caf::behavior
+basic_port_state::start(pointer actor,
+                        const std::shared_ptr<const basic_port_config>& config,
+                        const basic_port_worker& with) {
+  self_ = actor;
+  config_ = config;
+  with_ = with;
+  cache_.emplace(with.node, with.cache);
+  refresh();
+  port_protocol& protocol = *this;
+  broker_.emplace(*actor, *actor->loop(), *config, with, protocol);
+  return broker_->handlers().or_else(
+    [this](const worker_actors& brokers) {
+      if (with_.node->worker.index == 0)
+        broker_->listen(brokers);
+    },
+    [this](tick_atom) {
+      // An old view may hold the memory of a cache that no longer exists.
+      refresh();
+      broker_->sweep();
+      broker_->flush();
+    });
+}
+
+void basic_port_state::refresh() {
+  cache_->refresh();
+  if (const auto& epoch = view().epoch_handle(); users_.get() != &epoch->access)
+    users_ = {epoch, &epoch->access};
+}
+
+std::shared_ptr<port_session>
+basic_port_state::open_session(new_client client) {
+  if (client.is_extra)
+    return nullptr;
+  // With TLS, the handshake then tells who the client is.
+  using transport = core::transport_identity::kind;
+  return config_->open_session(
+    {*this,
+     config_->protocol,
+     client.address.substr(0, client.address.rfind(':')),
+     {config_->tls ? transport::anonymous : transport::plaintext, {}},
+     std::move(client.on_output)},
+    *with_.node);
+}
+
+core::reply basic_port_state::error_reply(const client_answer& failure) const {
+  auto result = core::reply::error(
+    failure.text.empty() ? to_string(failure.code) : failure.text);
+  if (failure.maybe_written && failure.text.empty())
+    result.text += "; the write may or may not take effect";
+  result.number = static_cast<int64_t>(failure.code);
+  return result;
+}
+
+core::reply basic_port_state::memory_error() const {
+  return error_reply(local_refusal(errc::overloaded));
+}
+
+bool basic_port_state::visit_local_item(uint32_t keyspace, std::string_view key,
+                                        bool writes,
+                                        const item_visitor& visit) {
+  const auto* ks = cache_->view().find(keyspace);
+  if (ks == nullptr || (writes && ks->settings->read_only))
+    return false;
+  auto slot = core::slot_of(key, ks->settings->hash_tags);
+  if (cache_->state_of(*ks, slot) != cache_access::slot_state::ready)
+    return false;
+  cache_->visit(*ks, slot, key, visit);
+  auto& worker = with_.node->worker;
+  ++(writes ? worker.counters.puts : worker.counters.gets);
+  config_->latencies[worker.index]
+    ->of(keyspace, ks->settings->name)
+    .add(writes ? client_verb::put : client_verb::get, errc::none, 0);
+  return true;
+}
+
+void basic_port_state::count_call(uint32_t keyspace, client_verb verb,
+                                  errc code, uint64_t started_us) {
+  const auto* ks = view().find_keyspace(keyspace);
+  if (ks == nullptr)
+    return;
+  auto& worker = with_.node->worker;
+  count_request(config_->latencies[worker.index]->of(keyspace, ks->name),
+                worker.counters, verb, code,
+                with_.node->wall_us() - started_us);
+  // The other executors count their requests themselves.
+  if (ks->is_linearizable())
+    ++(verb == client_verb::put ? worker.counters.puts : worker.counters.gets);
+}
+
+void basic_port_state::check_password(login_attempt x, login_handler done) {
+  auto finish
+    = [this, done = std::move(done)](const core::login_result& result) {
+        refresh();
+        done(result);
+        broker_->flush();
+      };
+  self_
+    ->request(caf::actor_cast<caf::actor>(with_.authenticator),
+              port_request_timeout, std::move(x))
+    .then(finish, [finish](const caf::error&) {
+      finish({core::login_outcome::busy, {}});
+    });
+}
+
+void basic_port_state::empty_keyspace(const std::string& keyspace,
+                                      reply_to done) {
+  wire::KeyspaceRequest request;
+  request.set_name(keyspace);
+  request.set_alter(true);
+  request.set_empty(true);
+  auto finish = [this, done = std::move(done)](errc code, std::string text) {
+    done(code == errc::none
+           ? core::reply::ok()
+           : error_reply(local_refusal(code, std::move(text))));
+    broker_->flush();
+  };
+  self_
+    ->request(caf::actor_cast<caf::actor>(with_.gateway), port_request_timeout,
+              std::move(request))
+    .then(
+      [finish](const wire::KeyspaceReply& x) {
+        finish(static_cast<errc>(x.code()), x.text());
+      },
+      [finish](const caf::error&) {
+        finish(errc::timed_out, "the flush timed out, and may still complete");
+      });
+}
+
+caf::behavior basic_port(basic_port_state::pointer self,
+                         const std::shared_ptr<const basic_port_config>& config,
+                         const basic_port_worker& with) {
+  return self->state.start(self, config, with);
+}
+
+} // namespace covey::runtime

@@ -1,0 +1,131 @@
+// The actor of a port whose protocol needs nothing but its sessions
+// (docs/internals/design/ports.md).
+
+#pragma once
+
+#include "covey/actors/cache/cache_access.hpp"
+#include "covey/actors/frontend/basic_session.hpp"
+#include "covey/actors/requests/request_latencies.hpp"
+#include "covey/runtime/ports/port_broker.hpp"
+
+#include <caf/stateful_actor.hpp>
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <random>
+
+namespace covey::runtime {
+
+/// What a protocol adds to the settings of its port.
+struct basic_port_config : port_config {
+  /// `worker` outlives the session.
+  std::function<std::shared_ptr<basic_session>(session_start,
+                                               const node_context& worker)>
+    open_session;
+  /// What a client gets if the port has `max_clients` connections.
+  std::string rejection;
+  /// Gets the number of connections.
+  worker_state::counter connections = nullptr;
+  worker_latencies latencies;
+};
+
+/// What one worker's actor works with.
+struct basic_port_worker : port_worker {
+  authenticator_actor authenticator;
+  std::shared_ptr<node_cache> cache;
+};
+
+class basic_port_state : port_host, port_protocol {
+public:
+  using pointer = loop_actor<basic_port_state, caf::io::broker>*;
+
+  static inline constexpr const char* name = "port";
+
+  caf::behavior start(pointer actor,
+                      const std::shared_ptr<const basic_port_config>& config,
+                      const basic_port_worker& with);
+
+private:
+  void ask(client_op&& op, answer_to done) override {
+    broker_->ask(std::move(op), std::move(done));
+  }
+  void count_shared_writes(size_t count) override {
+    with_.node->worker.counters.puts += count;
+  }
+  core::reply error_reply(const client_answer& failure) const override;
+  core::reply memory_error() const override;
+  /// Nothing can wait for the keys or the messages of such a port.
+  void deliver_events(uint32_t, core::operation_events,
+                      std::function<void()> then) override {
+    then();
+  }
+  const core::cluster_view& view() const override {
+    return *cache_->view().cluster;
+  }
+  core::member_index self() const override {
+    return with_.node->self;
+  }
+  bool is_up(core::member_index m) const override {
+    return m == self() || with_.node->cluster.peers[m].up;
+  }
+  uint64_t date_ms() const override {
+    return with_.node->date_us() / 1000;
+  }
+  uint64_t random() override {
+    return random_();
+  }
+  const core::client_memory& memory() const override {
+    return broker_->memory();
+  }
+  bool visit_local_item(uint32_t keyspace, std::string_view key, bool writes,
+                        const item_visitor& visit) override;
+
+  core::time_slicer& slicer() override {
+    return broker_->slicer();
+  }
+  void refresh() override;
+  const std::shared_ptr<const core::access_policy>& users() const override {
+    return users_;
+  }
+  void check_password(login_attempt x, login_handler done) override;
+  void count_denied() override {
+    ++with_.node->worker.counters.denied_requests;
+  }
+  uint64_t now_us() const override {
+    return cache_->now_us();
+  }
+  void count_call(uint32_t keyspace, client_verb verb, errc code,
+                  uint64_t started_us) override;
+  void empty_keyspace(const std::string& keyspace, reply_to done) override;
+
+  std::shared_ptr<port_session> open_session(new_client client) override;
+  std::string reject_client() override {
+    return config_->rejection;
+  }
+  void identify(port_session& session,
+                const core::transport_identity& peer) override {
+    static_cast<basic_session&>(session).identify(peer);
+  }
+  bool send_collected() override {
+    return false;
+  }
+  void end_turn(size_t connections) override {
+    with_.node->worker.counters.*config_->connections = connections;
+  }
+
+  pointer self_ = nullptr;
+  std::shared_ptr<const basic_port_config> config_;
+  basic_port_worker with_;
+  std::optional<cache_access> cache_;
+  std::shared_ptr<const core::access_policy> users_;
+  std::mt19937_64 random_{std::random_device{}()};
+  std::optional<port_broker> broker_;
+};
+
+/// Spawn with `spawn_on`, and send it the `worker_actors` of its port.
+caf::behavior basic_port(basic_port_state::pointer self,
+                         const std::shared_ptr<const basic_port_config>& config,
+                         const basic_port_worker& with);
+
+} // namespace covey::runtime
