@@ -110,10 +110,8 @@ void add_keyspace_knobs(std::vector<knob>& out) {
   auto& cache_size = add(
     out, "cache-mb", knob_type::number,
     "Memory for a cache keyspace on each node, including keys and the index. "
-    "It "
-    "adds to the node's other memory. Higher values evict fewer items. A "
-    "change "
-    "empties the cache.",
+    "It adds to the node's other memory. Higher values evict fewer items, and "
+    "values of 1 MB need at least 5. A change empties the cache.",
     [](keyspace& k, const knob_value& x) -> problem {
       k.cache_mb = static_cast<uint32_t>(std::get<int64_t>(x));
       return {};

@@ -58,7 +58,7 @@ translate_for_cache(client_op& op, const core::keyspace& ks) {
       errc::bad_message,
       "keyspace " + ks.name
         + " is a cache, whose keys cannot be listed, counted "
-          "or restored; use a keyspace with another policy");
+          "or restored; use a keyspace with the policy lww or linearizable");
   } else if (op.as<client_mutate>().repeated) {
     auto unknown = local_refusal(
       errc::timed_out, "the first attempt may have been applied, and a cache "

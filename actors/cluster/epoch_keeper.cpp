@@ -97,8 +97,8 @@ void epoch_keeper_state::loaded(const kept_rows& found) {
   acceptor_ = core::acceptor{next_id(), vote};
   if (acceptor_.state().accepted)
     open_since_ms_ = now_ms();
-  node->cluster.voted_epoch
-    = (acceptor_.state().accepted ? next_id() : newest->id).number;
+  auto may_have_voted = acceptor_.state().accepted || acceptor_.abstains();
+  node->cluster.voted_epoch = (may_have_voted ? next_id() : newest->id).number;
   node->log->debug("epoch-keeper: starting at epoch {}", text_of(newest->id));
   node->worker.counters.epoch_generation = newest->id.generation;
   node->worker.counters.epoch_number = newest->id.number;

@@ -27,6 +27,7 @@ void epoch_keeper_state::give_up_vote() {
   if (!node->disk.lost || acceptor_.abstains() || voters().size() < 3)
     return;
   acceptor_.abstain();
+  node->cluster.voted_epoch = next_id().number;
   open_since_ms_ = 0;
   // Long before the disk is trusted again. Until then the doubt says the same.
   keep_vote();
@@ -43,6 +44,7 @@ void epoch_keeper_state::take_vote_back() {
   if (now >= trusted_since_ms_ + 6 * config.complete_ms
       && reachable_voters() + 1 == voters().size()) {
     acceptor_ = core::acceptor{next_id(), {}};
+    node->cluster.voted_epoch = newest->id.number;
     keep_vote();
     return;
   }

@@ -1,5 +1,6 @@
 #include "covey/actors/frontend/availability.hpp"
 
+#include "covey/core/cache/epoch_lease.hpp"
 #include "covey/core/changes/partition_placement.hpp"
 #include "covey/core/requests/slot_availability.hpp"
 #include "covey/core/updates/update_level.hpp"
@@ -34,6 +35,13 @@ uint32_t slots_without_majority(const reachable_members& host,
     if (lacks_majority(host, voters.begin(), voters.end()))
       result += core::slot_count / ks.partitions;
   }
+  return result;
+}
+
+size_t voters_up(const reachable_members& members) {
+  size_t result = 0;
+  for (core::member_index m = 0; m < members.view.members(); ++m)
+    result += core::votes(members.view.at(m)) && members.is_up(m) ? 1 : 0;
   return result;
 }
 
@@ -93,7 +101,9 @@ uint32_t failed_slots(const reachable_members& members,
     return core::slot_count;
   // A miss is a valid result, so a cache fails only where no lease is granted.
   if (ks->is_cache())
-    return is_in_minority(members) ? core::slot_count : 0;
+    return voters_up(members) < core::confirmations_needed(view.epoch())
+             ? core::slot_count
+             : 0;
   if (ks->is_linearizable())
     return slots_without_majority(members, *ks);
   std::vector<bool> up(view.members());
@@ -109,14 +119,9 @@ uint32_t failed_slots(const reachable_members& members,
 }
 
 bool is_in_minority(const reachable_members& members) {
-  size_t voters = 0;
-  size_t up = 0;
-  for (core::member_index m = 0; m < members.view.members(); ++m)
-    if (core::votes(members.view.at(m))) {
-      ++voters;
-      up += members.is_up(m) ? 1 : 0;
-    }
-  return 2 * up <= voters;
+  const auto& all = members.view.epoch().members;
+  auto voters = std::count_if(all.begin(), all.end(), core::votes);
+  return 2 * voters_up(members) <= static_cast<size_t>(voters);
 }
 
 bool is_cut_off(const reachable_members& members, const keyspace_scope& scope) {

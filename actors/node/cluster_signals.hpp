@@ -100,8 +100,8 @@ struct cluster_signals {
   std::atomic<const void*> newest_view{nullptr};
   /// Incremented on evidence of a newer epoch, so that the keeper fetches it.
   std::atomic<uint64_t> epochs_missed{0};
-  /// The number of the latest epoch that this node has stored or voted for. It
-  /// is set before the vote is sent.
+  /// The number of the latest epoch that this node has stored, or may have
+  /// voted for. It is set before the vote is sent.
   std::atomic<uint64_t> voted_epoch{UINT64_MAX};
   /// The newest context format that all members are known to read.
   std::atomic<uint32_t> token_format{0};

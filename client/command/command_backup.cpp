@@ -155,8 +155,7 @@ bool backup_run::ask_keyspaces() {
   }
   if (manifest_.keyspaces.empty() && has_cache)
     return fail(
-      "a cache cannot be backed up; choose a keyspace with another policy",
-      errc::bad_message);
+      "a cache cannot be backed up; choose a keyspace with another policy");
   if (manifest_.keyspaces.empty())
     return fail("there is no keyspace " + opts_.request.keyspace,
                 errc::unknown_keyspace);

@@ -26,8 +26,8 @@ bool lacks_majority(const failure& f) {
              || f.text.find("voting members") != std::string::npos);
 }
 
-/// Errors of mergeable keyspaces that say what to do themselves, and for which
-/// the usual advice for their code is wrong.
+/// Errors of mergeable and cache keyspaces that say what to do themselves, and
+/// for which the usual advice for their code is wrong.
 bool has_own_advice(const failure& f) {
   auto mentions = [&f](const char* words) {
     return f.text.find(words) != std::string::npos;

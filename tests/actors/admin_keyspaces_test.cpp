@@ -120,6 +120,15 @@ CAF_TEST(a change waits for versions that gossip has not brought yet) {
   CAF_CHECK_EQUAL(keeper->proposals.size(), 1u);
 }
 
+CAF_TEST(a cache is refused while a member cannot read it) {
+  auto in = request();
+  in.set_policy("cache");
+  for (auto& peer : node->cluster.peers)
+    peer.epoch_format = core::cache_epoch_format - 1;
+  CAF_CHECK(ask(in).text().find("older version") != std::string::npos);
+  CAF_CHECK(keeper->proposals.empty());
+}
+
 CAF_TEST(a member that stays silent is not called old) {
   auto in = request();
   in.set_policy("mergeable");

@@ -83,7 +83,7 @@ class Load:
             self.hits[key].append(access)
 
     async def run_client(self, node: Any, only_reads: bool) -> None:
-        """Writes would hide a stale value, and wait longer than reads, so some clients make none."""
+        """Writes would hide a stale value and can wait for long, so some clients make none."""
         while True:
             try:
                 reader, writer = await asyncio.open_connection(node.redis.host, node.memcached_port)

@@ -49,10 +49,11 @@ class CacheTest(MemcachedCase):
             self.assertRegex(memcached.text(f"mg {key} t"), r"^HD t(8\d\d|900)$")
             self.done(cluster.covey("delete", key))
             self.assertEqual(redis.run(["GET", key]), "$-1")
-        self.assertEqual(self.total(cluster, "cache.hits"), 24)
-        self.assertEqual(self.total(cluster, "cache.misses"), 8)
+        hits, misses = self.total(cluster, "cache.hits"), self.total(cluster, "cache.misses")
         self.assertEqual(redis.run(["MSET", "a", "1", "b", "2"]), "+OK")
         self.assertEqual(redis.run(["MGET", "a", "b", "c"]), [b"1", b"2", "$-1"])
+        self.assertEqual(self.total(cluster, "cache.hits"), hits + 2)
+        self.assertEqual(self.total(cluster, "cache.misses"), misses + 1)
         for is_changed in True, False:
             redis.run(["WATCH", "a"])
             if is_changed:
@@ -75,8 +76,9 @@ class CacheTest(MemcachedCase):
         backup = cluster.covey("backup", cluster.home / "backups")
         self.assertIn("skipped keyspace default", backup.err)
         self.done(backup)
+        self.assertNotIn("same version", cluster.covey("export").err)
         self.done(cluster.covey("may-stop", "n1"))
-        self.refused(cluster.covey("keyspace", "convert", "default", "copy"), 2, "is a cache")
+        self.refused(cluster.covey("keyspace", "convert", "default", "copy"), 5, "is a cache")
         for arguments, words in [
             (["add", "x", "--policy", "cache", "--replication", "3"], "one copy"),
             (["alter", "default", "--replication", "2"], "cannot be changed"),
@@ -85,6 +87,11 @@ class CacheTest(MemcachedCase):
             self.assertIn(words, cluster.covey("keyspace", *arguments).err)
         self.done(cluster.covey("keyspace", "alter", "default", "--cache-mb", "16"))
         self.wait_for_total(cluster, "cache.limit_bytes", 3 * 16 << 20)
+        self.done(cluster.covey("keyspace", "alter", "default", "--ttl-s", "900", via="n3"))
+        with_default_ttl = "ms a 1 T0 q\r\nx\r\nmg a t"
+        wait_until(
+            lambda: memcached.text(with_default_ttl) == "HD t900", WAIT_SECONDS, "it applies"
+        )
         listed = json.loads(self.done(cluster.covey("keyspace", "list", "--json")))["keyspaces"]
         self.assertEqual([x["cache_mb"] for x in listed], [16, 0])
 

@@ -32,7 +32,6 @@ VALUES = [
     "5999",
     "18446744073709551616",
     "-1",
-    "\0\xc0~Y\xfe\x1e" * 3,
 ]
 LARGE = "x" * (2 << 20)
 # Stands for the key's CAS token on the server that gets the command.
@@ -48,11 +47,14 @@ FIXED_LINES = [
     "verbosity 0", "verbosity x", "verbosity 0 noreply", "stats bogus", "mg", "mx a",
     "mg a v v", "mg a !", "mg a Tx", "mg a! b", "ms a", "ms a x", "ms a 1 Mx\r\nx",
     "ms a 1 MSS\r\nx", "ms a 1 Fx\r\nx", "ms a 1 !\r\nx", "ms a 1\r\nxyz", "md a !", "ma a Mx",
-    "ma a Dx", f"mg a O{'o' * 32}", f"mg {'k' * 251}", "ms AAE= 1 b k\r\nx", "mg AAE= b k v",
+    "ma a Dx", "ms t 1\r\nx\r\nma t",
+    f"mg a O{'o' * 32}", f"mg {'k' * 251}", "ms AAE= 1 b k\r\nx", "mg AAE= b k v",
     "md AAE= b k", "set n 0 0 20\r\n18446744073709551615", "incr n 2", "decr n 5",
     "set a 0 0 1\r\nx", f"append a 0 0 {len(LARGE)}\r\n{LARGE}", "get a",
     f"set a 0 0 {len(LARGE)}\r\n{LARGE}", "get a", "set a 0 0 1\r\nx",
     f"ms a {len(LARGE)}\r\n{LARGE}", "get a", "set a 0 4294967295 1\r\nx", "get a",
+    # The value starts like the envelope of an item with flags.
+    "set a 0 0 18\r\n" + "\0\xc0~Y\xfe\x1e" * 3, "get a",
 ]  # fmt: skip
 
 
@@ -97,7 +99,8 @@ def meta_commands(draw: random.Random, tracks_reads: bool) -> Iterator[tuple[str
         mode = draw.choice(["MS", "ME", "MR", "MA", "MP"])
         # The order of T, N and R decides which expiry memcached uses, so one is sent at a time.
         timing = draw.choice([ttl, "N3000", "R10000"])
-        yield key, draw.choice(
+        # Counters have a key of their own: whether memcached keeps one stale depends on timing.
+        command = draw.choice(
             [
                 f"mg {key} {some('v', 'c', 'f', 's', 't', timing, chance=0.5)}",
                 f"mg {key} v t f",
@@ -107,11 +110,12 @@ def meta_commands(draw: random.Random, tracks_reads: bool) -> Iterator[tuple[str
                 f"ms {key} {len(value)} {some('c', 'F9', 'I', ttl, token, mode)}\r\n{value}",
                 f"ms {key} {len(value)} {ttl}\r\n{value}",
                 f"md {key} {some('I', ttl, token, chance=0.5)}",
-                f"ma {key} {some('v', 'c', 't', 'D3', 'MD', token)}",
+                f"ma counter {some('v', 'c', 't', 'D3', 'MD', token)}",
                 # Without q, which memcached ignores if it creates the counter.
-                f"ma {key} N3000 J5000 v t c",
+                "md counter" if draw.random() < 0.3 else "ma counter N3000 J5000 v t c",
             ]
         )
+        yield command.split()[1], command
 
 
 def binary_commands(draw: random.Random) -> Iterator[tuple[str, tuple[Any, ...]]]:
@@ -210,9 +214,14 @@ class CacheComparisonTest(MemcachedCase):
     def test_replies_match_and_memccapable_passes(self) -> None:
         # Two of three keys are forwarded.
         cluster = self.start_memcached(3, self.keyspaces)
-        self.ports = [port_of(cluster["n1"]), self.enterContext(reference_server("-t", "1"))]
+        self.ports = [
+            port_of(cluster["n1"]),
+            self.enterContext(
+                reference_server("-t", "1", "-o", "no_lru_maintainer,no_lru_crawler")
+            ),
+        ]
         large = (0x01, b"a", LARGE.encode(), bytes(8), 0)
-        self.compare_text(("a", line) for line in FIXED_LINES)
+        self.compare_text(("a", line) for line in [*FIXED_LINES, "flush_all"])
         self.compare_binary(iter([("a", large), ("a", (0x00, b"a", b"", b"", 0))]))
         self.compare_closing()
         self.compare_text(text_commands(random.Random(1)))

@@ -82,6 +82,7 @@ class ClusterTest(MemcachedCase):
         self.assertIn(self.hits(client), range(1, len(SPREAD_KEYS)))
         lost = next(key for key in SPREAD_KEYS if client.get(key) is None)
         self.assertRegex(client.set(lost, "new"), "^SERVER_ERROR ")
+        self.assertRegex(client.text("flush_all 100"), "^SERVER_ERROR ")
         self.assertEqual(client.text("flush_all"), "OK")
         cluster["n3"].thaw()
         self.assertEqual(self.hits(self.connect(cluster["n3"])), 0)
