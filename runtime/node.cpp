@@ -65,8 +65,10 @@ storage::directory_options directory_options_of(const node_config& config) {
   out.random = std::random_device{}();
   for (const auto& ks : config.epoch.keyspaces)
     out.keyspaces[ks.name]
-      = core::to_string(ks.replication)
-        + (ks.is_linearizable() ? storage::linearizable_mark : "");
+      = ks.is_cache()
+          ? storage::cache_mark
+          : core::to_string(ks.replication)
+              + (ks.is_linearizable() ? storage::linearizable_mark : "");
   out.epoch_row = storage::kept_row(epoch_keeper_state::epoch_name);
   return out;
 }

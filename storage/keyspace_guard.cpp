@@ -46,6 +46,11 @@ std::string changed(const std::string& name, const std::string& stored,
                     const std::string& configured) {
   std::string line = "keyspace ";
   line += name;
+  if (stored == cache_mark || configured == cache_mark)
+    return line
+           + " cannot change to or from the cache policy, which would hide "
+             "stored data: restore the old policy, and add a keyspace with "
+             "another name";
   auto is_linearizable = [](const std::string& spec) {
     return spec.find(linearizable_mark) != std::string::npos;
   };

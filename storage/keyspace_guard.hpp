@@ -12,6 +12,8 @@ namespace covey::storage {
 
 /// Follows the replication in the description of a linearizable keyspace.
 inline constexpr const char* linearizable_mark = " (linearizable)";
+/// Likewise for a cache. It has no records, so its replication is left out.
+inline constexpr const char* cache_mark = "(cache)";
 
 /// The replication is part of every record's key: under another one the records
 /// would still be there, and nobody would find them. Compares `keyspaces` (name

@@ -153,7 +153,7 @@ keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& request,
       effect = keyspace_effect::changes_admission;
       awaits_partitions = logs_settings;
     }
-    if (altered->replication && existing != nullptr
+    if (altered->replication && existing != nullptr && !existing->is_cache()
         && *altered->replication != existing->replication)
       effect = keyspace_effect::changes_replication;
   }

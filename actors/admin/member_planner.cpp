@@ -126,7 +126,7 @@ change_plan member_planner::plan(const wire::MemberRequest& in,
                     return !ks.removed && ks.is_linearizable();
                   })
       && why_unsupported(core::string_pieces_epoch_format, cluster).empty())
-    format = core::string_pieces_epoch_format;
+    format = std::max(format, core::string_pieces_epoch_format);
   if (joins && format >= core::replication_epoch_format
       && in.epoch_format() < format)
     return epoch_failure(errc::change_refused,

@@ -9,6 +9,9 @@ namespace {
 /// For each keyspace and worker. This takes well under a millisecond.
 constexpr size_t swept_buckets_per_tick = 8192;
 
+/// A lease that has ended is probably renewed within this time, if at all.
+constexpr uint64_t renewal_us = 1'000'000;
+
 } // namespace
 
 cache_access::cache_access(node_context_ptr node,
@@ -19,7 +22,7 @@ cache_access::cache_access(node_context_ptr node,
 void cache_access::refresh() {
   now_us_ = node_->wall_us();
   // Read before the view, which must not be older than the lease's epoch.
-  has_lease_ = now_us_ < cache_->lease_end_us;
+  lease_end_us_ = cache_->lease_end_us;
   if (node_->cluster.newest_view != view_->cluster.get())
     view_ = cache_->newest_view(*node_);
   if (view_->keyspaces.empty())
@@ -36,9 +39,12 @@ cache_access::slot_state cache_access::state_of(const cache_keyspace& ks,
   const auto& x = ks.slots.at(slot);
   if (x.owner != node_->self)
     return slot_state::remote;
-  if (!has_lease_)
-    return slot_state::unconfirmed;
-  return now_us_ < x.ready_us ? slot_state::taking_over : slot_state::ready;
+  if (now_us_ >= lease_end_us_)
+    return now_us_ < lease_end_us_ + renewal_us ? slot_state::renewing
+                                                : slot_state::unconfirmed;
+  return x.is_released(now_us_, cache_->adopted[x.previous])
+           ? slot_state::ready
+           : slot_state::taking_over;
 }
 
 void cache_access::flush(const cache_keyspace& ks, uint64_t at_ms) const {

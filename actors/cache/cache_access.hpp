@@ -20,7 +20,9 @@ public:
     ready,
     /// Another node owns the slot.
     remote,
-    /// A later epoch may have given the slot to another node.
+    /// The lease has just ended.
+    renewing,
+    /// It has ended longer ago.
     unconfirmed,
     /// The previous owner may still serve the slot.
     taking_over,
@@ -70,7 +72,7 @@ private:
   std::shared_ptr<node_cache> cache_;
   std::shared_ptr<const cache_view> view_;
   uint64_t now_us_ = 0;
-  bool has_lease_ = false;
+  uint64_t lease_end_us_ = 0;
   // As in core::item_context.
   uint64_t now_ms_ = 0;
   uint64_t latest_ms_ = 0;

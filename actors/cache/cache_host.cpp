@@ -13,14 +13,6 @@ constexpr size_t max_held_cache_requests = 100'000;
 /// A link responds by the deadline; this covers the restart of a link.
 constexpr uint64_t lost_response_us = 1'000'000;
 
-replica_answer owner_response(std::string bytes) {
-  replica_answer result;
-  result.kind = answer_kind::record;
-  if (!bytes.empty())
-    result.bytes = std::move(bytes);
-  return result;
-}
-
 } // namespace
 
 void cache_host_state::add(client_op& op, const client_asker_actor& from) {
@@ -43,8 +35,7 @@ void cache_host_state::dispatch(request&& x) {
   if (!body)
     return refuse(x, errc::bad_message);
   if (body->what == owner_request::confirm)
-    return confirms(*node_, x.op.epoch) ? respond(x, owner_response({}))
-                                        : refuse(x, errc::stale_epoch);
+    return respond(x, confirmation(*node_, x.op.epoch));
   if (x.op.deadline_us < cache_->now_us())
     return refuse(x, errc::unavailable,
                   "the owner of the key's slot was not ready in time; retry, "
@@ -74,15 +65,17 @@ void cache_host_state::dispatch_owned(request&& x,
                                       const cache_keyspace& ks) {
   using state = cache_access::slot_state;
   auto slot = cache_->state_of(ks, x.op.slot);
-  if (slot == state::unconfirmed
+  if ((slot == state::renewing || slot == state::unconfirmed)
       && !can_get_lease(*node_, cache_->view().cluster->epoch()))
     return refuse(
       x, errc::unavailable,
       node_->me().name
         + " owns the key's slot, but reaches fewer than half of the "
           "members; start or reconnect them");
-  if (slot == state::taking_over && body.is_read)
-    return refuse(x, errc::unavailable, "the key's slot is changing its owner");
+  if ((slot == state::taking_over || slot == state::unconfirmed)
+      && body.is_read)
+    return refuse(x, errc::unavailable,
+                  "the owner of the key's slot is not ready; retry");
   // A flush must also outlast the former owners of other slots.
   if (slot != state::ready
       || (body.what == owner_request::flush
@@ -113,7 +106,10 @@ replica_answer cache_host_state::execute(const request& x,
                      + "; raise its cache-mb, or check limits.value-bytes");
   if (result.what == status::malformed)
     return refusal(0, errc::bad_message, "the command is malformed");
-  auto response = owner_response(std::move(result.bytes));
+  replica_answer response;
+  response.kind = answer_kind::record;
+  if (!result.bytes.empty())
+    response.bytes = std::move(result.bytes);
   response.charge = {memory, response.bytes.size()};
   return response;
 }
@@ -134,7 +130,7 @@ void cache_host_state::forward(request&& x, core::member_index owner) {
   op.id = id.pack();
   op.epoch = cache_->view().cluster->id();
   ++node_->worker.counters.forwards;
-  to_owners_.add(link->second, std::move(op));
+  to_owners_.add(link->second.newest, std::move(op));
 }
 
 void cache_host_state::hold(request&& x) {
@@ -165,8 +161,9 @@ void cache_host_state::receive(replica_answers& batch) {
     if (lease_ && lease_keeper::is_request(result.id)) {
       lease_->receive(cache_->view().cluster->epoch(), batch.from, result);
     } else if (auto* x = forwarded_.find(id)) {
-      // A link also refuses the response to a write that the owner has applied.
-      if (result.code == errc::overloaded && x->verb == client_verb::put)
+      // A link that refuses the response to an applied write gives a reason.
+      if (result.code == errc::overloaded && !result.text.empty()
+          && x->verb == client_verb::put)
         result.code = errc::timed_out;
       if (result.code == errc::not_owner) {
         ++node_->cluster.epochs_missed;
@@ -182,11 +179,16 @@ void cache_host_state::receive(replica_answers& batch) {
 
 void cache_host_state::renew_lease() {
   const auto& epoch = cache_->view().cluster->epoch();
-  auto op = lease_->next_request(epoch);
+  const auto& all = cache_->view().keyspaces;
+  auto is_taking_over
+    = std::any_of(all.begin(), all.end(), [this](const auto& x) {
+        return cache_->now_us() < x.slots.ready_us();
+      });
+  auto op = lease_->next_request(epoch, is_taking_over);
   for (const auto& [member, link] : links_)
     if (op && member < epoch.members.size()
         && core::votes(epoch.members[member]))
-      to_owners_.add(link, replica_op{*op});
+      to_owners_.add(link.first, replica_op{*op});
 }
 
 void cache_host_state::tick() {
@@ -245,7 +247,8 @@ cache_host_state::start(const cache_host_config& config,
       flush();
     },
     [this](peer_up_atom, uint16_t peer, const replica_actor& link) {
-      links_[peer] = link;
+      links_.try_emplace(peer, connections{link, link}).first->second.newest
+        = link;
     },
     [this](peer_down_atom, uint16_t peer) {
       links_.erase(peer);

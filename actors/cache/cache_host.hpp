@@ -44,6 +44,13 @@ private:
     client_verb verb = client_verb::put;
   };
 
+  struct connections {
+    /// The link itself. Leases use it, so that they do not wait behind data.
+    replica_actor first;
+    /// This worker's lane, once that is open.
+    replica_actor newest;
+  };
+
   void add(client_op& op, const client_asker_actor& from);
   /// Serves, forwards, holds or refuses the request.
   void dispatch(request&& x);
@@ -68,7 +75,7 @@ private:
   /// Only the first worker has one.
   std::optional<lease_keeper> lease_;
   std::mt19937_64 random_;
-  std::map<core::member_index, replica_actor> links_;
+  std::map<core::member_index, connections> links_;
   request_table<request> forwarded_;
   std::vector<request> held_;
   grouped<replica_actor, replica_op> to_owners_;

@@ -13,9 +13,7 @@ namespace {
 using cache_request_kind = core::cache_request::kind;
 
 std::string put_for_cache(const client_put& put) {
-  // The first attempt may have succeeded, and its value been replaced since.
-  // Removing the item is then correct either way, like an eviction.
-  if (put.tombstone || put.repeated)
+  if (put.tombstone)
     return encode(core::cache_request{cache_request_kind::remove});
   return encode(core::cache_request{cache_request_kind::put, put.value.view(),
                                     put.expires_at_ms});
@@ -43,12 +41,23 @@ std::variant<translated_cache_op, client_answer>
 translate_for_cache(client_op& op, const core::keyspace& ks) {
   translated_cache_op result;
   auto& request = result.op.emplace<replica_cache>().request;
+  const auto* put = op.find<client_put>();
+  // The first attempt may have been applied, or may still arrive. A second
+  // delete can only cause a miss, but a second put could undo a later write.
+  if (op.is<value_write>() && op.as<value_write>().repeated
+      && (put == nullptr || !put->tombstone)) {
+    auto unknown = local_refusal(
+      errc::timed_out, "the first attempt may have been applied, and a cache "
+                       "does not remember requests; read the key");
+    unknown.maybe_written = true;
+    return unknown;
+  }
   if (op.is<client_get>()) {
     result.form = cache_result_form::item;
     core::cache_request get;
     get.is_read = true;
     request = encode(get);
-  } else if (const auto* put = op.find<client_put>()) {
+  } else if (put != nullptr) {
     request = put_for_cache(*put);
   } else if (auto* encoded = op.find<partition_operation>()) {
     result.form = cache_result_form::reply;
@@ -59,12 +68,6 @@ translate_for_cache(client_op& op, const core::keyspace& ks) {
       "keyspace " + ks.name
         + " is a cache, whose keys cannot be listed, counted "
           "or restored; use a keyspace with the policy lww or linearizable");
-  } else if (op.as<client_mutate>().repeated) {
-    auto unknown = local_refusal(
-      errc::timed_out, "the first attempt may have been applied, and a cache "
-                       "does not remember requests; read the key");
-    unknown.maybe_written = true;
-    return unknown;
   } else {
     result.form = cache_result_form::reply;
     request = mutation_for_cache(op.as<client_mutate>());

@@ -11,11 +11,21 @@ namespace {
 /// of a ticket's purpose.
 constexpr uint64_t lease_id_step = ticket::max_purpose + 1;
 
-} // namespace
-
 bool confirms(const node_context& node, const core::epoch_id& x) {
   // A node that has lost data may have forgotten a vote.
   return !node.disk.lost && node.cluster.voted_epoch <= x.number;
+}
+
+} // namespace
+
+replica_answer confirmation(const node_context& node, const core::epoch_id& x) {
+  auto result = refusal(0, confirms(node, x) ? errc::none : errc::stale_epoch);
+  if (result.code == errc::none)
+    result.kind = answer_kind::record;
+  // Workers learn of a view through this pointer, which is set last.
+  if (auto view = node.newest_view(); node.cluster.newest_view == view.get())
+    result.stamp = view->id().number;
+  return result;
 }
 
 bool can_get_lease(const node_context& node, const core::epoch& current) {
@@ -27,10 +37,10 @@ bool can_get_lease(const node_context& node, const core::epoch& current) {
   return reachable >= core::confirmations_needed(current);
 }
 
-std::optional<replica_op>
-lease_keeper::next_request(const core::epoch& current) {
+std::optional<replica_op> lease_keeper::next_request(const core::epoch& current,
+                                                     bool is_urgent) {
   auto now_us = node_->wall_us();
-  if (!lease_.starts_round(current, now_us))
+  if (!lease_.starts_round(current, now_us, is_urgent))
     return std::nullopt;
   if (confirms(*node_, current.id))
     confirm(current, node_->self, now_us);
@@ -49,6 +59,8 @@ bool lease_keeper::is_request(uint64_t id) {
 
 void lease_keeper::receive(const core::epoch& current, core::member_index from,
                            const replica_answer& response) {
+  if (auto& adopted = cache_->adopted.at(from); response.stamp > adopted)
+    adopted = response.stamp;
   if (response.code == errc::none && from < current.members.size())
     confirm(current, from, response.id / lease_id_step);
 }

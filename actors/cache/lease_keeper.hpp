@@ -12,8 +12,10 @@
 
 namespace covey {
 
-/// Whether this node has neither stored nor voted for an epoch after `x`.
-bool confirms(const node_context& node, const core::epoch_id& x);
+/// The response to a request to confirm `x`. It is a refusal if this node has
+/// stored or voted for a later epoch. Either way, its `stamp` is the number of
+/// an epoch that all workers use, or 0.
+replica_answer confirmation(const node_context& node, const core::epoch_id& x);
 
 /// Whether this node is connected to enough voters to get a lease.
 bool can_get_lease(const node_context& node, const core::epoch& current);
@@ -25,7 +27,8 @@ public:
     : node_(std::move(node)), cache_(std::move(cache)) {}
 
   /// The request to send to all other voters, if it is time for one.
-  std::optional<replica_op> next_request(const core::epoch& current);
+  std::optional<replica_op> next_request(const core::epoch& current,
+                                         bool is_urgent);
   /// Whether `id` is that of such a request, and not a packed `ticket`.
   static bool is_request(uint64_t id);
   void receive(const core::epoch& current, core::member_index from,

@@ -53,11 +53,13 @@ node_cache::newest_view(const node_context& node) {
     const auto* old = current->view->find(ks.id);
     auto has_same_size
       = old != nullptr && old->settings->cache_mb == ks.cache_mb;
-    next->keyspaces.push_back(
-      {&ks,
-       {ks, old != nullptr ? &old->slots : nullptr, leases_end_us},
-       has_same_size ? old->stripes
-                     : make_stripes(ks.cache_mb, current->random)});
+    next->keyspaces.push_back({&ks,
+                               {ks,
+                                old != nullptr ? &old->slots : nullptr,
+                                {cluster->id().number, leases_end_us}},
+                               has_same_size
+                                 ? old->stripes
+                                 : make_stripes(ks.cache_mb, current->random)});
     // The new era has invalidated the items; this frees their memory at once.
     if (has_same_size && old->settings->emptied_us != ks.emptied_us)
       for (auto& stripe : *old->stripes)

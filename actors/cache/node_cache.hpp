@@ -7,6 +7,7 @@
 #include "covey/core/cache/item_log.hpp"
 #include "covey/core/cache/slot_ownership.hpp"
 
+#include <array>
 #include <atomic>
 #include <deque>
 #include <memory>
@@ -48,6 +49,8 @@ public:
 
   /// As `core::epoch_lease::end_us`, on `node_context::wall_us`.
   std::atomic<uint64_t> lease_end_us{0};
+  /// By member: the number of the latest epoch that it is known to use.
+  std::array<std::atomic<uint64_t>, core::max_members> adopted{};
 
 private:
   struct state {

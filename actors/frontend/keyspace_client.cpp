@@ -434,7 +434,9 @@ void keyspace_client::send_to_partitions(const core::shared_bytes& operation,
   handlers.consume = [result](size_t, const client_answer& a) {
     auto replies = core::decode_reply(a.reply.view()).value_or(reply{});
     for (auto& x : replies.items) {
-      x.number += result->number;
+      if (result->is_error())
+        break;
+      x.number += x.is_error() ? 0 : result->number;
       *result = std::move(x);
     }
     return size_t{0};

@@ -147,7 +147,8 @@ public:
   /// leader that the waiter has left.
   void call_blocking(atomic_calls x, uint32_t ticket, answer_to done) const;
   /// Runs a call without keys on each partition. Replies with the sum of the
-  /// replies if they are integers, and otherwise with one of them.
+  /// replies if they are integers, and otherwise with one of them: an
+  /// error, if there is any.
   void call_partitions(const core::argument_list& arguments, bool writes,
                        reply_to done) const;
 

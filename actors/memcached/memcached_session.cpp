@@ -37,6 +37,8 @@ struct memcached_session::saved_command {
   std::string key;
   std::string flags;
   bool writes = false;
+  /// The protocol can report that the command had no effect without an error.
+  bool may_be_declined = false;
 };
 
 memcached_session::memcached_session(session_start start, session_config config)
@@ -146,6 +148,9 @@ memcached_session::saved_ptr memcached_session::save(const protocol::command& x,
   result->form.key = result->key = x.key;
   result->form.flags = result->flags = x.flags;
   result->writes = x.op.writes();
+  result->may_be_declined = x.op.what >= protocol::operation::kind::set
+                            && x.op.what <= protocol::operation::kind::prepend
+                            && !x.op.cas;
   return result;
 }
 
@@ -158,11 +163,18 @@ void memcached_session::finish_item(const saved_command& x,
   auto outcome = protocol::outcome_of(result).value_or(
     protocol::outcome{status::failed, result.text});
   const auto* ks = keyspace().keyspace();
+  auto is_cache = ks != nullptr && ks->is_cache();
+  std::string text;
   if (code == errc::value_too_large)
     outcome = {status::too_large};
-  else if (x.form.operation_kind == protocol::operation::kind::get
-           && ks != nullptr && ks->is_cache() && is_owner_unavailable(code))
+  else if (code == errc::unknown_keyspace)
+    outcome.value = text
+      = "memcached.keyspace is " + config_.keyspace + ": " + result.text;
+  else if (is_cache && !x.writes && is_owner_unavailable(code))
     outcome = {status::not_found};
+  // After an error, many clients would stop using this node for all keys.
+  else if (is_cache && code == errc::unavailable && x.may_be_declined)
+    outcome = {status::not_stored};
   open_keys_ -= is_one_of_several_keys(x.form) ? 1 : 0;
   finish(x.position, [&](std::string& out) {
     write(x.form, outcome, out);

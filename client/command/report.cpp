@@ -33,6 +33,7 @@ bool has_own_advice(const failure& f) {
     return f.text.find(words) != std::string::npos;
   };
   return (f.code == errc::behind && mentions("read the key again"))
+         || (f.code == errc::unavailable && mentions("the key's slot"))
          || ((f.code == errc::value_too_large || f.code == errc::bad_message)
              && mentions("a keyspace with the policy"));
 }

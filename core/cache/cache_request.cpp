@@ -55,8 +55,9 @@ public:
       return false;
     }
     if (next.value && next.value->size() > context_.max_value_bytes) {
-      result = reply::error("ERR the value would be too large for this cache; "
-                            "split it, or raise limits.value-bytes");
+      result
+        = reply::error("ERR the value would be too large for this cache; "
+                       "split it, or raise cache-mb or limits.value-bytes");
       return false;
     }
     if (next.value && next.expires_at_ms == 0 && !next.keeps_expiry)

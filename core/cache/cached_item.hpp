@@ -4,6 +4,8 @@
 
 #include "covey/core/cache/item_log.hpp"
 
+#include <algorithm>
+
 namespace covey::core {
 
 class cached_item final : public item_access {
@@ -17,7 +19,10 @@ public:
   /// Nothing else may use `log` while this object exists.
   cached_item(item_log& log, const item_key& key, eras valid,
               const item_context& context)
-    : log_(log), key_(key), eras_(valid), context_(context) {}
+    : log_(log), key_(key), eras_(valid), context_(context) {
+    context_.max_value_bytes
+      = std::min(context.max_value_bytes, log.max_value_bytes(key.text.size()));
+  }
 
   const item_context& context() const override {
     return context_;

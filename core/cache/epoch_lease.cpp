@@ -29,9 +29,10 @@ size_t confirmations_needed(const epoch& x) {
   return std::max<size_t>(voters - voters / 2, 1);
 }
 
-bool epoch_lease::starts_round(const epoch& current, uint64_t now_us) {
+bool epoch_lease::starts_round(const epoch& current, uint64_t now_us,
+                               bool is_urgent) {
   auto duration_us = lease_duration_us(current);
-  auto is_short = end_us_ < now_us + duration_us / 2;
+  auto is_short = is_urgent || end_us_ < now_us + duration_us / 2;
   auto pause_us
     = duration_us / (is_short ? attempts_per_lease : renewals_per_lease);
   if (round_epoch_ == current.id && now_us < round_us_ + pause_us)

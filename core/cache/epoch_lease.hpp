@@ -25,8 +25,8 @@ size_t confirmations_needed(const epoch& x);
 /// one. Times are on the holder's monotonic clock.
 class epoch_lease {
 public:
-  /// True if the voters should be asked now.
-  bool starts_round(const epoch& current, uint64_t now_us);
+  /// True if the voters should be asked now. That is more often if `is_urgent`.
+  bool starts_round(const epoch& current, uint64_t now_us, bool is_urgent);
   /// The voter has confirmed `current` or an earlier epoch, in response to a
   /// request that was sent at `asked_us`.
   void confirm(const epoch& current, const uuid& voter, uint64_t asked_us);

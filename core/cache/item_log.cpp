@@ -126,6 +126,11 @@ item_log::entry* item_log::find(const item_key& key, uint64_t now_ms) {
   return nullptr;
 }
 
+size_t item_log::max_value_bytes(size_t key_bytes) const {
+  auto overhead = sizeof(entry) + entry_alignment + key_bytes;
+  return std::max(capacity_ / 4, overhead) - overhead;
+}
+
 void item_log::remove(const item_key& key) {
   if (auto* link = log_ ? link_of(key) : nullptr; link != nullptr && *link != 0)
     unlink(link);

@@ -63,6 +63,8 @@ public:
   /// Returns null, and leaves the key without an item, if `x` is too large.
   entry* store(const item_key& key, const item& x, uint32_t era,
                uint64_t now_ms);
+  /// A value up to this size is not too large.
+  size_t max_value_bytes(size_t key_bytes) const;
   void remove(const item_key& key);
   void set_expiry(entry& x, uint64_t expires_at_ms);
   static void note_use(entry& x, uint64_t now_ms);

@@ -1,12 +1,13 @@
 #include "covey/core/cache/slot_ownership.hpp"
 
 #include <bitset>
+#include <utility>
 
 namespace covey::core {
 
 slot_ownership::slot_ownership(const placed_keyspace& ks,
                                const slot_ownership* before,
-                               uint64_t leases_end_us)
+                               const arrival& view)
   : slots_(slot_count), placements_(ks.placements), emptied_us_(ks.emptied_us) {
   auto changes = placements_ - (before != nullptr ? before->placements_ : 0);
   auto is_emptied = before != nullptr && before->emptied_us_ != emptied_us_;
@@ -16,7 +17,7 @@ slot_ownership::slot_ownership(const placed_keyspace& ks,
     ready_us_ = before->ready_us_;
   }
   if (changes > 0)
-    ready_us_ = leases_end_us;
+    ready_us_ = view.leases_end_us;
   // In a placement that this process has not seen, any slot may have had
   // another owner.
   auto has_gap = changes > (before != nullptr ? 1 : 0);
@@ -24,9 +25,12 @@ slot_ownership::slot_ownership(const placed_keyspace& ks,
     auto& x = slots_[i];
     auto owner = ks.at(static_cast<uint16_t>(i))[0];
     auto has_moved = has_gap || (changes > 0 && owner != x.owner);
+    if (has_moved) {
+      x.previous = x.owner;
+      x.moved_in = has_gap ? 0 : view.epoch;
+      x.earlier_us = std::exchange(x.ready_us, view.leases_end_us);
+    }
     x.owner = owner;
-    if (has_moved)
-      x.ready_us = leases_end_us;
     if (has_moved || is_emptied)
       x.first_era = era_;
   }

@@ -100,6 +100,10 @@ void discard_data(keyspace& k, uint64_t emptied_us, bool remove) {
   k.read_only = false;
   k.emptied_us = next_cutoff(k.emptied_us, emptied_us);
   k.removed = remove;
+  // A removed cache must not keep the last node of its data centre from
+  // leaving.
+  if (remove && k.is_cache())
+    k.replication = {1, {}};
   // A linearizable keyspace starts again with new Raft groups.
   k.instance = k.recovery_era = 0;
   k.founders.clear();
@@ -119,11 +123,14 @@ std::map<uuid, uint32_t> cache_owners(const epoch& x) {
 } // namespace
 
 void count_cache_placement(const epoch& from, epoch& next) {
-  if (format_of(from) < cache_epoch_format
-      || cache_owners(from) == cache_owners(next))
+  if (format_of(from) < cache_epoch_format)
     return;
+  auto has_other_members = cache_owners(from) != cache_owners(next);
   for (auto& k : next.keyspaces)
-    k.placements += k.is_cache() ? 1 : 0;
+    if (const auto* old = from.find_keyspace(k.name);
+        k.is_cache() && old != nullptr
+        && (has_other_members || old->replication != k.replication))
+      ++k.placements;
 }
 
 std::string describe_closing(const keyspace& x) {
@@ -144,7 +151,7 @@ std::string change(epoch& next, const add_keyspace& x) {
              + ", and a cache cannot share its name with a stored keyspace; "
                "use another name";
     // Its records may still lie on disks, and have to go.
-    if (x.what.replication != k->replication)
+    if (!k->is_cache() && x.what.replication != k->replication)
       return "keyspace " + x.what.name + " was removed with replication "
              + to_string(k->replication)
              + "; recreate it with the same replication, or use another name";
@@ -199,10 +206,6 @@ std::string change(epoch& next, const alter_keyspace& x) {
     return label
            + "the number of partitions cannot be changed; create a new "
              "keyspace and copy the data";
-  if (k.is_cache() && x.replication && *x.replication != k.replication)
-    return label
-           + "the replication of a cache cannot be changed; create a new "
-             "keyspace";
   auto before = k;
   k.cache_mb = x.cache_mb.value_or(k.cache_mb);
   k.default_read = x.default_read.value_or(k.default_read);
@@ -210,6 +213,9 @@ std::string change(epoch& next, const alter_keyspace& x) {
   k.strict_puts = x.strict_puts.value_or(k.strict_puts);
   k.read_only = x.read_only.value_or(k.read_only);
   k.default_ttl_s = x.default_ttl_s.value_or(k.default_ttl_s);
+  // A cache has no data to move.
+  if (k.is_cache())
+    k.replication = x.replication.value_or(k.replication);
   if (x.replication
       && (*x.replication != k.replication || is_changed(next, group_of(k))))
     return change_replication(next, k, x);
@@ -217,7 +223,7 @@ std::string change(epoch& next, const alter_keyspace& x) {
       && same(before.default_write, k.default_write)
       && before.strict_puts == k.strict_puts && before.read_only == k.read_only
       && before.default_ttl_s == k.default_ttl_s
-      && before.cache_mb == k.cache_mb)
+      && before.cache_mb == k.cache_mb && before.replication == k.replication)
     return label + settings_already_apply;
   return {};
 }

@@ -1,6 +1,7 @@
 #include "covey/core/memcached/operation.hpp"
 
 #include "covey/core/base/bytes.hpp"
+#include "covey/core/types/collection.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -64,6 +65,8 @@ public:
       content_(old_ ? open_envelope(old_->value) : content{}) {}
 
   outcome run() {
+    if (old_ && kind_of(old_->value) != value_kind::string)
+      return run_on_collection();
     switch (op_.what) {
       case op_kind::get:
       case op_kind::touch:
@@ -85,6 +88,18 @@ public:
   }
 
 private:
+  /// Another protocol has stored it. It can only be replaced or deleted.
+  outcome run_on_collection() {
+    if (op_.what == op_kind::set && !op_.cas)
+      return store();
+    if (op_.what == op_kind::discard || op_.what == op_kind::remove) {
+      key_.remove();
+      return {op_.what == op_kind::remove ? status::ok : status::too_large};
+    }
+    auto stores = op_.what >= op_kind::set && op_.what <= op_kind::prepend;
+    return {stores ? status::not_stored : status::not_found};
+  }
+
   uint64_t expiry_for(expiry x) const {
     if (x != 0)
       return expiry_ms(x, context_.latest_ms);
@@ -132,7 +147,7 @@ private:
   }
 
   bool wins() const {
-    if (!op_.may_win || context_.is_read_only
+    if (!op_.may_win || context_.refuses_values
         || (content_.marks & won_mark) != 0)
       return false;
     auto refill_ttl = op_.refill_ttl.value_or(0);
@@ -186,7 +201,10 @@ private:
     }
     if (op_.what == (old_ ? op_kind::add : op_kind::replace))
       return {status::not_stored};
-    return written(write(next, expires_at_ms));
+    auto version = write(next, expires_at_ms);
+    if (version == 0 && op_.what == op_kind::set && !compares)
+      key_.remove();
+    return written(version);
   }
 
   outcome extend() {

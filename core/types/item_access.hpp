@@ -28,7 +28,8 @@ struct item_context {
   /// For values without an expiry of their own; 0: none.
   uint64_t default_ttl_ms = 0;
   size_t max_value_bytes = 1 << 20;
-  bool is_read_only = false;
+  /// A `store` would fail the whole request.
+  bool refuses_values = false;
 };
 
 /// The calls on one object are atomic together.

@@ -1,7 +1,6 @@
 #include "covey/core/types/row_item.hpp"
 
 #include "covey/core/base/hash.hpp"
-#include "covey/core/types/collection_parts.hpp"
 #include "covey/core/types/string_pieces.hpp"
 
 namespace covey::core {
@@ -19,7 +18,7 @@ uint64_t item_version(const write_version& x) {
 row_item::row_item(database& db, std::string_view key) : db_(db), key_(key) {
   const auto& from = db.context();
   context_ = {from.now_ms, from.latest_ms(), from.default_ttl_ms,
-              from.limits.value_bytes, from.read_only};
+              from.limits.value_bytes, from.read_only || from.disk_full};
   db.reads() = {};
 }
 
@@ -28,13 +27,10 @@ std::optional<item> row_item::find() {
   auto head = db_.find(key_, value);
   if (!head)
     return std::nullopt;
-  if (head->collection != 0) {
-    head->value = value;
-    assembled_ = head->has_pieces()
-                   ? string_pieces{db_, *head}.read(0, head->size)
-                   : pack_collection(db_, *head);
-    value = assembled_;
-  }
+  if (head->has_pieces())
+    value = assembled_ = string_pieces{db_, *head}.read(0, head->size);
+  else if (head->kind != value_kind::string)
+    value = assembled_ = encode_items({}, head->kind);
   return item{value, head->expires_at_ms, item_version(head->version)};
 }
 

@@ -7,7 +7,7 @@
 
 namespace covey::core {
 
-/// A collection appears as its packed value.
+/// A collection appears as a packed value without items.
 class row_item final : public item_access {
 public:
   /// Both outlive this object.

@@ -46,7 +46,8 @@ std::optional<statistics> memcached_statistics(std::string_view group,
     {"pointer_size", to_string(8 * sizeof(void*))},
     {"max_connections", to_string(limits.clients)},
     {"curr_connections", total(&node_counters::memcached_clients)},
-    {"cmd_get", total(&node_counters::gets)},
+    {"cmd_get", to_string(node.worker.total(&node_counters::cache_hits)
+                          + node.worker.total(&node_counters::cache_misses))},
     {"cmd_set", total(&node_counters::puts)},
     {"get_hits", total(&node_counters::cache_hits)},
     {"get_misses", total(&node_counters::cache_misses)},
@@ -76,6 +77,8 @@ open_memcached_port(const node_config& config, storage::failure& error) {
   out->max_clients = at.clients;
   out->idle_ms
     = static_cast<uint64_t>(std::chrono::milliseconds{at.idle}.count());
+  out->cache_timeout_us
+    = static_cast<uint64_t>(at.cache_timeout.count()) * 1000;
   out->rejection = "ERROR Too many open connections\r\n";
   out->connections = &node_counters::memcached_clients;
   constexpr auto overhead = memcached::protocol::envelope_bytes;

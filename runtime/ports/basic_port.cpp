@@ -32,6 +32,14 @@ basic_port_state::start(pointer actor,
     });
 }
 
+void basic_port_state::ask(client_op&& op, answer_to done) {
+  // A client that times out sends the command again, and then later ones. The
+  // first attempt must not run after those.
+  if (cache_->view().find(op.keyspace) != nullptr)
+    op.deadline_us = with_.node->wall_us() + config_->cache_timeout_us;
+  broker_->ask(std::move(op), std::move(done));
+}
+
 void basic_port_state::refresh() {
   cache_->refresh();
   if (const auto& epoch = view().epoch_handle(); users_.get() != &epoch->access)

@@ -28,6 +28,8 @@ struct basic_port_config : port_config {
   /// Gets the number of connections.
   worker_state::counter connections = nullptr;
   worker_latencies latencies;
+  /// A request for a cache does not take effect later than this.
+  uint64_t cache_timeout_us = 0;
 };
 
 /// What one worker's actor works with.
@@ -47,9 +49,7 @@ public:
                       const basic_port_worker& with);
 
 private:
-  void ask(client_op&& op, answer_to done) override {
-    broker_->ask(std::move(op), std::move(done));
-  }
+  void ask(client_op&& op, answer_to done) override;
   void count_shared_writes(size_t count) override {
     with_.node->worker.counters.puts += count;
   }

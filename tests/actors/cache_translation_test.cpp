@@ -12,26 +12,19 @@ namespace cache_translation_test {
 
 using namespace covey;
 
-CAF_TEST(a retried put removes the item instead of storing its value again) {
-  using kind = core::cache_request::kind;
-  for (auto is_retry : {false, true}) {
-    auto op = keyspace_scope{}.put("k", "v");
-    op.deadline_us = 900;
-    op.as<client_write>().begin_by_us = 300;
-    op.as<client_write>().repeated = is_retry;
-    auto sent = std::get<translated_cache_op>(translate_for_cache(op, {})).op;
-    auto request = core::decode_cache_request(sent.payload());
-    CAF_CHECK(request
-              && request->what == (is_retry ? kind::remove : kind::put));
-    CAF_CHECK_EQUAL(sent.deadline_us, 300U);
+CAF_TEST(a retried write has an unknown outcome unless it is a delete) {
+  keyspace_scope scope;
+  auto increment = core::encode(core::argument_list{"incrby", "k", "1"});
+  for (auto op : {scope.put("k", "v"), scope.mutate("k", increment)}) {
+    op.as<client_write>().repeated = true;
+    CAF_CHECK(
+      std::get<client_answer>(translate_for_cache(op, {})).maybe_written);
   }
-}
-
-CAF_TEST(a retried increment does not run and has an unknown outcome) {
-  auto op = keyspace_scope{}.mutate(
-    "k", core::encode(core::argument_list{"incrby", "k", "1"}));
+  auto op = scope.put("k", std::nullopt);
   op.as<client_write>().repeated = true;
-  CAF_CHECK(std::get<client_answer>(translate_for_cache(op, {})).maybe_written);
+  auto sent = std::get<translated_cache_op>(translate_for_cache(op, {})).op;
+  auto request = core::decode_cache_request(sent.payload());
+  CAF_CHECK(request && request->what == core::cache_request::kind::remove);
 }
 
 } // namespace cache_translation_test

@@ -35,7 +35,7 @@ cluster_view view_of(const epoch& x) {
 }
 
 slot_ownership ownership(const epoch& x, const slot_ownership* before) {
-  return {view_of(x).caches().front(), before, wait_end_us};
+  return {view_of(x).caches().front(), before, {x.id.number, wait_end_us}};
 }
 
 /// The slots whose items are dropped, and those that wait for a former owner.
@@ -73,6 +73,40 @@ CAF_TEST(only slots that may have had another owner are dropped and wait) {
   auto emptied = after(first, empty_keyspace{"cache", 5});
   CAF_CHECK_EQUAL(dropped_and_waiting(ownership(emptied, &known)),
                   std::pair(slot_count, 0U));
+}
+
+CAF_TEST(a slot is released early only by its one known previous owner) {
+  auto first = cluster_with_cache(2);
+  auto known = ownership(first, nullptr);
+  uint16_t slot = 0;
+  while (known.at(slot).owner != 1)
+    ++slot;
+  auto leaving = after(first, leave_member{id_of(first, "n2")});
+  auto moved = ownership(leaving, &known);
+  CAF_CHECK_EQUAL(moved.at(slot).previous, 1);
+  CAF_CHECK(!moved.at(slot).is_released(wait_end_us - 1, first.id.number));
+  CAF_CHECK(moved.at(slot).is_released(0, leaving.id.number));
+  CAF_CHECK(moved.at(slot).is_released(wait_end_us, 0));
+  auto back = after(leaving, cancel_change{id_of(first, "n2")});
+  for (const auto* before : {&known, &moved})
+    CAF_CHECK(!ownership(back, before).at(slot).is_released(0, back.id.number));
+}
+
+CAF_TEST(a cache does not keep a data centre in the cluster) {
+  auto x = cluster_with_cache(2);
+  x.members.back().data_centre = "far";
+  x.keyspaces.front().replication = {0, {{"far", 1}}};
+  x = after(x, add_keyspace{make_keyspace("stored", 1)});
+  leave_member leave{id_of(x, "n2")};
+  CAF_CHECK(!why(x, leave).empty());
+  alter_keyspace everywhere;
+  everywhere.name = "cache";
+  everywhere.replication = parse_replication("1");
+  for (const auto& next :
+       {after(x, everywhere), after(x, empty_keyspace{"cache", 1, true})}) {
+    CAF_CHECK_EQUAL(next.keyspaces.front().placements, 1U);
+    CAF_CHECK_EQUAL(why(next, leave), "");
+  }
 }
 
 CAF_TEST(a cache moves no data and shares no group with a stored keyspace) {

@@ -81,7 +81,7 @@ class CacheTest(MemcachedCase):
         self.refused(cluster.covey("keyspace", "convert", "default", "copy"), 5, "is a cache")
         for arguments, words in [
             (["add", "x", "--policy", "cache", "--replication", "3"], "one copy"),
-            (["alter", "default", "--replication", "2"], "cannot be changed"),
+            (["alter", "default", "--replication", "2"], "one copy"),
             (["alter", "stored", "--cache-mb", "5"], "only a cache"),
         ]:
             self.assertIn(words, cluster.covey("keyspace", *arguments).err)

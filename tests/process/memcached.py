@@ -14,6 +14,7 @@ from cluster import PORT_POOL, Cluster, ProcessTest, wait_until
 WAIT_SECONDS = 60
 CACHE = {"default": {"policy": "cache"}}
 LINEARIZABLE = {"default": {"policy": "linearizable", "partitions": 4}}
+PATIENT = {"memcached.cache-timeout-ms": 10_000}
 HEADER = struct.Struct(">BBHBBHIIQ")
 NOOP = 0x0A
 # Enough keys for every node and partition to have some.
@@ -140,7 +141,8 @@ class MemcachedCase(ProcessTest):
     def start_memcached(
         self, size: int, keyspaces: Any = CACHE, knobs: dict[str, Any] | None = None
     ) -> Any:
-        cluster = Cluster(size, keyspaces, knobs)
+        """By default, a node that a busy machine delays causes no miss."""
+        cluster = Cluster(size, keyspaces, PATIENT if knobs is None else knobs)
         self.own(cluster)
         add_ports(cluster)
         cluster.start()

@@ -1,5 +1,6 @@
 """The Memcached port: order, expiry, flushes, failures, limits, TLS and users."""
 
+import os
 import pathlib
 import random
 import ssl
@@ -81,11 +82,26 @@ class ClusterTest(MemcachedCase):
         cluster["n3"].freeze()
         self.assertIn(self.hits(client), range(1, len(SPREAD_KEYS)))
         lost = next(key for key in SPREAD_KEYS if client.get(key) is None)
-        self.assertRegex(client.set(lost, "new"), "^SERVER_ERROR ")
+        self.assertRegex(client.text(f"delete {lost}"), "^SERVER_ERROR ")
+        self.assertRegex(client.text(f"gat -1 {lost}"), "^SERVER_ERROR ")
+        wait_until(lambda: client.set(lost, "new") == "NOT_STORED", WAIT_SECONDS, "n3 is down")
         self.assertRegex(client.text("flush_all 100"), "^SERVER_ERROR ")
         self.assertEqual(client.text("flush_all"), "OK")
         cluster["n3"].thaw()
         self.assertEqual(self.hits(self.connect(cluster["n3"])), 0)
+
+    def test_a_write_that_has_timed_out_does_not_run_when_its_owner_resumes(self) -> None:
+        cluster = self.start_memcached(2, knobs={})
+        client = self.connect(cluster["n1"])
+        cluster["n2"].freeze()
+        os.waitid(os.P_PID, cluster["n2"].process.pid, os.WSTOPPED)
+        replies = client.text("\r\n".join(f"ms {key} 1 k\r\nx" for key in SPREAD_KEYS))
+        failed = [x for x in SPREAD_KEYS if f"HD k{x}" not in replies.split("\r\n")]
+        self.assertGreater(len(failed), 1)
+        cluster["n2"].thaw()
+        probe = failed.pop()
+        wait_until(lambda: client.set(probe, "y") == "STORED", WAIT_SECONDS, "n2 serves again")
+        self.assertEqual([key for key in failed if client.get(key) is not None], [])
 
     def test_linearizable_items_keep_their_flags_and_tokens_and_never_miss(self) -> None:
         redis_port = PORT_POOL.take()
@@ -116,6 +132,9 @@ class ClusterTest(MemcachedCase):
             client.text("get session plain").split(),
             "VALUE session 77 4 data VALUE plain 0 1 6 END".split(),
         )
+        redis.run(["HSET", "hash", "field", "value"])
+        self.assertEqual(client.text("get hash\r\nappend hash 0 0 1\r\nx"), "END\r\nNOT_STORED")
+        self.assertEqual(redis.run(["HLEN", "hash"]), ":1")
         cluster["n2"].kill()
         cluster["n3"].kill()
         for keys in "session", "session plain other":
@@ -181,8 +200,12 @@ class LimitsTest(MemcachedCase):
         self.assertIn("cache or linearizable", cluster["n1"].start_refused().err)
         cluster["n1"].knobs["memcached.keyspace"] = "pages"
         cluster.start()
+        cluster["n1"].terminate()
+        as_cache = cluster["n1"].start_refused(**{"keyspaces.default.policy": "cache"})
+        self.assertIn("would hide stored data", as_cache.err)
+        cluster.start()
         client = self.connect(cluster["n1"])
-        self.assertRegex(client.text("get a b"), "^SERVER_ERROR .*covey keyspace add")
+        self.assertRegex(client.text("get a b"), "^SERVER_ERROR .* pages: .*covey keyspace add")
         self.done(cluster.covey("keyspace", "add", "pages", "--policy", "cache"))
         wait_until_writable(client)
         client.set("a", "1")
