@@ -19,8 +19,12 @@ constexpr uint64_t log_bytes_per_bucket = 128;
 constexpr uint64_t max_log_bytes = uint64_t{16} << 30;
 constexpr uint64_t max_entry_expiry_ms = (uint64_t{1} << 48) - 1;
 constexpr uint64_t max_entry_key_bytes = UINT16_MAX;
-constexpr uint32_t max_entry_value_bytes = (1U << 28) - 1;
-constexpr uint32_t max_chances = 3;
+/// Half of what `value_size` holds, which must also describe any padding.
+constexpr uint32_t max_entry_value_bytes = (1U << 25) - 1;
+/// With one chance for each use, items that are never read would take as long
+/// to leave as most others, and a Zipf load would hit less often.
+constexpr uint32_t chances_per_use = 4;
+constexpr uint32_t max_chances = 15;
 /// A store moves at most this many times its own size. One part in as many of
 /// the log stays free, so that the tail can pass any run of items to keep.
 constexpr uint64_t max_move_ratio = 32;
@@ -143,7 +147,7 @@ void item_log::set_expiry(entry& x, uint64_t expires_at_ms) {
 }
 
 void item_log::note_use(entry& x, uint64_t now_ms) {
-  x.chances += x.chances < max_chances ? 1 : 0;
+  x.chances = std::min<uint32_t>(x.chances + chances_per_use, max_chances);
   x.used_s = static_cast<uint32_t>(now_ms / 1000);
 }
 

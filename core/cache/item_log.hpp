@@ -37,9 +37,9 @@ public:
     uint64_t version;
     uint64_t expires_at_ms : 48;
     uint64_t key_size : 16;
-    uint32_t value_size : 28;
+    uint32_t value_size : 26;
     /// How often the item survives reaching the tail.
-    uint32_t chances : 2;
+    uint32_t chances : 4;
     uint32_t was_read : 1;
     /// Otherwise it is only unused space.
     uint32_t is_linked : 1;

@@ -12,7 +12,7 @@ namespace {
 
 using op_kind = operation::kind;
 
-constexpr expiry max_relative_expiry_s = 30 * 86'400;
+constexpr expiry max_relative_expiry_s = expiry{30} * 86'400;
 
 // DO NOT CHANGE: these are stored.
 constexpr std::string_view envelope_magic{"\x00\xc0\x7e\x59\xfe\x1e", 6};

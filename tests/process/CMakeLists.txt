@@ -30,12 +30,14 @@ set_tests_properties(process.overload PROPERTIES RUN_SERIAL ON)
 set_tests_properties(process.autoscale PROPERTIES RUN_SERIAL ON)
 # Its largest read must end within the election timeout, or the leader is replaced.
 set_tests_properties(process.linearizable_redis PROPERTIES RUN_SERIAL ON)
+# Its libraries keep their default timeouts of about a second.
+set_tests_properties(process.memcached_clients PROPERTIES RUN_SERIAL ON)
 
 # Seconds: the longest begin first, so that none is left alone at the end.
 foreach(long data_centres:60 purge:70 availability:60 durability:60 join:60 overload:40 membership:30
         hints:30 semantics:30 watch:25 clocks:30 bench:20 disaster:20 tls:20 identity:30 package:30 backup:40 replication:40
         linearizable_members:60 linearizable_recovery:80 linearizable_disaster:40 redis_compare:50
-        users:40 redis_failover:60 mergeable_cluster:35 mergeable_purge:60)
+        memcached_compare:50 users:40 redis_failover:60 mergeable_cluster:35 mergeable_purge:60)
   string(REPLACE ":" ";" long ${long})
   list(GET long 0 name)
   list(GET long 1 seconds)

@@ -170,28 +170,29 @@ class CacheComparisonTest(MemcachedCase):
         return result
 
     def compare_text(self, commands: Iterator[tuple[str, str]]) -> None:
-        servers, recent = self.pair(), []
+        def run(server: Connection, key: str, command: str) -> str:
+            if TOKEN in command:
+                command = command.replace(TOKEN, token_of(server, key))
+            return comparable_text(server.text(command.encode("latin-1")))
+
+        ours, theirs = self.pair()
+        recent: list[str] = []
         for _, (key, command) in zip(range(STEPS), commands):
             recent = [*recent[-15:], command[:300]]
-            replies = [
-                x.text(
-                    (
-                        command.replace(TOKEN, token_of(x, key)) if TOKEN in command else command
-                    ).encode("latin-1")
-                )
-                for x in servers
-            ]
-            self.assertEqual(*map(comparable_text, replies), recent)
+            self.assertEqual(run(ours, key, command), run(theirs, key, command), recent)
 
     def compare_binary(self, commands: Iterator[tuple[str, tuple[Any, ...]]]) -> None:
-        servers, recent = list(zip(self.pair(), self.pair())), []
-        for _, (key, (*parts, token)) in zip(range(STEPS), commands):
-            recent = [*recent[-15:], str((*parts, token))[:300]]
-            replies = [
-                x.binary(packet(*parts, cas=int(token_of(text, key)) if token == TOKEN else token))
-                for x, text in servers
-            ]
-            self.assertEqual(*map(comparable_packets, replies), recent)
+        def run(server: Connection, text: Connection, key: str, parts: Any) -> list[Packet]:
+            cas = int(token_of(text, key)) if parts[-1] == TOKEN else parts[-1]
+            return comparable_packets(
+                server.binary(packet(parts[0], parts[1], parts[2], parts[3], cas))
+            )
+
+        ours, theirs = zip(self.pair(), self.pair())
+        recent: list[str] = []
+        for _, (key, parts) in zip(range(STEPS), commands):
+            recent = [*recent[-15:], str(parts)[:300]]
+            self.assertEqual(run(*ours, key, parts), run(*theirs, key, parts), recent)
 
     def compare_closing(self) -> None:
         bad_lengths = bytearray(packet(0x00, b"key"))
@@ -209,7 +210,7 @@ class CacheComparisonTest(MemcachedCase):
             servers = self.pair()
             for x in servers:
                 x.socket.sendall(sent)
-            self.assertEqual(*(x.rest() for x in servers), sent)
+            self.assertEqual(servers[0].rest(), servers[1].rest(), sent)
 
     def test_replies_match_and_memccapable_passes(self) -> None:
         # Two of three keys are forwarded.

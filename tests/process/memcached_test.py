@@ -33,6 +33,12 @@ def peak_mb(node: Any) -> int:
     return int(status.split("VmHWM:")[1].split()[0]) >> 10
 
 
+def freeze(node: Any) -> None:
+    """The signal alone may take longer than a request."""
+    node.freeze()
+    os.waitid(os.P_PID, node.process.pid, os.WSTOPPED)
+
+
 class ClusterTest(MemcachedCase):
     def fill(self, connection: Connection) -> None:
         for key in SPREAD_KEYS:
@@ -79,7 +85,7 @@ class ClusterTest(MemcachedCase):
         self.assertEqual(client.text("flush_all 1"), "OK")
         wait_until(lambda: self.hits(client) == 0, WAIT_SECONDS, "the delayed flush happens")
         self.fill(client)
-        cluster["n3"].freeze()
+        freeze(cluster["n3"])
         self.assertIn(self.hits(client), range(1, len(SPREAD_KEYS)))
         lost = next(key for key in SPREAD_KEYS if client.get(key) is None)
         self.assertRegex(client.text(f"delete {lost}"), "^SERVER_ERROR ")
@@ -93,8 +99,7 @@ class ClusterTest(MemcachedCase):
     def test_a_write_that_has_timed_out_does_not_run_when_its_owner_resumes(self) -> None:
         cluster = self.start_memcached(2, knobs={})
         client = self.connect(cluster["n1"])
-        cluster["n2"].freeze()
-        os.waitid(os.P_PID, cluster["n2"].process.pid, os.WSTOPPED)
+        freeze(cluster["n2"])
         replies = client.text("\r\n".join(f"ms {key} 1 k\r\nx" for key in SPREAD_KEYS))
         failed = [x for x in SPREAD_KEYS if f"HD k{x}" not in replies.split("\r\n")]
         self.assertGreater(len(failed), 1)
