@@ -40,10 +40,14 @@ class Access:
     end: float = math.inf
 
 
+def later_start(x: Access, y: Access) -> Access:
+    return y if y.start > x.start else x
+
+
 def stale_reads(writes: list[Access], hits: list[Access]) -> list[str]:
     """A hit is stale if a whole write lies between the write of its value and the read."""
     acknowledged = sorted((x for x in writes if x.end < math.inf), key=lambda x: x.end)
-    latest = list(itertools.accumulate(acknowledged, lambda x, y: y if y.start > x.start else x))
+    latest = list(itertools.accumulate(acknowledged, later_start))
     ends = [x.end for x in acknowledged]
     sources = {x.value: x for x in writes}
     found = []
