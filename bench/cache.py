@@ -63,7 +63,8 @@ def throughput(options: argparse.Namespace) -> None:
                 [keys_per_second(port, *load, options.seconds) for port in (ours, theirs)]
                 for _ in range(options.runs)
             ]
-            covey, memcached = map(statistics.median, zip(*runs))
+            covey = statistics.median(x[0] for x in runs)
+            memcached = statistics.median(x[1] for x in runs)
             print(
                 f"| {name} | {covey:,.0f} | {memcached:,.0f} | {covey / memcached:.2f} |",
                 flush=True,

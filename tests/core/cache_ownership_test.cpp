@@ -119,8 +119,8 @@ CAF_TEST(a cache moves no data and shares no group with a stored keyspace) {
   alter_keyspace more;
   more.name = "single";
   more.replication = parse_replication("2");
-  CAF_CHECK_EQUAL(target_of(after(x, more)).keyspaces.front().replication.total,
-                  1U);
+  auto altered = target_of(after(x, more));
+  CAF_CHECK_EQUAL(altered.keyspaces.front().replication.total, 1U);
   x = after(x, empty_keyspace{"cache", 1, true});
   CAF_CHECK(
     contains(why(x, add_keyspace{make_keyspace("cache", 1)}), "another name"));
