@@ -217,7 +217,8 @@ if(NOT COVEY_FUZZ)
   file(GLOB sources CONFIGURE_DEPENDS messages/network/*.cpp)
   covey_library(network ${sources} LINKS covey_messages OpenSSL::SSL OpenSSL::Crypto)
 
-  file(GLOB sources CONFIGURE_DEPENDS client/*.cpp client/connection/*.cpp client/router/*.cpp)
+  file(GLOB sources CONFIGURE_DEPENDS client/*.cpp client/connection/*.cpp client/feed/*.cpp
+    client/router/*.cpp)
   covey_library(client ${sources} LINKS covey_messages covey_network)
 endif()
 

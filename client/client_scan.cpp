@@ -107,6 +107,25 @@ scan_page client::scan(const scan_cursor& from, const scan_options& options) {
   return w.wait();
 }
 
+void client::read_feed(wire::ScanRequest request,
+                       const request_options& options,
+                       std::function<void(wire::ScanReply&&)> done) {
+  request.set_keyspace(options.keyspace);
+  impl_->submit(
+    std::move(request), options, [done = std::move(done)](outcome& o) {
+      wire::ScanReply reply;
+      if (auto* received = std::get_if<wire::ScanReply>(&o.reply))
+        reply = std::move(*received);
+      if (o.code == errc::none && !reply.has_feed()) {
+        o.code = errc::bad_message;
+        o.text = "the node is too old to have change feeds; upgrade it";
+      }
+      reply.set_code(static_cast<uint32_t>(o.code));
+      reply.set_text(std::move(o.text));
+      done(std::move(reply));
+    });
+}
+
 result client::pin_snapshot(uint64_t snapshot, uint16_t slot,
                             const request_options& options) {
   waiter<result> w;

@@ -8,7 +8,8 @@ if(NOT PROJECT_NAME)
   find_package(covey 0.1 REQUIRED)
 endif()
 
-foreach(name shopping_cart leader_election watching_actor supervising_actor counting_actor)
+foreach(name shopping_cart leader_election watching_actor supervising_actor counting_actor
+        following_transfers)
   add_executable(${name} ${name}.cpp)
   target_link_libraries(${name} PRIVATE covey::client)
 endforeach()

@@ -6,6 +6,7 @@
 #include "covey/core/base/inline_bytes.hpp"
 #include "covey/core/base/shared_bytes.hpp"
 #include "covey/core/consensus/transaction.hpp"
+#include "covey/core/feed/feed_record.hpp"
 #include "covey/core/flow/answer_budget.hpp"
 #include "covey/core/ring/epoch.hpp"
 #include "covey/core/ring/slot.hpp"
@@ -45,6 +46,10 @@ struct client_scan : client_read {
   uint32_t snapshot_action = 0;
   bool in_parts = false;
   uint64_t element_cursor = 0;
+  /// Set: reads the change feed instead, and only that of the operation's key
+  /// if it has one. The page is in client_answer::reply.
+  std::optional<core::feed_request::kind> feed{};
+  core::feed_position feed_after{};
 };
 
 /// How a write is delivered and retried. Times are on this node's clock.
@@ -146,6 +151,10 @@ struct client_op
   /// The requested page size of a scan, otherwise 0.
   uint32_t page_bytes() const {
     return is<client_scan>() ? as<client_scan>().max_bytes : 0;
+  }
+  bool waits_for_feed() const {
+    return is<client_scan>()
+           && as<client_scan>().feed == core::feed_request::kind::wait;
   }
   /// The value, command, record or prefix in the body; empty for a get.
   std::string_view payload() const;

@@ -1,5 +1,6 @@
 #include "covey/messages/convert.hpp"
 
+#include "covey/core/consensus/operation.hpp"
 #include "covey/core/ring/slot.hpp"
 #include "covey/core/versions/record.hpp"
 
@@ -96,6 +97,39 @@ bool read_body(const wire::ReplicaRequest& in, core::shared_bytes record,
 void write_version(const core::write_version& x, wire::Version& out) {
   out.set_era(x.era);
   out.set_counter(x.counter);
+}
+
+void feed_record_to_wire(const core::feed_position& at,
+                         const core::feed_record& x, wire::FeedRecord& out) {
+  out.set_kind(static_cast<wire::FeedRecord::Kind>(x.what));
+  out.set_key(std::string{x.key});
+  write_version(at, *out.mutable_position());
+  write_version(x.version, *out.mutable_version());
+  out.set_time_ms(x.time_ms);
+  if (x.what != core::feed_record::kind::flush)
+    out.set_type(core::to_string(x.type));
+  out.set_created(x.is_new);
+  out.set_expires_at_ms(x.expires_at_ms);
+  if (x.value)
+    out.set_value(core::pack_string(std::string{*x.value}));
+  if (x.old_value)
+    out.set_old_value(core::pack_string(std::string{*x.old_value}));
+  out.set_omits_values(x.omits_values);
+  out.set_command(std::string{x.command});
+}
+
+bool feed_page_to_wire(std::string_view encoded, wire::FeedPage& out) {
+  auto page = core::decode_feed_page(encoded);
+  if (!page)
+    return false;
+  out.set_first_slot(page->first_slot);
+  out.set_end_slot(page->end_slot);
+  write_version(page->position, *out.mutable_position());
+  out.set_at_end(page->is_at_end);
+  out.set_partial(page->is_partial);
+  return page->for_each([&out](const auto& at, const auto& record) {
+    feed_record_to_wire(at, record, *out.add_records());
+  });
 }
 
 /// Takes the keys and values out of `in`. The leader refuses unknown kinds.
@@ -283,6 +317,12 @@ void to_wire(client_answer& a, wire::ScanReply& out) {
   out.set_next_slot(a.next_slot);
   out.set_next_after_key(a.next_after_key);
   out.set_next_element_cursor(a.next_element_cursor);
+  if (!a.reply.empty()
+      && !feed_page_to_wire(a.reply.view(), *out.mutable_feed())) {
+    out.clear_feed();
+    out.set_code(static_cast<uint32_t>(errc::bad_message));
+    out.set_text("the partition's leader sent a malformed page");
+  }
 }
 
 void to_wire(const core::epoch& in, wire::ClientWelcome& out) {

@@ -129,6 +129,15 @@ std::optional<core::epoch_change> change_of(const wire::KeyspaceRequest& in,
     asked.partitions = in.partitions();
   if (in.cache_mb() != 0)
     asked.cache_mb = in.cache_mb();
+  if (const auto& feed = in.feed(); in.has_feed()) {
+    asked.feed.content = core::parse_feed_content(feed.content());
+    if (!asked.feed.content && !feed.content().empty())
+      error = "the feed must be off, keys, new or both";
+    if (feed.retention_s() != 0)
+      asked.feed.retention_s = feed.retention_s();
+    if (feed.max_mb() != 0)
+      asked.feed.max_mb = feed.max_mb();
+  }
   asked.default_read = level_of(in.read_level(), in.read_count());
   asked.default_write = level_of(in.write_level(), in.write_count());
   if (in.quorum() > static_cast<uint32_t>(core::quorum_kind::strict))
@@ -162,6 +171,7 @@ std::optional<core::epoch_change> change_of(const wire::KeyspaceRequest& in,
   k.strict_puts = asked.strict_puts.value_or(k.strict_puts);
   k.default_ttl_s = asked.default_ttl_s.value_or(k.default_ttl_s);
   k.cache_mb = asked.cache_mb.value_or(k.cache_mb);
+  k.feed = asked.feed.applied_to(k.feed);
   k.partitions = asked.partitions.value_or(k.partitions);
   k.hash_tags = asked.hash_tags.value_or(k.partitions > 1);
   return added;

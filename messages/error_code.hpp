@@ -77,6 +77,9 @@ enum class errc : uint8_t {
   read_only = 32,
   /// The login failed, or the user lacks a right. Nothing was done.
   permission_denied = 33,
+  /// The change feed no longer has all changes after the cursor. Read the keys
+  /// again, and follow the feed from there.
+  cursor_lost = 34,
 };
 
 std::string to_string(errc x);

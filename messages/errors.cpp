@@ -69,6 +69,8 @@ std::string to_string(errc x) {
       return "read_only";
     case errc::permission_denied:
       return "permission_denied";
+    case errc::cursor_lost:
+      return "cursor_lost";
   }
   return "error_" + std::to_string(static_cast<int>(x));
 }

@@ -56,6 +56,54 @@ knob& add(std::vector<knob>& out, std::string key, knob_type type,
   return out.back();
 }
 
+void add_feed_knobs(std::vector<knob>& out) {
+  using core::keyspace;
+  auto& content = add(
+    out, "feed", knob_type::choice,
+    "What the change feed of a linearizable keyspace records for each change: "
+    "`keys` only, also the `new` value, or `both` the old and the new value. "
+    "Values make the feed larger and writes slower.",
+    [](keyspace& k, const knob_value& x) -> problem {
+      k.feed.content = core::parse_feed_content(std::get<std::string>(x))
+                         .value_or(k.feed.content);
+      return {};
+    },
+    [](const keyspace& k) -> std::string {
+      return core::to_string(k.feed.content);
+    });
+  content.choices = {"off", "keys", "new", "both"};
+  auto& retention = add(
+    out, "feed-retention-s", knob_type::number,
+    "How long the change feed keeps a record, unless `feed-mb` is reached "
+    "first. Higher values let a reader fall further behind but use more disk "
+    "space.",
+    [](keyspace& k, const knob_value& x) -> problem {
+      k.feed.retention_s = static_cast<uint64_t>(std::get<int64_t>(x));
+      return {};
+    },
+    [](const keyspace& k) {
+      return static_cast<int64_t>(k.feed.retention_s);
+    });
+  retention.unit = "seconds";
+  retention.min = 1;
+  retention.max = static_cast<int64_t>(core::max_feed_retention_s);
+  auto& size = add(
+    out, "feed-mb", knob_type::number,
+    "Size of each partition's change feed, beyond which its oldest records are "
+    "deleted. Higher values let a reader fall further behind but use more disk "
+    "space on every replica.",
+    [](keyspace& k, const knob_value& x) -> problem {
+      k.feed.max_mb = static_cast<uint32_t>(std::get<int64_t>(x));
+      return {};
+    },
+    [](const keyspace& k) {
+      return static_cast<int64_t>(k.feed.max_mb);
+    });
+  size.unit = "megabytes";
+  size.min = 1;
+  size.max = core::max_feed_mb;
+}
+
 } // namespace
 
 void add_keyspace_knobs(std::vector<knob>& out) {
@@ -107,6 +155,7 @@ void add_keyspace_knobs(std::vector<knob>& out) {
     });
   partitions.min = 1;
   partitions.max = core::max_partitions;
+  add_feed_knobs(out);
   auto& cache_size = add(
     out, "cache-mb", knob_type::number,
     "Memory for a cache keyspace on each node, including keys and the index. "

@@ -168,7 +168,7 @@ function(covey_optimization level)
 endfunction()
 if(CMAKE_BUILD_TYPE STREQUAL Release OR COVEY_SANITIZE)
   covey_optimization(-O0 covey_test_plain_main covey_test_actor_main storage_test chaos_test
-                     shopping_cart leader_election watching_actor supervising_actor)
+                     shopping_cart leader_election watching_actor supervising_actor following_transfers)
 endif()
 if(COVEY_SANITIZE)
   covey_optimization(-O0 covey_simulation covey_simulate)

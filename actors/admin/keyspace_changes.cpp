@@ -149,7 +149,8 @@ keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& request,
       effect = keyspace_effect::empties;
   } else if (auto* altered = std::get_if<core::alter_keyspace>(&*change)) {
     if (existing != nullptr && existing->is_linearizable()
-        && (altered->read_only || altered->default_ttl_s)) {
+        && (altered->read_only || altered->default_ttl_s
+            || !altered->feed.empty())) {
       effect = keyspace_effect::changes_admission;
       awaits_partitions = logs_settings;
     }
@@ -159,7 +160,9 @@ keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& request,
   }
   const auto* added = std::get_if<core::add_keyspace>(&*change);
   auto format
-    = added != nullptr && added->what.is_cache() ? core::cache_epoch_format
+    = !in.feed().content().empty() && in.feed().content() != "off"
+        ? core::feed_epoch_format
+      : added != nullptr && added->what.is_cache() ? core::cache_epoch_format
       : added != nullptr && added->what.is_mergeable()
         ? core::mergeable_epoch_format
       : (added != nullptr && added->what.is_linearizable())

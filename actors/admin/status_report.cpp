@@ -91,6 +91,12 @@ void report_keyspaces(const core::epoch& epoch, wire::StatusReply& out) {
       row->set_closing(ks.closes_for_good ? "removed" : "emptied");
     row->set_partitions(ks.is_linearizable() ? ks.partitions : 0);
     row->set_cache_mb(ks.is_cache() ? ks.cache_mb : 0);
+    if (ks.feed.is_on()) {
+      auto& feed = *row->mutable_feed();
+      feed.set_content(core::to_string(ks.feed.content));
+      feed.set_retention_s(ks.feed.retention_s);
+      feed.set_max_mb(ks.feed.max_mb);
+    }
     row->set_default_read(core::to_string(ks.default_read));
     row->set_default_write(core::to_string(ks.default_write));
     row->set_default_ttl_s(ks.default_ttl_s);

@@ -68,6 +68,9 @@ restore_operation(const client_op& op, uint64_t date_ms) {
 std::variant<core::operation, client_answer>
 scan_operation(const client_op& op) {
   const auto& scan = op.as<client_scan>();
+  if (scan.feed)
+    return core::feed_request{*scan.feed,   scan.feed_after,   scan.snapshot,
+                              op.key.str(), scan.prefix.str(), scan.max_bytes};
   if (scan.snapshot_action == 0)
     return core::page_request{
       scan.slot,         scan.last_slot, op.key.str(),
@@ -88,7 +91,9 @@ operation_of(client_op& op, uint64_t date_ms,
   core::transaction steps;
   form = result_form::write;
   if (const auto* scan = op.find<client_scan>()) {
-    form = scan->records ? result_form::page_of_records : result_form::page;
+    form = scan->feed      ? result_form::encoded
+           : scan->records ? result_form::page_of_records
+                           : result_form::page;
     return scan_operation(op);
   }
   if (op.is<client_restore>())
@@ -221,6 +226,8 @@ errc code_of_status(core::operation_status x) {
       return errc::disk_full;
     case core::operation_status::read_only:
       return errc::read_only;
+    case core::operation_status::cursor_lost:
+      return errc::cursor_lost;
     case core::operation_status::deferred:
       return errc::leased;
     case core::operation_status::storage_failed:
@@ -280,7 +287,7 @@ translate(client_op& op, const core::keyspace& ks, uint64_t date_ms,
   // Repeating a restore is harmless, so its id need not be remembered.
   if (result.request.writes && !op.is<client_restore>())
     result.request.item.request = write->request;
-  if (scan != nullptr && scan->snapshot_action != 0) {
+  if (scan != nullptr && !scan->feed && scan->snapshot_action != 0) {
     result.request.writes = true;
     // A late copy must not pin a later instant under the same number.
     result.request.item.request = {scan->snapshot, scan->snapshot_action};

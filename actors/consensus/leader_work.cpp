@@ -17,6 +17,7 @@ void leader_work::run(storage::session& session, task x) {
         || meter_.has_met_long_operation() || options_.now_us() > x.end_us)
       break;
     ++x.context.random;
+    x.context.sender = next.member;
     auto outcome = executor_->run(next.sender, next.batch, x.context);
     if (outcome && outcome->empty())
       break;

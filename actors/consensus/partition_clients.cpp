@@ -9,6 +9,8 @@ namespace {
 
 /// Leaves time for the error to reach a client before its deadline.
 constexpr uint64_t founding_margin_us = 200'000;
+/// Also bounds the delay of a reader whose notice was lost with the leader.
+constexpr uint64_t max_feed_wait_ms = 1000;
 
 uint64_t bytes_of_answer(const client_answer& x) {
   auto result = x.reply.size();
@@ -92,6 +94,13 @@ void partition_clients::add(const client_asker_actor& from, client_op&& op,
   x.request.ticket = ++last_ticket_;
   x.request.deadline_ms
     = now_ms + (op.deadline_us - std::min(op.deadline_us, now_us)) / 1000;
+  if (op.waits_for_feed()) {
+    request.awaited = partition;
+    feed_waits_.add(
+      partition, last_ticket_,
+      now_ms
+        + std::min(max_feed_wait_ms, (x.request.deadline_ms - now_ms) / 2));
+  }
   open_[last_ticket_] = std::move(request);
   submit_(partition, std::move(x.request));
 }
@@ -102,10 +111,40 @@ void partition_clients::retry_waiting(const core::cluster_view& view,
     add(x.from, std::move(x.op), view, now_ms);
 }
 
+void partition_clients::finish(uint64_t ticket, client_answer&& x) {
+  respond(open_.at(ticket), std::move(x));
+  open_.erase(ticket);
+}
+
+void partition_clients::finish_wait(uint64_t ticket,
+                                    const core::feed_page& page) {
+  client_answer x;
+  x.reply = core::encode(page);
+  finish(ticket, std::move(x));
+}
+
 void partition_clients::complete(core::routed_completion x) {
-  auto request = std::move(open_.at(x.ticket));
-  open_.erase(x.ticket);
-  respond(request, to_answer(std::move(x), request.form));
+  auto ticket = x.ticket;
+  const auto& request = open_.at(ticket);
+  auto answer = to_answer(std::move(x), request.form);
+  if (request.awaited) {
+    auto page = core::decode_feed_page(answer.reply.view());
+    if (feed_waits_.begin(*request.awaited, ticket, page ? &*page : nullptr))
+      return;
+    if (page)
+      return finish_wait(ticket, *page);
+  }
+  finish(ticket, std::move(answer));
+}
+
+void partition_clients::wake_feed_waits(const core::partition_id& partition) {
+  for (const auto& [ticket, page] : feed_waits_.wake(partition))
+    finish_wait(ticket, page);
+}
+
+void partition_clients::expire_feed_waits(uint64_t now_ms) {
+  for (const auto& [ticket, page] : feed_waits_.expire(now_ms))
+    finish_wait(ticket, page);
 }
 
 } // namespace covey

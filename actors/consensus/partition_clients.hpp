@@ -6,6 +6,7 @@
 #include "covey/actors/node/grouped.hpp"
 #include "covey/actors/node/node_context.hpp"
 #include "covey/core/base/flat_table.hpp"
+#include "covey/core/feed/feed_waits.hpp"
 #include "covey/messages/handles.hpp"
 
 #include <map>
@@ -33,6 +34,8 @@ public:
   /// or for a newer view.
   void retry_waiting(const core::cluster_view& view, uint64_t now_ms);
   void complete(core::routed_completion x);
+  void wake_feed_waits(const core::partition_id& partition);
+  void expire_feed_waits(uint64_t now_ms);
 
   grouped<client_asker_actor, client_answer> responses;
   /// Operations that a gateway with another view has sent here, by the worker
@@ -47,6 +50,8 @@ private:
     result_form form = result_form::encoded;
     /// A majority of the keyspace's replicas.
     uint32_t needed = 0;
+    /// Set for a request that waits for this partition's change feed.
+    std::optional<core::partition_id> awaited{};
   };
   struct waiting_request {
     client_asker_actor from;
@@ -54,12 +59,15 @@ private:
   };
 
   void respond(const open_request& to, client_answer&& x);
+  void finish(uint64_t ticket, client_answer&& x);
+  void finish_wait(uint64_t ticket, const core::feed_page& page);
 
   node_context_ptr node_;
   uint64_t max_retry_age_us_;
   submit_function submit_;
   core::flat_table<open_request> open_;
   std::vector<waiting_request> waiting_;
+  core::feed_waits feed_waits_;
   uint64_t last_ticket_ = 0;
 };
 

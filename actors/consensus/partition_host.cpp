@@ -225,6 +225,7 @@ void partition_host_state::tick() {
   is_upgraded_ = are_all_upgraded(*view_, *node_);
   propose_changes();
   clients_->retry_waiting(*view_, now_ms);
+  clients_->expire_feed_waits(now_ms);
   partitions_->tick(conditions());
   publish();
   schedule_turn();
@@ -267,6 +268,8 @@ void partition_host_state::run_turn() {
       self_->send(link->second, partition_frame{peer, std::move(bytes)});
   for (auto& x : out.completions)
     clients_->complete(std::move(x));
+  for (const auto& partition : out.feed_notices)
+    clients_->wake_feed_waits(partition);
   recycle(out.frames);
   recycle(out.completions);
   clients_->responses.take_all([this](const auto& to, auto responses) {

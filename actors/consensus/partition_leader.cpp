@@ -74,7 +74,8 @@ bool partition_leader::has_chores(uint64_t date_ms, bool may_expire) const {
   if (*phase_ != phase::idle)
     return *phase_ == phase::done;
   const auto* executor = work_->executor();
-  return executor == nullptr || executor->has_chores(date_ms, may_expire);
+  return executor == nullptr
+         || executor->has_chores(date_ms, may_expire, settings_.feed);
 }
 
 void partition_leader::lend(leader_work::task x, bool is_long) {
@@ -155,6 +156,7 @@ void partition_leader::propose(std::vector<received_batch>& queue,
   auto effects = work_->executor()->seal(group.entries.last_index() + 1);
   changes_.proposed(group.entries.last_index() + 1,
                     work_->executor()->take_changes());
+  feed_waiters_.merge(work_->executor()->take_feed_waiters());
   // A committed entry also proves that this replica led after the execution.
   uint64_t round = 0;
   if (!effects.empty())
@@ -201,6 +203,7 @@ void partition_leader::execute(std::vector<received_batch>& queue,
   context.records_changes = changes_.is_wanted();
   context.read_only = settings_.is_read_only;
   context.default_ttl_ms = settings_.default_ttl_s * 1000;
+  context.feed = settings_.feed;
   needs_long_run_ = needs_long_run_ && !queue.empty();
   start(queue, context, budget);
   if (*phase_ == phase::done)
@@ -212,6 +215,17 @@ void partition_leader::release(std::vector<addressed_response>& out) {
   if (*phase_ != phase::lent && work_->executor() != nullptr)
     work_->executor()->applied(group.applied);
   changes_.applied(group.applied);
+  // A notice need not wait for the commit, because the read that follows does.
+  for (auto member : feed_waiters_)
+    out.push_back({static_cast<core::member_index>(member),
+                   {id_,
+                    0,
+                    {},
+                    response_kind::leader_report,
+                    0,
+                    {},
+                    std::string{core::notice::feed}}});
+  feed_waiters_.clear();
   auto confirmed = held_.empty() ? 0 : raft_.as_leader()->confirmed_round();
   for (auto i = held_.begin(); i != held_.end();) {
     if (i->index > group.applied || i->round > confirmed) {

@@ -109,6 +109,8 @@ private:
   uint64_t expects_long_until_us_ = 0;
   uint64_t announced_us_ = 0;
   std::deque<held_response> held_;
+  /// The members to tell that the change feed has new records.
+  std::set<uint32_t> feed_waiters_;
   change_reporter changes_;
 };
 

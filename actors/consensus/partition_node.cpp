@@ -93,6 +93,8 @@ void partition_node::take_response(core::member_index from,
   auto results = x.results.view();
   if (x.what != core::batch_response::kind::leader_report || results.empty())
     return router_.on_response(from, x, now_ms());
+  if (results == core::notice::feed)
+    return feed_notices_.push_back(x.partition);
   if (results == core::notice::large_entry)
     stall_until_ms_ = std::max(
       stall_until_ms_, now_ms() + std::min(x.number.sequence, max_stall_ms));
@@ -244,6 +246,7 @@ partition_node::output partition_node::run_turn(const node_conditions& now) {
   send_batches();
   out.jobs = jobs_.take();
   out.completions = router_.take_completions();
+  out.feed_notices.swap(feed_notices_);
   core::frame_header header{life_, view_->id().number, options_.replicas.share};
   for (auto to : std::exchange(heartbeats_, {}))
     add_to_batch(out.frames,

@@ -26,6 +26,8 @@ public:
     /// Encoded `core::host_frame`s.
     std::vector<std::pair<core::member_index, core::shared_bytes>> frames;
     std::vector<core::routed_completion> completions;
+    /// The partitions whose change feeds have records that a client waits for.
+    std::vector<core::partition_id> feed_notices;
     /// Run each on another thread, and then call `job_done`.
     std::vector<partition_job> jobs;
     /// As in `turn_output`.
@@ -104,6 +106,7 @@ private:
   /// Empty frames are removed on ticks, not in each turn.
   std::map<core::member_index, core::host_frame> frames_;
   std::string frame_buffer_;
+  std::vector<core::partition_id> feed_notices_;
   /// Heartbeats are frames of their own, because the peer may have to pass them
   /// to several hosts.
   std::set<core::member_index> heartbeats_;

@@ -12,7 +12,8 @@ inline uint32_t slot_of(const client_op& op, const core::keyspace& ks) {
   if (const auto* encoded = op.find<partition_operation>())
     return encoded->slot;
   const auto* scan = op.find<client_scan>();
-  return scan != nullptr ? scan->slot : core::slot_of(op.key, ks.hash_tags);
+  auto has_key = scan == nullptr || (scan->feed && !op.key.empty());
+  return has_key ? core::slot_of(op.key, ks.hash_tags) : scan->slot;
 }
 
 /// `ks` is linearizable.

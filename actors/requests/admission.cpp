@@ -20,6 +20,9 @@ constexpr uint64_t copies_per_read = 3;
 /// A client with a smaller backlog is served even when the shared budget is
 /// exhausted, so that slow readers cannot starve fast ones.
 constexpr uint64_t guaranteed_backlog_bytes = 64 << 10;
+/// Of each worker, and of each client. A reader has one for each partition.
+constexpr uint64_t max_feed_waits = 32'768;
+constexpr uint64_t max_feed_waits_per_client = 4096;
 
 std::string size_and_limit(size_t bytes, size_t limit) {
   return std::to_string(bytes) + " bytes, the limit is "
@@ -56,6 +59,20 @@ errc convert_to_batch(client_mutate& mutation, size_t max_bytes,
          + std::to_string(core::max_batch_commands) + " commands and "
          + std::to_string(max_bytes) + " bytes; split it";
   return errc::value_too_large;
+}
+
+/// Empty if the keyspace can answer the feed request.
+std::string feed_refusal(core::feed_request::kind what,
+                         const core::keyspace& ks) {
+  if (what > core::feed_request::kind::locate)
+    return "the kind of the feed query is unknown; upgrade the node";
+  if (ks.feed.is_on())
+    return {};
+  return "keyspace " + ks.name + " has no change feed; "
+         + (ks.is_linearizable()
+              ? "turn it on with 'covey keyspace alter " + ks.name
+                  + " --feed new'"
+              : "use a keyspace with the policy linearizable");
 }
 
 } // namespace
@@ -149,6 +166,9 @@ errc admission::validate(client_op& op, const core::cluster_view& view,
   op.keyspace = ks->id;
   if (auto code = check_sizes(op, *ks, text); code != errc::none)
     return code;
+  if (const auto* scan = op.find<client_scan>(); scan != nullptr && scan->feed)
+    if (text = feed_refusal(*scan->feed, *ks); !text.empty())
+      return errc::bad_message;
   if (auto* mutation = op.find<client_mutate>();
       mutation != nullptr && mutation->transaction && ks->is_mergeable())
     if (auto code
@@ -212,6 +232,14 @@ change_terms admission::terms_for_change(uint64_t deadline_us) const {
 
 const char* admission::exceeded_limit(const client_op& op,
                                       const client_session* session) const {
+  if (op.waits_for_feed())
+    return waits_ >= max_feed_waits
+               || (session != nullptr
+                   && (session->feed_waits >= max_feed_waits_per_client
+                       || !session->window.admits(session->output.size() + 1)))
+             ? "too many requests wait for a change feed; read it without "
+               "waiting, or use another node"
+             : nullptr;
   if (requests_ >= load_.limit() && load_.limit() < config_.max_requests)
     return "the node is too busy to meet the request's deadline; reduce the "
            "load or add nodes";
@@ -266,9 +294,16 @@ admission::exceeded_read_limit(uint64_t page_bytes,
 
 admission::reservation admission::reserve(const client_op& op,
                                           client_session* session) {
-  reservation held{op.verb(),       op.size(),
-                   op.page_bytes(), node_->wall_us(),
-                   op.deadline_us,  op.is<partition_operation>()};
+  reservation held{op.verb(),          op.size(),
+                   op.page_bytes(),    node_->wall_us(),
+                   op.deadline_us,     op.is<partition_operation>(),
+                   op.waits_for_feed()};
+  if (held.is_wait) {
+    ++waits_;
+    if (session != nullptr)
+      ++session->feed_waits;
+    return held;
+  }
   ++requests_;
   bytes_ += held.bytes;
   if (session != nullptr) {
@@ -285,6 +320,12 @@ admission::reservation admission::reserve(const client_op& op,
 
 void admission::release(const reservation& held, const client_answer& response,
                         client_session* session, uint64_t now_us) {
+  if (held.is_wait) {
+    --waits_;
+    if (session != nullptr)
+      --session->feed_waits;
+    return;
+  }
   --requests_;
   bytes_ -= held.bytes;
   if (session != nullptr)

@@ -25,6 +25,9 @@ public:
     uint64_t deadline_us = 0;
     /// The request may have waited for a long operation past its deadline.
     bool is_patient = false;
+    /// A wait for a change feed is idle and returns no data, so it counts
+    /// toward no limit or statistic of the other requests.
+    bool is_wait = false;
   };
 
   admission(gateway_config config, node_context_ptr node);
@@ -45,6 +48,10 @@ public:
   /// Also feeds the response's latency and size into the adaptive limits.
   void release(const reservation& held, const client_answer& response,
                client_session* session, uint64_t now_us);
+  /// The requests in flight, without waits for a change feed.
+  uint64_t requests() const {
+    return requests_;
+  }
   /// The conditions for a cluster change. A deadline of 0 means the default.
   change_terms terms_for_change(uint64_t deadline_us) const;
 
@@ -68,6 +75,7 @@ private:
   gateway_config config_;
   node_context_ptr node_;
   uint64_t requests_ = 0;
+  uint64_t waits_ = 0;
   uint64_t bytes_ = 0;
   uint64_t bytes_elsewhere_ = 0;
   core::load_limit load_;

@@ -15,7 +15,8 @@ constexpr uint32_t client_protocol = 1;
 constexpr size_t max_agent_bytes = 200;
 
 uint64_t response_data_bytes(const client_answer& response) {
-  uint64_t result = 0;
+  uint64_t result
+    = response.verb == client_verb::scan ? response.reply.size() : 0;
   for (const auto& value : response.values)
     result += value.size();
   for (const auto& entry : response.entries) {

@@ -15,6 +15,8 @@
 namespace covey {
 
 struct client_session : client_activity {
+  /// They do not count in `in_flight`.
+  uint64_t feed_waits = 0;
   /// Never 0 and never reused. Actor IDs would collide between processes.
   uint64_t id = 0;
   client_session_actor handle;

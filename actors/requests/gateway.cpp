@@ -137,7 +137,7 @@ void gateway_state::submit(client_op&& op, const std::string& keyspace,
     }
   const auto* ks = view_->find_keyspace(keyspace);
   auto counts = !std::holds_alternative<client_asker_actor>(request.recipient);
-  if (counts && ks != nullptr)
+  if (counts && ks != nullptr && !op.waits_for_feed())
     request.latencies = &config_.latencies->of(ks->id, ks->name);
   if (code != errc::none) {
     node_->worker.counters.refused += counts ? 1 : 0;
@@ -161,7 +161,7 @@ void gateway_state::submit(client_op&& op, const std::string& keyspace,
   *requests_.add(id) = std::move(request);
   op.id = id.pack();
   executors_->add(std::move(op), *ks);
-  node_->worker.counters.inflight = requests_.size();
+  node_->worker.counters.inflight = admission_->requests();
 }
 
 void gateway_state::on_responses(client_answers& batch) {
@@ -192,7 +192,7 @@ void gateway_state::on_responses(client_answers& batch) {
     requests_.remove(id);
   }
   recycle(batch.answers);
-  node_->worker.counters.inflight = requests_.size();
+  node_->worker.counters.inflight = admission_->requests();
   if (requests_.size() == 0 && drained_.pending())
     drained_.deliver(true);
   schedule_flush();

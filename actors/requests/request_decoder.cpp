@@ -84,6 +84,14 @@ void request_decoder::decode(wire::ScanRequest& in, client_op& out) const {
   scan.snapshot_action = in.snapshot_action();
   scan.in_parts = in.in_parts();
   scan.element_cursor = in.element_cursor();
+  if (!in.has_feed())
+    return;
+  const auto& feed = in.feed();
+  out.key.assign(feed.key());
+  // Admission refuses an unknown kind.
+  scan.feed = static_cast<core::feed_request::kind>(
+    std::min(static_cast<uint32_t>(feed.kind()), 0xffU));
+  scan.feed_after = {feed.after().era(), feed.after().counter()};
 }
 
 } // namespace covey

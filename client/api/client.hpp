@@ -309,6 +309,11 @@ public:
   void scan(const scan_cursor& from, const scan_options& options,
             std::function<void(scan_page&&)> done);
 
+  /// Sends a request that has a `feed` query; the options name the keyspace.
+  /// Errors are in the reply. covey/feed.hpp follows all partitions.
+  void read_feed(wire::ScanRequest request, const request_options& options,
+                 std::function<void(wire::ScanReply&&)> done);
+
   // For backups of linearizable keyspaces. All three calls may be repeated.
 
   /// Keeps the current state of the partition with `slot` readable for scans,

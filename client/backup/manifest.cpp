@@ -39,6 +39,10 @@ ordered_json to_json(const backup_keyspace& x) {
                       {"files", std::move(files)}};
   if (is_linearizable(s))
     result["partitions"] = s.partitions();
+  if (s.has_feed())
+    result["feed"] = {{"content", s.feed().content()},
+                      {"retention_s", s.feed().retention_s()},
+                      {"max_mb", s.feed().max_mb()}};
   return result;
 }
 
@@ -55,6 +59,12 @@ backup_keyspace keyspace_of(const nlohmann::json& x) {
   s.set_write_quorum(x.at("write_quorum").get<std::string>());
   if (is_linearizable(s))
     s.set_partitions(x.at("partitions").get<uint32_t>());
+  if (auto feed = x.find("feed"); feed != x.end()) {
+    auto& to = *s.mutable_feed();
+    to.set_content(feed->at("content").get<std::string>());
+    to.set_retention_s(feed->at("retention_s").get<uint64_t>());
+    to.set_max_mb(feed->at("max_mb").get<uint32_t>());
+  }
   if (!core::parse_replication(s.replication())
       || !core::parse_consistency(s.default_read())
       || !core::parse_consistency(s.default_write())

@@ -182,6 +182,7 @@ bool conversion::check_target() {
     creation_.set_partitions(
       partitions != 0 ? partitions : std::max(source_.partitions(), 1U));
     creation_.set_replication(source_.replication());
+    *creation_.mutable_feed() = source_.feed();
     creation_.set_has_ttl(true);
     creation_.set_default_ttl_s(source_.default_ttl_s());
     creation_.set_hash_tags(

@@ -87,6 +87,7 @@ int restore_run::make(const backup_keyspace& ks) {
                                                     : opts_.replication);
   request.set_policy(s.policy());
   request.set_partitions(s.partitions());
+  *request.mutable_feed() = s.feed();
   auto read = core::parse_consistency(s.default_read());
   auto write = core::parse_consistency(s.default_write());
   if (read && write) {
@@ -170,6 +171,8 @@ void restore_run::warn_of_settings(const backup_keyspace& ks,
     compare("write", here.default_write(), saved.default_write());
     compare("write-quorum", here.write_quorum(), saved.write_quorum());
   }
+  if (is_linearizable(here) && saved.has_feed() && !here.has_feed())
+    compare("feed", "off", saved.feed().content());
   const auto* name = here.name().c_str();
   if (!flags.empty())
     std::fprintf(stderr,

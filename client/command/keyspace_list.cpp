@@ -27,6 +27,12 @@ std::string keyspaces_text(const wire::StatusReply& s) {
       text += "keyspace " + k.name() + " uses up to "
               + std::to_string(k.cache_mb()) + " MB on each node\n";
   for (const auto& k : s.keyspaces())
+    if (k.has_feed())
+      text += "keyspace " + k.name() + " has a change feed ("
+              + k.feed().content() + ") that keeps "
+              + show_seconds(k.feed().retention_s()) + ", up to "
+              + std::to_string(k.feed().max_mb()) + " MB for each partition\n";
+  for (const auto& k : s.keyspaces())
     if (!k.closing().empty())
       text += "keyspace " + k.name() + " is being " + k.closing()
               + " and refuses requests until each partition has a majority; "
@@ -49,7 +55,10 @@ nlohmann::ordered_json keyspaces_json(const wire::StatusReply& s) {
                       {"partitions", k.partitions()},
                       {"read_only", k.read_only()},
                       {"closing", k.closing()},
-                      {"cache_mb", k.cache_mb()}});
+                      {"cache_mb", k.cache_mb()},
+                      {"feed", k.has_feed() ? k.feed().content() : "off"},
+                      {"feed_retention_s", k.feed().retention_s()},
+                      {"feed_mb", k.feed().max_mb()}});
   return result;
 }
 

@@ -48,6 +48,7 @@ int run(const options& opts) {
     {"expire", run_mergeable},
     {"persist", run_mergeable},
     {"transact", run_transact},
+    {"changes", run_changes},
     {"import", run_import},
     {"export", run_export},
     {"status", run_status},
@@ -81,8 +82,9 @@ int run(const options& opts) {
   config.by_slot
     = opts.command == "import" || opts.command == "export"
       || opts.command == "keys" || opts.command == "count"
-      || opts.command == "backup" || opts.command == "restore"
-      || !opts.source.empty() || opts.chooses_data_centre()
+      || opts.command == "changes" || opts.command == "backup"
+      || opts.command == "restore" || !opts.source.empty()
+      || opts.chooses_data_centre()
       || opts.member_change.verb() != covey::wire::MemberRequest::NONE;
   client kv{std::move(config)};
   end(opts, commands.at(opts.command)(opts, kv));

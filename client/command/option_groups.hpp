@@ -71,6 +71,8 @@ void add_moves(CLI::App& app, options& out);
 /// backup, restore and verify.
 void add_backups(CLI::App& app, options& out);
 
+void add_changes(CLI::App& app, options& out);
+
 void add_watch(CLI::App& app, options& out);
 
 void add_autoscale(CLI::App& app, options& out);

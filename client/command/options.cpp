@@ -43,6 +43,7 @@ Examples:
   covey backup /backups/covey         # incremental after the first run
   covey restore /backups/covey
   covey keys --prefix user: --limit 100
+  covey --keyspace accounts changes --follow
   covey status
   covey members
   covey ring greeting
@@ -398,6 +399,7 @@ void add_commands(CLI::App& app, options& out, raw_options& raw) {
               "first. Redis clients are listed as the program 'redis'.\n"
               "Example:\n"
               "  covey --node n2:7101 clients");
+  add_changes(app, out);
   add_watch(app, out);
   add_autoscale(app, out);
 }

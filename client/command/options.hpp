@@ -33,6 +33,13 @@ struct migration_options {
   bool may_resync = false;
 };
 
+struct changes_options {
+  /// oldest, now or scan.
+  std::string from;
+  std::string cursor_file;
+  bool follows = false;
+};
+
 struct options : cluster_options {
   bool json = false;
   std::string command;
@@ -52,7 +59,7 @@ struct options : cluster_options {
   std::map<uint64_t, std::string> databases;
   std::vector<uint64_t> skipped_databases;
   migration_options migration;
-  // export, keys and count only.
+  // export, keys, count and changes only.
   std::string prefix;
   // keys only; nothing: all.
   std::optional<uint64_t> limit;
@@ -113,6 +120,7 @@ struct options : cluster_options {
   bool skips_damage = false;
   // autoscale only.
   scaling_options scaling;
+  changes_options changes;
 };
 
 /// Parses the command line. An exit code if there is nothing left to do: the

@@ -10,6 +10,39 @@ namespace {
 /// An empty `group` hides an option.
 constexpr const char* hidden = "";
 
+void add_feed_options(CLI::App& cmd, wire::KeyspaceRequest& out) {
+  cmd
+    .add_option_function<std::string>(
+      "--feed",
+      [&out](const std::string& x) {
+        out.mutable_feed()->set_content(x);
+      },
+      "What the change feed of a linearizable keyspace records: keys, also "
+      "new values, or both old and new values; off deletes the records")
+    ->check(CLI::IsMember({"off", "keys", "new", "both"}))
+    ->option_text("off|keys|new|both");
+  take_time(*cmd.add_option_function<uint64_t>(
+              "--feed-retention-s",
+              [&out](uint64_t seconds) {
+                if (seconds == 0)
+                  throw CLI::ValidationError("--feed-retention-s",
+                                             "must be at least 1");
+                out.mutable_feed()->set_retention_s(seconds);
+              },
+              "How long the feed keeps a record, in seconds or as 90s, 15m,\n"
+              "12h or 7d; one day by default"),
+            core::max_feed_retention_s);
+  cmd
+    .add_option_function<uint32_t>(
+      "--feed-mb",
+      [&out](uint32_t mb) {
+        out.mutable_feed()->set_max_mb(mb);
+      },
+      "Size limit of each partition's feed, 1024 MB by default")
+    ->check(CLI::Range(1U, core::max_feed_mb))
+    ->option_text("MB");
+}
+
 void add_keyspace_options(CLI::App& cmd, options& out,
                           raw_keyspace_options& raw) {
   // CLI11 fills plain strings only.
@@ -38,6 +71,7 @@ void add_keyspace_options(CLI::App& cmd, options& out,
       "Memory of a cache on each node, 64 MB by default; a change empties it")
     ->check(CLI::Range(1U, core::max_cache_mb))
     ->option_text("MB");
+  add_feed_options(cmd, out.change);
   text("--read", &raw.read_level, "Default consistency level for reads")
     ->option_text("LEVEL");
   text("--write", &raw.write_level, "Default consistency level for writes")
@@ -155,6 +189,7 @@ void add_keyspace_command(CLI::App& app, options& out,
     "  covey keyspace add photos --replication 3 --policy lww\n"
     "  covey keyspace add accounts --policy linearizable\n"
     "  covey keyspace add pages --policy cache --cache-mb 1024\n"
+    "  covey keyspace alter accounts --feed new --feed-retention-s 7d\n"
     "  covey keyspace alter photos --read ONE --ttl-s 86400\n"
     "  covey keyspace alter photos --replication dc1:3,dc2:3\n"
     "  covey keyspace convert photos albums --partitions 16\n"

@@ -55,6 +55,7 @@ int exit_code(errc code) {
     case errc::ballot_too_low:
     case errc::read_only:
     case errc::permission_denied:
+    case errc::cursor_lost:
     case errc::bad_context:
     case errc::too_many_siblings:
     case errc::bad_message:
@@ -97,6 +98,8 @@ std::string advice(errc code) {
       return "Use a consistency level listed by 'covey --help'";
     case errc::deadline_expired:
       return "Increase --timeout-ms";
+    case errc::cursor_lost:
+      return "Start again without the cursor and with '--from scan'";
     case errc::read_only:
       return "Allow writes with 'covey keyspace alter NAME --read-only off'";
     case errc::permission_denied:

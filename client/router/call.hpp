@@ -101,6 +101,12 @@ struct call {
     return put != nullptr
            && (!put->has_transaction() || has_writes(put->transaction()));
   }
+  /// A wait for a change feed is slow by design, and says nothing about the
+  /// node's load.
+  bool is_wait() const {
+    const auto* scan = std::get_if<wire::ScanRequest>(&request);
+    return scan != nullptr && scan->feed().kind() == wire::FeedQuery::WAIT;
+  }
   bool was_tried(uint32_t session) const {
     return std::find(tried.begin(), tried.end(), session) != tried.end();
   }

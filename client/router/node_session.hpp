@@ -37,7 +37,7 @@ struct node_session {
   }
   /// How many the node has of ours, and its sockets.
   size_t under_way() const {
-    return in_flight.size() + (paced ? overdue.size() : 0);
+    return in_flight.size() - waits + (paced ? overdue.size() : 0);
   }
   bool has_room() const {
     return under_way() + queue.size() < room();
@@ -103,6 +103,8 @@ struct node_session {
   /// Calls to be sent here.
   std::deque<call> queue;
   std::unordered_map<uint64_t, call> in_flight;
+  /// The calls among them that wait for a change feed.
+  size_t waits = 0;
   /// Calls that have ended, and that the node has not answered yet; until when
   /// an answer is expected.
   std::unordered_map<uint64_t, time_point> overdue;

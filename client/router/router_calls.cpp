@@ -108,7 +108,7 @@ void router_state::tell_taken(node_session& s) {
 
 bool router_state::held_back(node_session& s, const call& c) {
   // Whoever asks how an overloaded node is needs the answer.
-  if (!s.paced || is_about_node(c.request))
+  if (!s.paced || is_about_node(c.request) || c.is_wait())
     return false;
   return !s.overload.admits(now(), draw());
 }
@@ -153,6 +153,7 @@ void router_state::dispatch(node_session& s, call&& c) {
   }
   if (auto* get = std::get_if<wire::GetRequest>(&c.request); get && !c.hedged)
     burst_gets_[std::hash<std::string>{}(get->key())] = id;
+  s.waits += c.is_wait() ? 1 : 0;
   s.in_flight.emplace(id, std::move(c));
 }
 
@@ -279,6 +280,7 @@ void router_state::take(node_session& s, Reply&& reply) {
   }
   auto c = std::move(i->second);
   s.in_flight.erase(i);
+  s.waits -= c.is_wait() ? 1 : 0;
   outcome o;
   o.code = static_cast<errc>(reply.code());
   o.text = reply.text();

@@ -128,6 +128,8 @@ double router_state::draw() {
 
 void router_state::note_end(node_session& s, const call& c, bool served) {
   s.missing_replicas.reset();
+  if (c.is_wait())
+    return;
   s.overload.on_answer(now(), served, draw());
   // It is counted no more among those in flight.
   auto full = s.under_way() + 1 >= s.window.size();
@@ -182,7 +184,9 @@ void router_state::sweep() {
     }
     for (auto i = s->in_flight.begin(); i != s->in_flight.end();) {
       if (i->second.deadline <= t) {
-        if (in_burst(i->second))
+        if (i->second.is_wait())
+          --s->waits;
+        else if (in_burst(i->second))
           s->overdue.emplace(i->first, t + config_.overdue_patience);
         unanswered.emplace_back(s.get(), std::move(i->second));
         i = s->in_flight.erase(i);

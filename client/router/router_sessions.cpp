@@ -233,6 +233,7 @@ void router_state::lose(node_session& s, const std::string& reason) {
   for (auto& [id, c] : s.in_flight)
     lost.emplace_back(id, std::move(c));
   s.in_flight.clear();
+  s.waits = 0;
   s.overdue.clear();
   std::sort(lost.begin(), lost.end(), [](const auto& x, const auto& y) {
     return x.first < y.first;

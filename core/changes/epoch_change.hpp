@@ -32,6 +32,7 @@ struct alter_keyspace {
   std::optional<uint32_t> partitions{};
   std::optional<bool> read_only{};
   std::optional<uint32_t> cache_mb{};
+  feed_change feed{};
 };
 
 /// What it has had until then, by the stamps of versions, does not count any

@@ -130,6 +130,11 @@ std::string difference(const epoch& from, const epoch& to) {
     else if (old->cache_mb != k.cache_mb)
       add("keyspace " + k.name + " has " + std::to_string(k.cache_mb)
           + " MB on each node, and starts empty");
+    else if (old->feed != k.feed)
+      add("keyspace " + k.name
+          + (!k.feed.is_on()     ? " has no change feed"
+             : old->feed.is_on() ? " has new settings for its change feed"
+                                 : " has a change feed"));
     else if (!same_defaults(*old, k))
       add("new defaults for keyspace " + k.name);
   }

@@ -100,6 +100,8 @@ void discard_data(keyspace& k, uint64_t emptied_us, bool remove) {
   k.read_only = false;
   k.emptied_us = next_cutoff(k.emptied_us, emptied_us);
   k.removed = remove;
+  if (remove)
+    k.feed = {};
   // A removed cache must not keep the last node of its data centre from
   // leaving.
   if (remove && k.is_cache())
@@ -208,6 +210,7 @@ std::string change(epoch& next, const alter_keyspace& x) {
              "keyspace and copy the data";
   auto before = k;
   k.cache_mb = x.cache_mb.value_or(k.cache_mb);
+  k.feed = x.feed.applied_to(k.feed);
   k.default_read = x.default_read.value_or(k.default_read);
   k.default_write = x.default_write.value_or(k.default_write);
   k.strict_puts = x.strict_puts.value_or(k.strict_puts);
@@ -222,7 +225,7 @@ std::string change(epoch& next, const alter_keyspace& x) {
   if (same(before.default_read, k.default_read)
       && same(before.default_write, k.default_write)
       && before.strict_puts == k.strict_puts && before.read_only == k.read_only
-      && before.default_ttl_s == k.default_ttl_s
+      && before.default_ttl_s == k.default_ttl_s && before.feed == k.feed
       && before.cache_mb == k.cache_mb && before.replication == k.replication)
     return label + settings_already_apply;
   return {};

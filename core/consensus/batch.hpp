@@ -86,6 +86,8 @@ inline constexpr std::string_view busy = "b";
 /// A large entry follows, which may stall its replicas for `number.sequence`
 /// milliseconds.
 inline constexpr std::string_view large_entry = "l";
+/// The change feed has a new record, for which a client of the receiver waits.
+inline constexpr std::string_view feed = "f";
 } // namespace notice
 
 struct group_message {

@@ -1,5 +1,6 @@
 #include "covey/core/consensus/executor.hpp"
 
+#include "covey/core/consensus/feed_operations.hpp"
 #include "covey/core/consensus/native_operations.hpp"
 #include "covey/core/consensus/page_reader.hpp"
 #include "covey/core/consensus/shared_sources.hpp"
@@ -281,9 +282,19 @@ operation_result executor::run_page(const page_request& x,
   return {operation_status::ok, {}, std::move(page)};
 }
 
+operation_result executor::run_feed(const feed_request& x,
+                                    execution_context context) {
+  // Whatever is recorded must fit into a page.
+  context.limits.bytes_returned = SIZE_MAX;
+  return run_atomically(context, [&](database& db) {
+    return encode(run_feed_request(db, rows_, x, now_ms()));
+  });
+}
+
 std::string executor::run_pin(database& db, const pin_request& x) {
   if (db.status() != operation_status::ok)
     return {};
+  auto is_new = !rows_.pins().use(x.snapshot, now_ms());
   if (x.action == snapshot_action::release)
     rows_.pins().release(x.snapshot);
   else if (!rows_.pins().take(x.snapshot, db.totals(), now_ms()))
@@ -295,6 +306,8 @@ std::string executor::run_pin(database& db, const pin_request& x) {
               + "; wait for another backup to finish, or "
               + std::to_string(snapshot_pins::idle_limit_ms / 60'000)
               + " minutes if one was killed");
+  else if (is_new)
+    save_feed_position(db.context(), rows_, x.snapshot);
   return encode(page_result{{}, db.context().end_slot, {}});
 }
 
@@ -343,6 +356,8 @@ operation_result executor::run_operation(operation x,
                                          execution_context& context) {
   if (const auto* page = std::get_if<page_request>(&x))
     return run_page(*page, context);
+  if (const auto* feed = std::get_if<feed_request>(&x))
+    return run_feed(*feed, context);
   return run_atomically(context, [&](database& db) {
     if (auto* steps = std::get_if<transaction>(&x))
       return encode(run_transaction(db, std::move(*steps)));
@@ -427,13 +442,15 @@ std::optional<std::string> executor::run(const uuid& sender, const batch& x,
   return results;
 }
 
-bool executor::has_chores(uint64_t date_ms, bool may_expire) const {
+bool executor::has_chores(uint64_t date_ms, bool may_expire,
+                          const feed_settings& feed) const {
   return sweeper_.has_work(date_ms, may_expire) || retries_.has_chores(now_ms())
-         || rows_.pins().find_idle(now_ms());
+         || rows_.pins().find_idle(now_ms())
+         || rows_.feed().has_chores(feed, date_ms, may_expire);
 }
 
 size_t executor::do_chores(const execution_context& context, size_t budget) {
-  if (!has_chores(context.now_ms, context.may_expire)) {
+  if (!has_chores(context.now_ms, context.may_expire, context.feed)) {
     owed_chores_ = 0;
     return 0;
   }
@@ -445,7 +462,9 @@ size_t executor::do_chores(const execution_context& context, size_t budget) {
     return 0;
   if (auto id = rows_.pins().find_idle(now_ms()))
     rows_.pins().release(*id);
-  return sweeper_.sweep(context, budget) + retries_.do_chores(now_ms(), budget);
+  auto swept = sweeper_.sweep(context, budget);
+  return swept + retries_.do_chores(now_ms(), budget)
+         + rows_.feed().trim(context, budget);
 }
 
 std::string executor::seal(uint64_t index) {

@@ -39,7 +39,8 @@ public:
   /// are empty if the context's meter has postponed the first operation.
   std::optional<std::string> run(const uuid& sender, const batch& x,
                                  execution_context context);
-  bool has_chores(uint64_t date_ms, bool may_expire) const;
+  bool has_chores(uint64_t date_ms, bool may_expire,
+                  const feed_settings& feed = {}) const;
   /// Deletes up to about `budget` expired or unreachable rows, and one more for
   /// each row of the open entry, so that deletion keeps up with any writes.
   /// Returns how many it deleted. Call it once for each entry.
@@ -61,6 +62,10 @@ public:
   /// The recorded changes of keys since the last call.
   std::vector<std::string> take_changes() {
     return rows_.kept_changes().take_encoded();
+  }
+  /// The members whose clients wait for feed records that now exist.
+  std::set<uint32_t> take_feed_waiters() {
+    return rows_.feed().take_woken();
   }
   void applied(uint64_t index) {
     rows_.applied(index);
@@ -92,6 +97,7 @@ private:
   operation_result run_commands(command_list& x, execution_context& context);
   operation_result run_pipeline(command_list& x, execution_context& context);
   operation_result run_page(const page_request& x, execution_context context);
+  operation_result run_feed(const feed_request& x, execution_context context);
   std::string run_pin(database& db, const pin_request& x);
   /// Returns the encoded reply.
   std::string run_atomic(database& db, command_list& x) const;

@@ -1,6 +1,7 @@
 #include "covey/core/consensus/leader_rows.hpp"
 
 #include "covey/core/base/spare_batches.hpp"
+#include "covey/core/feed/feed_recorder.hpp"
 
 #include <utility>
 
@@ -21,12 +22,19 @@ leader_rows::leader_rows(row_reader& stored, uint64_t now_ms)
       [this](std::string_view key, std::optional<std::string> value) {
         put(key, std::move(value));
       },
-      notes_, now_ms) {
+      notes_, now_ms),
+    feed_(overlay_,
+          [this](std::string_view key, std::optional<std::string> value) {
+            if (key.front() == row_key::garbage.front())
+              note_garbage(key.substr(1));
+            put(key, std::move(value));
+          }) {
   if (auto bytes = stored.get(row_key::totals)) {
     auto totals = decode_totals(*bytes);
     damaged_ = !totals;
     totals_ = totals.value_or(totals_);
   }
+  damaged_ = damaged_ || feed_.is_damaged();
 }
 
 void leader_rows::mark_open(row x) {
@@ -42,8 +50,7 @@ void leader_rows::put(std::string_view key, std::optional<std::string> value) {
   mark_open(x);
 }
 
-void leader_rows::preserve_for_pins(database& db) {
-  auto limit = open_bytes_ + db.context().limits.bytes_written;
+void leader_rows::preserve_for_pins(database& db, size_t limit) {
   size_t own_bytes = 0;
   for (const auto& [key, change] : db.changes().changes()) {
     own_bytes += change.value ? change.value->size() : 0;
@@ -66,6 +73,8 @@ void leader_rows::finish(database& db) {
   if (db.status() == operation_status::ok)
     keep(db);
   notes_.takes.clear();
+  if (!notes_.commands.empty())
+    notes_.commands.clear();
   if (db.context().records_changes)
     notes_.changes = change_list{};
 }
@@ -74,8 +83,11 @@ void leader_rows::keep(database& db) {
   auto& changes = db.changes().changes();
   if (changes.empty())
     return;
+  auto limit = open_bytes_ + db.context().limits.bytes_written;
+  if (feed_.follow_settings(db.context()))
+    record_changes(db, overlay_, totals_, feed_);
   if (!pins_.empty())
-    preserve_for_pins(db);
+    preserve_for_pins(db, limit);
   for (auto& x : notes_.changes.items())
     kept_changes_.add(std::move(x));
   totals_ = db.totals();
@@ -94,6 +106,7 @@ void leader_rows::keep(database& db) {
 }
 
 std::string leader_rows::seal(uint64_t index) {
+  feed_.flush();
   if (std::exchange(totals_changed_, false))
     put(row_key::totals, encode(totals_));
   std::string effects;

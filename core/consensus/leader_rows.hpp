@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/consensus/snapshot_pins.hpp"
+#include "covey/core/feed/feed_log.hpp"
 
 #include <deque>
 #include <vector>
@@ -48,6 +49,12 @@ public:
   const snapshot_pins& pins() const {
     return pins_;
   }
+  feed_log& feed() {
+    return feed_;
+  }
+  const feed_log& feed() const {
+    return feed_;
+  }
   /// The recorded changes of the operations that were kept.
   change_list& kept_changes() {
     return kept_changes_;
@@ -70,7 +77,8 @@ private:
 
   void finish(database& db);
   void keep(database& db);
-  void preserve_for_pins(database& db);
+  /// The open entry may grow to `limit` bytes.
+  void preserve_for_pins(database& db, size_t limit);
   void mark_open(row x);
   void note_garbage(std::string_view prefix);
 
@@ -80,6 +88,7 @@ private:
   bool damaged_ = false;
   leader_notes notes_;
   snapshot_pins pins_;
+  feed_log feed_;
   change_list kept_changes_;
   std::deque<std::string> new_garbage_;
   std::vector<row> open_;

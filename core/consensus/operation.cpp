@@ -36,6 +36,11 @@ void with_operation_fields(T& x, F f) {
     f(x.key, x.value, x.expires_at_ms, x.is_part, x.origin);
   else if constexpr (std::is_same_v<type, pin_request>)
     f(x.snapshot, x.action);
+  else if constexpr (std::is_same_v<type, feed_request>)
+    f(x.what, x.after, x.snapshot, x.key, x.prefix, x.max_bytes);
+  else if constexpr (std::is_same_v<type, feed_page>)
+    f(x.first_slot, x.end_slot, x.position, x.is_at_end, x.is_partial,
+      x.records);
   else if constexpr (std::is_same_v<type, step_result>)
     f(x.value, x.version, x.expires_at_ms);
   else if constexpr (std::is_same_v<type, transaction_result>)
@@ -295,6 +300,8 @@ std::optional<operation> decode_operation(std::string_view bytes) {
       return decode_fields<restore_request>(body);
     case 4:
       return decode_fields<pin_request>(body);
+    case 5:
+      return decode_fields<feed_request>(body);
     default:
       return std::nullopt;
   }
@@ -318,6 +325,14 @@ std::string encode(const page_result& x) {
 
 std::optional<page_result> decode_page_result(std::string_view bytes) {
   return decode_fields<page_result>(bytes);
+}
+
+std::string encode(const feed_page& x) {
+  return encode_fields(x);
+}
+
+std::optional<feed_page> decode_feed_page(std::string_view bytes) {
+  return decode_fields<feed_page>(bytes);
 }
 
 std::string encode(const operation_events& x) {

@@ -5,6 +5,7 @@
 
 #include "covey/core/base/shared_bytes.hpp"
 #include "covey/core/consensus/transaction.hpp"
+#include "covey/core/feed/feed_record.hpp"
 #include "covey/core/types/database.hpp"
 #include "covey/core/types/reply.hpp"
 
@@ -103,7 +104,7 @@ struct pin_request {
 
 /// DO NOT REORDER: the index of the alternative travels.
 using operation = std::variant<command_list, transaction, page_request,
-                               restore_request, pin_request>;
+                               restore_request, pin_request, feed_request>;
 
 std::string encode_operation(const operation& x);
 void append_operation(const operation& x, std::string& out);
@@ -117,6 +118,8 @@ std::string encode(const transaction_result& x);
 std::optional<transaction_result> decode_transaction_result(std::string_view);
 std::string encode(const page_result& x);
 std::optional<page_result> decode_page_result(std::string_view bytes);
+std::string encode(const feed_page& x);
+std::optional<feed_page> decode_feed_page(std::string_view bytes);
 
 struct operation_result {
   operation_status status = operation_status::ok;

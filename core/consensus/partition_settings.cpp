@@ -6,7 +6,7 @@
 namespace covey::core {
 
 partition_settings settings_of(const keyspace& ks, const epoch_id& epoch) {
-  return {epoch, ks.is_closing(), ks.read_only, ks.default_ttl_s};
+  return {epoch, ks.is_closing(), ks.read_only, ks.default_ttl_s, ks.feed};
 }
 
 std::string effects_of(const partition_settings& x) {
@@ -15,6 +15,8 @@ std::string effects_of(const partition_settings& x) {
   out.u8(x.is_closed ? 1 : 0);
   out.u8(x.is_read_only ? 1 : 0);
   out.varint(x.default_ttl_s);
+  if (x.feed.is_on())
+    write_feed_settings(out, x.feed);
   std::string result;
   append_effect(result, row_key::settings, row);
   return result;
@@ -28,6 +30,8 @@ partition_settings decode_settings(std::string_view row) {
   byte_reader in{row};
   partition_settings result{
     {in.varint(), in.varint()}, in.u8() != 0, in.u8() != 0, in.varint()};
+  if (in.remaining() > 0)
+    result.feed = read_feed_settings(in);
   return in.ok() ? result : partition_settings{};
 }
 

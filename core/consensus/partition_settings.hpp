@@ -17,6 +17,7 @@ struct partition_settings {
   bool is_closed = false;
   bool is_read_only = false;
   uint64_t default_ttl_s = 0;
+  feed_settings feed{};
 };
 
 partition_settings settings_of(const keyspace& ks, const epoch_id& epoch);

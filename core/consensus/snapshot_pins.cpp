@@ -95,13 +95,21 @@ std::optional<uint64_t> snapshot_pins::find_idle(uint64_t now_ms) const {
   return std::nullopt;
 }
 
+void snapshot_pins::save_row(uint64_t id, std::string_view key) {
+  put_(undo_prefix(id).append(key), std::string{rows_.get(key).value_or("")});
+}
+
+std::optional<std::string_view> snapshot_pins::saved_row(uint64_t id,
+                                                         std::string_view key) {
+  return rows_.get(undo_prefix(id).append(key));
+}
+
 void snapshot_pins::preserve(std::string_view key) {
   for (const auto& [id, x] : pins_) {
     if (!is_readable_at(x.totals, key))
       continue;
-    auto undo = undo_prefix(id).append(key);
-    if (!rows_.get(undo))
-      put_(std::move(undo), std::string{rows_.get(key).value_or("")});
+    if (!saved_row(id, key))
+      save_row(id, key);
   }
 }
 

@@ -41,6 +41,9 @@ public:
   /// A pin that has exceeded the idle limit.
   std::optional<uint64_t> find_idle(uint64_t now_ms) const;
 
+  /// Saves the current state of any row, which `saved_row` then returns.
+  void save_row(uint64_t id, std::string_view key);
+  std::optional<std::string_view> saved_row(uint64_t id, std::string_view key);
   /// Must be called before the row `key` changes.
   void preserve(std::string_view key);
 

@@ -60,6 +60,8 @@ void mix(byte_writer& out, const keyspace& x) {
     out.u32(x.cache_mb);
     out.u64(x.placements);
   }
+  if (x.feed.is_on())
+    write_feed_settings(out, x.feed);
   if (!x.is_linearizable())
     return;
   out.u32(x.partitions);
@@ -130,6 +132,9 @@ uint32_t group_of(const keyspace& x) {
 }
 
 uint32_t format_of(const epoch& x) {
+  for (const auto& ks : x.keyspaces)
+    if (ks.feed.is_on())
+      return feed_epoch_format;
   if (std::any_of(x.keyspaces.begin(), x.keyspaces.end(),
                   std::mem_fn(&keyspace::is_cache)))
     return cache_epoch_format;

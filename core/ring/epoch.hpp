@@ -4,6 +4,7 @@
 
 #include "covey/core/access/access_policy.hpp"
 #include "covey/core/base/uuid.hpp"
+#include "covey/core/feed/feed_settings.hpp"
 #include "covey/core/ring/epoch_id.hpp"
 #include "covey/core/ring/level.hpp"
 #include "covey/core/ring/scaling_duty.hpp"
@@ -193,6 +194,8 @@ struct keyspace {
   uint32_t cache_mb = default_cache_mb;
   /// The number of epochs that have changed the owners of its slots.
   uint64_t placements = 0;
+  /// Only a linearizable keyspace can turn it on.
+  feed_settings feed{};
 
   bool is_closing() const {
     return closing_since.number != 0;
@@ -237,7 +240,9 @@ inline constexpr uint32_t closing_epoch_format = 8;
 inline constexpr uint32_t string_pieces_epoch_format = 9;
 /// Epochs with cache keyspaces.
 inline constexpr uint32_t cache_epoch_format = 10;
-inline constexpr uint32_t newest_epoch_format = cache_epoch_format;
+/// Epochs with change feeds.
+inline constexpr uint32_t feed_epoch_format = 11;
+inline constexpr uint32_t newest_epoch_format = feed_epoch_format;
 
 struct epoch;
 /// What a node has to read to go by `x`.

@@ -32,6 +32,8 @@ constexpr uint8_t flag_own_group = 16;
 constexpr uint8_t flag_read_only = 32;
 constexpr uint8_t flag_closing = 64;
 constexpr uint8_t flag_closes_for_good = 128;
+/// In a keyspace's policy: the settings of a change feed follow.
+constexpr uint8_t flag_feed = 128;
 /// In a member's state: a voter id follows.
 constexpr uint8_t flag_voter = 128;
 
@@ -75,7 +77,9 @@ void append(byte_writer& out, const replication_spec& x) {
 void append(byte_writer& out, const keyspace& x) {
   out.bytes(x.name);
   append(out, x.replication);
-  out.u8(static_cast<uint8_t>(x.policy));
+  out.u8(static_cast<uint8_t>(x.policy) | (x.feed.is_on() ? flag_feed : 0));
+  if (x.feed.is_on())
+    write_feed_settings(out, x.feed);
   append(out, x.default_read);
   append(out, x.default_write);
   out.u64(x.default_ttl_s);
@@ -187,7 +191,9 @@ bool read(byte_reader& in, keyspace& x) {
   if (!read(in, x.replication))
     return false;
   auto policy = in.u8();
-  x.policy = static_cast<conflict_policy>(policy);
+  x.policy = static_cast<conflict_policy>(policy & ~flag_feed);
+  if ((policy & flag_feed) != 0)
+    x.feed = read_feed_settings(in);
   x.default_read = read_consistency(in);
   x.default_write = read_consistency(in);
   x.default_ttl_s = in.u64();
@@ -215,7 +221,8 @@ bool read(byte_reader& in, keyspace& x) {
       x.closes_for_good = (flags & flag_closes_for_good) != 0;
     }
   }
-  return in.ok() && x.policy <= conflict_policy::cache;
+  return in.ok() && x.policy <= conflict_policy::cache
+         && x.feed.content <= feed_content::both;
 }
 
 bool read(byte_reader& in, member_change& x) {

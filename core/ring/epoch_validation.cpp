@@ -236,6 +236,7 @@ private:
     check_replication(label, x.replication);
     check_partitions(label, x);
     check_cache(label, x);
+    check_feed(label, x);
     if (x.default_ttl_s > max_default_ttl_s)
       problem(label + ": the default TTL of " + std::to_string(x.default_ttl_s)
               + " s exceeds 100 years; lower it");
@@ -256,6 +257,23 @@ private:
       problem(label
               + ": a cache keeps one copy of each item; omit the replication, "
                 "or name one data centre as in dc1:1");
+  }
+
+  void check_feed(const std::string& label, const keyspace& x) {
+    const auto& feed = x.feed;
+    if (feed.is_on() && !x.is_linearizable())
+      problem(label
+              + ": only a linearizable keyspace has a change feed; set the "
+                "policy to linearizable, or omit the feed");
+    else if (!feed.is_on() && feed != feed_settings{})
+      problem(label
+              + ": the change feed is off and has no retention; set the feed "
+                "to keys, new or both, or omit its retention and size");
+    else if (feed.retention_s == 0 || feed.retention_s > max_feed_retention_s
+             || feed.max_mb == 0 || feed.max_mb > max_feed_mb)
+      problem(label + ": the change feed's retention must be 1 to "
+              + std::to_string(max_feed_retention_s) + " s and 1 to "
+              + std::to_string(max_feed_mb) + " MB");
   }
 
   void check_partitions(const std::string& label, const keyspace& x) {

@@ -1,5 +1,6 @@
 #include "covey/core/types/database.hpp"
 
+#include "covey/core/feed/feed_record.hpp"
 #include "covey/core/types/string_pieces.hpp"
 
 #include <utility>
@@ -91,6 +92,9 @@ void database::change_row(std::string_view key, Write write) {
   written_.bytes -= !is_new && stored ? stored->size() : 0;
   write(stored);
   written_.bytes += (is_new ? key.size() : 0) + (stored ? stored->size() : 0);
+  // The key may get an expiry record and a write record.
+  if (context_.feed.is_on() && is_new && row_key::is_head(key))
+    written_.bytes += 2 * (key.size() + max_feed_record_overhead);
   if (written_.rows > limits.rows_written
       || written_.bytes > limits.bytes_written)
     fail(operation_status::too_large,
@@ -127,6 +131,8 @@ void database::note_change(std::string_view key, key_change::action what,
                            value_kind kind) {
   if (context_.records_changes)
     notes_.changes.add({what, kind, std::string{key}});
+  if (context_.feed.is_on() && kind != value_kind::string)
+    notes_.commands[std::string{key}] = command_;
   auto& wakes = events_.wakes;
   if (notes_.awaited.contains(key)
       && (wakes.empty() || wakes.back().key != key))

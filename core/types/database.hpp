@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/core/feed/feed_settings.hpp"
 #include "covey/core/ring/slot.hpp"
 #include "covey/core/types/absent_watches.hpp"
 #include "covey/core/types/awaited_keys.hpp"
@@ -30,6 +31,8 @@ enum class operation_status : uint8_t {
   postponed = 7,
   /// It would overtake a blocked client, and must be sent again.
   deferred = 8,
+  /// The change feed does not have the requested position.
+  cursor_lost = 9,
 };
 
 /// The text of `storage_failed`.
@@ -74,10 +77,12 @@ struct execution_context {
   bool may_split_strings = false;
   /// Every member understands `operation_status::deferred`.
   bool may_defer = false;
-  /// The boot generation of the node that has sent the operation.
+  /// The member that has sent the operation, and its boot generation.
+  uint32_t sender = 0;
   uint64_t sender_boot = 0;
   /// Changes of keys are added to `leader_notes::changes`.
   bool records_changes = false;
+  feed_settings feed;
   operation_limits limits;
   /// Null: the time is not limited.
   work_meter* meter = nullptr;
@@ -103,9 +108,11 @@ struct leader_notes {
   absent_watches watches;
   awaited_keys awaited;
   waiter_order waiters;
-  /// These two belong to the current operation.
+  /// These three belong to the current operation.
   std::vector<contested_take> takes;
   change_list changes;
+  /// With a change feed: the command that last changed each collection.
+  std::map<std::string, std::string_view, std::less<>> commands;
   /// For the key of a row that is being read.
   std::string key_buffer;
 };
@@ -197,6 +204,14 @@ public:
   row_count& reads() {
     return read_;
   }
+  /// With a change feed, it includes the records, but not their values.
+  const row_count& written() const {
+    return written_;
+  }
+  /// Names the current command in the change feed. `name` is never freed.
+  void set_command(std::string_view name) {
+    command_ = name;
+  }
   leader_notes& notes() {
     return notes_;
   }
@@ -225,6 +240,7 @@ private:
   leader_notes& notes_;
   uint64_t first_counter_;
   uint64_t commands_ = 0;
+  std::string_view command_;
   bool is_expiring_ = false;
   row_count read_;
   row_count written_;

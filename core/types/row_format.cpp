@@ -128,6 +128,11 @@ std::string expiry(uint32_t generation, uint64_t at_ms, std::string_view key) {
   return numbered(data(generation) + 'x', at_ms).append(key);
 }
 
+bool is_head(std::string_view key) {
+  return key.size() > kind_prefix_bytes && key.front() == 'd'
+         && key[kind_prefix_bytes - 1] == 'h';
+}
+
 std::string numbered(std::string_view prefix, uint64_t number) {
   std::string result{prefix};
   byte_writer{result}.u64(number);

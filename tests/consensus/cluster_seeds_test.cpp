@@ -3,6 +3,7 @@
 
 #define CAF_SUITE consensus.cluster_seeds
 
+#include "covey/tests/consensus/feed_history.hpp"
 #include "covey/tests/consensus/lock_history.hpp"
 #include "covey/tests/consensus/partition_cluster.hpp"
 #include "covey/tests/consensus/serial_history.hpp"
@@ -50,6 +51,18 @@ public:
       x.rows_are_cached = cluster_.chance(50);
   }
 
+  /// Adds a follower of the first history's change feed to the run.
+  scenario& with_feed() {
+    core::alter_keyspace change;
+    change.name = "default";
+    change.feed.content = core::feed_content::keys;
+    COVEY_CHECK(cluster_.decide(change));
+    while (!cluster_.is_logged(0, cluster_.newest().id()))
+      cluster_.step();
+    feed_.emplace("{a}", histories_[0].journal_key());
+    return *this;
+  }
+
   /// Returns the first violation, or nothing.
   std::string run() {
     for (int i = 0; i < 4000; ++i) {
@@ -60,6 +73,8 @@ public:
         begin_transaction();
       if (i % 1000 < 750 && cluster_.chance(10))
         use_lock();
+      if (feed_ && i % 1000 < 750 && cluster_.chance(20))
+        read_feed();
       cluster_.step();
     }
     heal();
@@ -76,6 +91,10 @@ public:
         return "a read fails after the faults have ended";
       if (auto violation = history.check(number); !violation.empty())
         return violation;
+      if (feed_ && &history == &histories_.front())
+        if (auto violation = check_feed(history.writes(number));
+            !violation.empty())
+          return violation;
     }
     return lock_.check();
   }
@@ -151,6 +170,25 @@ private:
           if (x.what == core::routed_completion::kind::done)
             lock_.on_read(began, x.result.bytes.str());
         });
+  }
+
+  void read_feed() {
+    if (auto node = any(); cluster_.is_up(node))
+      cluster_.submit(
+        node, histories_[0].journal_key(), feed_->read(), false, {},
+        [this, asked = feed_->read()](const core::routed_completion& x) {
+          if (x.what == core::routed_completion::kind::done)
+            feed_->on_read(asked, x.result);
+        });
+  }
+
+  std::string check_feed(size_t writes) {
+    feed_->take_end();
+    for (int i = 0; i < 2000 && !feed_->take_end(); ++i) {
+      read_feed();
+      cluster_.run(20);
+    }
+    return feed_->check(writes);
   }
 
   void heal() {
@@ -268,6 +306,7 @@ private:
   planted_bug bug_;
   std::vector<serial_history> histories_;
   lock_history lock_;
+  std::optional<test::feed_history> feed_;
   core::request_id late_copy_;
   std::optional<node_index> lost_;
   std::map<node_index, storage::memory_disk> old_disks_;
@@ -302,6 +341,19 @@ CAF_TEST(transactions are strictly serializable) {
     epochs += x.epochs();
   }
   CAF_MESSAGE(successes << " transactions, " << epochs << " epochs");
+  CAF_CHECK_GREATER(successes, 100 * count);
+}
+
+CAF_TEST(a follower of the feed gets every committed write once and in order) {
+  auto first = seed_setting("COVEY_SEED", 1);
+  auto count = seed_setting("COVEY_SEEDS", first == 1 ? 30 : 1);
+  size_t successes = 0;
+  for (auto seed = first; seed < first + count; ++seed) {
+    scenario x{seed, planted_bug::none};
+    if (auto violation = x.with_feed().run(); !violation.empty())
+      CAF_ERROR("seed " << seed << ": " << violation);
+    successes += x.successes();
+  }
   CAF_CHECK_GREATER(successes, 100 * count);
 }
 

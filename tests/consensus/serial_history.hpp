@@ -70,6 +70,11 @@ public:
       }));
   }
 
+  /// The writes that `final_read` has seen.
+  size_t writes(size_t final_read) const {
+    return all_[final_read].replies.value().items.at(1).text.size()
+           / label_bytes;
+  }
   /// `final_read` has succeeded. Returns the first violation, or nothing.
   std::string check(size_t final_read) const {
     const auto& journal = all_[final_read].replies->items.at(1).text;

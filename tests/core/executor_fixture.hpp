@@ -92,7 +92,8 @@ struct executor_fixture {
     return decode_transaction_result(run(std::move(x)).bytes).value();
   }
   void finish_chores() {
-    while (leader->has_chores(context.now_ms, context.may_expire)) {
+    while (
+      leader->has_chores(context.now_ms, context.may_expire, context.feed)) {
       leader->do_chores(context, 50);
       commit();
     }
@@ -108,6 +109,20 @@ struct executor_fixture {
           append_encoded(run(db, call), out);
         };
     return result;
+  }
+
+  /// Adds the commands for several keys, which only the Redis port registers.
+  void add_key_commands() {
+    static const auto all = [] {
+      auto result = redis_data_procedures();
+      result.add(row_procedure("copy", on_rows::copy));
+      result.add(row_procedure("dbsize", on_rows::dbsize));
+      result.add(row_procedure("flushdb", on_rows::flushdb));
+      result.add(row_procedure("mset", on_rows::mset));
+      result.add(row_procedure("rename", on_rows::rename));
+      return result;
+    }();
+    options.procedures = &all;
   }
 
   memory_rows stored;

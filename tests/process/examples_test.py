@@ -79,6 +79,17 @@ class ExamplesTest(ProcessTest):
         self.done(cluster.covey("put", "views", "text"))
         self.refused(view("home"), 1, "bad_message: the key holds a value that is not a map")
 
+    def test_a_follower_of_transfers_sees_a_constant_total(self):
+        bank = {"policy": "linearizable", "partitions": 4, "hash-tags": True, "feed": "new"}
+        cluster = self.start_cluster(3, LINEARIZABLE | {"bank": bank})
+        wait_until(lambda: cluster.covey("--keyspace", "bank", "count").code == 0, SECONDS, "leaders")
+
+        def run(keyspace):
+            return run_program([EXAMPLES / "following_transfers", keyspace, cluster["n1"].address])
+
+        self.assertIn(b"The total is 1000 after", self.done(run("bank")))
+        self.refused(run("default"), 1, "has no change feed")
+
     def test_a_cart_without_a_cluster_says_so(self):
         self.assertEqual(run_program([EXAMPLES / "shopping_cart"]).code, 2)
         self.assertEqual(run_program([EXAMPLES / "shopping_cart", "nowhere"]).code, 2)

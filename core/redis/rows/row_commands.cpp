@@ -121,6 +121,7 @@ reply run(const command_spec& spec, database& db, const command_line& line) {
   if (!spec.accepts_count(line.size()))
     return wrong_arity(spec.name);
   db.reads() = {};
+  db.set_command(spec.name);
   auto& changes = db.notes().changes.items();
   auto first = changes.size();
   auto result = run_valid(spec, db, line);

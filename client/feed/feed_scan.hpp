@@ -1,0 +1,38 @@
+// The scan of one partition that precedes following its change feed.
+
+#pragma once
+
+#include "covey/client/feed/feed_shard.hpp"
+
+namespace covey::client {
+
+/// Reads the keys from a snapshot, whose feed position tells where to continue.
+class feed_scan {
+public:
+  /// `kv` and `options` outlive the scan.
+  feed_scan(client& kv, const feed_options& options, const feed_shard& shard);
+  /// Releases the snapshot.
+  ~feed_scan();
+  feed_scan(const feed_scan&) = delete;
+  feed_scan& operator=(const feed_scan&) = delete;
+
+  /// Reads the next page, which is `partial` unless it is the last one. After
+  /// an error, another call repeats the request.
+  feed_batch next();
+  /// Of the snapshot, once `next` has succeeded.
+  key_version position() const {
+    return position_;
+  }
+
+private:
+  bool pin(feed_batch& out);
+
+  client& kv_;
+  const feed_options& options_;
+  feed_shard shard_;
+  uint64_t snapshot_;
+  key_version position_;
+  scan_cursor cursor_;
+};
+
+} // namespace covey::client

@@ -1,0 +1,70 @@
+// A follower of the change feed, and the check that it misses nothing.
+
+#pragma once
+
+#include "covey/core/consensus/operation.hpp"
+
+#include <set>
+
+namespace covey::test {
+
+/// Follows the keys of one `serial_history`, whose journal key every write
+/// changes once. The feed must be on before the first write.
+class feed_history {
+public:
+  feed_history(std::string prefix, std::string journal_key)
+    : prefix_(std::move(prefix)), journal_key_(std::move(journal_key)) {}
+
+  core::feed_request read() const {
+    return {core::feed_request::kind::read, cursor_, 0, {}, prefix_, 1000};
+  }
+  void on_read(const core::feed_request& asked, const core::shared_result& x) {
+    if (x.status == core::operation_status::cursor_lost)
+      violation_ = "the feed has lost a position that it has returned";
+    auto page = core::decode_feed_page(x.bytes.view());
+    // Another request may have been answered first.
+    if (x.status != core::operation_status::ok || asked.after != cursor_)
+      return;
+    page.value().for_each([this](const auto& at, const auto& record) {
+      take(at, record);
+    });
+    cursor_ = page->position;
+    is_at_end_ = page->is_at_end;
+  }
+  /// Returns whether a page since the last call has reached the end.
+  bool take_end() {
+    return std::exchange(is_at_end_, false);
+  }
+  /// Returns the first violation, or nothing.
+  std::string check(size_t writes) const {
+    if (violation_.empty() && writes != journal_records_)
+      return "the feed has " + std::to_string(journal_records_) + " of "
+             + std::to_string(writes) + " writes";
+    return violation_;
+  }
+
+private:
+  void take(const core::feed_position& at, const core::feed_record& x) {
+    std::string key{x.key};
+    if (!(cursor_ < at) || x.version < version_)
+      violation_ = "the feed is out of order at a record of " + key;
+    if ((existing_.erase(key) == 0) != x.is_new)
+      violation_ = "the feed has a gap before a record of " + key;
+    if (x.what == core::feed_record::kind::write)
+      existing_.insert(key);
+    journal_records_ += key == journal_key_ ? 1 : 0;
+    cursor_ = at;
+    version_ = x.version;
+  }
+
+  std::string prefix_;
+  std::string journal_key_;
+  core::feed_position cursor_;
+  core::write_version version_;
+  std::set<std::string> existing_;
+  size_t journal_records_ = 0;
+  bool is_at_end_ = false;
+  std::string violation_;
+};
+
+} // namespace covey::test
