@@ -82,7 +82,8 @@ class ExamplesTest(ProcessTest):
     def test_a_follower_of_transfers_sees_a_constant_total(self):
         bank = {"policy": "linearizable", "partitions": 4, "hash-tags": True, "feed": "new"}
         cluster = self.start_cluster(3, LINEARIZABLE | {"bank": bank})
-        wait_until(lambda: cluster.covey("--keyspace", "bank", "count").code == 0, SECONDS, "leaders")
+        wait_until(lambda: cluster.covey("--keyspace", "bank", "count").code == 0, SECONDS,
+                   "leaders")
 
         def run(keyspace):
             return run_program([EXAMPLES / "following_transfers", keyspace, cluster["n1"].address])

@@ -135,7 +135,8 @@ class SingleNodeTest(FeedCase):
         self.done(covey("--keyspace", "default", "restore", backups, "--as", "copy"))
         listed = json.loads(self.done(covey("keyspace", "list", "--json")))["keyspaces"]
         copy = next(x for x in listed if x["name"] == "copy")
-        self.assertEqual([copy[x] for x in ("feed", "feed_mb", "feed_retention_s")], ["keys", 5, 7200])
+        self.assertEqual([copy[x] for x in ("feed", "feed_mb", "feed_retention_s")],
+                         ["keys", 5, 7200])
         self.assertEqual(brief(self.changes("--keyspace", "copy")), [("write", "a", None, None)])
         self.resume()
         wrong = covey("--keyspace", "copy", "changes", "--cursor-file", self.cursor)
