@@ -43,8 +43,8 @@ def wait_until_healthy(cluster: Any, count: int) -> None:
 
 
 @contextlib.contextmanager
-def linearizable_cluster() -> Iterator[Any]:
-    cluster = Cluster(3, {"default": {"policy": "linearizable"}})
+def linearizable_cluster(settings: dict[str, Any] | None = None) -> Iterator[Any]:
+    cluster = Cluster(3, {"default": {"policy": "linearizable"} | (settings or {})})
     try:
         for node in cluster:
             node.knobs = node.knobs | {"redis.port": PORT_POOL.take()}

@@ -128,10 +128,21 @@ void client::read_feed(wire::ScanRequest request,
 
 result client::pin_snapshot(uint64_t snapshot, uint16_t slot,
                             const request_options& options) {
+  uint32_t end_slot = 0;
+  return pin_snapshot(snapshot, slot, options, end_slot);
+}
+
+result client::pin_snapshot(uint64_t snapshot, uint16_t slot,
+                            const request_options& options,
+                            uint32_t& end_slot) {
   waiter<result> w;
   impl_->submit(
     snapshot_request(core::snapshot_action::pin, snapshot, slot, options),
-    options, report_status_to(w));
+    options, [&end_slot, report = report_status_to(w)](outcome& o) {
+      if (const auto* reply = std::get_if<wire::ScanReply>(&o.reply))
+        end_slot = reply->next_slot();
+      report(o);
+    });
   return w.wait();
 }
 

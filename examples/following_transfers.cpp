@@ -1,7 +1,7 @@
-// Transfers between accounts, and a follower of the change feed that checks the
-// total.
+// Transfers between accounts while the keyspace splits, and a follower of the
+// change feed that checks the total.
 //
-//   covey keyspace add bank --policy linearizable --feed new
+//   covey keyspace add bank --policy linearizable --feed new --splits manual
 //   following_transfers bank HOST:PORT...
 //
 // The follower starts while the transfers are running. It scans the accounts,
@@ -10,6 +10,7 @@
 
 #include <atomic>
 #include <covey/feed.hpp>
+#include <future>
 #include <iostream>
 #include <map>
 #include <thread>
@@ -24,6 +25,7 @@ using covey::client::transaction;
 constexpr const char* account_prefix = "{bank}account:";
 constexpr int accounts = 10;
 constexpr int64_t opening_balance = 100;
+// After the split.
 constexpr size_t transfers_to_check = 500;
 
 std::string account(int number) {
@@ -55,6 +57,29 @@ void transfer(client& kv, const request_options& bank,
                        bank));
 }
 
+// Splits the partition with the most slots, and waits until that has ended.
+bool split(client& kv, const request_options& bank) {
+  covey::wire::KeyspaceRequest request;
+  request.set_name(bank.keyspace);
+  request.set_alter(true);
+  request.mutable_split();
+  auto begun = kv.change_keyspace(request, bank);
+  if (begun.code() != 0) {
+    std::cerr << "following_transfers: " << begun.text() << '\n';
+    return false;
+  }
+  std::cout << begun.plan() << '\n';
+  for (;; std::this_thread::sleep_for(std::chrono::milliseconds{50})) {
+    auto status = kv.describe(bank);
+    if (status.code() != 0)
+      return false;
+    for (const auto& x : status.keyspaces())
+      if (x.name() == bank.keyspace && !x.has_split()
+          && status.epoch_number() >= begun.epoch_number())
+        return true;
+  }
+}
+
 bool check_totals(client& kv, const request_options& bank) {
   covey::client::feed_options options;
   options.request = bank;
@@ -63,6 +88,8 @@ bool check_totals(client& kv, const request_options& bank) {
   covey::client::feed_reader reader{kv, options};
   std::map<std::string, int64_t> balances;
   size_t writes = 0;
+  std::future<bool> splitting;
+  size_t writes_to_check = SIZE_MAX;
   for (covey::client::feed_batch batch; reader.next(batch);) {
     if (!report(batch) || batch.records.empty())
       continue;
@@ -76,12 +103,23 @@ bool check_totals(client& kv, const request_options& bank) {
     int64_t total = 0;
     for (const auto& [key, balance] : balances)
       total += balance;
-    if (total != accounts * opening_balance
-        || writes >= 2 * transfers_to_check) {
+    if (total != accounts * opening_balance || writes >= writes_to_check) {
       std::cout << "The total is " << total << " after " << writes / 2
-                << " transfers\n";
+                << " transfers, in slots " << batch.first_slot << " to "
+                << batch.end_slot - 1 << '\n';
       return total == accounts * opening_balance;
     }
+    if (writes_to_check != SIZE_MAX)
+      continue;
+    if (!splitting.valid())
+      splitting
+        = std::async(std::launch::async, split, std::ref(kv), std::cref(bank));
+    if (splitting.wait_for(std::chrono::seconds{0})
+        != std::future_status::ready)
+      continue;
+    if (!splitting.get())
+      return false;
+    writes_to_check = writes + 2 * transfers_to_check;
   }
   return false;
 }

@@ -47,7 +47,8 @@ struct client_scan : client_read {
   bool in_parts = false;
   uint64_t element_cursor = 0;
   /// Set: reads the change feed instead, and only that of the operation's key
-  /// if it has one. The page is in client_answer::reply.
+  /// if it has one. The key selects the partition only to locate. The page is
+  /// in client_answer::reply.
   std::optional<core::feed_request::kind> feed{};
   core::feed_position feed_after{};
 };
@@ -119,6 +120,11 @@ struct client_transact : client_write {
 struct partition_operation {
   core::shared_bytes operation;
   uint16_t slot = 0;
+  /// It concerns all keys of the partition, whose slots end at the answer's
+  /// `next_slot`.
+  bool is_whole = false;
+  /// Set: it is for this partition, which need not serve any slot.
+  std::optional<uint32_t> partition{};
 };
 
 struct client_query : client_read, partition_operation {};

@@ -127,6 +127,9 @@ bool feed_page_to_wire(std::string_view encoded, wire::FeedPage& out) {
   write_version(page->position, *out.mutable_position());
   out.set_at_end(page->is_at_end);
   out.set_partial(page->is_partial);
+  out.set_split_slot(page->split_slot);
+  out.set_key_slot(page->key_slot);
+  out.set_root_slot(page->root_slot);
   return page->for_each([&out](const auto& at, const auto& record) {
     feed_record_to_wire(at, record, *out.add_records());
   });

@@ -99,6 +99,8 @@ std::optional<core::epoch_change> cancel_of(const wire::KeyspaceRequest& in,
   const auto* ks = now.find_keyspace(std::string_view{in.name()});
   if (ks != nullptr && ks->is_closing())
     return core::cancel_closing{ks->name};
+  if (ks != nullptr && ks->layout.pending)
+    return core::end_split{ks->name, ks->layout.pending->target.era};
   if (ks != nullptr)
     return core::cancel_change{core::id_of_group(core::group_of(*ks))};
   error = "unknown keyspace; run 'covey keyspace list' to list the keyspaces";
@@ -113,6 +115,18 @@ std::optional<core::epoch_change> change_of(const wire::KeyspaceRequest& in,
     error = "invalid name; use 1 to 64 characters from A-Z a-z 0-9 . _ -";
     return std::nullopt;
   }
+  if (const auto& x = in.split(); in.has_split())
+    return core::begin_split{
+      asked.name,
+      x.has_partition() ? std::optional{x.partition()} : std::nullopt,
+      x.has_slot() ? std::optional{x.slot()} : std::nullopt};
+  asked.splits.what = core::parse_split_mode(in.splits());
+  if (!asked.splits.what && !in.splits().empty())
+    error = "splits must be off, manual or auto";
+  if (in.split_mb() != 0)
+    asked.splits.max_mb = in.split_mb();
+  if (in.split_ops() != 0)
+    asked.splits.max_ops = in.split_ops();
   if (!in.replication().empty()) {
     asked.replication = core::parse_replication(in.replication());
     if (!asked.replication)
@@ -173,7 +187,8 @@ std::optional<core::epoch_change> change_of(const wire::KeyspaceRequest& in,
   k.cache_mb = asked.cache_mb.value_or(k.cache_mb);
   k.feed = asked.feed.applied_to(k.feed);
   k.partitions = asked.partitions.value_or(k.partitions);
-  k.hash_tags = asked.hash_tags.value_or(k.partitions > 1);
+  asked.splits.apply_to(k.layout);
+  k.hash_tags = asked.hash_tags.value_or(k.has_slot_rules());
   return added;
 }
 

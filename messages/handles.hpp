@@ -132,7 +132,9 @@ using partition_link_actor = caf::typed_actor<caf::reacts_to<partition_frame>>;
 /// Serves linearizable keyspaces: routes requests, and runs Raft replicas.
 using partition_host_actor = caf::typed_actor<
   caf::reacts_to<client_ops>, caf::reacts_to<partition_frame>,
-  caf::reacts_to<flushed_atom, uint64_t>, caf::reacts_to<worker_actors>,
+  // From the hosts that the first one has asked on behalf of a split.
+  caf::reacts_to<client_answers>, caf::reacts_to<flushed_atom, uint64_t>,
+  caf::reacts_to<worker_actors>,
   // Comes again with another handle when a lane opens within the session.
   caf::reacts_to<peer_up_atom, uint16_t, partition_link_actor>,
   caf::reacts_to<peer_down_atom, uint16_t>, caf::reacts_to<view_atom, view_ptr>,

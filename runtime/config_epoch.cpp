@@ -260,7 +260,7 @@ private:
     auto replicas = std::min(config_.epoch.members.size(), size_t{3});
     for (auto& [name, k] : keyspaces) {
       k.name = name;
-      k.hash_tags = k.hash_tags || k.partitions > 1;
+      k.hash_tags = k.hash_tags || k.has_slot_rules();
       if (k.replication.replicas() == 0)
         k.replication.total
           = k.is_cache() ? 1 : static_cast<uint32_t>(replicas);

@@ -56,6 +56,55 @@ knob& add(std::vector<knob>& out, std::string key, knob_type type,
   return out.back();
 }
 
+void add_split_knobs(std::vector<knob>& out) {
+  using core::keyspace;
+  auto& splits = add(
+    out, "splits", knob_type::choice,
+    "With `manual`, `covey keyspace split` can split the partitions of a "
+    "linearizable keyspace while it serves. With `auto`, large or busy "
+    "partitions also split by themselves. The keyspace then uses hash tags, "
+    "and the keys of a transaction must be in one slot.",
+    [](keyspace& k, const knob_value& x) -> problem {
+      k.layout.may_split = std::get<std::string>(x) != "off";
+      k.layout.limits.is_automatic = std::get<std::string>(x) == "auto";
+      return {};
+    },
+    [](const keyspace& k) -> std::string {
+      return core::split_mode_of(k.layout);
+    });
+  splits.choices = {"off", "manual", "auto"};
+  auto& size = add(
+    out, "split-mb", knob_type::number,
+    "With automatic splits, the size of its keys and values at which a "
+    "partition splits. "
+    "Lower values spread the data more evenly but need more Raft groups.",
+    [](keyspace& k, const knob_value& x) -> problem {
+      k.layout.limits.max_mb = static_cast<uint32_t>(std::get<int64_t>(x));
+      return {};
+    },
+    [](const keyspace& k) {
+      return static_cast<int64_t>(k.layout.limits.max_mb);
+    });
+  size.unit = "megabytes";
+  size.min = 1;
+  size.max = core::max_split_mb;
+  auto& load = add(
+    out, "split-ops", knob_type::number,
+    "With automatic splits, a partition splits once it has run this many "
+    "commands per second for ten seconds. "
+    "Lower values spread the load sooner but make batches smaller.",
+    [](keyspace& k, const knob_value& x) -> problem {
+      k.layout.limits.max_ops = static_cast<uint32_t>(std::get<int64_t>(x));
+      return {};
+    },
+    [](const keyspace& k) {
+      return static_cast<int64_t>(k.layout.limits.max_ops);
+    });
+  load.unit = "commands per second";
+  load.min = 1;
+  load.max = core::max_split_ops;
+}
+
 void add_feed_knobs(std::vector<knob>& out) {
   using core::keyspace;
   auto& content = add(
@@ -155,6 +204,7 @@ void add_keyspace_knobs(std::vector<knob>& out) {
     });
   partitions.min = 1;
   partitions.max = core::max_partitions;
+  add_split_knobs(out);
   add_feed_knobs(out);
   auto& cache_size = add(
     out, "cache-mb", knob_type::number,

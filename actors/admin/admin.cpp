@@ -360,6 +360,8 @@ void admin_state::propose_keyspace_change(
     const auto* ks = outcome.made && !in.dry_run()
                        ? outcome.made->find_keyspace(in.name())
                        : nullptr;
+    if (ks != nullptr && in.has_split() && ks->layout.pending)
+      reply.set_split_slot(ks->layout.pending->target.first_slot);
     // An owner that misses this epoch serves its items until its lease ends.
     if (ks != nullptr && ks->is_cache() && effect == keyspace_effect::empties) {
       deferred_.add(

@@ -73,14 +73,14 @@ wire::KeyspaceRequest with_default_replication(wire::KeyspaceRequest in,
 std::string why_not_closable(const core::placed_keyspace& ks,
                              const cluster_snapshot& cluster) {
   core::partition_placement placement{cluster.view};
-  for (uint32_t i = 0; i < ks.partitions; ++i) {
-    auto voters = placement.members(ks, i).voters;
+  for (const auto& partition : core::partition_ranges(ks)) {
+    auto voters = placement.members(ks, partition.id).voters;
     auto down = std::count_if(voters.begin(), voters.end(), [&](auto m) {
       return cluster.liveness.state_of(m) == core::health::down;
     });
     if (2 * static_cast<size_t>(down) >= voters.size())
-      return "partition " + std::to_string(i) + " of keyspace " + ks.name
-             + " has no majority of its replicas up";
+      return "partition " + std::to_string(partition.id) + " of keyspace "
+             + ks.name + " has no majority of its replicas up";
   }
   return {};
 }
@@ -150,7 +150,7 @@ keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& request,
   } else if (auto* altered = std::get_if<core::alter_keyspace>(&*change)) {
     if (existing != nullptr && existing->is_linearizable()
         && (altered->read_only || altered->default_ttl_s
-            || !altered->feed.empty())) {
+            || !altered->feed.empty() || altered->splits.what)) {
       effect = keyspace_effect::changes_admission;
       awaits_partitions = logs_settings;
     }
@@ -160,7 +160,8 @@ keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& request,
   }
   const auto* added = std::get_if<core::add_keyspace>(&*change);
   auto format
-    = !in.feed().content().empty() && in.feed().content() != "off"
+    = !in.splits().empty() && in.splits() != "off" ? core::split_epoch_format
+      : !in.feed().content().empty() && in.feed().content() != "off"
         ? core::feed_epoch_format
       : added != nullptr && added->what.is_cache() ? core::cache_epoch_format
       : added != nullptr && added->what.is_mergeable()

@@ -17,7 +17,8 @@ epoch_outcome still_waiting(const core::keyspace& ks, uint32_t missing) {
     = missing == 0
         ? "the last step is not decided yet (see 'covey status'). The change "
           "finishes automatically once a majority of the members is connected"
-        : std::to_string(missing) + " of its " + std::to_string(ks.partitions)
+        : std::to_string(missing) + " of its "
+            + std::to_string(ks.partitions + ks.layout.added.size())
             + " partitions have not confirmed that yet (see 'covey status'). "
               "The change finishes automatically once each has a majority";
   return epoch_failure(

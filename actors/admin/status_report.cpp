@@ -1,6 +1,7 @@
 #include "covey/actors/admin/status_report.hpp"
 
 #include "covey/actors/admin/statistics.hpp"
+#include "covey/core/ring/partition_ranges.hpp"
 #include "covey/messages/member_changes.hpp"
 
 #include <algorithm>
@@ -78,6 +79,27 @@ void report_members(const cluster_snapshot& cluster, wire::StatusReply& out) {
     }
 }
 
+void report_splits(const core::keyspace& ks, wire::KeyspaceStatus& out) {
+  out.set_splits(core::split_mode_of(ks.layout));
+  if (const auto& limits = ks.layout.limits; limits.is_automatic) {
+    out.set_split_mb(limits.max_mb);
+    out.set_split_ops(limits.max_ops);
+  }
+  for (const auto& [id, slots] : core::partition_ranges(ks)) {
+    auto& range = *out.add_ranges();
+    range.set_partition(id);
+    range.set_first_slot(slots.first);
+    range.set_end_slot(slots.end);
+  }
+  if (const auto& pending = ks.layout.pending) {
+    auto& split = *out.mutable_split();
+    split.set_source(pending->source);
+    split.set_target(pending->target.id);
+    split.set_slot(pending->target.first_slot);
+    split.set_restarts(pending->restarts);
+  }
+}
+
 void report_keyspaces(const core::epoch& epoch, wire::StatusReply& out) {
   for (const auto& ks : epoch.keyspaces) {
     if (ks.removed)
@@ -91,6 +113,8 @@ void report_keyspaces(const core::epoch& epoch, wire::StatusReply& out) {
       row->set_closing(ks.closes_for_good ? "removed" : "emptied");
     row->set_partitions(ks.is_linearizable() ? ks.partitions : 0);
     row->set_cache_mb(ks.is_cache() ? ks.cache_mb : 0);
+    if (ks.layout.may_split)
+      report_splits(ks, *row);
     if (ks.feed.is_on()) {
       auto& feed = *row->mutable_feed();
       feed.set_content(core::to_string(ks.feed.content));
@@ -123,6 +147,7 @@ void report_partitions(const cluster_snapshot& cluster,
     row.set_applied(x.applied);
     row.set_leader(x.leader ? name_of(*x.leader) : std::string{});
     row.set_has_copy(x.has_copy);
+    row.set_split_bytes(x.split_bytes);
     row.set_reconfiguring(x.is_reconfiguring);
     row.set_voter_count(x.voter_count);
     for (auto voter : x.voters)

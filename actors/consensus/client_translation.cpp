@@ -274,11 +274,11 @@ translate(client_op& op, const core::keyspace& ks, uint64_t date_ms,
   }
   const auto* scan = op.find<client_scan>();
   if (const auto* transact = op.find<client_transact>()) {
-    if (ks.partitions > 1 && crosses_slots(transact->body, slot_of(op, ks)))
-      return translation_error(errc::bad_message,
-                               "the keys of a transaction must be in one slot, "
-                               "because the keyspace has several partitions; "
-                               "give them the same {hash tag}");
+    if (ks.has_slot_rules() && crosses_slots(transact->body, slot_of(op, ks)))
+      return translation_error(
+        errc::bad_message, "the keys of a transaction must be in one slot, "
+                           "because the keyspace has several partitions, or "
+                           "allows splits; give them the same {hash tag}");
     result.request.writes = transact->body.writes();
   }
   auto operation = operation_of(op, date_ms, procedures, result.form);
@@ -303,6 +303,10 @@ translate(client_op& op, const core::keyspace& ks, uint64_t date_ms,
 client_answer to_answer(core::routed_completion x, result_form form) {
   if (x.what != core::routed_completion::kind::done)
     return routing_error(x);
+  if (x.result.status == core::operation_status::wrong_range)
+    return translation_error(errc::behind,
+                             "the partition has split, which this node has not "
+                             "learned yet; retry, or use another node");
   if (x.result.status != core::operation_status::ok)
     return translation_error(code_of_status(x.result.status),
                              x.result.bytes.str());

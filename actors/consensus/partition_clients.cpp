@@ -22,6 +22,21 @@ uint64_t bytes_of_answer(const client_answer& x) {
   return result;
 }
 
+/// 0 for other operations.
+uint32_t end_of_whole_operation(const client_op& op, const core::keyspace& ks) {
+  const auto* x = op.find<partition_operation>();
+  return x != nullptr && x->is_whole ? core::range_around(ks, x->slot).end : 0;
+}
+
+/// Lets the leader check that `op` was routed by the current ranges.
+void name_slots(const client_op& op, const core::keyspace& ks,
+                core::batch_item& item) {
+  auto slot = slot_of(op, ks);
+  item.end_slot = static_cast<uint16_t>(end_of_whole_operation(op, ks));
+  item.slot = static_cast<uint16_t>(
+    item.end_slot != 0 ? core::range_around(ks, slot).first : slot);
+}
+
 } // namespace
 
 void partition_clients::respond(const open_request& to, client_answer&& x) {
@@ -34,27 +49,39 @@ void partition_clients::respond(const open_request& to, client_answer&& x) {
   responses.add(to.from, std::move(x));
 }
 
-void partition_clients::add(const client_asker_actor& from, client_op&& op,
-                            const core::cluster_view& view, uint64_t now_ms) {
+void partition_clients::refuse(const open_request& to, errc code,
+                               const char* text, bool maybe_written) {
+  client_answer x;
+  x.code = code;
+  x.text = text;
+  x.maybe_written = maybe_written;
+  respond(to, std::move(x));
+}
+
+void partition_clients::route(const client_asker_actor& from, client_op&& op,
+                              const core::cluster_view& view, uint64_t now_ms,
+                              bool was_refused) {
   open_request request{from, op.id, op.verb()};
-  auto refuse = [&](errc code, const char* text, bool maybe_written = false) {
-    client_answer x;
-    x.code = code;
-    x.text = text;
-    x.maybe_written = maybe_written;
-    respond(request, std::move(x));
-  };
   const auto* ks = view.find_keyspace(op.keyspace);
   const auto* write = op.find<client_write>();
   auto now_us = node_->wall_us();
   if (ks == nullptr || ks->removed || !ks->is_linearizable())
-    return refuse(errc::behind, "the keyspace has been removed");
+    return refuse(request, errc::behind, "the keyspace has been removed");
+  // Only the caller knows whether a blocked client is still there.
+  if (const auto* encoded = op.find<partition_operation>();
+      was_refused && encoded != nullptr
+      && has_mode(encoded->operation.view(), core::command_mode::blocking))
+    return refuse(request, errc::leased, "");
+  if (was_refused && op.deadline_us <= now_us + founding_margin_us)
+    return refuse(request, errc::unavailable,
+                  "the partition is being split, and the last step needs a "
+                  "majority of the members; see 'covey status'");
   if (write != nullptr && write->repeated
       && write->asked_us != 0
       // Emptying the keyspace has deleted the request IDs, too.
       && (write->asked_us + max_retry_age_us_ < now_us
           || write->asked_us < ks->emptied_us))
-    return refuse(errc::timed_out,
+    return refuse(request, errc::timed_out,
                   "the first attempt is too old to retry safely, and may have "
                   "been applied; read the key",
                   true);
@@ -62,12 +89,12 @@ void partition_clients::add(const client_asker_actor& from, client_op&& op,
       && op.deadline_us > now_us + founding_margin_us)
     return waiting_.push_back({from, std::move(op)});
   if (ks->is_closing())
-    return refuse(errc::unavailable,
+    return refuse(request, errc::unavailable,
                   "the keyspace is being emptied or removed, which needs a "
                   "majority of each partition's replicas; start them, or run "
                   "'covey keyspace cancel'");
   if (ks->instance == 0)
-    return refuse(errc::unavailable,
+    return refuse(request, errc::unavailable,
                   "the keyspace has not been created yet, which needs a "
                   "majority of the members; start them");
   auto partition = partition_of(op, *ks);
@@ -78,19 +105,34 @@ void partition_clients::add(const client_asker_actor& from, client_op&& op,
       return waiting_.push_back({from, std::move(op)});
     return misdirected[worker].add(from, std::move(op));
   }
+  submit(std::move(request), std::move(op), *ks, partition, now_ms,
+         was_refused);
+}
+
+void partition_clients::submit(open_request request, client_op&& op,
+                               const core::keyspace& ks,
+                               const core::partition_id& partition,
+                               uint64_t now_ms, bool is_counted) {
+  if (ks.layout.may_split)
+    request.routed = std::make_unique<routed_op>(routed_op{op, partition});
   // A restore drops what has expired; other writes start a time to live.
   auto date_us
     = op.is<client_restore>() ? node_->expired_us() : ttl_start_us(*node_);
-  auto translated = translate(op, *ks, date_us / 1000, *node_->procedures);
+  auto translated = translate(op, ks, date_us / 1000, *node_->procedures);
   if (auto* error = std::get_if<client_answer>(&translated))
     return respond(request, std::move(*error));
   auto& x = std::get<translated_op>(translated);
   // The Redis port counts the commands of its operations.
-  if (request.verb != client_verb::scan && !op.is<partition_operation>())
+  if (!is_counted && request.verb != client_verb::scan
+      && !op.is<partition_operation>())
     ++(x.request.writes ? node_->worker.counters.puts
                         : node_->worker.counters.gets);
   request.form = x.form;
-  request.needed = ks->replication.replicas() / 2 + 1;
+  request.needed = ks.replication.replicas() / 2 + 1;
+  request.end_slot = end_of_whole_operation(op, ks);
+  if (request.routed)
+    name_slots(request.routed->op, ks, x.request.item);
+  auto now_us = node_->wall_us();
   x.request.ticket = ++last_ticket_;
   x.request.deadline_ms
     = now_ms + (op.deadline_us - std::min(op.deadline_us, now_us)) / 1000;
@@ -108,7 +150,7 @@ void partition_clients::add(const client_asker_actor& from, client_op&& op,
 void partition_clients::retry_waiting(const core::cluster_view& view,
                                       uint64_t now_ms) {
   for (auto& x : std::exchange(waiting_, {}))
-    add(x.from, std::move(x.op), view, now_ms);
+    route(x.from, std::move(x.op), view, now_ms, x.was_refused);
 }
 
 void partition_clients::finish(uint64_t ticket, client_answer&& x) {
@@ -123,10 +165,26 @@ void partition_clients::finish_wait(uint64_t ticket,
   finish(ticket, std::move(x));
 }
 
-void partition_clients::complete(core::routed_completion x) {
+void partition_clients::complete(core::routed_completion x,
+                                 const core::cluster_view& view,
+                                 uint64_t now_ms) {
   auto ticket = x.ticket;
-  const auto& request = open_.at(ticket);
+  auto& request = open_.at(ticket);
+  if (request.routed
+      && x.result.status == core::operation_status::wrong_range) {
+    auto refused = std::move(request);
+    open_.erase(ticket);
+    if (refused.awaited)
+      feed_waits_.begin(*refused.awaited, ticket, nullptr);
+    auto& [op, partition] = *refused.routed;
+    const auto* ks = view.find_keyspace(op.keyspace);
+    if (ks != nullptr && partition_of(op, *ks).index != partition.index)
+      return route(refused.from, std::move(op), view, now_ms, true);
+    return waiting_.push_back({refused.from, std::move(op), true});
+  }
   auto answer = to_answer(std::move(x), request.form);
+  if (request.end_slot != 0)
+    answer.next_slot = request.end_slot;
   if (request.awaited) {
     auto page = core::decode_feed_page(answer.reply.view());
     if (feed_waits_.begin(*request.awaited, ticket, page ? &*page : nullptr))

@@ -29,11 +29,14 @@ public:
 
   /// `now_ms` is on the router's clock.
   void add(const client_asker_actor& from, client_op&& op,
-           const core::cluster_view& view, uint64_t now_ms);
+           const core::cluster_view& view, uint64_t now_ms) {
+    route(from, std::move(op), view, now_ms, false);
+  }
   /// Submits or fails the requests that wait for their keyspace to be founded,
-  /// or for a newer view.
+  /// for a newer view, or for a split to end.
   void retry_waiting(const core::cluster_view& view, uint64_t now_ms);
-  void complete(core::routed_completion x);
+  void complete(core::routed_completion x, const core::cluster_view& view,
+                uint64_t now_ms);
   void wake_feed_waits(const core::partition_id& partition);
   void expire_feed_waits(uint64_t now_ms);
 
@@ -43,6 +46,10 @@ public:
   std::map<uint32_t, grouped<client_asker_actor, client_op>> misdirected;
 
 private:
+  struct routed_op {
+    client_op op;
+    core::partition_id partition;
+  };
   struct open_request {
     client_asker_actor from;
     uint64_t id = 0;
@@ -50,14 +57,27 @@ private:
     result_form form = result_form::encoded;
     /// A majority of the keyspace's replicas.
     uint32_t needed = 0;
+    /// Of an operation on a whole partition.
+    uint32_t end_slot = 0;
     /// Set for a request that waits for this partition's change feed.
     std::optional<core::partition_id> awaited{};
+    /// In a keyspace that allows splits, so that it can be routed again.
+    std::unique_ptr<routed_op> routed{};
   };
   struct waiting_request {
     client_asker_actor from;
     client_op op;
+    /// A partition has answered `wrong_range`.
+    bool was_refused = false;
   };
 
+  void route(const client_asker_actor& from, client_op&& op,
+             const core::cluster_view& view, uint64_t now_ms, bool was_refused);
+  void submit(open_request request, client_op&& op, const core::keyspace& ks,
+              const core::partition_id& partition, uint64_t now_ms,
+              bool is_counted);
+  void refuse(const open_request& to, errc code, const char* text,
+              bool maybe_written = false);
   void respond(const open_request& to, client_answer&& x);
   void finish(uint64_t ticket, client_answer&& x);
   void finish_wait(uint64_t ticket, const core::feed_page& page);

@@ -67,6 +67,8 @@ void partition_host_state::adopt(view_ptr next) {
   supervise_replicas();
   clients_->retry_waiting(*view_, now_us() / 1000);
   times_.next_proposal = times_.next_report = 0;
+  if (splits_)
+    splits_->update(*view_, now_us() / 1000);
 }
 
 bool partition_host_state::awaits_greetings() const {
@@ -103,6 +105,8 @@ void partition_host_state::supervise_replicas() {
 std::optional<core::epoch_change> partition_host_state::due_change() {
   if (auto voter = identity_ ? identity_->unlisted() : std::nullopt)
     return core::replace_voter{node_->me().id, *voter};
+  if (auto change = splits_ ? splits_->due_change() : std::nullopt)
+    return change;
   const auto& keyspaces = view_->epoch().keyspaces;
   auto is_pending = [](const core::keyspace& ks) {
     return core::awaits_founding(ks) || ks.is_closing();
@@ -110,7 +114,7 @@ std::optional<core::epoch_change> partition_host_state::due_change() {
   if (!core::votes(view_->at(node_->self))
       || std::none_of(keyspaces.begin(), keyspaces.end(), is_pending)) {
     times_.change_pending.reset();
-    return std::nullopt;
+    return splits_ ? splits_->advised_split(*view_) : std::nullopt;
   }
   auto now_ms = now_us() / 1000;
   times_.change_pending = times_.change_pending.value_or(now_ms);
@@ -158,6 +162,15 @@ void partition_host_state::propose_changes() {
       [done](const caf::error&) {
         done(false);
       });
+}
+
+void partition_host_state::advance_splits() {
+  if (splits_ && !hosts_.empty())
+    for (auto& [worker, op] : splits_->take_ops(now_us() / 1000))
+      self_->send(hosts_.at(worker),
+                  client_ops{caf::actor_cast<client_asker_actor>(self_),
+                             {std::move(op)}});
+  propose_changes();
 }
 
 void partition_host_state::publish() {
@@ -223,7 +236,9 @@ void partition_host_state::tick() {
   if (!has_partitions_ && partitions_->replicas() == nullptr)
     return;
   is_upgraded_ = are_all_upgraded(*view_, *node_);
-  propose_changes();
+  if (splits_)
+    splits_->update(*view_, now_ms);
+  advance_splits();
   clients_->retry_waiting(*view_, now_ms);
   clients_->expire_feed_waits(now_ms);
   partitions_->tick(conditions());
@@ -267,7 +282,7 @@ void partition_host_state::run_turn() {
     if (auto link = links_.find(peer); link != links_.end())
       self_->send(link->second, partition_frame{peer, std::move(bytes)});
   for (auto& x : out.completions)
-    clients_->complete(std::move(x));
+    clients_->complete(std::move(x), *view_, start_us / 1000);
   for (const auto& partition : out.feed_notices)
     clients_->wake_feed_waits(partition);
   recycle(out.frames);
@@ -319,6 +334,12 @@ partition_host_actor::behavior_type partition_host_state::handlers() {
     [this](partition_frame& frame) {
       receive(std::move(frame));
       schedule_turn();
+    },
+    [this](const client_answers& batch) {
+      for (const auto& x : batch.answers)
+        if (splits_)
+          splits_->on_answer(x, now_us() / 1000);
+      advance_splits();
     },
     [this](flushed_atom, uint64_t sequence) {
       partitions_->flushed(sequence);
@@ -385,8 +406,10 @@ partition_host_actor::behavior_type partition_host_state::start(
     node->cluster.partition_hosts.last_batch.compare_exchange_strong(
       unset, core::first_batch_sequence(config.seed));
   times_.started = now_us() / 1000;
-  if (node->worker.index == 0)
+  if (node->worker.index == 0) {
     identity_.emplace(*config.engine);
+    splits_.emplace(node, replicas.snapshot_bytes_per_s);
+  }
   partitions_.emplace(
     *config.engine, config_.partitions, view_, node->self,
     [node] {

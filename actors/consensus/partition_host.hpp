@@ -5,6 +5,7 @@
 #include "covey/actors/consensus/partition_clients.hpp"
 #include "covey/actors/consensus/partition_helper.hpp"
 #include "covey/actors/consensus/partition_node.hpp"
+#include "covey/actors/consensus/split_runner.hpp"
 #include "covey/actors/consensus/voter_identity.hpp"
 #include "covey/actors/node/planted_bug.hpp"
 #include "covey/messages/loop_actor.hpp"
@@ -56,6 +57,7 @@ private:
   /// The change that this node should propose for the partitions, if any.
   std::optional<core::epoch_change> due_change();
   void propose_changes();
+  void advance_splits();
   void receive(partition_frame frame);
   void tick();
   void publish();
@@ -75,6 +77,8 @@ private:
   /// Only the first host has one. It decides for the whole node when to vote,
   /// and what to propose.
   std::optional<voter_identity> identity_;
+  /// Also only in the first host.
+  std::optional<split_runner> splits_;
   // Constructed by `start`.
   std::optional<partition_node> partitions_;
   std::optional<partition_clients> clients_;

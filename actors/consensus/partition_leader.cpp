@@ -75,7 +75,8 @@ bool partition_leader::has_chores(uint64_t date_ms, bool may_expire) const {
     return *phase_ == phase::done;
   const auto* executor = work_->executor();
   return executor == nullptr
-         || executor->has_chores(date_ms, may_expire, settings_.feed);
+         || executor->has_chores(date_ms, may_expire, settings_.feed,
+                                 settings_.split);
 }
 
 void partition_leader::lend(leader_work::task x, bool is_long) {
@@ -157,6 +158,8 @@ void partition_leader::propose(std::vector<received_batch>& queue,
   changes_.proposed(group.entries.last_index() + 1,
                     work_->executor()->take_changes());
   feed_waiters_.merge(work_->executor()->take_feed_waiters());
+  split_bytes_ = work_->executor()->split_bytes();
+  advice_ = work_->executor()->advice();
   // A committed entry also proves that this replica led after the execution.
   uint64_t round = 0;
   if (!effects.empty())
@@ -204,6 +207,7 @@ void partition_leader::execute(std::vector<received_batch>& queue,
   context.read_only = settings_.is_read_only;
   context.default_ttl_ms = settings_.default_ttl_s * 1000;
   context.feed = settings_.feed;
+  context.split = settings_.split;
   needs_long_run_ = needs_long_run_ && !queue.empty();
   start(queue, context, budget);
   if (*phase_ == phase::done)

@@ -53,6 +53,13 @@ public:
   bool is_closed() const {
     return settings_.is_closed;
   }
+  /// Of the rows that the pending split has scanned.
+  uint64_t split_bytes() const {
+    return split_bytes_;
+  }
+  const core::split_advice& advice() const {
+    return advice_;
+  }
   /// A long operation is running, or waits for its turn.
   bool is_busy() const;
   /// Whether this batch is being executed.
@@ -108,6 +115,8 @@ private:
   /// Until then batches go to a helper at once, so that no work is repeated.
   uint64_t expects_long_until_us_ = 0;
   uint64_t announced_us_ = 0;
+  uint64_t split_bytes_ = 0;
+  core::split_advice advice_;
   std::deque<held_response> held_;
   /// The members to tell that the change feed has new records.
   std::set<uint32_t> feed_waiters_;

@@ -43,7 +43,7 @@ partition_node::partition_node(storage::engine& engine,
 std::vector<core::member_index>
 partition_node::holders(const core::partition_id& id) const {
   for (const auto& ks : view_->keyspaces())
-    if (ks.instance == id.instance)
+    if (ks.instance == id.instance && core::has_partition(ks, id.index))
       return placement_->holders(ks, id.index);
   return {};
 }

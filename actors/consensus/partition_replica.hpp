@@ -36,6 +36,12 @@ public:
   bool has_chores(uint64_t date_ms, bool may_expire) const {
     return leader_ ? leader_->has_chores(date_ms, may_expire) : is_serving();
   }
+  uint64_t split_bytes() const {
+    return leader_ ? leader_->split_bytes() : 0;
+  }
+  core::split_advice advice() const {
+    return leader_ ? leader_->advice() : core::split_advice{};
+  }
   /// This replica leads a closed partition, and refuses all batches.
   bool is_closed() const {
     return leader_ && leader_->is_closed();

@@ -14,6 +14,15 @@ bool involves(const core::raft::group_state& group, core::raft::voter_id id) {
   return group.entries.config().has_voter(id) || group.wanted.includes(id);
 }
 
+/// The first configuration of a partition's Raft group.
+core::raft::configuration founding_config(const core::keyspace& ks,
+                                          uint32_t id) {
+  const auto* added = core::find_added_partition(ks, id);
+  return added != nullptr
+           ? core::raft::configuration{added->era, 0, added->founders, {}}
+           : core::raft::configuration{ks.instance, 0, ks.founders, {}};
+}
+
 std::string interrupt_result(bool has_killed) {
   auto replies = core::reply::array({core::reply::integer(has_killed ? 1 : 0)});
   std::string result;
@@ -59,8 +68,9 @@ replica_set::replica_set(storage::engine& engine, job_queue& jobs,
 const core::placed_keyspace*
 replica_set::keyspace_of(const core::partition_id& id) const {
   auto i = instances_.find(id.instance);
-  return i != instances_.end() && id.index < i->second->partitions ? i->second
-                                                                   : nullptr;
+  return i != instances_.end() && core::has_partition(*i->second, id.index)
+           ? i->second
+           : nullptr;
 }
 
 std::optional<core::member_index>
@@ -84,9 +94,9 @@ replica_set::hosted& replica_set::add(partition_store::stored_replica stored) {
 replica_set::hosted& replica_set::create(const core::partition_id& id,
                                          const core::placed_keyspace& ks) {
   partition_store::stored_replica stored{id, store_.new_space(id), {}, {}};
-  if (core::raft::contains(ks.founders, voter_)) {
+  if (auto config = founding_config(ks, id.index); config.has_voter(voter_)) {
     stored.state.missing.reset();
-    stored.state.base.config = {ks.instance, 0, ks.founders, {}};
+    stored.state.base.config = std::move(config);
   }
   auto& x = add(std::move(stored));
   x.replica->raft().set_target(placement_->target(ks, id.index));
@@ -120,10 +130,10 @@ void replica_set::adopt(view_handle view) {
   }
   store_.commit();
   for (auto [instance, ks] : instances_)
-    for (uint32_t index = 0; index < ks->partitions; ++index)
+    for (auto index : core::group_ids(*ks))
       if (options_.share.has({instance, index})
           && replicas_.count({instance, index}) == 0
-          && (core::raft::contains(ks->founders, voter_)
+          && (founding_config(*ks, index).has_voter(voter_)
               || placement_->target(*ks, index).includes(voter_)))
         create({instance, index}, *ks);
 }
@@ -299,8 +309,13 @@ core::execution_context replica_set::context_for(const core::partition_id& id,
                                    core::raft::planted_bug::expire_unlogged);
   result.random = random_();
   result.hash_tags = ks.hash_tags;
-  result.first_slot = core::first_slot_of_partition(ks, id.index);
-  result.end_slot = core::first_slot_of_partition(ks, id.index + 1);
+  const auto* added = core::find_added_partition(ks, id.index);
+  result.first_slot = result.root_slot = core::first_slot_of_partition(
+    ks, added != nullptr ? core::initial_partition_of(ks, added->first_slot)
+                         : id.index);
+  result.end_slot = added != nullptr
+                      ? result.first_slot
+                      : core::first_slot_of_partition(ks, id.index + 1);
   result.limits = options_.limits;
   result.may_defer = now.is_upgraded;
   result.may_split_strings = options_.splits_strings && now.is_upgraded;
@@ -406,8 +421,9 @@ turn_output replica_set::run_turn(const node_conditions& now) {
   for (auto [id, x] : active)
     // An unchecked clock could end a time to live early, or start it early.
     if (x->replica->raft().as_leader() != nullptr && trusts_clock(*x, now))
-      x->replica->execute(core::settings_of(*keyspace_of(id), view_->id()),
-                          context_for(id, now), budget_);
+      x->replica->execute(
+        core::settings_of(*keyspace_of(id), id.index, view_->id()),
+        context_for(id, now), budget_);
   out.responses = std::exchange(reports_, {});
   auto may_send_pages = options_.budget->may_send_snapshot_page(start_us)
                         && !store_.rows().awaits_write_out();
@@ -489,6 +505,8 @@ std::vector<replica_report> replica_set::report() const {
     row.applied = group.applied;
     row.leader = member_of(raft.leader_id());
     row.has_copy = has_copy;
+    row.advice = x.replica->advice();
+    row.split_bytes = x.replica->split_bytes();
     row.is_reconfiguring
       = config.is_joint() || config.epoch < group.wanted.epoch;
     row.voter_count = static_cast<uint32_t>(config.voters.size());

@@ -30,10 +30,10 @@ uint32_t slots_without_majority(const reachable_members& host,
                                 const core::placed_keyspace& ks) {
   core::partition_placement placement{host.view};
   uint32_t result = 0;
-  for (uint32_t i = 0; i < ks.partitions; ++i) {
-    auto voters = placement.members(ks, i).voters;
+  for (const auto& [id, slots] : core::partition_ranges(ks)) {
+    auto voters = placement.members(ks, id).voters;
     if (lacks_majority(host, voters.begin(), voters.end()))
-      result += core::slot_count / ks.partitions;
+      result += slots.end - slots.first;
   }
   return result;
 }

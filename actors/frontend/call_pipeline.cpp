@@ -1,8 +1,10 @@
 #include "covey/actors/frontend/call_pipeline.hpp"
 
 #include "covey/actors/frontend/call_slots.hpp"
+#include "covey/core/base/hash.hpp"
 #include "covey/core/base/spare_batches.hpp"
 #include "covey/core/consensus/operation.hpp"
+#include "covey/core/ring/partition_ranges.hpp"
 #include "covey/core/updates/update_command.hpp"
 
 namespace covey {
@@ -29,10 +31,28 @@ size_t next_batch_size(const call_pipeline::lane& from) {
   return calls.size();
 }
 
+uint64_t layout_of(const core::keyspace* ks) {
+  return ks != nullptr ? core::layout_version(*ks) : 0;
+}
+
 } // namespace
 
-void call_pipeline::add(const keyspace_scope& scope, uint64_t lane_id,
+void call_pipeline::add(const keyspace_scope& scope, const core::keyspace* ks,
                         const key_group& keys, call&& x) {
+  x.slot = keys.slot();
+  if (!held_.empty() || (layout_of(ks) != layout_ && !lanes_.empty()))
+    held_.push_back({scope, keys, std::move(x)});
+  else
+    add_to_lane(scope, ks, keys, std::move(x));
+}
+
+void call_pipeline::add_to_lane(const keyspace_scope& scope,
+                                const core::keyspace* ks, const key_group& keys,
+                                call&& x) {
+  layout_ = layout_of(ks);
+  uint64_t lane_id = !keys.has_leader() ? core::hash64(keys.first())
+                     : ks != nullptr    ? core::partition_of(*ks, x.slot)
+                                        : 0;
   // A keyspace can be replaced by one with another policy while calls wait.
   lane_id = lane_id << 1 | (keys.has_leader() ? 1 : 0);
   auto*& to = lanes_[lane_id];
@@ -84,8 +104,8 @@ client_op call_pipeline::request_for_leader(lane& from) {
     from.calls[i].arguments = std::move(calls[i]);
   recycle(calls);
   return from.scope.at_leader(
-    from.keys.first(), {core::shared_bytes::take(buffer), from.keys.slot()},
-    writes);
+    from.keys.first(),
+    {core::shared_bytes::take(buffer), from.calls.front().slot}, writes);
 }
 
 client_op call_pipeline::request_for_key(lane& from) {
@@ -149,15 +169,32 @@ void call_pipeline::complete(lane& from, client_answer& response) {
       x.done(std::move(replies[i]));
   }
   recycle(replies);
-  if (count < from.calls.size()) {
-    from.calls.erase(from.calls.begin(),
-                     from.calls.begin() + static_cast<ptrdiff_t>(count));
+  from.calls.erase(from.calls.begin(),
+                   from.calls.begin() + static_cast<ptrdiff_t>(count));
+  if (!from.calls.empty()
+      && layout_of(host_.view().find_keyspace(from.scope.keyspace)) == layout_)
     return send_next(from);
-  }
+  close(from);
+}
+
+void call_pipeline::close(lane& from) {
+  // The lane may be the last owner of the pipeline.
+  auto owner = std::move(from.owner);
+  auto later = held_.begin();
+  for (auto& x : from.calls)
+    held_.insert(later, {from.scope, from.keys, std::move(x)});
   recycle(from.calls);
   lanes_.erase(from.id);
-  // This may destroy the pipeline.
   host_.calls().lanes.remove(ticket{from.slot});
+  if (held_.empty() || !lanes_.empty())
+    return;
+  while (!held_.empty()) {
+    auto x = std::move(held_.front());
+    held_.pop_front();
+    add_to_lane(x.scope, host_.view().find_keyspace(x.scope.keyspace), x.keys,
+                std::move(x.body));
+  }
+  flush();
 }
 
 } // namespace covey

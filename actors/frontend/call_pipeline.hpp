@@ -6,6 +6,7 @@
 #include "covey/actors/frontend/keyspace_scope.hpp"
 #include "covey/core/base/flat_table.hpp"
 
+#include <list>
 #include <memory>
 #include <vector>
 
@@ -24,6 +25,8 @@ public:
     core::argument_list arguments;
     reply_to done;
     bool writes = false;
+    /// In a linearizable keyspace.
+    uint16_t slot = 0;
   };
 
   /// Exists in the worker's `call_slots` while it has calls.
@@ -41,13 +44,23 @@ public:
 
   explicit call_pipeline(keyspace_host& host) : host_(host) {}
 
-  /// `lane_id` is the number of the partition, or a hash of the key.
-  void add(const keyspace_scope& scope, uint64_t lane_id, const key_group& keys,
-           call&& x);
+  /// `ks` is the scope's keyspace.
+  void add(const keyspace_scope& scope, const core::keyspace* ks,
+           const key_group& keys, call&& x);
   /// Sends what has been added.
   void flush();
 
 private:
+  struct held_call {
+    keyspace_scope scope;
+    key_group keys;
+    call body;
+  };
+
+  void add_to_lane(const keyspace_scope& scope, const core::keyspace* ks,
+                   const key_group& keys, call&& x);
+  /// Removes the lane, and holds its remaining calls for their new lanes.
+  void close(lane& from);
   void send_next(lane& from);
   client_op request_for_leader(lane& from);
   client_op request_for_key(lane& from);
@@ -57,6 +70,11 @@ private:
   keyspace_host& host_;
   core::flat_table<lane*, 1 << 10> lanes_;
   std::vector<lane*> unsent_;
+  /// The `core::layout_version` by which the lanes were chosen.
+  uint64_t layout_ = 0;
+  /// After a split, calls wait here until the old lanes are closed, so that
+  /// they do not overtake earlier calls for the same key.
+  std::list<held_call> held_;
 };
 
 } // namespace covey

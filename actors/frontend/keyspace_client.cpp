@@ -1,7 +1,6 @@
 #include "covey/actors/frontend/keyspace_client.hpp"
 
 #include "covey/actors/frontend/call_slots.hpp"
-#include "covey/core/base/hash.hpp"
 #include "covey/core/cache/cache_request.hpp"
 #include "covey/core/cache/slot_ownership.hpp"
 #include "covey/core/changes/partition_placement.hpp"
@@ -150,6 +149,47 @@ void call_on_item(keyspace_host& host, const keyspace_scope& scope,
     std::move(done));
 }
 
+struct whole_keyspace_call {
+  keyspace_scope scope;
+  core::shared_bytes operation;
+  bool writes = false;
+  reply_to done;
+  reply result = reply::integer(0);
+  std::vector<core::slot_span> missing{};
+};
+
+/// Calls the first partition of each missing range. If that has split, the rest
+/// of the range is missing in the next round.
+void call_missing_ranges(keyspace_host& host,
+                         const std::shared_ptr<whole_keyspace_call>& call) {
+  if (call->missing.empty() || call->result.is_error())
+    return call->done(std::move(call->result));
+  auto ranges = std::exchange(call->missing, {});
+  auto request = [call, ranges](size_t i) {
+    return call->scope.at_leader(
+      {}, {call->operation, static_cast<uint16_t>(ranges[i].first), true},
+      call->writes);
+  };
+  batch_handlers handlers;
+  handlers.consume = [call, ranges](size_t i, const client_answer& a) {
+    if (a.next_slot != 0 && a.next_slot < ranges[i].end)
+      call->missing.push_back({a.next_slot, ranges[i].end});
+    auto replies = core::decode_reply(a.reply.view()).value_or(reply{});
+    for (auto& x : replies.items) {
+      if (call->result.is_error())
+        break;
+      x.number += x.is_error() ? 0 : call->result.number;
+      call->result = std::move(x);
+    }
+    return size_t{0};
+  };
+  handlers.on_success = [&host, call] {
+    call_missing_ranges(host, call);
+  };
+  handlers.on_error = call->done;
+  run_batch(host, ranges.size(), request, std::move(handlers));
+}
+
 } // namespace
 
 struct keyspace_client::connection {
@@ -176,7 +216,10 @@ bool keyspace_client::is_mergeable() const {
 
 key_group keyspace_client::group_keys() const {
   const auto* ks = keyspace();
-  return key_group{ks != nullptr && ks->is_linearizable() ? ks->partitions : 0};
+  if (ks == nullptr || !ks->is_linearizable())
+    return key_group{};
+  return key_group{ks->layout.may_split ? core::max_partitions
+                                        : ks->partitions};
 }
 
 key_order::claim
@@ -272,8 +315,8 @@ void keyspace_client::remove_unchanged(const std::string& key,
 void keyspace_client::call(procedure_call&& x, reply_to done) const {
   COVEY_CHECK(!x.keys.is_scattered());
   auto writes = x.access > call_access::reads;
-  auto add_to = [&](call_pipeline& pipeline, uint64_t lane) {
-    pipeline.add(scope_, lane, x.keys,
+  auto add_to = [&](call_pipeline& pipeline, const core::keyspace* ks) {
+    pipeline.add(scope_, ks, x.keys,
                  {std::move(x.arguments), std::move(done), writes});
   };
   if (x.keys.has_leader()) {
@@ -282,11 +325,10 @@ void keyspace_client::call(procedure_call&& x, reply_to done) const {
     if (ks.read_only && writes)
       return done(host_->error_reply(local_refusal(
         errc::read_only, "keyspace " + ks.name + " is read-only")));
-    auto partition = core::partition_of(ks, x.keys.slot());
     if (connection_)
-      return add_to(*connection_->pipeline, partition);
+      return add_to(*connection_->pipeline, &ks);
     auto own = std::make_shared<call_pipeline>(*host_);
-    add_to(*own, partition);
+    add_to(*own, &ks);
     return own->flush();
   }
   if (x.procedure.on_item != nullptr)
@@ -296,7 +338,7 @@ void keyspace_client::call(procedure_call&& x, reply_to done) const {
   if (x.access <= call_access::overwrites)
     call_in_port(*host_, scope_, x, done);
   else if (x.access == call_access::updates && connection_)
-    add_to(*connection_->pipeline, core::hash64(x.keys.first()));
+    add_to(*connection_->pipeline, keyspace());
   else
     ask_for_reply(*host_,
                   scope_.mutate(x.keys.first(), core::encode(x.arguments)),
@@ -381,6 +423,11 @@ void keyspace_client::watch(const std::vector<std::string>& keys,
 
 void keyspace_client::call_blocking(atomic_calls x, uint32_t ticket,
                                     answer_to done) const {
+  // The client may have blocked before the keyspace allowed splits.
+  if (auto keys = group_keys(); keys.has_leader()) {
+    keys.add(x.keys.first());
+    x.keys = keys;
+  }
   host_->ask(leader_request(scope_, core::command_mode::blocking, std::move(x),
                             uint64_t{ticket} << 32 | host_->self()),
              std::move(done));
@@ -423,29 +470,11 @@ void keyspace_client::kill_scripts(reply_to done) const {
 void keyspace_client::send_to_partitions(const core::shared_bytes& operation,
                                          bool writes, reply_to done) const {
   COVEY_CHECK(is_linearizable());
-  const core::keyspace& ks = *keyspace();
-  auto request = [ks, scope = scope_, operation, writes](size_t i) {
-    auto slot = core::first_slot_of_partition(ks, static_cast<uint32_t>(i));
-    return scope.at_leader({}, {operation, static_cast<uint16_t>(slot)},
-                           writes);
-  };
-  auto result = std::make_shared<reply>(reply::integer(0));
-  batch_handlers handlers;
-  handlers.consume = [result](size_t, const client_answer& a) {
-    auto replies = core::decode_reply(a.reply.view()).value_or(reply{});
-    for (auto& x : replies.items) {
-      if (result->is_error())
-        break;
-      x.number += x.is_error() ? 0 : result->number;
-      *result = std::move(x);
-    }
-    return size_t{0};
-  };
-  handlers.on_success = [result, done] {
-    done(std::move(*result));
-  };
-  handlers.on_error = std::move(done);
-  run_batch(*host_, ks.partitions, request, std::move(handlers));
+  auto call = std::make_shared<whole_keyspace_call>(
+    whole_keyspace_call{scope_, operation, writes, std::move(done)});
+  for (const auto& x : core::partition_ranges(*keyspace()))
+    call->missing.push_back(x.slots);
+  call_missing_ranges(*host_, call);
 }
 
 void keyspace_client::scan(std::string_view after_key, client_scan page,

@@ -14,7 +14,7 @@ namespace covey {
 /// The keys of one atomic operation. `keyspace_client::group_keys` creates it.
 class key_group {
 public:
-  /// A leaderless keyspace has 0 partitions.
+  /// As many partitions as the keyspace may get; a leaderless one has 0.
   explicit key_group(uint32_t partitions = 0) : partitions_(partitions) {}
 
   void add(std::string_view key) {

@@ -12,13 +12,18 @@ inline uint32_t slot_of(const client_op& op, const core::keyspace& ks) {
   if (const auto* encoded = op.find<partition_operation>())
     return encoded->slot;
   const auto* scan = op.find<client_scan>();
-  auto has_key = scan == nullptr || (scan->feed && !op.key.empty());
+  auto has_key
+    = scan == nullptr
+      || (scan->feed == core::feed_request::kind::locate && !op.key.empty());
   return has_key ? core::slot_of(op.key, ks.hash_tags) : scan->slot;
 }
 
 /// `ks` is linearizable.
 inline core::partition_id partition_of(const client_op& op,
                                        const core::keyspace& ks) {
+  if (const auto* x = op.find<partition_operation>();
+      x != nullptr && x->partition)
+    return {ks.instance, *x->partition};
   return {ks.instance, core::partition_of(ks, slot_of(op, ks))};
 }
 

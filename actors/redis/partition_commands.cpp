@@ -22,7 +22,7 @@ reply discarded(const std::string& why) {
 bool goes_to_leader(const redis_request& x, const core::keyspace& ks) {
   return runs_at_leader(*x.spec, x.arguments) || x.spec->has(flag::publishes)
          || (x.spec->runs_on_rows() && x.spec->keys.first == 0
-             && ks.partitions == 1);
+             && !ks.has_slot_rules());
 }
 
 /// Returns an error, or nil if the transaction can be atomic.

@@ -96,9 +96,10 @@ reply call_on_rows(core::database& db, const std::vector<std::string>& line,
   }
   const auto& context = db.context();
   if (command->keys.first == 0 && !command->has(flag::publishes)
-      && context.end_slot - context.first_slot != core::slot_count)
+      && (context.end_slot - context.first_slot != core::slot_count
+          || context.split.may_split))
     return reply::error("ERR a script can use this command only in a keyspace "
-                        "with one partition");
+                        "with one partition that does not allow splits");
   auto result = core::on_rows::run(*command, db, line);
   if (db.status() != core::operation_status::ok)
     return reply::error("ERR " + db.error());

@@ -71,16 +71,15 @@ std::vector<slot_run> partition_runs(const redis_host& host,
   std::vector<slot_run> result;
   core::partition_placement placement{host.view()};
   auto leaders = host.leaders(ks.id);
-  for (uint32_t i = 0; i < ks.partitions; ++i) {
-    auto candidates = placement.members(ks, i).voters;
-    if (auto known = leaders.find(i); known != leaders.end())
+  for (const auto& [id, slots] : core::partition_ranges(ks)) {
+    auto candidates = placement.members(ks, id).voters;
+    if (auto known = leaders.find(id); known != leaders.end())
       candidates.insert(candidates.begin(), known->second);
     auto chosen
       = std::find_if(candidates.begin(), candidates.end(), [&](auto m) {
           return m < host.view().members() && host.redis_port(m) != 0;
         });
-    result.push_back({core::first_slot_of_partition(ks, i),
-                      core::first_slot_of_partition(ks, i + 1) - 1,
+    result.push_back({slots.first, slots.end - 1,
                       chosen != candidates.end() ? *chosen : host.self()});
   }
   return result;

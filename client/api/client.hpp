@@ -314,13 +314,17 @@ public:
   void read_feed(wire::ScanRequest request, const request_options& options,
                  std::function<void(wire::ScanReply&&)> done);
 
-  // For backups of linearizable keyspaces. All three calls may be repeated.
+  // For backups of linearizable keyspaces. All these calls may be repeated.
 
   /// Keeps the current state of the partition with `slot` readable for scans,
   /// until it is released or has not been read for 5 minutes. `snapshot` is a
   /// random number other than 0, and is not used again after its release.
   result pin_snapshot(uint64_t snapshot, uint16_t slot,
                       const request_options& options);
+  /// Also sets `end_slot` to one past the partition's last slot. A split does
+  /// not finish while its partition is pinned.
+  result pin_snapshot(uint64_t snapshot, uint16_t slot,
+                      const request_options& options, uint32_t& end_slot);
   result release_snapshot(uint64_t snapshot, uint16_t slot,
                           const request_options& options);
   /// Like `restore`, for a record with some of the elements of a hash or set. A

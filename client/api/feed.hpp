@@ -51,7 +51,7 @@ struct feed_batch {
 };
 
 /// Returns every committed change once, and those of a key in order, across
-/// failovers. One thread uses it. The client must outlive it.
+/// failovers and splits. One thread uses it. The client must outlive it.
 class feed_reader {
 public:
   feed_reader(client& kv, feed_options options);
@@ -66,7 +66,9 @@ public:
   /// and at the end of a reader that does not follow, it returns false.
   bool next(feed_batch& batch);
   /// One line of text that stands for the batches returned so far. It is empty
-  /// until the first call of `next` has succeeded, and during a scan.
+  /// until the reader has a position in every partition: during a scan, and
+  /// from the oldest records until each partition was read once. Only a reader
+  /// with the same key and prefix accepts it.
   std::string cursor() const;
 
 private:

@@ -3,6 +3,7 @@
 #include "covey/client/command/json_lines.hpp"
 #include "covey/core/base/hash.hpp"
 #include "covey/core/ring/epoch.hpp"
+#include "covey/core/ring/slot.hpp"
 
 #include <algorithm>
 #include <cerrno>
@@ -39,6 +40,12 @@ ordered_json to_json(const backup_keyspace& x) {
                       {"files", std::move(files)}};
   if (is_linearizable(s))
     result["partitions"] = s.partitions();
+  if (!s.splits().empty())
+    result["splits"] = s.splits();
+  if (s.split_mb() != 0) {
+    result["split_mb"] = s.split_mb();
+    result["split_ops"] = s.split_ops();
+  }
   if (s.has_feed())
     result["feed"] = {{"content", s.feed().content()},
                       {"retention_s", s.feed().retention_s()},
@@ -59,6 +66,9 @@ backup_keyspace keyspace_of(const nlohmann::json& x) {
   s.set_write_quorum(x.at("write_quorum").get<std::string>());
   if (is_linearizable(s))
     s.set_partitions(x.at("partitions").get<uint32_t>());
+  s.set_splits(x.value("splits", ""));
+  s.set_split_mb(x.value("split_mb", 0U));
+  s.set_split_ops(x.value("split_ops", 0U));
   if (auto feed = x.find("feed"); feed != x.end()) {
     auto& to = *s.mutable_feed();
     to.set_content(feed->at("content").get<std::string>());
@@ -111,6 +121,19 @@ void check_integrity(const nlohmann::json& manifest) {
 }
 
 } // namespace
+
+std::vector<wire::KeyspaceStatus::Range>
+ranges_of(const wire::KeyspaceStatus& x) {
+  if (!x.ranges().empty())
+    return {x.ranges().begin(), x.ranges().end()};
+  std::vector<wire::KeyspaceStatus::Range> result(x.partitions());
+  for (uint32_t i = 0; i < x.partitions(); ++i) {
+    result[i].set_partition(i);
+    result[i].set_first_slot(i * core::slot_count / x.partitions());
+    result[i].set_end_slot((i + 1) * core::slot_count / x.partitions());
+  }
+  return result;
+}
 
 bool is_backup_id(const std::string& x) {
   const std::string form = "0000-00-00T00-00-00Z";

@@ -4,8 +4,8 @@
 
 #include "covey/client.hpp"
 
+#include <map>
 #include <mutex>
-#include <vector>
 
 namespace covey::client {
 
@@ -14,7 +14,8 @@ namespace covey::client {
 class partition_snapshots {
 public:
   /// `how` names the keyspace. `kv` outlives this object.
-  partition_snapshots(client& kv, request_options how, uint32_t partitions);
+  partition_snapshots(client& kv, request_options how,
+                      const wire::KeyspaceStatus& keyspace);
   /// Releases the pins of an unfinished backup.
   ~partition_snapshots();
   partition_snapshots(const partition_snapshots&) = delete;
@@ -30,20 +31,26 @@ public:
 
 private:
   struct partition {
+    /// Until it is pinned, the partition may have split.
+    uint32_t end_slot = 0;
     /// A request for the pin was sent, and no release was acknowledged.
     bool may_be_pinned = false;
     bool is_pinned = false;
     uint32_t slots_read = 0;
   };
 
-  result release(size_t index);
+  using partition_map = std::map<uint32_t, partition>;
+
+  /// The mutex must be held.
+  partition_map::iterator find(uint32_t slot);
+  result release(uint32_t first_slot);
 
   client& kv_;
   request_options how_;
   uint64_t id_;
-  uint32_t slots_each_;
   std::mutex mutex_;
-  std::vector<partition> partitions_;
+  /// By first slot.
+  partition_map partitions_;
 };
 
 } // namespace covey::client

@@ -280,10 +280,9 @@ bool backup_run::copy_all() {
   for (auto& ks : manifest_.keyspaces) {
     auto how = opts_.request;
     how.keyspace = ks.settings.name();
-    auto* snapshots
-      = is_linearizable(ks.settings)
-          ? &all_snapshots.emplace_back(kv_, how, ks.settings.partitions())
-          : nullptr;
+    auto* snapshots = is_linearizable(ks.settings)
+                        ? &all_snapshots.emplace_back(kv_, how, ks.settings)
+                        : nullptr;
     ks.parts.resize(parts_of_keyspace);
     for (uint32_t i = 0; i < parts_of_keyspace; ++i) {
       ks.parts[i].file = ks.settings.name() + "-" + std::to_string(i) + ".rows";

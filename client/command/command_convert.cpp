@@ -183,10 +183,19 @@ bool conversion::check_target() {
       partitions != 0 ? partitions : std::max(source_.partitions(), 1U));
     creation_.set_replication(source_.replication());
     *creation_.mutable_feed() = source_.feed();
+    const auto& splits = opts_.change.splits();
+    creation_.set_splits(splits.empty() ? source_.splits() : splits);
+    if (creation_.splits() == "auto") {
+      creation_.set_split_mb(source_.split_mb());
+      creation_.set_split_ops(source_.split_ops());
+    }
     creation_.set_has_ttl(true);
     creation_.set_default_ttl_s(source_.default_ttl_s());
     creation_.set_hash_tags(
-      source_.hash_tags() || creation_.partitions() > 1 ? 2 : 1);
+      source_.hash_tags() || creation_.partitions() > 1
+          || (!creation_.splits().empty() && creation_.splits() != "off")
+        ? 2
+        : 1);
     // Invalid settings must show before writes are paused.
     auto trial = creation_;
     trial.set_dry_run(true);

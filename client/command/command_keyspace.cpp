@@ -5,6 +5,7 @@
 #include "covey/client/command/json_lines.hpp"
 #include "covey/client/command/keyspace_list.hpp"
 #include "covey/client/command/report.hpp"
+#include "covey/client/command/split_waiting.hpp"
 
 #include <cstdio>
 #include <nlohmann/json.hpp>
@@ -57,6 +58,8 @@ int run_keyspace(const options& opts, client& kv) {
     if (moves)
       print(moves_text(r.moves()));
   }
+  if (r.split_slot() != 0 && !opts.no_wait)
+    return wait_for_split(opts, kv, r);
   if (dry || !moves || opts.no_wait)
     return exits::done;
   const auto& name = opts.change.name();

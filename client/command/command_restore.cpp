@@ -87,6 +87,9 @@ int restore_run::make(const backup_keyspace& ks) {
                                                     : opts_.replication);
   request.set_policy(s.policy());
   request.set_partitions(s.partitions());
+  request.set_splits(s.splits());
+  request.set_split_mb(s.split_mb());
+  request.set_split_ops(s.split_ops());
   *request.mutable_feed() = s.feed();
   auto read = core::parse_consistency(s.default_read());
   auto write = core::parse_consistency(s.default_write());

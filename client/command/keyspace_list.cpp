@@ -1,10 +1,33 @@
 #include "covey/client/command/keyspace_list.hpp"
 
+#include "covey/client/backup/manifest.hpp"
 #include "covey/client/command/table.hpp"
 
 #include <nlohmann/json.hpp>
 
 namespace covey::client {
+
+namespace {
+
+nlohmann::ordered_json ranges_json(const wire::KeyspaceStatus& k) {
+  auto result = nlohmann::ordered_json::array();
+  for (const auto& x : k.ranges())
+    result.push_back({{"partition", x.partition()},
+                      {"first_slot", x.first_slot()},
+                      {"last_slot", x.end_slot() - 1}});
+  return result;
+}
+
+nlohmann::ordered_json split_json(const wire::KeyspaceStatus& k) {
+  if (!k.has_split())
+    return nullptr;
+  return {{"partition", k.split().source()},
+          {"new_partition", k.split().target()},
+          {"slot", k.split().slot()},
+          {"restarts", k.split().restarts()}};
+}
+
+} // namespace
 
 std::string keyspaces_text(const wire::StatusReply& s) {
   table result{{"KEYSPACE", "REPLICAS", "CONFLICTS", "READ", "WRITE", "QUORUM",
@@ -18,7 +41,7 @@ std::string keyspaces_text(const wire::StatusReply& s) {
        if_leaderless(k.default_write()), if_leaderless(k.write_quorum()),
        k.default_ttl_s() == 0 ? "none" : show_seconds(k.default_ttl_s()),
        k.hash_tags() ? "on" : "off",
-       k.partitions() == 0 ? "-" : std::to_string(k.partitions()),
+       k.partitions() == 0 ? "-" : std::to_string(ranges_of(k).size()),
        k.read_only() ? "on" : "off"});
   }
   auto text = result.str();
@@ -32,6 +55,17 @@ std::string keyspaces_text(const wire::StatusReply& s) {
               + k.feed().content() + ") that keeps "
               + show_seconds(k.feed().retention_s()) + ", up to "
               + std::to_string(k.feed().max_mb()) + " MB for each partition\n";
+  for (const auto& k : s.keyspaces())
+    if (k.has_split())
+      text += "keyspace " + k.name() + " is splitting partition "
+              + std::to_string(k.split().source()) + " at slot "
+              + std::to_string(k.split().slot()) + '\n';
+    else if (k.split_mb() != 0)
+      text += "keyspace " + k.name() + " splits partitions at "
+              + std::to_string(k.split_mb()) + " MB or "
+              + std::to_string(k.split_ops()) + " commands per second\n";
+    else if (!k.splits().empty())
+      text += "keyspace " + k.name() + " allows manual splits\n";
   for (const auto& k : s.keyspaces())
     if (!k.closing().empty())
       text += "keyspace " + k.name() + " is being " + k.closing()
@@ -52,13 +86,18 @@ nlohmann::ordered_json keyspaces_json(const wire::StatusReply& s) {
                       {"write_quorum", k.write_quorum()},
                       {"default_ttl_s", k.default_ttl_s()},
                       {"hash_tags", k.hash_tags()},
-                      {"partitions", k.partitions()},
+                      {"partitions", ranges_of(k).size()},
                       {"read_only", k.read_only()},
                       {"closing", k.closing()},
                       {"cache_mb", k.cache_mb()},
                       {"feed", k.has_feed() ? k.feed().content() : "off"},
                       {"feed_retention_s", k.feed().retention_s()},
-                      {"feed_mb", k.feed().max_mb()}});
+                      {"feed_mb", k.feed().max_mb()},
+                      {"splits", k.splits().empty() ? "off" : k.splits()},
+                      {"split_mb", k.split_mb()},
+                      {"split_ops", k.split_ops()},
+                      {"ranges", ranges_json(k)},
+                      {"split", split_json(k)}});
   return result;
 }
 

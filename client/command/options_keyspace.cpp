@@ -2,6 +2,7 @@
 
 #include "covey/client/command/option_groups.hpp"
 #include "covey/core/ring/epoch.hpp"
+#include "covey/core/ring/slot.hpp"
 
 namespace covey::client {
 
@@ -43,6 +44,50 @@ void add_feed_options(CLI::App& cmd, wire::KeyspaceRequest& out) {
     ->option_text("MB");
 }
 
+void add_splits_option(CLI::App& cmd, wire::KeyspaceRequest& out) {
+  cmd
+    .add_option("--splits", *out.mutable_splits(),
+                "Let the partitions of a linearizable keyspace split by 'covey "
+                "keyspace split', or also by themselves; the "
+                "keys of a transaction must then be in one slot")
+    ->check(CLI::IsMember({"off", "manual", "auto"}))
+    ->option_text("off|manual|auto");
+}
+
+void add_split_limit_options(CLI::App& cmd, wire::KeyspaceRequest& out) {
+  cmd
+    .add_option_function<uint32_t>(
+      "--split-mb",
+      [&out](uint32_t mb) {
+        out.set_split_mb(mb);
+      },
+      "With --splits auto, the size at which a partition splits; 1024 MB by "
+      "default")
+    ->check(CLI::Range(1U, core::max_split_mb))
+    ->option_text("MB");
+  cmd
+    .add_option_function<uint32_t>(
+      "--split-ops",
+      [&out](uint32_t ops) {
+        out.set_split_ops(ops);
+      },
+      "With --splits auto, the commands per second at which a partition "
+      "splits; 10000 by default")
+    ->check(CLI::Range(1U, core::max_split_ops))
+    ->option_text("N");
+}
+
+void add_dry_run_option(CLI::App& cmd, wire::KeyspaceRequest& out) {
+  cmd
+    .add_flag_function(
+      "--dry-run",
+      [&out](int64_t) {
+        out.set_dry_run(true);
+      },
+      "Show the planned change without applying it")
+    ->option_text(" ");
+}
+
 void add_keyspace_options(CLI::App& cmd, options& out,
                           raw_keyspace_options& raw) {
   // CLI11 fills plain strings only.
@@ -72,6 +117,8 @@ void add_keyspace_options(CLI::App& cmd, options& out,
     ->check(CLI::Range(1U, core::max_cache_mb))
     ->option_text("MB");
   add_feed_options(cmd, out.change);
+  add_splits_option(cmd, out.change);
+  add_split_limit_options(cmd, out.change);
   text("--read", &raw.read_level, "Default consistency level for reads")
     ->option_text("LEVEL");
   text("--write", &raw.write_level, "Default consistency level for writes")
@@ -93,14 +140,7 @@ void add_keyspace_options(CLI::App& cmd, options& out,
        "Place each key by its hash tag, the part in {braces}, if any")
     ->check(CLI::IsMember({"on", "off"}))
     ->option_text("on|off");
-  cmd
-    .add_flag_function(
-      "--dry-run",
-      [&out](int64_t) {
-        out.change.set_dry_run(true);
-      },
-      "Show the planned change without applying it")
-    ->option_text(" ");
+  add_dry_run_option(cmd, out.change);
 }
 
 void add_partitions_option(CLI::App& cmd, options& out, const char* help) {
@@ -133,7 +173,41 @@ void add_conversion(CLI::App& keyspace, options& out) {
   add_partitions_option(cmd, out,
                         "Raft groups of the new keyspace, a power of two; by "
                         "default as in a linearizable SOURCE, or 1");
+  add_splits_option(cmd, out.change);
   cmd.add_flag("--continue", out.go_on, "Resume an interrupted conversion");
+}
+
+void add_split(CLI::App& keyspace, options& out) {
+  auto& cmd = *keyspace.add_subcommand(
+    "split", "Split a partition of a linearizable keyspace while it serves");
+  cmd.fallthrough();
+  cmd.add_option("NAME", *out.change.mutable_name(), "Keyspace name")
+    ->required()
+    ->option_text(" ");
+  cmd
+    .add_option_function<uint32_t>(
+      "--partition",
+      [&out](uint32_t id) {
+        out.change.mutable_split()->set_partition(id);
+      },
+      "The partition to split; by default the one with --slot, or else the one "
+      "with the most slots")
+    ->option_text("ID");
+  cmd
+    .add_option_function<uint32_t>(
+      "--slot",
+      [&out](uint32_t slot) {
+        out.change.mutable_split()->set_slot(slot);
+      },
+      "The first slot of the new partition; by default the middle one")
+    ->check(CLI::Range(1U, core::slot_count - 1U))
+    ->option_text("SLOT");
+  cmd.add_flag("--no-wait", out.no_wait, "Exit once the split has begun");
+  add_dry_run_option(cmd, out.change);
+  cmd.callback([&out] {
+    out.change.set_alter(true);
+    out.change.mutable_split();
+  });
 }
 
 /// A keyspace is emptied, or removed as well.
@@ -177,7 +251,8 @@ core::consistency parse_level(const char* option, const std::string& text) {
 void add_keyspace_command(CLI::App& app, options& out,
                           raw_keyspace_options& raw) {
   auto& cmd = add_command(
-    app, "keyspace", "Add, alter, convert, empty, remove and list keyspaces",
+    app, "keyspace",
+    "Add, alter, split, convert, empty, remove and list keyspaces",
     "A majority of members must agree to a change; the command waits up to\n"
     "--timeout-ms for that. A new replication setting takes effect once the "
     "data has\n"
@@ -192,6 +267,8 @@ void add_keyspace_command(CLI::App& app, options& out,
     "  covey keyspace alter accounts --feed new --feed-retention-s 7d\n"
     "  covey keyspace alter photos --read ONE --ttl-s 86400\n"
     "  covey keyspace alter photos --replication dc1:3,dc2:3\n"
+    "  covey keyspace add orders --policy linearizable --splits manual\n"
+    "  covey keyspace split orders\n"
     "  covey keyspace convert photos albums --partitions 16\n"
     "  covey keyspace remove photos --yes");
   cmd.require_subcommand(1);
@@ -238,7 +315,8 @@ void add_keyspace_command(CLI::App& app, options& out,
     out.change.set_alter(true);
   });
   auto& cancel = *cmd.add_subcommand(
-    "cancel", "Cancel a pending replication change, emptying or removal");
+    "cancel",
+    "Cancel a pending replication change, split, emptying or removal");
   cancel.fallthrough();
   cancel.add_option("NAME", *out.change.mutable_name(), "Keyspace name")
     ->required()
@@ -247,6 +325,7 @@ void add_keyspace_command(CLI::App& app, options& out,
     out.change.set_alter(true);
     out.change.set_cancel(true);
   });
+  add_split(cmd, out);
   add_conversion(cmd, out);
   add_deletion(cmd, out, "empty",
                "Delete all keys; reads reflect this within a second", false);

@@ -1,5 +1,6 @@
 #include "covey/client/command/partition_survey.hpp"
 
+#include "covey/client/backup/manifest.hpp"
 #include "covey/client/command/ask_members.hpp"
 #include "covey/client/command/table.hpp"
 
@@ -82,12 +83,22 @@ void describe_matches(const std::string& keyspace,
                   + std::to_string(partitions.size()) + " partitions");
 }
 
+template <class Partitions>
+auto find_partition(Partitions& all, uint32_t id) {
+  return std::find_if(all.begin(), all.end(), [id](const partition_status& x) {
+    return x.partition() == id;
+  });
+}
+
 } // namespace
 
 partition_survey::partition_survey(const wire::StatusReply& first) {
-  for (const auto& k : first.keyspaces())
-    if (k.partitions() != 0)
-      keyspaces_[k.name()].resize(k.partitions());
+  for (const auto& k : first.keyspaces()) {
+    for (const auto& range : ranges_of(k))
+      keyspaces_[k.name()].emplace_back().set_partition(range.partition());
+    if (k.has_split())
+      splits_[k.name()] = k.split();
+  }
   add(first);
 }
 
@@ -104,14 +115,14 @@ void partition_survey::add(const wire::StatusReply& reply) {
   };
   for (auto x : reply.partitions()) {
     auto keyspace = keyspaces_.find(x.keyspace());
-    if (keyspace == keyspaces_.end()
-        || x.partition() >= keyspace->second.size())
+    if (keyspace == keyspaces_.end())
       continue;
+    auto best = find_partition(keyspace->second, x.partition());
     // A follower may not have noticed yet that its leader is gone.
     if (x.leader() != reply.node())
       x.clear_leader();
-    if (auto& best = keyspace->second[x.partition()]; rank(best) < rank(x))
-      best = std::move(x);
+    if (best != keyspace->second.end() && rank(*best) < rank(x))
+      *best = std::move(x);
   }
 }
 
@@ -162,13 +173,12 @@ std::string partition_survey::problem_lines() const {
   // Partitions that serve nothing come first.
   for (auto has_leader : {false, true})
     for (const auto& [name, partitions] : keyspaces_)
-      for (size_t i = 0; i < partitions.size(); ++i) {
-        const auto& x = partitions[i];
+      for (const auto& x : partitions) {
         if (x.leader().empty() == has_leader)
           continue;
         auto problem = has_leader ? replica_problem(x) : leaderless_text(x);
         if (!problem.empty())
-          lines.push_back(name + '/' + std::to_string(i) + ": "
+          lines.push_back(name + '/' + std::to_string(x.partition()) + ": "
                           + std::move(problem) + '\n');
       }
   std::string result = lines.empty() ? "" : "\n";
@@ -180,17 +190,38 @@ std::string partition_survey::problem_lines() const {
   return result;
 }
 
+std::string
+partition_survey::split_progress(const std::string& keyspace) const {
+  auto found = splits_.find(keyspace);
+  if (found == splits_.end())
+    return {};
+  const auto& split = found->second;
+  const auto& partitions = keyspaces_.at(keyspace);
+  auto source = find_partition(partitions, split.source());
+  auto bytes = source != partitions.end() ? source->split_bytes() : 0;
+  return keyspace + '/' + std::to_string(split.source())
+         + ": splitting at slot " + std::to_string(split.slot()) + ", "
+         + std::to_string(bytes >> 20) + " MB read"
+         + (split.restarts() > 0
+              ? " in attempt " + std::to_string(split.restarts() + 1)
+              : "");
+}
+
 std::string partition_survey::text() const {
   if (empty())
     return {};
-  return '\n' + keyspace_table() + '\n' + member_table() + problem_lines();
+  auto result
+    = '\n' + keyspace_table() + '\n' + member_table() + problem_lines();
+  result += splits_.empty() ? "" : "\n";
+  for (const auto& [name, split] : splits_)
+    result += split_progress(name) + '\n';
+  return result;
 }
 
 nlohmann::ordered_json partition_survey::json() const {
   auto result = nlohmann::ordered_json::array();
   for (const auto& [name, partitions] : keyspaces_)
-    for (size_t i = 0; i < partitions.size(); ++i) {
-      const auto& x = partitions[i];
+    for (const auto& x : partitions) {
       auto followers = nlohmann::ordered_json::array();
       for (const auto& follower : x.followers())
         followers.push_back(
@@ -199,7 +230,7 @@ nlohmann::ordered_json partition_survey::json() const {
            {"responds", follower.responds()},
            {"receives_snapshot", follower.receives_snapshot()}});
       result.push_back({{"keyspace", name},
-                        {"partition", i},
+                        {"partition", x.partition()},
                         {"state", partition_state(x)},
                         {"leader", x.leader()},
                         {"term", x.term()},
@@ -207,7 +238,8 @@ nlohmann::ordered_json partition_survey::json() const {
                         {"voter_count", x.voter_count()},
                         {"voters", std::vector<std::string>{x.voters().begin(),
                                                             x.voters().end()}},
-                        {"followers", followers}});
+                        {"followers", followers},
+                        {"split_bytes", x.split_bytes()}});
     }
   return result;
 }

@@ -163,7 +163,7 @@ void rdb_export::read_ranges() {
                  ranges_done_.load(), ranges_);
   std::optional<partition_snapshots> snapshots;
   if (is_linearizable(keyspace_))
-    snapshots.emplace(kv_, opts_.request, keyspace_.partitions());
+    snapshots.emplace(kv_, opts_.request, keyspace_);
   auto is_terminal = ::isatty(STDERR_FILENO) == 1;
   std::atomic<size_t> next{0};
   std::vector<std::thread> threads(workers);

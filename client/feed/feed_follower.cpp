@@ -1,5 +1,7 @@
 #include "covey/client/feed/feed_follower.hpp"
 
+#include "covey/core/feed/feed_record.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -14,13 +16,58 @@ constexpr auto idle_batch_period = std::chrono::milliseconds{200};
 } // namespace
 
 feed_follower::feed_follower(client& kv, const feed_options& options,
-                             std::vector<feed_shard> shards,
-                             const std::vector<key_version>& ends)
-  : kv_(kv), options_(options), shards_(std::move(shards)) {
-  for (const auto& end : ends) {
-    ready_.push_back(progress_.size());
-    progress_.push_back({end});
+                             const std::vector<feed_shard>& shards,
+                             std::map<uint32_t, key_version> ends,
+                             uint32_t key_slot)
+  : kv_(kv), options_(options), ends_(std::move(ends)), key_slot_(key_slot) {
+  for (const auto& x : shards)
+    add(x);
+}
+
+void feed_follower::add(const feed_shard& x) {
+  ready_.push_back(shards_.size());
+  shards_.push_back(x);
+  progress_.emplace_back();
+}
+
+bool feed_follower::divide(size_t shard, uint32_t slot,
+                           const key_version& position) {
+  auto& x = shards_[shard];
+  if (slot <= x.first_slot || slot >= x.end_slot)
+    return true;
+  feed_shard rest{slot, std::exchange(x.end_slot, slot), position};
+  if (options_.key.empty()) {
+    add(rest);
+  } else if (key_slot_ >= slot) {
+    x = rest;
+    return false;
   }
+  return true;
+}
+
+bool feed_follower::advance(size_t shard, wire::FeedPage& page,
+                            feed_batch& out) {
+  if (!std::exchange(shards_[shard].position, position_of(page))) {
+    // The partition has had fewer slots since its oldest record.
+    if (!divide(shard, page.end_slot(), {})) {
+      page.clear_records();
+      return false;
+    }
+    out.end_slot = shards_[shard].end_slot = page.end_slot();
+  }
+  constexpr auto start = core::position_after_split;
+  return divide(shard, page.split_slot(), {start.era, start.counter});
+}
+
+bool feed_follower::has_ended(const feed_shard& x,
+                              const wire::FeedPage& page) const {
+  if (options_.follows || page.partial())
+    return false;
+  auto end = ends_.lower_bound(x.first_slot);
+  if (end != ends_.end() && end->first == x.first_slot)
+    return x.position >= end->second || page.at_end();
+  // The partition has had the key earlier, or was added after the start.
+  return end != ends_.begin() || page.at_end();
 }
 
 void feed_follower::send(size_t shard) {
@@ -70,7 +117,8 @@ bool feed_follower::take(size_t shard, wire::ScanReply& reply,
   if (take_feed_error(reply, out)) {
     // Waits probe a failed partition, because they keep no other one from being
     // read. A node that refuses waits is polled instead.
-    x.waits = out.code != errc::overloaded && options_.follows;
+    x.waits = out.code != errc::overloaded && options_.follows
+              && shards_[shard].position;
     resting_.push_back(shard);
     return x.retries.note_failure(out.code, x.sent, options_.request.timeout);
   }
@@ -79,11 +127,11 @@ bool feed_follower::take(size_t shard, wire::ScanReply& reply,
   auto position = position_of(page);
   auto was_wait = x.waits;
   auto has_advanced = !was_wait && position != shards_[shard].position;
-  if (!was_wait)
-    shards_[shard].position = position;
+  auto is_same_partition = was_wait || advance(shard, page, out);
   // A busy partition probably has more by now, so it is read again at once.
-  x.waits = page.at_end() && (!has_advanced || page.records().empty());
-  if (!options_.follows && position >= x.end && !page.partial())
+  x.waits = is_same_partition && page.at_end()
+            && (!has_advanced || page.records().empty());
+  if (is_same_partition && has_ended(shards_[shard], page))
     ++finished_;
   else if (x.waits)
     send(shard);

@@ -6,6 +6,7 @@
 
 #include <condition_variable>
 #include <deque>
+#include <map>
 #include <mutex>
 
 namespace covey::client {
@@ -13,13 +14,16 @@ namespace covey::client {
 /// Each partition has at most one request in flight: a read, or a wait once a
 /// read has found nothing. Its position advances only when the batch is taken,
 /// so a slow caller bounds the memory, and the positions never skip a record.
+/// A partition that a split has added is read only once its source's feed has
+/// reported the split, which keeps the records of each key in order.
 class feed_follower {
 public:
-  /// `ends` has the newest position of each shard, at which a reader stops that
-  /// does not follow. `kv` and `options` outlive this object.
+  /// `ends` has the newest position of each partition by its first slot, at
+  /// which a reader stops that does not follow. `key_slot` is that of the
+  /// options' key. `kv` and `options` outlive this object.
   feed_follower(client& kv, const feed_options& options,
-                std::vector<feed_shard> shards,
-                const std::vector<key_version>& ends);
+                const std::vector<feed_shard>& shards,
+                std::map<uint32_t, key_version> ends, uint32_t key_slot);
 
   /// Returns an empty batch if none arrives soon.
   feed_batch next();
@@ -34,7 +38,6 @@ private:
   using time_point = feed_retries::time_point;
 
   struct progress {
-    key_version end;
     /// The next request, or the one in flight, is a wait.
     bool waits = false;
     /// The last batch that had records was partial.
@@ -52,13 +55,22 @@ private:
   /// Returns when it should be called again at the latest.
   time_point send_requests(time_point until);
   void send(size_t shard);
+  void add(const feed_shard& x);
+  /// Continues the shard's slots from `slot` on in another partition. Returns
+  /// false if the shard has become that one, because it has the reader's key.
+  bool divide(size_t shard, uint32_t slot, const key_version& position);
+  /// Takes the position and slots of a read. Returns false as `divide` does.
+  bool advance(size_t shard, wire::FeedPage& page, feed_batch& out);
+  bool has_ended(const feed_shard& x, const wire::FeedPage& page) const;
   /// Returns whether `out` is for the caller.
   bool take(size_t shard, wire::ScanReply& reply, feed_batch& out);
 
   client& kv_;
   const feed_options& options_;
   std::vector<feed_shard> shards_;
-  std::vector<progress> progress_;
+  std::deque<progress> progress_;
+  std::map<uint32_t, key_version> ends_;
+  uint32_t key_slot_;
   /// The shards without a request, in the order in which they get one.
   std::deque<size_t> ready_;
   /// The shards that pause after a failure.

@@ -11,8 +11,7 @@ namespace covey::client {
 class feed_reader::impl {
 public:
   impl(client& kv, feed_options options)
-    : kv_(kv), options_(std::move(options)),
-      resumed_(parse_feed_cursor(options_.cursor)) {}
+    : kv_(kv), options_(std::move(options)) {}
 
   bool next(feed_batch& out) {
     if (has_failed_ || (follower_ && follower_->is_done()))
@@ -23,7 +22,9 @@ public:
   }
 
   std::string cursor() const {
-    return follower_ ? feed_cursor_text(follower_->shards()) : std::string{};
+    auto text
+      = follower_ ? feed_cursor_text(follower_->shards()) : std::string{};
+    return text.empty() ? text : text + feed_filter_suffix(options_);
   }
 
 private:
@@ -34,78 +35,102 @@ private:
     return result;
   }
 
+  bool has_key() const {
+    return !options_.key.empty();
+  }
+  /// Whether no partition follows one that ends at this slot.
+  bool is_last(uint32_t end_slot) const {
+    return has_key() || end_slot >= core::slot_count;
+  }
   bool has_all_shards() const {
-    return !shards_.empty()
-           && (!options_.key.empty()
-               || shards_.back().end_slot >= core::slot_count);
+    return !shards_.empty() && is_last(shards_.back().end_slot);
+  }
+  bool has_located_all() const {
+    return !ends_.empty() && is_last(located_end_);
   }
 
-  feed_batch add_shard() {
-    if (!options_.cursor.empty() && resumed_.empty())
+  feed_batch resume() {
+    std::string_view text = options_.cursor;
+    auto suffix = std::min(text.find('/'), text.size());
+    shards_ = parse_feed_cursor(text.substr(0, suffix));
+    if (shards_.empty())
       return bad_cursor("is malformed; pass it on exactly as a reader gave it");
+    if (text.substr(suffix) != feed_filter_suffix(options_))
+      return bad_cursor(
+        "was made for another key or prefix; use it only with that one");
+    if (has_key() ? shards_.size() > 1
+                  : shards_.front().first_slot != 0 || !has_all_shards())
+      return bad_cursor(
+        "is incomplete; pass it on exactly as a reader gave it");
+    return {};
+  }
+
+  feed_batch locate_next() {
     feed_batch result;
-    auto reply = locate_in_feed(
-      kv_, options_, shards_.empty() ? 0 : shards_.back().end_slot, 0);
+    auto reply = locate_in_feed(kv_, options_, located_end_, 0);
     if (take_feed_error(reply, result))
       return result;
     const auto& page = reply.feed();
-    feed_shard shard{page.first_slot(), page.end_slot(), {}};
-    auto saved = std::find_if(
-      resumed_.begin(), resumed_.end(), [&](const auto& x) {
-        return x.first_slot <= shard.first_slot && shard.end_slot <= x.end_slot;
-      });
-    if (saved != resumed_.end())
-      shard.position = saved->position;
-    else if (!resumed_.empty())
-      return bad_cursor("does not cover the partitions to read; use it with "
-                        "the keyspace and key that it was made for");
-    else if (options_.start == feed_start::now)
-      shard.position = position_of(page);
-    shards_.push_back(shard);
-    ends_.push_back(position_of(page));
+    ends_[page.first_slot()] = position_of(page);
+    located_end_ = page.end_slot();
+    key_slot_ = page.key_slot();
+    if (!options_.cursor.empty() || options_.start == feed_start::scan)
+      return result;
+    // The oldest records of an added partition's keys are in its ancestors.
+    if (options_.start == feed_start::now)
+      shards_.push_back(shard_of(page));
+    else if (shards_.empty() || shards_.back().first_slot != page.root_slot())
+      shards_.push_back({page.root_slot(), page.end_slot(), {}});
+    else
+      shards_.back().end_slot = page.end_slot();
     return result;
   }
 
   feed_batch scan_page() {
     if (!scan_)
-      scan_.emplace(kv_, options_, shards_[scanned_]);
+      scan_.emplace(kv_, options_,
+                    shards_.empty() ? key_slot_ : shards_.back().end_slot);
     auto result = scan_->next();
     if (result.ok() && !result.partial) {
-      shards_[scanned_++].position = scan_->position();
+      shards_.push_back(scan_->shard());
       scan_.reset();
     }
     return result;
   }
 
-  /// Finds all shards, or reads one page of the scan.
+  /// Finds all partitions, or reads one page of the scan.
   feed_batch prepare() {
+    if (!options_.cursor.empty() && shards_.empty())
+      if (auto result = resume(); !result.ok())
+        return result;
     for (;;) {
       std::this_thread::sleep_until(retries_.not_before());
       auto sent = std::chrono::steady_clock::now();
-      auto result = has_all_shards() ? scan_page() : add_shard();
+      auto result = has_located_all() ? scan_page() : locate_next();
       if (!result.ok()) {
         if (retries_.note_failure(result.code, sent, options_.request.timeout))
           return result;
         continue;
       }
       retries_ = {};
-      if (!has_all_shards())
+      if (!has_located_all())
         continue;
-      auto scans = options_.start == feed_start::scan && resumed_.empty();
-      if (!scans || scanned_ == shards_.size())
-        follower_.emplace(kv_, options_, std::move(shards_), ends_);
+      if (has_all_shards())
+        follower_.emplace(kv_, options_, shards_, std::move(ends_), key_slot_);
       return result;
     }
   }
 
   client& kv_;
   feed_options options_;
-  /// The shards of the options' cursor.
-  std::vector<feed_shard> resumed_;
+  /// Where following starts.
   std::vector<feed_shard> shards_;
-  std::vector<key_version> ends_;
+  /// The newest position of each partition, by its first slot.
+  std::map<uint32_t, key_version> ends_;
+  uint32_t located_end_ = 0;
+  /// 0 without a key.
+  uint32_t key_slot_ = 0;
   feed_retries retries_;
-  size_t scanned_ = 0;
   std::optional<feed_scan> scan_;
   std::optional<feed_follower> follower_;
   bool has_failed_ = false;

@@ -9,8 +9,9 @@ namespace covey::client {
 /// Reads the keys from a snapshot, whose feed position tells where to continue.
 class feed_scan {
 public:
-  /// `kv` and `options` outlive the scan.
-  feed_scan(client& kv, const feed_options& options, const feed_shard& shard);
+  /// `slot` is the partition's first, or that of the options' key. `kv` and
+  /// `options` outlive the scan.
+  feed_scan(client& kv, const feed_options& options, uint32_t slot);
   /// Releases the snapshot.
   ~feed_scan();
   feed_scan(const feed_scan&) = delete;
@@ -20,8 +21,8 @@ public:
   /// an error, another call repeats the request.
   feed_batch next();
   /// Of the snapshot, once `next` has succeeded.
-  key_version position() const {
-    return position_;
+  const feed_shard& shard() const {
+    return shard_;
   }
 
 private:
@@ -29,9 +30,9 @@ private:
 
   client& kv_;
   const feed_options& options_;
-  feed_shard shard_;
+  uint16_t slot_;
   uint64_t snapshot_;
-  key_version position_;
+  feed_shard shard_;
   scan_cursor cursor_;
 };
 

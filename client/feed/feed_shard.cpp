@@ -1,7 +1,9 @@
 #include "covey/client/feed/feed_shard.hpp"
 
+#include "covey/core/base/hash.hpp"
 #include "covey/core/flow/backoff.hpp"
 
+#include <algorithm>
 #include <charconv>
 #include <future>
 
@@ -25,11 +27,24 @@ bool take_cursor_slot(std::string_view& text, char separator, uint32_t& slot) {
 
 } // namespace
 
-std::string feed_cursor_text(const std::vector<feed_shard>& shards) {
+std::string feed_filter_suffix(const feed_options& options) {
+  if (options.key.empty() && options.prefix.empty())
+    return {};
+  auto hash = core::hash64(options.prefix, core::hash64(options.key));
+  return '/' + std::to_string(static_cast<uint32_t>(hash));
+}
+
+std::string feed_cursor_text(std::vector<feed_shard> shards) {
+  std::sort(shards.begin(), shards.end(), [](const auto& x, const auto& y) {
+    return x.first_slot < y.first_slot;
+  });
   std::string result;
-  for (const auto& x : shards)
+  for (const auto& x : shards) {
+    if (!x.position)
+      return {};
     result += (result.empty() ? "" : ",") + std::to_string(x.first_slot) + '-'
               + std::to_string(x.end_slot) + ':' + to_string(x.position);
+  }
   return result;
 }
 
@@ -42,7 +57,8 @@ std::vector<feed_shard> parse_feed_cursor(std::string_view text) {
     auto has_slots = take_cursor_slot(item, '-', x.first_slot)
                      && take_cursor_slot(item, ':', x.end_slot);
     auto position = parse_key_version(item);
-    if (!has_slots || !position || x.first_slot < previous_end
+    if (!has_slots || !position
+        || (!result.empty() && x.first_slot != previous_end)
         || x.end_slot <= x.first_slot)
       return {};
     x.position = *position;

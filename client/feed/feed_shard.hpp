@@ -13,9 +13,13 @@ struct feed_shard {
   key_version position;
 };
 
-/// FIRST-END:ERA.COUNTER for each shard, separated by commas.
-std::string feed_cursor_text(const std::vector<feed_shard>& shards);
-/// Empty if the text is malformed.
+/// What a cursor ends with, so that no reader with another key or prefix uses
+/// it. Empty if the options have neither.
+std::string feed_filter_suffix(const feed_options& options);
+/// FIRST-END:ERA.COUNTER for each shard, separated by commas. Empty if a shard
+/// has no position yet.
+std::string feed_cursor_text(std::vector<feed_shard> shards);
+/// Empty if the text, which has no suffix, is malformed.
 std::vector<feed_shard> parse_feed_cursor(std::string_view text);
 
 /// A query with the reader's filter, for the partition of `slot`.
@@ -27,6 +31,10 @@ wire::ScanReply locate_in_feed(client& kv, const feed_options& options,
 
 inline key_version position_of(const wire::FeedPage& x) {
   return {x.position().era(), x.position().counter()};
+}
+
+inline feed_shard shard_of(const wire::FeedPage& x) {
+  return {x.first_slot(), x.end_slot(), position_of(x)};
 }
 
 /// Copy the outcome of a request, and return whether it has failed.

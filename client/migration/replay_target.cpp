@@ -34,7 +34,8 @@ end
 return released)";
 
 bool can_replay_into(const wire::KeyspaceStatus& x) {
-  return is_linearizable(x) && x.partitions() == 1 && x.default_ttl_s() == 0;
+  return is_linearizable(x) && x.partitions() == 1 && x.splits().empty()
+         && x.default_ttl_s() == 0;
 }
 
 /// Notes the errors among `replies`, one for each command, as losses of their
@@ -124,7 +125,7 @@ bool replay_target::claim(uint64_t database) {
     return false;
   if (!can_replay_into(*status)) {
     report_.stop("writes can be replayed only into a linearizable keyspace "
-                 "with one partition and no default TTL, which "
+                 "with one partition, no splits and no default TTL, which "
                    + status->name()
                    + " is not; use another keyspace, or import an RDB file",
                  exits::usage);

@@ -6,6 +6,7 @@
 #include "covey/core/changes/partition_placement.hpp"
 #include "covey/core/changes/room.hpp"
 #include "covey/core/changes/scaling_change.hpp"
+#include "covey/core/changes/split_change.hpp"
 #include "covey/core/changes/vacancies.hpp"
 #include "covey/core/ring/ring.hpp"
 
@@ -43,6 +44,12 @@ public:
     return change(next, x);
   }
   std::string operator()(const cancel_closing& x) {
+    return change(next, x);
+  }
+  std::string operator()(const begin_split& x) {
+    return change(next, x);
+  }
+  std::string operator()(const end_split& x) {
     return change(next, x);
   }
 

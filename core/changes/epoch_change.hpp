@@ -33,6 +33,7 @@ struct alter_keyspace {
   std::optional<bool> read_only{};
   std::optional<uint32_t> cache_mb{};
   feed_change feed{};
+  splits_change splits{};
 };
 
 /// What it has had until then, by the stamps of versions, does not count any
@@ -58,6 +59,31 @@ struct finish_closing {
 /// A closing keyspace keeps its data, and serves again.
 struct cancel_closing {
   std::string name;
+};
+
+/// Founds the target of a split. By default, the widest partition is split, and
+/// in the middle of its slots.
+struct begin_split {
+  std::string name;
+  std::optional<uint32_t> source{};
+  /// The first slot of the target.
+  std::optional<uint32_t> slot{};
+};
+
+/// Decides the pending split, whose target has the era `split`.
+struct end_split {
+  enum class outcome : uint8_t {
+    /// The target must have all data, which also means that the source has
+    /// stopped serving the range.
+    publish,
+    /// Replaces the target, or cancels the split after too many restarts.
+    restart,
+    cancel,
+  };
+
+  std::string name;
+  uint64_t split = 0;
+  outcome what = outcome::cancel;
 };
 
 /// Where a new member may stand: in the place of `gone`, which was removed. It
@@ -209,14 +235,13 @@ struct replace_voter {
   uint64_t voter = 0;
 };
 
-using epoch_change
-  = std::variant<add_keyspace, alter_keyspace, empty_keyspace, add_member,
-                 leave_member, remove_member, replace_member, set_weight,
-                 set_addresses, begin_votes_anew, finish_change, make_way,
-                 cancel_change, force_generation, accept_loss, name_scaler,
-                 pause_scaling, order_scaling, end_scaling, found_keyspace,
-                 replace_voter, access_change, change_members, hold_joins,
-                 start_joins, finish_closing, cancel_closing>;
+using epoch_change = std::variant<
+  add_keyspace, alter_keyspace, empty_keyspace, add_member, leave_member,
+  remove_member, replace_member, set_weight, set_addresses, begin_votes_anew,
+  finish_change, make_way, cancel_change, force_generation, accept_loss,
+  name_scaler, pause_scaling, order_scaling, end_scaling, found_keyspace,
+  replace_voter, access_change, change_members, hold_joins, start_joins,
+  finish_closing, cancel_closing, begin_split, end_split>;
 
 /// The next epoch, or one line that says why there is none.
 struct changed_epoch {

@@ -2,6 +2,7 @@
 
 #include "covey/core/changes/epoch_change.hpp"
 #include "covey/core/changes/keyspace_change.hpp"
+#include "covey/core/changes/split_change.hpp"
 #include "covey/core/ring/member_address.hpp"
 
 #include <algorithm>
@@ -130,6 +131,8 @@ std::string difference(const epoch& from, const epoch& to) {
     else if (old->cache_mb != k.cache_mb)
       add("keyspace " + k.name + " has " + std::to_string(k.cache_mb)
           + " MB on each node, and starts empty");
+    else if (auto split = split_difference(*old, k); !split.empty())
+      add(split);
     else if (old->feed != k.feed)
       add("keyspace " + k.name
           + (!k.feed.is_on()     ? " has no change feed"

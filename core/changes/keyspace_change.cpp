@@ -109,6 +109,9 @@ void discard_data(keyspace& k, uint64_t emptied_us, bool remove) {
   // A linearizable keyspace starts again with new Raft groups.
   k.instance = k.recovery_era = 0;
   k.founders.clear();
+  k.layout = remove
+               ? partition_layout{}
+               : partition_layout{k.layout.may_split, k.layout.limits, {}, {}};
   k.closing_since = {};
   k.closes_for_good = false;
 }
@@ -208,7 +211,13 @@ std::string change(epoch& next, const alter_keyspace& x) {
     return label
            + "the number of partitions cannot be changed; create a new "
              "keyspace and copy the data";
+  if (x.splits.what == splits_change::mode::off
+      && (k.layout.pending || !k.layout.added.empty()))
+    return label
+           + "splits cannot be turned off after a partition has split; create "
+             "a new keyspace and copy the data";
   auto before = k;
+  x.splits.apply_to(k.layout);
   k.cache_mb = x.cache_mb.value_or(k.cache_mb);
   k.feed = x.feed.applied_to(k.feed);
   k.default_read = x.default_read.value_or(k.default_read);
@@ -225,7 +234,9 @@ std::string change(epoch& next, const alter_keyspace& x) {
   if (same(before.default_read, k.default_read)
       && same(before.default_write, k.default_write)
       && before.strict_puts == k.strict_puts && before.read_only == k.read_only
-      && before.default_ttl_s == k.default_ttl_s && before.feed == k.feed
+      && before.default_ttl_s == k.default_ttl_s
+      && before.layout.may_split == k.layout.may_split
+      && before.layout.limits == k.layout.limits && before.feed == k.feed
       && before.cache_mb == k.cache_mb && before.replication == k.replication)
     return label + settings_already_apply;
   return {};
@@ -255,6 +266,7 @@ std::string change(epoch& next, const empty_keyspace& x) {
   if (!k->is_closing())
     k->closing_since = next.id;
   k->closes_for_good = x.remove;
+  k->layout.pending.reset();
   return {};
 }
 

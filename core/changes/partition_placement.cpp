@@ -9,6 +9,8 @@ namespace {
 
 uint16_t placement_slot(const keyspace& ks, uint32_t keyspace_id,
                         uint32_t index) {
+  if (const auto* added = find_added_partition(ks, index))
+    return static_cast<uint16_t>(added->placing_slot);
   return static_cast<uint16_t>(first_slot_of_partition(ks, index)
                                + keyspace_id % (slot_count / ks.partitions));
 }
@@ -16,6 +18,41 @@ uint16_t placement_slot(const keyspace& ks, uint32_t keyspace_id,
 void add_member_once(std::vector<member_index>& members, member_index m) {
   if (std::find(members.begin(), members.end(), m) == members.end())
     members.push_back(m);
+}
+
+/// Prefers a slot whose first replica leads the fewest of the keyspace's
+/// partitions, and then one whose replicas have the fewest.
+void place_split_target(const epoch& x, const std::string& keyspace,
+                        added_partition& target) {
+  constexpr uint32_t candidates = 256;
+  cluster_view view{std::make_shared<const epoch>(x)};
+  partition_placement placement{view};
+  auto ks = *view.find_keyspace(keyspace);
+  std::vector<uint32_t> leads(view.members());
+  std::vector<uint32_t> replicas(view.members());
+  for (const auto& partition : partition_ranges(ks)) {
+    auto voters = placement.members(ks, partition.id).voters;
+    for (auto m : voters) {
+      leads[m] += m == voters.front() ? 1 : 0;
+      ++replicas[m];
+    }
+  }
+  auto& trial = ks.layout.pending.value().target;
+  std::pair least{UINT32_MAX, UINT32_MAX};
+  for (uint32_t i = 0; i < candidates; ++i) {
+    trial.placing_slot
+      = static_cast<uint32_t>(hash64({}, target.era << 8 | i) % slot_count);
+    auto voters = placement.members(ks, target.id).voters;
+    std::pair load{voters.empty() ? UINT32_MAX : leads[voters.front()], 0U};
+    for (auto m : voters)
+      load.second += replicas[m];
+    if (load < least) {
+      least = load;
+      target.placing_slot = trial.placing_slot;
+      target.founders = placement.target(ks, target.id).voters;
+    }
+  }
+  std::sort(target.founders.begin(), target.founders.end());
 }
 
 } // namespace
@@ -101,16 +138,23 @@ raft::target partition_placement::target(const placed_keyspace& ks,
 
 bool partition_placement::all_partitions_have(
   const std::function<bool(member_index)>& is_configured) const {
-  for (const auto& ks : view_.keyspaces())
-    for (uint32_t i = 0; ks.instance != 0 && i < ks.partitions; ++i) {
-      auto voters = members(ks, i).voters;
+  for (const auto& ks : view_.keyspaces()) {
+    if (ks.instance == 0)
+      continue;
+    for (auto id : group_ids(ks)) {
+      auto voters = members(ks, id).voters;
       if (std::none_of(voters.begin(), voters.end(), is_configured))
         return false;
     }
+  }
   return true;
 }
 
 void found_partitions(epoch& x) {
+  for (auto& ks : x.keyspaces)
+    if (auto& split = ks.layout.pending;
+        split && split->target.era == x.id.number)
+      place_split_target(x, ks.name, split->target);
   if (std::none_of(x.keyspaces.begin(), x.keyspaces.end(), awaits_founding))
     return;
   cluster_view view{std::make_shared<const epoch>(x)};
@@ -129,6 +173,7 @@ void accept_partition_loss(epoch& x) {
   for (auto& ks : x.keyspaces)
     if (ks.instance != 0) {
       ks.recovery_era = x.id.number;
+      ks.layout.pending.reset();
       has_partitions = true;
     }
   for (auto& m : x.members)

@@ -4,6 +4,7 @@
 
 #include "covey/core/raft/configuration.hpp"
 #include "covey/core/ring/cluster_view.hpp"
+#include "covey/core/ring/partition_ranges.hpp"
 
 #include <functional>
 #include <set>
@@ -12,15 +13,6 @@ namespace covey::core {
 
 /// The id under which the member takes part in Raft groups.
 raft::voter_id voter_of(const member& x);
-
-inline uint32_t partition_of(const keyspace& ks, uint32_t slot) {
-  return slot * ks.partitions / slot_count;
-}
-
-/// For `ks.partitions`: one past the last slot.
-inline uint32_t first_slot_of_partition(const keyspace& ks, uint32_t index) {
-  return index * slot_count / ks.partitions;
-}
 
 /// The slot on whose replicas the keys of `slot` are stored. In a leaderless
 /// keyspace, that is `slot` itself.
@@ -41,6 +33,7 @@ public:
   /// `view` outlives this object.
   explicit partition_placement(const cluster_view& view);
 
+  /// In these functions, the keyspace must have the partition `index`.
   partition_members members(const placed_keyspace& ks, uint32_t index) const;
   /// The members that have or get a replica.
   std::vector<member_index> holders(const placed_keyspace& ks,
@@ -56,12 +49,13 @@ private:
   std::set<member_index> gone_;
 };
 
-/// Gives an instance and founders to the first keyspace that awaits them.
-/// `x` is valid.
+/// Gives an instance and founders to the first keyspace that awaits them, and
+/// places the target of a new split. `x` is valid.
 void found_partitions(epoch& x);
 
 /// Lets the partitions of `x` continue without its lost members, whose voter
-/// ids become invalid.
+/// ids become invalid. Pending splits are cancelled, because either side may
+/// lose its part.
 void accept_partition_loss(epoch& x);
 
 } // namespace covey::core

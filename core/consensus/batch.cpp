@@ -8,6 +8,10 @@ namespace covey::core {
 
 namespace {
 
+// DO NOT CHANGE: the flags of a batch travel.
+constexpr unsigned batch_flag_writes = 1;
+constexpr unsigned batch_flag_slots = 2;
+
 void write_partition(byte_writer& out, const partition_id& x) {
   out.varint(x.instance);
   out.varint(x.index);
@@ -35,24 +39,39 @@ void read_address(byte_reader& in, Batch& x) {
 
 void write_batch(byte_writer& out, const batch& x) {
   write_address(out, x);
-  out.u8(x.writes ? 1 : 0);
+  auto has_slots
+    = std::any_of(x.items.begin(), x.items.end(), [](const batch_item& item) {
+        return item.slot != batch_item::no_slot;
+      });
+  out.u8(static_cast<uint8_t>((x.writes ? batch_flag_writes : 0)
+                              | (has_slots ? batch_flag_slots : 0)));
   out.varint(x.items.size());
   for (const auto& item : x.items) {
     out.varint(item.request.high);
     out.varint(item.request.low);
     out.bytes(item.operation.view());
+    if (has_slots) {
+      out.u16(item.slot);
+      out.varint(item.end_slot);
+    }
   }
 }
 
 void read_batch(byte_reader& in, const shared_bytes& buffer, batch& x) {
   read_address(in, x);
-  x.writes = in.u8() != 0;
+  unsigned flags = in.u8();
+  x.writes = (flags & batch_flag_writes) != 0;
   auto n = in.varint();
   x.items = spare_batch<batch_item>();
   // An item takes at least three bytes.
   x.items.reserve(std::min<uint64_t>({n, in.remaining() / 3, 1024}));
-  for (; n > 0 && in.ok(); --n)
+  for (; n > 0 && in.ok(); --n) {
     x.items.push_back({{in.varint(), in.varint()}, buffer.slice(in.bytes())});
+    if ((flags & batch_flag_slots) != 0) {
+      x.items.back().slot = in.u16();
+      x.items.back().end_slot = static_cast<uint16_t>(in.varint());
+    }
+  }
 }
 
 void write_response(byte_writer& out, const batch_response& x) {

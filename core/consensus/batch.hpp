@@ -37,10 +37,17 @@ inline bool operator==(const batch_number& x, const batch_number& y) {
 }
 
 struct batch_item {
+  static constexpr uint16_t no_slot = UINT16_MAX;
+
   /// Set if the client may retry the operation through another node.
   request_id request;
   /// An encoded `operation`. Empty: the client has stopped waiting.
   shared_bytes operation;
+  /// In a keyspace that allows splits: the slot by which it was routed. Without
+  /// one, it runs only in a partition that has its initial range.
+  uint16_t slot = no_slot;
+  /// Not 0: the partition must serve exactly the slots from `slot` up to here.
+  uint16_t end_slot = 0;
 };
 
 /// Operations for one partition. Without any, it asks who leads.

@@ -4,6 +4,7 @@
 #include "covey/core/consensus/native_operations.hpp"
 #include "covey/core/consensus/page_reader.hpp"
 #include "covey/core/consensus/shared_sources.hpp"
+#include "covey/core/split/split_target.hpp"
 
 #include <algorithm>
 
@@ -96,7 +97,15 @@ executor::executor(row_reader& stored, const executor_options& options,
                    uint64_t term, uint64_t last_index)
   : options_(options), term_(term), rows_(stored, now_ms()),
     retries_(rows_, options.request_retention_ms, now_ms(), last_index),
-    sweeper_(rows_) {}
+    sweeper_(rows_), range_(rows_), trimmer_(rows_, range_),
+    source_(rows_, range_, term, options.split_page_bytes, options.planted),
+    size_(rows_, range_) {}
+
+void executor::follow_splits(execution_context& context) {
+  range_.follow(context);
+  source_.follow(context.split);
+  size_.follow(context.split.limits);
+}
 
 void executor::limit_result(database& db, size_t bytes) const {
   const auto& limits = db.context().limits;
@@ -123,6 +132,7 @@ operation_result executor::run_atomically(execution_context& context, Run run,
                                           Then on_success) {
   operation_result result;
   context.random = hash64({}, context.random);
+  load_.count_command();
   rows_.atomically(context, [&](database& db) {
     auto counter = db.totals().counter;
     if (context.meter != nullptr)
@@ -225,10 +235,12 @@ operation_result executor::run_pipeline(command_list& x,
          && (count == 0 || !must_stop(replies.size() + event_bytes));
        ++count) {
     auto start = replies.size();
+    auto has_left_range = false;
     auto result = run_atomically(
       context,
       [&](database& db) {
         call(db, x, count, replies);
+        has_left_range = db.has_left_range();
         limit_result(db, replies.size() - start);
         defer_if_overtaking(db, x);
         return std::string{};
@@ -243,7 +255,9 @@ operation_result executor::run_pipeline(command_list& x,
                       || result.status == operation_status::deferred;
     if (runs_later && count == 0)
       return result;
-    if (runs_later)
+    // The request was routed by its first command, so the next request will be
+    // routed by this one.
+    if (runs_later || (has_left_range && count > 0 && context.split.may_split))
       break;
     append_encoded(error_reply(result.status, result.bytes), replies);
   }
@@ -291,7 +305,35 @@ operation_result executor::run_feed(const feed_request& x,
   });
 }
 
+operation_result executor::run_export(const export_request& x,
+                                      execution_context& context) {
+  if (rows_.is_damaged())
+    return {
+      operation_status::storage_failed, {}, std::string{damaged_rows_text}};
+  auto chunk = source_.next_chunk(x, context, now_ms());
+  if (context.split.may_split)
+    range_.describe(context);
+  return {operation_status::ok, {}, std::move(chunk)};
+}
+
+operation_result executor::run_import(const import_request& x,
+                                      const execution_context& context) {
+  if (rows_.is_damaged())
+    return {
+      operation_status::storage_failed, {}, std::string{damaged_rows_text}};
+  if (is_next_chunk(x, range_, context.split)) {
+    if (context.disk_full)
+      return {operation_status::disk_full, {}, "the disk is full"};
+    if (!import_chunk(x.chunk, rows_, range_, retries_, options_.planted))
+      return {operation_status::invalid, {}, "the chunk is damaged"};
+  }
+  return {operation_status::ok, {}, encode(status_of_import(range_))};
+}
+
 std::string executor::run_pin(database& db, const pin_request& x) {
+  // The pin would not have the frozen slots if the split is cancelled.
+  if (x.action == snapshot_action::pin && db.context().frozen_slots != 0)
+    db.fail(operation_status::wrong_range, {});
   if (db.status() != operation_status::ok)
     return {};
   auto is_new = !rows_.pins().use(x.snapshot, now_ms());
@@ -358,6 +400,10 @@ operation_result executor::run_operation(operation x,
     return run_page(*page, context);
   if (const auto* feed = std::get_if<feed_request>(&x))
     return run_feed(*feed, context);
+  if (const auto* request = std::get_if<export_request>(&x))
+    return run_export(*request, context);
+  if (const auto* request = std::get_if<import_request>(&x))
+    return run_import(*request, context);
   return run_atomically(context, [&](database& db) {
     if (auto* steps = std::get_if<transaction>(&x))
       return encode(run_transaction(db, std::move(*steps)));
@@ -366,6 +412,17 @@ operation_result executor::run_operation(operation x,
     restore_key(db, std::get<restore_request>(std::move(x)));
     return std::string{};
   });
+}
+
+std::optional<operation_result>
+executor::refusal(const batch& x, const batch_item& item,
+                  const execution_context& context) const {
+  if (!range_.admits(item, context)
+      && !is_split_operation(item.operation.view()))
+    return operation_result{operation_status::wrong_range, {}, {}};
+  if (x.writes && source_.is_exporting() && source_.holds_writes(now_ms()))
+    return operation_result{operation_status::deferred, {}, {}};
+  return std::nullopt;
 }
 
 bool executor::run_item(const batch& x, const batch_item& item,
@@ -381,7 +438,9 @@ bool executor::run_item(const batch& x, const batch_item& item,
   auto first = results.size();
   byte_writer out{results};
   std::string expanded;
-  auto outcome = run_encoded(expand_sources(x.items, item, expanded), context);
+  auto outcome = refusal(x, item, context);
+  if (!outcome)
+    outcome = run_encoded(expand_sources(x.items, item, expanded), context);
   if (!outcome) {
     write_result(out, {operation_status::invalid, {}, "malformed operation"});
     return true;
@@ -405,7 +464,8 @@ bool executor::run_item(const batch& x, const batch_item& item,
     return true;
   // A refusal is not stored, so that a retry can succeed once there is space.
   if (is_remembered && result.status != operation_status::disk_full
-      && result.status != operation_status::deferred)
+      && result.status != operation_status::deferred
+      && result.status != operation_status::wrong_range)
     retries_.remember_request(item.request, results.substr(first));
   return true;
 }
@@ -423,6 +483,11 @@ std::optional<std::string> executor::run(const uuid& sender, const batch& x,
       return std::move(last.results);
   }
   context.sender_boot = x.number.run;
+  follow_splits(context);
+  if (is_planted(options_.planted, raft::planted_bug::serve_frozen_range))
+    context.end_slot += std::exchange(context.frozen_slots, 0);
+  if (context.split.limits.is_automatic)
+    load_.follow(context.split, now_ms());
   batch_end_us_ = options_.now_us() + options_.batch_us;
   std::string results;
   kept_results_.clear();
@@ -431,6 +496,8 @@ std::optional<std::string> executor::run(const uuid& sender, const batch& x,
       break;
     if (!run_item(x, item, context, results))
       break;
+    if (context.split.limits.is_automatic && item.end_slot == 0)
+      load_.note_slot(item.slot);
     // The other results are probably of the same size.
     if (&item == &x.items.front() && x.items.size() > 1)
       results.reserve(
@@ -443,14 +510,19 @@ std::optional<std::string> executor::run(const uuid& sender, const batch& x,
 }
 
 bool executor::has_chores(uint64_t date_ms, bool may_expire,
-                          const feed_settings& feed) const {
-  return sweeper_.has_work(date_ms, may_expire) || retries_.has_chores(now_ms())
-         || rows_.pins().find_idle(now_ms())
+                          const feed_settings& feed,
+                          const split_settings& split) const {
+  return (range_.may_sweep() && sweeper_.has_work(date_ms, may_expire))
+         || range_.is_behind(split) || source_.is_behind(split)
+         || trimmer_.has_work() || size_.has_work(split.limits)
+         || retries_.has_chores(now_ms()) || rows_.pins().find_idle(now_ms())
          || rows_.feed().has_chores(feed, date_ms, may_expire);
 }
 
-size_t executor::do_chores(const execution_context& context, size_t budget) {
-  if (!has_chores(context.now_ms, context.may_expire, context.feed)) {
+size_t executor::do_chores(execution_context context, size_t budget) {
+  follow_splits(context);
+  if (!has_chores(context.now_ms, context.may_expire, context.feed,
+                  context.split)) {
     owed_chores_ = 0;
     return 0;
   }
@@ -462,13 +534,15 @@ size_t executor::do_chores(const execution_context& context, size_t budget) {
     return 0;
   if (auto id = rows_.pins().find_idle(now_ms()))
     rows_.pins().release(*id);
-  auto swept = sweeper_.sweep(context, budget);
-  return swept + retries_.do_chores(now_ms(), budget)
+  auto swept = range_.may_sweep() ? sweeper_.sweep(context, budget) : 0;
+  swept += trimmer_.trim(budget);
+  return swept + size_.advance(budget) + retries_.do_chores(now_ms(), budget)
          + rows_.feed().trim(context, budget);
 }
 
 std::string executor::seal(uint64_t index) {
   retries_.close_entry(index, now_ms());
+  size_.note_written(rows_.open_bytes());
   return rows_.seal(index);
 }
 

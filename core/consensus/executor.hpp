@@ -6,6 +6,10 @@
 #include "covey/core/consensus/retry_memory.hpp"
 #include "covey/core/consensus/row_sweeper.hpp"
 #include "covey/core/raft/group_state.hpp"
+#include "covey/core/split/load_sampler.hpp"
+#include "covey/core/split/range_trimmer.hpp"
+#include "covey/core/split/size_survey.hpp"
+#include "covey/core/split/split_source.hpp"
 #include "covey/core/types/procedure_table.hpp"
 
 namespace covey::core {
@@ -19,6 +23,8 @@ struct executor_options {
   /// of effects in the open entry.
   uint64_t batch_us = 10'000;
   size_t batch_bytes = 1 << 20;
+  /// Of the rows that the copy of a split scans at a time.
+  size_t split_page_bytes = 512 << 10;
   work_limits work;
   uint64_t request_retention_ms = 120'000;
   raft::planted_bug planted = raft::planted_bug::none;
@@ -40,11 +46,12 @@ public:
   std::optional<std::string> run(const uuid& sender, const batch& x,
                                  execution_context context);
   bool has_chores(uint64_t date_ms, bool may_expire,
-                  const feed_settings& feed = {}) const;
+                  const feed_settings& feed = {},
+                  const split_settings& split = {}) const;
   /// Deletes up to about `budget` expired or unreachable rows, and one more for
   /// each row of the open entry, so that deletion keeps up with any writes.
   /// Returns how many it deleted. Call it once for each entry.
-  size_t do_chores(const execution_context& context, size_t budget);
+  size_t do_chores(execution_context context, size_t budget);
   /// A large entry's chores are spread over several. No batch may run until
   /// they are done.
   bool owes_chores() const {
@@ -67,6 +74,15 @@ public:
   std::set<uint32_t> take_feed_waiters() {
     return rows_.feed().take_woken();
   }
+  /// Of the rows that the pending split has scanned.
+  uint64_t split_bytes() const {
+    return source_.scanned_bytes();
+  }
+  split_advice advice() const {
+    auto slot = size_.advice();
+    return slot != 0 ? split_advice{slot, false}
+                     : split_advice{load_.advice(), true};
+  }
   void applied(uint64_t index) {
     rows_.applied(index);
   }
@@ -75,6 +91,8 @@ private:
   uint64_t now_ms() const {
     return options_.now_us() / 1000;
   }
+  /// Applies the context's split settings, and sets its slots.
+  void follow_splits(execution_context& context);
   bool must_stop(size_t result_bytes) const;
   template <class Run, class Then>
   operation_result run_atomically(execution_context& context, Run run,
@@ -85,6 +103,10 @@ private:
   void limit_result(database& db, size_t bytes) const;
   /// Fails the operation if it has taken what a blocked client must get.
   void defer_if_overtaking(database& db, const command_list& x) const;
+  /// The result of an item that must be sent again without having run.
+  std::optional<operation_result>
+  refusal(const batch& x, const batch_item& item,
+          const execution_context& context) const;
   /// Returns false if the operation was postponed.
   bool run_item(const batch& x, const batch_item& item,
                 execution_context& context, std::string& results);
@@ -98,6 +120,10 @@ private:
   operation_result run_pipeline(command_list& x, execution_context& context);
   operation_result run_page(const page_request& x, execution_context context);
   operation_result run_feed(const feed_request& x, execution_context context);
+  operation_result run_export(const export_request& x,
+                              execution_context& context);
+  operation_result run_import(const import_request& x,
+                              const execution_context& context);
   std::string run_pin(database& db, const pin_request& x);
   /// Returns the encoded reply.
   std::string run_atomic(database& db, command_list& x) const;
@@ -109,6 +135,11 @@ private:
   leader_rows rows_;
   retry_memory retries_;
   row_sweeper sweeper_;
+  owned_range range_;
+  range_trimmer trimmer_;
+  split_source source_;
+  size_survey size_;
+  load_sampler load_;
   uint64_t batch_end_us_ = 0;
   size_t owed_chores_ = 0;
   /// Not empty: the results of the batch for a retry, without its last reply.

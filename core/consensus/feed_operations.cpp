@@ -24,6 +24,9 @@ feed_page run_feed_request(database& db, leader_rows& rows,
   auto& feed = rows.feed();
   if (feed.is_damaged())
     db.fail_damaged();
+  // The target of the split may already have newer changes.
+  if (x.what == feed_request::kind::locate && context.frozen_slots != 0)
+    db.fail(operation_status::wrong_range, {});
   if (db.status() == operation_status::ok && !feed.follow_settings(context))
     db.fail(operation_status::invalid,
             "the keyspace has no change feed; turn it on with 'covey keyspace "
@@ -42,9 +45,12 @@ feed_page run_feed_request(database& db, leader_rows& rows,
   }
   if (x.what == feed_request::kind::wait && page.is_at_end)
     feed.add_waiter(context.sender);
-  page.first_slot
-    = x.key.empty() ? context.first_slot : slot_of(x.key, context.hash_tags);
-  page.end_slot = x.key.empty() ? context.end_slot : page.first_slot + 1;
+  page.first_slot = context.first_slot;
+  page.end_slot = x.what == feed_request::kind::read && !x.after
+                    ? state.end_slot
+                    : context.end_slot + context.frozen_slots;
+  page.key_slot = x.key.empty() ? 0 : slot_of(x.key, context.hash_tags);
+  page.root_slot = context.root_slot;
   return page;
 }
 

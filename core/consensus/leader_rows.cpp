@@ -45,9 +45,16 @@ void leader_rows::mark_open(row x) {
 }
 
 void leader_rows::put(std::string_view key, std::optional<std::string> value) {
+  if (observer_)
+    observer_(key, value);
   auto x = overlay_.find_or_add(key).first;
   x->second.value = std::move(value);
   mark_open(x);
+}
+
+void leader_rows::add_garbage(std::string_view prefix) {
+  put(std::string{row_key::garbage}.append(prefix), "");
+  note_garbage(prefix);
 }
 
 void leader_rows::preserve_for_pins(database& db, size_t limit) {
@@ -93,6 +100,8 @@ void leader_rows::keep(database& db) {
   totals_ = db.totals();
   totals_changed_ = true;
   while (!changes.empty()) {
+    if (observer_)
+      observer_(changes.begin()->first, changes.begin()->second.value);
     auto moved = overlay_.changes().insert(changes.extract(changes.begin()));
     if (!moved.inserted) {
       moved.position->second.value.swap(moved.node.mapped().value);

@@ -34,6 +34,30 @@ public:
     return overlay_;
   }
   void put(std::string_view key, std::optional<std::string> value);
+  /// Puts `prefix` on the garbage list.
+  void add_garbage(std::string_view prefix);
+  /// Is told of each change before it is made. It may read rows.
+  using change_observer = std::function<void(
+    std::string_view key, const std::optional<std::string>& value)>;
+  void set_observer(change_observer x) {
+    observer_ = std::move(x);
+  }
+
+  const partition_totals& totals() const {
+    return totals_;
+  }
+  /// Not during `atomically`.
+  void set_totals(const partition_totals& x) {
+    totals_ = x;
+    totals_changed_ = true;
+  }
+  /// All operations fail once a bookkeeping row is damaged.
+  bool is_damaged() const {
+    return damaged_;
+  }
+  void note_damage() {
+    damaged_ = true;
+  }
 
   leader_notes& notes() {
     return notes_;
@@ -86,6 +110,7 @@ private:
   partition_totals totals_;
   bool totals_changed_ = false;
   bool damaged_ = false;
+  change_observer observer_;
   leader_notes notes_;
   snapshot_pins pins_;
   feed_log feed_;

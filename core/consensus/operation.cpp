@@ -40,7 +40,19 @@ void with_operation_fields(T& x, F f) {
     f(x.what, x.after, x.snapshot, x.key, x.prefix, x.max_bytes);
   else if constexpr (std::is_same_v<type, feed_page>)
     f(x.first_slot, x.end_slot, x.position, x.is_at_end, x.is_partial,
-      x.records);
+      x.split_slot, x.key_slot, x.root_slot, x.records);
+  else if constexpr (std::is_same_v<type, copy_position>)
+    f(x.term, x.sequence);
+  else if constexpr (std::is_same_v<type, export_request>)
+    f(x.split, x.next, x.is_check);
+  else if constexpr (std::is_same_v<type, split_chunk>)
+    f(x.what, x.position, x.slots.first, x.slots.end, x.totals.counter,
+      x.totals.generation, x.totals.last_collection, x.totals.keys,
+      x.scanned_bytes, x.effects);
+  else if constexpr (std::is_same_v<type, import_request>)
+    f(x.split, x.chunk);
+  else if constexpr (std::is_same_v<type, import_status>)
+    f(x.next, x.is_complete);
   else if constexpr (std::is_same_v<type, step_result>)
     f(x.value, x.version, x.expires_at_ms);
   else if constexpr (std::is_same_v<type, transaction_result>)
@@ -285,6 +297,10 @@ bool has_mode(std::string_view encoded, command_mode mode) {
          && encoded[1] == static_cast<char>(mode);
 }
 
+bool is_split_operation(std::string_view encoded) {
+  return !encoded.empty() && (encoded[0] == 6 || encoded[0] == 7);
+}
+
 std::optional<operation> decode_operation(std::string_view bytes) {
   if (bytes.empty())
     return std::nullopt;
@@ -302,6 +318,10 @@ std::optional<operation> decode_operation(std::string_view bytes) {
       return decode_fields<pin_request>(body);
     case 5:
       return decode_fields<feed_request>(body);
+    case 6:
+      return decode_fields<export_request>(body);
+    case 7:
+      return decode_fields<import_request>(body);
     default:
       return std::nullopt;
   }
@@ -333,6 +353,22 @@ std::string encode(const feed_page& x) {
 
 std::optional<feed_page> decode_feed_page(std::string_view bytes) {
   return decode_fields<feed_page>(bytes);
+}
+
+std::string encode(const split_chunk& x) {
+  return encode_fields(x);
+}
+
+std::optional<split_chunk> decode_split_chunk(std::string_view bytes) {
+  return decode_fields<split_chunk>(bytes);
+}
+
+std::string encode(const import_status& x) {
+  return encode_fields(x);
+}
+
+std::optional<import_status> decode_import_status(std::string_view bytes) {
+  return decode_fields<import_status>(bytes);
 }
 
 std::string encode(const operation_events& x) {

@@ -6,6 +6,7 @@
 #include "covey/core/base/shared_bytes.hpp"
 #include "covey/core/consensus/transaction.hpp"
 #include "covey/core/feed/feed_record.hpp"
+#include "covey/core/split/split_requests.hpp"
 #include "covey/core/types/database.hpp"
 #include "covey/core/types/reply.hpp"
 
@@ -103,8 +104,9 @@ struct pin_request {
 };
 
 /// DO NOT REORDER: the index of the alternative travels.
-using operation = std::variant<command_list, transaction, page_request,
-                               restore_request, pin_request, feed_request>;
+using operation
+  = std::variant<command_list, transaction, page_request, restore_request,
+                 pin_request, feed_request, export_request, import_request>;
 
 std::string encode_operation(const operation& x);
 void append_operation(const operation& x, std::string& out);
@@ -113,6 +115,8 @@ std::optional<operation> decode_operation(std::string_view bytes);
 bool decode_into(command_list& out, std::string_view bytes);
 /// Whether the operation is a `command_list` in that mode.
 bool has_mode(std::string_view encoded, command_mode mode);
+/// Whether it is an `export_request` or `import_request`.
+bool is_split_operation(std::string_view encoded);
 
 std::string encode(const transaction_result& x);
 std::optional<transaction_result> decode_transaction_result(std::string_view);
@@ -120,6 +124,10 @@ std::string encode(const page_result& x);
 std::optional<page_result> decode_page_result(std::string_view bytes);
 std::string encode(const feed_page& x);
 std::optional<feed_page> decode_feed_page(std::string_view bytes);
+std::string encode(const split_chunk& x);
+std::optional<split_chunk> decode_split_chunk(std::string_view bytes);
+std::string encode(const import_status& x);
+std::optional<import_status> decode_import_status(std::string_view bytes);
 
 struct operation_result {
   operation_status status = operation_status::ok;

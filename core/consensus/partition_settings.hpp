@@ -18,14 +18,16 @@ struct partition_settings {
   bool is_read_only = false;
   uint64_t default_ttl_s = 0;
   feed_settings feed{};
+  split_settings split{};
 };
 
-partition_settings settings_of(const keyspace& ks, const epoch_id& epoch);
+partition_settings settings_of(const keyspace& ks, uint32_t partition,
+                               const epoch_id& epoch);
 
 /// The effects of an entry that stores `x`.
 std::string effects_of(const partition_settings& x);
 /// Such an entry has no other effects, and at most this size.
-inline constexpr size_t max_settings_effects_bytes = 64;
+inline constexpr size_t max_settings_effects_bytes = 96;
 
 partition_settings decode_settings(std::string_view row);
 /// A missing or damaged row gives the defaults, which any epoch replaces.

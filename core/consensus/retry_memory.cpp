@@ -121,6 +121,12 @@ void retry_memory::remember_request(const request_id& id, std::string result) {
   rows_.put(id_row(row_key::requests, id.high, id.low), std::move(result));
 }
 
+void retry_memory::import_request_row(std::string_view key,
+                                      std::string result) {
+  byte_reader in{key.substr(row_key::requests.size())};
+  remember_request({in.u64(), in.u64()}, std::move(result));
+}
+
 void retry_memory::close_entry(uint64_t index, uint64_t now_ms) {
   if (open_ids_.empty())
     return;

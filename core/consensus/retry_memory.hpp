@@ -32,6 +32,8 @@ public:
   /// An encoded `operation_result`, valid until the rows are used again.
   std::optional<std::string_view> find_request(const request_id& id);
   void remember_request(const request_id& id, std::string result);
+  /// Remembers a request's row that another partition has stored.
+  void import_request_row(std::string_view key, std::string result);
 
   /// Must be called before the rows are sealed as entry `index`.
   void close_entry(uint64_t index, uint64_t now_ms);

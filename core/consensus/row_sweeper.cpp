@@ -40,7 +40,11 @@ size_t row_sweeper::expire(database& db, size_t budget) {
   size_t count = 0;
   std::string_view value;
   for (; count < due.size() && db.reads().bytes < max_swept_bytes; ++count)
-    db.find(due[count].second, value);
+    if (const auto& [at_ms, key] = due[count];
+        db.context().serves(slot_of(key, db.context().hash_tags)))
+      db.find(key, value);
+    else // A split has moved the key.
+      db.put_row(row_key::expiry(generation, at_ms, key), {});
   if (db.status() == operation_status::ok)
     db.notes().next_expiry_ms = count < due.size() ? due[count].first : next_ms;
   return count;

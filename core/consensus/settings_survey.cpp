@@ -1,5 +1,7 @@
 #include "covey/core/consensus/settings_survey.hpp"
 
+#include "covey/core/ring/partition_ranges.hpp"
+
 #include <algorithm>
 
 namespace covey::core {
@@ -24,7 +26,10 @@ settings_survey::find_or_start(const keyspace& ks, const epoch_id& epoch,
     added->instance = ks.instance;
     added->wanted = epoch;
     added->until_ms = now_ms + survey_lifetime_ms;
-    added->confirmed = std::vector<std::atomic<bool>>(ks.partitions);
+    for (const auto& x : partition_ranges(ks))
+      added->partitions.push_back(x.id);
+    std::sort(added->partitions.begin(), added->partitions.end());
+    added->confirmed = std::vector<std::atomic<bool>>(added->partitions.size());
     next.push_back(added);
     if (std::atomic_compare_exchange_strong(
           &surveys_, &known,
@@ -48,18 +53,21 @@ settings_survey::open_partitions(const host_share& share, uint64_t now_ms) {
   auto known = std::atomic_load(&surveys_);
   for (const auto& x : *known)
     for (uint32_t i = 0; now_ms < x->until_ms && i < x->confirmed.size(); ++i)
-      if (!x->confirmed[i] && share.has({x->instance, i}))
-        result.push_back({x->instance, i});
+      if (!x->confirmed[i] && share.has({x->instance, x->partitions[i]}))
+        result.push_back({x->instance, x->partitions[i]});
   return result;
 }
 
 void settings_survey::note_logged(const partition_id& partition,
                                   const epoch_id& epoch) {
   auto known = std::atomic_load(&surveys_);
-  for (const auto& x : *known)
+  for (const auto& x : *known) {
+    const auto& ids = x->partitions;
+    auto i = std::lower_bound(ids.begin(), ids.end(), partition.index);
     if (x->instance == partition.instance && !(epoch < x->wanted)
-        && partition.index < x->confirmed.size())
-      x->confirmed[partition.index] = true;
+        && i != ids.end() && *i == partition.index)
+      x->confirmed[static_cast<size_t>(i - ids.begin())] = true;
+  }
 }
 
 } // namespace covey::core

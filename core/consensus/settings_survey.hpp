@@ -30,7 +30,10 @@ private:
     uint64_t instance = 0;
     epoch_id wanted;
     std::atomic<uint64_t> until_ms{0};
-    /// By partition.
+    /// Sorted. The target of a pending split is not asked, because it serves
+    /// only under the settings of a later epoch.
+    std::vector<uint32_t> partitions;
+    /// For each of them.
     std::vector<std::atomic<bool>> confirmed;
   };
   using survey_list = std::vector<std::shared_ptr<survey>>;

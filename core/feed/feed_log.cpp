@@ -53,6 +53,22 @@ void feed_log::toggle(const execution_context& context) {
   auto gap = 1 + (hash64({}, context.random) >> 20);
   feed_position start{context.era, state_.last.counter + gap};
   state_ = {true, state_.generation + 1, start, start};
+  state_.end_slot = context.end_slot + context.frozen_slots;
+}
+
+void feed_log::open_after_split(const execution_context& context) {
+  state_.begins_at_split = follow_settings(context);
+}
+
+void feed_log::mark_split(const execution_context& context, uint32_t slot) {
+  if (!flush().is_open)
+    return;
+  state_.last = {context.era, state_.last.counter + 1};
+  chunk_.count = 1;
+  chunk_.newest_ms = context.latest_ms();
+  chunk_.split_slot = slot;
+  store_chunk(false);
+  woken_.merge(std::exchange(waiting_, {}));
 }
 
 void feed_log::append(const feed_record& x) {
@@ -127,6 +143,7 @@ size_t feed_log::trim(const execution_context& context, size_t budget) {
   std::vector<feed_position> doomed;
   size_t doomed_bytes = 0;
   auto keeps_any = false;
+  auto end_slot = state_.end_slot;
   auto visit = [&](const feed_chunk& x, size_t bytes) {
     state_.oldest_ms = x.newest_ms;
     auto is_old
@@ -141,17 +158,22 @@ size_t feed_log::trim(const execution_context& context, size_t budget) {
       return false;
     doomed.push_back(x.last);
     doomed_bytes += bytes;
+    end_slot = x.split_slot != 0 ? x.split_slot : end_slot;
     return true;
   };
-  is_damaged_ = !scan_feed_chunks(rows_, state_, state_.trimmed, visit)
-                || doomed_bytes > state_.bytes
-                || (!keeps_any && doomed_bytes != state_.bytes);
-  if (is_damaged_)
+  // Readers learn of a damaged chunk, and the next change starts a new feed.
+  if (!scan_feed_chunks(rows_, state_, state_.trimmed, visit)
+      || doomed_bytes > state_.bytes
+      || (!keeps_any && doomed_bytes != state_.bytes)) {
+    close(context);
     return 0;
+  }
   for (const auto& last : doomed) {
     put_(feed_chunk_key(state_.generation, last), std::nullopt);
     state_.trimmed = last;
+    state_.begins_at_split = false;
   }
+  state_.end_slot = end_slot;
   state_.bytes -= doomed_bytes;
   is_changed_ = true;
   return doomed.size();

@@ -29,6 +29,15 @@ public:
       toggle(context);
     return state_.is_open;
   }
+  /// No cursor is valid afterwards.
+  void close(const execution_context& context) {
+    if (state_.is_open)
+      toggle(context);
+  }
+  /// For the target of a split, before it serves.
+  void open_after_split(const execution_context& context);
+  /// For the source of a split, once the slots from `slot` on have moved.
+  void mark_split(const execution_context& context, uint32_t slot);
   /// The feed must be open.
   void append(const feed_record& x);
   void end_operation();

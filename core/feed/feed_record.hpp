@@ -15,6 +15,10 @@ namespace covey::core {
 /// record only. Zero stands before the oldest record that is retained.
 using feed_position = write_version;
 
+/// Stands before the first record of a partition that a split has added. It is
+/// valid only while the feed has every record since the split.
+inline constexpr feed_position position_after_split{1, 0};
+
 /// The views point into memory of whoever has made or decoded the record.
 struct feed_record {
   /// DO NOT REORDER: the numbers travel and are stored.
@@ -75,7 +79,8 @@ struct feed_request {
 };
 
 struct feed_page {
-  /// The slots of the partition, or only the slot of the requested key.
+  /// The slots of the partition. For a read from position zero, they are those
+  /// that it had before its oldest record.
   uint32_t first_slot = 0;
   uint32_t end_slot = 0;
   /// Where the next request continues.
@@ -84,6 +89,12 @@ struct feed_page {
   bool is_at_end = false;
   /// The page ends among the records of one operation.
   bool is_partial = false;
+  /// Not 0: the page ends where the partition has split at this slot.
+  uint32_t split_slot = 0;
+  /// Of the requested key.
+  uint32_t key_slot = 0;
+  /// As in `execution_context`.
+  uint32_t root_slot = 0;
   /// Filled by `add`.
   std::string records;
 

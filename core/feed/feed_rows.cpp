@@ -8,6 +8,8 @@ namespace {
 
 /// Of the chunks that one request reads, even if its filter matches nothing.
 constexpr size_t max_scanned_feed_bytes = 512 << 10;
+// DO NOT CHANGE: stored in place of `is_partial`.
+constexpr uint8_t split_mark_chunk = 2;
 
 bool is_requested(const feed_record& record, const feed_request& x) {
   return record.what == feed_record::kind::flush
@@ -26,7 +28,7 @@ bool add_chunk(const feed_chunk& chunk, const feed_request& x,
                feed_page& page) {
   byte_reader in{chunk.records};
   feed_position at{chunk.last.era, chunk.last.counter - chunk.count};
-  while (at.counter < chunk.last.counter && in.ok()) {
+  while (at.counter < chunk.last.counter && in.ok() && chunk.split_slot == 0) {
     ++at.counter;
     auto record = read_feed_record(in);
     if (page.position < at && is_requested(record, x))
@@ -34,6 +36,7 @@ bool add_chunk(const feed_chunk& chunk, const feed_request& x,
   }
   page.position = chunk.last;
   page.is_partial = chunk.is_partial;
+  page.split_slot = chunk.split_slot;
   return in.done();
 }
 
@@ -45,8 +48,9 @@ std::string encode(const feed_state& x) {
   out.u8(x.is_open ? 1 : 0);
   for (uint64_t number :
        {uint64_t{x.generation}, x.trimmed.era, x.trimmed.counter, x.last.era,
-        x.last.counter, x.bytes, x.oldest_ms})
+        x.last.counter, x.bytes, x.oldest_ms, uint64_t{x.end_slot}})
     out.varint(number);
+  out.u8(x.begins_at_split ? 1 : 0);
   return result;
 }
 
@@ -57,7 +61,9 @@ std::optional<feed_state> decode_feed_state(std::string_view bytes) {
                     {in.varint(), in.varint()},
                     {in.varint(), in.varint()},
                     in.varint(),
-                    in.varint()};
+                    in.varint(),
+                    static_cast<uint32_t>(in.varint()),
+                    in.u8() != 0};
   return in.done() ? std::optional{result} : std::nullopt;
 }
 
@@ -82,7 +88,9 @@ std::string encode(const feed_chunk& x) {
   byte_writer out{result};
   out.varint(x.count);
   out.varint(x.newest_ms);
-  out.u8(x.is_partial ? 1 : 0);
+  out.u8(x.split_slot != 0 ? split_mark_chunk : x.is_partial ? 1 : 0);
+  if (x.split_slot != 0)
+    out.varint(x.split_slot);
   out.raw(x.records);
   return result;
 }
@@ -96,11 +104,13 @@ bool scan_feed_chunks(
             [&](std::string_view key, std::string_view value) {
               byte_reader name{key.substr(prefix.size())};
               byte_reader in{value};
-              feed_chunk x{{name.u64(), name.u64()},
-                           in.varint(),
-                           in.varint(),
-                           in.u8() != 0,
-                           in.raw(in.remaining())};
+              feed_chunk x{
+                {name.u64(), name.u64()}, in.varint(), in.varint(), false, {}};
+              auto kind = in.u8();
+              x.is_partial = kind == 1;
+              if (kind == split_mark_chunk)
+                x.split_slot = static_cast<uint32_t>(in.varint());
+              x.records = in.raw(in.remaining());
               is_valid = name.done() && in.done();
               return is_valid && visit(x, key.size() + value.size());
             });
@@ -110,7 +120,9 @@ bool scan_feed_chunks(
 feed_page read_feed_page(database& db, const feed_state& state,
                          const feed_request& x) {
   feed_page page;
-  page.position = x.after ? x.after : state.trimmed;
+  auto is_from_oldest
+    = !x.after || (x.after == position_after_split && state.begins_at_split);
+  page.position = is_from_oldest ? state.trimmed : x.after;
   auto is_known = page.position == state.trimmed || page.position == state.last;
   auto is_intact = true;
   size_t scanned = 0;
@@ -123,7 +135,8 @@ feed_page read_feed_page(database& db, const feed_state& state,
       return true;
     is_intact = add_chunk(chunk, x, page);
     scanned += bytes;
-    return is_intact && page.records.size() < x.max_bytes
+    return is_intact && page.split_slot == 0
+           && page.records.size() < x.max_bytes
            && scanned < max_scanned_feed_bytes;
   };
   // A scan before `trimmed` would pass all rows that were deleted recently.

@@ -20,6 +20,10 @@ struct feed_state {
   uint64_t bytes = 0;
   /// The oldest chunk's `newest_ms`, or an earlier time.
   uint64_t oldest_ms = 0;
+  /// Where the partition's slots ended at `trimmed`.
+  uint32_t end_slot = 0;
+  /// `trimmed` is also `position_after_split`.
+  bool begins_at_split = false;
 };
 
 std::string encode(const feed_state& x);
@@ -36,6 +40,9 @@ struct feed_chunk {
   /// The last record's operation has further records.
   bool is_partial = false;
   std::string_view records;
+  /// Not 0: the chunk has one position and no records, and says that the
+  /// partition has split at this slot.
+  uint32_t split_slot = 0;
 };
 
 std::string feed_chunk_prefix(uint32_t generation);

@@ -37,6 +37,9 @@ enum class planted_bug : uint8_t {
   forget_failed_cas,
   expire_unlogged,
   keep_effects_at_limit,
+  serve_frozen_range,
+  drop_changes_in_split,
+  drop_request_ids_in_split,
   // The test itself restores an old disk without replacing its voter id.
   keep_voter_id,
 };

@@ -62,6 +62,8 @@ void mix(byte_writer& out, const keyspace& x) {
   }
   if (x.feed.is_on())
     write_feed_settings(out, x.feed);
+  if (x.layout.may_split)
+    write_layout(out, x.layout);
   if (!x.is_linearizable())
     return;
   out.u32(x.partitions);
@@ -132,6 +134,9 @@ uint32_t group_of(const keyspace& x) {
 }
 
 uint32_t format_of(const epoch& x) {
+  for (const auto& ks : x.keyspaces)
+    if (ks.layout.may_split)
+      return split_epoch_format;
   for (const auto& ks : x.keyspaces)
     if (ks.feed.is_on())
       return feed_epoch_format;

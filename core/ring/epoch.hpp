@@ -7,6 +7,7 @@
 #include "covey/core/feed/feed_settings.hpp"
 #include "covey/core/ring/epoch_id.hpp"
 #include "covey/core/ring/level.hpp"
+#include "covey/core/ring/partition_layout.hpp"
 #include "covey/core/ring/scaling_duty.hpp"
 #include "covey/core/versions/record.hpp"
 
@@ -176,7 +177,7 @@ struct keyspace {
   /// Gateways refuse writes, for example while the keyspace is being copied.
   bool read_only = false;
   // Only of a linearizable keyspace.
-  /// A power of two.
+  /// The number of initial partitions: a power of two.
   uint32_t partitions = 1;
   /// The number of the epoch that founded its Raft groups; 0 before that.
   uint64_t instance = 0;
@@ -196,12 +197,17 @@ struct keyspace {
   uint64_t placements = 0;
   /// Only a linearizable keyspace can turn it on.
   feed_settings feed{};
+  partition_layout layout{};
 
   bool is_closing() const {
     return closing_since.number != 0;
   }
   bool is_linearizable() const {
     return policy == conflict_policy::linearizable;
+  }
+  /// Only the keys of one slot are certain to be in the same partition.
+  bool has_slot_rules() const {
+    return partitions > 1 || layout.may_split;
   }
   bool is_mergeable() const {
     return policy == conflict_policy::mergeable;
@@ -242,7 +248,9 @@ inline constexpr uint32_t string_pieces_epoch_format = 9;
 inline constexpr uint32_t cache_epoch_format = 10;
 /// Epochs with change feeds.
 inline constexpr uint32_t feed_epoch_format = 11;
-inline constexpr uint32_t newest_epoch_format = feed_epoch_format;
+/// Epochs with keyspaces whose partitions may split.
+inline constexpr uint32_t split_epoch_format = 12;
+inline constexpr uint32_t newest_epoch_format = split_epoch_format;
 
 struct epoch;
 /// What a node has to read to go by `x`.

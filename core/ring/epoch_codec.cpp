@@ -34,6 +34,8 @@ constexpr uint8_t flag_closing = 64;
 constexpr uint8_t flag_closes_for_good = 128;
 /// In a keyspace's policy: the settings of a change feed follow.
 constexpr uint8_t flag_feed = 128;
+/// In a keyspace's policy: a `partition_layout` follows.
+constexpr uint8_t flag_layout = 64;
 /// In a member's state: a voter id follows.
 constexpr uint8_t flag_voter = 128;
 
@@ -77,9 +79,12 @@ void append(byte_writer& out, const replication_spec& x) {
 void append(byte_writer& out, const keyspace& x) {
   out.bytes(x.name);
   append(out, x.replication);
-  out.u8(static_cast<uint8_t>(x.policy) | (x.feed.is_on() ? flag_feed : 0));
+  out.u8(static_cast<uint8_t>(x.policy) | (x.feed.is_on() ? flag_feed : 0)
+         | (x.layout.may_split ? flag_layout : 0));
   if (x.feed.is_on())
     write_feed_settings(out, x.feed);
+  if (x.layout.may_split)
+    write_layout(out, x.layout);
   append(out, x.default_read);
   append(out, x.default_write);
   out.u64(x.default_ttl_s);
@@ -191,9 +196,11 @@ bool read(byte_reader& in, keyspace& x) {
   if (!read(in, x.replication))
     return false;
   auto policy = in.u8();
-  x.policy = static_cast<conflict_policy>(policy & ~flag_feed);
+  x.policy = static_cast<conflict_policy>(policy & ~(flag_feed | flag_layout));
   if ((policy & flag_feed) != 0)
     x.feed = read_feed_settings(in);
+  if ((policy & flag_layout) != 0)
+    x.layout = read_layout(in);
   x.default_read = read_consistency(in);
   x.default_write = read_consistency(in);
   x.default_ttl_s = in.u64();

@@ -2,6 +2,7 @@
 
 #include "covey/core/base/name.hpp"
 #include "covey/core/ring/epoch.hpp"
+#include "covey/core/ring/partition_ranges.hpp"
 #include "covey/core/ring/slot.hpp"
 
 #include <algorithm>
@@ -288,6 +289,26 @@ private:
               + " partitions are not possible; use a power of two up to 1024");
     else if (n > 1 && !x.hash_tags)
       problem(label + ": several partitions need hash tags; turn them on");
+    else if (x.layout.may_split && !x.is_linearizable())
+      problem(label
+              + ": only a linearizable keyspace has partitions to split; set "
+                "the policy to linearizable, or omit the splits");
+    else if (x.layout.may_split && !x.hash_tags)
+      problem(label
+              + ": splits need hash tags; copy the data into a new keyspace "
+                "with 'covey keyspace convert --splits manual'");
+    else if (const auto& limits = x.layout.limits;
+             !limits.is_automatic && limits != split_limits{})
+      problem(label
+              + ": only automatic splits have limits; set the splits to auto, "
+                "or omit the limits");
+    else if (limits.max_mb == 0 || limits.max_mb > max_split_mb
+             || limits.max_ops == 0 || limits.max_ops > max_split_ops)
+      problem(label + ": the limits for splits must be 1 to "
+              + std::to_string(max_split_mb) + " MB and 1 to "
+              + std::to_string(max_split_ops) + " commands per second");
+    else if (!has_valid_layout(x))
+      problem(label + ": invalid partition ranges; the epoch is damaged");
     if (x.founders.size() > max_replicas || x.instance > epoch_.id.number)
       problem(label + ": invalid Raft founders; the epoch is damaged");
     if (x.is_closing() ? x.instance == 0 || epoch_.id < x.closing_since

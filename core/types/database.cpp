@@ -143,11 +143,13 @@ const std::string& database::head_key(std::string_view key) {
   auto& result = notes_.key_buffer;
   result.clear();
   auto slot = slot_of(key, context_.hash_tags);
+  if (!context_.serves(slot) && status_ == operation_status::ok)
+    has_left_range_ = true;
   if (key.size() > context_.limits.key_bytes)
     fail(operation_status::key_too_large,
          std::to_string(key.size()) + " bytes, the limit is "
            + std::to_string(context_.limits.key_bytes));
-  else if (slot < context_.first_slot || slot >= context_.end_slot)
+  else if (!context_.serves(slot))
     fail(operation_status::invalid,
          "the keys are in different partitions; give them the same hash tag");
   else

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/feed/feed_settings.hpp"
+#include "covey/core/ring/partition_layout.hpp"
 #include "covey/core/ring/slot.hpp"
 #include "covey/core/types/absent_watches.hpp"
 #include "covey/core/types/awaited_keys.hpp"
@@ -33,6 +34,9 @@ enum class operation_status : uint8_t {
   deferred = 8,
   /// The change feed does not have the requested position.
   cursor_lost = 9,
+  /// The partition does not serve the slots, because of a split. The operation
+  /// must be routed again.
+  wrong_range = 10,
 };
 
 /// The text of `storage_failed`.
@@ -71,8 +75,15 @@ struct execution_context {
   uint64_t random = 0;
   uint64_t default_ttl_ms = 0;
   bool hash_tags = false;
+  /// The slots that are served. An executor is given the partition's initial
+  /// range, which is empty if a split has added it, and applies the splits.
   uint32_t first_slot = 0;
   uint32_t end_slot = slot_count;
+  /// This many slots from `end_slot` on are being handed over in a split.
+  uint32_t frozen_slots = 0;
+  /// The first slot of the initial partition that this one descends from.
+  uint32_t root_slot = 0;
+  split_settings split;
   /// Every member can read strings that are stored in pieces.
   bool may_split_strings = false;
   /// Every member understands `operation_status::deferred`.
@@ -87,6 +98,9 @@ struct execution_context {
   /// Null: the time is not limited.
   work_meter* meter = nullptr;
 
+  bool serves(uint32_t slot) const {
+    return first_slot <= slot && slot < end_slot;
+  }
   /// What counts from this time does not end early.
   uint64_t latest_ms() const {
     return now_ms + clock_doubt_ms;
@@ -188,6 +202,10 @@ public:
   void fail(operation_status status, std::string text);
   void fail_damaged();
   operation_status status();
+  /// The operation has failed on a key that the partition does not serve.
+  bool has_left_range() const {
+    return has_left_range_;
+  }
   const std::string& error() const {
     return error_;
   }
@@ -242,6 +260,7 @@ private:
   uint64_t commands_ = 0;
   std::string_view command_;
   bool is_expiring_ = false;
+  bool has_left_range_ = false;
   row_count read_;
   row_count written_;
   operation_events events_;

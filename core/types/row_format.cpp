@@ -133,6 +133,15 @@ bool is_head(std::string_view key) {
          && key[kind_prefix_bytes - 1] == 'h';
 }
 
+bool is_expiry(std::string_view key) {
+  return key.size() > kind_prefix_bytes && key.front() == 'd'
+         && key[kind_prefix_bytes - 1] == 'x';
+}
+
+uint32_t slot_of_head(std::string_view key) {
+  return byte_reader{key.substr(kind_prefix_bytes)}.u16();
+}
+
 std::string numbered(std::string_view prefix, uint64_t number) {
   std::string result{prefix};
   byte_writer{result}.u64(number);

@@ -70,12 +70,14 @@ inline constexpr std::string_view pins = "p";
 inline constexpr std::string_view undo = "u";
 inline constexpr std::string_view feed_state = "b";
 inline constexpr std::string_view feed_chunks = "f";
+inline constexpr std::string_view range = "n";
+inline constexpr std::string_view size = "z";
 static_assert(
   [] {
     std::array kinds{
-      totals,        sessions,      settings,          requests,
-      request_lists, request_clock, request_deadlines, garbage,
-      pins,          undo,          feed_state,        feed_chunks};
+      totals,        sessions,          settings, requests, request_lists,
+      request_clock, request_deadlines, garbage,  pins,     undo,
+      feed_state,    feed_chunks,       range,    size};
     for (size_t i = 0; i < kinds.size(); ++i)
       for (size_t j = 0; j < i; ++j)
         if (kinds[i] == kinds[j])
@@ -96,6 +98,9 @@ void assign_head(std::string& result, uint32_t generation, uint32_t slot,
 std::string elements(uint32_t generation, uint64_t collection);
 std::string expiry(uint32_t generation, uint64_t at_ms, std::string_view key);
 bool is_head(std::string_view key);
+bool is_expiry(std::string_view key);
+/// `key` is that of a head.
+uint32_t slot_of_head(std::string_view key);
 /// `prefix`, followed by a big-endian number.
 std::string numbered(std::string_view prefix, uint64_t number);
 

@@ -79,7 +79,9 @@ json replicas_json(const wire::StatusReply& status,
     for (const auto& follower : x.followers())
       max_lag = std::max(max_lag, follower.lag());
   }
-  return {{"keyspace", keyspace.name()}, {"partitions", keyspace.partitions()},
+  auto partitions = std::max(keyspace.partitions(),
+                             static_cast<uint32_t>(keyspace.ranges_size()));
+  return {{"keyspace", keyspace.name()}, {"partitions", partitions},
           {"replicas", replicas},        {"leaders", leaders},
           {"leaderless", leaderless},    {"max_lag", max_lag}};
 }

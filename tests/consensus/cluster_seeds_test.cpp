@@ -34,6 +34,7 @@ partition_node_options options_for(uint64_t seed, planted_bug bug) {
   replicas.execution.request_retention_ms = 30'000;
   replicas.rows.memtable_bytes = seed % 5 < 2 ? 8'000 : 100'000;
   replicas.rows.step_rows = 5;
+  replicas.execution.split_page_bytes = seed % 2 == 0 ? 2'000 : 20'000;
   // Transactions of more than a few rows are long.
   replicas.execution.work.units_per_check = 2;
   replicas.long_operations = 1;
@@ -63,6 +64,19 @@ public:
     return *this;
   }
 
+  /// Keeps splitting the partitions of the histories, so that their keys move.
+  scenario& with_splits() {
+    core::alter_keyspace change;
+    change.name = "default";
+    change.splits.what = core::splits_change::mode::manual;
+    splits_ = true;
+    COVEY_CHECK(cluster_.decide(change));
+    with_feed();
+    feed_->follow_splits(static_cast<uint16_t>(
+      core::range_around(keyspace(), feed_->slot()).first));
+    return *this;
+  }
+
   /// Returns the first violation, or nothing.
   std::string run() {
     for (int i = 0; i < 4000; ++i) {
@@ -75,13 +89,15 @@ public:
         use_lock();
       if (feed_ && i % 1000 < 750 && cluster_.chance(20))
         read_feed();
+      if (splits_ && i % 20 == 0)
+        change_splits();
       cluster_.step();
     }
     heal();
     for (int i = 0; i < 60 && !is_settled(); ++i)
       cluster_.run(500);
     if (!is_settled())
-      return "a membership change does not finish";
+      return "a membership change or split does not finish";
     cluster_.run(4000);
     for (auto& history : histories_) {
       auto number = history.begin_final_read();
@@ -104,13 +120,34 @@ public:
   size_t epochs() const {
     return cluster_.views.size();
   }
+  const core::keyspace& keyspace() const {
+    return cluster_.newest().keyspaces().front();
+  }
 
 private:
   node_index any() {
     return static_cast<node_index>(cluster_.random() % cluster_.nodes.size());
   }
   bool is_settled() {
-    return cluster_.newest().change() == nullptr && cluster_.is_configured();
+    return cluster_.newest().change() == nullptr && !keyspace().layout.pending
+           && cluster_.is_configured();
+  }
+
+  void change_splits() {
+    if (!repeated_writes_.empty() && cluster_.chance(50)) {
+      repeated_writes_.front()();
+      repeated_writes_.pop_front();
+    }
+    if (const auto& pending = keyspace().layout.pending) {
+      if (cluster_.chance(2))
+        cluster_.decide(core::end_split{"default", pending->target.era});
+      return;
+    }
+    auto slot
+      = core::slot_of(histories_[cluster_.random() % 2].journal_key(), true);
+    auto range = core::range_around(keyspace(), slot);
+    cluster_.decide(core::begin_split{
+      "default", {}, cluster_.chance(80) ? range.first + 1 : range.end - 1});
   }
 
   /// A write with an id is retried through another node, as the library does.
@@ -139,7 +176,17 @@ private:
     core::request_id id;
     if (writes && cluster_.chance(30))
       id = {cluster_.random(), 1};
-    send(history, history.begin(writes, cluster_.random), writes, id, 0);
+    auto number = history.begin(writes, cluster_.random);
+    send(history, number, writes, id, 0);
+    // A late copy of the request may reach the partition that a split has
+    // added.
+    if (splits_ && id && repeated_writes_.size() < 5)
+      repeated_writes_.emplace_back([this, &history, number, id] {
+        if (auto node = any(); cluster_.is_up(node))
+          cluster_.submit(node, history.journal_key(),
+                          history.operation(number), true, id,
+                          [](const core::routed_completion&) {});
+      });
   }
 
   /// A late copy of the request follows its reply, through any node.
@@ -174,12 +221,12 @@ private:
 
   void read_feed() {
     if (auto node = any(); cluster_.is_up(node))
-      cluster_.submit(
-        node, histories_[0].journal_key(), feed_->read(), false, {},
-        [this, asked = feed_->read()](const core::routed_completion& x) {
-          if (x.what == core::routed_completion::kind::done)
-            feed_->on_read(asked, x.result);
-        });
+      cluster_.submit(node, feed_->slot(), feed_->read(), false, {},
+                      [this, slot = feed_->slot(), asked = feed_->read()](
+                        const core::routed_completion& x) {
+                        if (x.what == core::routed_completion::kind::done)
+                          feed_->on_read(slot, asked, x.result);
+                      });
   }
 
   std::string check_feed(size_t writes) {
@@ -202,7 +249,7 @@ private:
 
   void change_faults() {
     // With one partition, further workers would have nothing to do.
-    if (cluster_.newest().keyspaces().front().partitions > 1)
+    if (keyspace().has_slot_rules())
       for (auto& node : cluster_.nodes)
         node.worker_count = static_cast<uint32_t>(1 + cluster_.random() % 3);
     if (cluster_.chance(45))
@@ -307,6 +354,8 @@ private:
   std::vector<serial_history> histories_;
   lock_history lock_;
   std::optional<test::feed_history> feed_;
+  bool splits_ = false;
+  std::deque<std::function<void()>> repeated_writes_;
   core::request_id late_copy_;
   std::optional<node_index> lost_;
   std::map<node_index, storage::memory_disk> old_disks_;
@@ -320,6 +369,16 @@ uint64_t seed_setting(const char* name, uint64_t otherwise) {
 bool is_found(planted_bug bug, uint64_t first_seed = 1) {
   for (auto seed = first_seed; seed < first_seed + 1000; ++seed)
     if (auto violation = scenario{seed, bug}.run(); !violation.empty()) {
+      CAF_MESSAGE("seed " << seed << ": " << violation);
+      return true;
+    }
+  return false;
+}
+
+bool is_found_in_splits(planted_bug bug) {
+  for (uint64_t seed = 1; seed < 100; ++seed)
+    if (auto violation = scenario{seed, bug}.with_splits().run();
+        !violation.empty()) {
       CAF_MESSAGE("seed " << seed << ": " << violation);
       return true;
     }
@@ -355,6 +414,29 @@ CAF_TEST(a follower of the feed gets every committed write once and in order) {
     successes += x.successes();
   }
   CAF_CHECK_GREATER(successes, 100 * count);
+}
+
+CAF_TEST(transactions and the feed stay correct while partitions split) {
+  auto first = seed_setting("COVEY_SEED", 1);
+  auto count = seed_setting("COVEY_SEEDS", first == 1 ? 30 : 1);
+  size_t successes = 0;
+  size_t splits = 0;
+  for (auto seed = first; seed < first + count; ++seed) {
+    scenario x{seed, planted_bug::none};
+    if (auto violation = x.with_splits().run(); !violation.empty())
+      CAF_ERROR("seed " << seed << ": " << violation);
+    successes += x.successes();
+    splits += x.keyspace().layout.added.size();
+  }
+  CAF_MESSAGE(successes << " transactions, " << splits << " splits");
+  CAF_CHECK_GREATER(successes, 100 * count);
+  CAF_CHECK_GREATER_OR_EQUAL(splits, count);
+}
+
+CAF_TEST(the seeds find the planted bugs of splits) {
+  CAF_CHECK(is_found_in_splits(planted_bug::serve_frozen_range));
+  CAF_CHECK(is_found_in_splits(planted_bug::drop_changes_in_split));
+  CAF_CHECK(is_found_in_splits(planted_bug::drop_request_ids_in_split));
 }
 
 CAF_TEST(the seeds find planted bugs) {

@@ -13,23 +13,40 @@ namespace covey::test {
 class feed_history {
 public:
   feed_history(std::string prefix, std::string journal_key)
-    : prefix_(std::move(prefix)), journal_key_(std::move(journal_key)) {}
+    : prefix_(std::move(prefix)), journal_key_(std::move(journal_key)),
+      key_slot_(core::slot_of(journal_key_, true)), slot_(key_slot_) {}
+
+  /// Splits may move the keys from the partition that begins at this slot.
+  void follow_splits(uint16_t first_slot) {
+    slot_ = first_slot;
+  }
+  /// Of the partition to read.
+  uint16_t slot() const {
+    return slot_;
+  }
 
   core::feed_request read() const {
     return {core::feed_request::kind::read, cursor_, 0, {}, prefix_, 1000};
   }
-  void on_read(const core::feed_request& asked, const core::shared_result& x) {
+  void on_read(uint16_t slot, const core::feed_request& asked,
+               const core::shared_result& x) {
     if (x.status == core::operation_status::cursor_lost)
       violation_ = "the feed has lost a position that it has returned";
     auto page = core::decode_feed_page(x.bytes.view());
     // Another request may have been answered first.
-    if (x.status != core::operation_status::ok || asked.after != cursor_)
+    if (x.status != core::operation_status::ok || asked.after != cursor_
+        || slot != slot_)
       return;
     page.value().for_each([this](const auto& at, const auto& record) {
       take(at, record);
     });
     cursor_ = page->position;
     is_at_end_ = page->is_at_end;
+    if (page->split_slot != 0 && page->split_slot <= key_slot_) {
+      slot_ = static_cast<uint16_t>(page->split_slot);
+      cursor_ = core::position_after_split;
+      is_at_end_ = false;
+    }
   }
   /// Returns whether a page since the last call has reached the end.
   bool take_end() {
@@ -59,6 +76,8 @@ private:
 
   std::string prefix_;
   std::string journal_key_;
+  uint16_t key_slot_;
+  uint16_t slot_;
   core::feed_position cursor_;
   core::write_version version_;
   std::set<std::string> existing_;

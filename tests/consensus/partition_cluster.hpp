@@ -6,6 +6,7 @@
 #include "covey/core/changes/epoch_change.hpp"
 #include "covey/core/consensus/frame_routing.hpp"
 #include "covey/core/redis/procedures.hpp"
+#include "covey/core/split/split_driver.hpp"
 #include "covey/storage/memory_engine.hpp"
 #include "covey/tests/core/epochs.hpp"
 
@@ -53,6 +54,9 @@ public:
     /// The chance that a job runs in a step, in percent.
     uint64_t upkeep_speed = 50;
     uint64_t helper_speed = 50;
+    /// While the node leads the source of the split with this era.
+    std::shared_ptr<core::split_driver> driver;
+    uint64_t split = 0;
   };
 
   partition_cluster(uint64_t seed, size_t members, uint32_t replicas,
@@ -104,9 +108,7 @@ public:
   }
   /// The worker of a running node that has the key's partition.
   worker& worker_of(index i, std::string_view key) {
-    auto& all = nodes[i].workers;
-    return all[core::worker_of(partition_of(key),
-                               static_cast<uint32_t>(all.size()))];
+    return host_of(i, partition_of(key));
   }
   std::optional<index> leader_of(std::string_view key) {
     for (index i = 0; i < nodes.size(); ++i)
@@ -141,6 +143,7 @@ public:
   void crash(index i) {
     nodes[i].workers.clear();
     nodes[i].engine.reset();
+    nodes[i].driver.reset();
     for (index other = 0; other < nodes.size(); ++other)
       disconnect(i, other);
   }
@@ -189,13 +192,18 @@ public:
   /// `done` is never called if the node crashes.
   void submit(index i, std::string_view key, const core::operation& operation,
               bool writes, core::request_id id, callback done) {
-    waiting_.emplace(++last_ticket_, std::move(done));
-    worker_of(i, key).host->submit(partition_of(key),
-                                   {last_ticket_,
-                                    writes,
-                                    now_ms + 3000,
-                                    {id, encode_operation(operation)},
-                                    is_patient});
+    submit(i, core::slot_of(key, true), operation, writes, id, std::move(done));
+  }
+  void submit(index i, uint16_t slot, const core::operation& operation,
+              bool writes, core::request_id id, callback done) {
+    route({i,
+           slot,
+           {0,
+            writes,
+            now_ms + 3000,
+            {id, encode_operation(operation)},
+            is_patient},
+           std::move(done)});
   }
 
   void step() {
@@ -203,6 +211,10 @@ public:
     for (index i = 0; i < nodes.size(); ++i)
       if (is_up(i) && nodes[i].paused_until_ms <= now_ms)
         run_node(i);
+    if (now_ms % 50 == 0)
+      for (auto& x : std::exchange(refused_, {}))
+        if (is_up(x.node) && x.request.deadline_ms > now_ms)
+          route(std::move(x));
     const auto* change = newest().change();
     if (change != nullptr && now_ms % 100 == 0
         && (finishes_early || is_configured()))
@@ -232,6 +244,74 @@ public:
   bool finishes_early = false;
 
 private:
+  struct client_request {
+    index node = 0;
+    uint16_t slot = 0;
+    core::routed_request request;
+    callback done;
+  };
+
+  worker& host_of(index i, const core::partition_id& partition) {
+    auto& all = nodes[i].workers;
+    return all[core::worker_of(partition, static_cast<uint32_t>(all.size()))];
+  }
+  void send(index i, const core::partition_id& partition,
+            core::routed_request x, callback done) {
+    x.ticket = ++last_ticket_;
+    waiting_.emplace(x.ticket, std::move(done));
+    host_of(i, partition).host->submit(partition, std::move(x));
+  }
+
+  /// A node routes by its own view, and again if a split has moved the slot.
+  void route(client_request x) {
+    if (!newest().keyspaces().front().layout.may_split) {
+      const auto& ks = newest().keyspaces().front();
+      return send(x.node, {ks.instance, core::partition_of(ks, x.slot)},
+                  std::move(x.request), std::move(x.done));
+    }
+    const auto& ks = views[nodes[x.node].view]->keyspaces().front();
+    x.request.item.slot
+      = ks.layout.may_split ? x.slot : core::batch_item::no_slot;
+    send(x.node, {ks.instance, core::partition_of(ks, x.slot)}, x.request,
+         [this, x](core::routed_completion outcome) {
+           if (outcome.result.status == core::operation_status::wrong_range)
+             refused_.push_back(x);
+           else
+             x.done(std::move(outcome));
+         });
+  }
+
+  bool leads(index i, const core::partition_id& partition) {
+    if (auto* replicas = host_of(i, partition).host->replicas())
+      for (const auto& x : replicas->report())
+        if (x.partition == partition.index && x.leader == i)
+          return true;
+    return false;
+  }
+
+  void drive_split(index i) {
+    auto& x = nodes[i];
+    const auto& ks = views[x.view]->keyspaces().front();
+    const auto& pending = ks.layout.pending;
+    if (!pending || !leads(i, {ks.instance, pending->source}))
+      return x.driver.reset();
+    if (std::exchange(x.split, pending->target.era) != pending->target.era
+        || !x.driver)
+      x.driver = std::make_shared<core::split_driver>(ks);
+    if (const auto& decision = x.driver->decision(); decision && chance(20))
+      decide(*decision);
+    if (auto next = x.driver->next_request(now_ms))
+      send(i, {ks.instance, next->partition},
+           {0, next->writes, now_ms + 3000, {{}, std::move(next->operation)}},
+           [this, driver = x.driver](const core::routed_completion& outcome) {
+             if (outcome.what == core::routed_completion::kind::done
+                 && outcome.result.status == core::operation_status::ok)
+               driver->on_result(outcome.result.bytes.view(), now_ms, 0);
+             else
+               driver->on_failure(false, now_ms);
+           });
+  }
+
   void adopt_next_view(index i) {
     auto& x = nodes[i];
     const auto& next = views[++x.view];
@@ -258,6 +338,7 @@ private:
                                static_cast<uint32_t>(x.workers.size())))
           x.workers.at(part.worker)
             .mailbox.emplace_back(from, std::move(part.bytes));
+    drive_split(i);
     for (auto& w : x.workers)
       if (w.paused_until_ms <= now_ms)
         run_worker(i, w);
@@ -315,6 +396,7 @@ private:
   partition_node_options options_;
   std::map<std::pair<index, index>, std::deque<core::shared_bytes>> links_;
   std::map<uint64_t, callback> waiting_;
+  std::vector<client_request> refused_;
   uint64_t last_ticket_ = 0;
   uint64_t cpu_us_ = 0;
 };

@@ -92,8 +92,8 @@ struct executor_fixture {
     return decode_transaction_result(run(std::move(x)).bytes).value();
   }
   void finish_chores() {
-    while (
-      leader->has_chores(context.now_ms, context.may_expire, context.feed)) {
+    while (leader->has_chores(context.now_ms, context.may_expire, context.feed,
+                              context.split)) {
       leader->do_chores(context, 50);
       commit();
     }

@@ -413,7 +413,7 @@ CAF_TEST(epochs and logs store the settings) {
   const auto& altered = on.keyspaces.front();
   CAF_CHECK(decode_epoch(encode(on)).value().keyspaces.front().feed
             == altered.feed);
-  auto settings = settings_of(altered, {UINT64_MAX, UINT64_MAX});
+  auto settings = settings_of(altered, 0, {UINT64_MAX, UINT64_MAX});
   settings.default_ttl_s = max_default_ttl_s;
   auto effects = effects_of(settings);
   CAF_CHECK_LESS_OR_EQUAL(effects.size(), max_settings_effects_bytes);

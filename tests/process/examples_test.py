@@ -80,7 +80,7 @@ class ExamplesTest(ProcessTest):
         self.refused(view("home"), 1, "bad_message: the key holds a value that is not a map")
 
     def test_a_follower_of_transfers_sees_a_constant_total(self):
-        bank = {"policy": "linearizable", "partitions": 4, "hash-tags": True, "feed": "new"}
+        bank = {"policy": "linearizable", "splits": "manual", "feed": "new"}
         cluster = self.start_cluster(3, LINEARIZABLE | {"bank": bank})
         wait_until(lambda: cluster.covey("--keyspace", "bank", "count").code == 0, SECONDS,
                    "leaders")
@@ -88,7 +88,9 @@ class ExamplesTest(ProcessTest):
         def run(keyspace):
             return run_program([EXAMPLES / "following_transfers", keyspace, cluster["n1"].address])
 
-        self.assertIn(b"The total is 1000 after", self.done(run("bank")))
+        output = self.done(run("bank"))
+        self.assertIn(b"The total is 1000 after", output)
+        self.assertIn(b"begins to split at slot 8192", output)
         self.refused(run("default"), 1, "has no change feed")
 
     def test_a_cart_without_a_cluster_says_so(self):

@@ -116,7 +116,7 @@ class SingleNodeTest(FeedCase):
         self.refused(read(), 5, "cursor_lost")
         self.cursor.unlink()
         self.resume("--key", "a")
-        self.refused(read(), 5, "does not cover")
+        self.refused(read(), 5, "another key or prefix")
         for text in b"0-16384", b"5-1:2.3", b"0-16384:2.3,", b"\xff\xfe0\0", b"9" * 10**6:
             self.cursor.write_bytes(text)
             self.refused(read(), 5, "malformed")

@@ -1,0 +1,129 @@
+#include "covey/actors/consensus/split_runner.hpp"
+
+#include "covey/actors/frontend/keyspace_scope.hpp"
+#include "covey/core/changes/split_change.hpp"
+#include "covey/core/consensus/host_share.hpp"
+#include "covey/core/ring/partition_ranges.hpp"
+
+#include <algorithm>
+
+namespace covey {
+
+namespace {
+
+constexpr uint64_t split_op_timeout_ms = 5000;
+/// An operation's host answers long before this, unless it has restarted.
+constexpr uint64_t split_op_lost_ms = 3 * split_op_timeout_ms;
+
+constexpr uint64_t pause_after_cancel_ms = 600'000;
+
+auto identity_of_range(const core::keyspace& ks, uint32_t partition) {
+  return std::tuple{ks.instance, partition,
+                    core::range_of_partition(ks, partition).end};
+}
+
+} // namespace
+
+void split_runner::update(const core::cluster_view& view, uint64_t now_ms) {
+  for (auto i = pauses_.begin(); i != pauses_.end();)
+    i = i->second <= now_ms ? pauses_.erase(i) : std::next(i);
+  auto known = std::exchange(splits_, {});
+  for (const auto& ks : view.keyspaces()) {
+    const auto& pending = ks.layout.pending;
+    if (!pending)
+      continue;
+    pauses_[identity_of_range(ks, pending->source)]
+      = now_ms + pause_after_cancel_ms;
+    auto replicas = node_->cluster.partitions();
+    auto leads
+      = std::any_of(replicas->begin(), replicas->end(), [&](const auto& x) {
+          return x.keyspace == ks.id && x.partition == pending->source
+                 && x.leader == node_->self;
+        });
+    if (!leads)
+      continue;
+    if (auto running = known.extract(pending->target.era))
+      splits_.insert(std::move(running));
+    else
+      splits_.emplace(pending->target.era, running_split{core::split_driver{ks},
+                                                         ks.id, ks.instance});
+  }
+}
+
+std::vector<std::pair<uint32_t, client_op>>
+split_runner::take_ops(uint64_t now_ms) {
+  std::vector<std::pair<uint32_t, client_op>> result;
+  for (auto& [era, split] : splits_) {
+    if (split.op_id != 0 && now_ms >= split.lost_at_ms) {
+      split.op_id = 0;
+      split.driver.on_failure(false, now_ms);
+    }
+    auto request = split.driver.next_request(now_ms);
+    if (!request)
+      continue;
+    partition_operation body{std::move(request->operation), 0, false,
+                             request->partition};
+    auto op = keyspace_scope{split.keyspace, {}}.at_leader({}, std::move(body),
+                                                           request->writes);
+    op.id = split.op_id = ++last_op_id_;
+    op.deadline_us = node_->wall_us() + split_op_timeout_ms * 1000;
+    split.lost_at_ms = now_ms + split_op_lost_ms;
+    result.emplace_back(core::worker_of({split.instance, request->partition},
+                                        node_->worker.count()),
+                        std::move(op));
+  }
+  return result;
+}
+
+void split_runner::finish_op(running_split& split, const client_answer& x,
+                             uint64_t now_ms) {
+  auto& driver = split.driver;
+  auto set = uint64_t{node_->cluster.moves.set_mb_per_s} << 20;
+  split.op_id = 0;
+  if (x.code == errc::none)
+    driver.on_result(x.reply.view(), now_ms, set != 0 ? set : bytes_per_s_);
+  else
+    driver.on_failure(x.code == errc::disk_full, now_ms);
+  const auto& decision = driver.decision();
+  if (decision && decision->what != core::end_split::outcome::publish)
+    node_->log->warn("partition-host: the copy for the split in keyspace {} "
+                     "has failed, because {}",
+                     decision->name, driver.reason());
+}
+
+void split_runner::on_answer(const client_answer& x, uint64_t now_ms) {
+  for (auto& [era, split] : splits_)
+    if (split.op_id == x.id)
+      finish_op(split, x, now_ms);
+}
+
+std::optional<core::epoch_change> split_runner::due_change() const {
+  for (const auto& [era, split] : splits_)
+    if (const auto& decision = split.driver.decision())
+      return *decision;
+  return std::nullopt;
+}
+
+std::optional<core::epoch_change>
+split_runner::advised_split(const core::cluster_view& view) const {
+  const auto& all = view.keyspaces();
+  if (!splits_.empty()
+      || std::none_of(all.begin(), all.end(), [](const auto& ks) {
+           return ks.layout.limits.is_automatic;
+         }))
+    return std::nullopt;
+  auto replicas = node_->cluster.partitions();
+  for (const auto& x : *replicas) {
+    const auto* ks
+      = x.advice.slot != 0 ? view.find_keyspace(x.keyspace) : nullptr;
+    if (ks == nullptr
+        || pauses_.count(identity_of_range(*ks, x.partition)) != 0)
+      continue;
+    if (auto split = core::automatic_split(view.epoch(), *ks, x.partition,
+                                           x.advice, node_->worker.count()))
+      return std::move(*split);
+  }
+  return std::nullopt;
+}
+
+} // namespace covey

@@ -1,0 +1,56 @@
+// Begins and drives the splits whose sources this node leads.
+
+#pragma once
+
+#include "covey/actors/node/node_context.hpp"
+#include "covey/core/split/split_driver.hpp"
+#include "covey/messages/client_operations.hpp"
+
+#include <map>
+
+namespace covey {
+
+/// Translates between `core::split_driver`s and the partition hosts, because
+/// source and target may belong to different workers.
+class split_runner {
+public:
+  /// `bytes_per_s` applies unless the operator has set a rate for moves.
+  split_runner(node_context_ptr node, uint64_t bytes_per_s)
+    : node_(std::move(node)), bytes_per_s_(bytes_per_s) {}
+
+  /// Starts and stops drivers as the epoch and the node's leaders require.
+  void update(const core::cluster_view& view, uint64_t now_ms);
+  /// The operations to send, each with the worker whose host must get it.
+  std::vector<std::pair<uint32_t, client_op>> take_ops(uint64_t now_ms);
+  void on_answer(const client_answer& x, uint64_t now_ms);
+  /// What the node must propose to end a split.
+  std::optional<core::epoch_change> due_change() const;
+  /// A split that a partition needs which this node leads. A node begins none
+  /// while it drives another.
+  std::optional<core::epoch_change>
+  advised_split(const core::cluster_view& view) const;
+
+private:
+  struct running_split {
+    core::split_driver driver;
+    uint32_t keyspace = 0;
+    uint64_t instance = 0;
+    /// Of the operation in flight, or 0.
+    uint64_t op_id = 0;
+    /// The operation was lost with a host that has restarted.
+    uint64_t lost_at_ms = 0;
+  };
+
+  void finish_op(running_split& split, const client_answer& x, uint64_t now_ms);
+
+  node_context_ptr node_;
+  uint64_t bytes_per_s_;
+  /// By the era of the target.
+  std::map<uint64_t, running_split> splits_;
+  /// By instance, source and its last slot: until when a split that has not
+  /// been published keeps the partition from splitting by itself.
+  std::map<std::tuple<uint64_t, uint32_t, uint32_t>, uint64_t> pauses_;
+  uint64_t last_op_id_ = 0;
+};
+
+} // namespace covey

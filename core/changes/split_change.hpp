@@ -1,0 +1,26 @@
+// The changes of an epoch that begin and end the split of a partition.
+
+#pragma once
+
+#include "covey/core/changes/epoch_change.hpp"
+
+namespace covey::core {
+
+inline constexpr uint32_t max_split_restarts = 5;
+
+/// Each changes a keyspace of `next`, and returns what is wrong, or nothing.
+std::string change(epoch& next, const begin_split& x);
+std::string change(epoch& next, const end_split& x);
+
+/// The split to propose on the advice of a partition's leader, whose node has
+/// this many workers. Load splits a keyspace only until each worker of the
+/// cluster could lead a partition. Membership changes go first.
+std::optional<begin_split> automatic_split(const epoch& now, const keyspace& ks,
+                                           uint32_t partition,
+                                           const split_advice& advice,
+                                           uint32_t workers);
+
+/// What has happened to the splits of a keyspace; empty if nothing has.
+std::string split_difference(const keyspace& from, const keyspace& to);
+
+} // namespace covey::core

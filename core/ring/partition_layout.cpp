@@ -1,0 +1,88 @@
+#include "covey/core/ring/partition_layout.hpp"
+
+#include "covey/core/base/bytes.hpp"
+
+namespace covey::core {
+
+namespace {
+
+void write_added_partition(byte_writer& out, const added_partition& x) {
+  out.u32(x.id);
+  out.u32(x.first_slot);
+  out.u32(x.placing_slot);
+  out.u64(x.era);
+  out.varint(x.founders.size());
+  for (auto voter : x.founders)
+    out.u64(voter);
+}
+
+added_partition read_added_partition(byte_reader& in) {
+  added_partition result{in.u32(), in.u32(), in.u32(), in.u64()};
+  for (auto n = in.varint(); n > 0 && in.ok(); --n)
+    result.founders.push_back(in.u64());
+  return result;
+}
+
+} // namespace
+
+void write_split_limits(byte_writer& out, const split_limits& x) {
+  out.u8(x.is_automatic ? 1 : 0);
+  out.u32(x.max_mb);
+  out.u32(x.max_ops);
+}
+
+split_limits read_split_limits(byte_reader& in) {
+  return {in.u8() != 0, in.u32(), in.u32()};
+}
+
+void splits_change::apply_to(partition_layout& x) const {
+  if (what == mode::off)
+    x = {};
+  else if (what == mode::manual)
+    x.limits = {};
+  x.may_split = x.may_split || what > mode::off;
+  x.limits
+    = {x.limits.is_automatic || what == mode::automatic,
+       max_mb.value_or(x.limits.max_mb), max_ops.value_or(x.limits.max_ops)};
+}
+
+std::optional<splits_change::mode> parse_split_mode(std::string_view text) {
+  using mode = splits_change::mode;
+  if (text == "off")
+    return mode::off;
+  if (text == "manual")
+    return mode::manual;
+  return text == "auto" ? std::optional{mode::automatic} : std::nullopt;
+}
+
+const char* split_mode_of(const partition_layout& x) {
+  return !x.may_split ? "off" : x.limits.is_automatic ? "auto" : "manual";
+}
+
+void write_layout(byte_writer& out, const partition_layout& x) {
+  write_split_limits(out, x.limits);
+  out.u32(x.targets_founded);
+  out.varint(x.added.size());
+  for (const auto& partition : x.added)
+    write_added_partition(out, partition);
+  out.u8(x.pending ? 1 : 0);
+  if (!x.pending)
+    return;
+  out.u32(x.pending->source);
+  write_added_partition(out, x.pending->target);
+  out.u32(x.pending->restarts);
+}
+
+partition_layout read_layout(byte_reader& in) {
+  partition_layout result;
+  result.may_split = true;
+  result.limits = read_split_limits(in);
+  result.targets_founded = in.u32();
+  for (auto n = in.varint(); n > 0 && in.ok(); --n)
+    result.added.push_back(read_added_partition(in));
+  if (in.u8() != 0)
+    result.pending = {in.u32(), read_added_partition(in), in.u32()};
+  return result;
+}
+
+} // namespace covey::core

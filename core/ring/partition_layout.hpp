@@ -1,0 +1,132 @@
+// The partitions that splits have added to a linearizable keyspace.
+
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+namespace covey::core {
+
+class byte_reader;
+class byte_writer;
+
+/// The slots from `first` up to, not including, `end`.
+struct slot_span {
+  uint32_t first = 0;
+  uint32_t end = 0;
+
+  bool empty() const {
+    return first >= end;
+  }
+  bool has(uint32_t slot) const {
+    return first <= slot && slot < end;
+  }
+};
+
+inline bool operator==(const slot_span& x, const slot_span& y) {
+  return x.first == y.first && x.end == y.end;
+}
+inline bool operator!=(const slot_span& x, const slot_span& y) {
+  return !(x == y);
+}
+
+struct added_partition {
+  /// Never used again, even if the split is cancelled.
+  uint32_t id = 0;
+  /// Its range ends where that of the next partition begins.
+  uint32_t first_slot = 0;
+  /// It belongs on the replicas of this slot, which need not be in its range.
+  uint32_t placing_slot = 0;
+  /// The number of the epoch that founded it. It identifies the split, and is
+  /// the Raft group's first era, so its versions exceed those of the source.
+  uint64_t era = 0;
+  /// Sorted voter IDs.
+  std::vector<uint64_t> founders{};
+};
+
+/// The target gets the source's slots from its `first_slot` on.
+struct pending_split {
+  uint32_t source = 0;
+  added_partition target;
+  /// How often the split has started again with another target.
+  uint32_t restarts = 0;
+};
+
+inline constexpr uint32_t max_split_mb = 1 << 20;
+inline constexpr uint32_t max_split_ops = 100'000'000;
+
+/// When a partition splits by itself.
+struct split_limits {
+  bool is_automatic = false;
+  uint32_t max_mb = 1024;
+  /// Commands per second.
+  uint32_t max_ops = 10'000;
+};
+
+inline bool operator==(const split_limits& x, const split_limits& y) {
+  return x.is_automatic == y.is_automatic && x.max_mb == y.max_mb
+         && x.max_ops == y.max_ops;
+}
+inline bool operator!=(const split_limits& x, const split_limits& y) {
+  return !(x == y);
+}
+
+void write_split_limits(byte_writer& out, const split_limits& x);
+/// The result is not validated.
+split_limits read_split_limits(byte_reader& in);
+
+struct partition_layout {
+  bool may_split = false;
+  split_limits limits;
+  /// Sorted by `first_slot`.
+  std::vector<added_partition> added;
+  /// A keyspace has one split at a time.
+  std::optional<pending_split> pending;
+  /// Of all splits. The IDs follow those of the initial partitions.
+  uint32_t targets_founded = 0;
+};
+
+/// A change of the settings for splits. What is not given stays.
+struct splits_change {
+  enum class mode : uint8_t { off, manual, automatic };
+
+  std::optional<mode> what;
+  std::optional<uint32_t> max_mb;
+  std::optional<uint32_t> max_ops;
+
+  /// Any mode but `automatic` also resets the limits.
+  void apply_to(partition_layout& x) const;
+};
+
+std::optional<splits_change::mode> parse_split_mode(std::string_view text);
+/// "off", "manual" or "auto".
+const char* split_mode_of(const partition_layout& x);
+
+/// Only a layout with `may_split` is stored.
+void write_layout(byte_writer& out, const partition_layout& x);
+/// The result is not validated.
+partition_layout read_layout(byte_reader& in);
+
+/// What the log of a partition says about its range.
+struct split_settings {
+  bool may_split = false;
+  /// As the epoch has published it. Empty for the target of a pending split.
+  slot_span range{};
+  /// Of the pending split, if the partition is its source or target: the
+  /// target's era and first slot.
+  uint64_t split = 0;
+  uint32_t split_slot = 0;
+  split_limits limits{};
+};
+
+/// Where the leader of a partition would split it.
+struct split_advice {
+  /// 0: nowhere.
+  uint32_t slot = 0;
+  /// Otherwise it is for its size.
+  bool is_for_load = false;
+};
+
+} // namespace covey::core

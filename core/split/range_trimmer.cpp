@@ -1,0 +1,70 @@
+#include "covey/core/split/range_trimmer.hpp"
+
+#include <algorithm>
+
+namespace covey::core {
+
+namespace {
+
+/// Reading a key's row reads its value, too.
+constexpr size_t max_trimmed_range_bytes = 2 << 20;
+
+} // namespace
+
+void range_trimmer::remove(const std::string& row,
+                           const std::optional<key_head>& head) {
+  auto totals = rows_.totals();
+  const auto& state = range_.state();
+  rows_.put(row, std::nullopt);
+  if (slot_span{state.slots.end, state.counted_end}.has(
+        row_key::slot_of_head(row))
+      && totals.keys > 0) {
+    --totals.keys;
+    rows_.set_totals(totals);
+  }
+  if (head && head->collection != 0)
+    rows_.add_garbage(row_key::elements(totals.generation, head->collection));
+  if (head && head->expires_at_ms != 0)
+    rows_.put(row_key::expiry(totals.generation, head->expires_at_ms,
+                              row.substr(row_key::kind_prefix_bytes + 2)),
+              std::nullopt);
+}
+
+size_t range_trimmer::trim(size_t budget) {
+  if (!has_work())
+    return 0;
+  auto state = range_.state();
+  if (std::exchange(kept_, state.slots) != state.slots)
+    cursor_.clear();
+  auto generation = rows_.totals().generation;
+  std::vector<std::pair<std::string, std::optional<key_head>>> doomed;
+  size_t bytes = 0;
+  auto has_room = true;
+  for (auto foreign :
+       {slot_span{0, kept_.first}, slot_span{kept_.end, slot_count}}) {
+    auto from = std::max(cursor_, row_key::head(generation, foreign.first, {}));
+    auto to = row_key::head(generation, foreign.end, {});
+    if (has_room && from < to)
+      rows_.reader().scan(
+        from, to, [&](std::string_view row, std::string_view value) {
+          std::string_view unused;
+          doomed.emplace_back(row, decode_head(value, unused));
+          bytes += value.size();
+          return has_room
+                 = doomed.size() < budget && bytes < max_trimmed_range_bytes;
+        });
+  }
+  for (const auto& [row, head] : doomed)
+    remove(row, head);
+  if (has_room) {
+    state.must_trim = false;
+    state.counted_end = 0;
+    range_.store(state);
+    cursor_.clear();
+  } else {
+    cursor_ = doomed.back().first;
+  }
+  return doomed.size();
+}
+
+} // namespace covey::core

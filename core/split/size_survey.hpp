@@ -1,0 +1,65 @@
+// Finds out whether a partition is too large, and where its size is halved.
+
+#pragma once
+
+#include "covey/core/split/owned_range.hpp"
+
+namespace covey::core {
+
+/// Measures the keys, values and elements by reading them in the background. A
+/// row keeps the result and the bytes written since, so a partition is read
+/// again only once it may have reached its limit. The object lasts for one
+/// term.
+class size_survey {
+public:
+  /// The references outlive this object.
+  size_survey(leader_rows& rows, const owned_range& range);
+
+  /// Forgets the size unless splits are automatic.
+  void follow(const split_limits& limits);
+  /// Of each log entry.
+  void note_written(size_t bytes);
+  bool has_work(const split_limits& limits) const;
+  /// Reads up to `budget` rows, and returns how many.
+  size_t advance(size_t budget);
+  /// 0 unless the partition should split.
+  uint32_t advice() const;
+
+private:
+  struct measurement {
+    /// It is valid for this range and generation.
+    uint32_t end_slot = 0;
+    uint32_t generation = 0;
+    uint64_t bytes = 0;
+    uint32_t halving_slot = 0;
+    uint64_t written_since = 0;
+  };
+  struct slot_size {
+    uint32_t slot = 0;
+    uint64_t bytes = 0;
+    uint64_t elements = 0;
+  };
+  struct pass {
+    measurement result;
+    std::string cursor;
+    /// An element's row does not name its key, so these bytes are shared out by
+    /// the number of elements.
+    uint64_t element_bytes = 0;
+    std::vector<slot_size> slots{};
+
+    void add(std::string_view row, std::string_view value);
+    void finish();
+  };
+
+  bool is_current(const measurement& x) const;
+  void store();
+
+  leader_rows& rows_;
+  const owned_range& range_;
+  split_limits limits_;
+  std::optional<measurement> last_;
+  uint64_t unstored_bytes_ = 0;
+  std::optional<pass> pass_;
+};
+
+} // namespace covey::core
