@@ -88,7 +88,8 @@ def writes_per_second(cluster: Any) -> float:
 def compare_after_load() -> None:
     clusters = []
     try:
-        for settings in {"splits": "auto"}, {"partitions": 2}:
+        both: list[dict[str, Any]] = [{"splits": "auto"}, {"partitions": 2}]
+        for settings in both:
             clusters.append(Cluster(1, {"default": {"policy": "linearizable"} | settings}))
             node = clusters[-1]["n1"]
             node.knobs = node.knobs | {"redis.port": PORT_POOL.take(), "runtime.workers": 2}
@@ -117,6 +118,7 @@ def main() -> None:
     )
     parser.add_argument("--mb", type=int, default=1024, help="of the partition's values")
     parser.add_argument("--value-bytes", type=int, default=1024)
+    parser.add_argument("--rate", default="auto", help="of the copy, as for covey moves")
     parser.add_argument("--load", action="store_true", help="measure a split by load instead")
     asked = parser.parse_args()
     if asked.load:
@@ -124,6 +126,7 @@ def main() -> None:
     with linearizable_cluster({"splits": "manual"}) as cluster:
         fill(cluster, asked.mb, asked.value_bytes)
         wait_until_healthy(cluster, 1)
+        run(cluster, "moves", "--rate", asked.rate)
         time.sleep(QUIET_SECONDS)
         writers = Writers(cluster)
         time.sleep(QUIET_SECONDS)

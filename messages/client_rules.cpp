@@ -56,8 +56,8 @@ std::string refusal(const caller& by, const wire::RingRequest& in) {
 
 std::string refusal(const caller& by, const wire::KeyspaceRequest& in) {
   // A change of replication moves data, also that of other keyspaces.
-  auto moves_data
-    = in.together() || in.cancel() || (in.alter() && !in.replication().empty());
+  auto moves_data = in.together() || in.cancel() || in.has_split()
+                    || (in.alter() && !in.replication().empty());
   return moves_data ? refusal(by, cluster_role::admin)
                     : refusal(by, keyspace_right::admin, in.name());
 }

@@ -147,7 +147,8 @@ void report_partitions(const cluster_snapshot& cluster,
     row.set_applied(x.applied);
     row.set_leader(x.leader ? name_of(*x.leader) : std::string{});
     row.set_has_copy(x.has_copy);
-    row.set_split_bytes(x.split_bytes);
+    row.set_split_bytes(x.splits.bytes);
+    row.set_split_awaits_snapshots(x.splits.awaits_pins);
     row.set_reconfiguring(x.is_reconfiguring);
     row.set_voter_count(x.voter_count);
     for (auto voter : x.voters)

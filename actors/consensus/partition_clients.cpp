@@ -60,22 +60,17 @@ void partition_clients::refuse(const open_request& to, errc code,
 
 void partition_clients::route(const client_asker_actor& from, client_op&& op,
                               const core::cluster_view& view, uint64_t now_ms,
-                              bool was_refused) {
+                              uint64_t give_up_us) {
   open_request request{from, op.id, op.verb()};
   const auto* ks = view.find_keyspace(op.keyspace);
   const auto* write = op.find<client_write>();
   auto now_us = node_->wall_us();
   if (ks == nullptr || ks->removed || !ks->is_linearizable())
     return refuse(request, errc::behind, "the keyspace has been removed");
-  // Only the caller knows whether a blocked client is still there.
-  if (const auto* encoded = op.find<partition_operation>();
-      was_refused && encoded != nullptr
-      && has_mode(encoded->operation.view(), core::command_mode::blocking))
-    return refuse(request, errc::leased, "");
-  if (was_refused && op.deadline_us <= now_us + founding_margin_us)
+  if (give_up_us != 0 && give_up_us <= now_us)
     return refuse(request, errc::unavailable,
-                  "the partition is being split, and the last step needs a "
-                  "majority of the members; see 'covey status'");
+                  "the split of the partition has not ended before the "
+                  "deadline; retry, and see 'covey status' if this continues");
   if (write != nullptr && write->repeated
       && write->asked_us != 0
       // Emptying the keyspace has deleted the request IDs, too.
@@ -105,16 +100,16 @@ void partition_clients::route(const client_asker_actor& from, client_op&& op,
       return waiting_.push_back({from, std::move(op)});
     return misdirected[worker].add(from, std::move(op));
   }
-  submit(std::move(request), std::move(op), *ks, partition, now_ms,
-         was_refused);
+  submit(std::move(request), std::move(op), *ks, partition, now_ms, give_up_us);
 }
 
 void partition_clients::submit(open_request request, client_op&& op,
                                const core::keyspace& ks,
                                const core::partition_id& partition,
-                               uint64_t now_ms, bool is_counted) {
+                               uint64_t now_ms, uint64_t give_up_us) {
   if (ks.layout.may_split)
-    request.routed = std::make_unique<routed_op>(routed_op{op, partition});
+    request.routed
+      = std::make_unique<routed_op>(routed_op{op, partition, give_up_us});
   // A restore drops what has expired; other writes start a time to live.
   auto date_us
     = op.is<client_restore>() ? node_->expired_us() : ttl_start_us(*node_);
@@ -123,7 +118,7 @@ void partition_clients::submit(open_request request, client_op&& op,
     return respond(request, std::move(*error));
   auto& x = std::get<translated_op>(translated);
   // The Redis port counts the commands of its operations.
-  if (!is_counted && request.verb != client_verb::scan
+  if (give_up_us == 0 && request.verb != client_verb::scan
       && !op.is<partition_operation>())
     ++(x.request.writes ? node_->worker.counters.puts
                         : node_->worker.counters.gets);
@@ -150,7 +145,7 @@ void partition_clients::submit(open_request request, client_op&& op,
 void partition_clients::retry_waiting(const core::cluster_view& view,
                                       uint64_t now_ms) {
   for (auto& x : std::exchange(waiting_, {}))
-    route(x.from, std::move(x.op), view, now_ms, x.was_refused);
+    route(x.from, std::move(x.op), view, now_ms, x.give_up_us);
 }
 
 void partition_clients::finish(uint64_t ticket, client_answer&& x) {
@@ -176,11 +171,14 @@ void partition_clients::complete(core::routed_completion x,
     open_.erase(ticket);
     if (refused.awaited)
       feed_waits_.begin(*refused.awaited, ticket, nullptr);
-    auto& [op, partition] = *refused.routed;
+    auto& [op, partition, give_up_us] = *refused.routed;
+    auto left_us = op.deadline_us - std::min(op.deadline_us, node_->wall_us());
+    if (give_up_us == 0)
+      give_up_us = op.deadline_us - std::min(founding_margin_us, left_us / 4);
     const auto* ks = view.find_keyspace(op.keyspace);
     if (ks != nullptr && partition_of(op, *ks).index != partition.index)
-      return route(refused.from, std::move(op), view, now_ms, true);
-    return waiting_.push_back({refused.from, std::move(op), true});
+      return route(refused.from, std::move(op), view, now_ms, give_up_us);
+    return waiting_.push_back({refused.from, std::move(op), give_up_us});
   }
   auto answer = to_answer(std::move(x), request.form);
   if (request.end_slot != 0)

@@ -30,7 +30,7 @@ public:
   /// `now_ms` is on the router's clock.
   void add(const client_asker_actor& from, client_op&& op,
            const core::cluster_view& view, uint64_t now_ms) {
-    route(from, std::move(op), view, now_ms, false);
+    route(from, std::move(op), view, now_ms, 0);
   }
   /// Submits or fails the requests that wait for their keyspace to be founded,
   /// for a newer view, or for a split to end.
@@ -49,6 +49,7 @@ private:
   struct routed_op {
     client_op op;
     core::partition_id partition;
+    uint64_t give_up_us = 0;
   };
   struct open_request {
     client_asker_actor from;
@@ -67,15 +68,17 @@ private:
   struct waiting_request {
     client_asker_actor from;
     client_op op;
-    /// A partition has answered `wrong_range`.
-    bool was_refused = false;
+    /// Not 0: a partition has answered `wrong_range`, and the request is routed
+    /// again until this time.
+    uint64_t give_up_us = 0;
   };
 
   void route(const client_asker_actor& from, client_op&& op,
-             const core::cluster_view& view, uint64_t now_ms, bool was_refused);
+             const core::cluster_view& view, uint64_t now_ms,
+             uint64_t give_up_us);
   void submit(open_request request, client_op&& op, const core::keyspace& ks,
               const core::partition_id& partition, uint64_t now_ms,
-              bool is_counted);
+              uint64_t give_up_us);
   void refuse(const open_request& to, errc code, const char* text,
               bool maybe_written = false);
   void respond(const open_request& to, client_answer&& x);

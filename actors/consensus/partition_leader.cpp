@@ -158,8 +158,7 @@ void partition_leader::propose(std::vector<received_batch>& queue,
   changes_.proposed(group.entries.last_index() + 1,
                     work_->executor()->take_changes());
   feed_waiters_.merge(work_->executor()->take_feed_waiters());
-  split_bytes_ = work_->executor()->split_bytes();
-  advice_ = work_->executor()->advice();
+  splits_ = work_->executor()->report_splits();
   // A committed entry also proves that this replica led after the execution.
   uint64_t round = 0;
   if (!effects.empty())

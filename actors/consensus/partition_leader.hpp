@@ -53,12 +53,9 @@ public:
   bool is_closed() const {
     return settings_.is_closed;
   }
-  /// Of the rows that the pending split has scanned.
-  uint64_t split_bytes() const {
-    return split_bytes_;
-  }
-  const core::split_advice& advice() const {
-    return advice_;
+  /// As of the last entry.
+  const core::split_report& splits() const {
+    return splits_;
   }
   /// A long operation is running, or waits for its turn.
   bool is_busy() const;
@@ -115,8 +112,7 @@ private:
   /// Until then batches go to a helper at once, so that no work is repeated.
   uint64_t expects_long_until_us_ = 0;
   uint64_t announced_us_ = 0;
-  uint64_t split_bytes_ = 0;
-  core::split_advice advice_;
+  core::split_report splits_;
   std::deque<held_response> held_;
   /// The members to tell that the change feed has new records.
   std::set<uint32_t> feed_waiters_;

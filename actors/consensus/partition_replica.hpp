@@ -36,11 +36,8 @@ public:
   bool has_chores(uint64_t date_ms, bool may_expire) const {
     return leader_ ? leader_->has_chores(date_ms, may_expire) : is_serving();
   }
-  uint64_t split_bytes() const {
-    return leader_ ? leader_->split_bytes() : 0;
-  }
-  core::split_advice advice() const {
-    return leader_ ? leader_->advice() : core::split_advice{};
+  core::split_report splits() const {
+    return leader_ ? leader_->splits() : core::split_report{};
   }
   /// This replica leads a closed partition, and refuses all batches.
   bool is_closed() const {

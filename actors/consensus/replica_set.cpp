@@ -505,8 +505,7 @@ std::vector<replica_report> replica_set::report() const {
     row.applied = group.applied;
     row.leader = member_of(raft.leader_id());
     row.has_copy = has_copy;
-    row.advice = x.replica->advice();
-    row.split_bytes = x.replica->split_bytes();
+    row.splits = x.replica->splits();
     row.is_reconfiguring
       = config.is_joint() || config.epoch < group.wanted.epoch;
     row.voter_count = static_cast<uint32_t>(config.voters.size());

@@ -115,12 +115,13 @@ split_runner::advised_split(const core::cluster_view& view) const {
   auto replicas = node_->cluster.partitions();
   for (const auto& x : *replicas) {
     const auto* ks
-      = x.advice.slot != 0 ? view.find_keyspace(x.keyspace) : nullptr;
+      = x.splits.advice.slot != 0 ? view.find_keyspace(x.keyspace) : nullptr;
     if (ks == nullptr
         || pauses_.count(identity_of_range(*ks, x.partition)) != 0)
       continue;
-    if (auto split = core::automatic_split(view.epoch(), *ks, x.partition,
-                                           x.advice, node_->worker.count()))
+    if (auto split
+        = core::automatic_split(view.epoch(), *ks, x.partition, x.splits.advice,
+                                node_->worker.count()))
       return std::move(*split);
   }
   return std::nullopt;

@@ -31,9 +31,7 @@ struct replica_report {
   std::vector<core::member_index> voters;
   /// Only at the leader.
   std::vector<follower_report> followers;
-  /// At the leader of a split's source: the bytes that the copy has scanned.
-  uint64_t split_bytes = 0;
-  core::split_advice advice;
+  core::split_report splits;
 };
 
 struct partition_activity {

@@ -198,12 +198,16 @@ partition_survey::split_progress(const std::string& keyspace) const {
   const auto& split = found->second;
   const auto& partitions = keyspaces_.at(keyspace);
   auto source = find_partition(partitions, split.source());
-  auto bytes = source != partitions.end() ? source->split_bytes() : 0;
+  auto known = source != partitions.end() ? *source : partition_status{};
   return keyspace + '/' + std::to_string(split.source())
          + ": splitting at slot " + std::to_string(split.slot()) + ", "
-         + std::to_string(bytes >> 20) + " MB read"
+         + std::to_string(known.split_bytes() >> 20) + " MB read"
          + (split.restarts() > 0
               ? " in attempt " + std::to_string(split.restarts() + 1)
+              : "")
+         + (known.split_awaits_snapshots()
+              ? "; waiting for a backup or scan to end, or for five minutes if "
+                "it was killed"
               : "");
 }
 

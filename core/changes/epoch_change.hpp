@@ -79,6 +79,8 @@ struct end_split {
     /// Replaces the target, or cancels the split after too many restarts.
     restart,
     cancel,
+    /// As `restart`, but avoids the replicas of the old target.
+    relocate,
   };
 
   std::string name;

@@ -211,11 +211,13 @@ std::string change(epoch& next, const alter_keyspace& x) {
     return label
            + "the number of partitions cannot be changed; create a new "
              "keyspace and copy the data";
+  // The layout must remember which partition IDs have been used.
   if (x.splits.what == splits_change::mode::off
-      && (k.layout.pending || !k.layout.added.empty()))
+      && k.layout.targets_founded != 0)
     return label
-           + "splits cannot be turned off after a partition has split; create "
-             "a new keyspace and copy the data";
+           + "splits cannot be turned off once a split has begun, even if it "
+             "was cancelled; use manual, or convert the keyspace with --splits "
+             "off";
   auto before = k;
   x.splits.apply_to(k.layout);
   k.cache_mb = x.cache_mb.value_or(k.cache_mb);

@@ -3,6 +3,8 @@
 #include "covey/core/base/hash.hpp"
 #include "covey/core/changes/given_up.hpp"
 
+#include <array>
+
 namespace covey::core {
 
 namespace {
@@ -20,8 +22,9 @@ void add_member_once(std::vector<member_index>& members, member_index m) {
     members.push_back(m);
 }
 
-/// Prefers a slot whose first replica leads the fewest of the keyspace's
-/// partitions, and then one whose replicas have the fewest.
+/// Prefers a slot with few of the target's current founders, then one whose
+/// first replica leads the fewest of the keyspace's partitions, and then one
+/// whose replicas have the fewest.
 void place_split_target(const epoch& x, const std::string& keyspace,
                         added_partition& target) {
   constexpr uint32_t candidates = 256;
@@ -38,14 +41,19 @@ void place_split_target(const epoch& x, const std::string& keyspace,
     }
   }
   auto& trial = ks.layout.pending.value().target;
-  std::pair least{UINT32_MAX, UINT32_MAX};
+  auto avoided = target.founders;
+  std::array least{UINT32_MAX, UINT32_MAX, UINT32_MAX};
   for (uint32_t i = 0; i < candidates; ++i) {
     trial.placing_slot
       = static_cast<uint32_t>(hash64({}, target.era << 8 | i) % slot_count);
     auto voters = placement.members(ks, target.id).voters;
-    std::pair load{voters.empty() ? UINT32_MAX : leads[voters.front()], 0U};
-    for (auto m : voters)
-      load.second += replicas[m];
+    if (voters.empty())
+      continue;
+    std::array load{0U, leads[voters.front()], 0U};
+    for (auto m : voters) {
+      load[0] += raft::contains(avoided, voter_of(view.at(m))) ? 1 : 0;
+      load[2] += replicas[m];
+    }
     if (load < least) {
       least = load;
       target.placing_slot = trial.placing_slot;

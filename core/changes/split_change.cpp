@@ -3,6 +3,7 @@
 #include "covey/core/ring/partition_ranges.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace covey::core {
 
@@ -15,7 +16,7 @@ keyspace* keyspace_to_split(epoch& x, const std::string& name) {
   return nullptr;
 }
 
-/// `found_partitions` places the target.
+/// `found_partitions` places the target, and avoids the founders that it has.
 added_partition new_split_target(keyspace& ks, uint32_t slot,
                                  const epoch_id& founding) {
   return {ks.partitions + ks.layout.targets_founded++, slot, 0,
@@ -85,9 +86,13 @@ std::string change(epoch& next, const end_split& x) {
   auto& layout = ks->layout;
   auto& pending = *layout.pending;
   auto slot = pending.target.first_slot;
-  if (x.what == end_split::outcome::restart
+  auto relocates = x.what == end_split::outcome::relocate;
+  if ((relocates || x.what == end_split::outcome::restart)
       && pending.restarts++ < max_split_restarts) {
-    pending.target = new_split_target(*ks, slot, next.id);
+    auto failed
+      = std::exchange(pending.target, new_split_target(*ks, slot, next.id));
+    if (relocates)
+      pending.target.founders = std::move(failed.founders);
     return {};
   }
   if (x.what == end_split::outcome::publish) {

@@ -105,6 +105,8 @@ void executor::follow_splits(execution_context& context) {
   range_.follow(context);
   source_.follow(context.split);
   size_.follow(context.split.limits);
+  if (context.split.limits.is_automatic || load_.advice() != 0)
+    load_.follow(context.split, now_ms());
 }
 
 void executor::limit_result(database& db, size_t bytes) const {
@@ -132,7 +134,7 @@ operation_result executor::run_atomically(execution_context& context, Run run,
                                           Then on_success) {
   operation_result result;
   context.random = hash64({}, context.random);
-  load_.count_command();
+
   rows_.atomically(context, [&](database& db) {
     auto counter = db.totals().counter;
     if (context.meter != nullptr)
@@ -150,6 +152,8 @@ operation_result executor::run_atomically(execution_context& context, Run run,
       result.version = {context.era, db.totals().counter};
     on_success(db);
   });
+  if (context.split.limits.is_automatic)
+    load_.note_command(std::exchange(rows_.notes().last_slot, slot_count));
   if (is_planted(options_.planted, raft::planted_bug::keep_effects_at_limit)
       && result.status == operation_status::ok
       && result.bytes.size() > context.limits.bytes_returned)
@@ -321,10 +325,14 @@ operation_result executor::run_import(const import_request& x,
   if (rows_.is_damaged())
     return {
       operation_status::storage_failed, {}, std::string{damaged_rows_text}};
+  // An epoch that forced recovery has brought back may use an ID again.
+  if (range_.state().split != 0 && range_.state().split != x.split)
+    return {
+      operation_status::invalid, {}, "the partition has another split's rows"};
   if (is_next_chunk(x, range_, context.split)) {
     if (context.disk_full)
       return {operation_status::disk_full, {}, "the disk is full"};
-    if (!import_chunk(x.chunk, rows_, range_, retries_, options_.planted))
+    if (!import_chunk(x, rows_, range_, retries_, options_.planted))
       return {operation_status::invalid, {}, "the chunk is damaged"};
   }
   return {operation_status::ok, {}, encode(status_of_import(range_))};
@@ -486,8 +494,7 @@ std::optional<std::string> executor::run(const uuid& sender, const batch& x,
   follow_splits(context);
   if (is_planted(options_.planted, raft::planted_bug::serve_frozen_range))
     context.end_slot += std::exchange(context.frozen_slots, 0);
-  if (context.split.limits.is_automatic)
-    load_.follow(context.split, now_ms());
+
   batch_end_us_ = options_.now_us() + options_.batch_us;
   std::string results;
   kept_results_.clear();
@@ -496,8 +503,7 @@ std::optional<std::string> executor::run(const uuid& sender, const batch& x,
       break;
     if (!run_item(x, item, context, results))
       break;
-    if (context.split.limits.is_automatic && item.end_slot == 0)
-      load_.note_slot(item.slot);
+
     // The other results are probably of the same size.
     if (&item == &x.items.front() && x.items.size() > 1)
       results.reserve(
@@ -515,6 +521,7 @@ bool executor::has_chores(uint64_t date_ms, bool may_expire,
   return (range_.may_sweep() && sweeper_.has_work(date_ms, may_expire))
          || range_.is_behind(split) || source_.is_behind(split)
          || trimmer_.has_work() || size_.has_work(split.limits)
+         || (load_.advice() != 0 && load_.is_stale(now_ms()))
          || retries_.has_chores(now_ms()) || rows_.pins().find_idle(now_ms())
          || rows_.feed().has_chores(feed, date_ms, may_expire);
 }
@@ -538,6 +545,13 @@ size_t executor::do_chores(execution_context context, size_t budget) {
   swept += trimmer_.trim(budget);
   return swept + size_.advance(budget) + retries_.do_chores(now_ms(), budget)
          + rows_.feed().trim(context, budget);
+}
+
+split_report executor::report_splits() const {
+  auto slot = size_.advice();
+  return {slot != 0 ? split_advice{slot, false}
+                    : split_advice{load_.advice(), true},
+          source_.scanned_bytes(), source_.awaits_pins()};
 }
 
 std::string executor::seal(uint64_t index) {

@@ -74,15 +74,7 @@ public:
   std::set<uint32_t> take_feed_waiters() {
     return rows_.feed().take_woken();
   }
-  /// Of the rows that the pending split has scanned.
-  uint64_t split_bytes() const {
-    return source_.scanned_bytes();
-  }
-  split_advice advice() const {
-    auto slot = size_.advice();
-    return slot != 0 ? split_advice{slot, false}
-                     : split_advice{load_.advice(), true};
-  }
+  split_report report_splits() const;
   void applied(uint64_t index) {
     rows_.applied(index);
   }

@@ -46,9 +46,8 @@ feed_page run_feed_request(database& db, leader_rows& rows,
   if (x.what == feed_request::kind::wait && page.is_at_end)
     feed.add_waiter(context.sender);
   page.first_slot = context.first_slot;
-  page.end_slot = x.what == feed_request::kind::read && !x.after
-                    ? state.end_slot
-                    : context.end_slot + context.frozen_slots;
+  if (x.what != feed_request::kind::read || x.after)
+    page.end_slot = context.end_slot + context.frozen_slots;
   page.key_slot = x.key.empty() ? 0 : slot_of(x.key, context.hash_tags);
   page.root_slot = context.root_slot;
   return page;

@@ -144,6 +144,13 @@ size_t feed_log::trim(const execution_context& context, size_t budget) {
   size_t doomed_bytes = 0;
   auto keeps_any = false;
   auto end_slot = state_.end_slot;
+  // The marks after the last doomed record stay, so that a reader that has all
+  // records still learns of the splits.
+  struct {
+    size_t chunks = 0;
+    size_t bytes = 0;
+    uint32_t end_slot = 0;
+  } trimmed{0, 0, end_slot};
   auto visit = [&](const feed_chunk& x, size_t bytes) {
     state_.oldest_ms = x.newest_ms;
     auto is_old
@@ -152,13 +159,16 @@ size_t feed_log::trim(const execution_context& context, size_t budget) {
     auto is_due
       = is_old || state_.bytes > byte_limit_of(context.feed) + doomed_bytes;
     is_trimming_
-      = is_due && (doomed.size() >= budget || doomed_bytes >= max_bytes);
+      = is_due && (trimmed.chunks >= budget || doomed_bytes >= max_bytes);
     keeps_any = !is_due || is_trimming_;
     if (keeps_any)
       return false;
     doomed.push_back(x.last);
     doomed_bytes += bytes;
-    end_slot = x.split_slot != 0 ? x.split_slot : end_slot;
+    if (x.split_slot != 0)
+      end_slot = x.split_slot;
+    else
+      trimmed = {doomed.size(), doomed_bytes, end_slot};
     return true;
   };
   // Readers learn of a damaged chunk, and the next change starts a new feed.
@@ -168,13 +178,16 @@ size_t feed_log::trim(const execution_context& context, size_t budget) {
     close(context);
     return 0;
   }
+  doomed.resize(trimmed.chunks);
+  if (!keeps_any)
+    state_.oldest_ms = context.now_ms;
   for (const auto& last : doomed) {
     put_(feed_chunk_key(state_.generation, last), std::nullopt);
     state_.trimmed = last;
     state_.begins_at_split = false;
   }
-  state_.end_slot = end_slot;
-  state_.bytes -= doomed_bytes;
+  state_.end_slot = trimmed.end_slot;
+  state_.bytes -= trimmed.bytes;
   is_changed_ = true;
   return doomed.size();
 }

@@ -84,7 +84,8 @@ private:
       return {};
     const auto& commands = db_.notes().commands;
     auto i = commands.find(x.key);
-    return i != commands.end() ? i->second : std::string_view{};
+    return i != commands.end() ? std::string_view{i->second}
+                               : std::string_view{};
   }
 
   void add_old_value(key_image& old, feed_record& x) {

@@ -124,6 +124,8 @@ feed_page read_feed_page(database& db, const feed_state& state,
     = !x.after || (x.after == position_after_split && state.begins_at_split);
   page.position = is_from_oldest ? state.trimmed : x.after;
   auto is_known = page.position == state.trimmed || page.position == state.last;
+  page.end_slot = state.end_slot;
+  auto skips_marks = !x.after;
   auto is_intact = true;
   size_t scanned = 0;
   auto visit = [&](const feed_chunk& chunk, size_t bytes) {
@@ -133,6 +135,13 @@ feed_page read_feed_page(database& db, const feed_state& state,
     // Otherwise the page might not advance.
     if (chunk.last == page.position)
       return true;
+    // No record precedes such a mark, so the partitions can be read apart.
+    skips_marks = skips_marks && chunk.split_slot != 0;
+    if (skips_marks) {
+      page.position = chunk.last;
+      page.end_slot = chunk.split_slot;
+      return true;
+    }
     is_intact = add_chunk(chunk, x, page);
     scanned += bytes;
     return is_intact && page.split_slot == 0
@@ -147,7 +156,8 @@ feed_page read_feed_page(database& db, const feed_state& state,
   if (!is_known)
     db.fail(operation_status::cursor_lost,
             "the feed no longer has the changes after this cursor: they "
-            "exceeded the retention, the feed was turned off, the keyspace "
+            "exceeded the retention, perhaps in a partition that a split has "
+            "added, the feed was turned off, the keyspace "
             "was emptied or lost data, or the cursor is of another keyspace");
   page.is_at_end = page.position == state.last;
   return page;

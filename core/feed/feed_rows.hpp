@@ -57,9 +57,9 @@ bool scan_feed_chunks(
   row_reader& rows, const feed_state& state, const feed_position& from,
   const std::function<bool(const feed_chunk&, size_t)>& visit);
 
-/// Returns the page for a request that reads or waits, without its slots. Fails
-/// `db` with `cursor_lost` unless the feed has the position and all records
-/// after it.
+/// Returns the page for a request that reads or waits, with the `end_slot` that
+/// a read from position zero needs. Fails `db` with `cursor_lost` unless the
+/// feed has the position and all records after it.
 feed_page read_feed_page(database& db, const feed_state& state,
                          const feed_request& x);
 

@@ -129,4 +129,13 @@ struct split_advice {
   bool is_for_load = false;
 };
 
+/// What the leader of a partition knows about its splits.
+struct split_report {
+  split_advice advice;
+  /// Of the rows that the pending split has scanned.
+  uint64_t bytes = 0;
+  /// The copy is complete, but a pin delays the last step.
+  bool awaits_pins = false;
+};
+
 } // namespace covey::core

@@ -14,8 +14,8 @@ constexpr uint64_t min_load_percent = 25;
 
 } // namespace
 
-void load_sampler::note_slot(uint32_t slot) {
-  if (commands_ < next_sample_ || !range_.has(slot)
+void load_sampler::note_command(uint32_t slot) {
+  if (++commands_ < next_sample_ || !range_.has(slot)
       || samples_.size() >= max_load_samples)
     return;
   // A fixed step could always meet the same key of a client that cycles.
@@ -29,7 +29,7 @@ void load_sampler::follow(const split_settings& settings, uint64_t now_ms) {
   auto elapsed_ms = now_ms - second_began_ms_;
   if (elapsed_ms < 1000 && range_ == settings.range)
     return;
-  auto is_busy = range_ == settings.range
+  auto is_busy = settings.limits.is_automatic && range_ == settings.range
                  && commands_ * 1000 >= settings.limits.max_ops * elapsed_ms;
   range_ = settings.range;
   commands_per_sample_ = 1 + commands_ / load_samples_per_second;

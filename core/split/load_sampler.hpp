@@ -14,13 +14,14 @@ public:
   /// The load must exceed the limit in this many seconds in a row.
   static constexpr uint32_t sustained_seconds = 10;
 
-  /// Called for each batch while splits are automatic. `now_ms` is monotonic.
+  /// Called for each batch and each round of chores. `now_ms` is monotonic.
   void follow(const split_settings& settings, uint64_t now_ms);
-  void count_command() {
-    ++commands_;
+  /// `slot` is that of one of its keys, or `slot_count` if it has none.
+  void note_command(uint32_t slot);
+  /// The advice must be dropped by `follow`, because no batch has come.
+  bool is_stale(uint64_t now_ms) const {
+    return now_ms >= second_began_ms_ + 2000;
   }
-  /// The commands since the last call were routed by this slot.
-  void note_slot(uint32_t slot);
   /// 0 unless the partition should split.
   uint32_t advice() const {
     return advice_;

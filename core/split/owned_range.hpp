@@ -22,6 +22,7 @@ struct range_state {
 
   phase what = phase::serving;
   slot_span slots{};
+  /// Of a frozen source, or of a target that has imported a chunk.
   uint64_t split = 0;
   uint32_t frozen_slot = 0;
   /// Of the frozen slots.

@@ -1,6 +1,6 @@
 #include "covey/core/split/size_survey.hpp"
 
-#include "covey/core/split/halving_slot.hpp"
+#include <algorithm>
 
 namespace covey::core {
 
@@ -13,12 +13,22 @@ uint64_t split_size_of(const split_limits& x) {
   return uint64_t{x.max_mb} << 20;
 }
 
+/// False if there is no room for another row.
+bool take_survey_room(row_count& room, std::string_view value) {
+  if (room.rows == 0 || room.bytes == 0)
+    return false;
+  --room.rows;
+  room.bytes -= std::min(room.bytes, value.size());
+  return true;
+}
+
 } // namespace
 
 size_survey::size_survey(leader_rows& rows, const owned_range& range)
   : rows_(rows), range_(range) {
   byte_reader in{rows_.reader().get(row_key::size).value_or("")};
-  measurement x{in.u32(), in.u32(), in.varint(), in.u32(), in.varint()};
+  measurement x{in.u32(), in.u32(),    in.varint(),
+                in.u32(), in.varint(), in.varint()};
   if (in.done())
     last_ = x;
 }
@@ -32,6 +42,7 @@ void size_survey::store() {
   out.varint(x.bytes);
   out.u32(x.halving_slot);
   out.varint(x.written_since);
+  out.varint(x.keys);
   rows_.put(row_key::size, std::move(row));
   unstored_bytes_ = 0;
 }
@@ -61,78 +72,92 @@ bool size_survey::is_current(const measurement& x) const {
          && x.generation == rows_.totals().generation;
 }
 
+bool size_survey::has_shrunk(const measurement& x) const {
+  return rows_.totals().keys < x.keys - x.keys / 4;
+}
+
 bool size_survey::has_work(const split_limits& limits) const {
   if (!limits.is_automatic || !range_.may_sweep() || range_.state().must_trim
       || rows_.is_damaged())
     return false;
   auto limit = split_size_of(limits);
   return pass_ || !last_ || !is_current(*last_)
+         || (last_->bytes >= limit && has_shrunk(*last_))
          || (last_->bytes + last_->written_since >= limit
              && last_->written_since >= limit / 4);
 }
 
-void size_survey::pass::add(std::string_view row, std::string_view value) {
-  if (!row_key::is_head(row)) {
-    element_bytes += row.size() + value.size();
-    return;
-  }
-  auto slot = row_key::slot_of_head(row);
-  if (slots.empty() || slots.back().slot != slot)
-    slots.push_back({slot});
-  slots.back().bytes += row.size() + value.size();
-  std::string_view unused;
-  if (auto head = decode_head(value, unused))
-    // The size of a string in pieces is its length.
-    slots.back().elements
-      += head->has_pieces() ? 1 + head->size / 64 : head->size;
+void size_survey::read_heads(pass& x, row_count& room) {
+  auto generation = x.result.generation;
+  rows_.reader().scan(
+    std::exchange(x.cursor, {}),
+    row_key::head(generation, x.result.end_slot, {}),
+    [&](std::string_view row, std::string_view value) {
+      if (!take_survey_room(room, value)) {
+        x.cursor = row;
+        return false;
+      }
+      auto slot = row_key::slot_of_head(row);
+      if (x.slots.empty() || x.slots.back().first != slot)
+        x.slots.emplace_back(slot, 0);
+      x.slots.back().second += row.size() + value.size();
+      std::string_view unused;
+      if (auto head = decode_head(value, unused); head && head->collection != 0)
+        x.collections.emplace_back(
+          row_key::elements(generation, head->collection), x.slots.size() - 1);
+      return true;
+    });
 }
 
-void size_survey::pass::finish() {
-  uint64_t elements = 0;
-  for (const auto& x : slots)
-    elements += x.elements;
-  auto bytes_per_element = element_bytes / std::max<uint64_t>(elements, 1);
-  slot_weights weights;
-  for (const auto& x : slots)
-    result.bytes
-      += weights.emplace_back(x.slot, x.bytes + x.elements * bytes_per_element)
-           .second;
-  result.halving_slot = core::halving_slot(weights, min_size_percent);
+void size_survey::read_elements(pass& x, row_count& room) {
+  auto from = std::exchange(x.collections.back().first, {});
+  auto& next = x.collections.back().first;
+  auto& bytes = x.slots[x.collections.back().second].second;
+  rows_.reader().scan(
+    from,
+    prefix_end(from.substr(0, row_key::kind_prefix_bytes + sizeof(uint64_t))),
+    [&](std::string_view row, std::string_view value) {
+      if (take_survey_room(room, value))
+        bytes += row.size() + value.size();
+      else
+        next = row;
+      return next.empty();
+    });
+  if (next.empty())
+    x.collections.pop_back();
 }
 
 size_t size_survey::advance(size_t budget) {
   if (!has_work(limits_))
     return 0;
   auto generation = rows_.totals().generation;
-  auto end_slot = range_.state().slots.end;
+  const auto& slots = range_.state().slots;
   if (!pass_ || !is_current(pass_->result))
-    pass_ = pass{{end_slot, generation}, row_key::elements(generation, 0)};
+    pass_ = pass{{slots.end, generation, 0, 0, 0, rows_.totals().keys},
+                 row_key::head(generation, slots.first, {})};
   auto& x = *pass_;
-  size_t rows = 0;
-  size_t bytes = 0;
-  rows_.reader().scan(std::exchange(x.cursor, {}),
-                      row_key::head(generation, end_slot, {}),
-                      [&](std::string_view row, std::string_view value) {
-                        if (rows >= budget || bytes >= max_surveyed_bytes) {
-                          x.cursor = row;
-                          return false;
-                        }
-                        x.add(row, value);
-                        ++rows;
-                        bytes += value.size();
-                        return true;
-                      });
-  if (x.cursor.empty()) {
-    x.finish();
-    last_ = x.result;
-    pass_.reset();
-    store();
+  row_count room{budget, max_surveyed_bytes};
+  while (room.rows > 0 && room.bytes > 0) {
+    if (!x.collections.empty()) {
+      read_elements(x, room);
+    } else if (!x.cursor.empty()) {
+      read_heads(x, room);
+    } else {
+      for (const auto& [slot, bytes] : x.slots)
+        x.result.bytes += bytes;
+      x.result.halving_slot = core::halving_slot(x.slots, min_size_percent);
+      last_ = x.result;
+      pass_.reset();
+      store();
+      break;
+    }
   }
-  return rows;
+  return budget - room.rows;
 }
 
 uint32_t size_survey::advice() const {
-  return last_ && is_current(*last_) && last_->bytes >= split_size_of(limits_)
+  return last_ && is_current(*last_) && !has_shrunk(*last_)
+             && last_->bytes >= split_size_of(limits_)
            ? last_->halving_slot
            : 0;
 }

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/core/split/halving_slot.hpp"
 #include "covey/core/split/owned_range.hpp"
 
 namespace covey::core {
@@ -33,25 +34,23 @@ private:
     uint64_t bytes = 0;
     uint32_t halving_slot = 0;
     uint64_t written_since = 0;
-  };
-  struct slot_size {
-    uint32_t slot = 0;
-    uint64_t bytes = 0;
-    uint64_t elements = 0;
+    uint64_t keys = 0;
   };
   struct pass {
     measurement result;
+    /// The next head; empty after the last one.
     std::string cursor;
-    /// An element's row does not name its key, so these bytes are shared out by
-    /// the number of elements.
-    uint64_t element_bytes = 0;
-    std::vector<slot_size> slots{};
-
-    void add(std::string_view row, std::string_view value);
-    void finish();
+    slot_weights slots{};
+    /// The collections of the heads that were read: the next element of each,
+    /// and the index of its slot.
+    std::vector<std::pair<std::string, size_t>> collections{};
   };
 
+  /// These take what they read from `room`.
+  void read_heads(pass& x, row_count& room);
+  void read_elements(pass& x, row_count& room);
   bool is_current(const measurement& x) const;
+  bool has_shrunk(const measurement& x) const;
   void store();
 
   leader_rows& rows_;

@@ -8,6 +8,7 @@ namespace covey::core {
 namespace {
 
 constexpr uint64_t split_pause_ms = 20;
+constexpr uint64_t max_target_silence_ms = 15'000;
 /// The copy may be this far ahead of its rate, because pauses end on ticks.
 constexpr uint64_t split_burst_us = 100'000;
 
@@ -55,7 +56,8 @@ void split_driver::start_over(uint64_t now_ms) {
 void split_driver::take_chunk(split_chunk x, uint64_t now_ms,
                               uint64_t bytes_per_s) {
   if (x.what >= split_chunk::kind::broken)
-    return decide(end_split::outcome::restart,
+    return decide(step_ == step::check_source ? end_split::outcome::relocate
+                                              : end_split::outcome::restart,
                   step_ == step::check_source
                     ? "the new partition did not respond during the hand-over"
                     : "the partition has changed its leader, was flushed, or "
@@ -79,6 +81,7 @@ void split_driver::on_result(std::string_view bytes, uint64_t now_ms,
   auto status = decode_import_status(bytes);
   if (!status)
     return on_failure(false, now_ms);
+  failing_since_ms_.reset();
   if (status->is_complete)
     return decide(end_split::outcome::publish, "");
   next_ = status->next;
@@ -87,8 +90,15 @@ void split_driver::on_result(std::string_view bytes, uint64_t now_ms,
 
 void split_driver::on_failure(bool disk_is_full, uint64_t now_ms) {
   is_in_flight_ = false;
-  if (disk_is_full)
-    decide(end_split::outcome::cancel,
+  if (step_ == step::import_chunk)
+    failing_since_ms_ = failing_since_ms_.value_or(now_ms);
+  if (step_ == step::import_chunk
+      && now_ms >= failing_since_ms_.value_or(now_ms) + max_target_silence_ms)
+    decide(
+      end_split::outcome::relocate,
+      "the new partition does not respond; start the members that are down");
+  else if (disk_is_full)
+    decide(end_split::outcome::relocate,
            "the disks of the new partition's replicas are full; free space or "
            "add a node");
   else if (step_ == step::import_chunk)

@@ -53,6 +53,8 @@ private:
   split_chunk chunk_;
   copy_position next_;
   uint64_t not_before_ms_ = 0;
+  /// Set while the imports fail.
+  std::optional<uint64_t> failing_since_ms_;
   /// When the rate limit has allowed all that was scanned.
   uint64_t paid_us_ = 0;
   std::optional<end_split> decision_;

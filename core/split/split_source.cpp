@@ -40,6 +40,7 @@ split_chunk split_source::make_chunk(running_export& from, range_copy& copy,
     return result;
   // A pin belongs to one partition, so its range must not change.
   if (!rows_.pins().empty() || state.counted_end != 0) {
+    from.is_waiting = true;
     result.what = split_chunk::kind::waiting;
     return result;
   }

@@ -35,6 +35,9 @@ public:
   }
   /// Writes must wait while the copy advances but has fallen behind them.
   bool holds_writes(uint64_t now_ms) const;
+  bool awaits_pins() const {
+    return export_ && export_->is_waiting && !rows_.pins().empty();
+  }
   /// Of the rows that the scan has read.
   uint64_t scanned_bytes() const {
     return export_ ? export_->scanned_bytes : 0;
@@ -52,6 +55,7 @@ private:
     std::string last_chunk;
     uint64_t last_request_ms = 0;
     uint64_t scanned_bytes = 0;
+    bool is_waiting = false;
   };
 
   split_chunk make_chunk(running_export& from, range_copy& copy,

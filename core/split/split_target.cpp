@@ -14,8 +14,10 @@ bool is_next_chunk(const import_request& x, const owned_range& range,
          && (sequence == 0 || term == state.next.term);
 }
 
-bool import_chunk(const split_chunk& x, leader_rows& rows, owned_range& range,
-                  retry_memory& retries, raft::planted_bug planted) {
+bool import_chunk(const import_request& request, leader_rows& rows,
+                  owned_range& range, retry_memory& retries,
+                  raft::planted_bug planted) {
+  const auto& x = request.chunk;
   using row_value = std::optional<std::string_view>;
   auto is_valid = !x.slots.empty() && x.slots.end <= slot_count;
   auto check = [&](std::string_view key, row_value value) {
@@ -36,7 +38,7 @@ bool import_chunk(const split_chunk& x, leader_rows& rows, owned_range& range,
   range_state next{x.what == split_chunk::kind::last
                      ? range_state::phase::imported
                      : range_state::phase::importing,
-                   x.slots};
+                   x.slots, request.split};
   next.next = {x.position.term, x.position.sequence + 1};
   range.store(next);
   return true;

@@ -13,8 +13,9 @@ bool is_next_chunk(const import_request& x, const owned_range& range,
                    const split_settings& settings);
 
 /// Stores the next chunk. Does nothing and returns false if it is malformed.
-bool import_chunk(const split_chunk& x, leader_rows& rows, owned_range& range,
-                  retry_memory& retries, raft::planted_bug planted);
+bool import_chunk(const import_request& request, leader_rows& rows,
+                  owned_range& range, retry_memory& retries,
+                  raft::planted_bug planted);
 
 import_status status_of_import(const owned_range& range);
 

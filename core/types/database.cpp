@@ -145,6 +145,7 @@ const std::string& database::head_key(std::string_view key) {
   auto slot = slot_of(key, context_.hash_tags);
   if (!context_.serves(slot) && status_ == operation_status::ok)
     has_left_range_ = true;
+  notes_.last_slot = slot;
   if (key.size() > context_.limits.key_bytes)
     fail(operation_status::key_too_large,
          std::to_string(key.size()) + " bytes, the limit is "

@@ -126,7 +126,9 @@ struct leader_notes {
   std::vector<contested_take> takes;
   change_list changes;
   /// With a change feed: the command that last changed each collection.
-  std::map<std::string, std::string_view, std::less<>> commands;
+  std::map<std::string, std::string, std::less<>> commands;
+  /// Of the last key that was used; `slot_count` if there is none.
+  uint32_t last_slot = slot_count;
   /// For the key of a row that is being read.
   std::string key_buffer;
 };
@@ -226,9 +228,10 @@ public:
   const row_count& written() const {
     return written_;
   }
-  /// Names the current command in the change feed. `name` is never freed.
+  /// Names the current command in the change feed.
   void set_command(std::string_view name) {
-    command_ = name;
+    if (context_.feed.is_on())
+      command_ = name;
   }
   leader_notes& notes() {
     return notes_;
@@ -258,7 +261,7 @@ private:
   leader_notes& notes_;
   uint64_t first_counter_;
   uint64_t commands_ = 0;
-  std::string_view command_;
+  std::string command_;
   bool is_expiring_ = false;
   bool has_left_range_ = false;
   row_count read_;

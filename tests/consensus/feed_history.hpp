@@ -37,6 +37,10 @@ public:
     if (x.status != core::operation_status::ok || asked.after != cursor_
         || slot != slot_)
       return;
+    if (!cursor_ && page.value().end_slot <= key_slot_) {
+      slot_ = static_cast<uint16_t>(page->end_slot);
+      return;
+    }
     page.value().for_each([this](const auto& at, const auto& record) {
       take(at, record);
     });

@@ -371,6 +371,18 @@ CAF_TEST(a damaged chunk fails reads of the feed only) {
   CAF_CHECK(!call({"set", "a", "2"}).is_error());
 }
 
+CAF_TEST(trimming starts a new feed at a chunk that it cannot decode) {
+  call({"set", "a", "1"});
+  auto position = locate();
+  commit();
+  stored.rows.lower_bound(row_key::feed_chunks)->second.clear();
+  context.now_ms += 2 * 86'400'000;
+  finish_chores();
+  CAF_CHECK(is_lost(position));
+  call({"set", "b", "1"});
+  CAF_CHECK(news() == lines{"create b >1"});
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()
 
 CAF_TEST(a wait ends with a notice or at its time limit) {

@@ -291,6 +291,7 @@ CAF_TEST(a pipeline stops at a command that has moved) {
 CAF_TEST(a pin delays the split and is refused in a frozen partition) {
   CAF_REQUIRE(run_at(source, 0, pin_request{5}).status == operation_status::ok);
   CAF_CHECK(!copy());
+  CAF_CHECK(source.leader->report_splits().awaits_pins);
   run_line(source, {"set", moving, "late"});
   run_at(source, 0, pin_request{5, snapshot_action::release});
   CAF_REQUIRE(copy() == outcome::publish);
@@ -331,21 +332,38 @@ CAF_TEST(a target that fails during the handover is replaced) {
   step();
   CAF_REQUIRE(driver->next_request(now_ms).has_value());
   driver->on_failure(false, now_ms);
-  CAF_CHECK(copy() == outcome::restart);
+  CAF_CHECK(copy() == outcome::relocate);
   decide(*driver->decision());
   CAF_CHECK(run_line(source, {"get", moving}).status == operation_status::ok);
 }
 
-CAF_TEST(a full disk at the target cancels the split) {
+CAF_TEST(a target with a full disk is replaced by one on other members) {
   target.context.disk_full = true;
-  CAF_CHECK(copy() == outcome::cancel);
+  CAF_REQUIRE(copy() == outcome::relocate);
+  auto failed = keyspace_now().layout.pending.value().target.founders;
+  decide(*driver->decision());
+  CAF_CHECK(keyspace_now().layout.pending.value().target.founders != failed);
+}
+
+CAF_TEST(a target that never responds is replaced) {
+  for (; !driver->decision() && now_ms < 60'000; now_ms += 50)
+    if (driver->next_request(now_ms))
+      driver->on_failure(false, now_ms);
+  CAF_CHECK(driver->decision().value().what == outcome::relocate);
+}
+
+CAF_TEST(a target does not report the rows of another split) {
+  CAF_REQUIRE(copy() == outcome::publish);
+  ++target.context.split.split;
+  CAF_CHECK(target.run(import_request{target.context.split.split}).status
+            == operation_status::invalid);
 }
 
 CAF_TEST(the scan obeys its rate) {
   fill(200);
   bytes_per_s = 1000;
   publish();
-  CAF_CHECK_GREATER(now_ms, source.leader->split_bytes() - 500);
+  CAF_CHECK_GREATER(now_ms, source.leader->report_splits().bytes - 500);
 }
 
 CAF_TEST(writes wait for a copy that is behind but not for one that is stalled) {
@@ -414,6 +432,10 @@ CAF_TEST(epochs store the ranges and never reuse an ID) {
     end(outcome::restart);
   CAF_CHECK(!keyspace_now().layout.pending
             && keyspace_now().layout.added.empty());
+  alter_keyspace off;
+  off.name = "default";
+  off.splits.what = splits_change::mode::off;
+  CAF_CHECK(!make_next(now, off).next);
   for (uint32_t slot : {9000, 100, 9001}) {
     decide(begin_split{"default", {}, slot});
     CAF_CHECK_EQUAL(
@@ -429,10 +451,6 @@ CAF_TEST(epochs store the ranges and never reuse an ID) {
         begin_split{"default", 8, 100}, begin_split{"default", 0, 200},
         begin_split{"other"}})
     CAF_CHECK(!make_next(now, wrong).next);
-  alter_keyspace off;
-  off.name = "default";
-  off.splits.what = splits_change::mode::off;
-  CAF_CHECK(!make_next(now, off).next);
 }
 
 CAF_TEST(a large partition is advised to split where its bytes are halved) {
@@ -447,10 +465,11 @@ CAF_TEST(a large partition is advised to split where its bytes are halved) {
       source.commit();
     }
     source.finish_chores();
-    return source.leader->advice().slot;
+    return source.leader->report_splits().advice.slot;
   };
   // A slot cannot be split, and the small keys around it are not worth a copy.
-  fill(100);
+  for (int i = 0; i < 500; ++i)
+    run_line(source, {"sadd", "set" + std::to_string(i), "x", "y"});
   CAF_CHECK_EQUAL(grow({"rpush", staying}, 1500), 0U);
   auto scanned = source.stored.scanned_rows;
   source.elect();
@@ -463,6 +482,59 @@ CAF_TEST(a large partition is advised to split where its bytes are halved) {
                   0U);
 }
 
+CAF_TEST(neither garbage nor deleted keys count toward the size) {
+  source.context.split.limits = {true, 1, 1000};
+  auto advice = [&] {
+    source.commit();
+    source.finish_chores();
+    return source.leader->report_splits().advice.slot;
+  };
+  // The pin keeps the garbage.
+  run_at(source, 0, pin_request{5});
+  for (int i = 0; i < 10; ++i) {
+    for (const auto& key : {staying, moving}) {
+      run_line(source, {"del", key});
+      run_line(source, {"hset", key, "x", std::string(300'000, 'x')});
+    }
+    CAF_CHECK_EQUAL(advice(), 0U);
+  }
+  for (const auto& key : {staying, moving})
+    run_line(source, {"hset", key, "y", std::string(300'000, 'x')});
+  CAF_CHECK_EQUAL(advice(), 15495U);
+  run_line(source, {"del", moving});
+  CAF_CHECK_EQUAL(advice(), 0U);
+}
+
+CAF_TEST(each command of a pipeline counts until the load ends) {
+  source.context.split.limits = {true, 1024, 100};
+  for (int i = 0; i < 2400; ++i) {
+    source.now_us += 5000;
+    run_at(source, 3300,
+           command_list{
+             command_mode::pipeline, {}, {{"get", staying}, {"get", moving}}});
+  }
+  CAF_CHECK_EQUAL(source.leader->report_splits().advice.slot, 15495U);
+  source.now_us += 5'000'000;
+  source.finish_chores();
+  CAF_CHECK_EQUAL(source.leader->report_splits().advice.slot, 0U);
+}
+
+CAF_TEST(a reader that has all records crosses a split after the retention) {
+  source.context.feed.content = target.context.feed.content
+    = feed_content::keys;
+  run_line(source, {"set", moving, "1"});
+  auto position = read_feed(source, 0, {}).position;
+  publish();
+  for (int i = 0; i < 3; ++i) {
+    data_rows(source, 'h');
+    source.context.now_ms += 2 * 86'400'000;
+  }
+  CAF_CHECK_EQUAL(read_feed(source, 0, position).split_slot, 8192U);
+  auto oldest = read_feed(source, 0, {});
+  CAF_CHECK(oldest.end_slot == 8192 && oldest.split_slot == 0
+            && oldest.records.empty());
+}
+
 CAF_TEST(only sustained load on several slots is a reason to split) {
   source.context.split.limits = {true, 1024, 100};
   auto load = [&](uint64_t seconds, uint64_t rate, const line& keys) {
@@ -470,7 +542,7 @@ CAF_TEST(only sustained load on several slots is a reason to split) {
       source.now_us += 1'000'000 / rate;
       run_line(source, {"get", keys[i % keys.size()]});
     }
-    return source.leader->advice().slot;
+    return source.leader->report_splits().advice.slot;
   };
   CAF_CHECK_EQUAL(load(30, 80, {staying, moving}), 0U);
   CAF_CHECK_EQUAL(load(5, 400, {staying, moving}), 0U);

@@ -46,5 +46,5 @@ endforeach()
 
 covey_test_slots(1 process.release_from_git_history process.purge process.mergeable_purge)
 covey_test_slots(4 process.autoscale process.kill process.moves process.redis_apps
-  process.redis_failover process.upgrade)
+  process.redis_failover process.split process.upgrade)
 covey_default_test_slots()

@@ -88,6 +88,10 @@ class SingleNodeTest(FeedCase):
         self.assertEqual(brief(self.changes("--key", "a")), brief([*records[:2], records[6]]))
         self.assertEqual(self.changes("--prefix", "li"), [records[2], records[6]])
         self.assertEqual(self.changes("--from", "now"), [])
+        client.xgroup_create("stream", "group", mkstream=True)
+        client.xgroup_createconsumer("stream", "group", "consumer")
+        self.assertEqual([x["command"] for x in self.changes("--prefix", "stream")[1:]],
+                         ["xgroup|create", "xgroup|createconsumer"])
 
     def test_a_cursor_file_resumes_until_the_feed_loses_its_place(self):
         self.start(1, feed="new", partitions=4, **{"hash-tags": True})

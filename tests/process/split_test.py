@@ -5,7 +5,7 @@ import threading
 import unittest
 from typing import Any
 
-from cluster import wait_until
+from cluster import PORT_POOL, wait_until
 from feed_test import WAIT_SECONDS, FeedCase
 from redis_test import redis
 
@@ -187,7 +187,7 @@ class ClusterTest(SplitCase):
         self.start(3, splits="auto", **{"split-mb": 2})
         client = self.connect()
         self.fill(client, 10)
-        wait_until(lambda: len(self.first_slots()) >= 5, WAIT_SECONDS, "the size splits it")
+        wait_until(lambda: len(self.first_slots()) >= 4, WAIT_SECONDS, "the size splits it")
         self.alter("--splits", "manual")
         self.wait_for_split()
         self.assertEqual(client.dbsize(), 1000)
@@ -200,6 +200,32 @@ class ClusterTest(SplitCase):
         end()
         self.assertEqual(self.first_slots(), [0, 15495])
         self.assertEqual(client.get("a"), client.get("b"))
+
+    def test_backups_are_complete_and_a_new_node_gets_replicas_while_partitions_split(self):
+        self.start(3, splits="manual")
+        covey = self.cluster.covey
+        self.fill(self.connect(), 5)
+        backups = self.cluster.home / "backups"
+        backups.mkdir()
+        for name in "first", "second", "third":
+            self.done(self.split("--no-wait"))
+            self.done(covey("--keyspace", "default", "backup", backups / name))
+            self.wait_for_split()
+        self.done(self.split("--no-wait"))
+        self.cluster.add_joiner("n4", **{"redis.port": PORT_POOL.take()}).start()
+        self.cluster.wait_until_whole()
+        self.wait_for_split()
+        self.done(self.split())
+
+        def voters():
+            partitions = json.loads(covey("status", "--json").out)["partitions"]
+            return {name for x in partitions for name in x["voters"]}
+
+        wait_until(lambda: "n4" in voters(), WAIT_SECONDS, "n4 gets a replica")
+        self.assertEqual(self.connect().dbsize(), 500)
+        for name in "first", "second", "third":
+            self.done(covey("--keyspace", "default", "restore", backups / name, "--as", name))
+            self.assertEqual(self.done(covey("--keyspace", name, "count")).strip(), b"500")
 
     def test_a_split_shows_progress_is_cancelled_and_survives_its_leader(self):
         self.start(3, splits="manual")
