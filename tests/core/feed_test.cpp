@@ -376,7 +376,7 @@ CAF_TEST(trimming starts a new feed at a chunk that it cannot decode) {
   auto position = locate();
   commit();
   stored.rows.lower_bound(row_key::feed_chunks)->second.clear();
-  context.now_ms += 2 * 86'400'000;
+  context.now_ms += uint64_t{2} * 86'400'000;
   finish_chores();
   CAF_CHECK(is_lost(position));
   call({"set", "b", "1"});

@@ -392,7 +392,7 @@ CAF_TEST(the feed marks the split and continues in the target) {
   CAF_CHECK(keys_of(read_feed(target, 8192, position_after_split))
             == line{moving});
   for (auto* side : {&source, &target}) {
-    side->context.now_ms += 2 * 86'400'000;
+    side->context.now_ms += uint64_t{2} * 86'400'000;
     data_rows(*side, 'h');
   }
   CAF_CHECK_EQUAL(read_feed(source, 0, {}).end_slot, 8192U);
@@ -527,7 +527,7 @@ CAF_TEST(a reader that has all records crosses a split after the retention) {
   publish();
   for (int i = 0; i < 3; ++i) {
     data_rows(source, 'h');
-    source.context.now_ms += 2 * 86'400'000;
+    source.context.now_ms += uint64_t{2} * 86'400'000;
   }
   CAF_CHECK_EQUAL(read_feed(source, 0, position).split_slot, 8192U);
   auto oldest = read_feed(source, 0, {});
