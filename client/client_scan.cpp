@@ -3,6 +3,7 @@
 #include "covey/client/client_impl.hpp"
 #include "covey/core/consensus/operation.hpp"
 #include "covey/core/ring/slot.hpp"
+#include "covey/feed.hpp"
 #include "covey/scanner.hpp"
 
 namespace covey::client {
@@ -69,6 +70,8 @@ std::function<void(outcome&)> report_status_to(waiter<result>& w) {
     result r;
     r.code = o.code;
     r.text = std::move(o.text);
+    if (const auto* reply = std::get_if<wire::ScanReply>(&o.reply))
+      r.number = reply->next_slot();
     done(std::move(r));
   };
 }
@@ -107,11 +110,11 @@ scan_page client::scan(const scan_cursor& from, const scan_options& options) {
   return w.wait();
 }
 
-void client::read_feed(wire::ScanRequest request,
-                       const request_options& options,
-                       std::function<void(wire::ScanReply&&)> done) {
+void feed_queries::send(client& kv, wire::ScanRequest request,
+                        const request_options& options,
+                        std::function<void(wire::ScanReply&&)> done) {
   request.set_keyspace(options.keyspace);
-  impl_->submit(
+  kv.impl_->submit(
     std::move(request), options, [done = std::move(done)](outcome& o) {
       wire::ScanReply reply;
       if (auto* received = std::get_if<wire::ScanReply>(&o.reply))
@@ -128,21 +131,10 @@ void client::read_feed(wire::ScanRequest request,
 
 result client::pin_snapshot(uint64_t snapshot, uint16_t slot,
                             const request_options& options) {
-  uint32_t end_slot = 0;
-  return pin_snapshot(snapshot, slot, options, end_slot);
-}
-
-result client::pin_snapshot(uint64_t snapshot, uint16_t slot,
-                            const request_options& options,
-                            uint32_t& end_slot) {
   waiter<result> w;
   impl_->submit(
     snapshot_request(core::snapshot_action::pin, snapshot, slot, options),
-    options, [&end_slot, report = report_status_to(w)](outcome& o) {
-      if (const auto* reply = std::get_if<wire::ScanReply>(&o.reply))
-        end_slot = reply->next_slot();
-      report(o);
-    });
+    options, report_status_to(w));
   return w.wait();
 }
 

@@ -6,7 +6,7 @@
 #include "covey/actors/node/grouped.hpp"
 #include "covey/actors/node/node_context.hpp"
 #include "covey/core/base/flat_table.hpp"
-#include "covey/core/feed/feed_waits.hpp"
+#include "covey/core/consensus/feed_waits.hpp"
 #include "covey/messages/handles.hpp"
 
 #include <map>

@@ -309,22 +309,15 @@ public:
   void scan(const scan_cursor& from, const scan_options& options,
             std::function<void(scan_page&&)> done);
 
-  /// Sends a request that has a `feed` query; the options name the keyspace.
-  /// Errors are in the reply. covey/feed.hpp follows all partitions.
-  void read_feed(wire::ScanRequest request, const request_options& options,
-                 std::function<void(wire::ScanReply&&)> done);
-
-  // For backups of linearizable keyspaces. All these calls may be repeated.
+  // For backups of linearizable keyspaces. All three calls may be repeated.
 
   /// Keeps the current state of the partition with `slot` readable for scans,
   /// until it is released or has not been read for 5 minutes. `snapshot` is a
   /// random number other than 0, and is not used again after its release.
+  /// The result's `number` is one past the partition's last slot; no split
+  /// changes that while the partition is pinned.
   result pin_snapshot(uint64_t snapshot, uint16_t slot,
                       const request_options& options);
-  /// Also sets `end_slot` to one past the partition's last slot. A split does
-  /// not finish while its partition is pinned.
-  result pin_snapshot(uint64_t snapshot, uint16_t slot,
-                      const request_options& options, uint32_t& end_slot);
   result release_snapshot(uint64_t snapshot, uint16_t slot,
                           const request_options& options);
   /// Like `restore`, for a record with some of the elements of a hash or set. A
@@ -368,6 +361,8 @@ private:
   /// A command of core/redis, whose second argument is the key.
   void run(std::vector<std::string> command, std::string key,
            const request_options& options, callback done);
+
+  friend struct feed_queries;
 
   struct impl;
   std::unique_ptr<impl> impl_;

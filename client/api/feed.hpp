@@ -50,6 +50,15 @@ struct feed_batch {
   }
 };
 
+/// Single requests, for a program that keeps its own positions.
+struct feed_queries {
+  /// Sends a request that has a `feed` query; the options name the keyspace.
+  /// Errors are in the reply.
+  static void send(client& kv, wire::ScanRequest request,
+                   const request_options& options,
+                   std::function<void(wire::ScanReply&&)> done);
+};
+
 /// Returns every committed change once, and those of a key in order, across
 /// failovers and splits. One thread uses it. The client must outlive it.
 class feed_reader {

@@ -29,12 +29,11 @@ result partition_snapshots::pin(uint32_t slot) {
   for (auto i = find(slot); !i->second.is_pinned; i = find(slot)) {
     auto& x = i->second;
     x.may_be_pinned = true;
-    uint32_t end_slot = 0;
     guard.unlock();
-    auto outcome
-      = kv_.pin_snapshot(id_, static_cast<uint16_t>(i->first), how_, end_slot);
+    auto outcome = kv_.pin_snapshot(id_, static_cast<uint16_t>(i->first), how_);
     if (!outcome.ok())
       return outcome;
+    auto end_slot = static_cast<uint32_t>(outcome.number);
     guard.lock();
     if (!std::exchange(x.is_pinned, true) && i->first < end_slot
         && end_slot < x.end_slot)

@@ -79,12 +79,12 @@ void feed_follower::send(size_t shard) {
   auto& after = *query.mutable_feed()->mutable_after();
   after.set_era(shards_[shard].position.era);
   after.set_counter(shards_[shard].position.counter);
-  kv_.read_feed(std::move(query), options_.request,
-                [to = inbox_, shard](wire::ScanReply&& reply) {
-                  std::lock_guard<std::mutex> guard{to->mutex};
-                  to->replies.emplace_back(shard, std::move(reply));
-                  to->filled.notify_one();
-                });
+  feed_queries::send(kv_, std::move(query), options_.request,
+                     [to = inbox_, shard](wire::ScanReply&& reply) {
+                       std::lock_guard<std::mutex> guard{to->mutex};
+                       to->replies.emplace_back(shard, std::move(reply));
+                       to->filled.notify_one();
+                     });
 }
 
 feed_follower::time_point feed_follower::send_requests(time_point until) {

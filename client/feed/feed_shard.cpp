@@ -86,9 +86,10 @@ wire::ScanReply locate_in_feed(client& kv, const feed_options& options,
   auto query = feed_query(options, slot, wire::FeedQuery::LOCATE);
   query.set_snapshot(snapshot);
   auto reply = std::make_shared<std::promise<wire::ScanReply>>();
-  kv.read_feed(std::move(query), options.request, [reply](wire::ScanReply&& x) {
-    reply->set_value(std::move(x));
-  });
+  feed_queries::send(kv, std::move(query), options.request,
+                     [reply](wire::ScanReply&& x) {
+                       reply->set_value(std::move(x));
+                     });
   return reply->get_future().get();
 }
 

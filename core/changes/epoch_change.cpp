@@ -46,12 +46,6 @@ public:
   std::string operator()(const cancel_closing& x) {
     return change(next, x);
   }
-  std::string operator()(const begin_split& x) {
-    return change(next, x);
-  }
-  std::string operator()(const end_split& x) {
-    return change(next, x);
-  }
 
   std::string operator()(const add_member& x) {
     joiner_format = x.format;
@@ -473,7 +467,14 @@ std::string why_unreadable(const epoch& from, const changer& made) {
 changed_epoch make_next(const epoch& from, const epoch_change& change) {
   changer with{from};
   changed_epoch result;
-  result.error = std::visit(with, change);
+  result.error = std::visit(
+    [&with](const auto& x) {
+      if constexpr (std::is_invocable_v<changer&, decltype(x)>)
+        return with(x);
+      else
+        return core::change(with.next, x);
+    },
+    change);
   if (!result.error.empty())
     return result;
   result.error = why_unreadable(from, with);

@@ -4,7 +4,6 @@
 #include "covey/core/consensus/native_operations.hpp"
 #include "covey/core/consensus/page_reader.hpp"
 #include "covey/core/consensus/shared_sources.hpp"
-#include "covey/core/split/split_target.hpp"
 
 #include <algorithm>
 
@@ -97,16 +96,9 @@ executor::executor(row_reader& stored, const executor_options& options,
                    uint64_t term, uint64_t last_index)
   : options_(options), term_(term), rows_(stored, now_ms()),
     retries_(rows_, options.request_retention_ms, now_ms(), last_index),
-    sweeper_(rows_), range_(rows_), trimmer_(rows_, range_),
-    source_(rows_, range_, term, options.split_page_bytes, options.planted),
-    size_(rows_, range_) {}
-
-void executor::follow_splits(execution_context& context) {
-  range_.follow(context);
-  source_.follow(context.split);
-  size_.follow(context.split.limits);
-  if (context.split.limits.is_automatic || load_.advice() != 0)
-    load_.follow(context.split, now_ms());
+    sweeper_(rows_),
+    splits_(rows_, retries_,
+            {options.now_us, options.split_page_bytes, options.planted}, term) {
 }
 
 void executor::limit_result(database& db, size_t bytes) const {
@@ -153,7 +145,7 @@ operation_result executor::run_atomically(execution_context& context, Run run,
     on_success(db);
   });
   if (context.split.limits.is_automatic)
-    load_.note_command(std::exchange(rows_.notes().last_slot, slot_count));
+    splits_.note_command();
   if (is_planted(options_.planted, raft::planted_bug::keep_effects_at_limit)
       && result.status == operation_status::ok
       && result.bytes.size() > context.limits.bytes_returned)
@@ -239,12 +231,12 @@ operation_result executor::run_pipeline(command_list& x,
          && (count == 0 || !must_stop(replies.size() + event_bytes));
        ++count) {
     auto start = replies.size();
-    auto has_left_range = false;
+    auto& has_left_range = rows_.notes().has_left_range;
+    has_left_range = false;
     auto result = run_atomically(
       context,
       [&](database& db) {
         call(db, x, count, replies);
-        has_left_range = db.has_left_range();
         limit_result(db, replies.size() - start);
         defer_if_overtaking(db, x);
         return std::string{};
@@ -307,35 +299,6 @@ operation_result executor::run_feed(const feed_request& x,
   return run_atomically(context, [&](database& db) {
     return encode(run_feed_request(db, rows_, x, now_ms()));
   });
-}
-
-operation_result executor::run_export(const export_request& x,
-                                      execution_context& context) {
-  if (rows_.is_damaged())
-    return {
-      operation_status::storage_failed, {}, std::string{damaged_rows_text}};
-  auto chunk = source_.next_chunk(x, context, now_ms());
-  if (context.split.may_split)
-    range_.describe(context);
-  return {operation_status::ok, {}, std::move(chunk)};
-}
-
-operation_result executor::run_import(const import_request& x,
-                                      const execution_context& context) {
-  if (rows_.is_damaged())
-    return {
-      operation_status::storage_failed, {}, std::string{damaged_rows_text}};
-  // An epoch that forced recovery has brought back may use an ID again.
-  if (range_.state().split != 0 && range_.state().split != x.split)
-    return {
-      operation_status::invalid, {}, "the partition has another split's rows"};
-  if (is_next_chunk(x, range_, context.split)) {
-    if (context.disk_full)
-      return {operation_status::disk_full, {}, "the disk is full"};
-    if (!import_chunk(x, rows_, range_, retries_, options_.planted))
-      return {operation_status::invalid, {}, "the chunk is damaged"};
-  }
-  return {operation_status::ok, {}, encode(status_of_import(range_))};
 }
 
 std::string executor::run_pin(database& db, const pin_request& x) {
@@ -409,9 +372,9 @@ operation_result executor::run_operation(operation x,
   if (const auto* feed = std::get_if<feed_request>(&x))
     return run_feed(*feed, context);
   if (const auto* request = std::get_if<export_request>(&x))
-    return run_export(*request, context);
+    return splits_.run_export(*request, context);
   if (const auto* request = std::get_if<import_request>(&x))
-    return run_import(*request, context);
+    return splits_.run_import(*request, context);
   return run_atomically(context, [&](database& db) {
     if (auto* steps = std::get_if<transaction>(&x))
       return encode(run_transaction(db, std::move(*steps)));
@@ -420,17 +383,6 @@ operation_result executor::run_operation(operation x,
     restore_key(db, std::get<restore_request>(std::move(x)));
     return std::string{};
   });
-}
-
-std::optional<operation_result>
-executor::refusal(const batch& x, const batch_item& item,
-                  const execution_context& context) const {
-  if (!range_.admits(item, context)
-      && !is_split_operation(item.operation.view()))
-    return operation_result{operation_status::wrong_range, {}, {}};
-  if (x.writes && source_.is_exporting() && source_.holds_writes(now_ms()))
-    return operation_result{operation_status::deferred, {}, {}};
-  return std::nullopt;
 }
 
 bool executor::run_item(const batch& x, const batch_item& item,
@@ -446,7 +398,7 @@ bool executor::run_item(const batch& x, const batch_item& item,
   auto first = results.size();
   byte_writer out{results};
   std::string expanded;
-  auto outcome = refusal(x, item, context);
+  auto outcome = splits_.refusal(x, item, context);
   if (!outcome)
     outcome = run_encoded(expand_sources(x.items, item, expanded), context);
   if (!outcome) {
@@ -491,7 +443,7 @@ std::optional<std::string> executor::run(const uuid& sender, const batch& x,
       return std::move(last.results);
   }
   context.sender_boot = x.number.run;
-  follow_splits(context);
+  splits_.follow(context);
   if (is_planted(options_.planted, raft::planted_bug::serve_frozen_range))
     context.end_slot += std::exchange(context.frozen_slots, 0);
 
@@ -518,16 +470,14 @@ std::optional<std::string> executor::run(const uuid& sender, const batch& x,
 bool executor::has_chores(uint64_t date_ms, bool may_expire,
                           const feed_settings& feed,
                           const split_settings& split) const {
-  return (range_.may_sweep() && sweeper_.has_work(date_ms, may_expire))
-         || range_.is_behind(split) || source_.is_behind(split)
-         || trimmer_.has_work() || size_.has_work(split.limits)
-         || (load_.advice() != 0 && load_.is_stale(now_ms()))
-         || retries_.has_chores(now_ms()) || rows_.pins().find_idle(now_ms())
+  return (splits_.may_sweep() && sweeper_.has_work(date_ms, may_expire))
+         || splits_.has_chores(split) || retries_.has_chores(now_ms())
+         || rows_.pins().find_idle(now_ms())
          || rows_.feed().has_chores(feed, date_ms, may_expire);
 }
 
 size_t executor::do_chores(execution_context context, size_t budget) {
-  follow_splits(context);
+  splits_.follow(context);
   if (!has_chores(context.now_ms, context.may_expire, context.feed,
                   context.split)) {
     owed_chores_ = 0;
@@ -541,22 +491,15 @@ size_t executor::do_chores(execution_context context, size_t budget) {
     return 0;
   if (auto id = rows_.pins().find_idle(now_ms()))
     rows_.pins().release(*id);
-  auto swept = range_.may_sweep() ? sweeper_.sweep(context, budget) : 0;
-  swept += trimmer_.trim(budget);
-  return swept + size_.advance(budget) + retries_.do_chores(now_ms(), budget)
+  auto swept = splits_.may_sweep() ? sweeper_.sweep(context, budget) : 0;
+  swept += splits_.do_chores(budget);
+  return swept + retries_.do_chores(now_ms(), budget)
          + rows_.feed().trim(context, budget);
-}
-
-split_report executor::report_splits() const {
-  auto slot = size_.advice();
-  return {slot != 0 ? split_advice{slot, false}
-                    : split_advice{load_.advice(), true},
-          source_.scanned_bytes(), source_.awaits_pins()};
 }
 
 std::string executor::seal(uint64_t index) {
   retries_.close_entry(index, now_ms());
-  size_.note_written(rows_.open_bytes());
+  splits_.close_entry();
   return rows_.seal(index);
 }
 

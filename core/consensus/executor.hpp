@@ -5,11 +5,8 @@
 #include "covey/core/consensus/operation.hpp"
 #include "covey/core/consensus/retry_memory.hpp"
 #include "covey/core/consensus/row_sweeper.hpp"
+#include "covey/core/consensus/split/partition_splits.hpp"
 #include "covey/core/raft/group_state.hpp"
-#include "covey/core/split/load_sampler.hpp"
-#include "covey/core/split/range_trimmer.hpp"
-#include "covey/core/split/size_survey.hpp"
-#include "covey/core/split/split_source.hpp"
 #include "covey/core/types/procedure_table.hpp"
 
 namespace covey::core {
@@ -74,7 +71,9 @@ public:
   std::set<uint32_t> take_feed_waiters() {
     return rows_.feed().take_woken();
   }
-  split_report report_splits() const;
+  split_report report_splits() const {
+    return splits_.report();
+  }
   void applied(uint64_t index) {
     rows_.applied(index);
   }
@@ -83,8 +82,6 @@ private:
   uint64_t now_ms() const {
     return options_.now_us() / 1000;
   }
-  /// Applies the context's split settings, and sets its slots.
-  void follow_splits(execution_context& context);
   bool must_stop(size_t result_bytes) const;
   template <class Run, class Then>
   operation_result run_atomically(execution_context& context, Run run,
@@ -95,10 +92,6 @@ private:
   void limit_result(database& db, size_t bytes) const;
   /// Fails the operation if it has taken what a blocked client must get.
   void defer_if_overtaking(database& db, const command_list& x) const;
-  /// The result of an item that must be sent again without having run.
-  std::optional<operation_result>
-  refusal(const batch& x, const batch_item& item,
-          const execution_context& context) const;
   /// Returns false if the operation was postponed.
   bool run_item(const batch& x, const batch_item& item,
                 execution_context& context, std::string& results);
@@ -112,10 +105,6 @@ private:
   operation_result run_pipeline(command_list& x, execution_context& context);
   operation_result run_page(const page_request& x, execution_context context);
   operation_result run_feed(const feed_request& x, execution_context context);
-  operation_result run_export(const export_request& x,
-                              execution_context& context);
-  operation_result run_import(const import_request& x,
-                              const execution_context& context);
   std::string run_pin(database& db, const pin_request& x);
   /// Returns the encoded reply.
   std::string run_atomic(database& db, command_list& x) const;
@@ -127,11 +116,7 @@ private:
   leader_rows rows_;
   retry_memory retries_;
   row_sweeper sweeper_;
-  owned_range range_;
-  range_trimmer trimmer_;
-  split_source source_;
-  size_survey size_;
-  load_sampler load_;
+  partition_splits splits_;
   uint64_t batch_end_us_ = 0;
   size_t owed_chores_ = 0;
   /// Not empty: the results of the batch for a retry, without its last reply.

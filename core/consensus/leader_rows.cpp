@@ -80,6 +80,7 @@ void leader_rows::finish(database& db) {
   if (db.status() == operation_status::ok)
     keep(db);
   notes_.takes.clear();
+  notes_.command.clear();
   if (!notes_.commands.empty())
     notes_.commands.clear();
   if (db.context().records_changes)

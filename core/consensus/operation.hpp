@@ -4,9 +4,9 @@
 #pragma once
 
 #include "covey/core/base/shared_bytes.hpp"
+#include "covey/core/consensus/split/split_requests.hpp"
 #include "covey/core/consensus/transaction.hpp"
 #include "covey/core/feed/feed_record.hpp"
-#include "covey/core/split/split_requests.hpp"
 #include "covey/core/types/database.hpp"
 #include "covey/core/types/reply.hpp"
 

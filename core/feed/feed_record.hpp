@@ -50,9 +50,6 @@ struct feed_record {
   std::optional<std::string_view> value;
 };
 
-/// Bounds the encoding of a record without its key and values.
-inline constexpr size_t max_feed_record_overhead = 80;
-
 void write_feed_record(byte_writer& out, const feed_record& x);
 feed_record read_feed_record(byte_reader& in);
 

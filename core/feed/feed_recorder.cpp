@@ -34,7 +34,7 @@ public:
     if (!context.disk_full)
       room_
         = std::min(std::max(max_recorded_value_bytes, 2 * limits.value_bytes),
-                   limits.bytes_written - db.written().bytes);
+                   limits.bytes_written - db.notes().written_bytes);
   }
 
   void record_flush() {

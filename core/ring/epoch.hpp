@@ -4,8 +4,8 @@
 
 #include "covey/core/access/access_policy.hpp"
 #include "covey/core/base/uuid.hpp"
-#include "covey/core/feed/feed_settings.hpp"
 #include "covey/core/ring/epoch_id.hpp"
+#include "covey/core/ring/feed_settings.hpp"
 #include "covey/core/ring/level.hpp"
 #include "covey/core/ring/partition_layout.hpp"
 #include "covey/core/ring/scaling_duty.hpp"

@@ -1,6 +1,5 @@
 #include "covey/core/types/database.hpp"
 
-#include "covey/core/feed/feed_record.hpp"
 #include "covey/core/types/string_pieces.hpp"
 
 #include <utility>
@@ -95,6 +94,7 @@ void database::change_row(std::string_view key, Write write) {
   // The key may get an expiry record and a write record.
   if (context_.feed.is_on() && is_new && row_key::is_head(key))
     written_.bytes += 2 * (key.size() + max_feed_record_overhead);
+  notes_.written_bytes = written_.bytes;
   if (written_.rows > limits.rows_written
       || written_.bytes > limits.bytes_written)
     fail(operation_status::too_large,
@@ -132,7 +132,7 @@ void database::note_change(std::string_view key, key_change::action what,
   if (context_.records_changes)
     notes_.changes.add({what, kind, std::string{key}});
   if (context_.feed.is_on() && kind != value_kind::string)
-    notes_.commands[std::string{key}] = command_;
+    notes_.commands[std::string{key}] = notes_.command;
   auto& wakes = events_.wakes;
   if (notes_.awaited.contains(key)
       && (wakes.empty() || wakes.back().key != key))
@@ -144,7 +144,7 @@ const std::string& database::head_key(std::string_view key) {
   result.clear();
   auto slot = slot_of(key, context_.hash_tags);
   if (!context_.serves(slot) && status_ == operation_status::ok)
-    has_left_range_ = true;
+    notes_.has_left_range = true;
   notes_.last_slot = slot;
   if (key.size() > context_.limits.key_bytes)
     fail(operation_status::key_too_large,

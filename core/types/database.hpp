@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/core/feed/feed_settings.hpp"
+#include "covey/core/ring/feed_settings.hpp"
 #include "covey/core/ring/partition_layout.hpp"
 #include "covey/core/ring/slot.hpp"
 #include "covey/core/types/absent_watches.hpp"
@@ -122,11 +122,17 @@ struct leader_notes {
   absent_watches watches;
   awaited_keys awaited;
   waiter_order waiters;
-  /// These three belong to the current operation.
+  /// These belong to the current operation.
   std::vector<contested_take> takes;
   change_list changes;
   /// With a change feed: the command that last changed each collection.
   std::map<std::string, std::string, std::less<>> commands;
+  /// With a change feed: the name of the current command.
+  std::string command;
+  /// With a change feed, it includes the records, but not their values.
+  size_t written_bytes = 0;
+  /// Set when an operation fails on a key that the partition does not serve.
+  bool has_left_range = false;
   /// Of the last key that was used; `slot_count` if there is none.
   uint32_t last_slot = slot_count;
   /// For the key of a row that is being read.
@@ -204,10 +210,6 @@ public:
   void fail(operation_status status, std::string text);
   void fail_damaged();
   operation_status status();
-  /// The operation has failed on a key that the partition does not serve.
-  bool has_left_range() const {
-    return has_left_range_;
-  }
   const std::string& error() const {
     return error_;
   }
@@ -223,15 +225,6 @@ public:
   /// A command resets it when it starts.
   row_count& reads() {
     return read_;
-  }
-  /// With a change feed, it includes the records, but not their values.
-  const row_count& written() const {
-    return written_;
-  }
-  /// Names the current command in the change feed.
-  void set_command(std::string_view name) {
-    if (context_.feed.is_on())
-      command_ = name;
   }
   leader_notes& notes() {
     return notes_;
@@ -261,9 +254,7 @@ private:
   leader_notes& notes_;
   uint64_t first_counter_;
   uint64_t commands_ = 0;
-  std::string command_;
   bool is_expiring_ = false;
-  bool has_left_range_ = false;
   row_count read_;
   row_count written_;
   operation_events events_;

@@ -3,8 +3,8 @@
 #define CAF_SUITE core.feed
 
 #include "covey/core/changes/epoch_change.hpp"
+#include "covey/core/consensus/feed_waits.hpp"
 #include "covey/core/consensus/partition_settings.hpp"
-#include "covey/core/feed/feed_waits.hpp"
 #include "covey/core/ring/epoch_codec.hpp"
 #include "covey/tests/core/epochs.hpp"
 #include "covey/tests/core/executor_fixture.hpp"

@@ -28,10 +28,12 @@ allow core/raft       'core/(base|raft)/'                           "$no_caf"
 allow core/changes    'core/(base|access|flow|ring|raft|membership|changes)/' "$no_caf"
 allow core/scaling    'core/(base|ring|changes|scaling)/'          "$no_caf"
 allow core/types      'core/(base|ring|types)/'                     "$no_caf"
+allow core/feed       'core/(base|ring|types|feed)/'                "$no_caf"
 
 # The executors know no protocol.
 allow core/cache      'core/(base|ring|types|cache)/'               "$no_caf"
-allow core/consensus  'core/(base|versions|ring|raft|types|consensus)/' "$no_caf"
+allow core/consensus  'core/(base|versions|ring|raft|types|feed|consensus)/' "$no_caf"
+allow core/split      'core/(changes|consensus|split)/'             "$no_caf"
 allow core/mergeable  'core/(base|versions|types|mergeable)/'       "$no_caf"
 allow core/updates    'core/(base|versions|ring|requests|repair|types|updates)/' "$no_caf"
 allow core/space      'core/(base|versions|mergeable|space)/'       "$no_caf"
@@ -88,7 +90,7 @@ for folder in core/*/ actors/*/; do
 done
 
 # The command is built on the client library, which knows nothing of it.
-api='(client|mergeable|scanner|transaction|watcher|messages)\.hpp"'
+api='(client|feed|mergeable|scanner|transaction|watcher|messages)\.hpp"'
 allow client            "(core|messages|client)/|$api"                'wiredtiger|spdlog|openssl'
 allow client/connection '(core|messages|client/connection)/'          'CLI|nlohmann'
 allow client/router     '(core|messages|client/(connection|router))/' 'CLI|nlohmann'

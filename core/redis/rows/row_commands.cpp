@@ -121,7 +121,8 @@ reply run(const command_spec& spec, database& db, const command_line& line) {
   if (!spec.accepts_count(line.size()))
     return wrong_arity(spec.name);
   db.reads() = {};
-  db.set_command(spec.name);
+  if (db.context().feed.is_on())
+    db.notes().command = spec.name;
   auto& changes = db.notes().changes.items();
   auto first = changes.size();
   auto result = run_valid(spec, db, line);

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string_view>
@@ -27,6 +28,9 @@ std::optional<feed_content> parse_feed_content(std::string_view text);
 /// Ten years.
 inline constexpr uint64_t max_feed_retention_s = 315'360'000;
 inline constexpr uint32_t max_feed_mb = 1 << 20;
+
+/// Bounds the encoding of a record without its key and values.
+inline constexpr size_t max_feed_record_overhead = 80;
 
 struct feed_settings {
   feed_content content = feed_content::off;

@@ -1,4 +1,4 @@
-#include "covey/core/feed/feed_waits.hpp"
+#include "covey/core/consensus/feed_waits.hpp"
 
 namespace covey::core {
 

@@ -1,4 +1,4 @@
-#include "covey/core/split/split_source.hpp"
+#include "covey/core/consensus/split/split_source.hpp"
 
 #include "covey/core/consensus/operation.hpp"
 

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/core/split/owned_range.hpp"
+#include "covey/core/consensus/split/owned_range.hpp"
 
 namespace covey::core {
 

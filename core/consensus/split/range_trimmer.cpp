@@ -1,4 +1,4 @@
-#include "covey/core/split/range_trimmer.hpp"
+#include "covey/core/consensus/split/range_trimmer.hpp"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "covey/core/feed/feed_settings.hpp"
+#include "covey/core/ring/feed_settings.hpp"
 
 #include "covey/core/base/bytes.hpp"
 

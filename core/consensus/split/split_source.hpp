@@ -2,8 +2,8 @@
 
 #pragma once
 
-#include "covey/core/split/owned_range.hpp"
-#include "covey/core/split/range_copy.hpp"
+#include "covey/core/consensus/split/owned_range.hpp"
+#include "covey/core/consensus/split/range_copy.hpp"
 
 namespace covey::core {
 

@@ -4,7 +4,7 @@
 
 #include "covey/core/consensus/batch.hpp"
 #include "covey/core/consensus/leader_rows.hpp"
-#include "covey/core/split/split_requests.hpp"
+#include "covey/core/consensus/split/split_requests.hpp"
 
 namespace covey::core {
 

@@ -1,4 +1,4 @@
-#include "covey/core/split/split_target.hpp"
+#include "covey/core/consensus/split/split_target.hpp"
 
 namespace covey::core {
 

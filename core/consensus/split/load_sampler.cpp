@@ -1,6 +1,6 @@
-#include "covey/core/split/load_sampler.hpp"
+#include "covey/core/consensus/split/load_sampler.hpp"
 
-#include "covey/core/split/halving_slot.hpp"
+#include "covey/core/consensus/split/halving_slot.hpp"
 
 #include <map>
 

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "covey/core/consensus/retry_memory.hpp"
+#include "covey/core/consensus/split/owned_range.hpp"
 #include "covey/core/raft/group_state.hpp"
-#include "covey/core/split/owned_range.hpp"
 
 namespace covey::core {
 

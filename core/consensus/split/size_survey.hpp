@@ -2,8 +2,8 @@
 
 #pragma once
 
-#include "covey/core/split/halving_slot.hpp"
-#include "covey/core/split/owned_range.hpp"
+#include "covey/core/consensus/split/halving_slot.hpp"
+#include "covey/core/consensus/split/owned_range.hpp"
 
 namespace covey::core {
 

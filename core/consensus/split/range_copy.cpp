@@ -1,4 +1,4 @@
-#include "covey/core/split/range_copy.hpp"
+#include "covey/core/consensus/split/range_copy.hpp"
 
 namespace covey::core {
 

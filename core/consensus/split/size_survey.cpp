@@ -1,4 +1,4 @@
-#include "covey/core/split/size_survey.hpp"
+#include "covey/core/consensus/split/size_survey.hpp"
 
 #include <algorithm>
 

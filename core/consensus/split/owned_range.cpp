@@ -1,4 +1,4 @@
-#include "covey/core/split/owned_range.hpp"
+#include "covey/core/consensus/split/owned_range.hpp"
 
 #include <algorithm>
 

@@ -1,0 +1,73 @@
+// Everything that the leader of a partition does for splits.
+
+#pragma once
+
+#include "covey/core/consensus/operation.hpp"
+#include "covey/core/consensus/retry_memory.hpp"
+#include "covey/core/consensus/split/load_sampler.hpp"
+#include "covey/core/consensus/split/range_trimmer.hpp"
+#include "covey/core/consensus/split/size_survey.hpp"
+#include "covey/core/consensus/split/split_source.hpp"
+
+namespace covey::core {
+
+struct split_options {
+  /// Monotonic time.
+  std::function<uint64_t()> now_us;
+  /// Of the rows that a copy scans at a time.
+  size_t page_bytes = 0;
+  raft::planted_bug planted = raft::planted_bug::none;
+};
+
+/// The executor's one view of ranges, copies and advice. It lasts for one term.
+class partition_splits {
+public:
+  /// `rows` and `retries` outlive this object.
+  partition_splits(leader_rows& rows, retry_memory& retries,
+                   const split_options& options, uint64_t term);
+  partition_splits(const partition_splits&) = delete;
+  partition_splits& operator=(const partition_splits&) = delete;
+
+  /// Applies the context's split settings, and sets its slots. It must be
+  /// called before each batch and each round of chores.
+  void follow(execution_context& context);
+  /// The result of an item that must be sent again without having run.
+  std::optional<operation_result>
+  refusal(const batch& x, const batch_item& item,
+          const execution_context& context) const;
+  operation_result run_export(const export_request& x,
+                              execution_context& context);
+  operation_result run_import(const import_request& x,
+                              const execution_context& context);
+
+  /// Called after each command while splits are automatic.
+  void note_command() {
+    load_.note_command(std::exchange(rows_.notes().last_slot, slot_count));
+  }
+  /// Called before the rows are sealed as an entry.
+  void close_entry() {
+    size_.note_written(rows_.open_bytes());
+  }
+
+  /// False while neither expiry nor garbage collection may change rows.
+  bool may_sweep() const {
+    return range_.may_sweep();
+  }
+  bool has_chores(const split_settings& settings) const;
+  /// Trims and measures about `budget` rows each, and returns how many.
+  size_t do_chores(size_t budget);
+  split_report report() const;
+
+private:
+  leader_rows& rows_;
+  retry_memory& retries_;
+  std::function<uint64_t()> now_us_;
+  raft::planted_bug planted_;
+  owned_range range_;
+  range_trimmer trimmer_;
+  split_source source_;
+  size_survey size_;
+  load_sampler load_;
+};
+
+} // namespace covey::core
