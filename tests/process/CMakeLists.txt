@@ -44,7 +44,7 @@ if(IS_DIRECTORY /dev/shm)
 endif()
 
 # Seconds: the longest begin first, so that none is left alone at the end.
-foreach(long join:85 purge:80 batches:75 forming:70 linearizable_recovery:70 data_centres:65 durability:60
+foreach(long join:85 quotas:85 purge:80 batches:75 forming:70 linearizable_recovery:70 data_centres:65 durability:60
         mergeable_purge:50 linearizable_members:45 linearizable_disaster:45 merge:45 ordered:45 membership:45
         availability:40 transactions:40 refusals:40 users:40 long_operations:40 redis_compare:40 clocks:35
         replication:35 tls:35 redis_scripts:35 linearizable_backup:35 package:30 memcached:30 redis_pubsub:30
@@ -66,7 +66,7 @@ covey_slow_tests(process.release_from_git_history process.conversion process.upg
 # The longest scenarios, and those that leave little of the machine to other tests.
 foreach(name autoscale batches clocks data_centres disaster dynamodb_faults forming join kill
         linearizable_backup linearizable_disaster linearizable_members linearizable_recovery
-        long_operations membership merge mergeable_purge moves overload package purge redis_apps
+        long_operations membership merge mergeable_purge moves overload package purge quota_faults redis_apps
         redis_failover replication reshard restored split)
   covey_slow_tests(process.${name})
 endforeach()
