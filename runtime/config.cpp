@@ -9,6 +9,7 @@
 #include "covey/runtime/config_names.hpp"
 #include "covey/runtime/config_schema.hpp"
 #include "covey/runtime/http/metrics.hpp"
+#include "covey/runtime/ports/command_lists.hpp"
 
 #include <array>
 #include <climits>
@@ -326,6 +327,10 @@ parse_result print_reference(const std::string& name) {
     return printed(metrics_reference());
   if (name == "redis-commands")
     return printed(redis::commands_reference());
+  if (name == "dynamodb-operations")
+    return printed(dynamodb_operations_reference());
+  if (name == "memcached-commands")
+    return printed(memcached_commands_reference());
   if (name == "annotated-config")
     return printed(annotated_config());
   return failed(

@@ -26,7 +26,8 @@ usage: coveyd [--config-file=FILE] [--SECTION.KEY=VALUE ...]
                          a new Raft voter ID, and serves no reads until it is
                          repaired. Use it only for the first such start.
   --reference=NAME       Print a reference, then exit. NAME is settings,
-                         metrics or redis-commands (Markdown), or
+                         metrics, redis-commands, dynamodb-operations or
+                         memcached-commands (Markdown), or
                          annotated-config (a configuration file).
   --version              Print the version, then exit.
   --help                 Print this help, then exit.

@@ -1,5 +1,5 @@
 // The surveyor: collects a report from every member for the console. It sends
-// nothing while nobody looks (docs/internals/design/console.md).
+// nothing while no console is open (docs/internals/design/console.md).
 
 #pragma once
 

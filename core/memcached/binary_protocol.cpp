@@ -16,6 +16,7 @@ constexpr size_t packet_header_bytes = 24;
 constexpr uint8_t counter_extras_bytes = 20;
 
 struct opcode_row {
+  std::string_view name;
   uint8_t opcode;
   /// The same as `opcode` if there is no quiet form.
   uint8_t quiet_opcode;
@@ -27,26 +28,28 @@ struct opcode_row {
 };
 
 constexpr opcode_row opcode_rows[] = {
-  {0x00, 0x09, action::item},
-  {0x0c, 0x0d, action::item, binary_kind::get, 0, false, true},
-  {0x01, 0x11, action::item, binary_kind::set, 8, true},
-  {0x02, 0x12, action::item, binary_kind::add, 8, true},
-  {0x03, 0x13, action::item, binary_kind::replace, 8, true},
-  {0x04, 0x14, action::item, binary_kind::remove},
-  {0x05, 0x15, action::item, binary_kind::increment, counter_extras_bytes},
-  {0x06, 0x16, action::item, binary_kind::decrement, counter_extras_bytes},
-  {0x0e, 0x19, action::item, binary_kind::append, 0, true},
-  {0x0f, 0x1a, action::item, binary_kind::prepend, 0, true},
-  {0x1c, 0x1c, action::item, binary_kind::touch, 4},
-  {0x1d, 0x1e, action::item, binary_kind::get, 4},
-  {0x23, 0x24, action::item, binary_kind::get, 4, false, true},
-  {0x07, 0x17, action::quit},
-  {0x08, 0x18, action::flush, binary_kind::get, 4},
-  {0x0a, 0x0a, action::no_operation},
-  {0x0b, 0x0b, action::version},
-  {0x10, 0x10, action::statistics},
-  {0x20, 0x20, action::list_mechanisms},
-  {0x21, 0x21, action::log_in, binary_kind::get, 0, true},
+  {"Get", 0x00, 0x09, action::item},
+  {"GetK", 0x0c, 0x0d, action::item, binary_kind::get, 0, false, true},
+  {"Set", 0x01, 0x11, action::item, binary_kind::set, 8, true},
+  {"Add", 0x02, 0x12, action::item, binary_kind::add, 8, true},
+  {"Replace", 0x03, 0x13, action::item, binary_kind::replace, 8, true},
+  {"Delete", 0x04, 0x14, action::item, binary_kind::remove},
+  {"Increment", 0x05, 0x15, action::item, binary_kind::increment,
+   counter_extras_bytes},
+  {"Decrement", 0x06, 0x16, action::item, binary_kind::decrement,
+   counter_extras_bytes},
+  {"Append", 0x0e, 0x19, action::item, binary_kind::append, 0, true},
+  {"Prepend", 0x0f, 0x1a, action::item, binary_kind::prepend, 0, true},
+  {"Touch", 0x1c, 0x1c, action::item, binary_kind::touch, 4},
+  {"GAT", 0x1d, 0x1e, action::item, binary_kind::get, 4},
+  {"GATK", 0x23, 0x24, action::item, binary_kind::get, 4, false, true},
+  {"Quit", 0x07, 0x17, action::quit},
+  {"Flush", 0x08, 0x18, action::flush, binary_kind::get, 4},
+  {"No-op", 0x0a, 0x0a, action::no_operation},
+  {"Version", 0x0b, 0x0b, action::version},
+  {"Stat", 0x10, 0x10, action::statistics},
+  {"SASL List Mechs", 0x20, 0x20, action::list_mechanisms},
+  {"SASL Auth", 0x21, 0x21, action::log_in, binary_kind::get, 0, true},
 };
 
 struct packet_header {
@@ -175,6 +178,14 @@ packet error_packet(const reply_form& form, const outcome& x) {
 }
 
 } // namespace
+
+std::vector<std::string> binary_command_names() {
+  std::vector<std::string> result;
+  for (const auto& row : opcode_rows)
+    result.push_back(std::string{row.name}
+                     + (row.quiet_opcode != row.opcode ? "(Q)" : ""));
+  return result;
+}
 
 bool parse_binary(std::string_view& input, parser_state& state,
                   const parser_limits& limits, command& out) {

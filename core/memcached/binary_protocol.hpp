@@ -4,7 +4,12 @@
 
 #include "covey/core/memcached/command.hpp"
 
+#include <vector>
+
 namespace covey::core::memcached {
+
+/// A name ends with "(Q)" if the command also has a quiet form.
+std::vector<std::string> binary_command_names();
 
 inline constexpr uint8_t request_magic = 0x80;
 

@@ -180,8 +180,7 @@ std::optional<size_t> parse_meta(char letter, std::string_view line,
     out.what = action::no_operation;
     return std::nullopt;
   }
-  if (out.key.empty()
-      || std::string_view{"gsda"}.find(letter) == std::string_view::npos) {
+  if (out.key.empty() || meta_letters.find(letter) == std::string_view::npos) {
     out.refuse(status::unknown_command);
     return std::nullopt;
   }

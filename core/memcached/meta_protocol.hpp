@@ -6,6 +6,9 @@
 
 namespace covey::core::memcached {
 
+/// The second letters of the commands' names.
+inline constexpr std::string_view meta_letters = "gsdan";
+
 /// `letter` ends the command's name, and `line` follows it. Returns the size of
 /// the data block, if one follows.
 std::optional<size_t> parse_meta(char letter, std::string_view line,

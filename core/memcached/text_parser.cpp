@@ -43,15 +43,53 @@ struct text_arguments {
   bool has_noreply = false;
 };
 
-std::optional<text_kind> storing_kind(std::string_view name) {
-  constexpr std::pair<std::string_view, text_kind> all[]
-    = {{"set", text_kind::set},       {"cas", text_kind::set},
-       {"add", text_kind::add},       {"replace", text_kind::replace},
-       {"append", text_kind::append}, {"prepend", text_kind::prepend}};
-  for (const auto& [known, kind] : all)
-    if (name == known)
-      return kind;
-  return std::nullopt;
+/// The arguments that follow the name of a command.
+enum class text_syntax : uint8_t {
+  keys,
+  store,
+  remove,
+  delta,
+  touch,
+  flush,
+  verbosity,
+  statistics,
+  version,
+  quit,
+};
+
+struct text_command {
+  std::string_view name;
+  text_syntax syntax;
+  text_kind kind = text_kind::get;
+};
+
+constexpr text_command text_commands[] = {
+  {"get", text_syntax::keys},
+  {"gets", text_syntax::keys},
+  {"gat", text_syntax::keys},
+  {"gats", text_syntax::keys},
+  {"set", text_syntax::store, text_kind::set},
+  {"add", text_syntax::store, text_kind::add},
+  {"replace", text_syntax::store, text_kind::replace},
+  {"append", text_syntax::store, text_kind::append},
+  {"prepend", text_syntax::store, text_kind::prepend},
+  {"cas", text_syntax::store, text_kind::set},
+  {"incr", text_syntax::delta, text_kind::increment},
+  {"decr", text_syntax::delta, text_kind::decrement},
+  {"touch", text_syntax::touch, text_kind::touch},
+  {"delete", text_syntax::remove, text_kind::remove},
+  {"flush_all", text_syntax::flush},
+  {"stats", text_syntax::statistics},
+  {"version", text_syntax::version},
+  {"verbosity", text_syntax::verbosity},
+  {"quit", text_syntax::quit},
+};
+
+const text_command* find_text_command(std::string_view name) {
+  for (const auto& x : text_commands)
+    if (x.name == name)
+      return &x;
+  return nullptr;
 }
 
 /// Returns the size of the data block, if one follows.
@@ -70,7 +108,6 @@ std::optional<size_t> parse_store(const text_arguments& xs, bool has_cas,
 }
 
 void parse_delete(const text_arguments& xs, command& out) {
-  out.op.what = text_kind::remove;
   if (!xs.start(xs.count > 2 ? 2 : 1, out))
     return;
   out.is_quiet = xs.has_noreply && xs.count > 1;
@@ -91,37 +128,48 @@ void parse_flush(const text_arguments& xs, command& out) {
     out.refuse(status::invalid, bad_expiry);
 }
 
-/// Any command that has no data block and at most one key.
-void parse_plain(std::string_view name, const text_arguments& xs,
-                 command& out) {
-  if (name == "delete") {
-    parse_delete(xs, out);
-  } else if (name == "incr" || name == "decr") {
-    out.op.what = name == "incr" ? text_kind::increment : text_kind::decrement;
-    if (xs.start(2, out) && !read_number(xs.words[1], out.op.delta))
-      out.refuse(status::invalid, "invalid numeric delta argument");
-  } else if (name == "touch") {
-    out.op.what = text_kind::touch;
-    out.op.returns_value = false;
-    if (xs.start(2, out) && !read_expiry(xs.words[1], out.op.ttl))
-      out.refuse(status::invalid, bad_expiry);
-  } else if (name == "flush_all") {
-    parse_flush(xs, out);
-  } else if (name == "verbosity") {
-    out.what = action::verbosity;
-    if (uint32_t level = 0; xs.start(1, out) && !read_number(out.key, level))
-      out.refuse(status::invalid, bad_format);
-  } else if (name == "stats") {
-    out.what = action::statistics;
-    out.key = xs.words[0];
-  } else if (name == "version") {
-    out.what = action::version;
-  } else if (name == "quit") {
-    out.what = action::quit;
-    out.closes = true;
-  } else {
-    out.refuse(status::unknown_command);
+/// Any command but a get. Returns the size of the data block, if one follows.
+std::optional<size_t> parse_arguments(const text_command& known,
+                                      const text_arguments& xs, command& out) {
+  out.op.what = known.kind;
+  switch (known.syntax) {
+    case text_syntax::keys:
+      break;
+    case text_syntax::store:
+      return parse_store(xs, known.name == "cas", out);
+    case text_syntax::remove:
+      parse_delete(xs, out);
+      break;
+    case text_syntax::delta:
+      if (xs.start(2, out) && !read_number(xs.words[1], out.op.delta))
+        out.refuse(status::invalid, "invalid numeric delta argument");
+      break;
+    case text_syntax::touch:
+      out.op.returns_value = false;
+      if (xs.start(2, out) && !read_expiry(xs.words[1], out.op.ttl))
+        out.refuse(status::invalid, bad_expiry);
+      break;
+    case text_syntax::flush:
+      parse_flush(xs, out);
+      break;
+    case text_syntax::verbosity:
+      out.what = action::verbosity;
+      if (uint32_t level = 0; xs.start(1, out) && !read_number(out.key, level))
+        out.refuse(status::invalid, bad_format);
+      break;
+    case text_syntax::statistics:
+      out.what = action::statistics;
+      out.key = xs.words[0];
+      break;
+    case text_syntax::version:
+      out.what = action::version;
+      break;
+    case text_syntax::quit:
+      out.what = action::quit;
+      out.closes = true;
+      break;
   }
+  return std::nullopt;
 }
 
 /// Takes the next key of a get from `input`, or the end of the line.
@@ -201,17 +249,24 @@ void convert_to_login(command& out) {
     out.op.value.remove_prefix(1);
 }
 
-bool is_get(std::string_view name) {
-  return name == "get" || name == "gets" || name == "gat" || name == "gats";
+bool is_get(const text_command* x) {
+  return x != nullptr && x->syntax == text_syntax::keys;
 }
 
 /// Whether a line that starts like this may be longer than the usual limit.
 bool may_be_long(std::string_view line) {
   line = line.substr(0, max_command_line_bytes);
-  return is_get(take_word(line));
+  return is_get(find_text_command(take_word(line)));
 }
 
 } // namespace
+
+std::vector<std::string_view> text_command_names() {
+  std::vector<std::string_view> result;
+  for (const auto& x : text_commands)
+    result.push_back(x.name);
+  return result;
+}
 
 bool parse_text(std::string_view& input, parser_state& state,
                 const parser_limits& limits, command& out) {
@@ -237,7 +292,8 @@ bool parse_text(std::string_view& input, parser_state& state,
   auto rest = input.substr(end + 1);
   auto name = take_word(line);
   std::optional<size_t> data_size;
-  if (is_get(name)) {
+  const auto* known = find_text_command(name);
+  if (is_get(known)) {
     if (auto keys = parse_get(name, line, out)) {
       auto start = static_cast<size_t>(keys->data() - input.data());
       state.keys = {end + 1 - start, out.shows_cas, out.op.ttl};
@@ -245,13 +301,12 @@ bool parse_text(std::string_view& input, parser_state& state,
       parse_next_key(input, state, out);
       return true;
     }
+  } else if (known != nullptr) {
+    data_size = parse_arguments(*known, text_arguments{line}, out);
   } else if (name.size() == 2 && name.front() == 'm') {
     data_size = parse_meta(name.back(), line, out);
-  } else if (auto kind = storing_kind(name)) {
-    out.op.what = *kind;
-    data_size = parse_store(text_arguments{line}, name == "cas", out);
   } else {
-    parse_plain(name, text_arguments{line}, out);
+    out.refuse(status::unknown_command);
   }
   if (data_size && !parse_data(rest, *data_size, state, limits, out))
     return false;

@@ -4,7 +4,12 @@
 
 #include "covey/core/memcached/command.hpp"
 
+#include <vector>
+
 namespace covey::core::memcached {
+
+/// Without the meta commands.
+std::vector<std::string_view> text_command_names();
 
 /// As `parse`, for input that is not empty and an `out` that is.
 bool parse_text(std::string_view& input, parser_state& state,
