@@ -51,7 +51,8 @@ class QuotaFaultsTest(QuotaCase):
         freed = {"keys": 10, "over_quota": False, "complete": True}
         self.wait_for_usage("n1 n2 n3", **dict.fromkeys(STORED, freed))
         for name in STORED:
-            self.assertRegex(self.redis(name).run(["SET", "new", "1"]), "^-.*disk(_| is )full", name)
+            refusal = self.redis(name).run(["SET", "new", "1"])
+            self.assertRegex(refusal, "^-.*disk(_| is )full", name)
 
 
 if __name__ == "__main__":
