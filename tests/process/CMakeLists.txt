@@ -64,10 +64,10 @@ covey_test_slots(4 process.autoscale process.dynamodb_faults process.kill proces
 # They need the programs of an earlier release.
 covey_slow_tests(process.release_from_git_history process.conversion process.upgrade process.upgrade_backup)
 # The longest scenarios, and those that leave little of the machine to other tests.
-foreach(name autoscale batches clocks data_centres disaster dynamodb_faults forming join kill
-        linearizable_backup linearizable_disaster linearizable_members linearizable_recovery
-        long_operations membership merge mergeable_purge moves overload package purge quota_faults redis_apps
-        redis_failover replication reshard restored split)
+foreach(name autoscale availability batches clocks data_centres disaster durability dynamodb_faults
+        forming join kill linearizable_backup linearizable_disaster linearizable_members
+        linearizable_recovery long_operations membership merge mergeable_purge moves ordered overload
+        package purge quota_faults quotas redis_apps redis_failover replication reshard restored split)
   covey_slow_tests(process.${name})
 endforeach()
 covey_default_test_slots()
