@@ -8,8 +8,9 @@
 #include "covey/runtime/config_memory.hpp"
 #include "covey/runtime/config_names.hpp"
 #include "covey/runtime/config_schema.hpp"
+#include "covey/runtime/dynamodb/operations_reference.hpp"
 #include "covey/runtime/http/metrics.hpp"
-#include "covey/runtime/ports/command_lists.hpp"
+#include "covey/runtime/memcached/commands_reference.hpp"
 
 #include <array>
 #include <climits>
