@@ -66,6 +66,7 @@ status replica_writer::merge(const located_op& at, const record_transfer& body,
   auto keeps_siblings = at.keyspace.policy == core::conflict_policy::siblings;
   auto old_version = records_.version_of(bytes, stored);
   auto corrected = keeps_siblings && history.drop_replaced(stored, incoming);
+  is_as_sent = is_as_sent && !corrected;
   dropped.clear();
   core::merge_into(merged, stored, incoming, at.keyspace.policy, &dropped);
   // In a read repair, the coordinator is about to return the incoming record to

@@ -129,6 +129,30 @@ CAF_TEST(a restart does not bring back what was replaced before it) {
   CAF_CHECK_EQUAL(read("k"), "later");
 }
 
+CAF_TEST(a replaced value is not stored from an otherwise newer record) {
+  auto op = next("old");
+  ask({op});
+  seen = core::decode_record(asker.answers.front().bytes)->seen;
+  change_often();
+  auto current = asker.answers.front().bytes;
+  // Another replica executed the same request, and has caught up since.
+  core::record duplicate;
+  core::write w;
+  w.fresh.id = {77, 1};
+  w.fresh.stamp = 1;
+  w.fresh.request = op.as<local_write>().request;
+  w.fresh.value = "old";
+  core::apply(duplicate, w, core::conflict_policy::siblings);
+  auto caught_up = core::merge(duplicate, *core::decode_record(current),
+                               core::conflict_policy::siblings);
+  CAF_REQUIRE_EQUAL(caught_up.siblings.size(), 2u);
+  std::string bytes;
+  core::encode(caught_up, bytes);
+  ask({operation(replica_verb::write, "k", bytes)});
+  flush_all();
+  CAF_CHECK_EQUAL(value(), "later");
+}
+
 CAF_TEST(a repeated put about which nobody can tell is refused) {
   change_often();
   auto op = next("old");
