@@ -141,10 +141,13 @@ bool forgotten_requests::drop_replaced(const record& stored,
   if (stored.executed.size() < record::max_executed)
     return false;
   auto is_known = [&](const sibling& s) {
-    if (!s.request || stored.seen.covers(s.id))
+    if (!s.request || is_alive(stored, s.id))
       return false;
     auto e = find(s.request);
-    return e && (e->superseded || is_replaced(stored, *e));
+    // The merge removes a covered dot anyway, but a get that read a duplicate
+    // before this replica covered it still needs the correction.
+    return e && (e->id != s.id || !stored.seen.covers(s.id))
+           && (e->superseded || is_replaced(stored, *e));
   };
   auto& siblings = incoming.siblings;
   auto end

@@ -151,6 +151,11 @@ CAF_TEST(a replaced value is not stored from an otherwise newer record) {
   ask({operation(replica_verb::write, "k", bytes)});
   flush_all();
   CAF_CHECK_EQUAL(value(), "later");
+  // The repair of a get that read this replica earlier is corrected too.
+  ask({operation(replica_verb::write, "k", bytes)});
+  flush_all();
+  auto told = core::decode_record(asker.answers.at(0).bytes);
+  CAF_CHECK(told && told->siblings.size() == 1);
 }
 
 CAF_TEST(a repeated put about which nobody can tell is refused) {
