@@ -39,6 +39,17 @@ struct fixture : test::shard_fixture {
     op.deadline_us = now_us + 1'000'000;
     return op;
   }
+  /// The record of another replica that has executed only `op`.
+  static core::record executed_elsewhere(replica_op op) {
+    core::record result;
+    core::write w;
+    w.fresh.id = {77, 1};
+    w.fresh.stamp = 1;
+    w.fresh.request = op.as<local_write>().request;
+    w.fresh.value = "old";
+    core::apply(result, w, core::conflict_policy::siblings);
+    return result;
+  }
   std::string value() {
     ask({operation(replica_verb::read, "k", {}, ks)});
     auto r = core::decode_record(asker.answers.front().bytes);
@@ -110,13 +121,7 @@ CAF_TEST(a restart does not bring back what was replaced before it) {
   crash();
   start();
   // Another home has executed a copy of it, and nobody has seen that one.
-  core::record other;
-  core::write w;
-  w.fresh.id = {77, 1};
-  w.fresh.stamp = 1;
-  w.fresh.request = op.as<local_write>().request;
-  w.fresh.value = "old";
-  core::apply(other, w, core::conflict_policy::siblings);
+  auto other = executed_elsewhere(op);
   std::string bytes;
   core::encode(other, bytes);
   ask({operation(replica_verb::write, "k", bytes)});
@@ -125,7 +130,7 @@ CAF_TEST(a restart does not bring back what was replaced before it) {
   CAF_REQUIRE_EQUAL(asker.answers.size(), 1u);
   auto told = core::decode_record(asker.answers[0].bytes);
   CAF_REQUIRE(told && told->siblings.size() == 1);
-  CAF_CHECK(told->seen.covers(w.fresh.id));
+  CAF_CHECK(told->seen.covers(other.siblings.front().id));
   CAF_CHECK_EQUAL(read("k"), "later");
 }
 
@@ -136,15 +141,9 @@ CAF_TEST(a replaced value is not stored from an otherwise newer record) {
   change_often();
   auto current = asker.answers.front().bytes;
   // Another replica executed the same request, and has caught up since.
-  core::record duplicate;
-  core::write w;
-  w.fresh.id = {77, 1};
-  w.fresh.stamp = 1;
-  w.fresh.request = op.as<local_write>().request;
-  w.fresh.value = "old";
-  core::apply(duplicate, w, core::conflict_policy::siblings);
-  auto caught_up = core::merge(duplicate, *core::decode_record(current),
-                               core::conflict_policy::siblings);
+  auto caught_up
+    = core::merge(executed_elsewhere(op), *core::decode_record(current),
+                  core::conflict_policy::siblings);
   CAF_REQUIRE_EQUAL(caught_up.siblings.size(), 2u);
   std::string bytes;
   core::encode(caught_up, bytes);
