@@ -184,6 +184,26 @@ CAF_TEST(a copy that comes late costs no other value) {
   CAF_CHECK(!a.has(1));
 }
 
+CAF_TEST(a replica that misses an eviction keeps a duplicate as a sibling) {
+  for (size_t writes = 1; writes <= record::max_executed + 1; ++writes) {
+    home isolated{7};
+    home reachable{8};
+    isolated.put(1, {});
+    // The client retries on the other replica, and then replaces the value.
+    reachable.put(1, {});
+    for (size_t i = 0; i < writes; ++i)
+      reachable.put(2 + i, context{reachable.r.seen});
+    isolated.take(reachable.r);
+    CAF_CHECK(isolated.has(1 + writes));
+    CAF_CHECK_EQUAL(isolated.has(1), writes >= record::max_executed);
+    // Repair with the replica that evicted the entry removes the duplicate.
+    reachable.take(isolated.r);
+    isolated.take(reachable.r);
+    CAF_CHECK(isolated.has(1 + writes));
+    CAF_CHECK(!isolated.has(1) && !reachable.has(1));
+  }
+}
+
 CAF_TEST(who has seen a value under a forgotten dot replaces it) {
   forgotten_requests forgotten{beginning};
   busy_key key;
