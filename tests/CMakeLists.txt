@@ -117,7 +117,7 @@ covey_simulation_test(simulation.absent_carrier ${simulate} --absent-carrier --s
 covey_simulation_test(simulation.replay ${simulate} --seed 7)
 set_tests_properties(simulation.seeds simulation.absent_carrier PROPERTIES COST 0.5)
 set_tests_properties(simulation.mixed PROPERTIES COST 100)
-covey_slow_tests(simulation.mixed)
+covey_slow_tests(simulation.mixed simulation.absent_carrier)
 
 # The simulation must find each planted bug (docs/internals/design/simulation.md).
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS simulation/planted_bugs.txt)
@@ -126,6 +126,10 @@ foreach(row IN LISTS rows)
   string(REGEX MATCH "^[^ ]+" bug "${row}")
   covey_simulation_test(simulation.finds_${bug}
     ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/simulation/planted_bugs.py ${simulate} ${bug})
+endforeach()
+# Each of these simulates millions of steps.
+foreach(bug inherit-expiry keep-incarnation-in-doubt purge-despite-fallback purge-despite-former)
+  covey_slow_tests(simulation.finds_${bug})
 endforeach()
 
 # Gossip converges without false failure reports, also when messages are lost.

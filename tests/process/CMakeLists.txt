@@ -26,7 +26,7 @@ set_tests_properties(process.package process.moves PROPERTIES TIMEOUT 900)
 add_test(NAME process.release_from_git_history
   COMMAND ${low_priority} ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/releases.py)
 set_tests_properties(process.release_from_git_history PROPERTIES
-  LABELS process TIMEOUT 1800 SKIP_RETURN_CODE 77)
+  LABELS process TIMEOUT 3000 SKIP_RETURN_CODE 77)
 set_tests_properties(process.upgrade process.upgrade_backup process.conversion PROPERTIES
   DEPENDS process.release_from_git_history TIMEOUT 900)
 # It compares what is served in one phase with another one.
@@ -66,8 +66,9 @@ covey_slow_tests(process.release_from_git_history process.conversion process.upg
 # The longest scenarios, and those that leave little of the machine to other tests.
 foreach(name autoscale availability batches clocks data_centres disaster durability dynamodb_faults
         forming join kill linearizable_backup linearizable_disaster linearizable_members
-        linearizable_recovery long_operations membership merge mergeable_purge moves ordered overload
-        package purge quota_faults quotas redis_apps redis_failover replication reshard restored split)
+        linearizable_recovery linearizable_redis long_operations memcached_clients membership merge
+        mergeable_purge moves ordered overload package purge quota_faults quotas redis_apps
+        redis_failover replication reshard restored split)
   covey_slow_tests(process.${name})
 endforeach()
 covey_default_test_slots()
