@@ -17,8 +17,7 @@ namespace covey {
 /// stop: then dots may have left that the disk does not remember, and a second
 /// write under one of them would be taken for the first
 /// (docs/internals/design/versions.md). Uses the shard's session between its
-/// transactions. The store refusing it leaves no safe way on, so that each
-/// function says whether it worked.
+/// transactions. A shard must not run if `start` fails.
 class shard_identity {
 public:
   shard_identity(uint32_t shard, uint64_t seed,
@@ -31,7 +30,7 @@ public:
   /// after that stop, so it always gets a new incarnation.
   bool start(shard_transaction& transaction, storage::engine& engine,
              bool in_doubt);
-  /// Starts a new incarnation; it is on disk when this returns.
+  /// Starts a new incarnation, and returns whether it is on disk.
   bool renew(shard_transaction& transaction, storage::engine& engine);
   /// Stores the counter with the clean mark, inside the caller's transaction.
   storage::status save_clean(storage::session& session);

@@ -45,8 +45,13 @@ void shard_metadata::renew_incarnation(const char* reason) {
   const auto& node = context_.node;
   node->log->warn("storage-shard {}: starting a new incarnation because {}",
                   config.shard, reason);
-  // Continuing with the old incarnation could assign a dot twice.
-  COVEY_CHECK(identity.renew(transaction_, *config.engine));
+  // The shard can run without storing the new incarnation. The stored state has
+  // no clean flag, so a start after a crash draws another incarnation, and a
+  // clean stop stores this one.
+  if (!identity.renew(transaction_, *config.engine))
+    node->log->warn("storage-shard {} could not store its new incarnation, and "
+                    "continues; check the disk if this recurs",
+                    config.shard);
   node->disk.incarnations[config.shard] = identity.incarnation();
   ++node->worker.counters.incarnations;
 }

@@ -25,8 +25,8 @@ public:
   shard_metadata(const shard_metadata&) = delete;
   shard_metadata& operator=(const shard_metadata&) = delete;
 
-  /// Starts a new incarnation and logs the reason. Aborts the process if the
-  /// store fails. No transaction may be open.
+  /// Starts a new incarnation, even if the store fails, and logs the reason. No
+  /// transaction may be open.
   void renew_incarnation(const char* reason);
   /// While the disk is in doubt, keeps the fence of `promises` at the date.
   void fence_lost_promises();

@@ -54,6 +54,22 @@ CAF_TEST(the new incarnation survives a clean stop) {
   CAF_CHECK_EQUAL(incarnation(), after);
 }
 
+CAF_TEST(a renewal that cannot be stored never returns to the old incarnation) {
+  for (auto stops_cleanly : {true, false}) {
+    auto before = incarnation();
+    engine->fail_commits(1);
+    tell(shard, renew_atom::value);
+    auto renewed = dot_of_put("k");
+    CAF_CHECK_NOT_EQUAL(renewed.inc, before);
+    CAF_REQUIRE(!stops_cleanly || drain());
+    crash();
+    start();
+    auto next = dot_of_put("other");
+    CAF_CHECK_NOT_EQUAL(next.inc, before);
+    CAF_CHECK(next.inc != renewed.inc || next.counter > renewed.counter);
+  }
+}
+
 CAF_TEST(what others know of us and we know too changes nothing) {
   auto before = incarnation();
   put("k");
