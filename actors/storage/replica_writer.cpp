@@ -48,8 +48,9 @@ status replica_writer::merge(const located_op& at, const record_transfer& body,
       {request, {core::update_incarnation, step.ballot}, step.ballot, false});
     transaction_.advance();
   }
-  switch (core::admit(exists ? &stored : nullptr, incoming,
-                      metadata_.watermarks.of(at.slot()),
+  auto& watermarks = metadata_.watermarks;
+  auto watermark_ms = watermarks.of(at.slot());
+  switch (core::admit(exists ? &stored : nullptr, incoming, watermark_ms,
                       {op.background, body.watermark_ms})) {
     case core::admission::purged:
       return status::ok;
@@ -75,6 +76,11 @@ status replica_writer::merge(const located_op& at, const record_transfer& body,
     out.durable.bytes = core::shared_bytes::copy_of(records_.encode(merged));
   if (core::same_version(merged, stored))
     return status::ok;
+  if (core::is_backdated_delete(stored, merged, watermark_ms))
+    if (auto result
+        = watermarks.postpone_purging(records_.session(), at.slot());
+        result != status::ok)
+      return result;
   history.dropped(dropped, merged, keeps_siblings);
   // Usually the incoming record supersedes the stored one.
   std::string_view encoded = is_as_sent && core::same_contents(merged, incoming)

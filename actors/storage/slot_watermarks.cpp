@@ -41,8 +41,12 @@ bool slot_watermarks::load(storage::session& session, uint32_t shard,
       core::group_slot at;
       if (!storage::parse_watermark_row(key, shard_, at.group, at.slot))
         return;
-      if (auto* x = find(at))
-        x->watermark_ms = x->kept_ms = core::byte_reader{value}.u64();
+      if (auto* x = find(at)) {
+        core::byte_reader in{value};
+        x->watermark_ms = x->kept_ms = in.u64();
+        if (in.remaining() > 0)
+          x->postponed_until_ms = in.u64();
+      }
     });
   publish();
   return result;
@@ -106,6 +110,11 @@ uint64_t slot_watermarks::of(const core::group_slot& at) const {
   return 0;
 }
 
+uint64_t slot_watermarks::purge_limit_of(const core::group_slot& at) {
+  const auto* x = find(at);
+  return x == nullptr ? 0 : x->purge_limit_ms();
+}
+
 uint64_t slot_watermarks::expiry_limit_of(const core::group_slot& at) {
   const auto* x = find(at);
   return x == nullptr ? 0 : x->expiry_limit_ms();
@@ -148,7 +157,7 @@ void slot_watermarks::stored(const core::group_slot& at,
 }
 
 bool slot_watermarks::is_due(const entry& x, uint64_t now_ms) const {
-  return x.due.gone_ms < x.watermark_ms
+  return x.due.gone_ms < x.purge_limit_ms()
          || x.due.entries_ms < x.expiry_limit_ms()
          || (x.due.expired_ms != due_times::none
              && x.due.expired_ms + delay_ms_ <= now_ms);
@@ -194,11 +203,27 @@ void slot_watermarks::look_again_at_all(uint32_t group) {
 status slot_watermarks::keep(storage::session& session,
                              const core::group_slot& at) {
   const auto& x = *find(at);
-  if (x.kept_ms >= x.watermark_ms)
-    return status::ok;
+  return x.kept_ms >= x.watermark_ms ? status::ok : save(session, at);
+}
+
+status slot_watermarks::postpone_purging(storage::session& session,
+                                         const core::group_slot& at) {
+  auto& x = *find(at);
+  // This node's clock may be slow too.
+  x.postponed_until_ms = std::max(
+    {x.postponed_until_ms, x.watermark_ms, node_->date_us() / core::us_per_ms});
+  return save(session, at);
+}
+
+status slot_watermarks::save(storage::session& session,
+                             const core::group_slot& at) {
+  const auto& x = *find(at);
   kept_.push_back(at);
   std::string row;
-  core::byte_writer{row}.u64(x.watermark_ms);
+  core::byte_writer out{row};
+  out.u64(x.watermark_ms);
+  if (x.purge_limit_ms() == 0)
+    out.u64(x.postponed_until_ms);
   return session.put(storage::system_table,
                      storage::watermark_row(shard_, at.group, at.slot), row);
 }

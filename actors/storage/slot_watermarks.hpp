@@ -48,6 +48,8 @@ public:
 
   /// Zero: nothing may be purged.
   uint64_t of(const core::group_slot& at) const;
+  /// The watermark, or zero while purging of the slot is postponed.
+  uint64_t purge_limit_of(const core::group_slot& at);
   /// Entries of mergeable keys that expired before this time may be removed.
   uint64_t expiry_limit_of(const core::group_slot& at);
   void raise(const watermark_list& proven);
@@ -68,6 +70,10 @@ public:
   /// Stores the watermark of a slot, in the transaction that purges something
   /// of it, unless the store has it.
   storage::status keep(storage::session& session, const core::group_slot& at);
+  /// Purges nothing of the slot until its watermark has passed the current
+  /// time. Stores that time in the open transaction.
+  storage::status postpone_purging(storage::session& session,
+                                   const core::group_slot& at);
   void committed() override;
   void rolled_back() override;
 
@@ -76,10 +82,14 @@ private:
     uint64_t watermark_ms = 0;
     /// As the store has it.
     uint64_t kept_ms = 0;
+    uint64_t postponed_until_ms = 0;
     /// At first nobody has looked.
     due_times due{0, 0};
     core::expiry_horizon horizon;
 
+    uint64_t purge_limit_ms() const {
+      return watermark_ms > postponed_until_ms ? watermark_ms : 0;
+    }
     uint64_t expiry_limit_ms() const {
       return std::max(watermark_ms, horizon.at_ms());
     }
@@ -92,6 +102,7 @@ private:
   void add_groups(const core::cluster_view& view);
   /// Null for slots of other shards and groups that nobody uses.
   entry* find(const core::group_slot& at);
+  storage::status save(storage::session& session, const core::group_slot& at);
   bool is_due(const entry& x, uint64_t now_ms) const;
   void publish() const;
 

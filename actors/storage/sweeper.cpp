@@ -157,7 +157,7 @@ bool sweeper::scan_slot(uint64_t now_ms, tick_budget& budget,
 void sweeper::check_record(uint32_t keyspace_id, core::record& record,
                            uint64_t now_ms, std::vector<row_change>& changes) {
   auto& cursor = cursors_.front();
-  if (auto watermark_ms = watermarks_.of(cursor.at);
+  if (auto watermark_ms = watermarks_.purge_limit_of(cursor.at);
       core::may_purge(record, watermark_ms)) {
     changes.push_back(
       {cursor.at, cursor.last_key, core::version_hash(record), {}});

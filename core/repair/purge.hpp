@@ -29,6 +29,13 @@ inline bool may_purge(const record& r, uint64_t watermark_ms) {
   return gone && *gone < watermark_ms;
 }
 
+/// Whether a merge has applied a delete that the watermark does not account
+/// for, because a slow clock set its timestamp. Other replicas may lack it.
+inline bool is_backdated_delete(const record& stored, const record& merged,
+                                uint64_t watermark_ms) {
+  return may_purge(merged, watermark_ms) && !may_purge(stored, watermark_ms);
+}
+
 /// Nothing of `s` is left for readers at `now_ms`, in a keyspace that was
 /// emptied at `emptied_us`: a put may replace it, whatever its writer has seen.
 inline bool is_dead(const sibling& s, uint64_t now_ms, uint64_t emptied_us) {

@@ -88,6 +88,34 @@ struct fixture : test::trees_fixture {
 
 CAF_TEST_FIXTURE_SCOPE(storage_shard_purge_tests, fixture)
 
+CAF_TEST(
+  a delete from a slow clock stays until a watermark passes its arrival) {
+  write("k");
+  pass_ms(1'000'000);
+  auto watermark_ms = now_ms() - 500'000;
+  raise("k", watermark_ms);
+  core::record deleted;
+  core::write w;
+  w.seen = seen;
+  w.fresh.id = {77, 1};
+  w.fresh.stamp = stamp + 1;
+  w.fresh.tombstone = true;
+  core::apply(deleted, w, core::conflict_policy::siblings);
+  std::string bytes;
+  core::encode(deleted, bytes);
+  auto arrival_ms = now_ms();
+  ask({operation(replica_verb::write, "k", bytes)});
+  flush_everything();
+  tick(3);
+  CAF_CHECK_EQUAL(rows(), 1u);
+  restart(false);
+  raise("k", arrival_ms);
+  CAF_CHECK_EQUAL(rows(), 1u);
+  pass_ms(1'000'000);
+  raise("k", arrival_ms + 1'000);
+  CAF_CHECK_EQUAL(rows(), 0u);
+}
+
 CAF_TEST(deleted records leave the disk below the watermark and not before) {
   write("k");
   write("k", true);
