@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(covey VERSION 0.4.0 LANGUAGES CXX C)
+project(covey VERSION 0.5.0 LANGUAGES CXX C)
 
 # Another project, which has this one by FetchContent or add_subdirectory, gets
 # the client library: nodes need more of Debian's packages.
@@ -196,7 +196,6 @@ if(NOT COVEY_CLIENT_ONLY)
   # A library of its own, so that clients do not need simdjson.
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS core/dynamodb/*.cpp)
   covey_library(dynamodb ${sources} LINKS covey_core OpenSSL::Crypto ${SIMDJSON})
-  set_target_properties(covey_dynamodb PROPERTIES UNITY_BUILD OFF)
 
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS storage/*.cpp)
   covey_library(storage ${sources} LINKS covey_core ${WIREDTIGER})

@@ -13,7 +13,7 @@ namespace {
 constexpr size_t max_arn_bytes = 1283;
 
 /// Removes and returns the text before the first `separator`, or all of it.
-std::string_view take_field(std::string_view& x, char separator) {
+std::string_view take_arn_field(std::string_view& x, char separator) {
   auto result = x.substr(0, x.find(separator));
   x.remove_prefix(std::min(result.size() + 1, x.size()));
   return result;
@@ -61,14 +61,14 @@ std::optional<resource_name> parse_arn(std::string_view x) {
   // "arn", the partition, the service, the region and the account.
   std::array<std::string_view, 5> fields;
   for (auto& field : fields)
-    field = take_field(x, ':');
+    field = take_arn_field(x, ':');
   if (fields[0] != "arn" || fields[2] != "dynamodb"
-      || take_field(x, '/') != "table")
+      || take_arn_field(x, '/') != "table")
     return std::nullopt;
-  auto table = take_field(x, '/');
+  auto table = take_arn_field(x, '/');
   if (!is_table_name(table))
     return std::nullopt;
-  if (!x.empty() && (take_field(x, '/') != "stream" || x.empty()))
+  if (!x.empty() && (take_arn_field(x, '/') != "stream" || x.empty()))
     return std::nullopt;
   return resource_name{std::string{table}, std::string{x}};
 }
