@@ -272,7 +272,9 @@ inline constexpr uint32_t transaction_epoch_format = 13;
 inline constexpr uint32_t dynamodb_epoch_format = 14;
 /// Quotas, and reports of keyspace usage.
 inline constexpr uint32_t quota_epoch_format = 15;
-inline constexpr uint32_t newest_epoch_format = quota_epoch_format;
+/// The features of release 0.5.0.
+inline constexpr uint32_t release_0_5_epoch_format = 16;
+inline constexpr uint32_t newest_epoch_format = release_0_5_epoch_format;
 
 struct epoch;
 /// What a node has to read to go by `x`.
