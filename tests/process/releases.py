@@ -15,12 +15,13 @@ import sys
 import tempfile
 from pathlib import Path
 
+import skips
+
 ROOT = Path(__file__).resolve().parents[2]
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "covey/releases"
 # Oldest first.
-RELEASES = ["6568954", "056316c", "71a5e4d"]
+RELEASES = ["6568954", "056316c", "71a5e4d", "19a2068"]
 PROGRAMS = "coveyd", "covey"
-SKIPPED = 77
 
 
 class NotInHistory(Exception):
@@ -89,4 +90,4 @@ if __name__ == "__main__":
             print(f"release {release}: {locate(release)}")
     except NotInHistory as missing:
         print(missing, file=sys.stderr)
-        sys.exit(SKIPPED)
+        sys.exit(skips.exit_code_of_skip())

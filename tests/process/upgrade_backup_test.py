@@ -1,13 +1,15 @@
 """With access control, a half-upgraded cluster can be backed up through either version."""
 
 import json
-import unittest
 
 import releases
+import skips
 from cluster import START_SECONDS, Certificates, ProcessTest, wait_until
 from conversion_test import ClusterOfAnyVersion
 
 FIRST_WITH_USERS = "71a5e4d"
+# The same release as in the upgrade test, so that only one has to be built.
+RELEASE = FIRST_WITH_USERS if FIRST_WITH_USERS in releases.selected() else releases.RELEASES[-1]
 KEYS = 3000
 
 
@@ -18,7 +20,7 @@ class UpgradeBackupTest(ProcessTest):
         cluster = ClusterOfAnyVersion(3, {"default": {"policy": "linearizable"}}, {}, certificates)
         self.own(cluster)
         try:
-            releases.install(FIRST_WITH_USERS, cluster.home / "release")
+            releases.install(RELEASE, cluster.home / "release")
         except releases.NotInHistory as missing:
             self.skipTest(str(missing))
         cluster["n1"].program = str(cluster.home / "release/coveyd")
@@ -38,4 +40,4 @@ class UpgradeBackupTest(ProcessTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()
