@@ -16,16 +16,37 @@ help: ## List the targets
 demo: build ## Show a three-node cluster surviving the loss of a node
 	@scripts/demo.sh
 
-# CAF 0.17 may hang while it shuts down detached actors, so timeouts are retried.
-ctest = ctest --preset release --repeat after-timeout:3
+# $(call run_tests,DIRECTORY,LABEL). tests/schedule.cmake explains the labels and the 7 job slots.
+run_tests = ctest --test-dir $(1) --label-regex '^$(2)$$' --parallel 7 --output-on-failure \
+  --no-tests=error --output-junit "$(CURDIR)/build/$(2).xml"
 
 .PHONY: test
-test: everything ## Build everything and run the tests, except those of make test-slow
-	@$(ctest) --label-exclude '^slow$$'
+test: setup-all configure ## Run the process tests, and the unit and port tests under ASan and UBSan
+	@cmake --build --preset release -j $(JOBS) --target covey_gate_programs
+	@cmake --preset asan
+	@install -D -m 644 tests/gate.cmake build/gate/CTestTestfile.cmake
+	@echo "The first test, sanitized.build, compiles build/asan. With an empty cache it takes many minutes."
+	@$(call run_tests,build/gate,gate)
+
+.PHONY: sanitized
+sanitized: ## Build the programs and the unit tests with ASan and UBSan in build/asan
+	@cmake --preset asan
+	@cmake --build --preset asan -j $(JOBS) --target coveyd covey covey_simulate covey_unit_tests
+
+.PHONY: test-second-tier
+test-second-tier: ## Run the rest of CI's tests: test-slow, test-kubernetes, test-threads, test-fuzzers (needs root)
+	$(MAKE) -j1 test-slow test-kubernetes test-threads test-fuzzers
 
 .PHONY: test-slow
-test-slow: everything ## Run the longest fault scenarios, and the upgrade from the last release, which it builds
-	@$(ctest) --label-regex '^slow$$'
+test-slow: setup-all configure ## Run the long fault scenarios, the seed sweeps, and the upgrade from the last release
+	@cmake --build --preset release -j $(JOBS) --target covey_slow_programs
+	@$(call run_tests,build/release,slow)
+
+.PHONY: test-fuzzers
+test-fuzzers: setup-all ## Run each fuzzer for 30 seconds
+	@cmake --preset fuzz
+	@cmake --build --preset fuzz -j $(JOBS)
+	@ctest --preset fuzz --parallel $(JOBS)
 
 .PHONY: test-long
 test-long: everything ## Run the soak tests and seed sweeps that are too slow for CI (needs root)
@@ -40,12 +61,8 @@ test-long: everything ## Run the soak tests and seed sweeps that are too slow fo
 	$(MAKE) -j1 test-sanitizers test-threads test-upgrades histories chaos chaos-datacentres
 	$(MAKE) -j1 test-containers LONG=1
 
-# The simulation exercises the actors, whose unit tests would take minutes longer to build.
 .PHONY: test-sanitizers
-test-sanitizers: setup-all ## Run unit tests and the simulation under ASan and UBSan [SANITIZER_SEEDS=20 EXCLUDE=REGEX]
-	@cmake --preset asan
-	@cmake --build --preset asan -j $(JOBS) --target core_test storage_test messages_test dynamodb_test covey_simulate
-	@ctest --preset asan -L unit -R '^(core|storage|messages|dynamodb)\.' $(if $(EXCLUDE),-E '$(EXCLUDE)')
+test-sanitizers: setup-all sanitized ## Run more seeds of the simulation under ASan and UBSan [SANITIZER_SEEDS=20]
 	@build/asan/tests/covey_simulate --seeds $(SANITIZER_SEEDS)
 	@build/asan/tests/covey_simulate --linearizable --seeds 5
 	@build/asan/tests/covey_simulate --mergeable --seeds 3
@@ -71,6 +88,7 @@ test-upgrades: setup-all build ## Test a rolling upgrade from every release
 	@COVEY_RELEASES=all tests/process/releases.py
 	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B tests/process/upgrade_test.py
 	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B tests/process/conversion_test.py
+	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B tests/process/upgrade_backup_test.py
 
 .PHONY: test-apps
 test-apps: build ## Test 17 Redis libraries, and four job queues during a failover [ONLY=sidekiq]
@@ -166,11 +184,20 @@ image: setup-artifacts $(if $(PROGRAMS),,build) ## Build a container image in bu
 setup-artifacts: setup
 	@scripts/setup-debian.sh artifacts
 
-# Debian's Python has the yaml and redis modules.
+# $(call container_tests,NAME...). Debian's Python has the yaml and redis modules. Code 77 is a skip.
+container_tests = scripts/setup-debian.sh containers && for name in $(1); do \
+  COVEY_LONG_TESTS=$(LONG) /usr/bin/python3 -B tests/containers/$${name}_test.py -v || [ $$? = 77 ] || exit 1; done
+
 .PHONY: test-containers
-test-containers: tarball image ## Test the tarball, the image, Compose and Kubernetes files (needs root) [LONG=1]
-	@scripts/setup-debian.sh containers
-	@for test in tests/containers/*_test.py; do COVEY_LONG_TESTS=$(LONG) /usr/bin/python3 -B $$test -v || exit 1; done
+test-containers: test-artifacts test-kubernetes ## Run test-artifacts and test-kubernetes (needs root) [LONG=1]
+
+.PHONY: test-artifacts
+test-artifacts: tarball image ## Test the tarball, the image and the Compose file (needs root)
+	@$(call container_tests,tarball image)
+
+.PHONY: test-kubernetes
+test-kubernetes: image ## Test the Helm chart and the Kubernetes manifests (needs root) [LONG=1]
+	@$(call container_tests,helm helm_nodes kubernetes)
 
 .PHONY: container-tools
 container-tools: ## Install the validators for make test-containers in build/tools (needs micromamba)
@@ -246,7 +273,7 @@ lint: setup-all ## Check C++ formatting, shell scripts and Python code
 	@flake8 $$(git ls-files '*.py')
 	@for folder in tests/process tests/apps tests/containers tests/chaos tests/histories tests/storage/faults tests/simulation tests/tidy bench; do \
 	  MYPYPATH=tests/process:tests/chaos mypy $$folder/*.py || exit 1; done
-	@mypy --disallow-untyped-defs scripts/*.py
+	@mypy --disallow-untyped-defs scripts/*.py tests/*.py
 
 .PHONY: tidy
 tidy: setup-all configure ## Run clang-tidy on new and changed files [ALL=1 for every file, PATHS="core client"]

@@ -1,4 +1,9 @@
 include(schedule.cmake)
+# The programs that `make test` needs from the sanitized and the release build, and those that
+# `make test-slow` needs.
+add_custom_target(covey_unit_tests)
+add_custom_target(covey_gate_programs)
+add_custom_target(covey_slow_programs)
 cmake_language(DEFER CALL covey_default_test_slots)
 
 # What CAF's tests take for one suite: a regular expression, with Clang its name.
@@ -28,7 +33,6 @@ function(covey_test_program name optimization sources)
   covey_test_unity(${name})
   add_dependencies(covey_unit_tests ${name})
 endfunction()
-add_custom_target(covey_unit_tests)
 
 # Randomized searches run long enough to be worth optimizing. All other suites take longer to
 # optimize than to run.
@@ -60,6 +64,10 @@ function(covey_suites folder)
     string(REGEX REPLACE "_test$" "" name ${name})
     covey_suite_option(suite ${folder}.${name})
     set(command $<TARGET_FILE:${program}> -s "${suite}" -r 600)
+    # These suites start and stop whole actor systems.
+    if(${folder}.${name} MATCHES "^(client.client|network.dialer|runtime.supervision)$")
+      list(PREPEND command ${CMAKE_CURRENT_SOURCE_DIR}/retry_after_hang.sh 240)
+    endif()
     if(folder MATCHES "^(core|consensus|simulation)$")
       add_test(NAME ${folder}.${name} COMMAND ${low_priority} ${command})
       covey_background_tests(${folder}.${name})
@@ -68,6 +76,11 @@ function(covey_suites folder)
     endif()
     set_tests_properties(${folder}.${name} PROPERTIES
       LABELS "unit;${folder}" TIMEOUT 900 FAIL_REGULAR_EXPRESSION "suites: +0")
+    # Sanitized builds try only some of the cases (core/random_cases.hpp).
+    if(source MATCHES "${search_files}")
+      covey_slow_tests(${folder}.${name})
+      add_dependencies(covey_slow_programs ${program})
+    endif()
   endforeach()
 endfunction()
 
@@ -81,7 +94,7 @@ if(COVEY_FUZZ)
     target_link_libraries(${name} PRIVATE covey_core covey_dynamodb covey_storage covey_options)
     target_compile_options(${name} PRIVATE -fsanitize=fuzzer)
     target_link_options(${name} PRIVATE -fsanitize=fuzzer)
-    add_test(NAME fuzz.${name} COMMAND ${name} -runs=50000 -max_total_time=30)
+    add_test(NAME fuzz.${name} COMMAND ${name} -max_total_time=30 -seed=1)
     set_tests_properties(fuzz.${name} PROPERTIES LABELS fuzz TIMEOUT 120)
   endforeach()
   return()
@@ -126,6 +139,7 @@ function(covey_simulation_test name)
   add_test(NAME ${name} COMMAND ${low_priority} ${ARGN})
   set_tests_properties(${name} PROPERTIES LABELS simulation TIMEOUT 1200)
   covey_background_tests(${name})
+  covey_slow_tests(${name})
 endfunction()
 
 # Seed 101 is the first that can replace every member. `make test-long` runs more.
@@ -139,7 +153,16 @@ covey_simulation_test(simulation.absent_carrier ${simulate} --absent-carrier --s
 covey_simulation_test(simulation.replay ${simulate} --seed 7)
 set_tests_properties(simulation.seeds simulation.absent_carrier PROPERTIES COST 0.5)
 set_tests_properties(simulation.mixed PROPERTIES COST 100)
-covey_slow_tests(simulation.mixed simulation.absent_carrier)
+
+# The gate runs a few short seeds of each simulation with sanitizers.
+if(COVEY_SANITIZE)
+  foreach(mode default rounds linearizable mergeable mixed)
+    set(flag --${mode})
+    list(REMOVE_ITEM flag --default)
+    covey_simulation_test(sanitized.simulation_${mode} ${simulate} ${flag} --seeds 2 --jobs 1)
+    set_tests_properties(sanitized.simulation_${mode} PROPERTIES LABELS sanitized COST 1)
+  endforeach()
+endif()
 
 # The simulation must find each planted bug (docs/internals/design/simulation.md).
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS simulation/planted_bugs.txt)
@@ -148,10 +171,6 @@ foreach(row IN LISTS rows)
   string(REGEX MATCH "^[^ ]+" bug "${row}")
   covey_simulation_test(simulation.finds_${bug}
     ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/simulation/planted_bugs.py ${simulate} ${bug})
-endforeach()
-# Each of these simulates millions of steps.
-foreach(bug inherit-expiry keep-incarnation-in-doubt purge-despite-fallback purge-despite-former)
-  covey_slow_tests(simulation.finds_${bug})
 endforeach()
 
 # Gossip converges without false failure reports, also when messages are lost.
@@ -166,13 +185,9 @@ covey_suites(consensus covey_actors_planted covey_test_plain_main)
 covey_suites(frontend covey_frontend covey_dynamodb_port covey_test_plain_main)
 covey_suites(redis covey_redis covey_test_plain_main)
 covey_suites(network covey_network covey_test_actor_main)
-set_tests_properties(network.dialer PROPERTIES TIMEOUT 120)
 covey_suites(client covey_command covey_test_actor_main)
-# Whole systems are started and stopped here: a hang must show early.
-set_tests_properties(client.client PROPERTIES TIMEOUT 60)
 covey_suites(bench covey_load covey_test_plain_main)
 covey_suites(runtime covey_runtime covey_client covey_test_plain_main)
-set_tests_properties(runtime.supervision PROPERTIES TIMEOUT 120)
 
 # __FILE__ may be relative, with ccache for one.
 foreach(name network runtime)
@@ -184,6 +199,14 @@ add_subdirectory(storage/faults)
 add_subdirectory(chaos)
 add_subdirectory(process)
 add_subdirectory(histories)
+
+add_dependencies(covey_unit_tests chaos_test)
+add_dependencies(covey_gate_programs coveyd covey covey_bench covey_cost_counter covey_peer_load
+                 covey_hindrance)
+covey_add_programs(covey_gate_programs storage/crash storage/faults process ../examples)
+add_dependencies(covey_slow_programs covey_gate_programs covey_simulate covey_chaos_load)
+# No test runs most of the benchmarks, but they must still compile.
+covey_add_programs(covey_slow_programs ../bench)
 
 # These targets take much longer to optimize than to run.
 function(covey_optimization level)

@@ -1,5 +1,10 @@
-# Decides which tests run at the same time. The release test preset has 7 job
-# slots, sized for 2 cores, and each test occupies some of them:
+# Decides the tier of each test, and which tests run at the same time.
+#
+# The label `gate` selects the tests of `make test`: the process tests of the release build, and
+# the unit tests, simulations and port tests of the sanitized build. The label `slow` selects
+# those of `make test-slow`, which are all in the release build.
+#
+# ctest runs with 7 job slots, sized for 2 cores, and each test occupies some of them:
 #
 #   1  tests that run at low priority, or that wait most of the time
 #   2  all other tests, so three run at once
@@ -31,7 +36,7 @@ function(covey_slow_tests)
   set_property(TEST ${ARGN} APPEND PROPERTY LABELS slow)
 endfunction()
 
-# Gives 2 slots and a cost to the tests of the current directory that have none.
+# Gives the tests of the current directory their tier, and the default slots and cost.
 function(covey_default_test_slots)
   get_directory_property(tests TESTS)
   foreach(test IN LISTS tests)
@@ -43,5 +48,25 @@ function(covey_default_test_slots)
     if(NOT cost)
       set_tests_properties(${test} PROPERTIES COST 10)
     endif()
+    set_tests_properties(${test} PROPERTIES SKIP_RETURN_CODE 77)
+    get_test_property(${test} LABELS labels)
+    set(needs_sanitizers OFF)
+    if("unit" IN_LIST labels OR "sanitized" IN_LIST labels)
+      set(needs_sanitizers ON)
+    endif()
+    if(COVEY_SANITIZE AND needs_sanitizers)
+      set_property(TEST ${test} APPEND PROPERTY LABELS gate)
+      set_tests_properties(${test} PROPERTIES FIXTURES_REQUIRED sanitized_programs)
+    elseif(NOT COVEY_SANITIZE AND NOT needs_sanitizers AND NOT "slow" IN_LIST labels)
+      set_property(TEST ${test} APPEND PROPERTY LABELS gate)
+    endif()
+  endforeach()
+endfunction()
+
+# covey_add_programs(<target> <directory>...): the target builds all programs of the directories.
+function(covey_add_programs target)
+  foreach(directory IN LISTS ARGN)
+    get_directory_property(programs DIRECTORY ${directory} BUILDSYSTEM_TARGETS)
+    add_dependencies(${target} ${programs})
   endforeach()
 endfunction()

@@ -26,7 +26,8 @@ from far_faults import KINDS, FarFault
 from faults import be_quick, wait_until
 from merge_load import MergeLoad
 
-SKIPPED = 77
+import skips  # faults has added its folder to the path
+
 # Nodes without their disks copy one after the other.
 RECOVERY_SECONDS = 1800
 EQUAL_SECONDS = 180
@@ -217,7 +218,7 @@ def main() -> int:
     options = parse()
     if why := wide_area.why_not():
         print(f"skipped: {why}")
-        return SKIPPED
+        return skips.exit_code_of_skip()
     # Ends as after Ctrl-C, with all that it has started.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     print(f"three data centres of {options.each} nodes, seed {options.seed}", flush=True)

@@ -14,7 +14,7 @@ from load import connect
 from manifests import Chart
 from network import isolate
 from runtime import ContainerTest
-from support import WAIT_SECONDS, run, wait_until
+from support import WAIT_SECONDS, run, skips, wait_until
 
 PASSWORD = "-p a\"s's $(id) `id` \\n é*"
 AWKWARD = 'a: "b" #c {{ .Release.Name }} $(POD_NAME) $$ <&>'
@@ -162,4 +162,4 @@ class NodesTest(ContainerTest):
 
 if __name__ == "__main__":
     isolate()
-    unittest.main()
+    skips.main()

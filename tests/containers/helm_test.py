@@ -10,7 +10,7 @@ from kubelet import Cluster
 from manifests import CHART, Chart, Kustomization, command_in_guide, render
 from network import isolate
 from runtime import Container, ContainerTest, runtime
-from support import SOURCE, TOOLS, run, wait_until
+from support import SOURCE, TOOLS, run, skips, wait_until
 
 RELEASE = "71a5e4d"
 ADMIN = {"name": "ops", "certificate": True, "role": "admin"}
@@ -268,4 +268,4 @@ def operator_resource(kind: str) -> Any:
 
 if __name__ == "__main__":
     isolate()
-    unittest.main()
+    skips.main()

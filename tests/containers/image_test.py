@@ -12,7 +12,7 @@ import yaml
 from load import Load, connect
 from network import GATEWAY, Endpoint, Relay, isolate
 from runtime import Container, ContainerTest, Settings, runtime
-from support import IMAGE, SOURCE, TOOLS, run, wait_until
+from support import IMAGE, SOURCE, TOOLS, run, skips, wait_until
 
 COMPOSE = SOURCE / "compose.yaml"
 VOLUME = "/var/lib/covey"
@@ -139,4 +139,4 @@ class ComposeTest(ContainerTest):
 
 if __name__ == "__main__":
     isolate()
-    unittest.main()
+    skips.main()

@@ -12,7 +12,7 @@ from load import Load
 from manifests import Kustomization
 from network import isolate
 from runtime import ContainerTest, runtime
-from support import LONG, WAIT_SECONDS, run, wait_until
+from support import LONG, WAIT_SECONDS, run, skips, wait_until
 
 SCALING_PROGRAM = "/usr/share/covey/scaling/kubernetes.sh"
 
@@ -202,7 +202,7 @@ class ApiTest(KubernetesCase):
         claims = self.api.kubectl("get", "pvc", "-o", "jsonpath={.items[*].metadata.name}")
         self.assertEqual(claims, "covey-backups data-covey-2")
 
-    @unittest.skipUnless(LONG, "set COVEY_LONG_TESTS=1")
+    @unittest.skipUnless(LONG, "runs in make test-long")
     def test_the_autoscaler_adds_and_retires_a_pod(self) -> None:
         self.grant_permissions()
         quick = {"EVERY_S": 1, "ADD_AFTER_S": 0, "RETIRE_AFTER_S": 0, "REST_S": 0}
@@ -226,4 +226,4 @@ class ApiTest(KubernetesCase):
 
 if __name__ == "__main__":
     isolate()
-    unittest.main()
+    skips.main()

@@ -29,6 +29,8 @@ from testbed import UNSHARE, Testbed, can_isolate
 from verdict import Verdict
 from workloads import WORKLOADS
 
+import skips  # testbed has added its folder to the path
+
 CLIENTS = 3
 MAX_TURNS = 10
 FINAL_READERS = 32
@@ -155,6 +157,7 @@ def parse_options() -> argparse.Namespace:
 
 def main() -> int:
     options = parse_options()
+    code_if_passed = 0
     if "cut" in options.faults and not options.isolated:
         if can_isolate():  # never touch the machine's own network
             os.execvp(UNSHARE[0], [*UNSHARE, sys.executable, "-B", *sys.argv, "--isolated"])
@@ -162,6 +165,7 @@ def main() -> int:
         if not options.cut_if_able:
             return 2
         options.faults.remove("cut")
+        code_if_passed = skips.exit_code_of_skip()
     _, most_files = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
     cluster = Testbed(options.nodes, options.isolated)
@@ -174,7 +178,7 @@ def main() -> int:
     finally:
         cluster.close()
     print("histories:", "passed" if passed else "FAILED")
-    return 0 if passed else 1
+    return code_if_passed if passed else 1
 
 
 if __name__ == "__main__":

@@ -6,6 +6,22 @@ target_compile_options(covey_held_reads PRIVATE -fno-sanitize=all)
 target_link_options(covey_held_reads PRIVATE -fno-sanitize=all)
 target_link_libraries(covey_held_reads PRIVATE ${CMAKE_DL_LIBS})
 
+# covey_process_test(<label> <name> <interpreter> <argument>...): the test <label>.<name>.
+function(covey_process_test label name python)
+  add_test(NAME ${label}.${name} COMMAND ${python} -B ${ARGN})
+  set_tests_properties(${label}.${name} PROPERTIES
+    LABELS ${label} TIMEOUT 450
+    ENVIRONMENT "COVEY_BIN=$<TARGET_FILE_DIR:coveyd>")
+  # These compare the replies to thousands of single writes, and would mostly wait for syncs.
+  if(name MATCHES "_compare$" AND IS_DIRECTORY /dev/shm)
+    set_property(TEST ${label}.${name} APPEND PROPERTY
+      ENVIRONMENT TMPDIR=/dev/shm COVEYD_STORAGE_MIN_FREE_MB=0)
+  endif()
+endfunction()
+
+# The gate runs these against the sanitized coveyd, and `make test-slow` against the release build.
+set(port_tests dynamodb_http memcached_compare redis_compare redis_scripts)
+
 file(GLOB files CONFIGURE_DEPENDS *_test.py)
 foreach(file IN LISTS files)
   get_filename_component(name ${file} NAME)
@@ -15,18 +31,25 @@ foreach(file IN LISTS files)
   if(name MATCHES "^dynamodb_(access|backup|clients|faults)$" AND EXISTS /usr/bin/python3)
     set(python /usr/bin/python3)
   endif()
-  add_test(NAME process.${name}
-    COMMAND ${python} -B ${file})
-  set_tests_properties(process.${name} PROPERTIES
-    LABELS process TIMEOUT 450
-    ENVIRONMENT "COVEY_BIN=$<TARGET_FILE_DIR:coveyd>")
+  if(name STREQUAL released_data)
+    covey_process_test(process released_data ${python} ${file} -k *reads_the_same)
+    covey_process_test(process released_data_shards ${python} ${file} -k more_shards)
+  else()
+    covey_process_test(process ${name} ${python} ${file})
+  endif()
 endforeach()
+if(COVEY_SANITIZE)
+  foreach(name IN LISTS port_tests)
+    covey_process_test(sanitized ${name} ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
+    set_tests_properties(sanitized.${name} PROPERTIES TIMEOUT 900 COST 100)
+  endforeach()
+endif()
 set_tests_properties(process.package process.moves PROPERTIES TIMEOUT 900)
 # Compiles in the background unless it is cached. Skipped if the history lacks the commit.
 add_test(NAME process.release_from_git_history
   COMMAND ${low_priority} ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/releases.py)
 set_tests_properties(process.release_from_git_history PROPERTIES
-  LABELS process TIMEOUT 3000 SKIP_RETURN_CODE 77)
+  LABELS process TIMEOUT 3000)
 set_tests_properties(process.upgrade process.upgrade_backup process.conversion PROPERTIES
   DEPENDS process.release_from_git_history TIMEOUT 900)
 # It compares what is served in one phase with another one.
@@ -37,14 +60,12 @@ set_tests_properties(process.autoscale PROPERTIES RUN_SERIAL ON)
 set_tests_properties(process.linearizable_redis PROPERTIES RUN_SERIAL ON)
 # Its libraries keep their default timeouts of about a second.
 set_tests_properties(process.memcached_clients PROPERTIES RUN_SERIAL ON)
-# They compare the replies to thousands of single writes, and would mostly wait for syncs.
-if(IS_DIRECTORY /dev/shm)
-  set_property(TEST process.memcached_compare process.redis_compare APPEND PROPERTY
-    ENVIRONMENT TMPDIR=/dev/shm COVEYD_STORAGE_MIN_FREE_MB=0)
-endif()
+# The stores of the releases have fixed ports.
+set_tests_properties(process.released_data process.released_data_shards process.upgrade PROPERTIES
+  RESOURCE_LOCK released_ports)
 
 # Seconds: the longest begin first, so that none is left alone at the end.
-foreach(long join:85 quotas:85 purge:80 batches:75 forming:70 linearizable_recovery:70 data_centres:65 durability:60
+foreach(long released_data:50 join:85 quotas:85 purge:80 batches:75 forming:70 linearizable_recovery:70 data_centres:65 durability:60
         mergeable_purge:50 linearizable_members:45 linearizable_disaster:45 merge:45 ordered:45 membership:45
         availability:40 transactions:40 refusals:40 users:40 long_operations:40 redis_compare:40 clocks:35
         replication:35 tls:35 redis_scripts:35 linearizable_backup:35 package:30 memcached:30 redis_pubsub:30
@@ -68,7 +89,7 @@ foreach(name autoscale availability batches clocks data_centres disaster durabil
         forming join kill linearizable_backup linearizable_disaster linearizable_members
         linearizable_recovery linearizable_redis long_operations memcached_clients membership merge
         mergeable_purge moves ordered overload package purge quota_faults quotas redis_apps
-        redis_failover replication reshard restored split)
+        redis_failover released_data_shards replication reshard restored split ${port_tests})
   covey_slow_tests(process.${name})
 endforeach()
 covey_default_test_slots()

@@ -6,6 +6,7 @@ import subprocess
 import tempfile
 import unittest
 
+import skips
 from programs import run_program
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -58,4 +59,4 @@ class BuildScriptsTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

@@ -3,11 +3,12 @@
 import json
 import pathlib
 import random
-import unittest
 from typing import Any
 
+import skips
 from cluster import PORT_POOL, wait_until
 from memcached import SPREAD_KEYS, WAIT_SECONDS, MemcachedCase, wait_until_writable
+from programs import is_sanitized
 from redis_differential import Connection as RedisConnection
 
 
@@ -96,9 +97,9 @@ class CacheTest(MemcachedCase):
         self.assertEqual([x["cache_mb"] for x in listed], [16, 0])
 
     def test_memory_stays_within_the_limit_and_used_items_stay(self) -> None:
+        if is_sanitized():
+            self.skipTest("runs in the release build: AddressSanitizer keeps freed memory")
         node = self.start_memcached(1)["n1"]
-        if "libasan" in pathlib.Path(f"/proc/{node.process.pid}/maps").read_text():
-            self.skipTest("AddressSanitizer keeps freed memory")
         client, limit, draw = self.connect(node), 64 << 20, random.Random(1)
         for key in SPREAD_KEYS:
             client.set(key, "used")
@@ -166,4 +167,4 @@ class CacheTest(MemcachedCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

@@ -7,6 +7,7 @@ import urllib.error
 import urllib.request
 from typing import Any
 
+import skips
 from browser import CHROMIUM, Browser
 from cluster import PORT_POOL, Certificates, Cluster, ProcessTest, wait_until
 from loopback import isolate
@@ -195,4 +196,4 @@ class ConsoleTest(ProcessTest):
 
 if __name__ == "__main__":
     isolate()
-    unittest.main()
+    skips.main()

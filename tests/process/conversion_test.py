@@ -3,10 +3,10 @@ converts it, and the conversion is online and survives kill -9."""
 
 import errno
 import json
-import unittest
 from typing import Any
 
 import releases
+import skips
 from cluster import BIN, COVEYD, START_SECONDS, Cluster, ProcessTest, json_lines, wait_until
 from node import Node
 
@@ -140,4 +140,4 @@ class ConversionTest(ProcessTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

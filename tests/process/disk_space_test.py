@@ -4,6 +4,7 @@ import contextlib
 import unittest
 from typing import Any
 
+import skips
 from cluster import START_SECONDS, Cluster, wait_until
 from redis_test import RedisCase, redis
 
@@ -60,4 +61,4 @@ class DiskSpaceTest(RedisCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

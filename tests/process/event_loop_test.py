@@ -9,6 +9,7 @@ import socket
 import unittest
 from collections.abc import Iterator
 
+import skips
 from cluster import Cluster, wait_until
 from http_test import HttpTest
 
@@ -67,4 +68,4 @@ class EventLoopTest(HttpTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

@@ -7,6 +7,7 @@ import threading
 import unittest
 from typing import Any
 
+import skips
 from cluster import COVEY, Cluster, ProcessTest, wait_until
 from redis_test import redis, with_redis
 
@@ -212,4 +213,4 @@ class ClusterTest(FeedCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

@@ -3,9 +3,9 @@
 import shutil
 import subprocess
 import tempfile
-import unittest
 from pathlib import Path
 
+import skips
 from redis_test import RedisCase
 
 SOURCE = Path(__file__).resolve().parent.parent / "clients/hiredis.c"
@@ -46,4 +46,4 @@ class HiredisTest(RedisCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

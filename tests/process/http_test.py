@@ -10,6 +10,7 @@ import socket
 import subprocess
 import unittest
 
+import skips
 from cluster import COMMAND_SECONDS, KEYSPACES, PORT_POOL, Cluster, ProcessTest, wait_until
 from node import Node
 
@@ -227,4 +228,4 @@ class StartTest(HttpTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

@@ -11,6 +11,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
+import skips
 from cluster import Cluster, ProcessTest, run_program, wait_until
 from redis_test import redis, with_redis
 
@@ -251,4 +252,4 @@ class ThreeNodesTest(BackupCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

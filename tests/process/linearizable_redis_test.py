@@ -7,6 +7,7 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
+import skips
 from cluster import Cluster, ProcessTest, wait_until
 from redis_test import redis, with_redis
 
@@ -363,4 +364,4 @@ class LeadersTest(LinearizableCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

@@ -8,9 +8,9 @@ import subprocess
 import tempfile
 import threading
 import time
-import unittest
 from typing import Any
 
+import skips
 from apps import App, url
 from cluster import wait_until
 from programs import BIN
@@ -230,4 +230,4 @@ class FollowTest(ReplayCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

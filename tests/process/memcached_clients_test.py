@@ -11,6 +11,7 @@ import subprocess
 import unittest
 from typing import Any
 
+import skips
 from apps import INTERPRETERS, SOURCES
 from cluster import wait_until
 from memcached import CACHE, LINEARIZABLE, WAIT_SECONDS, MemcachedCase, port_of, wait_until_writable
@@ -100,4 +101,4 @@ class ClientsTest(MemcachedCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

@@ -10,6 +10,7 @@ import unittest
 from collections.abc import Iterator
 from typing import Any
 
+import skips
 from memcached import (
     CACHE,
     LINEARIZABLE,
@@ -240,4 +241,4 @@ class LinearizableComparisonTest(CacheComparisonTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

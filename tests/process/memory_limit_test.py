@@ -14,6 +14,7 @@ from typing import Any
 import dynamodb
 import memcached
 import mixed_load
+import skips
 from cluster import COVEYD, PORT_POOL, Cluster, ProcessTest, run_program, wait_until
 from overload_test import memory_mb
 from redis_test import redis
@@ -143,4 +144,4 @@ class MixedLoadTest(ProcessTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

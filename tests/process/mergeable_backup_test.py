@@ -6,6 +6,7 @@ import shutil
 import tempfile
 import unittest
 
+import skips
 from cluster import Cluster, ProcessTest, json_lines, to_base64, wait_until
 from redis_test import redis, with_redis
 
@@ -240,4 +241,4 @@ class MergeableBackupTest(ProcessTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

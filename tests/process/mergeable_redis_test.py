@@ -6,6 +6,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
+import skips
 from cluster import Cluster, wait_until
 from mergeable_case import WAIT_SECONDS, Client, MergeableCase
 from redis_commands_basic import KEYS, LATER, TEXTS, normalize
@@ -256,4 +257,4 @@ class MergeableRedisTest(MergeableCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

@@ -13,6 +13,7 @@ from typing import Any
 
 import dynamodb
 import memcached
+import skips
 from cluster import COMMAND_SECONDS, PORT_POOL, TESTS, ProcessTest, wait_until
 from redis_differential import Connection as RedisConnection
 from redis_test import with_redis
@@ -173,4 +174,4 @@ class PrometheusTest(ProcessTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

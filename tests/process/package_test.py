@@ -5,6 +5,7 @@ import pathlib
 import tempfile
 import unittest
 
+import skips
 from cluster import BIN, run_program
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -78,4 +79,4 @@ class PackageTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

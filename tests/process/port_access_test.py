@@ -8,6 +8,7 @@ import ssl
 import unittest
 from typing import Any
 
+import skips
 from cluster import PORT_POOL, Certificates, Cluster, wait_until
 from redis_test import RedisCase, redis, with_redis
 
@@ -237,4 +238,4 @@ class SettingsTest(RedisCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

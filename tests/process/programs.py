@@ -2,6 +2,7 @@
 
 import base64
 import collections
+import functools
 import json
 import os
 import pathlib
@@ -22,6 +23,12 @@ for name in "COVEY_TLS_CERT", "COVEY_TLS_KEY", "COVEY_TLS_CA":
     os.environ.pop(name, None)
 
 Outcome = collections.namedtuple("Outcome", "code out err")
+
+
+@functools.cache
+def is_sanitized():
+    """Whether coveyd was built with AddressSanitizer, which is slow and keeps freed memory."""
+    return b"__asan_init" in pathlib.Path(COVEYD).read_bytes()
 
 
 def wait_until(condition, seconds, what):

@@ -9,8 +9,8 @@ import resource
 import struct
 import subprocess
 import time
-import unittest
 
+import skips
 from programs import BIN
 from redis_migration_test import EXPIRY_S, MigrationCase, contents, fill_all_types, fill_basic_types
 
@@ -132,4 +132,4 @@ class ExportTest(FileCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

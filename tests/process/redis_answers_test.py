@@ -7,6 +7,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
+import skips
 from cluster import PORT_POOL, Cluster, wait_until
 from redis_test import RedisCase, redis
 
@@ -190,4 +191,4 @@ class RedisClusterTest(RedisCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

@@ -12,6 +12,7 @@ import unittest
 from collections.abc import Callable
 from typing import Any
 
+import skips
 from apps import App, jobs_of, start_producers, url
 from cluster import Cluster, ProcessTest, wait_until
 from linearizable_redis_test import connect, reply_or_error
@@ -45,7 +46,7 @@ class AppsCase(ProcessTest):
         """Empties the databases, and returns the owner of the test's applications."""
         if not ALL_APPS:
             if file not in DEFAULT_APPS:
-                self.skipTest("run make test-apps")
+                self.skipTest("runs in make test-apps")
             if file.endswith(".js"):
                 require_node_packages()
             elif not shutil.which("sidekiq"):
@@ -189,4 +190,4 @@ class FailoverTest(AppsCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

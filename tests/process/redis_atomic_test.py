@@ -4,6 +4,7 @@ import shutil
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
+import skips
 from cluster import Cluster, wait_until
 from redis_test import RedisCase, redis, with_redis
 
@@ -130,4 +131,4 @@ class RedisAtomicTest(RedisCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

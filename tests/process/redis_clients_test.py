@@ -4,6 +4,7 @@ import shutil
 import subprocess
 import unittest
 
+import skips
 from apps import App, node_home, url
 from cluster import wait_until
 from redis_test import RedisCase
@@ -37,4 +38,4 @@ class RedisClientsTest(RedisCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

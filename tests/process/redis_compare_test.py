@@ -12,6 +12,7 @@ import unittest
 from typing import Any
 
 import redis_commands_basic
+import skips
 from redis_differential import SERVER, Author, DifferentialCase, draw_lines
 
 COMMANDS = int(os.environ.get("COVEY_COMMANDS", 4_000))
@@ -58,4 +59,4 @@ class RedisCompareTest(DifferentialCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

@@ -4,6 +4,7 @@ import time
 import unittest
 from typing import Any
 
+import skips
 from cluster import Cluster, ProcessTest, run_program, wait_until
 from failover import WAIT_SECONDS, FailoverCluster
 from linearizable_redis_test import connect, reply_or_error
@@ -136,4 +137,4 @@ class DiscoveryTest(ProcessTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

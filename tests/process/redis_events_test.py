@@ -3,6 +3,7 @@
 import unittest
 from typing import Any
 
+import skips
 from cluster import wait_until
 from linearizable_redis_test import DEFAULT, LWW, SHARDED, WAIT_SECONDS, LinearizableCase
 from linearizable_redis_test import reply_or_error
@@ -250,4 +251,4 @@ class OperatorTest(EventsCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

@@ -8,6 +8,7 @@ import os
 import shutil
 import unittest
 
+import skips
 from apps import App
 from cluster import ProcessTest, run_program, wait_until
 from failover import HAPROXY, QUEUES, WAIT_SECONDS, WRITERS, FailoverCluster, longest_pauses
@@ -90,7 +91,7 @@ class ClientsTest(ProcessTest):
         for key, app in self.survive("stop", *MODES).items():
             self.assertNotIn("error reply", app.output(), key)
 
-    @unittest.skipUnless(ALL_APPS, "run make test-apps")
+    @unittest.skipUnless(ALL_APPS, "runs in make test-apps")
     def test_clients_with_timeouts_continue_when_their_node_is_paused(self) -> None:
         self.survive("pause", "sentinel+timeouts", "cluster+timeouts")
 
@@ -99,4 +100,4 @@ class ClientsTest(ProcessTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

@@ -7,7 +7,9 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
+import skips
 from cluster import wait_until
+from programs import is_sanitized
 from redis_test import RedisCase, redis
 
 LARGE = b"x" * 1_000_000
@@ -52,8 +54,8 @@ class RedisLimitsTest(RedisCase):
 
     def peak_mb(self) -> int:
         process = pathlib.Path(f"/proc/{self.node.process.pid}")
-        if "libasan" in (process / "maps").read_text():
-            self.skipTest("AddressSanitizer keeps freed memory")
+        if is_sanitized():
+            self.skipTest("runs in the release build: AddressSanitizer keeps freed memory")
         return int((process / "status").read_text().split("VmHWM:")[1].split()[0]) // 1024
 
     def test_runaway_scripts_and_patterns_fail(self) -> None:
@@ -193,4 +195,4 @@ class RedisLimitsTest(RedisCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

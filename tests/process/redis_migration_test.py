@@ -15,6 +15,7 @@ import unittest
 from typing import Any
 from unittest import mock
 
+import skips
 from clocks_test import fake_clock
 from cluster import PORT_POOL, wait_until
 from redis_differential import SERVER
@@ -365,4 +366,4 @@ class KeyspaceTest(MigrationCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

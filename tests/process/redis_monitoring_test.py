@@ -6,6 +6,7 @@ import unittest
 import urllib.request
 from typing import Any
 
+import skips
 from cluster import PORT_POOL, wait_until
 from linearizable_redis_test import DEFAULT, LWW, WAIT_SECONDS, LinearizableCase, reply_or_error
 from redis_differential import Connection
@@ -144,4 +145,4 @@ class MinorityTest(MonitoringCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

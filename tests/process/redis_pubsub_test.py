@@ -5,6 +5,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
+import skips
 from cluster import wait_until
 from linearizable_redis_test import (
     DEFAULT,
@@ -237,4 +238,4 @@ class IdleSubscriberTest(RedisCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

@@ -3,11 +3,12 @@
 import hashlib
 import os
 import pathlib
-import unittest
 from typing import Any
 
+import skips
 from cluster import wait_until
 from linearizable_redis_test import DEFAULT, LWW, WAIT_SECONDS, LinearizableCase, reply_or_error
+from programs import is_sanitized
 from redis_differential import Connection
 
 LIMIT = "ran for too long|too much memory"
@@ -85,7 +86,6 @@ class ScriptsTest(LinearizableCase):
 
     def setUp(self) -> None:
         self.process = pathlib.Path(f"/proc/{self.cluster['n1'].process.pid}")
-        self.is_sanitized = "libasan" in (self.process / "maps").read_text()
 
     def cpu_seconds(self) -> float:
         fields = (self.process / "stat").read_text().rpartition(")")[2].split()
@@ -94,7 +94,7 @@ class ScriptsTest(LinearizableCase):
     def memory_mb(self, field: str) -> int:
         """0 under AddressSanitizer, which keeps freed memory."""
         status = (self.process / "status").read_text()
-        return 0 if self.is_sanitized else int(status.split(field + ":")[1].split()[0]) >> 10
+        return 0 if is_sanitized() else int(status.split(field + ":")[1].split()[0]) >> 10
 
     def test_library_calls_stop_at_a_limit_and_the_script_is_rolled_back(self) -> None:
         for database in DEFAULT, LWW:
@@ -150,8 +150,8 @@ class ScriptsTest(LinearizableCase):
         self.assertGreater(len(draws), 1)
 
     def test_the_limits_admit_large_batches(self) -> None:
-        if self.is_sanitized:
-            self.skipTest("sanitized builds are too slow for the time limit")
+        if is_sanitized():
+            self.skipTest("runs in the release build: sanitized builds exceed the time limit")
         client = self.client()
         members = [f"job:{i}" for i in range(7_000)]
         add_all = "return redis.call('sadd', 'all', unpack(ARGV))"
@@ -216,4 +216,4 @@ class FailoverTest(LinearizableCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

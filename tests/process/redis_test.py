@@ -10,6 +10,7 @@ import threading
 import unittest
 from typing import Any
 
+import skips
 from cluster import PORT_POOL, Cluster, ProcessTest, wait_until
 
 # Debian's, whichever Python runs this.
@@ -388,4 +389,4 @@ class RedisPyTest(RedisCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

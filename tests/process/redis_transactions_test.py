@@ -4,6 +4,7 @@ import threading
 import unittest
 from typing import Any
 
+import skips
 from redis_test import RedisCase, redis
 
 
@@ -90,4 +91,4 @@ class RedisTransactionsTest(RedisCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

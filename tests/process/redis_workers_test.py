@@ -6,6 +6,7 @@ import signal
 import unittest
 from typing import Any
 
+import skips
 from cluster import Cluster, ProcessTest, wait_until
 from linearizable_redis_test import DEFAULT, KEYSPACES, LWW, WAIT_SECONDS, wait_until_served
 from redis_differential import Connection
@@ -236,4 +237,4 @@ class AdmissionTest(WorkersCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

@@ -5,8 +5,8 @@ import glob
 import os
 import shutil
 import subprocess
-import unittest
 
+import skips
 from cluster import KEYSPACES, PORT_POOL, Cluster, ProcessTest, wait_until
 
 REACTION_SECONDS = 30
@@ -319,4 +319,4 @@ class FullDiskTest(ProcessTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

@@ -7,6 +7,7 @@ import unittest
 from collections import Counter
 from typing import Any
 
+import skips
 from cluster import Cluster, wait_until
 from http_test import PATIENCE, HttpTest
 from redis_test import redis, with_redis
@@ -93,4 +94,4 @@ class RequestMetricsTest(HttpTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

@@ -4,9 +4,9 @@ import json
 import re
 import shutil
 import signal
-import unittest
 from typing import Any
 
+import skips
 from cluster import BIN, START_SECONDS, Cluster, ProcessTest, json_lines, run_program, wait_until
 
 CRASH_LIBRARY = BIN / "tests/storage/crash/libcovey_power_loss.so"
@@ -175,4 +175,4 @@ class ClusterTest(ReshardCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

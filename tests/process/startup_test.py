@@ -5,9 +5,9 @@ import json
 import os
 import pathlib
 import signal
-import unittest
 from unittest import mock
 
+import skips
 from cluster import COVEYD, PORT_POOL, START_SECONDS, Cluster, ProcessTest, run_program, wait_until
 
 RESTART_ME = 70
@@ -121,4 +121,4 @@ class StartupTest(ProcessTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

@@ -5,19 +5,32 @@
 programs come from COVEY_BIN. The nodes are slow, so each step is retried until it succeeds.
 """
 
+import contextlib
 import json
 import os
 import pathlib
+import ssl
 import subprocess
 import unittest
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 
+import dynamodb
+import memcached
 from cluster import PORT_POOL, Certificates, Cluster, ProcessTest, wait_until
 from node import Node
 
 SUPPRESSIONS = pathlib.Path(__file__).with_name("thread_sanitizer.supp")
 STEP_SECONDS = 180
-KEYSPACES = {"lww": {"policy": "lww"}, "default": {"policy": "linearizable", "partitions": 4}}
+DATABASES = {"lww": {"policy": "lww"}, "default": {"policy": "linearizable", "partitions": 4}}
+KEYSPACES = DATABASES | dynamodb.TABLES | {"pages": {"policy": "cache"}}
+TABLE = {
+    "TableName": "things",
+    "KeySchema": [{"AttributeName": "id", "KeyType": "HASH"}],
+    "AttributeDefinitions": [{"AttributeName": "id", "AttributeType": "S"}],
+    "BillingMode": "PAY_PER_REQUEST",
+    "StreamSpecification": {"StreamEnabled": True, "StreamViewType": "NEW_IMAGE"},
+}
 SCRIPT = "return redis.call('incr', KEYS[1])"
 LOADS = [
     ["--dbnum", "0", "-P", "4", "-t", "set,get,incr"],
@@ -52,7 +65,11 @@ class Races(ProcessTest):
                 "runtime.workers": workers,
                 "runtime.idle-poll-us": 0,
                 "redis.port": PORT_POOL.take(),
-                "redis.databases": json.dumps(list(KEYSPACES)),
+                "redis.databases": json.dumps(list(DATABASES)),
+                "memcached.port": PORT_POOL.take(),
+                "memcached.keyspace": "pages",
+                "memcached.cache-timeout-ms": 10_000,
+                "dynamodb.port": PORT_POOL.take(),
                 "http.port": PORT_POOL.take(),
             }
             reports = self.cluster.home / "race"
@@ -88,8 +105,43 @@ class Races(ProcessTest):
 
         wait_until(succeeds, STEP_SECONDS, f"{arguments} succeeds")
 
+    def tls(self):
+        path = self.certificates.path
+        context = ssl.create_default_context(cafile=path("ca.crt"))
+        context.load_cert_chain(path("client.crt"), path("client.key"))
+        return context
+
+    def use_cache(self, node):
+        """Keys whose owner is down fail, so one hit is enough."""
+        with contextlib.closing(memcached.Connection(memcached.port_of(node), tls=self.tls())) as x:
+            commands = [f"set k{i} 0 60 1\r\n1\r\nincr k{i} 1\r\nget k{i}" for i in range(40)]
+            batch = "\r\n".join([*commands, "delete k0", "stats"])
+            wait_until(lambda: "VALUE" in x.text(batch), STEP_SECONDS, "a hit")
+
+    def use_table(self, node):
+        with contextlib.closing(dynamodb.Connection(dynamodb.port_of(node), self.tls())) as port:
+
+            def call(operation, **body):
+                def is_done():
+                    response = port.send(dynamodb.request(operation, body))
+                    return response.status == 200 or response.error() == "ResourceInUseException"
+
+                wait_until(is_done, STEP_SECONDS, f"{operation} succeeds")
+
+            call("CreateTable", **TABLE)
+            for i in range(10):
+                key = {"id": {"S": str(i)}}
+                call("PutItem", TableName="things", Item=key)
+                call("GetItem", TableName="things", Key=key)
+            call("Scan", TableName="things")
+
     def load(self, *names):
         nodes = [self.cluster[x] for x in names]
+        # Two connections to each port of a node usually have different workers.
+        with ThreadPoolExecutor(4 * len(nodes)) as pool:
+            uses = [pool.submit(x, y) for x in (self.use_cache, self.use_table) for y in 2 * nodes]
+        for use in uses:
+            use.result()
         size = "-c", "6", "-n", "120", "-r", "50"
         for arguments in LOADS:
             self.retry(

@@ -156,7 +156,7 @@ class FailingCompaction(FaultCase):
 
     def test_each_write_of_a_segment_fails(self) -> None:
         if not os.environ.get("COVEY_EVERY_CRASH_POINT"):
-            self.skipTest("takes long")
+            self.skipTest("runs in a manual run with COVEY_EVERY_CRASH_POINT=1")
         survived = [self.fail_one_flush("write", spared) for spared in range(20)]
         # The last two writes of a file record its free blocks.
         self.assertEqual(survived.count(False), 2, survived)

@@ -17,6 +17,9 @@ import time
 import unittest
 from collections.abc import Callable
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "process"))
+import skips  # noqa: E402
+
 STORE = ""
 FAULT = ""
 ANSWER_S = 60  # no answer takes longer, or it is a hang
@@ -195,4 +198,4 @@ def main():
     """Runs the tests of the script that calls it."""
     global STORE, FAULT
     STORE, FAULT = sys.argv[1:3]
-    unittest.main(argv=[sys.argv[0], *sys.argv[3:]], verbosity=2)
+    skips.main(argv=[sys.argv[0], *sys.argv[3:]], verbosity=2)
