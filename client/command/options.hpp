@@ -32,6 +32,8 @@ struct migration_options {
   bool finishes = false;
   bool verifies = false;
   bool may_resync = false;
+  /// The user knows that the source has only a part of a Redis Cluster.
+  bool is_one_shard = false;
 };
 
 /// Of an import of DynamoDB's exports.

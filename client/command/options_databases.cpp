@@ -64,6 +64,8 @@ void add_migration_options(CLI::App& import, options& out) {
   import.add_flag(
     "--resync", mode.may_resync,
     "Server: empty the keyspaces and copy again if it cannot resume");
+  import.add_flag("--one-shard", mode.is_one_shard,
+                  "Copy one shard of a Redis Cluster, without the others");
   import
     .add_flag("--no-wait", out.no_wait,
               "With --finish: do not contact the server")

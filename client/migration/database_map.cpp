@@ -9,27 +9,27 @@
 
 namespace covey::client {
 
-bool database_map::is_skipped(uint64_t database) const {
-  const auto& skipped = opts_.skipped_databases;
-  return std::count(skipped.begin(), skipped.end(), database) > 0;
+namespace {
+
+database_map::mapping mapping_of_options(const options& opts) {
+  database_map::mapping result{
+    opts.databases,
+    {opts.skipped_databases.begin(), opts.skipped_databases.end()},
+    !opts.keyspace_given};
+  auto is_taken = std::any_of(opts.databases.begin(), opts.databases.end(),
+                              [&](const auto& x) {
+                                return x.second == opts.request.keyspace;
+                              });
+  if (result.skipped.count(0) == 0)
+    result.named.emplace(0, is_taken ? std::string{} : opts.request.keyspace);
+  return result;
 }
 
-std::string database_map::name_of(uint64_t database) const {
-  if (auto i = opts_.databases.find(database); i != opts_.databases.end())
-    return i->second;
-  auto name = database == 0          ? opts_.request.keyspace
-              : opts_.keyspace_given ? std::string{}
-                                     : "db" + std::to_string(database);
-  auto is_taken = std::any_of(opts_.databases.begin(), opts_.databases.end(),
-                              [&](const auto& x) {
-                                return x.second == name;
-                              });
-  return is_taken ? std::string{} : name;
-}
+} // namespace
 
 const wire::KeyspaceStatus* database_map::require(uint64_t database,
                                                   import_report& report) const {
-  auto name = name_of(database);
+  auto name = names_.keyspace_of(database);
   const auto* keyspace = find_keyspace(status_, name);
   if (keyspace != nullptr)
     return keyspace;
@@ -44,8 +44,8 @@ const wire::KeyspaceStatus* database_map::require(uint64_t database,
 }
 
 std::map<uint64_t, const wire::KeyspaceStatus*> database_map::all() const {
-  std::set<uint64_t> numbers{0};
-  for (const auto& [database, name] : opts_.databases)
+  std::set<uint64_t> numbers;
+  for (const auto& [database, name] : names_.named)
     numbers.insert(database);
   for (const auto& x : status_.keyspaces())
     if (x.name().rfind("db", 0) == 0)
@@ -53,21 +53,11 @@ std::map<uint64_t, const wire::KeyspaceStatus*> database_map::all() const {
         core::to_integer(x.name().substr(2)).value_or(0), 0)));
   std::map<uint64_t, const wire::KeyspaceStatus*> result;
   for (auto database : numbers)
-    if (const auto* keyspace = find_keyspace(status_, name_of(database));
-        keyspace != nullptr && !is_skipped(database))
+    if (const auto* keyspace
+        = find_keyspace(status_, names_.keyspace_of(database));
+        keyspace != nullptr)
       result[database] = keyspace;
   return result;
-}
-
-std::string database_map::to_string() const {
-  auto named = opts_.databases;
-  named.emplace(0, name_of(0));
-  for (auto database : opts_.skipped_databases)
-    named[database] = "(skipped)";
-  std::string result;
-  for (const auto& [database, name] : named)
-    result += std::to_string(database) + '=' + name + ',';
-  return result + (opts_.keyspace_given ? "N=(none)" : "N=dbN");
 }
 
 std::optional<database_map> map_databases(const options& opts, client& kv,
@@ -79,7 +69,7 @@ std::optional<database_map> map_databases(const options& opts, client& kv,
     return std::nullopt;
   }
   note_cluster_clock(status);
-  return database_map{opts, std::move(status)};
+  return database_map{mapping_of_options(opts), std::move(status)};
 }
 
 } // namespace covey::client

@@ -4,29 +4,35 @@
 
 #include "covey/client/command/options.hpp"
 #include "covey/client/migration/import_report.hpp"
+#include "covey/core/migration/database_mapping.hpp"
 
 namespace covey::client {
 
 class database_map {
 public:
-  /// `opts` outlives this object.
-  database_map(const options& opts, wire::StatusReply status)
-    : opts_(opts), status_(std::move(status)) {}
+  using mapping = core::migration::database_mapping;
 
-  bool is_skipped(uint64_t database) const;
+  database_map(mapping names, wire::StatusReply status)
+    : names_(std::move(names)), status_(std::move(status)) {}
+
+  const mapping& names() const {
+    return names_;
+  }
+  /// The map of the same cluster under other options.
+  database_map with(mapping other) const {
+    return {std::move(other), status_};
+  }
+  bool is_skipped(uint64_t database) const {
+    return names_.skipped.count(database) > 0;
+  }
   /// Null if the database has no keyspace, which stops the import.
   const wire::KeyspaceStatus* require(uint64_t database,
                                       import_report& report) const;
   /// The databases that have a keyspace and are not skipped.
   std::map<uint64_t, const wire::KeyspaceStatus*> all() const;
-  /// Equal for equal options. It has no spaces.
-  std::string to_string() const;
 
 private:
-  /// Empty if the options give the database no keyspace.
-  std::string name_of(uint64_t database) const;
-
-  const options& opts_;
+  mapping names_;
   wire::StatusReply status_;
 };
 

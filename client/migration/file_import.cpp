@@ -97,8 +97,15 @@ std::string_view file_import::next_bytes(rdb_source& source) {
 }
 
 void file_import::take(write_batch batch) {
-  if (loader_)
+  if (loader_) {
+    // Nearly every command has its key first.
+    for (const auto& [database, writes] : batch.writes)
+      for (const auto& x : writes)
+        for (const auto& words : x.effect.commands)
+          if (words.size() > 1)
+            loader_->slots.add(words[1]);
     return target_.apply(std::move(batch));
+  }
   for (const auto& [database, writes] : batch.writes) {
     survey_.has_writes = true;
     if (database != write_batch::all_databases)
@@ -200,12 +207,25 @@ int file_import::summarize() {
   if (target_.replayed > 0)
     done = std::to_string(imported) + " keys and "
            + std::to_string(target_.replayed) + " later writes were imported";
+  std::string gaps;
+  if (report_.losses > 0)
+    gaps += "; " + std::to_string(report_.losses)
+            + " keys or writes were named as not stored";
+  if (target_.expired > 0)
+    gaps += "; " + std::to_string(target_.expired) + " of the keys had expired";
+  if (!opts_.migration.is_one_shard && loader_->slots.suggests_one_shard())
+    report_.say(
+      "covey: import: warning: the keys seem to be those of one shard "
+      "of a Redis Cluster; import an RDB file of each other primary "
+      "too.");
   if (report_.error().empty())
     report_.say("covey: import: " + done + " in "
-                + std::to_string(std::lround(report_.seconds())) + " s.");
+                + std::to_string(std::lround(report_.seconds())) + " s" + gaps
+                + '.');
   else
     report_.say("covey: import: stopped, and " + done + ": " + report_.error()
                 + '.');
+  summary["expired_at_finish"] = target_.expired;
   summary["replayed"] = target_.replayed;
   summary["error"] = report_.error();
   summary["seconds"] = report_.seconds();

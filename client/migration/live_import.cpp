@@ -15,20 +15,24 @@ public:
   live_import(const options& opts, client& kv, const database_map& map,
               redis_endpoint source)
     : opts_(opts), kv_(kv), map_(map), source_(std::move(source)),
-      target_(opts, kv, map, report_), link_(opts, source_, target_, report_) {}
+      target_(opts, kv, map, report_),
+      link_(opts, source_, probe_, target_, report_) {}
 
   int run();
 
 private:
   using phase = core::migration::import_phase;
+  using source_status = core::migration::source_status;
 
   void replicate();
-  /// Nothing if the source does not tell; `control_` then has the reason.
-  std::optional<uint64_t> source_offset();
-  void catch_up();
+  /// Stops the import unless the source has all current data.
+  source_status check_source();
+  /// Returns the state of the source whose writes have then been replayed.
+  source_status catch_up();
   void await_silence();
   void verify();
   void follow();
+  void finish();
   int summarize(bool has_finished);
 
   const options& opts_;
@@ -37,50 +41,73 @@ private:
   redis_endpoint source_;
   import_report report_;
   replay_target target_;
+  source_probe probe_{source_};
   source_link link_;
-  redis_connection control_{source_timeout};
+  bool is_partial_shard_ = false;
   std::optional<snapshot_loader> loader_;
   nlohmann::ordered_json json_;
 };
 
-std::optional<uint64_t> live_import::source_offset() {
-  // The source may have closed an idle connection.
-  for (int attempt = 0; attempt < 2; ++attempt) {
-    if (!control_.is_open() && !control_.open(source_))
-      break;
-    auto info = control_.call({"INFO", "replication"});
-    if (auto offset = replication_offset(info))
-      return offset;
-    control_.close(info.text);
+live_import::source_status live_import::check_source() {
+  if (!report_.ok())
+    return {};
+  auto found = probe_.status();
+  auto name = to_string(source_.address);
+  if (!found) {
+    report_.stop("cannot get INFO from " + name + ": " + probe_.error());
+    return {};
   }
-  return std::nullopt;
+  if (found->is_sentinel)
+    report_.stop(name
+                   + " is a Sentinel, which has no data; import from the "
+                     "server that SENTINEL GET-MASTER-ADDR-BY-NAME returns",
+                 exits::usage);
+  if (found->has_lost_primary)
+    report_.stop(name
+                 + " is a replica that has lost its primary, so it may lack "
+                   "writes; repair its link, import from the primary, or "
+                   "accept the loss with --finish --no-wait");
+  is_partial_shard_ = found->is_in_cluster && probe_.is_partial_shard();
+  if (is_partial_shard_ && !opts_.migration.is_one_shard)
+    report_.stop(name
+                   + " has only one shard of a Redis Cluster; import an RDB "
+                     "file of each primary, or add --one-shard to copy only "
+                     "this shard",
+                 exits::usage);
+  return *found;
 }
 
-void live_import::catch_up() {
-  if (!report_.ok())
-    return;
-  if (auto offset = source_offset())
-    link_.advance_to(*offset);
-  else
-    report_.stop("INFO fails on the source: " + control_.error());
+live_import::source_status live_import::catch_up() {
+  auto status = check_source();
+  link_.advance_to(status.offset.value_or(0));
+  return status;
 }
 
 void live_import::await_silence() {
   using clock = std::chrono::steady_clock;
-  for (auto is_silent = false; !is_silent && report_.ok();) {
+  auto silent_from = link_.applied();
+  while (report_.ok()) {
     auto before = target_.client_writes;
     for (auto end = clock::now() + std::chrono::seconds{1};
          clock::now() < end && report_.ok();)
       link_.step();
-    catch_up();
-    is_silent = target_.client_writes == before;
-    if (!is_silent && report_.is_progress_due())
-      report_.show_progress("waiting for the writes to the source to stop");
+    auto is_replica = catch_up().is_replica;
+    auto is_written = target_.client_writes != before;
+    // A replica takes a minute to notice a dead link. Only a later heartbeat of
+    // its primary shows that no write is missing.
+    if (is_written)
+      silent_from = link_.applied();
+    else if (!is_replica || link_.applied() > silent_from)
+      return;
+    if (report_.is_progress_due())
+      report_.show_progress(
+        is_written ? "waiting for the writes to the source to stop"
+                   : "waiting for a heartbeat of the source's primary");
   }
 }
 
 void live_import::verify() {
-  verification check{control_, link_, target_, report_};
+  verification check{source_, link_, target_, report_};
   check.run();
   if (!report_.ok())
     return;
@@ -103,12 +130,16 @@ void live_import::follow() {
     link_.step();
     if (!report_.is_progress_due())
       continue;
-    auto offset = source_offset();
-    auto behind
-      = offset.value_or(0) - std::min(offset.value_or(0), link_.applied());
-    report_.show_progress(
-      std::to_string(target_.replayed) + " writes replayed, lag "
-      + (offset ? std::to_string(behind) + " bytes" : "unknown"));
+    auto status = probe_.status().value_or(source_status{});
+    std::string lag = "unknown";
+    if (status.has_lost_primary)
+      lag += ": the source has lost its primary";
+    else if (status.offset)
+      lag = std::to_string(*status.offset
+                           - std::min(*status.offset, link_.applied()))
+            + " bytes";
+    report_.show_progress(std::to_string(target_.replayed)
+                          + " writes replayed, lag " + lag);
   }
 }
 
@@ -128,6 +159,29 @@ void live_import::replicate() {
     follow();
   else if (mode.finishes)
     catch_up();
+  link_.close();
+}
+
+void live_import::finish() {
+  std::string gaps;
+  auto add_gap = [&gaps](const std::string& x) {
+    gaps += (gaps.empty() ? "" : ", and ") + x;
+  };
+  if (is_partial_shard_)
+    add_gap("the other shards of the Redis Cluster");
+  if (report_.losses > 0)
+    add_gap("the keys or writes that were named as not stored");
+  if (opts_.no_wait || target_.state().phase == phase::finishing)
+    add_gap("any writes since the import last read the source");
+  report_.say("covey: import: restoring expiry times. Do not use covey yet.");
+  target_.finish();
+  if (!report_.ok())
+    return;
+  report_.say(gaps.empty() ? "covey: import: the copy is complete, and "
+                             "applications can use covey."
+                           : "covey: import: the copy lacks " + gaps
+                               + ". If that is acceptable, applications can "
+                                 "use covey.");
 }
 
 int live_import::summarize(bool has_finished) {
@@ -135,13 +189,18 @@ int live_import::summarize(bool has_finished) {
   if (report_.losses > 0)
     line += "; " + std::to_string(report_.losses)
             + " keys or writes were named as not stored";
+  if (target_.expired > 0)
+    line += "; " + std::to_string(target_.expired) + " copied keys had expired";
   if (!report_.error().empty())
     report_.say("covey: import: stopped with " + line + ": " + report_.error()
                 + '.');
   else
-    report_.say(has_finished ? "covey: import: finished with " + line + '.'
-                             : "covey: import: paused with " + line
-                                 + "; continue with --follow or --finish.");
+    report_.say(has_finished
+                  ? "covey: import: finished with " + line + '.'
+                  : "covey: import: paused with " + line
+                      + "; continue with --follow or --finish. Until "
+                        "the import finishes, its keys do not expire.");
+  json_["expired_at_finish"] = target_.expired;
   json_["replayed"] = target_.replayed;
   json_["losses"] = report_.losses;
   json_["error"] = report_.error();
@@ -160,19 +219,24 @@ int live_import::run() {
   if (found == phase::following && is_single_copy)
     report_.stop("an import is in progress; add --follow or --finish",
                  exits::usage);
+  if (found == phase::finishing && (mode.follows || mode.verifies)
+      && !mode.finishes)
+    report_.stop("the import has begun to finish, and replays no more writes; "
+                 "use --finish, or empty its keyspaces to start again",
+                 exits::usage);
   if (opts_.no_wait && found.value_or(phase::copying) == phase::copying)
     report_.stop("there is no complete copy to finish", exits::usage);
+  // A wrong source must not stop the process that follows the right one.
+  if (found != phase::finishing && !opts_.no_wait)
+    check_source();
   if (report_.ok())
     target_.take_over();
   auto is_finishing = target_.state().phase == phase::finishing;
   if (report_.ok() && !is_finishing && !opts_.no_wait)
     replicate();
   auto finishes = is_finishing || is_single_copy || mode.finishes;
-  if (finishes && report_.ok()) {
-    report_.say("covey: import: the copy is complete, and applications can use "
-                "covey. Restoring expiry times.");
-    target_.finish();
-  }
+  if (finishes && report_.ok())
+    finish();
   return summarize(finishes);
 }
 

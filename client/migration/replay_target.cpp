@@ -21,17 +21,33 @@ if redis.call('EXISTS', KEYS[1]) == 1 then
 end
 return redis.call('GET', KEYS[1]))";
 
-/// As `released_expiry`. It is atomic, because applications may already write.
+/// As `released_expiry`. Counts the held keys, and those that have expired.
 constexpr const char* release_script = R"(
-local hold, released = tonumber(ARGV[1]), 0
+local hold, now = tonumber(ARGV[1]), tonumber(ARGV[2])
+local released, expired = 0, 0
 for _, key in ipairs(KEYS) do
   local at = redis.call('PEXPIRETIME', key)
   if at > hold and at < 2 * hold then
     redis.call('PEXPIREAT', key, string.format('%.0f', at - hold))
     released = released + 1
+    if at - hold <= now then expired = expired + 1 end
   end
 end
-return released)";
+return {released, expired})";
+
+/// Whether the import of the marker puts `database` into `keyspace`.
+bool maps_database(const core::migration::import_marker& x, uint64_t database,
+                   const std::string& keyspace) {
+  auto names = core::migration::decode_mapping(x.mapping);
+  return names && names->keyspace_of(database) == keyspace;
+}
+
+std::string mapping_conflict(const std::string& keyspace,
+                             const core::migration::import_marker& x) {
+  return "keyspace " + keyspace
+         + " has an unfinished import with the databases " + x.mapping
+         + "; use the same options, or empty its keyspaces";
+}
 
 bool can_replay_into(const wire::KeyspaceStatus& x) {
   return is_linearizable(x) && x.partitions() == 1 && x.splits().empty()
@@ -61,37 +77,66 @@ replay_target::replay_target(const options& opts, client& kv,
   : port(opts, kv, report), opts_(opts), kv_(kv), map_(map), report_(report) {
   // The highest bit gives the number 19 digits.
   state_.owner = std::to_string(kv.new_request_id().high >> 2 | 1ULL << 62);
-  state_.mapping = map.to_string();
+  state_.mapping = core::migration::encode_mapping(map.names());
+}
+
+std::optional<replay_target::marker>
+replay_target::read_marker(const std::string& name) {
+  if (!report_.ok())
+    return std::nullopt;
+  auto how = with_long_timeout(opts_.request);
+  how.keyspace = name;
+  auto found = with_retries(
+    [&] {
+      return kv_.get(marker_key, how);
+    },
+    [](errc code) {
+      return is_transient(code) && !was_interrupted();
+    });
+  if (!found.ok() && found.code != errc::permission_denied)
+    report_.stop("cannot read keyspace " + name + ": " + found.text,
+                 exit_code(found.code));
+  return core::migration::decode_marker(
+    found.values.empty() ? std::string{} : found.values.front());
+}
+
+void replay_target::check_new_mapping(const marker& x) {
+  auto before = map_.with(core::migration::decode_mapping(x.mapping).value_or(
+    database_map::mapping{}));
+  // An incomplete copy starts again, so it has missed nothing.
+  for (auto database : before.names().skipped)
+    if (!map_.is_skipped(database) && x.phase != import_phase::copying)
+      report_.stop("the unfinished import has left out database "
+                     + std::to_string(database) + "; add --skip-database "
+                     + std::to_string(database) + ", or empty its keyspaces",
+                   exits::usage);
+  // The first write to a database leaves a marker or stops the import. The
+  // options for a database without a marker may therefore still change.
+  for (const auto& [database, status] : before.all()) {
+    const auto& name = status->name();
+    if (!can_replay_into(*status) || map_.names().keyspace_of(database) == name)
+      continue;
+    if (auto other = read_marker(name);
+        other && maps_database(*other, database, name))
+      report_.stop(mapping_conflict(name, *other), exits::usage);
+  }
 }
 
 std::optional<import_phase> replay_target::find() {
   std::vector<marker> all;
   for (const auto& [database, status] : map_.all()) {
-    if (!can_replay_into(*status) || !report_.ok())
-      continue;
-    auto how = with_long_timeout(opts_.request);
-    how.keyspace = status->name();
-    auto found = with_retries(
-      [&] {
-        return kv_.get(marker_key, how);
-      },
-      [](errc code) {
-        return is_transient(code) && !was_interrupted();
-      });
-    if (!found.ok() && found.code != errc::permission_denied)
-      report_.stop("cannot read keyspace " + how.keyspace + ": " + found.text,
-                   exit_code(found.code));
-    auto x = core::migration::decode_marker(
-      found.values.empty() ? std::string{} : found.values.front());
+    const auto& name = status->name();
+    auto x = can_replay_into(*status) ? read_marker(name) : std::nullopt;
     if (!x)
       continue;
+    // New options reach the markers of one import after its new owner.
+    auto is_other_import = !all.empty() && all.front().mapping != x->mapping
+                           && all.front().owner != x->owner;
+    if (is_other_import || !maps_database(*x, database, name))
+      report_.stop(mapping_conflict(name, *x), exits::usage);
     if (x->mapping != state_.mapping)
-      report_.stop("keyspace " + how.keyspace
-                     + " has an unfinished import with the databases "
-                     + x->mapping + ", not " + state_.mapping
-                     + "; use the same options, or empty its keyspaces",
-                   exits::usage);
-    found_[database] = how.keyspace;
+      check_new_mapping(*x);
+    found_[database] = name;
     all.push_back(std::move(*x));
   }
   auto whole = core::migration::combine_markers(all);
@@ -114,6 +159,7 @@ void replay_target::take_over() {
     all.push_back(std::move(*x));
   }
   state_ = core::migration::combine_markers(all).value_or(state_);
+  state_.mapping = core::migration::encode_mapping(map_.names());
   report_.losses = state_.losses;
 }
 
@@ -202,6 +248,7 @@ void replay_target::start_again() {
   state_.replication_id = "?";
   state_.resume = {};
   report_.losses = 0;
+  replayed = 0;
   store_state({{"FLUSHDB"}});
 }
 
@@ -270,7 +317,7 @@ void replay_target::apply_writes(uint64_t database, write_list writes,
   auto has_new_losses
     = !replies.empty() && note_refusals(writes, replies.back().items);
   for (const auto& x : writes) {
-    ++replayed;
+    replayed += x.effect.loss.empty() && !x.is_second_part ? 1 : 0;
     client_writes += x.is_deletion ? 0 : 1;
     if (!x.effect.loss.empty())
       report_.lose("covey: " + x.title + " in database "
@@ -284,8 +331,10 @@ void replay_target::apply_writes(uint64_t database, write_list writes,
 
 void replay_target::apply(core::migration::write_batch batch) {
   if (auto all = batch.writes.extract(batch.all_databases))
-    for (const auto& [database, to] : claimed_)
+    for (const auto& [database, to] : claimed_) {
       batch.writes[database] = all.mapped();
+      all.mapped().front().is_second_part = true;
+    }
   std::vector<std::pair<uint64_t, write_list>> due;
   for (auto& [database, writes] : batch.writes) {
     if (map_.is_skipped(database) || !report_.ok() || !claim(database))
@@ -319,8 +368,12 @@ bool replay_target::release_expiry(const keyspace& in) {
     auto count = std::to_string(keys.size());
     keys.insert(keys.begin(), {"EVAL", release_script, count});
     keys.push_back(std::to_string(core::migration::expiry_hold_ms));
-    for (const auto& released : port.require(in.port_database, {keys}))
-      has_released = has_released || released.number > 0;
+    keys.push_back(std::to_string(wall_clock_ms()));
+    for (auto& counts : port.require(in.port_database, {keys})) {
+      counts.items.resize(2);
+      has_released = has_released || counts.items[0].number > 0;
+      expired += static_cast<uint64_t>(counts.items[1].number);
+    }
     if (report_.is_progress_due())
       report_.show_progress("restoring expiry times, " + std::to_string(seen)
                             + " keys");
@@ -329,13 +382,15 @@ bool replay_target::release_expiry(const keyspace& in) {
 }
 
 void replay_target::finish() {
-  state_.phase = import_phase::finishing;
+  auto is_resumed = std::exchange(state_.phase, import_phase::finishing)
+                    == import_phase::finishing;
   store_state();
-  // Applications can rename or move a held key to where a scan has passed.
-  for (auto has_released = true; has_released && report_.ok();) {
-    has_released = false;
+  // Release 0.4.0 let applications in before this step. They can rename or move
+  // a held key to where a scan has passed.
+  for (auto must_scan = true; must_scan && report_.ok();) {
+    must_scan = false;
     for (const auto& [database, to] : claimed_)
-      has_released = release_expiry(to) || has_released;
+      must_scan = (release_expiry(to) && is_resumed) || must_scan;
   }
   for (const auto& [database, to] : claimed_)
     port.require(to.port_database, {{"DEL", marker_key}});

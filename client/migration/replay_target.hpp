@@ -18,7 +18,8 @@ public:
   replay_target(const options& opts, client& kv, const database_map& map,
                 import_report& report);
 
-  /// Looks for an unfinished import, and changes nothing.
+  /// Looks for an unfinished import, and changes nothing. Stops the import if
+  /// the options do not fit the data that is there.
   std::optional<core::migration::import_phase> find();
   /// Continues the import that `find` has found. Its process, if it still runs,
   /// can replay no more writes.
@@ -32,7 +33,7 @@ public:
   void follow(const std::string& replication_id,
               core::migration::source_position at);
   void apply(core::migration::write_batch batch);
-  /// Lets keys expire, and removes the markers.
+  /// Gives all keys their real expiry times, and removes the markers.
   void finish();
 
   /// Of the import as a whole.
@@ -43,10 +44,12 @@ public:
   std::map<uint64_t, uint64_t> databases() const;
 
   target_port port;
-  /// Writes of the source that this process has replayed.
+  /// Writes of the source that this process has replayed without a loss.
   uint64_t replayed = 0;
-  /// Of these, the ones that an expiry cannot have caused.
+  /// Writes that have arrived, and that an expiry cannot have caused.
   uint64_t client_writes = 0;
+  /// Keys that `finish` has removed, because their time had passed.
+  uint64_t expired = 0;
 
 private:
   using write = core::migration::replayed_write;
@@ -59,6 +62,11 @@ private:
     uint64_t applied = 0;
   };
 
+  /// Nothing if the keyspace has no unfinished import.
+  std::optional<marker> read_marker(const std::string& name);
+  /// Stops the import if `x`, and the markers of its import, forbid the
+  /// options.
+  void check_new_mapping(const marker& x);
   /// Runs `commands` and stores the state, in one transaction. Returns the
   /// replies to the commands and to EXEC, or none if they were lost.
   target_port::replies commit(keyspace& to, std::vector<redis_command> commands,

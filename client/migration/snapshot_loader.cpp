@@ -54,6 +54,7 @@ void snapshot_loader::on_part(const file_key& key,
       on_skipped_key(key, "the import needs this name for its marker");
     return;
   }
+  slots.add(key.name);
   auto* to = target_of(key, part.is_last);
   if (to == nullptr)
     return;

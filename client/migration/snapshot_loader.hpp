@@ -4,6 +4,7 @@
 
 #include "covey/client/command/value_loader.hpp"
 #include "covey/client/migration/database_map.hpp"
+#include "covey/core/migration/slot_coverage.hpp"
 
 #include <nlohmann/json_fwd.hpp>
 
@@ -31,6 +32,8 @@ public:
   bool accepts_base = true;
   /// The database that is selected when the replication stream begins.
   uint64_t stream_database = 0;
+  /// Of the keys that were read.
+  core::migration::slot_coverage slots;
 
 private:
   using file_key = core::rdb::file_key;

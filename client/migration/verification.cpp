@@ -21,14 +21,6 @@ core::migration::dumped_key dumped(core::reply& payload, int64_t expiry_ms) {
 
 } // namespace
 
-std::optional<uint64_t> replication_offset(const core::reply& info) {
-  constexpr std::string_view label = "\nmaster_repl_offset:";
-  auto start = info.text.find(label);
-  if (start == std::string::npos)
-    return std::nullopt;
-  return std::strtoull(info.text.c_str() + start + label.size(), nullptr, 10);
-}
-
 target_port::replies
 verification::ask_source(const std::vector<redis_command>& commands) {
   auto result = source_.pipeline(commands);
@@ -62,7 +54,8 @@ void verification::compare(const key_list& keys) {
   auto& originals = replies.back().items;
   originals.resize(on_copy.size() + 2);
   auto& time = originals[on_copy.size()].items;
-  auto offset = replication_offset(originals.back());
+  auto offset
+    = core::migration::parse_source_status(originals.back().text).offset;
   if (!offset || time.size() != 2)
     return report_.stop("the source does not report its time and offset");
   auto now_ms = core::to_integer(time[0].text).value_or(0) * 1000
@@ -124,6 +117,7 @@ void verification::compare_extra_keys(key_list copies) {
 }
 
 void verification::run() {
+  source_.open(endpoint_);
   for (const auto& [database, port_database] : target_.databases()) {
     database_ = database;
     port_database_ = port_database;

@@ -6,17 +6,14 @@
 
 namespace covey::client {
 
-/// The replication offset in a reply of INFO.
-std::optional<uint64_t> replication_offset(const core::reply& info);
-
 /// Reads keys together with the source's offset, and replays up to exactly that
 /// offset before it reads their copies. Differences are named in the report.
 class verification {
 public:
-  /// The arguments outlive this object. `source` is not the link's connection.
-  verification(redis_connection& source, source_link& link,
+  /// The arguments outlive this object.
+  verification(const redis_endpoint& source, source_link& link,
                replay_target& target, import_report& report)
-    : source_(source), link_(link), target_(target), report_(report) {}
+    : endpoint_(source), link_(link), target_(target), report_(report) {}
 
   void run();
 
@@ -36,7 +33,8 @@ private:
   void compare_extra_keys(key_list copies);
   void note(uint64_t& counter, const std::string& key, const std::string& what);
 
-  redis_connection& source_;
+  const redis_endpoint& endpoint_;
+  redis_connection source_{source_timeout};
   source_link& link_;
   replay_target& target_;
   import_report& report_;

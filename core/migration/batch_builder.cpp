@@ -42,6 +42,7 @@ bool batch_builder::plan_transfer(const command& x, const std::string& name,
   arrival.copy = {position_.database, x[1], x[is_move ? 1 : 2]};
   // If the import stops between the two steps, it reads the command again.
   pending_.push_back({*to, std::move(arrival), position_});
+  write.is_second_part = true;
   if (is_move)
     write.effect.commands.push_back({"DEL", x[1]});
   return true;

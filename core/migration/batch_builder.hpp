@@ -35,6 +35,8 @@ struct replayed_write {
   std::optional<copied_key> copy{};
   /// The source also sends deletions when no client writes, as keys expire.
   bool is_deletion = false;
+  /// Another write, to another database, stands for the same command.
+  bool is_second_part = false;
 };
 
 /// The databases of a batch are independent, so they may be applied in any

@@ -24,7 +24,7 @@ struct import_marker {
   std::string owner;
   /// Makes each version of a marker unique.
   uint64_t sequence = 0;
-  /// The options that map databases to keyspaces, without spaces.
+  /// See `encode_mapping`.
   std::string mapping;
   import_phase phase = import_phase::copying;
   std::string replication_id = "?";

@@ -4,7 +4,10 @@
 #define CAF_SUITE core.migration
 
 #include "covey/core/migration/aof_manifest.hpp"
+#include "covey/core/migration/database_mapping.hpp"
 #include "covey/core/migration/marker.hpp"
+#include "covey/core/migration/slot_coverage.hpp"
+#include "covey/core/migration/source_status.hpp"
 
 #include <caf/test/unit_test.hpp>
 
@@ -100,6 +103,78 @@ CAF_TEST(the newest marker counts unless a copy is incomplete) {
   CAF_CHECK_EQUAL(encode_marker(decode_marker(text).value()), text);
   auto whole = combine_markers({next, old}).value();
   CAF_CHECK(whole.phase == import_phase::copying && whole.resume.offset == 7);
+}
+
+CAF_TEST(the mapping in a marker of any release can be read) {
+  const std::string text = "0=,1=(skipped),2=db3,N=dbN";
+  auto x = decode_mapping(text).value();
+  CAF_CHECK_EQUAL(encode_mapping(x), text);
+  command names;
+  for (uint64_t database = 0; database < 5; ++database)
+    names.push_back(x.keyspace_of(database));
+  CAF_CHECK_EQUAL(names, (command{"", "", "db3", "", "db4"}));
+  CAF_CHECK_EQUAL(decode_mapping("0=a,N=(none)").value().keyspace_of(1), "");
+  for (const auto* invalid : {"", "0=a", "0,N=dbN", "x=a,N=dbN"})
+    CAF_CHECK(!decode_mapping(invalid));
+}
+
+CAF_TEST(INFO tells the kind and the state of a source) {
+  auto x = parse_source_status(
+    "# Server\r\nredis_mode:cluster\r\nshutdown_in_milliseconds:9\r\n\r\n"
+    "role:slave\r\nmaster_link_status:down\r\nmin_slaves_good_slaves:0\r\n"
+    "master_repl_offset:42\r\ncluster_enabled:1\r\n");
+  CAF_CHECK(x.offset == 42U && x.is_in_cluster && x.is_shutting_down);
+  CAF_CHECK(x.is_replica && x.has_lost_primary && !x.is_sentinel);
+  CAF_CHECK(!would_complete_write_quorum(x, 1));
+  CAF_CHECK(parse_source_status("server_mode:sentinel\r\n").is_sentinel);
+  CAF_CHECK(!parse_source_status("NOAUTH").offset);
+}
+
+CAF_TEST(an import must not be the replica that lets a source accept writes) {
+  const std::string replica = "slave0:ip=a,port=6380,state=online,lag=0\n";
+  const std::string importer = "slave1:ip=b,port=0,state=online,lag=0\n";
+  auto harmful_settings = [](int good, const std::string& lines) {
+    auto x = parse_source_status("role:master\nmin_slaves_good_slaves:"
+                                 + std::to_string(good) + '\n' + lines);
+    std::string result;
+    for (uint64_t required = 1; required < 5; ++required)
+      if (would_complete_write_quorum(x, required))
+        result += std::to_string(required);
+    return result;
+  };
+  CAF_CHECK_EQUAL(harmful_settings(0, ""), "1");
+  CAF_CHECK_EQUAL(harmful_settings(1, importer), "1");
+  CAF_CHECK_EQUAL(harmful_settings(1, replica), "2");
+  CAF_CHECK_EQUAL(harmful_settings(2, replica + importer), "2");
+  CAF_CHECK_EQUAL(harmful_settings(3, replica + importer + importer), "23");
+}
+
+CAF_TEST(a cluster node has all keys only if no other shard has a slot) {
+  const std::string other = "b h:1@2 master - 0 0 1 connected";
+  const std::string self = "\na h:3@4 myself,master - 0 0 2 connected";
+  const std::string replica = "\nc h:5@6 myself,slave b 0 0 1 connected\n";
+  CAF_CHECK(!is_partial_shard(other + self + " 0-16383\n"));
+  CAF_CHECK(!is_partial_shard(other + " 0-16383" + replica));
+  CAF_CHECK(is_partial_shard(other + " 0" + self + " 1-16383\n"));
+  CAF_CHECK(is_partial_shard(other + " 0-16383" + self));
+  CAF_CHECK(is_partial_shard(other + self + " 0-16383 [7->-b]\n"));
+  CAF_CHECK(is_partial_shard(""));
+}
+
+CAF_TEST(keys that avoid a wide range of slots suggest one shard) {
+  slot_coverage all;
+  slot_coverage middle;
+  slot_coverage tagged;
+  for (int i = 0; i < 600; ++i) {
+    auto key = "key" + std::to_string(i);
+    all.add(key);
+    tagged.add("{app}" + key);
+    auto quarter = slot_of(key, true) / (slot_count / 4);
+    if (quarter == 1 || quarter == 2)
+      middle.add(key);
+    CAF_REQUIRE(!all.suggests_one_shard());
+  }
+  CAF_CHECK(middle.suggests_one_shard() && !tagged.suggests_one_shard());
 }
 
 CAF_TEST(a manifest gives the base first and no replaced file) {

@@ -12,12 +12,13 @@ from typing import Any
 
 import skips
 from apps import App, url
-from cluster import wait_until
+from cluster import PORT_POOL, wait_until
 from programs import BIN
 from rdb_files_test import REDIS_8, VALKEY
 from redis_clients_test import require_node_packages
 from redis_differential import SERVER
 from redis_migration_test import EXPIRY_S, MigrationCase, contents, fill_basic_types
+from redis_test import redis
 
 
 def port_of(client: Any) -> int:
@@ -206,6 +207,105 @@ class FollowTest(ReplayCase):
         run(server, "XACKDEL s g IDS 1 299-1", "PFADD p a b", "ARSET array 0 a", "DEL array")
         said = self.finish(5).err
         self.assertIn("2 keys or writes were named", said)
+
+    def replica_of(self, server: Any) -> Any:
+        replica = self.start_server(SERVER, "--dbfilename", "replica.rdb")
+        run(replica, f"REPLICAOF 127.0.0.1 {port_of(server)}")
+        wait_until(lambda: replica.info()["master_link_status"] == "up", 60, "the replica follows")
+        return replica
+
+    def test_the_source_neither_counts_on_the_import_nor_waits_for_it(self) -> None:
+        server = self.source()
+        follower = self.follow()
+        server.set("unreplicated", 1)
+        wait_until(lambda: self.default.exists("unreplicated"), 60, "the write arrives")
+        self.assertEqual(server.wait(1, 1200), 0)
+        run(server, "CONFIG SET min-replicas-to-write 1")
+        wait_until(lambda: server.info()["connected_slaves"] == 0, 60, "the import leaves")
+        self.assertRaisesRegex(redis.ResponseError, "NOREPLICAS", server.set, "refused", 1)
+        replica = self.replica_of(server)
+        wait_until(lambda: server.info()["connected_slaves"] == 2, 60, "the import returns")
+        run(server, "FAILOVER")
+        wait_until(lambda: replica.info()["role"] == "master", 60, "the replica is promoted")
+        replica.set("promoted", 1)
+        wait_until(lambda: self.default.exists("promoted"), 60, "the import follows the replica")
+        run(server, "CONFIG SET shutdown-timeout 3600")
+        server.shutdown(nosave=True)
+        self.assertIsNone(follower.poll())
+
+    def test_a_replica_is_a_source_only_while_it_has_its_primary(self) -> None:
+        primary = self.source()
+        run(primary, "SET first 1", "CONFIG SET repl-ping-replica-period 1")
+        replica = self.replica_of(primary)
+        self.url = url(port_of(replica))
+        run(replica, "CONFIG SET repl-diskless-sync-delay 0")
+        self.follow()
+        run(primary, "CONFIG SET requirepass secret", "CLIENT KILL TYPE replica", "SET second 2")
+        wait_until(lambda: replica.info()["master_link_status"] == "down", 60, "the link breaks")
+        self.assert_says(self.replay(self.url, "--finish"), 3, "lost its primary")
+        run(replica, "CONFIG SET masterauth secret")
+        wait_until(lambda: replica.exists("second"), 60, "the link is back")
+        self.finish()
+        self.assertEqual(self.default.get("second"), b"2")
+
+    def test_a_sentinel_and_an_unwanted_shard_are_refused(self) -> None:
+        (self.home / "sentinel.conf").touch()
+        sentinel = self.start_server(SERVER, str(self.home / "sentinel.conf"), "--sentinel")
+        self.assert_says(self.replay(url(port_of(sentinel))), 2, "is a Sentinel")
+        shards, buses = [], [str(int(PORT_POOL.take())) for _ in range(2)]
+        for bus in buses:
+            options = f"--cluster-enabled yes --cluster-port {bus} --cluster-config-file {bus}"
+            shards.append(self.start_server(SERVER, *options.split()))
+        first, second = shards
+        run(first, "CLUSTER ADDSLOTSRANGE 0 8191", "CONFIG SET repl-diskless-sync-delay 0")
+        run(second, "CLUSTER ADDSLOTSRANGE 8192 16383")
+        run(first, f"CLUSTER MEET 127.0.0.1 {port_of(second)} {buses[1]}")
+        wait_until(lambda: b"state:ok" in first.execute_command("CLUSTER", "INFO"), 60, "a cluster")
+        writes = first.pipeline(transaction=False)
+        for i in range(600):
+            writes.set(f"key{i}", i)
+        writes.execute(raise_on_error=False)
+        self.assert_says(self.replay(url(port_of(first))), 2, "--one-shard")
+        self.assertEqual(self.default.dbsize(), 0)
+        self.assert_says(self.replay(url(port_of(first)), "--one-shard"), 0, "lacks the other")
+        self.assertEqual(self.default.dbsize(), first.dbsize())
+        first.save()
+        self.assert_says(self.cluster.covey("import", self.home / "dump.rdb"), 0, "one shard")
+
+    def test_only_a_database_without_imported_writes_can_get_new_options(self) -> None:
+        server = self.source()
+        server.set("first", 1)
+        follower = self.follow()
+        run(self.connect(port_of(server), 5), "SET skipped 1")
+        self.assertEqual(follower.wait(60), 2)
+        run(self.connect(port_of(server), 6), "SET mapped 1")
+        options = "--skip-database", "5", "--database", "6=db1"
+        self.assert_says(self.replay(self.url, "--verify", *options), 0, "resuming")
+        self.assert_says(self.replay(self.url, "--finish", *options[2:]), 2, "--skip-database 5")
+        outcome = self.replay(self.url, "--finish", "--skip-database", "5,6")
+        self.assert_says(outcome, 2, "keyspace db1 has an unfinished import")
+        self.assert_says(self.replay(self.url, "--finish", *options), 0, "the copy is complete")
+        self.assertEqual((self.default.keys(), self.db1.keys()), ([b"first"], [b"mapped"]))
+
+    def test_the_switch_is_announced_last_and_with_true_counts(self) -> None:
+        server = self.source()
+        server.eval("for i = 1, 3000 do redis.call('SET', i, 'v', 'EX', 600) end", 0)
+        self.done(self.replay(self.url, "--verify"))
+        server.pipeline().set("huge", bytes(2 << 20)).set("fine", 1).move("fine", 1).execute()
+        node = "--node", self.cluster["n1"].address, "--redis-port", str(self.port)
+        command = [str(BIN / "covey"), "import", self.url, "--finish", *node]
+        with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as process:
+            assert process.stderr is not None
+            notice = next(x for x in process.stderr if "applications can use" in x)
+            process.send_signal(signal.SIGSTOP)
+            try:
+                longest = max(self.default.ttl(str(i)) for i in range(1, 3001, 100))
+            finally:
+                process.send_signal(signal.SIGCONT)
+            summary = process.stderr.read()
+        self.assertTrue(0 < longest <= 600, longest)
+        self.assertIn("the copy lacks", notice)
+        self.assertIn("2 writes replayed; 1 keys or writes", summary)
 
     def migrate_under_bullmq(self, program: Any) -> None:
         require_node_packages()

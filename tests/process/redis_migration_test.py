@@ -109,10 +109,10 @@ class MigrationCase(RedisCase):
         self.addCleanup(client.close)
         return client
 
-    def start_server(self, program: Any = SERVER) -> Any:
+    def start_server(self, program: Any = SERVER, *first: str) -> Any:
         """The server loads dump.rdb if an earlier one has saved it."""
         port = int(PORT_POOL.take())
-        options = ["--port", str(port), "--bind", "127.0.0.1", "--dir", str(self.home)]
+        options = [*first, "--port", str(port), "--bind", "127.0.0.1", "--dir", str(self.home)]
         process = subprocess.Popen(
             ["redis-server", *options, "--save", ""], executable=program, stdout=subprocess.DEVNULL
         )

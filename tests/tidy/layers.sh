@@ -43,7 +43,7 @@ allow core/usage      'core/(base|versions|ring|repair|types|mergeable|usage)/' 
 # The Redis protocol.
 allow core/rdb        'core/(base|types|rdb)/'                      "$no_caf"
 allow core/redis      'core/(base|access|types|mergeable|rdb|redis)/' "$no_caf"
-allow core/migration  'core/(base|types|rdb|redis|migration)/'      "$no_caf"
+allow core/migration  'core/(base|ring|types|rdb|redis|migration)/' "$no_caf"
 allow core/pubsub     'core/(base|types|redis|pubsub)/'             "$no_caf"
 
 # The Memcached protocol.

@@ -1,0 +1,39 @@
+// What a Redis or Valkey server says about itself, and what follows for an
+// import (docs/internals/design/migration.md).
+
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+namespace covey::core::migration {
+
+struct source_status {
+  /// The end of the replication stream. A Sentinel has none.
+  std::optional<uint64_t> offset;
+  bool is_sentinel = false;
+  bool is_in_cluster = false;
+  bool is_replica = false;
+  /// Of a replica: it knows that it gets no writes from its primary.
+  bool has_lost_primary = false;
+  /// It has paused writes, and waits for its replicas.
+  bool is_shutting_down = false;
+  /// Only of a primary with min-replicas-to-write: the replicas that count.
+  std::optional<uint64_t> good_replicas;
+  /// Online replicas without a port of their own, such as imports.
+  uint64_t imports = 0;
+};
+
+/// `info` is the reply to INFO, or to INFO with a section.
+source_status parse_source_status(std::string_view info);
+
+/// Whether a source whose min-replicas-to-write is `required` accepts writes
+/// only because it counts imports as replicas, or would once one connects.
+bool would_complete_write_quorum(const source_status& x, uint64_t required);
+
+/// Whether the node that replied `nodes` to CLUSTER NODES may lack keys of its
+/// cluster.
+bool is_partial_shard(std::string_view nodes);
+
+} // namespace covey::core::migration
