@@ -1,7 +1,7 @@
 # Chaos: real processes under faults, a load, and a checker of its history.
 add_library(covey_chaos STATIC load.cpp recorder.cpp second_counts.cpp
-  ../simulation/checks/history.cpp ../storage/crash/power_loss_undo.cpp)
-target_link_libraries(covey_chaos PUBLIC covey_client covey_storage PRIVATE covey_options)
+  ../simulation/checks/history.cpp)
+target_link_libraries(covey_chaos PUBLIC covey_client PRIVATE covey_options)
 add_executable(covey_chaos_load load_main.cpp)
 target_link_libraries(covey_chaos_load PRIVATE covey_chaos CLI11::CLI11 covey_options)
 
@@ -38,7 +38,10 @@ set_tests_properties(chaos.datacentres PROPERTIES SKIP_RETURN_CODE 77 RUN_SERIAL
 # A test that cannot fail is none: what was not synced must be missed.
 covey_chaos_run(finds_lost_writes chaos.py --short --only power,power --durability periodic
   --expect-lost --patience-s 10)
+covey_chaos_run(power_cuts power_cuts_test.py)
+set_tests_properties(chaos.power_cuts PROPERTIES TIMEOUT 600 COST 120)
 
 covey_test_slots(4 chaos.short)
-covey_slow_tests(chaos.hindrances chaos.short chaos.datacentres chaos.finds_lost_writes)
+covey_slow_tests(chaos.hindrances chaos.short chaos.datacentres chaos.finds_lost_writes
+  chaos.power_cuts)
 covey_default_test_slots()

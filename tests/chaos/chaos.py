@@ -209,8 +209,8 @@ def own_mounts():
 def end(cluster, kept):
     cluster.end()
     for node in cluster:
-        shutil.rmtree(node.data, ignore_errors=True)
-        node.journal.unlink(missing_ok=True)
+        for folder in node.disk.root, node.disk.model:
+            shutil.rmtree(folder, ignore_errors=True)
     if kept:
         print(f"logs, configurations and history are in {cluster.home}")
     else:
@@ -224,6 +224,8 @@ def chaos(options):
         be_quick()
         knobs |= SHORT_KNOBS
     cluster = ChaosCluster(NODES, knobs)
+    if options.expect_lost:
+        cluster.tear = "lost"
     run = Run(cluster, options)
     sound = False
     try:

@@ -7,6 +7,7 @@ import pathlib
 import signal
 import subprocess
 import sys
+from random import Random
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "process"))
@@ -23,46 +24,46 @@ from cluster import (  # noqa: E402,F401  the others take from here what they ne
     wait_until,
 )
 from links import Links  # noqa: E402
+from model_disk_node import POWER_LOSS, ModelDiskNode  # noqa: E402
 
 LOAD = str(BIN / "tests/chaos/covey_chaos_load")
 HINDRANCE = BIN / "tests/chaos/libcovey_hindrance.so"
-POWER_LOSS = BIN / "tests/storage/crash/libcovey_power_loss.so"
 
-SMALL_DISK_MB = 400
+# With room for removed log files, which the disk model keeps until their directory is synced.
+SMALL_DISK_MB = 550
 LEAST_FREE_MB = 64
 REACTION_SECONDS = 60
 
 
-class ChaosNode(Node):
+class ChaosNode(ModelDiskNode):
     """A node whose network and disk are in the hands of the test."""
 
     def __init__(self, name, port, home):
         super().__init__(name, port, home)
         self.stall = home / f"{name}.stall"
         self.full = home / f"{name}.full"
-        self.journal = home / f"{name}.journal"
+        # The disk model ignores hidden files.
+        self.filler = self.disk.root / ".filler"
         self.redirections = ""
         # On a disk of its own.
         self.small_disk = False
 
-    def command(self, **replaced):
-        environment = {
-            # Stalled first, then noted as synced.
+    def disk_environment(self):
+        return super().disk_environment() | {
+            # A sync stalls before it reaches the disk model.
             "LD_PRELOAD": f"{HINDRANCE}:{POWER_LOSS}",
             "COVEY_CHAOS_LINKS": self.redirections,
             "COVEY_CHAOS_STALL": self.stall,
             "COVEY_CHAOS_FULL": self.full,
-            "COVEY_POWER_LOSS_JOURNAL": self.journal,
-            "ASAN_OPTIONS": "verify_asan_link_order=0:detect_leaks=0",
         }
-        settings = [f"{name}={value}" for name, value in environment.items()]
-        return ["env", *settings, *super().command(**replaced)]
 
 
 class ChaosCluster(Cluster):
     """Its nodes reach each other through links that can be cut."""
 
     node_type = ChaosNode
+    # Of every power cut; if empty, each cut chooses one.
+    tear = ""
 
     def __init__(self, size, knobs):
         super().__init__(size, knobs={"storage.min-free-mb": LEAST_FREE_MB} | knobs)
@@ -72,8 +73,7 @@ class ChaosCluster(Cluster):
 
     def mount_small_disk(self, node):
         """Returns why not, if so. Goes with the mount namespace, see chaos.py."""
-        node.data.mkdir()
-        options = ["-t", "tmpfs", "-o", f"size={SMALL_DISK_MB}m", "none", str(node.data)]
+        options = ["-t", "tmpfs", "-o", f"size={SMALL_DISK_MB}m", "none", str(node.disk.root)]
         mounted = subprocess.run(["mount", *options], capture_output=True, check=False)
         node.small_disk = mounted.returncode == 0
         return mounted.stderr.decode().strip()
@@ -112,7 +112,7 @@ class ChaosCluster(Cluster):
             if node.process:
                 node.kill()
             if node.small_disk:
-                subprocess.run(["umount", str(node.data)], check=False)
+                subprocess.run(["umount", str(node.disk.root)], check=False)
         self.links.close()
 
 
@@ -153,16 +153,19 @@ class Kill(Fault):
 
 
 class PowerCut(Kill):
-    """The machine dies with the process: what was not synced is gone."""
+    """The machine dies with the process: any part of what was not synced is gone."""
 
     words = "{} loses power"
+
+    def __init__(self, cluster, random, taken=()):
+        super().__init__(cluster, random, taken)
+        # The number of choices in a cut varies, and must not change the later faults.
+        self.random = Random(random.random())
 
     def inject(self):
         super().inject()
         for node in self.nodes:
-            undone = run_program([LOAD, "--undo", str(node.journal)])
-            if undone.code != 0:
-                raise AssertionError(f"unsynced writes stay: {undone.err}")
+            node.disk.cut_power(self.random, self.cluster.tear)
 
 
 class PowerCutOfAll(PowerCut):
@@ -259,7 +262,7 @@ class FullDisk(Fault):
             self.node.full.touch()
 
     def fill(self):
-        with open(self.node.data / "filler", "wb") as out:
+        with open(self.node.filler, "wb") as out:
             disk = os.statvfs(self.node.data)
             free = disk.f_bavail * disk.f_bsize - (LEAST_FREE_MB // 2 << 20)
             try:
@@ -272,7 +275,7 @@ class FullDisk(Fault):
         return True
 
     def heal(self):
-        for place in self.node.data / "filler", self.node.full:
+        for place in self.node.filler, self.node.full:
             place.unlink(missing_ok=True)
 
 

@@ -3,7 +3,6 @@
 
 #include "covey/scanner.hpp"
 #include "covey/tests/chaos/load.hpp"
-#include "covey/tests/storage/crash/power_loss_undo.hpp"
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -24,10 +23,7 @@ constexpr const char* usage
     "reads\n"
     "every key at ALL, checks and ends, with 1 if something must not be. So\n"
     "does the end of the input.\n"
-    "`--dump` only prints every key with the values that the first node has.\n"
-    "`--undo JOURNAL` only takes back what the process with this journal "
-    "wrote\n"
-    "and did not sync (tests/storage/crash/power_loss.c).";
+    "`--dump` only prints every key with the values that the first node has.";
 
 constexpr int tick_ms = 2;
 
@@ -143,7 +139,6 @@ int main(int argc, char** argv) {
   chaos::load_config config;
   std::vector<std::string> nodes;
   std::string history_file = "/dev/null";
-  std::string journal;
   auto dumps = false;
   uint32_t patience_s = 60;
   CLI::App app{usage};
@@ -161,12 +156,7 @@ int main(int argc, char** argv) {
   app.add_option("--history", history_file, "where histories of bad keys go");
   app.add_option("--patience-s", patience_s, "for the reads at the end");
   app.add_flag("--dump", dumps, "prints what the first node has");
-  app.add_option("--undo", journal, "takes back what was not synced");
   CLI11_PARSE(app, argc, argv);
-  if (!journal.empty()) {
-    say({{"undone", storage::crash::undo_unsynced_writes(journal)}});
-    return 0;
-  }
   for (const auto& text : nodes) {
     auto colon = text.rfind(':');
     config.nodes.push_back(

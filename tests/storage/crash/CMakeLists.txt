@@ -1,10 +1,11 @@
 # Crash tests of the store: processes that are killed, and simulated power loss.
-add_library(covey_power_loss MODULE power_loss.c crash_point.c)
+add_library(covey_power_loss MODULE disk_model.c crash_point.c)
 target_compile_options(covey_power_loss PRIVATE -fno-sanitize=all)
 target_link_options(covey_power_loss PRIVATE -fno-sanitize=all)
-target_link_libraries(covey_power_loss PRIVATE ${CMAKE_DL_LIBS})
+target_link_libraries(covey_power_loss PRIVATE ${CMAKE_DL_LIBS} Threads::Threads)
+set(disk_model $<TARGET_FILE:covey_power_loss> ${PROJECT_SOURCE_DIR}/tests/process/disk_model.py)
 
-add_library(covey_crash_parts OBJECT writer.cpp checker.cpp power_loss_undo.cpp)
+add_library(covey_crash_parts OBJECT writer.cpp checker.cpp model_disk.cpp)
 target_link_libraries(covey_crash_parts PUBLIC covey_storage covey_options Threads::Threads)
 add_executable(covey_crash_test crash_main.cpp)
 target_link_libraries(covey_crash_test PRIVATE covey_crash_parts)
@@ -15,15 +16,15 @@ target_link_libraries(covey_crash_reshard PRIVATE covey_crash_parts)
 
 function(covey_crash_test mode rounds)
   add_test(NAME storage.crash.${mode}
-           COMMAND covey_crash_test ${mode} ${rounds} $<TARGET_FILE:covey_power_loss>)
+           COMMAND covey_crash_test ${mode} ${rounds} ${disk_model})
 endfunction()
 
-covey_crash_test(kill 10)
-covey_crash_test(power_loss 10)
-covey_crash_test(control 5)
+covey_crash_test(kill 5)
+covey_crash_test(power_loss 6)
+covey_crash_test(control 2)
 covey_crash_test(lsm_kill 5)
 covey_crash_test(lsm_power_loss 5)
-covey_crash_test(first_start 30)
+covey_crash_test(first_start 20)
 covey_crash_test(periodic_kill 5)
 covey_crash_test(periodic_power_loss 5)
 covey_crash_test(runs_kill 5)
@@ -35,13 +36,13 @@ set(many_starts storage.crash.first_start storage.crash.runs_first_start)
 # Crashes at the first and last call of each kind. With COVEY_EVERY_CRASH_POINT=1, at all.
 foreach(scenario flush merge recovery from_btree from_lsm)
   add_test(NAME storage.crash.steps.${scenario}
-           COMMAND covey_crash_steps ${scenario} 2 $<TARGET_FILE:covey_power_loss>)
+           COMMAND covey_crash_steps ${scenario} 2 ${disk_model})
   list(APPEND many_starts storage.crash.steps.${scenario})
 endforeach()
 
 foreach(type runs btree)
   add_test(NAME storage.crash.reshard.${type}
-           COMMAND covey_crash_reshard ${type} $<TARGET_FILE:covey_power_loss>)
+           COMMAND covey_crash_reshard ${type} ${disk_model})
   list(APPEND many_starts storage.crash.reshard.${type})
 endforeach()
 

@@ -1,17 +1,13 @@
 #define _GNU_SOURCE
 #include "crash_point.h"
 
-#include <dlfcn.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <unistd.h>
-
-#define REAL(name) ((__typeof__(&name))dlsym(RTLD_NEXT, #name))
 
 enum { call_count = 6, kind_count = 6 };
 
@@ -33,7 +29,8 @@ static void trace(const char* point) {
   const char* path = getenv(CRASH_POINT_TRACE);
   if (path == NULL)
     return;
-  int file = REAL(open)(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+  int file
+    = openat(AT_FDCWD, path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
   if (file < 0 || dprintf(file, "%s\n", point) < 0)
     abort();
   close(file);
@@ -54,31 +51,4 @@ void pass_crash_point(const char* call, const char* path) {
   const char* fatal = getenv(CRASH_POINT);
   if (fatal != NULL && strcmp(fatal, point) == 0)
     kill(getpid(), SIGKILL);
-}
-
-int open(const char* path, int flags, ...) {
-  mode_t mode = 0;
-  if ((flags & O_CREAT) != 0) {
-    va_list rest;
-    va_start(rest, flags);
-    mode = va_arg(rest, mode_t);
-    va_end(rest);
-    pass_crash_point("create", path);
-  }
-  return REAL(open)(path, flags, mode);
-}
-
-int rename(const char* from, const char* to) {
-  pass_crash_point("rename", to);
-  return REAL(rename)(from, to);
-}
-
-int unlink(const char* path) {
-  pass_crash_point("unlink", path);
-  return REAL(unlink)(path);
-}
-
-int remove(const char* path) {
-  pass_crash_point("unlink", path);
-  return REAL(remove)(path);
 }

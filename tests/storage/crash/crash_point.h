@@ -11,5 +11,5 @@
 /* A file that receives every point that the process passes, one per line. */
 #define CRASH_POINT_TRACE "COVEY_CRASH_POINT_TRACE"
 
-/* Called before `call` is made on the file at `path`. */
+/* disk_model.c calls this before `call` is made on the file at `path`. */
 void pass_crash_point(const char* call, const char* path);

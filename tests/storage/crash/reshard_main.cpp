@@ -7,8 +7,7 @@
 #include "covey/storage/reshard/store_swap.hpp"
 #include "covey/storage/wiredtiger_files.hpp"
 #include "covey/tests/storage/crash/crash_point.h"
-#include "covey/tests/storage/crash/power_loss.h"
-#include "covey/tests/storage/crash/power_loss_undo.hpp"
+#include "covey/tests/storage/crash/model_disk.hpp"
 #include "covey/tests/storage/sample_store.hpp"
 #include "covey/tests/storage/temporary_directory.hpp"
 
@@ -60,7 +59,8 @@ uint32_t recover_and_check(const std::string& directory) {
 
 class reshard_driver {
 public:
-  explicit reshard_driver(std::string library) : library_(std::move(library)) {}
+  explicit reshard_driver(model_programs programs)
+    : disk_(std::move(programs)) {}
 
   void run(table_type type) {
     prepare(type);
@@ -72,8 +72,8 @@ public:
       crash_at(point);
     for (const auto& [state, count] : states_)
       std::cout << count << " crashes in state: " << state << '\n';
-    // The old store, both phases of the swap, and the writes that were undone.
-    require(states_.size() >= 3 && undone_ > 0, "a phase had no crash");
+    // The old store, both phases of the swap, and unsynced writes.
+    require(states_.size() >= 3 && unsynced_ > 0, "a phase had no crash");
   }
 
 private:
@@ -104,10 +104,10 @@ private:
   /// Rewrites a fresh copy of the store, and returns the wait status.
   int run_child(const char* variable, const std::string& value) {
     copy_tree(prepared_, store_);
+    disk_.reset();
     auto child = ::fork();
     if (child == 0) {
-      ::setenv("LD_PRELOAD", library_.c_str(), 1);
-      ::setenv(POWER_LOSS_JOURNAL, journal_.c_str(), 1);
+      disk_.preload();
       ::setenv(variable, value.c_str(), 1);
       ::_exit(::execl("/proc/self/exe", "crash_reshard", "rewrite",
                       store_.c_str(), nullptr));
@@ -151,9 +151,9 @@ private:
     auto is_first_in_state
       = states_[layout.substr(0, layout.find('\n'))]++ == 0;
     copy_tree(store_, killed_);
-    auto undone = undo_unsynced_writes(journal_);
-    undone_ += undone;
-    if (undone > 0)
+    auto unsynced = disk_.cut_power();
+    unsynced_ += unsynced;
+    if (unsynced > 0)
       recover_and_check(killed_);
     if (recover_and_check(store_) == old_shards && is_first_in_state) {
       rewrite(store_);
@@ -161,15 +161,14 @@ private:
     }
   }
 
-  std::string library_;
+  model_disk disk_;
   test::temporary_directory place_;
   std::string prepared_ = place_ / "prepared";
-  std::string store_ = place_ / "store";
+  std::string store_ = disk_ / "store";
   std::string killed_ = place_ / "killed";
-  std::string journal_ = place_ / "journal";
   /// Crashes by the first line of LAYOUT.
   std::map<std::string, uint64_t> states_;
-  uint64_t undone_ = 0;
+  uint64_t unsynced_ = 0;
 };
 
 } // namespace
@@ -181,16 +180,17 @@ int main(int argc, char** argv) {
   const std::map<std::string, table_type> types{{"runs", table_type::runs},
                                                 {"btree", table_type::btree},
                                                 {"lsm", table_type::lsm}};
-  std::string first = argc == 3 ? argv[1] : "";
-  if (first != "rewrite" && types.count(first) == 0) {
-    std::cerr << "usage: crash_reshard runs|btree|lsm POWER_LOSS_LIBRARY\n";
+  std::string first = argc >= 3 ? argv[1] : "";
+  if (first != "rewrite" && (types.count(first) == 0 || argc != 4)) {
+    std::cerr << "usage: crash_reshard runs|btree|lsm DISK_MODEL_LIBRARY "
+                 "DISK_MODEL_SCRIPT\n";
     return 2;
   }
   try {
     if (first == "rewrite")
       crash::rewrite(argv[2]);
     else
-      crash::reshard_driver{argv[2]}.run(types.at(first));
+      crash::reshard_driver{{argv[2], argv[3]}}.run(types.at(first));
   } catch (const std::exception& error) {
     std::cout << "FAILED: " << error.what() << '\n';
     return 1;

@@ -5,8 +5,7 @@
 #include "covey/storage/file_system.hpp"
 #include "covey/tests/storage/crash/checker.hpp"
 #include "covey/tests/storage/crash/crash_point.h"
-#include "covey/tests/storage/crash/power_loss.h"
-#include "covey/tests/storage/crash/power_loss_undo.hpp"
+#include "covey/tests/storage/crash/model_disk.hpp"
 #include "covey/tests/storage/crash/scenario.hpp"
 #include "covey/tests/storage/temporary_directory.hpp"
 
@@ -25,7 +24,7 @@ namespace covey::storage::crash {
 namespace {
 
 constexpr const char* usage
-  = "usage: crash_steps SCENARIO POINTS POWER_LOSS_LIBRARY\n"
+  = "usage: crash_steps SCENARIO POINTS DISK_MODEL_LIBRARY DISK_MODEL_SCRIPT\n"
     "  SCENARIO  flush, merge, recovery, from_btree or from_lsm\n"
     "  POINTS    crashes per kind of call, from its first call to its last;\n"
     "            with COVEY_EVERY_CRASH_POINT set, at every call\n";
@@ -48,8 +47,8 @@ std::set<uint64_t> spread(uint64_t count, uint64_t limit) {
 
 class step_driver {
 public:
-  step_driver(scenario x, std::string library)
-    : scenario_(std::move(x)), library_(std::move(library)) {}
+  step_driver(scenario x, model_programs programs)
+    : scenario_(std::move(x)), disk_(std::move(programs)) {}
 
   bool run(uint64_t points_per_step) {
     if (!initialize_wiredtiger() || !prepare() || !trace())
@@ -62,9 +61,9 @@ public:
       if (crashes_ == before)
         return fail("no crash at " + step);
     }
-    std::cout << scenario_.name << ": " << crashes_ << " crashes, " << undone_
-              << " writes undone\n";
-    return undone_ > 0 || fail("the power losses undid nothing");
+    std::cout << scenario_.name << ": " << crashes_ << " crashes, " << unsynced_
+              << " sectors and names unsynced\n";
+    return unsynced_ > 0 || fail("no power cut met an unsynced write");
   }
 
 private:
@@ -81,12 +80,12 @@ private:
     return data_directory::open(options, error) != nullptr || fail(error.text);
   }
 
-  /// Runs a phase on `store_`, with the library and one more variable for it.
+  /// Runs a phase on `store_`, with one more variable for the disk model.
   ending write(const char* phase_name, const char* variable,
                const std::string& value) {
+    disk_.reset();
     return follow([&](int out) {
-      ::setenv("LD_PRELOAD", library_.c_str(), 1);
-      ::setenv(POWER_LOSS_JOURNAL, journal_.c_str(), 1);
+      disk_.preload();
       ::setenv(variable, value.c_str(), 1);
       ::dup2(out, STDOUT_FILENO);
       return ::execl("/proc/self/exe", "crash_steps", phase_name,
@@ -152,7 +151,7 @@ private:
       return end == ending::finished || fail("the run before the crash");
     ++crashes_;
     copy_store(store_, killed_);
-    undone_ += undo_unsynced_writes(journal_);
+    unsynced_ += disk_.cut_power();
     if (!check(killed_, "kill -9") || !check(store_, "the power loss"))
       return false;
     auto resume = [this](int out) {
@@ -178,29 +177,28 @@ private:
   }
 
   scenario scenario_;
-  std::string library_;
+  model_disk disk_;
   test::temporary_directory place_;
-  std::string store_ = place_ / "store";
+  std::string store_ = disk_ / "store";
   std::string prepared_ = place_ / "prepared";
   std::string killed_ = place_ / "killed";
-  std::string journal_ = place_ / "journal";
   std::string trace_;
   uint64_t prepared_commits_ = 0;
   uint64_t acknowledged_ = 0;
   uint64_t crashes_ = 0;
-  uint64_t undone_ = 0;
+  uint64_t unsynced_ = 0;
 };
 
 } // namespace
 
 } // namespace covey::storage::crash
 
-int main(int argc, char** argv) {
+int main(int argc, char** argv) try {
   using namespace covey::storage::crash;
-  std::string first = argc == 4 ? argv[1] : "";
+  std::string first = argc >= 4 ? argv[1] : "";
   auto is_writer = first == "prepare" || first == "work";
   auto found = find_scenario(is_writer ? argv[2] : first);
-  if (!found) {
+  if (!found || argc != (is_writer ? 4 : 5)) {
     std::fputs(usage, stderr);
     return 2;
   }
@@ -210,5 +208,8 @@ int main(int argc, char** argv) {
   uint64_t points = std::getenv("COVEY_EVERY_CRASH_POINT") != nullptr
                       ? UINT64_MAX
                       : std::strtoull(argv[2], nullptr, 10);
-  return step_driver{*found, argv[3]}.run(points) ? 0 : 1;
+  return step_driver{*found, {argv[3], argv[4]}}.run(points) ? 0 : 1;
+} catch (const std::exception& error) {
+  std::cout << "FAILED: " << error.what() << '\n';
+  return 1;
 }

@@ -74,8 +74,7 @@ void judge_log_line(const std::string& line, bool alarm) {
       ::_exit(1);
 }
 
-void flush_all(data_directory& directory, progress& state,
-               const writer_options& options, int out) {
+void flush_all(data_directory& directory, progress& state, int out) {
   for (;;) {
     std::vector<uint64_t> batch;
     {
@@ -85,12 +84,9 @@ void flush_all(data_directory& directory, progress& state,
       });
       batch = state.committed;
     }
-    if (options.acknowledge_early)
-      acknowledge(batch, out);
     if (directory.engine().flush())
       directory.note_flushed(batch, now_ms());
-    if (!options.acknowledge_early)
-      acknowledge(batch, out);
+    acknowledge(batch, out);
     std::lock_guard<std::mutex> lock{state.mutex};
     state.flushed = std::move(batch);
     state.changed.notify_all();
@@ -138,9 +134,9 @@ uint64_t last_commit(session& from, uint32_t shard) {
   return code == status::ok ? core::byte_reader{value}.u64() : 0;
 }
 
-int run_writer(const writer_options& options, int out) {
+int run_writer(const directory_options& options, int out) {
   failure error;
-  auto directory = data_directory::open(options.directory, error);
+  auto directory = data_directory::open(options, error);
   if (!directory) {
     std::fprintf(stderr, "%s\n", error.text.c_str());
     return 1;
@@ -157,7 +153,7 @@ int run_writer(const writer_options& options, int out) {
     threads.emplace_back([&state, &directory, shard] {
       write_shard(directory->engine(), state, shard);
     });
-  flush_all(*directory, state, options, out);
+  flush_all(*directory, state, out);
   return 1;
 }
 

@@ -6,15 +6,9 @@
 
 namespace covey::storage::crash {
 
-struct writer_options {
-  directory_options directory;
-  /// Acknowledge before the flush: a bug on purpose.
-  bool acknowledge_early = false;
-};
-
 /// Writes with one thread a shard and one flusher, from where the store stands,
 /// until it is killed. Acknowledgements go to `out`. Returns only on failure.
-int run_writer(const writer_options& options, int out);
+int run_writer(const directory_options& options, int out);
 
 /// Commits operation `sequence` of the workload.
 void write_one(session& to, uint32_t shard, uint64_t sequence);
