@@ -417,7 +417,7 @@ child_spec make_usage_counter(caf::actor_system& sys,
   child_spec spec;
   spec.name = "usage-counter";
   usage_counter_config config{options.shard.engine, options.cache,
-                              options.count_pace};
+                              options.shard.count_pace != 0};
   spec.start = [&sys, node, config](const started_children&) {
     return caf::actor_cast<caf::strong_actor_ptr>(
       sys.spawn<caf::detached>(usage_counter, config, node));

@@ -55,8 +55,6 @@ struct wiring_options {
   /// By worker. If empty, each gateway has latency histograms of its own.
   std::vector<std::shared_ptr<request_latencies>> latencies;
   gossiper_config gossip;
-  /// Of the usage counter, which runs only if `gossip.reports_usage`.
-  uint64_t count_pace = 0;
   hint_store_config hints;
   epoch_keeper_config keeper;
   anti_entropy_config repair;

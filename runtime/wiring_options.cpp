@@ -171,7 +171,11 @@ wiring_options wiring_of(const node_config& config) {
   std::random_device entropy;
   out.seed = uint64_t{entropy()} << 32 | entropy();
   out.gossip.reports_usage = true;
-  out.count_pace = config.storage.count_rows_per_s;
+  out.shard.count_pace = config.storage.count_rows_per_s;
+  if (out.shard.count_pace != 0)
+    partitions.rows.count_pace
+      = 1
+        + out.shard.count_pace / std::max<uint64_t>(config.runtime.workers, 1);
   out.cache = std::make_shared<node_cache>(
     uint64_t{entropy()} << 32 | entropy(), config.limits.value_bytes,
     core::cache_keyspace_room_mb(config.memory_request, config.memory));

@@ -170,6 +170,10 @@ std::string trees_row(uint32_t shard) {
   return "trees/" + std::to_string(shard);
 }
 
+std::string usage_prefix(uint32_t shard) {
+  return prefix_of("usage/", shard);
+}
+
 std::string tree_prefix(uint32_t shard) {
   return prefix_of("tree/", shard);
 }

@@ -85,6 +85,8 @@ struct repair_position {
 std::optional<repair_position> parse_repair_row(std::string_view bytes);
 /// What the rows that the shard keeps of its trees are made with.
 std::string trees_row(uint32_t shard);
+/// Of the shard's saved usage. A keyspace's ID follows, in decimal.
+std::string usage_prefix(uint32_t shard);
 /// What begins the rows of a shard's trees.
 std::string tree_prefix(uint32_t shard);
 /// The tree of a slot, or that it has changed since it was saved.

@@ -80,11 +80,8 @@ wire::RingReply locate_key(const wire::RingRequest& in,
     return admin_error<wire::RingReply>(in.id(), errc::unknown_keyspace);
   if (in.key().empty())
     return admin_error<wire::RingReply>(in.id(), errc::empty_key);
-  auto slot = core::slot_in(*ks, in.key());
-  auto label = ks->layout.is_ordered ? static_cast<uint16_t>(
-                 core::partition_with_key(*ks, in.key()).slots.first)
-                                     : slot;
-  auto list = ks->at(core::placing_slot(*ks, label));
+  auto slot = core::reported_slot(*ks, in.key());
+  auto list = ks->at(core::placing_slot(*ks, slot));
   wire::RingReply out;
   out.set_id(in.id());
   out.set_slot(slot);

@@ -39,10 +39,13 @@ const core::usage_list* usage_exchange::totals(const core::cluster_view& view) {
 void usage_exchange::adopt(const core::cluster_view& view,
                            const core::usage_list& totals) {
   for (auto x : totals) {
-    if (view.find_keyspace(x.keyspace) == nullptr)
+    const auto* ks = view.find_keyspace(x.keyspace);
+    if (ks == nullptr)
       continue;
     auto& meter = node_->cluster.meters.of(x.keyspace);
-    x.data = held_[x.keyspace].update(x.data, now_ms_);
+    auto& [held, charge] = sizes_[x.keyspace];
+    x.data = held.update(x.data, now_ms_);
+    x.data.bytes = charge.update(x.data, ks->quota.max_mb);
     *meter.total.lock() = x;
     meter.total_bytes = x.data.bytes;
     meter.member_millirate = x.member_millirate;
@@ -59,7 +62,7 @@ void usage_exchange::tick(const core::cluster_view& view, uint64_t now_ms) {
   for (const auto* list : {&view.keyspaces(), &view.caches()})
     for (const auto& ks : *list)
       if (ks.removed) {
-        held_.erase(ks.id);
+        sizes_.erase(ks.id);
         node_->cluster.meters.of(ks.id).forget_size();
       } else {
         report.push_back(measure(ks.id, elapsed_ms));

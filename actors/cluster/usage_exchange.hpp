@@ -4,6 +4,7 @@
 #pragma once
 
 #include "covey/actors/node/node_context.hpp"
+#include "covey/core/usage/quota_rules.hpp"
 #include "covey/core/usage/usage_collector.hpp"
 #include "covey/messages/burst.hpp"
 
@@ -49,7 +50,7 @@ private:
   uint64_t reported_ms_ = 0;
   /// By keyspace, at the last report.
   std::map<uint32_t, request_counts> reported_;
-  std::map<uint32_t, core::held_total> held_;
+  std::map<uint32_t, std::pair<core::held_total, core::size_charge>> sizes_;
 };
 
 } // namespace covey

@@ -17,7 +17,8 @@ storage::key_range rows_with_prefix(storage::table_id table,
 } // namespace
 
 applied_rows::applied_rows(const applied_rows_options& options)
-  : options_(options), buffer_(options.memtable_bytes, options.cache_bytes) {}
+  : options_(options), buffer_(options.memtable_bytes, options.cache_bytes),
+    usage_(options.count_pace) {}
 
 bool applied_rows::apply(uint32_t space, std::string_view effects,
                          std::string_view end) {
@@ -45,6 +46,7 @@ void applied_rows::discard(uint32_t space) {
   using namespace partition_key;
   constexpr auto log = storage::partition_log_table;
   ledger_.remove(space);
+  usage_.forget(space);
   // The row that marks the space as garbage goes last.
   garbage_.insert(
     garbage_.end(),
@@ -53,13 +55,16 @@ void applied_rows::discard(uint32_t space) {
      rows_with_prefix(log, tagged(garbage_tag, space))});
 }
 
-void applied_rows::tick(uint64_t now_us, bool is_urgent) {
+void applied_rows::tick(uint64_t now_us, bool is_urgent, bool has_quota) {
+  constexpr uint64_t max_age_with_quota_us = 500'000;
+  auto max_age_us = std::min(options_.max_age_us,
+                             has_quota ? max_age_with_quota_us : UINT64_MAX);
+  ticked_us_ = now_us;
   may_collect_ = true;
   awaits_tick_ = false;
   if (ledger_.has_news()) {
     filling_since_us_ = filling_since_us_.value_or(now_us);
-    is_due_ = is_due_ || is_urgent
-              || now_us >= *filling_since_us_ + options_.max_age_us;
+    is_due_ = is_due_ || is_urgent || now_us >= *filling_since_us_ + max_age_us;
   }
   if (!trimmed_.empty() || deleting_ == &trimmed_)
     return;
@@ -82,7 +87,7 @@ std::shared_ptr<storage::upkeep_step> applied_rows::next_step() {
     deleting_ = &garbage_;
   else if (!trimmed_.empty())
     deleting_ = &trimmed_;
-  else if (!buffer_.frozen())
+  else if (!buffer_.frozen() && !usage_.wants_step(ticked_us_))
     return nullptr;
   has_step_ = true;
   auto step = std::make_shared<storage::upkeep_step>();
@@ -97,11 +102,13 @@ std::shared_ptr<storage::upkeep_step> applied_rows::next_step() {
     return std::binary_search(spaces.begin(), spaces.end(),
                               core::byte_reader{key}.u32());
   };
+  usage_.join(*step, ticked_us_);
   return step;
 }
 
 std::vector<uint32_t> applied_rows::finish(storage::upkeep_step& step) {
   has_step_ = false;
+  usage_.finish(step.outcome, ticked_us_);
   awaits_tick_ = step.outcome != storage::status::ok;
   if (auto* ranges = std::exchange(deleting_, nullptr))
     ranges->insert(ranges->begin(), step.doomed.begin(), step.doomed.end());

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/actors/consensus/ledger_upkeep.hpp"
 #include "covey/core/consensus/write_out_ledger.hpp"
 #include "covey/core/flow/write_pacer.hpp"
 #include "covey/storage/partitions/upkeep_step.hpp"
@@ -15,6 +16,8 @@ struct applied_rows_options {
   /// A memtable that is not full is written out at this age.
   uint64_t max_age_us = 5'000'000;
   size_t step_rows = 2000;
+  /// As in `ledger_upkeep`.
+  std::optional<uint64_t> count_pace{};
 };
 
 /// Decides when to write a memtable out, and which rows to delete, in steps of
@@ -25,6 +28,9 @@ public:
 
   core::write_out_ledger& ledger() {
     return ledger_;
+  }
+  ledger_upkeep& usage() {
+    return usage_;
   }
   /// Skips the rows from `end` on, unless `end` is empty. False if malformed.
   bool apply(uint32_t space, std::string_view effects, std::string_view end);
@@ -57,7 +63,8 @@ public:
   /// The rows and entries of the space will be deleted.
   void discard(uint32_t space);
   /// Allows one more step that deletes rows. `is_urgent`: write out at once.
-  void tick(uint64_t now_us, bool is_urgent);
+  /// `has_quota`: write out soon, because only rows in the table count.
+  void tick(uint64_t now_us, bool is_urgent, bool has_quota = false);
   /// Null if there is nothing to do, or the last step has not finished.
   std::shared_ptr<storage::upkeep_step> next_step();
   /// Takes that step back; one that failed is repeated after a tick. Returns
@@ -68,7 +75,9 @@ private:
   applied_rows_options options_;
   storage::row_buffer buffer_;
   core::write_out_ledger ledger_;
+  ledger_upkeep usage_;
   core::write_pacer pacer_;
+  uint64_t ticked_us_ = 0;
   std::shared_ptr<const void> holds_ = std::make_shared<char>();
   /// When a tick first found something in the active memtable.
   std::optional<uint64_t> filling_since_us_;

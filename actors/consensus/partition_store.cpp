@@ -128,6 +128,7 @@ void partition_store::load_entries(stored_replica& x) {
   // Raft discards what an unfinished snapshot has left.
   if (x.state.missing || failed())
     return;
+  rows_.usage().track(x.space);
   // The table may have any of the later effects. Repeating them is harmless.
   auto written = rows_.ledger().written(x.space);
   auto last = std::min(written, x.state.base.index);
@@ -264,6 +265,7 @@ void partition_store::apply(uint32_t space, const core::raft::entry& x,
 
 void partition_store::put_snapshot_step(uint32_t space,
                                         const core::raft::snapshot_step& step) {
+  rows_.usage().forget(space);
   if (step.cursor.empty())
     rows_.ledger().reset(space, step.to.index);
   // These change scattered rows, so they take the way of all other entries. The
@@ -304,8 +306,10 @@ void partition_store::write(uint32_t& space, const core::raft::output& out) {
     apply(space, entry, {});
   if (out.state) {
     copies_.at(space).state = *out.state;
-    if (!out.state->missing)
+    if (!out.state->missing) {
       rows_.ledger().released(space, out.state->base.index);
+      rows_.usage().track(space);
+    }
     put_state(space);
   }
   needs_flush_ = needs_flush_ || out.write != 0;
@@ -360,6 +364,7 @@ bool write_out_partitions(storage::engine& engine,
     return true;
   applied_rows_options options;
   options.cache_bytes = 1;
+  options.count_pace = 0;
   partition_store store{engine, {}, options};
   store.load();
   job_queue jobs;

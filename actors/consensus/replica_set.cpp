@@ -246,7 +246,11 @@ void replica_set::tick(const node_conditions& now,
     }
   }
   // A full disk gets its space back only from the table.
-  store_.rows().tick(options_.execution.now_us(), now.disk_full || draining_);
+  store_.rows().tick(
+    options_.execution.now_us(), now.disk_full || draining_,
+    std::any_of(instances_.begin(), instances_.end(), [](const auto& x) {
+      return x.second->quota.max_mb != 0;
+    }));
   resume();
   activity_.slowed_ticks += budget_.may_write ? 0 : 1;
 }
@@ -320,8 +324,11 @@ core::execution_context replica_set::context_for(const core::partition_id& id,
   result.limits = options_.limits;
   result.limits.key_bytes
     = core::key_limit(result.limits.key_bytes, ks.layout.is_ordered);
-  if (now.quotas != nullptr)
+  if (now.quotas != nullptr) {
     result.over_quota = now.quotas->size_rejections(ks);
+    result.is_far_over_quota
+      = result.over_quota != nullptr && now.quotas->is_far_over(ks);
+  }
   result.may_defer = now.is_upgraded;
   result.may_split_strings = options_.splits_strings && now.is_upgraded;
   return result;

@@ -33,7 +33,8 @@ uint32_t slots_without_majority(const reachable_members& host,
   for (const auto& [id, slots] : core::partition_ranges(ks)) {
     auto voters = placement.members(ks, id).voters;
     if (lacks_majority(host, voters.begin(), voters.end()))
-      result += ks.layout.is_ordered ? 1 : slots.end - slots.first;
+      result
+        += ks.layout.is_ordered ? 1 : core::slots_of_partition(ks, id).size();
   }
   // The partitions of an ordered keyspace count as equal shares of the slots.
   return ks.layout.is_ordered ? static_cast<uint32_t>(

@@ -164,7 +164,7 @@ struct whole_keyspace_call {
   bool writes = false;
   reply_to done;
   reply result = reply::integer(0);
-  std::vector<core::slot_span> missing{};
+  std::vector<core::partition_bounds> missing{};
   /// A merge has joined two ranges, so the results may overlap.
   bool must_restart = false;
   uint32_t restarts = 0;

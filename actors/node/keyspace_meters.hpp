@@ -27,7 +27,9 @@ struct keyspace_meter {
   /// Includes pauses.
   std::atomic<uint64_t> rate_rejections{0};
 
-  /// What this node has counted of its own data.
+  /// What each shard stores of a leaderless keyspace.
+  guarded<std::map<uint32_t, core::data_count>> shards;
+  /// What this node stores.
   guarded<core::data_count> local;
   /// Of the cluster.
   guarded<core::keyspace_usage> total;
@@ -44,6 +46,7 @@ struct keyspace_meter {
   }
   /// For a removed keyspace, whose name may be used again.
   void forget_size() {
+    shards.lock()->clear();
     *local.lock() = {};
     *total.lock() = {};
     total_bytes = 0;

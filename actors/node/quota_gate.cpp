@@ -67,6 +67,10 @@ quota_gate::size_rejections(const core::placed_keyspace& ks) {
   return x.is_full(ks.quota) ? &x.size_rejections : nullptr;
 }
 
+bool quota_gate::is_far_over(const core::placed_keyspace& ks) {
+  return core::is_far_over_quota(meter(ks.id).total_bytes, ks.quota.max_mb);
+}
+
 std::string over_rate_text(const core::keyspace& ks) {
   return "keyspace " + ks.name + " exceeds its quota of "
          + std::to_string(ks.quota.max_rate)

@@ -30,6 +30,8 @@ public:
   /// Null unless the keyspace has reached its size quota. Otherwise the counter
   /// of the writes that were refused for that reason.
   std::atomic<uint64_t>* size_rejections(const core::placed_keyspace& ks);
+  /// As in core::is_far_over_quota.
+  bool is_far_over(const core::placed_keyspace& ks);
 
 private:
   bool takes_turn(keyspace_meter& x, uint32_t max_rate, rate_pause* pause);

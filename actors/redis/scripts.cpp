@@ -7,6 +7,7 @@
 #include "covey/core/redis/pack_arguments.hpp"
 #include "covey/core/redis/procedures.hpp"
 #include "covey/core/redis/rows/row_commands.hpp"
+#include "covey/core/redis/script_header.hpp"
 #include "covey/core/redis/script_rights.hpp"
 #include "covey/messages/network/digest.hpp"
 
@@ -169,19 +170,25 @@ reply run_script_on_rows(core::database& db,
   if (const auto* error = key_count_error(arguments))
     return reply::error(error);
   reply_limits of_reply;
-  auto run
-    = [&db, &of_reply, may_flush = arguments.front() != eval_without_flush](
-        const std::vector<std::string>& line, bool reads_only) {
-        if (!may_flush && core::lower(line.front()) == "flushdb")
-          return reply::error(
-            "NOPERM FLUSHDB needs the right admin on the keyspace");
-        auto result = call_on_rows(db, line, reads_only);
-        // The executor admits a reply that is as large as the writes.
-        if (const auto& limits = db.context().limits;
-            !db.changes().changes().empty())
-          of_reply = {limits.rows_written, limits.bytes_written};
-        return result;
-      };
+  // As in Redis, a script without a header is exempt once it has written.
+  auto header = core::read_script_header(arguments[1]);
+  db.notes().is_draining = header.allows_oom;
+  auto run = [&db, &of_reply, has_header = header.size != 0,
+              may_flush = arguments.front() != eval_without_flush](
+               const std::vector<std::string>& line, bool reads_only) {
+    if (!may_flush && core::lower(line.front()) == "flushdb")
+      return reply::error(
+        "NOPERM FLUSHDB needs the right admin on the keyspace");
+    auto result = call_on_rows(db, line, reads_only);
+    if (db.context().over_quota != nullptr && !has_header && !result.is_error()
+        && redis_commands().find(line.front())->writes)
+      db.notes().is_draining = true;
+    // The executor admits a reply that is as large as the writes.
+    if (const auto& limits = db.context().limits;
+        !db.changes().changes().empty())
+      of_reply = {limits.rows_written, limits.bytes_written};
+    return result;
+  };
   auto* meter = db.context().meter;
   if (meter != nullptr)
     meter->begin_script();
@@ -192,6 +199,7 @@ reply run_script_on_rows(core::database& db,
                db.next_command_context().random,
                run,
                of_reply});
+  db.notes().is_draining = false;
   if (outcome.exceeded_limit && meter != nullptr)
     core::obey(meter->check(), db);
   if (outcome.exceeded_limit)

@@ -224,7 +224,7 @@ status local_writer::apply(const put_attempt& attempt, loaded_record& base,
     = fresh.stamp < metadata_.promises.find(at.key).ballot;
   out.committed.dot = fresh.id;
   out.committed.stamp = fresh.stamp;
-  auto old_version = records_.version_of(base.bytes, record);
+  auto old_version = records_.version_of(at.key, base.bytes, record);
   auto& dropped = scratch_.dropped;
   dropped.clear();
   core::apply(record, change, at.keyspace.policy, &dropped);
@@ -343,7 +343,8 @@ status local_writer::restore(const located_op& at, const replica_restore& body,
       acknowledge(id, std::move(base.bytes), out);
     return result;
   }
-  auto result = store(at, body, records_.version_of(base.bytes, before), after);
+  auto result
+    = store(at, body, records_.version_of(at.key, base.bytes, before), after);
   if (result == status::ok)
     acknowledge(id, records_.take_encoded(), out);
   return result;
@@ -390,7 +391,7 @@ status local_writer::edit(const located_op& at, const replica_edit& body,
   if (body.begin_by_us != 0 && body.begin_by_us < context_.node->wall_us())
     return out.reject(late_start_error(id));
   auto& record = *base.record;
-  auto old_version = records_.version_of(base.bytes, record);
+  auto old_version = records_.version_of(at.key, base.bytes, record);
   for (const auto& bytes : body.records) {
     if (is_unread(bytes))
       continue;
@@ -456,7 +457,7 @@ core::edit_author local_writer::author_of(const located_op& at,
 }
 
 status local_writer::store(const located_op& at, const local_write& body,
-                           std::optional<uint64_t> old_version,
+                           const std::optional<stored_version>& old_version,
                            const core::record& record) {
   auto result = records_.store(at.key, old_version, record);
   return result == status::ok ? hints_.store_for_absent(at, body) : result;

@@ -58,7 +58,7 @@ private:
                        const core::record& base, core::record&& incoming);
   /// Stores the record and the hints for absent replicas.
   storage::status store(const located_op& at, const local_write& body,
-                        std::optional<uint64_t> old_version,
+                        const std::optional<stored_version>& old_version,
                         const core::record& record);
   void acknowledge(uint64_t id, core::shared_bytes record,
                    write_outcome& out) const;

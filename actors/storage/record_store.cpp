@@ -37,52 +37,71 @@ status record_store::load(const std::string& key, loaded_record& out) {
   return status::ok;
 }
 
-std::optional<uint64_t>
-record_store::version_of(std::string_view bytes,
+stored_version record_store::describe(std::string_view key,
+                                      std::string_view bytes,
+                                      const core::record& record) const {
+  return {context_.config.trees ? core::version_hash(record) : 0,
+          metadata_.usage.measure(key, bytes.size(), record)};
+}
+
+std::optional<stored_version>
+record_store::version_of(std::string_view key, std::string_view bytes,
                          const core::record& record) const {
-  if (!context_.config.trees || bytes.empty())
+  if (bytes.empty())
     return std::nullopt;
-  return core::version_hash(record);
+  return describe(key, bytes, record);
 }
 
 status record_store::store(const std::string& key,
-                           std::optional<uint64_t> old_version,
+                           const std::optional<stored_version>& old_version,
                            const core::record& record) {
   return store(key, old_version, record, encode(record));
 }
 
 status record_store::store(const std::string& key,
-                           std::optional<uint64_t> old_version,
+                           const std::optional<stored_version>& old_version,
                            const core::record& record, std::string_view bytes) {
   // The record's values may point into the session, which the put invalidates.
   schedule_sweep(key, record);
   auto ballot = core::accepted_ballot(record);
+  auto usage = metadata_.usage.measure(key, bytes.size(), record);
   auto& session = transaction_.session();
   auto result = session.put(context_.config.shard, key, bytes);
   if (result != status::ok)
     return result;
   metadata_.filter.add(key);
   transaction_.advance();
-  result = metadata_.trees.changed(session, key, old_version, record);
+  metadata_.usage.changed(key, old_version.value_or(stored_version{}).usage,
+                          usage);
+  result = metadata_.trees.changed(
+    session, key, old_version ? std::optional{old_version->hash} : std::nullopt,
+    record);
   if (result != status::ok)
     return result;
   return metadata_.promises.fulfil(session, key, ballot);
 }
 
-status record_store::rewrite(const std::string& key, std::string_view bytes) {
+status record_store::rewrite(const std::string& key,
+                             const stored_version& old_version,
+                             const core::record& record,
+                             std::string_view bytes) {
+  metadata_.usage.changed(key, old_version.usage,
+                          metadata_.usage.measure(key, bytes.size(), record));
   ++cleanup_rows_;
   cleanup_bytes_ += key.size() + bytes.size();
   return transaction_.session().put(context_.config.shard, key, bytes);
 }
 
-status record_store::remove(const std::string& key, uint64_t version) {
+status record_store::remove(const std::string& key,
+                            const stored_version& version) {
   auto& session = transaction_.session();
   ++cleanup_rows_;
   cleanup_bytes_ += key.size();
   auto result = session.remove(context_.config.shard, key);
   if (result != status::ok)
     return result;
-  return metadata_.trees.removed(session, key, version);
+  metadata_.usage.changed(key, version.usage, {});
+  return metadata_.trees.removed(session, key, version.hash);
 }
 
 const std::string& record_store::encode(const core::record& record) {

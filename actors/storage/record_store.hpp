@@ -38,9 +38,16 @@ struct loaded_record {
   std::optional<core::record> record;
 };
 
+/// What the shard's indexes know about a record that is replaced or removed.
+struct stored_version {
+  /// Its core::version_hash, if the shard keeps Merkle trees.
+  uint64_t hash = 0;
+  core::record_usage usage{};
+};
+
 /// Reads and writes records by storage key, and keeps the Bloom filter, Merkle
-/// trees, sweep schedule and promises consistent with them. Writes require an
-/// open transaction.
+/// trees, usage, sweep schedule and promises consistent with them. Writes
+/// require an open transaction.
 class record_store {
 public:
   record_store(const shard_context& context, shard_transaction& transaction,
@@ -60,21 +67,26 @@ public:
     return transaction_.session();
   }
 
-  /// The `old_version` for replacing `record`, which was decoded from `bytes`.
-  std::optional<uint64_t> version_of(std::string_view bytes,
-                                     const core::record& record) const;
+  /// Of the stored `record`, which was decoded from `bytes`.
+  stored_version describe(std::string_view key, std::string_view bytes,
+                          const core::record& record) const;
+  /// The same, but empty if the key is absent.
+  std::optional<stored_version> version_of(std::string_view key,
+                                           std::string_view bytes,
+                                           const core::record& record) const;
   /// Writes a new version of a record and advances the sequence number.
   storage::status store(const std::string& key,
-                        std::optional<uint64_t> old_version,
+                        const std::optional<stored_version>& old_version,
                         const core::record& record);
   /// The same, for a record that `bytes` encode.
   storage::status store(const std::string& key,
-                        std::optional<uint64_t> old_version,
+                        const std::optional<stored_version>& old_version,
                         const core::record& record, std::string_view bytes);
-  /// Replaces a record with another encoding of the same version.
-  storage::status rewrite(const std::string& key, std::string_view bytes);
-  /// Deletes a record whose core::version_hash is `version`.
-  storage::status remove(const std::string& key, uint64_t version);
+  /// Replaces a record with one of the same version, which `bytes` encode.
+  storage::status rewrite(const std::string& key,
+                          const stored_version& old_version,
+                          const core::record& record, std::string_view bytes);
+  storage::status remove(const std::string& key, const stored_version& version);
 
   /// The rows and bytes that `rewrite` and `remove` have written since the last
   /// call.

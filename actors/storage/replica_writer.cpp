@@ -65,7 +65,7 @@ status replica_writer::merge(const located_op& at, const record_transfer& body,
                                        body.record.view())
                       : records_.store(at.key, std::nullopt, incoming);
   auto keeps_siblings = at.keyspace.policy == core::conflict_policy::siblings;
-  auto old_version = records_.version_of(bytes, stored);
+  auto old_version = records_.version_of(at.key, bytes, stored);
   auto corrected = keeps_siblings && history.drop_replaced(stored, incoming);
   is_as_sent = is_as_sent && !corrected;
   dropped.clear();

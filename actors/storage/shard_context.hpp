@@ -52,6 +52,8 @@ struct storage_shard_config {
   uint64_t purge_us_per_tick = 5'000;
   /// How long an expired value is kept for nodes whose clocks are behind.
   uint64_t expiry_delay_ms = 120'000;
+  /// Of all shards together, as in core::scan_pace. 0: usage is not counted.
+  uint64_t count_pace = 0;
   planted_bug planted = planted_bug::none;
 };
 

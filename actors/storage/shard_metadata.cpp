@@ -9,7 +9,7 @@ using storage::status;
 shard_metadata::shard_metadata(const shard_context& context,
                                shard_transaction& transaction)
   : identity(context.config.shard, context.config.seed, context.config.planted),
-    history(context), filter(context), context_(context),
+    history(context), filter(context), usage(context), context_(context),
     transaction_(transaction) {
   const auto& config = context.config;
   const auto& node = context.node;
@@ -33,10 +33,12 @@ shard_metadata::shard_metadata(const shard_context& context,
   if (!identity.was_clean() || node->disk.lost)
     ++node->worker.counters.incarnations;
   filter.load(transaction, identity.was_clean());
+  usage.load(transaction, identity.was_clean());
   transaction.enlist(history);
   transaction.enlist(promises);
   transaction.enlist(hints);
   transaction.enlist(trees);
+  transaction.enlist(usage);
   transaction.enlist(watermarks);
 }
 
@@ -68,6 +70,7 @@ bool shard_metadata::close() {
   // The marker comes last: a log that contains it also contains the rest.
   if (filter.save(transaction_) != status::ok
       || trees.save(transaction_) != status::ok
+      || usage.save(transaction_) != status::ok
       || transaction_.run(save_marker) != status::ok)
     return false;
   context_.config.engine->sync();

@@ -11,6 +11,7 @@
 #include "covey/actors/storage/shard_identity.hpp"
 #include "covey/actors/storage/shard_transaction.hpp"
 #include "covey/actors/storage/shard_trees.hpp"
+#include "covey/actors/storage/shard_usage.hpp"
 #include "covey/actors/storage/slot_watermarks.hpp"
 
 namespace covey {
@@ -30,8 +31,8 @@ public:
   void renew_incarnation(const char* reason);
   /// While the disk is in doubt, keeps the fence of `promises` at the date.
   void fence_lost_promises();
-  /// Saves the filter, the trees and the clean-shutdown marker, and syncs.
-  /// False if the store fails. The shard must not write afterwards.
+  /// Saves the filter, the trees, the usage and the clean-shutdown marker, and
+  /// syncs. False if the store fails. The shard must not write afterwards.
   bool close();
 
   shard_identity identity;
@@ -39,6 +40,7 @@ public:
   key_filter filter;
   promise_table promises;
   shard_trees trees;
+  shard_usage usage;
   slot_watermarks watermarks;
   hint_table hints;
   peer_counters peers;

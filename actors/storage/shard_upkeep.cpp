@@ -43,6 +43,19 @@ void shard_upkeep::sweep() {
   });
 }
 
+void shard_upkeep::count_usage() {
+  usage_.publish();
+  auto reads = count_pending_ ? std::nullopt : usage_.plan_scan();
+  if (!reads)
+    return;
+  count_pending_ = true;
+  ranges_.prefetch(std::move(*reads), [this] {
+    count_pending_ = false;
+    if (!scheduler_.is_closed())
+      usage_.scan(records_.session());
+  });
+}
+
 caf::result<bool> shard_upkeep::remove_slot(const slot_removal& removal) {
   if (ranges_.is_full() || !may_clean_up())
     return false;

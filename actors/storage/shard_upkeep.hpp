@@ -1,5 +1,5 @@
-// The background work of a shard: purging, removing slots and rebuilding
-// indexes.
+// The background work of a shard: purging, removing slots, counting usage and
+// rebuilding indexes.
 
 #pragma once
 
@@ -28,7 +28,7 @@ public:
   shard_upkeep(storage_shard_actor::pointer self, table_reader_actor reader,
                const parts& x)
     : self_(self), table_reader_(std::move(reader)), records_(x.records),
-      scheduler_(x.scheduler),
+      usage_(x.metadata.usage), scheduler_(x.scheduler),
       ranges_(x.ranges), sweeper_{x.context, x.transaction,
                                   x.metadata.watermarks, x.records,
                                   x.durability},
@@ -37,11 +37,13 @@ public:
 
   void continue_rebuild();
   void sweep();
+  void count_usage();
   caf::result<bool> remove_slot(const slot_removal& removal);
   void raise_watermarks(const watermark_list& proven) {
     sweeper_.raise_watermarks(proven);
   }
   void view_changed(const core::cluster_view& previous) {
+    usage_.view_changed();
     sweeper_.view_changed(previous);
     remover_.view_changed();
   }
@@ -53,6 +55,7 @@ private:
   storage_shard_actor::pointer self_;
   table_reader_actor table_reader_;
   record_store& records_;
+  shard_usage& usage_;
   batch_scheduler& scheduler_;
   range_reads& ranges_;
   sweeper sweeper_;
@@ -60,6 +63,7 @@ private:
   index_rebuilder rebuilder_;
   /// The reader is scanning the sweeper's next slots.
   bool sweep_pending_ = false;
+  bool count_pending_ = false;
 };
 
 } // namespace covey

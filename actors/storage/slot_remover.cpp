@@ -38,14 +38,14 @@ bool slot_remover::step(const slot_removal& slot) {
   if (!may_remove(slot))
     return false;
   core::group_slot at{slot.group, slot.slot};
-  std::vector<std::pair<std::string, uint64_t>> versions;
+  std::vector<std::pair<std::string, stored_version>> versions;
   auto more = false;
   auto collect = [&](std::string_view key, std::string_view bytes) {
     // A corrupt record stays, because it was not copied to the new replicas.
     auto record = core::decode_record(bytes);
     more = !record || versions.size() == rows_per_step;
     if (!more)
-      versions.emplace_back(key, core::version_hash(*record));
+      versions.emplace_back(key, records_.describe(key, bytes, *record));
     return !more;
   };
   auto [from, to] = unread(at);

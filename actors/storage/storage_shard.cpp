@@ -212,6 +212,7 @@ void shard_dispatcher::tick() {
   upkeep_.continue_rebuild();
   writer_.hints().publish_oldest(durability_);
   upkeep_.sweep();
+  upkeep_.count_usage();
   if (auto records = metadata_.trees.records())
     metadata_.filter.rebuild_if_stale(*records);
 }

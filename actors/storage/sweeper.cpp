@@ -27,8 +27,8 @@ constexpr size_t max_planned_slots = 256;
 struct sweeper::row_change {
   core::group_slot at;
   std::string key;
-  /// The stored version; only set if the change ends it.
-  std::optional<uint64_t> version;
+  stored_version version;
+  bool ends_version = false;
   /// The new encoding; empty to purge the record.
   std::string record;
 };
@@ -134,11 +134,9 @@ bool sweeper::scan_slot(uint64_t now_ms, tick_budget& budget,
     ++budget.rows;
     budget.bytes += value.size();
     cursor.last_key.assign(key);
-    storage::record_position at;
-    storage::parse_record_key(key, at);
     // A corrupt record stays, because it may hold a live value.
     if (auto record = core::decode_record(value))
-      check_record(at.keyspace, *record, now_ms, changes);
+      check_record(value, *record, now_ms, changes);
     return true;
   };
   auto [from, to] = cursor.unread();
@@ -154,13 +152,21 @@ bool sweeper::scan_slot(uint64_t now_ms, tick_budget& budget,
   return true;
 }
 
-void sweeper::check_record(uint32_t keyspace_id, core::record& record,
+void sweeper::check_record(std::string_view bytes, core::record& record,
                            uint64_t now_ms, std::vector<row_change>& changes) {
   auto& cursor = cursors_.front();
+  auto add_change = [&](bool ends_version) {
+    // Few records change, and `record` may have changed already.
+    auto stored = core::decode_record(bytes).value();
+    changes.push_back({cursor.at,
+                       cursor.last_key,
+                       records_.describe(cursor.last_key, bytes, stored),
+                       ends_version,
+                       {}});
+  };
   if (auto watermark_ms = watermarks_.purge_limit_of(cursor.at);
       core::may_purge(record, watermark_ms)) {
-    changes.push_back(
-      {cursor.at, cursor.last_key, core::version_hash(record), {}});
+    add_change(true);
     if (!is_planted(context_.config.planted, planted_bug::inherit_expiry)
         && core::clear_deleted_expiry(record, watermark_ms,
                                       next_candidate_us())) {
@@ -169,21 +175,19 @@ void sweeper::check_record(uint32_t keyspace_id, core::record& record,
     }
     return;
   }
-  const auto* keyspace = context_.view->find_keyspace(keyspace_id);
+  storage::record_position at;
+  storage::parse_record_key(cursor.last_key, at);
+  const auto* keyspace = context_.view->find_keyspace(at.keyspace);
   auto changed
     = keyspace != nullptr && core::annul(record, keyspace->emptied_us);
   if (auto delay_ms = context_.config.expiry_delay_ms; now_ms > delay_ms)
     changed = core::expire(record, now_ms - delay_ms) || changed;
-  std::optional<uint64_t> ended_version;
-  if (core::expired_entries_removable_ms(record)) {
-    auto version = core::version_hash(record);
-    if (core::remove_expired_entries(record,
-                                     watermarks_.expiry_limit_of(cursor.at),
-                                     context_.node->date_us()))
-      ended_version = version;
-  }
-  if (changed || ended_version) {
-    changes.push_back({cursor.at, cursor.last_key, ended_version, {}});
+  auto ends_version = core::expired_entries_removable_ms(record)
+                      && core::remove_expired_entries(
+                        record, watermarks_.expiry_limit_of(cursor.at),
+                        context_.node->date_us());
+  if (changed || ends_version) {
+    add_change(ends_version);
     core::encode(record, changes.back().record);
   }
   cursor.remaining.add(record);
@@ -218,14 +222,16 @@ bool sweeper::commit(const std::vector<row_change>& changes) {
 }
 
 status sweeper::apply(const row_change& change) {
-  if (!change.version)
-    return records_.rewrite(change.key, change.record);
-  if (!change.record.empty())
-    return records_.store(change.key, change.version,
-                          core::decode_record(change.record).value());
+  if (!change.record.empty()) {
+    auto record = core::decode_record(change.record).value();
+    return change.ends_version
+             ? records_.store(change.key, change.version, record)
+             : records_.rewrite(change.key, change.version, record,
+                                change.record);
+  }
   // Storing the watermark with the purge keeps older writes out after a crash.
   auto result = watermarks_.keep(transaction_.session(), change.at);
-  return result == status::ok ? records_.remove(change.key, *change.version)
+  return result == status::ok ? records_.remove(change.key, change.version)
                               : result;
 }
 

@@ -58,9 +58,10 @@ private:
   /// False if the store fails.
   bool scan_slot(uint64_t now_ms, tick_budget& budget,
                  std::vector<row_change>& changes);
-  /// Decides what to do with the record at the first cursor.
-  void check_record(uint32_t keyspace_id, core::record& record, uint64_t now_ms,
-                    std::vector<row_change>& changes);
+  /// Decides what to do with the record at the first cursor, which was decoded
+  /// from `bytes`.
+  void check_record(std::string_view bytes, core::record& record,
+                    uint64_t now_ms, std::vector<row_change>& changes);
   /// A watermark above this time is from a proof that begins after now.
   uint64_t next_candidate_us() const;
   /// False if the transaction fails.

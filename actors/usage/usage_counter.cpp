@@ -1,11 +1,13 @@
 #include "covey/actors/usage/usage_counter.hpp"
 
 #include "covey/actors/cache/node_cache.hpp"
-#include "covey/actors/consensus/partition_keys.hpp"
+#include "covey/actors/consensus/table_rows.hpp"
 #include "covey/actors/node/keyspace_meters.hpp"
-#include "covey/core/consensus/place_spans.hpp"
+#include "covey/core/consensus/split/owned_range.hpp"
 #include "covey/core/ring/partition_ranges.hpp"
-#include "covey/storage/layout.hpp"
+#include "covey/core/usage/partition_ledger.hpp"
+
+#include <utility>
 
 namespace covey {
 
@@ -13,92 +15,26 @@ namespace {
 
 constexpr uint64_t usage_run_period_ms = 250;
 
-class shard_records final : public core::record_source {
-public:
-  shard_records(storage::session& session, uint32_t shards)
-    : session_(session), shards_(shards) {}
+/// False for the target of a pending split, and until the table shows a split
+/// or merge that the epoch has published. Keys would otherwise count twice.
+bool has_published_range(const core::keyspace& ks, uint32_t partition,
+                         const std::optional<core::partition_bounds>& stored) {
+  auto published = core::range_of_partition(ks, partition);
+  if (stored)
+    return !published.empty() && *stored == published;
+  return partition < ks.partitions
+         && published.end == core::first_slot_of_partition(ks, partition + 1);
+}
 
-  uint32_t end_of_table(uint16_t slot) const override {
-    return core::first_slot_of(core::shard_of(slot, shards_) + 1, shards_);
-  }
-
-  bool scan(const core::placed_keyspace& ks, core::slot_span slots,
-            std::string_view key, const visitor& visit) override {
-    auto first = static_cast<uint16_t>(slots.first);
-    return session_.scan(core::shard_of(first, shards_),
-                         storage::record_key(ks.group, first, ks.id, key),
-                         storage::slot_begin(ks.group, slots.end),
-                         [&](std::string_view row, std::string_view bytes) {
-                           storage::record_position at;
-                           return !storage::parse_record_key(row, at)
-                                  || visit(
-                                    {at.slot, at.keyspace, at.key, bytes});
-                         })
-           == storage::status::ok;
-  }
-
-private:
-  storage::session& session_;
-  uint32_t shards_;
-};
-
-/// The rows of one replica that have reached the table.
-class table_rows final : public core::row_reader {
-public:
-  table_rows(storage::session& session, uint32_t space)
-    : session_(session), space_(space) {}
-
-  std::optional<std::string_view> get(std::string_view key) override {
-    std::string_view value;
-    auto found = session_.get(storage::partition_rows_table, row(key), value);
-    if (found == storage::status::ok)
-      return value;
-    failed_ = failed_ || found != storage::status::not_found;
-    return std::nullopt;
-  }
-  void scan(std::string_view from, std::string_view to,
-            const core::row_visitor& visit) override {
-    read(&storage::session::scan, from, to, visit);
-  }
-  void scan_backwards(std::string_view from, std::string_view to,
-                      const core::row_visitor& visit) override {
-    read(&storage::session::scan_backwards, from, to, visit);
-  }
-  bool failed() const override {
-    return failed_;
-  }
-
-private:
-  std::string row(std::string_view key) const {
-    std::string result;
-    partition_key::row(space_, key, result);
-    return result;
-  }
-  void read(decltype(&storage::session::scan) scan_table, std::string_view from,
-            std::string_view to, const core::row_visitor& visit) {
-    auto result = (session_.*scan_table)(
-      storage::partition_rows_table, row(from), row(to),
-      [&](std::string_view key, std::string_view value) {
-        return visit(key.substr(sizeof(space_)), value);
-      });
-    failed_ = failed_ || result != storage::status::ok;
-  }
-
-  storage::session& session_;
-  uint32_t space_;
-  bool failed_ = false;
-};
-
-std::optional<core::key_span> served_places(const core::keyspace& ks,
-                                            uint32_t partition) {
-  auto slots = core::has_partition(ks, partition)
-                 ? core::range_of_partition(ks, partition)
-                 : core::slot_span{};
-  if (slots.first >= slots.end)
-    return std::nullopt;
-  return ks.layout.is_ordered
-           ? core::places_in_slot(0, core::keys_of_partition(ks, partition))
-           : core::places_of(slots, {});
+bool has_garbage_rows(core::row_reader& table) {
+  const std::string list{core::row_key::garbage};
+  auto result = false;
+  table.scan(list, core::prefix_end(list),
+             [&result](std::string_view, std::string_view) {
+               result = true;
+               return false;
+             });
+  return result;
 }
 
 } // namespace
@@ -107,67 +43,65 @@ void usage_counter_state::start(const usage_counter_config& config,
                                 const node_context_ptr& node) {
   config_ = config;
   node_ = node;
-  schedule_ = core::count_schedule{config.pace};
   session_ = config.engine->open_session();
 }
 
-std::vector<core::count_schedule::keyspace_state>
-usage_counter_state::follow(const core::cluster_view& view) {
-  std::vector<core::count_schedule::keyspace_state> result;
-  auto now_ms = node_->expired_us() / 1000;
-  auto replicas = node_->cluster.partition_hosts.replicas();
-  for (const auto& ks : view.keyspaces()) {
-    if (ks.removed) {
-      records_.erase(ks.id);
-      partitions_.erase(ks.id);
-      continue;
-    }
-    auto version = view.id().number;
-    if (ks.is_linearizable()) {
-      std::vector<core::partition_count::replica_place> places;
-      for (const auto& x : replicas) {
-        if (x.keyspace != ks.id || !x.has_copy)
-          continue;
-        // The target of a pending split serves nothing yet.
-        if (auto range = served_places(ks, x.partition)) {
-          places.push_back({x.partition, x.space, std::move(*range)});
-          version += 1 + x.space + x.applied;
-        }
-      }
-      partitions_[ks.id].follow(std::move(places));
-    } else {
-      auto count = records_.find(ks.id);
-      auto has_expired
-        = count != records_.end() && count->second.has_expired(now_ms);
-      version += node_->disk.written + (has_expired ? now_ms : 0);
-    }
-    result.push_back({ks.id, ks.quota.max_mb != 0, version});
-  }
-  return result;
+void usage_counter_state::read(const replica_report& replica,
+                               replica_usage& out) {
+  table_rows table{*session_, replica.space};
+  core::partition_ledger ledger{table};
+  // A write-out may have come between the ledger's two reads.
+  if (!ledger.has_count())
+    ledger = core::partition_ledger{table};
+  out.size.reset();
+  auto range
+    = core::decode_range_state(table.get(core::row_key::range).value_or(""));
+  if (range)
+    out.bounds = range->slots;
+  out.has_foreign_rows
+    = range
+      && (range->must_trim || range->what == core::range_state::phase::imported
+          || (out.has_foreign_rows && has_garbage_rows(table)));
+  if (ledger.has_count() && !table.failed())
+    out.size = ledger.size(replica.partition, out.has_foreign_rows);
 }
 
-core::count_step usage_counter_state::advance(const core::placed_keyspace& ks,
-                                              uint64_t budget) {
-  core::count_step step;
-  core::data_count result;
-  if (ks.is_linearizable()) {
-    std::optional<table_rows> rows;
-    auto& count = partitions_[ks.id];
-    step = count.advance(
-      [&](uint32_t space) -> core::row_reader& {
-        return rows.emplace(*session_, space);
-      },
-      budget);
-    result.partitions = count.result();
-    result.layout = core::layout_version(ks);
-  } else {
-    shard_records source{*session_, node_->shards};
-    auto& count = records_.try_emplace(ks.id, node_->self).first->second;
-    step = count.advance(source, ks, node_->expired_us() / 1000, budget);
-    result = count.result();
+void usage_counter_state::count_stored(uint64_t now_ms) {
+  // Rows reach the table up to 5 s after they are applied.
+  constexpr uint64_t settle_ms = 10'000;
+  constexpr uint64_t idle_period_ms = 30'000;
+  auto view = node_->newest_view();
+  std::map<uint32_t, core::data_count> counts;
+  auto previous = std::exchange(replicas_, {});
+  for (const auto& replica : node_->cluster.partition_hosts.replicas()) {
+    const auto* ks = view->find_keyspace(replica.keyspace);
+    if (ks == nullptr || !replica.has_copy || !config_.reads_ledgers)
+      continue;
+    auto& x = replicas_[replica.space] = previous[replica.space];
+    if (std::exchange(x.applied, replica.applied) != replica.applied)
+      x.changed_ms = now_ms;
+    if (!x.size || now_ms < x.changed_ms + settle_ms
+        || now_ms >= x.read_ms + idle_period_ms) {
+      read(replica, x);
+      x.read_ms = now_ms;
+    }
+    if (x.size && has_published_range(*ks, replica.partition, x.bounds))
+      counts[ks->id].partitions.push_back(*x.size);
   }
-  *node_->cluster.meters.of(ks.id).local.lock() = std::move(result);
-  return step;
+  for (const auto& ks : view->keyspaces()) {
+    if (ks.removed)
+      continue;
+    auto& meter = node_->cluster.meters.of(ks.id);
+    auto& count = counts[ks.id];
+    if (ks.is_linearizable()) {
+      count.layout = core::layout_version(ks);
+    } else {
+      auto shards = meter.shards.lock();
+      for (const auto& [shard, x] : *shards)
+        count.add(x);
+    }
+    *meter.local.lock() = std::move(count);
+  }
 }
 
 void usage_counter_state::count_caches() {
@@ -188,10 +122,7 @@ void usage_counter_state::tick() {
   if (now_ms < next_run_ms_)
     return;
   next_run_ms_ = now_ms + usage_run_period_ms;
-  auto view = node_->newest_view();
-  schedule_.run(follow(*view), now_ms, [&](uint32_t id, uint64_t budget) {
-    return advance(*view->find_keyspace(id), budget);
-  });
+  count_stored(now_ms);
   if (config_.cache)
     count_caches();
 }

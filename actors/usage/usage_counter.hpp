@@ -1,12 +1,10 @@
-// The actor that counts the keys and bytes that this node stores of each
+// The actor that adds up the keys and bytes that this node stores of each
 // keyspace (docs/internals/design/usage.md).
 
 #pragma once
 
 #include "covey/actors/node/node_context.hpp"
-#include "covey/core/usage/count_schedule.hpp"
-#include "covey/core/usage/partition_count.hpp"
-#include "covey/core/usage/record_count.hpp"
+#include "covey/core/usage/keyspace_usage.hpp"
 #include "covey/messages/handles.hpp"
 #include "covey/storage/engine.hpp"
 
@@ -15,6 +13,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 
 namespace covey {
 
@@ -25,8 +24,8 @@ struct usage_counter_config {
   storage::engine* engine = nullptr;
   /// May be null.
   std::shared_ptr<node_cache> cache;
-  /// As in core::count_schedule.
-  uint64_t pace = 0;
+  /// False if the hosts keep no ledgers.
+  bool reads_ledgers = false;
 };
 
 class usage_counter_state {
@@ -37,18 +36,27 @@ public:
   static inline constexpr const char* name = "usage-counter";
 
 private:
-  std::vector<core::count_schedule::keyspace_state>
-  follow(const core::cluster_view& view);
-  core::count_step advance(const core::placed_keyspace& ks, uint64_t budget);
+  /// What the table has said about a replica.
+  struct replica_usage {
+    uint64_t applied = 0;
+    uint64_t changed_ms = 0;
+    uint64_t read_ms = 0;
+    std::optional<core::partition_size> size{};
+    /// Empty while the partition has its initial range.
+    std::optional<core::partition_bounds> bounds{};
+    /// Rows that a split has given to another partition still await deletion.
+    bool has_foreign_rows = false;
+  };
+
+  void read(const replica_report& replica, replica_usage& out);
+  void count_stored(uint64_t now_ms);
   void count_caches();
 
   usage_counter_config config_;
   node_context_ptr node_;
   std::unique_ptr<storage::session> session_;
-  core::count_schedule schedule_;
-  // By keyspace.
-  std::map<uint32_t, core::record_count> records_;
-  std::map<uint32_t, core::partition_count> partitions_;
+  /// By space.
+  std::map<uint32_t, replica_usage> replicas_;
   uint64_t next_run_ms_ = 0;
 };
 

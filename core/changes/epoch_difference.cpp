@@ -4,12 +4,21 @@
 #include "covey/core/changes/keyspace_change.hpp"
 #include "covey/core/changes/split_change.hpp"
 #include "covey/core/ring/member_address.hpp"
+#include "covey/core/ring/partition_ranges.hpp"
 
 #include <algorithm>
 
 namespace covey::core {
 
 namespace {
+
+std::string feed_limit_note(const keyspace& ks) {
+  auto limit = feed_limit_mb(ks);
+  if (!ks.feed.is_on() || limit == ks.feed.max_mb)
+    return {};
+  return "; its size quota limits the change feed to " + std::to_string(limit)
+         + " MB for each partition";
+}
 
 const char* to_string(member_state x) {
   switch (x) {
@@ -133,14 +142,16 @@ std::string difference(const epoch& from, const epoch& to) {
           + " MB on each node, and starts empty");
     else if (!(old->quota == k.quota))
       add("keyspace " + k.name
-          + (k.quota.is_set() ? " has new quotas" : " has no quotas"));
+          + (k.quota.is_set() ? " has new quotas" : " has no quotas")
+          + feed_limit_note(k));
     else if (auto split = split_difference(*old, k); !split.empty())
       add(split);
     else if (old->feed != k.feed)
       add("keyspace " + k.name
           + (!k.feed.is_on()     ? " has no change feed"
              : old->feed.is_on() ? " has new settings for its change feed"
-                                 : " has a change feed"));
+                                 : " has a change feed")
+          + feed_limit_note(k));
     else if (!same_defaults(*old, k))
       add("new defaults for keyspace " + k.name);
   }

@@ -66,9 +66,9 @@ void place_split_target(const epoch& x, const std::string& keyspace,
 } // namespace
 
 uint16_t placing_slot(const keyspace& ks, uint32_t slot) {
-  return ks.is_linearizable()
-           ? placement_slot(ks, keyspace_id(ks.name), partition_of(ks, slot))
-           : static_cast<uint16_t>(slot);
+  return ks.is_linearizable() ? placement_slot(
+           ks, keyspace_id(ks.name), partition_at_reported_slot(ks, slot))
+                              : static_cast<uint16_t>(slot);
 }
 
 raft::voter_id voter_of(const member& x) {

@@ -15,7 +15,7 @@ namespace covey::core {
 raft::voter_id voter_of(const member& x);
 
 /// The slot on whose replicas the keys of `slot` are stored. In a leaderless
-/// keyspace, that is `slot` itself.
+/// keyspace, that is `slot` itself. `slot` is a `reported_slot`.
 uint16_t placing_slot(const keyspace& ks, uint32_t slot);
 
 struct partition_members {

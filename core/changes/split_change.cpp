@@ -68,9 +68,9 @@ std::string why_not_splittable(const keyspace& ks) {
 uint32_t widest_partition(const keyspace& ks) {
   auto all = partition_ranges(ks);
   return std::max_element(all.begin(), all.end(),
-                          [](const auto& x, const auto& y) {
-                            return x.slots.end - x.slots.first
-                                   < y.slots.end - y.slots.first;
+                          [&ks](const auto& x, const auto& y) {
+                            return slots_of_partition(ks, x.id).size()
+                                   < slots_of_partition(ks, y.id).size();
                           })
     ->id;
 }
@@ -155,11 +155,11 @@ std::string change(epoch& next, const begin_split& x) {
   auto source = x.source ? *x.source
                 : x.slot ? partition_of(*ks, std::min(*x.slot, slot_count - 1))
                          : widest_partition(*ks);
-  auto range = range_of_partition(*ks, source);
+  auto range = slots_of_partition(*ks, source);
   auto label = "partition " + std::to_string(source) + " of keyspace " + x.name;
-  if (range.empty())
+  if (range.size() == 0)
     return label + " does not exist; 'covey keyspace list --json' lists them";
-  if (range.end - range.first == 1)
+  if (range.size() == 1)
     return label + " has only one slot, and a slot cannot be split";
   auto slot = x.slot.value_or((range.first + range.end) / 2);
   if (slot == range.first || !range.has(slot))

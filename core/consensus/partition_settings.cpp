@@ -19,6 +19,7 @@ partition_settings settings_of(const keyspace& ks, uint32_t partition,
                                const epoch_id& epoch) {
   partition_settings result{epoch, ks.is_closing(), ks.read_only,
                             ks.default_ttl_s, ks.feed};
+  result.feed.max_mb = feed_limit_mb(ks);
   if (!ks.layout.may_split)
     return result;
   result.split = {true, range_of_partition(ks, partition)};

@@ -15,7 +15,7 @@ inline key_span places_in_slot(uint32_t slot, const key_span& keys) {
 }
 
 /// `slots` are those of a partition with these settings.
-inline key_span places_of(const slot_span& slots,
+inline key_span places_of(const partition_bounds& slots,
                           const split_settings& settings) {
   if (settings.is_ordered)
     return places_in_slot(0, settings.keys);

@@ -100,7 +100,7 @@ struct feed_page {
   uint32_t merged_slot = 0;
   uint32_t merged_end_slot = 0;
   feed_position merged_position{};
-  /// The slots are then labels, as in `slot_span`.
+  /// The slots are then labels, as in `partition_bounds`.
   bool is_ordered = false;
   /// Of `locate` in an ordered keyspace: the partition's keys, as in
   /// `key_span`.

@@ -41,8 +41,10 @@ script_header read_script_header(std::string_view source) {
       auto name = take_header_part(option, ",");
       if (name == "no-writes")
         result.no_writes = true;
-      else if (name != "allow-oom" && name != "allow-stale"
-               && name != "no-cluster" && name != "allow-cross-slot-keys")
+      else if (name == "allow-oom")
+        result.allows_oom = true;
+      else if (name != "allow-stale" && name != "no-cluster"
+               && name != "allow-cross-slot-keys")
         return invalid_header("ERR Unexpected flag in script shebang: ", name);
     }
   }

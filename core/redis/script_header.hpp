@@ -14,6 +14,7 @@ struct script_header {
   bool no_writes = false;
   /// Redis 7.0's error reply if the header is invalid.
   std::string error;
+  bool allows_oom = false;
 };
 
 script_header read_script_header(std::string_view source);

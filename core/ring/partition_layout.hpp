@@ -14,25 +14,36 @@ namespace covey::core {
 class byte_reader;
 class byte_writer;
 
-/// The slots from `first` up to, not including, `end`. In an ordered keyspace
-/// every key has slot 0, and the two are labels without an order: the ID of a
-/// partition, and that of the next one or else `slot_count`.
+/// The hash slots from `first` up to, not including, `end`.
 struct slot_span {
   uint32_t first = 0;
   uint32_t end = 0;
 
-  bool empty() const {
-    return first == end;
+  uint32_t size() const {
+    return end - first;
   }
   bool has(uint32_t slot) const {
     return first <= slot && slot < end;
   }
 };
 
-inline bool operator==(const slot_span& x, const slot_span& y) {
+/// Identifies the range of a partition, and may only be compared for equality.
+/// In an ordered keyspace, the numbers are the ID of the partition, and that of
+/// the next one or else `slot_count`. Otherwise they are those of its
+/// `slots_of_partition`.
+struct partition_bounds {
+  uint32_t first = 0;
+  uint32_t end = 0;
+
+  bool empty() const {
+    return first == end;
+  }
+};
+
+inline bool operator==(const partition_bounds& x, const partition_bounds& y) {
   return x.first == y.first && x.end == y.end;
 }
-inline bool operator!=(const slot_span& x, const slot_span& y) {
+inline bool operator!=(const partition_bounds& x, const partition_bounds& y) {
   return !(x == y);
 }
 
@@ -143,7 +154,7 @@ partition_layout read_layout(byte_reader& in);
 struct split_settings {
   bool may_split = false;
   /// As the epoch has published it. Empty for the target of a pending split.
-  slot_span range{};
+  partition_bounds range{};
   /// Of the pending split, if the partition is its source or target: the
   /// target's era and first slot.
   uint64_t split = 0;

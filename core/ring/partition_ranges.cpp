@@ -1,5 +1,7 @@
 #include "covey/core/ring/partition_ranges.hpp"
 
+#include "covey/core/base/check.hpp"
+
 #include <algorithm>
 #include <set>
 
@@ -128,18 +130,39 @@ const added_partition* find_added_partition(const keyspace& ks, uint32_t id) {
   return pending && pending->target.id == id ? &pending->target : nullptr;
 }
 
-slot_span range_around(const keyspace& ks, uint32_t slot) {
+partition_bounds range_around(const keyspace& ks, uint32_t slot) {
   return partition_around(ks, slot).slots;
 }
 
-slot_span range_of_partition(const keyspace& ks, uint32_t id) {
+partition_bounds range_of_partition(const keyspace& ks, uint32_t id) {
   if (id < ks.partitions)
     return range_around(ks, first_slot_of_partition(ks, id));
   const auto* added = find_added_partition(ks, id);
   if (added == nullptr)
     return {};
   auto found = partition_around(ks, added->first_slot);
-  return found.id == id ? found.slots : slot_span{};
+  return found.id == id ? found.slots : partition_bounds{};
+}
+
+slot_span slots_of_partition(const keyspace& ks, uint32_t id) {
+  COVEY_CHECK(!ks.layout.is_ordered);
+  auto [first, end] = range_of_partition(ks, id);
+  return {first, end};
+}
+
+uint16_t reported_slot(const keyspace& ks, std::string_view key) {
+  if (!ks.layout.is_ordered)
+    return slot_of(key, ks.hash_tags);
+  auto count = 1 + ks.layout.added.size();
+  auto rank = rank_of_label(ks, partition_with_key(ks, key).id);
+  return static_cast<uint16_t>((rank * slot_count + count - 1) / count);
+}
+
+uint32_t partition_at_reported_slot(const keyspace& ks, uint32_t slot) {
+  auto count = 1 + ks.layout.added.size();
+  return ks.layout.is_ordered
+           ? ordered_partition(ks, slot * count / slot_count).id
+           : partition_of(ks, slot);
 }
 
 std::vector<partition_range> partition_ranges(const keyspace& ks) {
@@ -159,6 +182,14 @@ std::vector<uint32_t> group_ids(const keyspace& ks) {
   if (ks.layout.merge && ks.layout.merge->retired)
     result.push_back(ks.layout.merge->source);
   return result;
+}
+
+uint32_t feed_limit_mb(const keyspace& ks) {
+  auto partitions
+    = ks.partitions + static_cast<uint32_t>(ks.layout.added.size());
+  if (ks.quota.max_mb == 0 || partitions == 0)
+    return ks.feed.max_mb;
+  return std::min(ks.feed.max_mb, std::max(ks.quota.max_mb / partitions, 1U));
 }
 
 bool has_valid_layout(const keyspace& ks) {

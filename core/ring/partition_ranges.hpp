@@ -35,14 +35,16 @@ inline bool has_partition(const keyspace& ks, uint32_t id) {
   return id < ks.partitions || find_added_partition(ks, id) != nullptr;
 }
 
-/// The slots of the partition that serves `slot`.
-slot_span range_around(const keyspace& ks, uint32_t slot);
+/// Of the partition that serves `slot`.
+partition_bounds range_around(const keyspace& ks, uint32_t slot);
 /// Empty unless the partition serves slots.
-slot_span range_of_partition(const keyspace& ks, uint32_t id);
+partition_bounds range_of_partition(const keyspace& ks, uint32_t id);
+/// The same as hash slots. `ks` must not be ordered.
+slot_span slots_of_partition(const keyspace& ks, uint32_t id);
 
 struct partition_range {
   uint32_t id = 0;
-  slot_span slots;
+  partition_bounds slots;
 };
 
 partition_range partition_around(const keyspace& ks, uint32_t slot);
@@ -59,6 +61,11 @@ inline uint16_t slot_in(const keyspace& ks, std::string_view key) {
   return ks.layout.is_ordered ? uint16_t{0} : slot_of(key, ks.hash_tags);
 }
 
+/// The slot of `key` in reports for operators. There, the partitions of an
+/// ordered keyspace count as equal shares of the slots.
+uint16_t reported_slot(const keyspace& ks, std::string_view key);
+uint32_t partition_at_reported_slot(const keyspace& ks, uint32_t slot);
+
 /// The partitions that serve slots, in the order of their ranges.
 std::vector<partition_range> partition_ranges(const keyspace& ks);
 /// The IDs of all Raft groups, including those that serve no slots.
@@ -69,6 +76,10 @@ inline uint64_t layout_version(const keyspace& ks) {
   auto changes = ks.layout.added.size() + uint64_t{2} * ks.layout.merges;
   return changes == 0 ? 0 : (ks.instance << 32) + changes;
 }
+
+/// The size limit of each partition's change feed, which is also at most an
+/// equal share of the size quota.
+uint32_t feed_limit_mb(const keyspace& ks);
 
 /// `ks.partitions` must be valid.
 bool has_valid_layout(const keyspace& ks);

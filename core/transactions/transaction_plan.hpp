@@ -29,7 +29,7 @@ std::optional<operation_result> check_and_expand(spanning_request& x);
 
 struct transaction_part {
   part_address address;
-  slot_span range{};
+  partition_bounds range{};
   std::vector<std::string> keys{};
   /// Encoded.
   std::string body{};

@@ -308,7 +308,9 @@ void database::admit_value(size_t bytes) {
     fail(operation_status::disk_full,
          "the disk is full on too many of the partition's replicas; delete "
          "keys, free space or add a node");
-  else if (context_.over_quota != nullptr && status() == operation_status::ok) {
+  else if (context_.over_quota != nullptr
+           && (!notes_.is_draining || context_.is_far_over_quota)
+           && status() == operation_status::ok) {
     ++*context_.over_quota;
     fail(operation_status::over_quota, std::string{over_quota_text});
   }

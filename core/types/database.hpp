@@ -102,6 +102,8 @@ struct execution_context {
   bool disk_full = false;
   /// Not null: the same because of the size quota. It counts the refusals.
   std::atomic<uint64_t>* over_quota = nullptr;
+  /// Even an operation that drains the keyspace may store nothing.
+  bool is_far_over_quota = false;
   /// Only expiry changes rows.
   bool read_only = false;
   uint64_t random = 0;
@@ -180,6 +182,9 @@ struct leader_notes {
   std::string command;
   /// With a change feed, it includes the records, but not their values.
   size_t written_bytes = 0;
+  /// While a command sets this, its values may exceed the size quota within a
+  /// margin, because a queue's consumer must store something to finish a job.
+  bool is_draining = false;
   /// Set when an operation fails on a key that the partition does not serve.
   bool has_left_range = false;
   /// The head row of the last key that was used; empty if it was invalid.

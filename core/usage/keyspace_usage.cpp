@@ -2,6 +2,7 @@
 
 #include "covey/core/base/bytes.hpp"
 
+#include <cmath>
 #include <utility>
 
 namespace covey::core {
@@ -14,6 +15,20 @@ constexpr uint8_t usage_is_estimate = 2;
 constexpr uint8_t usage_is_throttled = 4;
 
 } // namespace
+
+void data_count::add(const data_count& x) {
+  keys += x.keys;
+  bytes += x.bytes;
+  garbage_bytes += x.garbage_bytes;
+  slots += x.slots;
+  is_estimate = is_estimate || x.is_estimate;
+}
+
+uint64_t share_of(uint64_t x, uint64_t part, uint64_t whole) {
+  return static_cast<uint64_t>(
+    std::round(static_cast<double>(x)
+               * (static_cast<double>(part) / static_cast<double>(whole))));
+}
 
 std::string encode_usage(const usage_list& x) {
   std::string result;
@@ -37,6 +52,11 @@ std::string encode_usage(const usage_list& x) {
       out.varint(partition.bytes);
     }
   }
+  for (const auto& row : x) {
+    out.varint(row.data.garbage_bytes);
+    for (const auto& partition : row.data.partitions)
+      out.varint(partition.garbage_bytes);
+  }
   return result;
 }
 
@@ -56,7 +76,13 @@ std::optional<usage_list> decode_usage(std::string_view bytes) {
       row.data.partitions.push_back({in.u32(), in.varint(), in.varint()});
     result.push_back(std::move(row));
   }
-  // A later release may append more.
+  // Release 0.4.0 ends here, and a later release may append more.
+  if (in.ok() && in.remaining() > 0)
+    for (auto& row : result) {
+      row.data.garbage_bytes = in.varint();
+      for (auto& partition : row.data.partitions)
+        partition.garbage_bytes = in.varint();
+    }
   if (!in.ok())
     return std::nullopt;
   return result;

@@ -14,6 +14,7 @@ struct partition_size {
   uint32_t id = 0;
   uint64_t keys = 0;
   uint64_t bytes = 0;
+  uint64_t garbage_bytes = 0;
 };
 
 struct data_count {
@@ -28,6 +29,11 @@ struct data_count {
   std::vector<partition_size> partitions{};
   /// The `layout_version` of their ranges.
   uint64_t layout = 0;
+  /// Beside `bytes`: tombstones, expired values, and results kept for retries.
+  uint64_t garbage_bytes = 0;
+
+  /// Adds the count of other slots, or of another copy.
+  void add(const data_count& x);
 };
 
 /// One member's share of a keyspace, or the total of the cluster.
@@ -47,19 +53,7 @@ using usage_list = std::vector<keyspace_usage>;
 std::string encode_usage(const usage_list& x);
 std::optional<usage_list> decode_usage(std::string_view bytes);
 
-// Counting is paced in units of work. One unit is about the cost of reading one
-// small row in a scan.
-inline constexpr uint64_t work_of_seek = 32;
-
-inline uint64_t work_of_row(std::string_view value) {
-  constexpr uint64_t bytes_per_unit = 128;
-  return 1 + value.size() / bytes_per_unit;
-}
-
-/// The result of one step of a count.
-struct count_step {
-  uint64_t work = 0;
-  bool ends_pass = false;
-};
+/// `x * part / whole`, rounded. `whole` is not 0.
+uint64_t share_of(uint64_t x, uint64_t part, uint64_t whole);
 
 } // namespace covey::core

@@ -36,6 +36,26 @@ std::optional<rate_turn> take_from_rate(uint64_t paid_until_ns, uint64_t now_ns,
     next_ns, can_pause && next_ns > burst_end_ns ? next_ns - burst_end_ns : 0};
 }
 
+uint64_t size_charge::update(const data_count& total, uint32_t max_mb) {
+  // A tombstone has more metadata than the value that it replaces.
+  constexpr uint64_t tombstone_growth_bytes = 64;
+  auto if_deleted = total.bytes + total.keys * tombstone_growth_bytes;
+  // A gap in the counts says nothing about the garbage.
+  if (total.is_complete)
+    peak_bytes_
+      = std::clamp(peak_bytes_, if_deleted, if_deleted + total.garbage_bytes);
+  auto allowance = std::max(uint64_t{max_mb} << 20, peak_bytes_);
+  if (max_mb == 0 || total.garbage_bytes <= allowance)
+    return total.bytes;
+  return total.bytes + total.garbage_bytes - allowance;
+}
+
+bool is_far_over_quota(uint64_t bytes, uint32_t max_mb) {
+  constexpr uint32_t min_margin_mb = 16;
+  return max_mb != 0
+         && bytes >> 20 >= uint64_t{max_mb} + std::max(max_mb, min_margin_mb);
+}
+
 bool may_grow(const procedure_table& procedures, std::string_view name) {
   const auto* found = procedures.find(name);
   // An unknown call fails with its own error.

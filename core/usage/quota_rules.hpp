@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/types/procedure_table.hpp"
+#include "covey/core/usage/keyspace_usage.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -27,6 +28,23 @@ struct rate_turn {
 /// request must be refused.
 std::optional<rate_turn> take_from_rate(uint64_t paid_until_ns, uint64_t now_ns,
                                         double rate, bool can_pause);
+
+/// What a keyspace's size quota is compared with: its data, and its garbage
+/// beyond an allowance. Deleting turns data into garbage, so the allowance is
+/// the quota, or more if the keyspace's data has recently been larger.
+class size_charge {
+public:
+  /// Call it with each total of the cluster. Garbage is free without a quota.
+  uint64_t update(const data_count& total, uint32_t max_mb);
+
+private:
+  /// The most garbage that deleting all recent data would have left.
+  uint64_t peak_bytes_ = 0;
+};
+
+/// Whether a keyspace of this size has also used up the margin beyond its quota
+/// that operations get which drain it.
+bool is_far_over_quota(uint64_t bytes, uint32_t max_mb);
 
 /// Whether a call of this name may add data to a leaderless keyspace.
 bool may_grow(const procedure_table& procedures, std::string_view name);

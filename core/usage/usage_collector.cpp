@@ -18,12 +18,8 @@ using count_list = std::vector<const data_count*>;
 
 data_count sum_of(const count_list& counts) {
   data_count result;
-  for (const auto* x : counts) {
-    result.keys += x->keys;
-    result.bytes += x->bytes;
-    result.slots += x->slots;
-    result.is_estimate = result.is_estimate || x->is_estimate;
-  }
+  for (const auto* x : counts)
+    result.add(*x);
   result.is_complete = !counts.empty();
   return result;
 }
@@ -44,9 +40,11 @@ data_count total_of_slots(const keyspace& ks, const count_list& counts) {
   auto of_one_copy = [copies](uint64_t x) {
     return static_cast<uint64_t>(std::round(static_cast<double>(x) / copies));
   };
-  return {of_one_copy(sum.keys), of_one_copy(sum.bytes), 0,
-          !ks.hash_tags || sum.slots >= slot_count,
-          sum.is_estimate || sum.slots % slot_count != 0};
+  data_count result{of_one_copy(sum.keys), of_one_copy(sum.bytes), 0,
+                    !ks.hash_tags || sum.slots >= slot_count,
+                    sum.is_estimate || sum.slots % slot_count != 0};
+  result.garbage_bytes = of_one_copy(sum.garbage_bytes);
+  return result;
 }
 
 data_count total_of_partitions(const keyspace& ks, const count_list& counts) {
@@ -68,6 +66,7 @@ data_count total_of_partitions(const keyspace& ks, const count_list& counts) {
     const auto& median = sizes[(sizes.size() - 1) / 2];
     result.keys += median.keys;
     result.bytes += median.bytes;
+    result.garbage_bytes += median.garbage_bytes;
   }
   return result;
 }

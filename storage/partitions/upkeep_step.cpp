@@ -81,6 +81,9 @@ void upkeep_step::run(session& tables, upkeep_fence& fence) {
     return;
   auto next = *this;
   auto written = rows ? take_next_rows(next) : std::vector<packed_row>{};
+  auto accounts = account ? account(tables, written) : row_list{};
+  for (const auto& [key, value] : accounts)
+    written.push_back({key, value, false});
   row_names deleted;
   outcome = take_doomed_rows(next, tables, deleted);
   if (outcome == status::ok && !(written.empty() && deleted.empty()))

@@ -31,6 +31,8 @@ struct key_range {
 /// Writes the next rows of a memtable to the table, and deletes the next rows
 /// of some ranges. Any thread may run it.
 struct upkeep_step {
+  using row_list = std::vector<std::pair<std::string, std::string>>;
+
   /// Null once all its rows are written.
   std::shared_ptr<const memtable> rows;
   /// The first row that is not written yet.
@@ -38,6 +40,9 @@ struct upkeep_step {
   /// Rows for which it is false are skipped.
   std::function<bool(std::string_view key)> is_wanted;
   std::shared_ptr<shared_row_cache> cache;
+  /// May be empty. Is given the rows before they are written, and returns
+  /// further rows for the same table and transaction.
+  std::function<row_list(session&, const std::vector<packed_row>&)> account;
   /// Deleted in order. `run` leaves the ranges that remain.
   std::vector<key_range> doomed;
   /// For the writes, and again for the deletes.

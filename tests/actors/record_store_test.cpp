@@ -18,7 +18,7 @@ CAF_TEST(the trees count only committed stores and removals) {
   CAF_REQUIRE(store(key_of("k"), record) == status::ok);
   CAF_CHECK(metadata.trees.records() == 1u);
   transaction.run([&] {
-    return records.remove(key_of("k"), core::version_hash(record));
+    return records.remove(key_of("k"), {core::version_hash(record)});
   });
   CAF_CHECK(metadata.trees.records() == 0u);
   CAF_CHECK_EQUAL(values_of("k"), "none");
@@ -34,7 +34,7 @@ CAF_TEST(an absent key is found missing without a disk read) {
 
 CAF_TEST(a failed read or a corrupt record is not an absent key) {
   transaction.run([this] {
-    return records.rewrite(key_of("k"), "corrupt");
+    return records.rewrite(key_of("k"), {}, {}, "corrupt");
   });
   loaded_record loaded;
   engine.fail_reads(1);

@@ -22,6 +22,7 @@ struct shard_parts_fixture : node_fixture {
   shard_context make_context() {
     shard_context result{{}, node, view};
     result.config.engine = &engine;
+    result.config.count_pace = 1000;
     return result;
   }
   /// A record with one value, which must outlive it. Empty: a tombstone.

@@ -2,6 +2,7 @@
 
 #define CAF_SUITE actors.sweeper
 
+#include "covey/actors/node/keyspace_meters.hpp"
 #include "covey/actors/storage/sweeper.hpp"
 #include "covey/tests/actors/shard_parts_fixture.hpp"
 
@@ -15,6 +16,22 @@ struct fixture : test::shard_parts_fixture {
   void raise(const std::string& key, const std::string& name = "default") {
     subject.raise_watermarks({{{keyspace(name).group, core::slot_of(key, false),
                                 now_us / 1000 + 1'000}}});
+  }
+
+  core::data_count published(shard_usage& usage) {
+    pass_ms(1000);
+    usage.publish();
+    return node->cluster.meters.of(keyspace("default").id).shards.lock()->at(0);
+  }
+  /// What the shard has accounted, which must equal what a scan finds.
+  core::data_count checked_usage() {
+    shard_usage fresh{context};
+    fresh.scan(transaction.session());
+    auto scanned = published(fresh);
+    auto result = published(metadata.usage);
+    CAF_CHECK_EQUAL(result.bytes, scanned.bytes);
+    CAF_CHECK_EQUAL(result.garbage_bytes, scanned.garbage_bytes);
+    return result;
   }
 
   sweeper subject{context, transaction, metadata.watermarks, records,
@@ -35,6 +52,39 @@ CAF_TEST(a purge waits for the watermark and is retried after a failure) {
   CAF_CHECK_EQUAL(values_of("k"), "");
   subject.tick();
   CAF_CHECK_EQUAL(values_of("k"), "none");
+}
+
+CAF_TEST(usage follows a value through its expiry and purge) {
+  metadata.usage.scan(transaction.session());
+  const std::string value(1000, 'v');
+  auto record = record_of(value);
+  record.siblings[0].expires_at_ms = now_us / 1000 + 10'000;
+  engine.fail_commits(1);
+  CAF_CHECK(store(key_of("lost"), record) == status::failed);
+  CAF_REQUIRE(store(key_of("k"), record) == status::ok);
+  CAF_CHECK_EQUAL(checked_usage().keys, 1U);
+  pass_ms(10'000);
+  CAF_CHECK_GREATER(checked_usage().garbage_bytes, value.size());
+  pass_ms(context.config.expiry_delay_ms);
+  subject.tick();
+  CAF_CHECK_LESS(checked_usage().garbage_bytes, value.size());
+  raise("k");
+  subject.tick();
+  CAF_CHECK_EQUAL(checked_usage().garbage_bytes, 0U);
+}
+
+CAF_TEST(saved usage is valid only until the next write) {
+  metadata.usage.scan(transaction.session());
+  CAF_REQUIRE(store(key_of("a"), record_of("v")) == status::ok);
+  CAF_REQUIRE(metadata.usage.save(transaction) == status::ok);
+  shard_usage restarted{context};
+  restarted.load(transaction, true);
+  CAF_CHECK(!restarted.plan_scan());
+  CAF_CHECK_EQUAL(published(restarted).keys, 1U);
+  CAF_REQUIRE(store(key_of("b"), record_of("v")) == status::ok);
+  shard_usage outdated{context};
+  outdated.load(transaction, true);
+  CAF_CHECK(outdated.plan_scan().has_value());
 }
 
 CAF_TEST(an expired value is dropped after the expiry delay) {

@@ -5,6 +5,8 @@
 #include "covey/actors/consensus/partition_keys.hpp"
 #include "covey/actors/consensus/partition_store.hpp"
 #include "covey/actors/consensus/replica_rows.hpp"
+#include "covey/actors/consensus/table_rows.hpp"
+#include "covey/core/usage/partition_ledger.hpp"
 #include "covey/storage/memory_engine.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -24,7 +26,8 @@ constexpr int keys = 40;
 /// One replica that trims its log as early as Raft allows.
 class replica {
 public:
-  explicit replica(uint64_t seed) : random_(seed) {
+  explicit replica(uint64_t seed, std::optional<uint64_t> count_pace = {})
+    : count_pace_(count_pace), random_(seed) {
     open();
     space_ = store->new_space(partition);
     apply_entry();
@@ -37,7 +40,7 @@ public:
     store.reset();
     engine.emplace(disk);
     store.emplace(*engine, core::host_share{},
-                  applied_rows_options{3000, 600, 1000, 4});
+                  applied_rows_options{3000, 600, 1000, 4, count_pace_});
     for (const auto& x : store->load())
       history_.resize(x.state.applied + 1);
     return !store->failed();
@@ -47,7 +50,7 @@ public:
     auto rows = history_.back();
     std::string effects;
     for (int i = 0; i < 5; ++i) {
-      auto key = "k" + std::to_string(random_() % keys);
+      auto key = "q" + std::to_string(random_() % keys);
       std::optional<std::string> value;
       if (random_() % 3 != 0)
         value = rows[key]
@@ -91,9 +94,9 @@ public:
     row_map read;
     row_map scanned;
     for (int i = 0; i < keys; ++i)
-      if (auto value = rows.get("k" + std::to_string(i)))
-        read["k" + std::to_string(i)] = *value;
-    rows.scan("k", "l", [&](std::string_view key, std::string_view value) {
+      if (auto value = rows.get("q" + std::to_string(i)))
+        read["q" + std::to_string(i)] = *value;
+    rows.scan("q", "r", [&](std::string_view key, std::string_view value) {
       return scanned.emplace(key, value).second;
     });
     return read == history_.back() && scanned == read;
@@ -106,6 +109,15 @@ public:
          disk->durable[storage::partition_rows_table])
       stored[key.substr(sizeof(space_))] = value;
     return stored == history_.back() && log().rbegin()->second.front() == 1;
+  }
+  bool ledger_is_exact() {
+    table_rows table{store->session(), space_};
+    core::partition_ledger ledger{table};
+    uint64_t bytes = 0;
+    for (const auto& [key, value] : history_.back())
+      bytes += key.size() + value.size();
+    // The keys are those of request IDs.
+    return ledger.has_count() && ledger.size(0, false).garbage_bytes == bytes;
   }
   storage::memory_disk::table& log() {
     return disk->durable[storage::partition_log_table];
@@ -136,6 +148,7 @@ public:
   std::optional<partition_store> store;
 
 private:
+  std::optional<uint64_t> count_pace_;
   std::mt19937_64 random_;
   uint32_t space_ = 0;
   uint64_t now_us_ = 0;
@@ -177,6 +190,20 @@ CAF_TEST(a power loss after any step loses nothing that was synced) {
     x.settle();
     CAF_REQUIRE(x.table_is_exact());
     CAF_REQUIRE_EQUAL(x.log().size(), 2U);
+  }
+}
+
+CAF_TEST(the usage ledger follows the table through a power loss at any step) {
+  for (int last = 0; last < steps; last += 3) {
+    replica x{7, 1'000'000'000};
+    for (int i = 0; i <= last; ++i)
+      x.step();
+    x.engine->sync();
+    for (int i = 0; i < 3; ++i)
+      x.step();
+    CAF_REQUIRE(x.open());
+    x.settle();
+    CAF_REQUIRE(x.ledger_is_exact());
   }
 }
 
@@ -295,7 +322,7 @@ CAF_TEST(a reader that a write out has overtaken caches nothing stale) {
   replica_rows slow{x.space()};
   slow.open(*session, view);
   for (int i = keys - 1; i >= 0; --i)
-    slow.get("k" + std::to_string(i));
+    slow.get("q" + std::to_string(i));
   CAF_CHECK(x.is_exact());
 }
 

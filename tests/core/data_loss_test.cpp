@@ -7,11 +7,13 @@
 #include "covey/core/changes/move_plan.hpp"
 #include "covey/core/requests/consistency.hpp"
 #include "covey/core/ring/epoch_codec.hpp"
+#include "covey/core/ring/partition_ranges.hpp"
 #include "covey/tests/core/epochs.hpp"
 
 #include <caf/test/unit_test.hpp>
 
 #include <algorithm>
+#include <set>
 
 namespace data_loss_test {
 
@@ -94,6 +96,25 @@ CAF_TEST(losses tell how many replicas are left) {
     slots += count_of(losses, "k3", left);
   CAF_CHECK_EQUAL(slots, slot_count);
   CAF_CHECK(count_of(losses, "k3", 0) > 0);
+}
+
+CAF_TEST(a lost partition of an ordered keyspace counts as its share of slots) {
+  auto x = survived_by(make_epoch(), 2);
+  auto& ks = x.keyspaces[0];
+  ks.policy = conflict_policy::linearizable;
+  ks.partitions = 1;
+  ks.layout.is_ordered = true;
+  ks.layout.added = {{1, 1, 0, 0, {}, "m"}};
+  auto upper = reported_slot(ks, "z");
+  CAF_CHECK_EQUAL(upper, slot_count / 2);
+  // Each placement loses the upper partition or keeps it.
+  std::set<uint32_t> counts;
+  for (uint32_t slot = 0; slot < slot_count; slot += slot_count / 16) {
+    ks.layout.added[0].placing_slot = slot;
+    counts.insert(count_of(losses_of(x), "k1", 0));
+  }
+  CAF_REQUIRE_EQUAL(counts.size(), 2U);
+  CAF_CHECK_EQUAL(*counts.rbegin() - *counts.begin(), slot_count / 2);
 }
 
 CAF_TEST(what is left is a home of before and nothing that is gone is) {

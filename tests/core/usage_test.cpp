@@ -1,18 +1,18 @@
 #define CAF_SUITE core.usage
 
+#include "covey/core/consensus/partition_settings.hpp"
 #include "covey/core/ring/epoch_codec.hpp"
+#include "covey/core/ring/slot.hpp"
 #include "covey/core/types/row_format.hpp"
-#include "covey/core/usage/count_schedule.hpp"
-#include "covey/core/usage/partition_count.hpp"
+#include "covey/core/usage/partition_ledger.hpp"
 #include "covey/core/usage/quota_rules.hpp"
-#include "covey/core/usage/record_count.hpp"
+#include "covey/core/usage/record_ledger.hpp"
 #include "covey/core/usage/usage_collector.hpp"
 
 #include <caf/test/unit_test.hpp>
 
 #include <map>
 #include <random>
-#include <tuple>
 
 namespace usage_test {
 
@@ -39,47 +39,6 @@ epoch make_epoch(uint32_t members) {
   return result;
 }
 
-/// Every node has all records, also those of slots that it does not replicate.
-struct records : record_source {
-  /// Returns the bytes that the record counts for.
-  uint64_t put(const std::string& keyspace, const std::string& key, sibling s) {
-    s.id = {1, 1};
-    s.stamp = 10;
-    record x;
-    x.seen.add(s.id);
-    x.siblings.push_back(s);
-    auto& bytes = rows[{slot_of(key, true), keyspace_id(keyspace), key}];
-    encode(x, bytes);
-    return key.size() + bytes.size();
-  }
-  uint32_t end_of_table(uint16_t slot) const override {
-    return first_slot_of(shard_of(slot, 3) + 1, 3);
-  }
-  bool scan(const placed_keyspace& ks, slot_span slots, std::string_view key,
-            const visitor& visit) override {
-    CAF_REQUIRE(slots.first < slots.end);
-    if (slots.first == unreadable)
-      return false;
-    for (auto i = rows.lower_bound({slots.first, ks.id, std::string{key}});
-         i != rows.end() && std::get<0>(i->first) < slots.end; ++i) {
-      const auto& [slot, keyspace, name] = i->first;
-      if (!visit({static_cast<uint16_t>(slot), keyspace, name, i->second}))
-        break;
-    }
-    return true;
-  }
-
-  std::map<std::tuple<uint32_t, uint32_t, std::string>, std::string> rows;
-  uint32_t unreadable = UINT32_MAX;
-};
-
-data_count count_pass(record_count& count, records& source,
-                      const placed_keyspace& ks, uint64_t budget = 4096) {
-  while (!count.advance(source, ks, 1000, budget).ends_pass) {
-  }
-  return count.result();
-}
-
 keyspace_usage total_of(const epoch& x, const std::vector<data_count>& counts) {
   usage_collector collector;
   for (uint64_t now_ms : {0, 1000, 2000})
@@ -90,78 +49,120 @@ keyspace_usage total_of(const epoch& x, const std::vector<data_count>& counts) {
   return totals.front();
 }
 
-CAF_TEST(the counts of all members add up to the live records of one keyspace) {
+constexpr uint64_t megabyte = 1 << 20;
+
+record_usage usage_of_value(uint64_t bytes, uint64_t stamp,
+                            uint64_t expires_at_ms, uint64_t emptied_us = 0) {
+  record x;
+  auto& s = x.siblings.emplace_back();
+  s.stamp = stamp;
+  s.expires_at_ms = expires_at_ms;
+  return usage_of(x, bytes, emptied_us);
+}
+
+CAF_TEST(a ledger is exact although records change during its scans) {
   std::mt19937_64 random{7};
-  auto x = make_epoch(5);
-  cluster_view view{std::make_shared<const epoch>(x)};
-  records source;
-  data_count expected;
-  for (int i = 0; i < 6000; ++i) {
-    // A third of the keys share a few slots, so that scans must seek.
-    auto key = (i % 3 == 0 ? "{" + std::to_string(i % 7) + "}" : "")
-               + std::to_string(i);
-    std::string keyspace(1, static_cast<char>('a' + random() % 3));
-    std::string value(random() % 300, 'v');
-    sibling s;
-    s.tombstone = random() % 5 == 0;
-    s.value = s.tombstone ? "" : std::string_view{value};
-    s.expires_at_ms = s.tombstone ? 0 : random() % 3 * 700;
-    auto bytes = source.put(keyspace, key, s);
-    if (keyspace == "a" && !s.tombstone && s.expires_at_ms != 700) {
-      ++expected.keys;
-      expected.bytes += bytes;
+  std::map<std::string, record_usage> rows;
+  record_ledger ledger;
+  uint64_t passes = 0;
+  for (uint64_t turn = 0; turn < 20'000; ++turn) {
+    auto now_s = 1 + turn / 100;
+    auto key = std::to_string(random() % 200);
+    // No record, a tombstone, a value that expires, or one that stays.
+    auto kind = random() % 4;
+    record_usage next{kind == 0 ? 0 : 1 + random() % 99,
+                      kind < 2    ? 0
+                      : kind == 2 ? now_s + random() % 5
+                                  : UINT64_MAX};
+    ledger.apply({1, key.size(), key < ledger.cursor(), rows[key], next});
+    rows[key] = next;
+    if (auto i = rows.lower_bound(ledger.cursor()); i != rows.end()) {
+      ledger.add_scanned(i->first, {1, i->first.size(), true, {}, i->second});
+    } else {
+      ledger.end_scan();
+      ++passes;
     }
+    auto count = ledger.count(1, {1, 1, 1, 1}, now_s);
+    data_count expected;
+    for (const auto& [name, x] : rows)
+      if (ledger.has_counts() || name < ledger.cursor()) {
+        expected.keys += x.expiry_s > now_s ? 1 : 0;
+        (x.expiry_s > now_s ? expected.bytes : expected.garbage_bytes)
+          += x.bytes;
+      }
+    if (count.keys != expected.keys || count.bytes != expected.bytes
+        || count.garbage_bytes != expected.garbage_bytes)
+      CAF_FAIL("wrong count in turn " << turn);
   }
-  for (uint64_t budget : {1, 50, 4096}) {
-    std::vector<data_count> counts;
-    for (member_index m = 0; m < 5; ++m) {
-      record_count count{m};
-      counts.push_back(
-        count_pass(count, source, *view.find_keyspace("a"), budget));
-    }
-    auto total = total_of(x, counts);
-    CAF_CHECK_EQUAL(total.data.keys, expected.keys);
-    CAF_CHECK_EQUAL(total.data.bytes, expected.bytes);
-    CAF_CHECK(total.data.is_complete && !total.data.is_estimate);
-    CAF_CHECK_EQUAL(total.rate, 10U);
+  CAF_CHECK_GREATER(passes, 10U);
+}
+
+CAF_TEST(a scan corrects a count that has drifted) {
+  record_ledger ledger;
+  ledger.restore({});
+  ledger.apply({1, 0, false, {}, {900, UINT64_MAX}});
+  ledger.add_scanned("k", {1, 0, true, {}, {100, UINT64_MAX}});
+  CAF_CHECK_EQUAL(ledger.count(1, {1}, 0).bytes, 900U);
+  ledger.end_scan();
+  CAF_CHECK_EQUAL(ledger.count(1, {1}, 0).bytes, 100U);
+}
+
+CAF_TEST(only the wanted slots count) {
+  record_tally tally;
+  tally.add(0, {100, UINT64_MAX}, 1);
+  tally.add(2, {300, UINT64_MAX}, 1);
+  CAF_CHECK(!tally.count({1, 0, 1}).is_estimate);
+  CAF_CHECK_EQUAL(tally.count({0, 1, 1}).bytes, 300U);
+  CAF_CHECK_EQUAL(tally.count({1}).bytes, 100U);
+}
+
+CAF_TEST(an expiry time is rounded up by a small part of its TTL) {
+  CAF_CHECK_EQUAL(usage_of_value(1, 4'000'000, 4500).expiry_s, 5U);
+  auto late_s = usage_of_value(1, 1, 86'400'000).expiry_s - 86'400;
+  CAF_CHECK_LESS_OR_EQUAL(late_s, 86'400U / 256);
+}
+
+CAF_TEST(emptying a keyspace needs a scan only if a newer value came first) {
+  for (uint64_t stamp : {10, 11}) {
+    record_ledger ledger;
+    ledger.restore({});
+    ledger.apply({1, 0, false, {}, usage_of_value(100, stamp, 0)});
+    ledger.set_emptied(1, 10);
+    auto count = ledger.count(1, {1}, 0);
+    CAF_CHECK(count.keys == 0 && count.garbage_bytes == 100);
+    CAF_CHECK_EQUAL(ledger.needs_scan(), stamp == 11);
   }
 }
 
-CAF_TEST(a large keyspace is sampled unless it has hash tags) {
-  auto x = make_epoch(3);
-  x.keyspaces[1].hash_tags = true;
-  cluster_view view{std::make_shared<const epoch>(x)};
-  records source;
-  for (int i = 0; i < 20'000; ++i)
-    for (const auto* keyspace : {"a", "b"})
-      source.put(keyspace, "key" + std::to_string(i), {});
-  record_count sampled{0, 3000};
-  // The passes go round the slots more than once.
-  for (int pass = 0; pass < 10; ++pass) {
-    auto count = count_pass(sampled, source, *view.find_keyspace("a"));
-    CAF_CHECK_LESS(count.keys, 3100U);
-    auto total = total_of(x, {count}).data;
-    CAF_CHECK(total.is_estimate && total.keys > 17'000 && total.keys < 23'000);
-  }
-  record_count whole{0, 3000};
-  CAF_CHECK_EQUAL(count_pass(whole, source, *view.find_keyspace("b")).keys,
-                  20'000U);
+CAF_TEST(garbage counts against a quota beyond an allowance) {
+  auto total = [](uint64_t keys, uint64_t bytes, uint64_t garbage_bytes) {
+    data_count result{keys, bytes, 0, true};
+    result.garbage_bytes = garbage_bytes;
+    return result;
+  };
+  size_charge charge;
+  CAF_CHECK_EQUAL(charge.update(total(1, 5, 10 * megabyte), 10), 5U);
+  CAF_CHECK_EQUAL(charge.update(total(1, 5, 20 * megabyte), 10),
+                  10 * megabyte + 5);
+  CAF_CHECK_EQUAL(charge.update(total(1, 5, 20 * megabyte), 0), 5U);
+  // Small keys far beyond the quota become larger tombstones.
+  charge.update(total(megabyte, 50 * megabyte, 0), 10);
+  charge.update(total(megabyte / 2, 25 * megabyte, 40 * megabyte), 10);
+  CAF_CHECK_EQUAL(charge.update(total(0, 0, 80 * megabyte), 10), 0U);
+  // The larger allowance ends with their purge.
+  charge.update(total(0, 0, 0), 10);
+  CAF_CHECK_EQUAL(charge.update(total(0, 0, 20 * megabyte), 10), 10 * megabyte);
 }
 
-CAF_TEST(an emptied keyspace and an unreadable slot do not count) {
-  auto x = make_epoch(3);
-  records source;
-  source.put("a", "key", {});
-  source.unreadable = 0;
-  record_count count{0};
-  cluster_view view{std::make_shared<const epoch>(x)};
-  auto ks = *view.find_keyspace("a");
-  CAF_CHECK_EQUAL(count_pass(count, source, ks).keys, 1U);
-  CAF_CHECK_EQUAL(count.result().slots, slot_count - 1);
-  ks.emptied_us = 10;
-  count.advance(source, ks, 1000, 1);
-  CAF_CHECK_EQUAL(count.result().keys, 0U);
-  CAF_CHECK_EQUAL(count_pass(count, source, ks).keys, 0U);
+CAF_TEST(the partitions share the size quota as the limit of their feeds) {
+  keyspace ks;
+  ks.partitions = 4;
+  ks.feed.content = feed_content::both;
+  CAF_CHECK_EQUAL(settings_of(ks, 0, {}).feed.max_mb, ks.feed.max_mb);
+  ks.quota.max_mb = 100;
+  CAF_CHECK_EQUAL(settings_of(ks, 0, {}).feed.max_mb, 25U);
+  ks.quota.max_mb = 1;
+  CAF_CHECK_EQUAL(settings_of(ks, 0, {}).feed.max_mb, 1U);
 }
 
 struct no_rows : row_reader {
@@ -176,74 +177,80 @@ struct no_rows : row_reader {
   }
 };
 
+/// Loads and stores the ledger in each call, as the write-out does.
 struct partition {
-  partition() {
-    serve(0, 2);
-    for (int i = 0; i < 2000; ++i)
-      rows.put(row_key::head(0, 0, std::to_string(1000 + i)),
-               std::string(88, 'v'));
-    key_head list;
-    list.kind = value_kind::hash;
-    list.collection = 1;
-    auto key = row_key::head(0, 1, "list");
-    rows.put(key, encode(list));
-    list_bytes = key.size() + encode(list).size() + 500'000;
-    // The second collection has no head, as after a delete.
-    for (uint64_t collection : {1, 2})
-      for (int i = 0; i < 500; ++i)
-        rows.put(row_key::elements(0, collection) + std::to_string(100 + i),
-                 std::string(983, 'e'));
-    set_totals(0, 2000);
+  void write(const std::string& key, std::optional<std::string> value) {
+    partition_ledger ledger{rows};
+    ledger.note(rows, key, value);
+    rows.put(key, std::move(value));
+    rows.put(std::string{partition_ledger_row}, ledger.encode());
   }
-  void serve(uint32_t first, uint32_t end) {
-    count.follow(
-      {{7, 4, {row_key::place(first, {}), row_key::place(end, {})}}});
+  void set_keys(uint64_t keys) {
+    write(std::string{row_key::totals},
+          encode(partition_totals{1, 0, 0, keys}));
   }
-  void set_totals(uint32_t generation, uint64_t keys) {
-    rows.put(std::string{row_key::totals},
-             encode(partition_totals{0, generation, 0, keys}));
+  bool scan(uint64_t budget) {
+    partition_ledger ledger{rows};
+    auto step = ledger.scan(rows, budget);
+    rows.put(std::string{partition_ledger_row}, ledger.encode());
+    return step.ends_pass;
   }
-  bool step() {
-    auto source = [this](uint32_t) -> row_reader& {
-      return rows;
-    };
-    return count.advance(source, 300).ends_pass;
-  }
-  uint64_t bytes_after_pass() {
-    while (!step()) {
-    }
-    return count.result().at(0).bytes;
+  partition_size size(bool shares_elements = false) {
+    return partition_ledger{rows}.size(0, shares_elements);
   }
 
   no_rows nothing;
   row_layer rows{nothing};
-  partition_count count;
-  uint64_t list_bytes = 0;
 };
 
-CAF_TEST(a partition counts the keys in its range and their elements) {
+CAF_TEST(the size of a partition is exact although rows change during scans) {
+  std::mt19937_64 random{7};
   partition x;
-  x.step();
-  CAF_CHECK(x.count.result().empty());
-  CAF_CHECK_EQUAL(x.bytes_after_pass(), 200'000 + x.list_bytes);
-  CAF_CHECK(x.count.result().at(0).keys == 2001);
-  x.serve(1, 2);
-  CAF_CHECK(x.count.result().empty());
-  CAF_CHECK_EQUAL(x.bytes_after_pass(), x.list_bytes);
+  x.set_keys(1000);
+  std::map<std::string, uint64_t> sizes;
+  uint64_t bytes = 0;
+  uint64_t passes = 0;
+  for (int turn = 0; turn < 3000; ++turn) {
+    auto name = std::to_string(random() % 50);
+    auto key = turn % 2 == 0 ? row_key::head(0, 0, name)
+                             : row_key::elements(0, 1) + name;
+    std::optional<std::string> value;
+    if (random() % 3 != 0)
+      value.emplace(random() % 300, 'v');
+    bytes -= sizes[key];
+    bytes += sizes[key] = value ? key.size() + value->size() : 0;
+    x.write(key, value);
+    if (turn > 100 && x.scan(work_of_seek + 3))
+      ++passes;
+    if (x.size().bytes != (passes > 0 ? bytes : 0))
+      CAF_FAIL("wrong size in turn " << turn);
+  }
+  CAF_CHECK_GREATER(passes, 10U);
 }
 
-CAF_TEST(the size of a partition follows its keys between two passes) {
+CAF_TEST(removed keys stop counting before their rows are deleted) {
   partition x;
-  x.serve(0, 1);
-  CAF_CHECK_EQUAL(x.bytes_after_pass(), 200'000U);
-  auto bytes_with = [&x](uint32_t generation, uint64_t keys) {
-    x.set_totals(generation, keys);
-    x.step();
-    return x.count.result().at(0).bytes;
-  };
-  CAF_CHECK_EQUAL(bytes_with(0, 1000), 100'000U);
-  CAF_CHECK_EQUAL(bytes_with(0, 9000), 250'000U);
-  CAF_CHECK_EQUAL(bytes_with(1, 5), 0U);
+  x.scan(1000);
+  for (const auto* key : {"a", "b", "c", "d"})
+    x.write(row_key::head(0, 0, key), std::string(91, 'v'));
+  x.write(std::string{row_key::requests}, std::string(9, 'r'));
+  x.set_keys(1);
+  CAF_CHECK(x.size().keys == 1 && x.size().bytes == 100);
+  CAF_CHECK_EQUAL(x.size().garbage_bytes, 10U);
+  x.write(row_key::elements(0, 1), std::string(986, 'e'));
+  CAF_CHECK_EQUAL(x.size(true).bytes, 600U);
+  x.set_keys(0);
+  CAF_CHECK_EQUAL(x.size().bytes, 0U);
+}
+
+CAF_TEST(a write that bypasses the ledger of a partition voids it) {
+  partition x;
+  x.scan(1000);
+  x.set_keys(1);
+  CAF_CHECK(partition_ledger{x.rows}.has_count());
+  x.rows.put(std::string{row_key::totals},
+             encode(partition_totals{2, 0, 0, 1}));
+  CAF_CHECK(!partition_ledger{x.rows}.is_active());
 }
 
 CAF_TEST(each partition counts once however many replicas report it) {
@@ -296,24 +303,15 @@ CAF_TEST(the report of a silent member stops counting) {
   CAF_CHECK(sizes == std::vector<uint64_t>({500, 100}));
 }
 
-CAF_TEST(a count knows when one of its values has expired) {
-  cluster_view view{std::make_shared<const epoch>(make_epoch(3))};
-  records source;
-  sibling value;
-  value.expires_at_ms = 5000;
-  source.put("a", "key", value);
-  record_count count{0};
-  CAF_CHECK_EQUAL(count_pass(count, source, *view.find_keyspace("a")).keys, 1U);
-  CAF_CHECK(!count.has_expired(4999) && count.has_expired(5000));
-}
-
-CAF_TEST(a report survives its encoding and a truncated one is refused) {
-  auto bytes = encode_usage(
-    usage_list{{7, {1, 2, 3, false, true, {{6, 7, 8}}, 9}, 4, true, 5}});
+CAF_TEST(a report survives its encoding and may lack the garbage) {
+  auto bytes = encode_usage(usage_list{
+    {7, {1, 2, 3, false, true, {{6, 7, 8, 10}}, 9, 11}, 4, true, 5}});
   CAF_CHECK_EQUAL(encode_usage(decode_usage(bytes).value_or(usage_list{})),
                   bytes);
+  // Release 0.4.0 does not send the last two numbers.
   for (size_t size = 0; size < bytes.size(); ++size)
-    CAF_CHECK(!decode_usage(bytes.substr(0, size)));
+    CAF_CHECK_EQUAL(decode_usage(bytes.substr(0, size)).has_value(),
+                    size == bytes.size() - 2);
 }
 
 CAF_TEST(busy members divide what the others leave of the rate) {
@@ -344,33 +342,21 @@ CAF_TEST(a sender gets the rate and a burst by refusals or by pauses) {
   CAF_CHECK(!take_from_rate(6 * second_ns, 0, 500, true));
 }
 
-CAF_TEST(counting keeps its pace and rests while nothing changes) {
-  count_schedule schedule{300'000};
-  std::map<uint32_t, uint64_t> work;
-  uint64_t now_ms = 0;
-  auto is_large = false;
-  auto run = [&](uint64_t seconds, bool changes) {
-    work.clear();
-    for (uint64_t i = 0; i < seconds * 4; ++i, now_ms += 250) {
-      auto version = changes ? now_ms : 0;
-      schedule.run(
-        {{1, true, version}, {2, false, version}, {3, false, version}}, now_ms,
-        [&](uint32_t id, uint64_t budget) {
-          auto ends = !is_large || id == 3;
-          work[id] += ends ? 1 : budget;
-          return count_step{ends ? 1 : budget, ends};
-        });
-    }
+CAF_TEST(a scan is fast only while a count is missing) {
+  scan_pace pace{320'000};
+  uint64_t now_us = 1'000'000;
+  auto work_per_s = [&](uint64_t seconds, bool is_urgent, bool ends_pass) {
+    uint64_t work = 0;
+    for (uint64_t i = 0; i < seconds * 10; ++i, now_us += 100'000)
+      for (; pace.is_due(now_us, is_urgent); work += 8000)
+        pace.finish({8000, ends_pass}, now_us);
+    return work / seconds;
   };
-  run(20, false);
-  run(20, false);
-  CAF_CHECK(work.empty());
-  is_large = true;
-  run(100, true);
-  for (auto seconds : {work[1] / 300'000, work[2] / 30'000})
-    CAF_CHECK(seconds >= 95 && seconds <= 100);
-  // A small keyspace does not wait for the passes of a large one.
-  CAF_CHECK_GREATER(work[3], 25U);
+  CAF_CHECK_EQUAL(work_per_s(100, true, false) / 10'000, 32U);
+  CAF_CHECK_EQUAL(work_per_s(500, false, false), 0U);
+  CAF_CHECK_EQUAL(work_per_s(1000, false, false) / 1000, 10U);
+  // One more step ends the pass, and the next begins hours later.
+  CAF_CHECK_EQUAL(work_per_s(8000, false, true), 1U);
 }
 
 CAF_TEST(an epoch needs the newest format only while it has a quota) {

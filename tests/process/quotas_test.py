@@ -4,6 +4,7 @@ import json
 import struct
 import unittest
 import urllib.request
+import uuid
 from typing import Any
 
 import dynamodb
@@ -57,15 +58,16 @@ class QuotaCase(ProcessTest):
     def alter(self, keyspace: str, *options: Any) -> None:
         self.done(self.cluster.covey("keyspace", "alter", keyspace, *options, via="n2"))
 
+    def has_usage(self, node: str, **expected: dict[str, Any]) -> bool:
+        listed = self.cluster.covey("keyspace", "list", "--json", via=node)
+        usage = {x["name"]: x["usage"] for x in json.loads(self.done(listed))["keyspaces"]}
+        return all(x.items() <= usage[name].items() for name, x in expected.items())
+
     def wait_for_usage(self, nodes: str, **expected: dict[str, Any]) -> None:
         """Until each of the nodes lists these figures for each keyspace."""
-        def holds(node: str) -> bool:
-            listed = self.cluster.covey("keyspace", "list", "--json", via=node)
-            usage = {x["name"]: x["usage"] for x in json.loads(self.done(listed))["keyspaces"]}
-            return all(x.items() <= usage[name].items() for name, x in expected.items())
-
         for node in nodes.split():
-            wait_until(lambda: holds(node), WAIT_SECONDS, f"{node} lists {expected}")
+            wait_until(lambda: self.has_usage(node, **expected), WAIT_SECONDS,
+                       f"{node} lists {expected}")
 
     def metric(self, name: str, labels: str, *nodes: str) -> float:
         """The sum over the nodes."""
@@ -154,7 +156,14 @@ class SizeTest(QuotaCase):
         self.assertEqual((refusal.status, refusal.error()),
                          (400, "ItemCollectionSizeLimitExceededException"))
 
-        for key in KEYS[10:]:
+        keys = [{"id": {"S": key}} for key in KEYS]
+        tables.call("BatchWriteItem",
+                    RequestItems={"things": [{"DeleteRequest": {"Key": keys[10]}}]})
+        tables.call("TransactWriteItems", ClientRequestToken="once", TransactItems=[
+            {"Delete": {"TableName": "things", "Key": key}} for key in keys[11:13]])
+        for name in STORED:
+            self.done(self.cluster.covey("--keyspace", name, "delete", KEYS[-1], via="n3"))
+        for key in KEYS[10:-1]:
             for name in STORED:
                 self.assertEqual(redis[name].run(["DEL", key]), ":1")
             self.assertIn(items.text(f"delete {key}"), ("DELETED", "NOT_FOUND"))
@@ -185,11 +194,10 @@ class RecoveryTest(QuotaCase):
                 self.assertEqual(redis.run(["SET", key, VALUE]), "+OK")
             self.alter(name, "--max-mb", 1)
         self.wait_for_usage("n2", lww={"over_quota": True}, mergeable={"over_quota": True})
-        # Beyond the time for which nodes count again after a commit.
         for name in "lww", "mergeable":
             redis = self.redis(name)
             for key in KEYS:
-                self.assertEqual(redis.run(["EXPIRE", key, "18"]), ":1")
+                self.assertEqual(redis.run(["EXPIRE", key, "2"]), ":1")
         self.wait_for_usage("n2", lww={"keys": 0}, mergeable={"keys": 0})
 
     def test_a_full_keyspace_splits_and_can_be_trimmed_and_drained(self) -> None:
@@ -208,10 +216,84 @@ class RecoveryTest(QuotaCase):
         self.assertEqual(redis.run(["ZREMRANGEBYSCORE", "scores", "0", "1999"]), ":2000")
         self.assertEqual(redis.run("XREADGROUP GROUP workers new STREAMS jobs >".split()),
                          [[b"jobs", [[b"1-1", [b"job", b"1"]]]]])
-        self.assertEqual(redis.run(["DEL", "scores"]), ":1")
+        for line in ["MULTI"], ["XACK", "jobs", "workers", "1-1"], ["XTRIM", "jobs", "MAXLEN", "0"]:
+            redis.run(line)
+        self.assertEqual(redis.run(["EXEC"]), [":1", ":1"])
+        script = "return redis.call('del', KEYS[1])"
+        self.assertEqual(redis.run(["EVAL", script, "1", "scores"]), ":1")
         self.wait_for_usage("n1 n2 n3", linearizable=full | {"keys": len(KEYS) + 1})
-        self.assertAlmostEqual(
-            self.metric("bytes", 'keyspace="linearizable"', "n2") / len(VALUE), len(KEYS), delta=4)
+        wait_until(lambda: abs(self.metric("bytes", 'keyspace="linearizable"', "n2") / len(VALUE)
+                               - len(KEYS)) < 1, WAIT_SECONDS, "only the strings count")
+
+
+class BoundsTest(QuotaCase):
+    """One node, whose `default` keyspace has a quota of 1 MB."""
+
+    def start_with(self, **settings: Any) -> Any:
+        keyspaces = {"default": {"replication": 1, "max-mb": 1} | settings}
+        self.cluster = Cluster(1, keyspaces, {"redis.cluster": "false"})
+        self.own(self.cluster)
+        for port in "redis", "http":
+            self.cluster["n1"].knobs[f"{port}.port"] = PORT_POOL.take()
+        self.cluster.start()
+        return self.connect()
+
+    def connect(self) -> Any:
+        result = self.closing(RedisConnection(self.cluster["n1"].knobs["redis.port"]))
+        wait_until(lambda: result.run(["DEL", "absent"]) == ":0", WAIT_SECONDS, "the port")
+        return result
+
+    def fill(self, redis: Any, prefix: str = "") -> None:
+        for key in KEYS:
+            self.assertRegex(redis.run(["SET", prefix + key, VALUE]), f"^(.OK|{OOM})")
+        self.wait_for_usage("n1", default={"over_quota": True})
+
+    def test_expired_values_fill_a_quota(self) -> None:
+        redis = self.start_with(policy="lww")
+
+        def is_full_without_keys() -> bool:
+            redis.run(["SET", str(uuid.uuid4()), VALUE * 4, "PX", "1"])
+            return self.has_usage("n1", default={"keys": 0, "over_quota": True})
+
+        wait_until(is_full_without_keys, WAIT_SECONDS, "expired values fill the quota")
+        self.assertEqual(redis.run(["FLUSHDB"]), "+OK")
+        self.wait_for_usage("n1", default={"bytes": 0})
+
+    def test_every_range_of_an_ordered_keyspace_counts(self) -> None:
+        redis = self.start_with(policy="linearizable", ordered=True)
+        # The partition between the two keys has a higher ID than the next one.
+        for key in "m", "f":
+            self.done(self.cluster.covey("keyspace", "split", "default", "--after", key))
+        self.fill(redis, "h")
+        self.wait_for_usage("n1", default={"complete": True})
+
+    def test_a_restart_keeps_the_counts(self) -> None:
+        for policy in "lww", "linearizable":
+            self.fill(self.start_with(policy=policy))
+            node = self.cluster["n1"]
+            node.terminate()
+            # A scan would now stop after its first step, which reads a megabyte.
+            node.knobs["storage.count-rows-per-s"] = 1
+            self.cluster.start()
+            self.wait_for_usage("n1", default={"over_quota": True, "estimated": False})
+            node.kill()
+            del node.knobs["storage.count-rows-per-s"]
+            self.cluster.start()
+            self.wait_for_usage("n1", default={"over_quota": True, "estimated": False})
+
+    def test_a_script_that_drains_a_full_keyspace_may_store(self) -> None:
+        redis = self.start_with(policy="linearizable")
+        self.assertEqual(redis.run(["RPUSH", "jobs", "a", "b", "c"]), ":3")
+        self.fill(redis)
+        take = "redis.call('lpop', 'jobs') "
+        store = "return redis.call('set', ARGV[1], ARGV[2])"
+        for script in take + store, "#!lua flags=allow-oom\n" + store:
+            self.assertEqual(redis.run(["EVAL", script, "0", "lock", "1"]), "+OK")
+        for script in store, "#!lua\n" + take + store:
+            self.assertIn("size quota", redis.run(["EVAL", script, "0", "lock", "1"]))
+        wait_until(lambda: redis.run(["EVAL", take + store, "0", str(uuid.uuid4()), VALUE * 20])
+                   != "+OK", WAIT_SECONDS, "the end of the margin")
+        self.assertIn("size quota", redis.run(["XGROUP", "CREATE", "new", "g", "0", "MKSTREAM"]))
 
 
 class RateTest(QuotaCase):

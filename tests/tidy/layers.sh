@@ -68,7 +68,7 @@ for column in node access admin requests storage consensus cache cluster repair 
 done
 
 # It reads what the other columns store.
-allow actors/usage 'actors/(node|usage)/|actors/cache/node_cache|actors/consensus/partition_keys|messages/[^/]*"|core/|storage/' \
+allow actors/usage 'actors/(node|usage)/|actors/cache/node_cache|actors/consensus/table_rows|messages/[^/]*"|core/|storage/' \
   'caf/io/|openssl|wiredtiger|fstream|iostream|thread|mutex'
 
 # Protocol front ends share actors/frontend and never include each other.

@@ -27,7 +27,7 @@ public:
   }
 
 private:
-  slot_span range_;
+  partition_bounds range_;
   uint64_t commands_per_sample_ = 1;
   uint64_t second_began_ms_ = 0;
   /// Both count from the beginning of the second.

@@ -77,7 +77,7 @@ bool owned_range::is_behind(const split_settings& settings) const {
 }
 
 void owned_range::describe(execution_context& context) const {
-  auto slots = is_split_target(state_) ? slot_span{} : state_.slots;
+  auto slots = is_split_target(state_) ? partition_bounds{} : state_.slots;
   context.awaits_merge = state_.what == range_phase::merging;
   context.era = std::max(context.era, state_.era);
   context.first_slot = slots.first;
@@ -89,7 +89,7 @@ void owned_range::describe(execution_context& context) const {
 void owned_range::follow_splits(execution_context& context) {
   if (rows_.is_damaged())
     return;
-  slot_span initial{context.first_slot, context.end_slot};
+  partition_bounds initial{context.first_slot, context.end_slot};
   auto wanted = context.split.may_split ? context.split.range : initial;
   if (!is_stored_)
     state_ = {initial.empty() ? range_phase::importing : range_phase::serving,
@@ -107,7 +107,7 @@ void owned_range::follow_splits(execution_context& context) {
 }
 
 void owned_range::activate(execution_context& context,
-                           const slot_span& wanted) {
+                           const partition_bounds& wanted) {
   if (state_.what == range_phase::imported
       && state_.slots.first == wanted.first) {
     range_state next{range_phase::serving, state_.slots};
@@ -126,7 +126,7 @@ void owned_range::activate(execution_context& context,
 }
 
 void owned_range::end_freeze(execution_context& context,
-                             const slot_span& wanted) {
+                             const partition_bounds& wanted) {
   range_state next{range_phase::serving, state_.slots};
   next.must_trim = state_.must_trim;
   if (wanted.end == state_.frozen_slot) {
@@ -140,7 +140,8 @@ void owned_range::end_freeze(execution_context& context,
   store(next);
 }
 
-void owned_range::repair(execution_context& context, const slot_span& wanted) {
+void owned_range::repair(execution_context& context,
+                         const partition_bounds& wanted) {
   auto next = state_;
   // Labels do not say whether an ordered range has shrunk.
   if (wanted.end < next.slots.end || context.split.is_ordered) {

@@ -24,7 +24,7 @@ struct range_state {
   };
 
   phase what = phase::serving;
-  slot_span slots{};
+  partition_bounds slots{};
   /// Of a frozen source, or of a target that has imported a chunk.
   uint64_t split = 0;
   uint32_t frozen_slot = 0;
@@ -85,10 +85,10 @@ public:
 
 private:
   void follow_splits(execution_context& context);
-  void activate(execution_context& context, const slot_span& wanted);
-  void end_freeze(execution_context& context, const slot_span& wanted);
+  void activate(execution_context& context, const partition_bounds& wanted);
+  void end_freeze(execution_context& context, const partition_bounds& wanted);
   /// Only forced recovery makes the row differ from the epoch in other ways.
-  void repair(execution_context& context, const slot_span& wanted);
+  void repair(execution_context& context, const partition_bounds& wanted);
 
   leader_rows& rows_;
 

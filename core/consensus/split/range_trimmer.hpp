@@ -29,7 +29,7 @@ private:
   /// Skips the deleted rows, which are slow to seek over.
   std::string cursor_;
   /// The range that the cursor is for.
-  slot_span kept_;
+  partition_bounds kept_;
 };
 
 } // namespace covey::core

@@ -39,7 +39,7 @@ struct split_chunk {
 
   kind what = kind::not_ready;
   copy_position position{};
-  slot_span slots{};
+  partition_bounds slots{};
   /// What the target's totals are after this chunk.
   partition_totals totals{};
   /// Of the rows that were read for the first time.

@@ -247,7 +247,7 @@ step_reply participant::run_step(transaction_step& x,
   auto body = decode_operation(std::exchange(x.body, {}));
   const auto* pin = body ? std::get_if<pin_request>(&*body) : nullptr;
   if (pin != nullptr
-      && (x.range != slot_span{context.first_slot, context.end_slot}
+      && (x.range != partition_bounds{context.first_slot, context.end_slot}
           || context.is_changing_range()))
     return {verdict_type::conflict};
   context.limits.bytes_returned

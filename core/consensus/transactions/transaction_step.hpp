@@ -72,7 +72,7 @@ struct transaction_step {
   /// The partition must serve all of these.
   std::vector<std::string> keys{};
   /// For a pin: the partition must serve exactly this range.
-  slot_span range{};
+  partition_bounds range{};
   uint64_t max_result_bytes = 0;
   /// An encoded `operation`; for `decide`, an encoded `operation_result`.
   std::string body{};

@@ -40,7 +40,8 @@ numbered_name name_index::at(uint64_t rank) {
 void name_index::insert(std::string_view name, uint64_t number) {
   // New consumers must be able to drain a keyspace that has reached its quota.
   if (const auto& context = db_.context();
-      context.disk_full || name.size() > context.limits.value_bytes)
+      context.disk_full || context.is_far_over_quota
+      || name.size() > context.limits.value_bytes)
     db_.admit_value(name.size());
   index_.insert(with_number(terminated(name), number));
 }

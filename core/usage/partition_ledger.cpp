@@ -1,0 +1,135 @@
+#include "covey/core/usage/partition_ledger.hpp"
+
+#include "covey/core/types/row_format.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace covey::core {
+
+namespace {
+
+// DO NOT CHANGE: the first byte of a ledger.
+constexpr uint8_t partition_ledger_format = 1;
+
+bool is_data_row(std::string_view key) {
+  return key.size() > row_key::kind_prefix_bytes && key.front() == 'd';
+}
+
+/// These keep the results of requests for their retries.
+bool is_result_row(std::string_view key) {
+  auto kind = key.substr(0, 1);
+  return kind == row_key::requests || kind == row_key::request_lists;
+}
+
+} // namespace
+
+void partition_ledger::tally::add(std::string_view key, size_t value_bytes,
+                                  int64_t sign) {
+  auto bytes = sign * static_cast<int64_t>(key.size() + value_bytes);
+  heads += row_key::is_head(key) ? sign : 0;
+  if (row_key::is_head(key) || row_key::is_expiry(key))
+    key_bytes += bytes;
+  else if (is_data_row(key))
+    element_bytes += bytes;
+  else if (is_result_row(key))
+    result_bytes += bytes;
+}
+
+partition_ledger::partition_ledger(row_reader& table)
+  : totals_(table.get(row_key::totals).value_or("")) {
+  byte_reader in{table.get(partition_ledger_row).value_or("")};
+  if (in.u8() != partition_ledger_format || in.bytes() != totals_)
+    return;
+  auto number = [&in] {
+    return static_cast<int64_t>(in.u64());
+  };
+  for (auto* x : {&count_, &scanned_})
+    if (in.u8() != 0)
+      *x = tally{number(), number(), number(), number()};
+  cursor_ = in.bytes();
+  if (!in.done() || table.failed())
+    count_ = scanned_ = std::nullopt;
+}
+
+std::string partition_ledger::encode() const {
+  std::string result;
+  byte_writer out{result};
+  out.u8(partition_ledger_format);
+  out.bytes(totals_);
+  for (const auto& x : {count_, scanned_}) {
+    out.u8(x ? 1 : 0);
+    if (x)
+      for (auto number :
+           {x->heads, x->key_bytes, x->element_bytes, x->result_bytes})
+        out.u64(static_cast<uint64_t>(number));
+  }
+  out.bytes(cursor_);
+  return result;
+}
+
+void partition_ledger::note(row_reader& table, std::string_view key,
+                            std::optional<std::string_view> value) {
+  if (key == row_key::totals)
+    totals_ = value.value_or("");
+  if (!is_active() || !(is_data_row(key) || is_result_row(key)))
+    return;
+  auto old = table.get(key);
+  auto replace_in = [&](tally& x) {
+    if (old)
+      x.add(key, old->size(), -1);
+    if (value)
+      x.add(key, value->size(), 1);
+  };
+  if (count_)
+    replace_in(*count_);
+  if (scanned_ && key < cursor_)
+    replace_in(*scanned_);
+  // The write must not fail because the row that it replaces is unreadable.
+  if (table.failed())
+    count_ = scanned_ = std::nullopt;
+}
+
+scan_step partition_ledger::scan(row_reader& table, uint64_t budget) {
+  auto sum = scanned_.value_or(tally{});
+  std::string next;
+  scan_step step;
+  table.scan(scanned_ ? cursor_ : std::string{}, partition_ledger_row,
+             [&](std::string_view key, std::string_view value) {
+               sum.add(key, value.size(), 1);
+               step.work += work_of_row(value.size());
+               if (step.work >= budget)
+                 next.assign(key).push_back('\0');
+               return next.empty();
+             });
+  step.has_failed = table.failed();
+  if (step.has_failed)
+    return step;
+  cursor_ = std::move(next);
+  step.ends_pass = cursor_.empty();
+  scanned_ = sum;
+  if (step.ends_pass)
+    count_ = std::exchange(scanned_, std::nullopt);
+  return step;
+}
+
+partition_size partition_ledger::size(uint32_t partition,
+                                      bool shares_elements) const {
+  auto at_least_zero = [](int64_t x) {
+    return static_cast<uint64_t>(std::max<int64_t>(x, 0));
+  };
+  auto count = count_.value_or(tally{});
+  auto heads = at_least_zero(count.heads);
+  auto keys = decode_totals(totals_).value_or(partition_totals{}).keys;
+  auto without_removed = [&](int64_t bytes) {
+    return keys < heads ? share_of(at_least_zero(bytes), keys, heads)
+                        : at_least_zero(bytes);
+  };
+  return {partition, std::min(keys, heads),
+          without_removed(count.key_bytes)
+            + (shares_elements ? at_least_zero(count.element_bytes) / 2
+                               : without_removed(count.element_bytes)),
+          at_least_zero(count.result_bytes)};
+}
+
+} // namespace covey::core
