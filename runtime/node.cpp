@@ -328,6 +328,7 @@ bool node::impl::publish(storage::failure& error) {
   network::middleman_config doors;
   doors.tls = tls;
   doors.callers = {context, &context->cluster.callers};
+  doors.login_timeout = config.security.login_timeout;
   // Far more than what sessions and links let wait: this is for those who send
   // single requests and take no answers.
   doors.max_unsent_bytes

@@ -27,6 +27,7 @@ open_basic_port(const char* protocol, const node_config& config,
   out->socket_owner.emplace(*socket);
   out->client_answer_bytes = config.limits.client_answer_mb << 20;
   out->max_clients = at.clients;
+  out->login_timeout = config.security.login_timeout;
   out->idle_ms
     = static_cast<uint64_t>(std::chrono::milliseconds{at.idle}.count());
   return out;

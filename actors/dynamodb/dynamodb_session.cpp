@@ -85,8 +85,14 @@ dynamodb_session::dynamodb_session(session_start start,
     {start.host.memory(), start.host.slicer(), {}, std::move(start.on_output)},
     std::make_shared<connection_flags>()),
     host_(start.host), context_(context),
-    keyspace_id_(core::keyspace_id(context.keyspace)) {
+    keyspace_id_(core::keyspace_id(context.keyspace)),
+    transport_(start.transport) {
   checker_.identify(start.transport);
+}
+
+bool dynamodb_session::is_logged_in() const {
+  return (labelled_ && !labelled_->user.empty())
+         || core::permissions{*host_.users(), {transport_, {}}}.is_known();
 }
 
 void dynamodb_session::drain() {

@@ -28,7 +28,10 @@ public:
 
   void identify(const core::transport_identity& peer) override {
     checker_.identify(peer);
+    transport_ = peer;
   }
+  /// A request with a valid signature counts as a login.
+  bool is_logged_in() const override;
   void drain() override;
 
 private:
@@ -57,6 +60,7 @@ private:
   uint32_t keyspace_id_;
   http_reader reader_{core::dynamodb::max_request_bytes};
   core::dynamodb::signature_checker checker_;
+  core::transport_identity transport_;
   /// The caller whose first request has set the client's labels.
   std::shared_ptr<const core::dynamodb::caller> labelled_;
   // Of the current request.

@@ -39,6 +39,9 @@ public:
   basic_session(session_start start, const std::string& keyspace);
 
   void identify(const core::transport_identity& peer) final;
+  bool is_logged_in() const final {
+    return core::permissions{*host_.users(), who_}.is_known();
+  }
 
 protected:
   /// A command whose reply is still to come.

@@ -28,23 +28,24 @@ void port_session::sent(size_t n) {
   pump();
 }
 
+void port_session::end_input() {
+  flags_->has_ended_input = true;
+  on_output_();
+}
+
 void port_session::client_left() {
-  flags_->has_left = true;
+  flags_->has_left = flags_->has_ended_input = true;
   replies_.output.clear();
 }
 
-void port_session::abandon() {
+void port_session::kill(std::string_view why) {
+  kill_reason_ = why;
   flags_->closing = true;
   client_left();
   input_.consume(input_.size());
   // No other client should be disconnected for memory that is about to be
   // released.
   charge_ = {};
-}
-
-void port_session::kill(std::string_view why) {
-  kill_reason_ = why;
-  abandon();
   on_output_();
 }
 
@@ -54,7 +55,8 @@ void port_session::drain() {
 }
 
 bool port_session::ends() const {
-  return flags_->closing && replies_.empty() && replies_.output.size() == 0;
+  return (flags_->closing || (flags_->has_ended_input && is_idle()))
+         && replies_.empty() && replies_.output.size() == 0;
 }
 
 bool port_session::is_full() const {

@@ -19,7 +19,9 @@ namespace covey {
 struct connection_flags {
   /// No more commands start; the connection closes after the last reply.
   bool closing = false;
-  /// The client has disconnected, so its remaining commands do not block.
+  /// The client sends no more and may be gone, so its commands do not block.
+  bool has_ended_input = false;
+  /// The client has disconnected, so its replies are dropped.
   bool has_left = false;
 };
 
@@ -50,9 +52,6 @@ public:
   core::output_queue& unsent() {
     return replies_.output;
   }
-  const core::output_queue& unsent() const {
-    return replies_.output;
-  }
   /// The first `n` bytes of the output have been sent.
   void sent(size_t n);
   size_t input_bytes() const {
@@ -66,12 +65,14 @@ public:
     return activity_;
   }
 
+  /// The client has closed its sending side, or both sides. The connection
+  /// closes after the replies to the commands that have arrived.
+  virtual void end_input();
   /// The commands that have arrived still run, and their replies are dropped.
   virtual void client_left();
-  /// Drops the buffers, and the commands that have not started.
-  void abandon();
-  /// Abandons the session and asks the broker to close the connection now. The
-  /// broker logs `why`, a literal, unless it is empty.
+  /// Drops the buffers and the commands that have not started, and asks the
+  /// broker to close the connection now. The broker logs `why`, a literal,
+  /// unless it is empty.
   void kill(std::string_view why = {});
   std::optional<std::string_view> kill_reason() const {
     return kill_reason_;
@@ -88,6 +89,8 @@ public:
   bool is_full() const;
   /// All whole commands have been answered.
   bool is_idle() const;
+  /// By the current users. True if the client needs no login.
+  virtual bool is_logged_in() const = 0;
   /// Whether the idle timeout spares this client.
   virtual bool may_stay_silent() const {
     return false;

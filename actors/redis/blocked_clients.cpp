@@ -28,7 +28,8 @@ void blocked_clients::run(redis_call& call, const key_group& keys) {
     return call.done(core::reply::error(client_memory_full));
   }
   auto id = call.client.id;
-  auto may_wait = call.connection == nullptr || !call.connection->has_left;
+  auto may_wait
+    = call.connection == nullptr || !call.connection->has_ended_input;
   blocking_command command{id, scope_of(host_, call.client).keyspace, keys,
                            call.spec, std::move(call.arguments)};
   clients_.emplace(id, wait_memory{std::move(charge), std::move(user_charge)});

@@ -76,7 +76,7 @@ std::string describe_session(redis_host& host, const redis_session& session) {
                + (host.blocked().contains(x.id) ? "b" : "")
                + (host.monitor().commands.contains(x.id) ? "O" : "")
                + (tracking != nullptr ? "t" : "");
-  const auto& output = session.unsent();
+  const auto& output = session.replies().output;
   return "id=" + to_string(x.id) + " addr=" + x.address
          + " laddr=" + host.redis_address(host.self()) + ":"
          + to_string(host.redis_port(host.self())) + " fd=0 name=" + x.name

@@ -140,6 +140,11 @@ void redis_session::send_ahead(const reply& x) {
   });
 }
 
+void redis_session::end_input() {
+  port_session::end_input();
+  host_.blocked().unblock(state_->client.id);
+}
+
 void redis_session::client_left() {
   port_session::client_left();
   host_.pubsub().subscriptions().remove_client(state_->client.id);

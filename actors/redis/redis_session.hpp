@@ -34,8 +34,12 @@ public:
   redis_client& client() {
     return state_->client;
   }
-  /// Ends a blocking command, so that it takes no element that would be lost.
+  // Both end a blocking command, so that it takes no element that may be lost.
+  void end_input() override;
   void client_left() override;
+  bool is_logged_in() const override {
+    return is_known();
+  }
   bool may_stay_silent() const override;
   void drain() override;
   /// Whether the replies of all commands before that number are in the output.

@@ -73,6 +73,12 @@ void byte_stream::start(const manager_ptr& manager) {
     flush();
 }
 
+void byte_stream::allow_half_close() {
+  allows_half_close_ = true;
+  if (session_)
+    session_->allow_unannounced_end();
+}
+
 void byte_stream::configure_read(caf::io::receive_policy::config config) {
   most_ = std::max<size_t>(config.second, 1);
   least_ = config.first == caf::io::receive_policy_flag::at_most ? 1 : most_;
@@ -148,6 +154,7 @@ void byte_stream::abort() {
 
 void byte_stream::stop() {
   auto guard = reader_;
+  keeps_reader_ = false;
   passivate();
   // The loop reports removals only of what it had begun to watch.
   if ((eventbf() & caf::io::network::input_mask) == 0)
@@ -229,7 +236,10 @@ void byte_stream::read_some() {
         want_writable(true);
         return;
       case io_step::failed:
-        abort();
+        if (allows_half_close_ && has_input_ended_)
+          end_input();
+        else
+          abort();
         return;
       case io_step::done:
         break;
@@ -275,6 +285,13 @@ bool byte_stream::take() {
   if (!more)
     stop();
   return more;
+}
+
+void byte_stream::end_input() {
+  // A socket at its end is always readable.
+  keeps_reader_ = true;
+  passivate();
+  take();
 }
 
 void byte_stream::write_some() {
@@ -338,7 +355,7 @@ void byte_stream::want_writable(bool wanted) {
 
 void byte_stream::removed_from_loop(operation op) {
   // The last of the two may destroy us.
-  if (op == operation::read)
+  if (op == operation::read && !keeps_reader_)
     reader_.reset();
   else if (op == operation::write)
     writer_.reset();
@@ -372,10 +389,14 @@ void byte_stream::say_goodbye() {
 }
 
 io_step byte_stream::receive(char* to, size_t size, size_t& moved) {
-  if (session_)
-    return session_->read(to, size, moved);
-  return plain_result(::recv(fd(), to, size, MSG_NOSIGNAL), moved,
-                      io_step::wants_read);
+  if (session_) {
+    auto result = session_->read(to, size, moved);
+    has_input_ended_ = result == io_step::failed && session_->has_input_ended();
+    return result;
+  }
+  auto count = ::recv(fd(), to, size, MSG_NOSIGNAL);
+  has_input_ended_ = count == 0;
+  return plain_result(count, moved, io_step::wants_read);
 }
 
 io_step byte_stream::send(const char* from, size_t size, size_t& moved) {

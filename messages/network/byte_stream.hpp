@@ -50,6 +50,9 @@ public:
   void limit_unsent(uint64_t bytes) {
     max_unsent_ = bytes;
   }
+  /// When the peer closes its sending side, the manager gets a read of zero
+  /// bytes and can still write. It must accept reads of any size.
+  void allow_half_close();
   /// How much makes the next call of `manager`.
   void configure_read(caf::io::receive_policy::config config);
   /// Sends what is in the output buffer; before the end of the handshake, then.
@@ -86,6 +89,7 @@ private:
   /// False if the manager wants no more, which ends reading as an empty socket
   /// does.
   bool take();
+  void end_input();
   void write_some();
   void next_write();
   void want_writable(bool wanted);
@@ -103,6 +107,10 @@ private:
   manager_ptr reader_;
   manager_ptr writer_;
   bool watches_writable_ = false;
+  bool allows_half_close_ = false;
+  bool has_input_ended_ = false;
+  /// The loop no longer reads, but writes still need `reader_`.
+  bool keeps_reader_ = false;
 
   /// The manager is called with `least_` to `most_` bytes of `input_`.
   size_t least_ = 1;

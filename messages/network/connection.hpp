@@ -45,6 +45,11 @@ public:
   }
   /// As byte_stream has it.
   void limit_unsent(uint64_t bytes);
+  /// The broker gets a `new_data_msg` without bytes when the peer has closed
+  /// its sending side, and must then close the connection itself.
+  void allow_half_close() {
+    stream_.allow_half_close();
+  }
   /// Ends the connection at once; its broker is told.
   void abort();
 

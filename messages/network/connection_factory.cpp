@@ -33,9 +33,10 @@ connection_factory::identifier identifier_of(default_multiplexer& loop,
     };
   return [self = loop.system().node(), callers = config.callers,
           tell = config.tls ? config.identified : nullptr,
+          timeout = config.login_timeout,
           warn](connection& x, const core::transport_identity& peer) {
     if (callers)
-      x.guard_with({callers, self, {{}, peer, {}, {}}, warn});
+      x.guard_with({callers, self, {{}, peer, {}, {}}, warn, false, timeout});
     if (tell)
       tell(x.hdl(), peer);
   };

@@ -58,6 +58,14 @@ bool connection_guard::is_logged_out() const {
          && !setup_.directory->find(setup_.peer.process)->may.is_known();
 }
 
+bool connection_guard::has_missed_login() {
+  if (number_ != 0
+      && setup_.directory->find(setup_.peer.process)->may.is_known())
+    setup_.login_timeout.reset();
+  return setup_.login_timeout && is_restricted()
+         && std::chrono::steady_clock::now() - opened_ >= *setup_.login_timeout;
+}
+
 connection_guard::verdict connection_guard::refuse(verdict result,
                                                    const char* why) {
   core::credentials who{setup_.peer.transport, {}};
@@ -80,6 +88,9 @@ connection_guard::verdict connection_guard::on_header(std::string_view bytes) {
   header_.dest_actor = in.u64();
   if (!valid(header_))
     return verdict::close;
+  if (setup_.login_timeout && has_missed_login())
+    return refuse(verdict::close,
+                  "it has not logged in within security.login-timeout-s");
   if (header_.payload_len == 0)
     return header_.operation == message_type::heartbeat ? verdict::deliver
                                                         : verdict::close;

@@ -6,10 +6,12 @@
 
 #include <caf/io/basp/header.hpp>
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -35,6 +37,9 @@ public:
     /// This node has dialled. CAF uses such a connection in both directions, so
     /// the other end needs an entry in the directory too.
     bool is_outgoing = false;
+    /// A restricted connection without a user is closed at its first message
+    /// after this time. CAF closes a connection that sends none.
+    std::optional<std::chrono::seconds> login_timeout{};
   };
 
   explicit connection_guard(setup x) : setup_(std::move(x)) {}
@@ -64,12 +69,16 @@ public:
 private:
   bool is_restricted() const;
   bool is_logged_out() const;
+  /// Ends the timeout once the connection has a user, or needs none.
+  bool has_missed_login();
   verdict on_handshake(std::string_view payload);
   verdict on_notice(std::string_view payload);
   verdict on_message(std::string_view payload);
   verdict refuse(verdict result, const char* why);
 
   setup setup_;
+  std::chrono::steady_clock::time_point opened_
+    = std::chrono::steady_clock::now();
   caf::io::basp::header header_{};
   /// In the directory; 0 before the handshake.
   uint64_t number_ = 0;

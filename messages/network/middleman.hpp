@@ -14,6 +14,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 
 namespace caf::io::network {
@@ -64,6 +65,8 @@ struct middleman_config {
   std::function<void(const std::string&)> warn;
   /// Of a node: every native connection gets a `connection_guard`.
   std::shared_ptr<caller_directory> callers;
+  /// For the guards of accepted connections.
+  std::optional<std::chrono::seconds> login_timeout;
   /// Of a port with TLS: called on the loop when the handshake of an accepted
   /// connection is over, after the broker was told of the connection and before
   /// it gets any data.

@@ -82,6 +82,15 @@ size_t tls_session::pending() const {
   return static_cast<size_t>(SSL_pending(ssl_.get()));
 }
 
+void tls_session::allow_unannounced_end() {
+  SSL_set_options(ssl_.get(), SSL_OP_IGNORE_UNEXPECTED_EOF);
+}
+
+bool tls_session::has_input_ended() const {
+  return reason_.empty()
+         && (SSL_get_shutdown(ssl_.get()) & SSL_RECEIVED_SHUTDOWN) != 0;
+}
+
 void tls_session::close() {
   prepare();
   if (SSL_is_init_finished(ssl_.get()) && reason_.empty())

@@ -34,6 +34,11 @@ public:
   io_step write(const void* bytes, size_t size, size_t& moved);
   /// Bytes that were received and can be read without the socket.
   size_t pending() const;
+  /// The peer may end its output without saying so in TLS. Only for protocols
+  /// that notice a truncated message themselves.
+  void allow_unannounced_end();
+  /// Whether a read has failed only because the peer has ended its output.
+  bool has_input_ended() const;
   /// Tells the peer that no more comes, as far as that needs no waiting.
   void close();
   /// What the finished handshake has proved about the other end.

@@ -68,8 +68,6 @@ void basic_port_state::refresh() {
 
 std::shared_ptr<port_session>
 basic_port_state::open_session(new_client client) {
-  if (client.is_extra)
-    return nullptr;
   // With TLS, the handshake then tells who the client is.
   using transport = core::transport_identity::kind;
   return protocol_.open_session(

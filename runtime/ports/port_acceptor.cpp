@@ -8,9 +8,13 @@
 
 namespace covey::runtime {
 
-port_acceptor::port_acceptor(worker_actors brokers, size_t max_clients,
+port_acceptor::port_acceptor(worker_actors brokers, const port_config& config,
                              uint16_t member)
-  : brokers_(std::move(brokers)), max_clients_(max_clients),
+  : brokers_(std::move(brokers)), max_clients_(config.max_clients),
+    max_with_extras_(
+      config.takes_extra_clients
+        ? core::user_accounts::connections_of_all_users(max_clients_)
+        : max_clients_),
     balance_(static_cast<uint32_t>(brokers_.by_worker.size())),
     last_id_(uint64_t{member} << 40) {}
 
@@ -18,13 +22,18 @@ void port_acceptor::accept(int socket) {
   auto chosen = balance_.assign();
   accepted_client x;
   x.socket = std::make_shared<caf::detail::socket_guard>(socket);
-  if (*clients_ < core::user_accounts::connections_of_all_users(max_clients_)) {
+  x.id = ++last_id_;
+  if (*clients_ < max_with_extras_) {
     x.is_extra = ++*clients_ > max_clients_;
-    x.id = ++last_id_;
     x.admission
       = {clients_.get(), [clients = clients_, counted = chosen.counted](void*) {
            --*clients;
          }};
+  } else {
+    for (size_t i = 0; i < brokers_.by_worker.size(); ++i)
+      if (i != chosen.worker)
+        x.other_brokers.push_back(
+          caf::actor_cast<caf::actor>(brokers_.by_worker[i]));
   }
   caf::anon_send(caf::actor_cast<caf::actor>(brokers_.by_worker[chosen.worker]),
                  std::move(x));

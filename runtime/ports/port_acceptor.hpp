@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/messages/handles.hpp"
+#include "covey/runtime/ports/port_protocol.hpp"
 #include "covey/runtime/workers/connection_balance.hpp"
 
 #include <caf/allowed_unsafe_message_type.hpp>
@@ -11,6 +12,7 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <vector>
 
 namespace covey::runtime {
 
@@ -23,6 +25,8 @@ struct accepted_client {
   std::shared_ptr<void> admission;
   /// The node has `max_clients` connections already.
   bool is_extra = false;
+  /// If the node is full: the brokers that have not tried to make room yet.
+  std::vector<caf::actor> other_brokers;
 };
 
 /// Numbers the clients of a node, and limits their number. Only for the thread
@@ -30,7 +34,8 @@ struct accepted_client {
 class port_acceptor {
 public:
   /// Client IDs of different members differ, and fit into 53 bits.
-  port_acceptor(worker_actors brokers, size_t max_clients, uint16_t member);
+  port_acceptor(worker_actors brokers, const port_config& config,
+                uint16_t member);
 
   /// Takes over `socket`.
   void accept(int socket);
@@ -38,6 +43,7 @@ public:
 private:
   worker_actors brokers_;
   size_t max_clients_;
+  size_t max_with_extras_;
   connection_balance balance_;
   std::shared_ptr<std::atomic<size_t>> clients_
     = std::make_shared<std::atomic<size_t>>(0);

@@ -5,6 +5,7 @@
 #include "covey/runtime/node_clocks.hpp"
 
 #include <caf/io/network/default_multiplexer.hpp>
+#include <caf/send.hpp>
 
 #include <algorithm>
 
@@ -69,7 +70,7 @@ caf::message_handler port_broker::handlers() {
     },
     [this](accepted_client& x) {
       welcome(std::move(x));
-      protocol_.end_turn(connections_.size());
+      flush();
     },
     [this](const caf::io::connection_closed_msg& x) {
       connections_.client_left(x.handle);
@@ -121,11 +122,10 @@ network::middleman_config port_broker::connection_settings() {
 
 void port_broker::listen(const worker_actors& brokers) {
   auto settings = connection_settings();
-  settings.hand_off
-    = [to = std::make_shared<port_acceptor>(brokers, config_.max_clients,
-                                            worker_.node->self)](int socket) {
-        to->accept(socket);
-      };
+  settings.hand_off = [to = std::make_shared<port_acceptor>(
+                         brokers, config_, worker_.node->self)](int socket) {
+    to->accept(socket);
+  };
   if (auto doorman = network::make_shared_doorman(socket_loop(loop_),
                                                   config_.socket, settings))
     self_.add_doorman(std::move(doorman));
@@ -137,13 +137,21 @@ void port_broker::listen(const worker_actors& brokers) {
 void port_broker::welcome(accepted_client accepted) {
   if (draining_since_ms_ != 0)
     return;
+  protocol_.refresh();
+  if (!accepted.admission)
+    accepted.admission = connections_.evict_pending_login();
+  if (!accepted.admission && !accepted.other_brokers.empty()) {
+    auto next = std::move(accepted.other_brokers.back());
+    accepted.other_brokers.pop_back();
+    return caf::anon_send(next, std::move(accepted));
+  }
   auto socket = factory_->adopt(accepted.socket->release());
   if (!socket)
     return;
+  socket->allow_half_close();
   auto x = socket->hdl();
   self_.add_scribe(std::move(socket));
   self_.configure_read(x, caf::io::receive_policy::at_most(max_read_bytes));
-  protocol_.refresh();
   auto session = accepted.admission ? protocol_.open_session(
                    {accepted.id, connections_.address_of(x), accepted.is_extra,
                     connections_.output_handler(x)})
@@ -159,6 +167,11 @@ void port_broker::welcome(accepted_client accepted) {
 
 void port_broker::receive(const caf::io::new_data_msg& x) {
   protocol_.refresh();
+  if (x.buf.empty()) {
+    if (auto* session = connections_.find(x.handle))
+      session->end_input();
+    return flush();
+  }
   connections_.receive(x.handle, {x.buf.data(), x.buf.size()});
   // Other clients may have sent something, too, and share the batch.
   if (!std::exchange(is_flush_scheduled_, true))

@@ -21,6 +21,16 @@ bool has_unacknowledged_bytes(port_connections::handle x) {
 
 } // namespace
 
+port_connections::port_connections(caf::io::broker& self,
+                                   const port_config& config,
+                                   const node_context& node,
+                                   const core::client_memory& memory,
+                                   core::time_slicer& fan_out)
+  : self_(self), config_(config), node_(node), memory_(memory),
+    fan_out_(fan_out), warn_of_logins_([this](const std::string& text) {
+      node_.log->warn("{}-gateway: {}", config_.protocol, text);
+    }) {}
+
 std::function<void()> port_connections::output_handler(handle x) {
   return [this, x] {
     auto i = connections_.find(x);
@@ -38,6 +48,40 @@ void port_connections::add(handle x, std::shared_ptr<port_session> session,
   c.registration = config_.clients->add(
     {config_.protocol, node_.wall_us(), address_of(x), {}},
     c.session->activity());
+  await_login(x, c);
+}
+
+void port_connections::await_login(handle x, connection& c) {
+  if (c.pending_since_ms != 0 || c.session->is_logged_in())
+    return;
+  c.pending_since_ms = now_ms();
+  pending_logins_.emplace(c.pending_since_ms, x);
+}
+
+std::optional<port_connections::handle>
+port_connections::oldest_pending_login(uint64_t latest_ms) {
+  while (!pending_logins_.empty()) {
+    auto [since_ms, x] = *pending_logins_.begin();
+    auto& c = connections_.at(x);
+    if (!c.session->is_logged_in())
+      return since_ms <= latest_ms ? std::optional{x} : std::nullopt;
+    c.pending_since_ms = 0;
+    pending_logins_.erase(pending_logins_.begin());
+  }
+  return std::nullopt;
+}
+
+std::shared_ptr<void> port_connections::evict_pending_login() {
+  auto x = oldest_pending_login(UINT64_MAX);
+  if (!x)
+    return nullptr;
+  warn_of_logins_("the port is full, so new connections replace those that "
+                  "have not logged in, such as "
+                  + address_of(*x)
+                  + "; check those clients, or block them with a firewall");
+  auto admission = connections_.at(*x).admission;
+  disconnect(*x);
+  return admission;
 }
 
 port_session* port_connections::find(handle x) {
@@ -77,6 +121,7 @@ void port_connections::client_left(handle x) {
   if (i == connections_.end())
     return;
   leaving_.push_back({i->second.session, i->second.admission});
+  pending_logins_.erase({i->second.pending_since_ms, x});
   connections_.erase(i);
   leaving_.back().session->client_left();
 }
@@ -188,7 +233,9 @@ void port_connections::close_killed(handle x, std::string_view why) {
 }
 
 void port_connections::disconnect(handle x) {
-  connections_.at(x).session->abandon();
+  const auto& c = connections_.at(x);
+  c.session->kill();
+  pending_logins_.erase({c.pending_since_ms, x});
   connections_.erase(x);
   self_.close(x);
 }
@@ -221,9 +268,18 @@ bool port_connections::has_running_commands() const {
 
 void port_connections::sweep() {
   auto now = now_ms();
+  auto login_ms = static_cast<uint64_t>(config_.login_timeout.count());
+  while (auto x = oldest_pending_login(now - std::min(now, login_ms))) {
+    warn_of_logins_("closing connections that have not logged in within "
+                    "security.login-timeout-s, such as "
+                    + address_of(*x));
+    disconnect(*x);
+  }
   for (auto i = connections_.begin(); i != connections_.end();) {
     auto x = i->first;
     auto& c = (i++)->second;
+    // A client can log out, and access control can be switched on.
+    await_login(x, c);
     // Time spent waiting for the node does not count against the client.
     auto silent_ms = c.congested || c.session->is_idle()
                        ? now - std::min(now, c.heard_ms)

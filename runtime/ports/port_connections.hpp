@@ -3,18 +3,21 @@
 #pragma once
 
 #include "covey/actors/node/node_context.hpp"
+#include "covey/messages/network/rare_word.hpp"
 #include "covey/runtime/ports/port_protocol.hpp"
 
 #include <caf/io/broker.hpp>
 
+#include <set>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 namespace covey::runtime {
 
 /// Moves bytes between sockets and sessions. It stops reading from a session
 /// that is full, stops writing to a client that is slow, and disconnects
-/// clients that hold too much memory or stay silent.
+/// clients that hold too much memory, stay silent or do not log in.
 class port_connections {
 public:
   using handle = caf::io::connection_handle;
@@ -23,15 +26,16 @@ public:
   /// messages, so that commands do not queue behind them.
   port_connections(caf::io::broker& self, const port_config& config,
                    const node_context& node, const core::client_memory& memory,
-                   core::time_slicer& fan_out)
-    : self_(self), config_(config), node_(node), memory_(memory),
-      fan_out_(fan_out) {}
+                   core::time_slicer& fan_out);
 
   /// For `port_session::services` of the connection `x`.
   std::function<void()> output_handler(handle x);
   /// Holds `admission` until the session has ended.
   void add(handle x, std::shared_ptr<port_session> session,
            std::shared_ptr<void> admission);
+  /// Closes the oldest connection that has not logged in, and returns its
+  /// admission. Null if there is none.
+  std::shared_ptr<void> evict_pending_login();
   /// Null if the connection has been closed.
   port_session* find(handle x);
   size_t size() const {
@@ -64,6 +68,8 @@ private:
   struct connection : admitted_client {
     client_registry::registration registration;
     uint64_t heard_ms = 0;
+    /// Of its entry in `pending_logins_`, if it has one.
+    uint64_t pending_since_ms = 0;
     bool dirty = false;
     /// Not read, because its session is full.
     bool halted = false;
@@ -86,6 +92,11 @@ private:
   void drop(handle x, const char* why);
   void close_killed(handle x, std::string_view why);
   void disconnect(handle x);
+  /// Starts the time for a login, unless it is running or none is needed.
+  void await_login(handle x, connection& c);
+  /// The connection that has been without a login for the longest time, if
+  /// that began no later than `latest_ms`.
+  std::optional<handle> oldest_pending_login(uint64_t latest_ms);
   /// Discards the replies of clients that have left.
   void finish_leaving();
 
@@ -97,6 +108,9 @@ private:
   std::unordered_map<handle, connection> connections_;
   std::vector<handle> dirty_;
   std::vector<admitted_client> leaving_;
+  /// The oldest first. Some may have logged in since they were added.
+  std::set<std::pair<uint64_t, handle>> pending_logins_;
+  network::rare_word warn_of_logins_;
   bool is_draining_ = false;
 };
 

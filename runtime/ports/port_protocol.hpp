@@ -10,6 +10,7 @@
 
 #include <caf/detail/socket_guard.hpp>
 
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -30,8 +31,12 @@ struct port_config {
   /// limits.client-answer-mb.
   uint64_t client_answer_bytes = 16 << 20;
   size_t max_clients = 10'000;
+  /// Whether the protocol is also offered clients with `is_extra`.
+  bool takes_extra_clients = false;
   /// 0: clients may be silent for as long as they like.
   uint64_t idle_ms = 0;
+  /// security.login-timeout-s.
+  std::chrono::milliseconds login_timeout{};
   std::shared_ptr<client_registry> clients;
 };
 

@@ -33,6 +33,8 @@ std::shared_ptr<redis_gateway_config> open_redis_port(const node_config& config,
   out->client_answer_bytes = config.limits.client_answer_mb << 20;
   out->max_key_bytes = config.limits.key_bytes;
   out->max_clients = at.clients;
+  out->takes_extra_clients = true;
+  out->login_timeout = config.security.login_timeout;
   out->idle_ms
     = static_cast<uint64_t>(std::chrono::milliseconds{at.idle}.count());
   out->limits.argument_bytes = config.limits.value_bytes;

@@ -33,6 +33,7 @@ public:
 
   bool consume(caf::execution_unit*, const void*, size_t n) override {
     consumed += n;
+    empty_reads += n == 0 ? 1 : 0;
     return true;
   }
   void data_transferred(caf::execution_unit*, size_t, size_t) override {
@@ -56,6 +57,7 @@ public:
 
   byte_stream stream;
   size_t consumed = 0;
+  size_t empty_reads = 0;
 
 protected:
   caf::message detach_message() override {
@@ -139,6 +141,28 @@ CAF_TEST(what the other end does not take has a limit) {
   send(step);
   CAF_CHECK_EQUAL(us->stream.output().capacity(), 0u);
   CAF_CHECK_EQUAL(overfull, 1);
+}
+
+CAF_TEST(a stream can still write after the other end has stopped sending) {
+  us->stream.allow_half_close();
+  CAF_REQUIRE(::send(peer, "ask", 3, 0) == 3);
+  ::shutdown(peer, SHUT_WR);
+  while (us->empty_reads == 0 && !lost)
+    loop.poll_once(true);
+  // More than the socket takes at once.
+  send(64 * step);
+  std::string taken(step, ' ');
+  size_t n = 0;
+  for (int i = 0; i < 1'000'000 && n < 64 * step; ++i, run()) {
+    auto more = ::recv(peer, taken.data(), step, MSG_DONTWAIT);
+    n += more > 0 ? static_cast<size_t>(more) : 0;
+  }
+  CAF_CHECK_EQUAL(n, 64 * step);
+  CAF_CHECK_EQUAL(us->consumed, 3u);
+  CAF_CHECK_EQUAL(us->empty_reads, 1u);
+  CAF_CHECK(!lost);
+  us->stream.stop();
+  CAF_CHECK(us->unique());
 }
 
 CAF_TEST(what the other end takes has none) {

@@ -32,9 +32,15 @@ struct fixture {
     return {bytes.begin(), bytes.end()};
   }
 
-  void connect(transport what) {
-    guard.emplace(network::connection_guard::setup{
-      directory, self, {{}, {what, "name"}, "10.0.0.1", [] {}}, {}});
+  void connect(transport what,
+               std::optional<std::chrono::seconds> login_timeout = {}) {
+    guard.emplace(
+      network::connection_guard::setup{directory,
+                                       self,
+                                       {{}, {what, "name"}, "10.0.0.1", [] {}},
+                                       {},
+                                       false,
+                                       login_timeout});
   }
 
   verdict send(message_type type, const std::string& payload,
@@ -90,6 +96,25 @@ CAF_TEST(a connection has one process from its first frame on) {
   CAF_CHECK_EQUAL(directory->find(peer)->address, "10.0.0.1");
   guard.reset();
   CAF_CHECK_EQUAL(directory->find(peer)->address, "");
+}
+
+CAF_TEST(heartbeats do not keep a connection open that needs a login) {
+  for (auto is_enforced : {true, false}) {
+    directory->adopt(std::make_shared<core::access_policy>(
+      core::access_policy{is_enforced, {}}));
+    for (auto what :
+         {transport::node_certificate, transport::client_certificate,
+          transport::anonymous, transport::plaintext}) {
+      auto needs_login
+        = what == transport::anonymous
+          || (is_enforced && what != transport::node_certificate);
+      connect(what, std::chrono::hours{1});
+      CAF_CHECK(send(message_type::heartbeat, "") == verdict::deliver);
+      connect(what, std::chrono::seconds{0});
+      CAF_CHECK(send(message_type::heartbeat, "")
+                == (needs_login ? verdict::close : verdict::deliver));
+    }
+  }
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
