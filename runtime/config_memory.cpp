@@ -110,10 +110,10 @@ std::string memory_summary(const node_config& config) {
                           request.*x.given ? " (explicit)" : "");
   return result
          + fmt::format("{} MB for all peers, {} MB for Raft logs, {} MB for "
-                       "scripts, {} MB per queue, and room for {} MB of cache "
-                       "keyspaces",
+                       "scripts, {} MB for large operations, {} MB per queue, "
+                       "and room for {} MB of cache keyspaces",
                        plan.all_links_mb, plan.raft_log_mb, plan.scripts_mb,
-                       plan.queue_mb,
+                       plan.large_operations * plan.operation_mb, plan.queue_mb,
                        core::cache_keyspace_room_mb(request, plan));
 }
 

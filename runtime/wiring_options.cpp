@@ -147,6 +147,14 @@ wiring_options wiring_of(const node_config& config) {
   partitions.limits.bytes_returned
     = std::clamp<size_t>(2 * (config.limits.client_answer_mb << 20),
                          partitions.limits.bytes_returned, 64 << 20);
+  partitions.large_operations = config.memory.large_operations;
+  if (auto bytes = config.memory.operation_mb << 20; bytes != 0) {
+    // An element is held twice: as it was read, and in the result. The largest
+    // reply fits under any limit.
+    auto& limits = partitions.limits;
+    limits.bytes_held = std::max<size_t>(bytes / 2, 2 * limits.bytes_returned);
+    limits.bytes_written = std::min(limits.bytes_written, limits.bytes_held);
+  }
   partitions.splits_strings = config.storage.split_strings;
   partitions.execution.work.cpu_us = thread_cpu_us;
   partitions.execution.work.operation_us = micros(config.limits.operation_cpu);

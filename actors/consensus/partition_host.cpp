@@ -411,6 +411,7 @@ partition_host_actor::behavior_type partition_host_state::start(
   auto& replicas = config_.partitions.replicas;
   replicas.share = {node->worker.index, node->worker.count()};
   replicas.budget = node->cluster.partition_hosts.budget;
+  replicas.large_queue = node->cluster.partition_hosts.large_queue;
   replicas.changes = node->cluster.partition_hosts.changes;
   config_.partitions.survey = node->cluster.partition_hosts.survey;
   auto& execution = replicas.execution;

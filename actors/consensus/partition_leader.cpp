@@ -64,7 +64,8 @@ bool partition_leader::has_work(const std::vector<received_batch>& queue,
   if (*phase_ != phase::idle)
     return *phase_ == phase::done && announced_us_ == 0;
   if (is_closed() || is_log_congested()
-      || (needs_long_run_ && budget.long_operations == 0))
+      || (needs_long_run_ && budget.long_operations == 0)
+      || (awaited_memory_ && !awaited_memory_->is_admitted()))
     return false;
   return std::any_of(queue.begin(), queue.end(), [&](const auto& x) {
     return budget.may_write || !x.batch.writes;
@@ -87,11 +88,12 @@ void partition_leader::lend(leader_work::task x, bool is_long) {
     = [work = work_, x = std::move(x)](storage::session& session) mutable {
         work->run(session, std::move(x));
       };
-  host_.jobs.add({0, false, std::move(run)},
-                 [&host = host_, state = phase_, id = id_, is_long] {
-                   *state = phase::done;
-                   host.on_returned(id, is_long);
-                 });
+  host_.jobs.add(
+    {0, false, std::move(run)},
+    [&host = host_, state = phase_, id = id_, is_long, memory = memory_] {
+      *state = phase::done;
+      host.on_returned(id, is_long);
+    });
 }
 
 void partition_leader::start(std::vector<received_batch>& queue,
@@ -118,7 +120,9 @@ void partition_leader::start(std::vector<received_batch>& queue,
     = !batches.empty() && budget.long_operations > 0
       && (needs_long_run_ || host_.execution.now_us() < expects_long_until_us_);
   needs_long_run_ = needs_long_run_ && !may_run_long_;
-  work_->meter().begin_series(may_run_long_);
+  if (may_run_long_)
+    memory_ = std::exchange(awaited_memory_, nullptr);
+  work_->meter().begin_series(may_run_long_, memory_ != nullptr);
   budget.long_operations -= may_run_long_ ? 1 : 0;
   if (may_run_long_ || !budget.rows_are_cached)
     return lend(std::move(x), may_run_long_);
@@ -146,11 +150,12 @@ void partition_leader::propose(std::vector<received_batch>& queue,
   announced_us_ = 0;
   *phase_ = phase::idle;
   budget.chores -= std::min(budget.chores, work_->deleted_rows);
+  auto needs_memory = work_->meter().has_postponed_large_operation();
   if (work_->meter().has_met_long_operation()) {
     expects_long_until_us_
       = host_.execution.now_us() + long_operation_memory_us;
-    needs_long_run_ = !may_run_long_;
-    budget.finished_long_operations += may_run_long_ ? 1 : 0;
+    needs_long_run_ = !may_run_long_ || needs_memory;
+    budget.finished_long_operations += needs_long_run_ ? 0 : 1;
   }
   auto& batches = work_->batches;
   auto& results = work_->results;
@@ -179,7 +184,8 @@ void partition_leader::propose(std::vector<received_batch>& queue,
   for (auto& result : results) {
     if (result) {
       held_.push_back({reads_uncommitted ? 0 : group.entries.last_index(),
-                       round, response_to(*next, response_kind::executed)});
+                       round, response_to(*next, response_kind::executed),
+                       memory_});
       held_.back().response.second.results = std::move(*result);
     }
     recycle((next++)->batch.items);
@@ -188,6 +194,10 @@ void partition_leader::propose(std::vector<received_batch>& queue,
                std::make_move_iterator(batches.end()));
   batches.clear();
   results.clear();
+  memory_.reset();
+  if (needs_memory && !queue.empty())
+    awaited_memory_ = std::make_shared<operation_queue::place>(
+      host_.large_queue, host_.max_large_operations);
 }
 
 void partition_leader::execute(std::vector<received_batch>& queue,
@@ -215,6 +225,10 @@ void partition_leader::execute(std::vector<received_batch>& queue,
   context.split = settings_.split;
   context.reads_ahead = copied_rows_.is_running();
   needs_long_run_ = needs_long_run_ && !queue.empty();
+  // A leader that cannot run its operation must not hold up the others.
+  if (awaited_memory_
+      && (!needs_long_run_ || is_closed() || is_log_congested()))
+    awaited_memory_.reset();
   start(queue, context, budget);
   if (*phase_ == phase::done)
     propose(queue, budget);

@@ -6,6 +6,7 @@
 #include "covey/actors/consensus/leader_work.hpp"
 #include "covey/actors/consensus/partition_store.hpp"
 #include "covey/actors/consensus/read_ahead.hpp"
+#include "covey/actors/node/operation_queue.hpp"
 
 #include <deque>
 
@@ -42,6 +43,8 @@ public:
     std::shared_ptr<change_queue> changes;
     /// The ID of the partition's keyspace.
     std::function<uint32_t(core::partition_id)> keyspace_of;
+    std::shared_ptr<operation_queue> large_queue;
+    size_t max_large_operations = 0;
   };
 
   /// `host` and `raft` outlive the leader, which serves.
@@ -88,11 +91,13 @@ public:
 private:
   /// `done`: the results of a run are not proposed yet.
   enum class phase : uint8_t { idle, lent, done };
+  using queue_place = std::shared_ptr<operation_queue::place>;
   /// Results that wait until `index` is applied and `round` is confirmed.
   struct held_response {
     uint64_t index = 0;
     uint64_t round = 0;
     addressed_response response;
+    queue_place memory;
   };
 
   bool is_log_congested() const;
@@ -113,6 +118,9 @@ private:
   bool may_run_long_ = false;
   /// An operation was postponed, and has not run again.
   bool needs_long_run_ = false;
+  /// Of a postponed large operation, and of the current run if it may be large.
+  queue_place awaited_memory_;
+  queue_place memory_;
   /// Until then batches go to a helper at once, so that no work is repeated.
   uint64_t expects_long_until_us_ = 0;
   uint64_t announced_us_ = 0;

@@ -53,7 +53,9 @@ replica_set::replica_set(storage::engine& engine, job_queue& jobs,
               options.changes,
               [this](core::partition_id id) {
                 return keyspace_of(id)->id;
-              }},
+              },
+              options.large_queue,
+              options.large_operations},
     retention_(*options.budget, options.retained_bytes),
     reserve_(options.reserve_bytes / options.share.workers) {
   budget_.long_operations = options.long_operations;

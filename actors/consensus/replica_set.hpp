@@ -22,9 +22,13 @@ struct replica_set_options {
   applied_rows_options rows;
   /// False keeps large strings in the format of release 0.3.
   bool splits_strings = true;
-  /// That many long operations of a host run at once, which bounds their
-  /// memory.
+  /// That many long operations of a host run at once.
   size_t long_operations = 2;
+  /// That many large operations hold memory at once. The hosts of a node share
+  /// their queue.
+  size_t large_operations = 2;
+  std::shared_ptr<operation_queue> large_queue
+    = std::make_shared<operation_queue>();
   /// The partitions of this host.
   core::host_share share;
   std::shared_ptr<change_queue> changes = std::make_shared<change_queue>();

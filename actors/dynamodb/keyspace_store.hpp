@@ -18,6 +18,13 @@ public:
            core::request_id request,
            std::function<void(core::dynamodb::store_result)> done) override;
   std::vector<std::string> partition_starts() const override;
+  memory_charge charge_memory() override {
+    return [&memory = host_.memory(),
+            charge = host_.memory().charge()](size_t bytes) mutable {
+      charge.resize(bytes);
+      return memory.admits_transaction(bytes);
+    };
+  }
 
   void after(uint64_t delay_ms, std::function<void()> f) override {
     host_.after(delay_ms, std::move(f));

@@ -1,6 +1,7 @@
 #include "covey/actors/node/partition_signals.hpp"
 
 #include "covey/actors/frontend/change_queue.hpp"
+#include "covey/actors/node/operation_queue.hpp"
 #include "covey/core/consensus/host_share.hpp"
 #include "covey/core/consensus/replica_budget.hpp"
 #include "covey/core/consensus/settings_survey.hpp"
@@ -29,6 +30,7 @@ partition_signals::partition_signals()
   : budget(std::make_shared<core::replica_budget>()),
     survey(std::make_shared<core::settings_survey>()),
     changes(std::make_shared<change_queue>()),
+    large_queue(std::make_shared<operation_queue>()),
     hosts_(core::max_partition_hosts) {}
 
 std::vector<replica_report> partition_signals::replicas() const {

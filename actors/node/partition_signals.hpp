@@ -12,6 +12,7 @@
 namespace covey {
 
 class change_queue;
+class operation_queue;
 
 namespace core {
 class replica_budget;
@@ -55,6 +56,7 @@ public:
   const std::shared_ptr<core::replica_budget> budget;
   const std::shared_ptr<core::settings_survey> survey;
   const std::shared_ptr<change_queue> changes;
+  const std::shared_ptr<operation_queue> large_queue;
   /// The sequence of the last batch sent to any partition.
   std::atomic<uint64_t> last_batch{0};
 

@@ -72,7 +72,8 @@ void memory_usage(redis_call& call) {
 void add_dump_commands(command_rows& out) {
   namespace rows = core::on_rows;
   out.push_back(
-    row{"dump", 2, flag::read, dump_value, core::one_key}.with(rows::dump));
+    row{"dump", 2, flag::returns_reads, dump_value, core::one_key}.with(
+      rows::dump));
   // MIGRATE sends the second form if Redis runs in cluster mode.
   for (const auto* name : {"restore", "restore-asking"})
     out.push_back(row{name, -4, flag::write, restore_value, core::one_key}.with(

@@ -211,8 +211,9 @@ void add_key_commands(command_rows& out) {
   namespace rows = core::on_rows;
   out.insert(
     out.end(),
-    {row{"mget", -2, flag::array_reply, mget, core::all_keys, "get"}.with(
-       rows::mget),
+    {row{"mget", -2, flag::array_reply | flag::returns_reads, mget,
+         core::all_keys, "get"}
+       .with(rows::mget),
      row{"mset", -3, flag::write, mset, {1, -1, 2}, "set"}.with(rows::mset),
      row{"object", -2, flag::read, object, {2, 2, 1}}.with(rows::object),
      {"covey.get", 2, flag::read, get_all, core::one_key},

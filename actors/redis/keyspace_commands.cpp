@@ -267,17 +267,18 @@ void flushall(redis_call& call) {
 } // namespace
 
 void add_keyspace_commands(command_rows& out) {
-  out.insert(out.end(),
-             {row{"scan", -2, flag::exclusive | flag::scan, scan}.with(
-                core::on_rows::scan),
-              row{"keys", 2, flag::exclusive | flag::scan, keys}.with(
-                core::on_rows::keys),
-              row{"dbsize", 1, flag::exclusive | flag::scan, dbsize}.with(
-                core::on_rows::dbsize),
-              {"randomkey", 1, flag::exclusive | flag::scan, randomkey},
-              row{"flushdb", -1, flag::write | flag::exclusive, flushdb}.with(
-                core::on_rows::flushdb),
-              {"flushall", -1, flag::write | flag::exclusive, flushall}});
+  out.insert(
+    out.end(),
+    {row{"scan", -2, flag::exclusive | flag::scan, scan}.with(
+       core::on_rows::scan),
+     row{"keys", 2, flag::exclusive | flag::scan | flag::returns_reads, keys}
+       .with(core::on_rows::keys),
+     row{"dbsize", 1, flag::exclusive | flag::scan, dbsize}.with(
+       core::on_rows::dbsize),
+     {"randomkey", 1, flag::exclusive | flag::scan, randomkey},
+     row{"flushdb", -1, flag::write | flag::exclusive, flushdb}.with(
+       core::on_rows::flushdb),
+     {"flushall", -1, flag::write | flag::exclusive, flushall}});
 }
 
 } // namespace covey::redis

@@ -22,12 +22,6 @@ constexpr size_t min_restored_value_bytes = 2 << 20;
 constexpr size_t max_reused_bytes = 4 << 10;
 constexpr size_t max_decoded_bytes = 256 << 10;
 
-std::string result_too_large(const operation_limits& limits) {
-  return "the reply would be larger than "
-         + std::to_string(limits.bytes_returned >> 20)
-         + " MB, so the operation was not applied; request less data at a time";
-}
-
 size_t written_bytes(database& db) {
   size_t result = 0;
   for (const auto& [key, change] : db.changes().changes())
@@ -129,7 +123,7 @@ void executor::limit_result(database& db, size_t bytes) const {
   if (bytes > limits.bytes_returned && bytes > written_bytes(db)
       && !is_planted(options_.planted,
                      raft::planted_bug::keep_effects_at_limit))
-    db.fail(operation_status::too_large, result_too_large(limits));
+    db.fail(operation_status::too_large, reply_too_large_text(limits));
 }
 
 void executor::defer_if_overtaking(database& db, const command_list& x) const {
@@ -171,7 +165,8 @@ operation_result executor::run_atomically(execution_context& context, Run run,
   if (is_planted(options_.planted, raft::planted_bug::keep_effects_at_limit)
       && result.status == operation_status::ok
       && result.bytes.size() > context.limits.bytes_returned)
-    return {operation_status::too_large, {}, result_too_large(context.limits)};
+    return {
+      operation_status::too_large, {}, reply_too_large_text(context.limits)};
   return result;
 }
 
@@ -201,6 +196,8 @@ std::string executor::run_atomic(database& db, command_list& x) const {
     ++count;
     // An early check bounds the memory.
     limit_result(db, replies.size());
+    if (auto* meter = db.context().meter)
+      obey(meter->hold(replies.size()), db);
   };
   for (const auto& watched : x.watched) {
     if (x.mode == command_mode::watch) {
@@ -298,6 +295,8 @@ operation_result executor::run_page(const operation& x,
   pinned_rows rows{rows_.reader(), snapshot};
   database db{rows, *totals, context, rows_.notes()};
   auto page = read(db);
+  if (context.meter != nullptr)
+    obey(context.meter->end_operation(), db);
   if (db.status() != operation_status::ok)
     return {db.status(), {}, db.error()};
   return {operation_status::ok, {}, std::move(page)};

@@ -118,10 +118,15 @@ transaction_result run_transaction(database& db, transaction x) {
                                [&](const key_condition& condition) {
                                  return condition_holds(db, condition);
                                });
-  for (auto& step : x.steps)
+  for (auto& step : x.steps) {
     result.steps.push_back(result.applied || step.what == key_step::kind::get
                              ? run_step(db, step)
                              : step_result{});
+    // The elements of a collection have been counted as they were read.
+    if (const auto& value = result.steps.back().value;
+        value && kind_of(*value) == value_kind::string)
+      hold_element(db, value->size());
+  }
   return result;
 }
 

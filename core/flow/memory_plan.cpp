@@ -19,6 +19,10 @@ constexpr uint64_t min_raft_log_mb = 16;
 constexpr uint64_t min_queue_mb = 2;
 /// Two long operations, each with a script at its own limit.
 constexpr uint64_t max_worker_scripts_mb = 512;
+/// Holds the most that a command may read, and its reply.
+constexpr uint64_t full_operation_mb = 512;
+/// As many as a host runs long operations.
+constexpr uint64_t max_worker_operations = 2;
 /// Links that may be full at once; with more of them, each has less.
 constexpr uint64_t links_that_fill = 8;
 
@@ -58,6 +62,15 @@ memory_plan plan_at_level(const memory_request& request, uint64_t cache_mb,
   x.queue_mb = scaled(x.queue_mb, min_queue_mb);
   x.scripts_mb
     = std::max(max_worker_scripts_mb * level / full_level, min_buffer_mb);
+  auto operations_mb = request.limit_mb / 8;
+  auto max_operations = max_worker_operations * request.workers;
+  x.large_operations
+    = request.limit_mb == 0
+        ? max_operations
+        : std::clamp<uint64_t>(operations_mb / full_operation_mb, 1,
+                               max_operations);
+  x.operation_mb
+    = std::min(operations_mb / x.large_operations, 2 * full_operation_mb);
   return x;
 }
 
@@ -97,9 +110,10 @@ uint64_t needed_mb(const memory_request& request, const memory_plan& plan) {
   auto storage = 2 * plan.cache_mb;
   auto buffers = plan.inflight_mb + request.answer_budgets * plan.answers_mb
                  + plan.all_links_mb + plan.raft_log_mb + plan.scripts_mb
+                 + plan.large_operations * plan.operation_mb
                  + (4 * request.shards + request.workers) * plan.queue_mb;
   // For what no budget counts: copies, Bloom filters and socket buffers.
-  auto reserve = request.limit_mb / 8;
+  auto reserve = request.limit_mb / 16;
   return fixed + storage + buffers + reserve + request.cache_keyspaces_mb;
 }
 

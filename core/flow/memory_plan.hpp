@@ -28,7 +28,7 @@ struct memory_request {
 };
 
 /// The initial values are those of a node without a limit. None of them has to
-/// match on other nodes, or limits the size of a value, request or reply.
+/// match on other nodes, or limits the size of a value or request.
 struct memory_plan {
   /// storage.cache-mb.
   uint64_t cache_mb = 256;
@@ -47,11 +47,15 @@ struct memory_plan {
   uint64_t queue_mb = 64;
   /// The heaps of all running scripts. 0: each has only its own limit.
   uint64_t scripts_mb = 0;
+  /// The large operations of partition leaders that run at once.
+  uint64_t large_operations = 2;
+  /// For each of them. 0: they have only their fixed limits.
+  uint64_t operation_mb = 0;
 };
 
-/// Gives the storage cache an eighth of the limit, and the other budgets what
-/// is left, up to their size without a limit. If even the smallest budgets do
-/// not fit, the plan has those.
+/// Gives the storage cache and large operations an eighth of the limit each,
+/// and the other budgets what is left, up to their size without a limit. If
+/// even the smallest budgets do not fit, the plan has those.
 memory_plan plan_memory(const memory_request& request);
 
 /// The most that the node needs when all budgets are full at once. `request`

@@ -68,6 +68,9 @@ enum : uint32_t {
   /// May wait for the other workers. Runs alone, like an exclusive command, but
   /// is allowed in any transaction.
   spans_workers = 1 << 20,
+  /// A read that returns all elements that it holds, so it can stop as soon as
+  /// they exceed the limit of a reply.
+  returns_reads = 1 << 21,
 };
 
 } // namespace command_flag

@@ -36,7 +36,9 @@ reply hmget(const command_call& x, collection_access& items) {
 
 reply hgetall(const command_call&, collection_access& items) {
   std::vector<reply> result;
-  for (const auto& [field, value] : items.all()) {
+  auto all = items.all();
+  result.reserve(2 * all.size());
+  for (const auto& [field, value] : all) {
     result.push_back(reply::bulk(std::string{field}));
     result.push_back(reply::bulk(std::string{value}));
   }
@@ -163,7 +165,7 @@ void add_hash_commands(std::vector<value_command>& out) {
     out.end(),
     {{"hget", 3, flag::read, on_hash<hget>, of_hash},
      {"hmget", -3, flag::read, on_hash<hmget>, of_hash},
-     {"hgetall", 2, flag::read, on_hash<hgetall>, of_hash},
+     {"hgetall", 2, flag::returns_reads, on_hash<hgetall>, of_hash},
      {"hkeys", 2, flag::read, on_hash<hkeys>, of_hash},
      {"hvals", 2, flag::read, on_hash<hvals>, of_hash},
      {"hlen", 2, flag::read, on_hash<hlen>, of_hash},

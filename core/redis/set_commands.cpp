@@ -82,7 +82,7 @@ void add_set_commands(std::vector<value_command>& out) {
   out.insert(out.end(),
              {{"sismember", 3, flag::read, on_set<sismember>, of_set},
               {"smismember", -3, flag::read, on_set<smismember>, of_set},
-              {"smembers", 2, flag::read, on_set<smembers>, of_set},
+              {"smembers", 2, flag::returns_reads, on_set<smembers>, of_set},
               {"scard", 2, flag::read, on_set<scard>, of_set},
               {"sscan", -3, flag::read, on_set<sscan>, of_set},
               {"srandmember", -2, flag::read, on_set<srandmember>, of_set},

@@ -20,6 +20,8 @@ constexpr uint64_t decision_margin_ms = 200;
 /// Of the results of one part, and of all parts together.
 constexpr uint64_t max_part_result_bytes = 16 << 20;
 constexpr uint64_t max_gathered_bytes = 256 << 20;
+/// What the results of all parts may have that the combined reply lacks.
+constexpr uint64_t max_part_header_bytes = 1 << 20;
 
 class transaction_driver
   : public std::enable_shared_from_this<transaction_driver> {
@@ -85,6 +87,7 @@ private:
   /// all have an outcome, unless the attempt has ended.
   void send_round(kind what, size_t first, size_t end, continuation then) {
     open_steps_ = end - first;
+    gathered_bytes_ = first == 0 ? 0 : gathered_bytes_;
     prepared_end_ = what == kind::prepare ? end : 0;
     // The parts wait for a backup's locks, but not the other way round.
     is_round_parallel_ = open_steps_ > 1 && what == kind::prepare
@@ -109,9 +112,20 @@ private:
     }
   }
 
+  /// Drops the results beyond the limit of the whole reply as they arrive.
+  step_reply within_limit(step_reply x) {
+    const operation_limits limits;
+    gathered_bytes_ += x.result.bytes.size();
+    if (x.what != step_reply::kind::done || x.fails_watch()
+        || gathered_bytes_ <= limits.bytes_returned + max_part_header_bytes)
+      return x;
+    return {x.what,
+            {operation_status::too_large, {}, reply_too_large_text(limits)}};
+  }
+
   void take(size_t i, step_outcome x, continuation then) {
     if (auto* received = std::get_if<step_reply>(&x))
-      replies_[i] = std::move(*received);
+      replies_[i] = within_limit(std::move(*received));
     else
       failure_ = std::get<step_failure>(std::move(x));
     if (--open_steps_ > 0)
@@ -259,6 +273,7 @@ private:
   /// The parts before this one were asked to prepare.
   size_t prepared_end_ = 0;
   size_t open_steps_ = 0;
+  uint64_t gathered_bytes_ = 0;
   bool is_round_parallel_ = false;
   std::optional<step_failure> failure_;
   combined_result result_;

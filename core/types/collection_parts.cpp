@@ -51,6 +51,8 @@ void add_part(database& db, key_head& head, const collection_items& items) {
 std::string pack_collection(database& db, const key_head& head) {
   collection_part all;
   read_part(db, head, 0, all);
+  if (db.status() != operation_status::ok)
+    return encode_items({}, head.kind);
   return encode_items(all.sorted_items(), head.kind);
 }
 

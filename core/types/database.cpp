@@ -6,6 +6,41 @@
 
 namespace covey::core {
 
+namespace {
+
+/// The memory of an element or a changed row besides its bytes.
+constexpr size_t row_overhead_bytes = 80;
+
+size_t memory_of_rows(const row_count& x) {
+  return x.bytes + x.rows * row_overhead_bytes;
+}
+
+} // namespace
+
+std::string reply_too_large_text(const operation_limits& limits) {
+  return "the reply would be larger than "
+         + std::to_string(limits.bytes_returned >> 20)
+         + " MB, so the operation was not applied; request less data at a time";
+}
+
+bool hold_element(database& db, size_t bytes) {
+  const auto& context = db.context();
+  auto& held = db.reads().held;
+  ++held.rows;
+  held.bytes += bytes;
+  if (held.bytes > db.reads().max_reply_bytes)
+    db.fail(operation_status::too_large, reply_too_large_text(context.limits));
+  else if (memory_of_rows(held) > context.limits.bytes_held)
+    db.fail(operation_status::too_large,
+            "the operation needs more than "
+              + std::to_string(context.limits.bytes_held >> 20)
+              + " MB for its elements and was not applied; request less data "
+                "at a time, or raise the node's memory limit");
+  else if (context.meter != nullptr)
+    obey(context.meter->hold(memory_of_rows(held)), db);
+  return db.status() == operation_status::ok;
+}
+
 void obey(work_meter::verdict x, database& db) {
   if (x == work_meter::verdict::postpone)
     db.fail(operation_status::postponed, {});
@@ -107,8 +142,11 @@ void database::change_row(std::string_view key, Write write) {
          "the operation writes more than " + std::to_string(limits.rows_written)
            + " rows or " + std::to_string(limits.bytes_written >> 20)
            + " MB and was not applied; split it");
-  else if (context_.meter != nullptr)
-    obey(context_.meter->count(stored ? stored->size() : 0), *this);
+  else if (auto* meter = context_.meter) {
+    // `count` also returns the verdict of `hold`.
+    meter->hold(memory_of_rows(written_));
+    obey(meter->count(stored ? stored->size() : 0), *this);
+  }
 }
 
 void database::put_row(std::string_view key, std::optional<std::string> value) {

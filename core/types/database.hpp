@@ -79,6 +79,9 @@ struct operation_limits {
   size_t rows_read = 1'000'000;
   size_t rows_written = 1'000'000;
   size_t bytes_read = 256 << 20;
+  /// Of the elements that a command keeps in memory (`hold_element`). It
+  /// follows from the node's memory limit.
+  size_t bytes_held = SIZE_MAX;
   size_t bytes_written = 128 << 20;
   size_t bytes_published = 4 << 20;
   /// Of the encoded result. The executor checks it.
@@ -199,6 +202,13 @@ struct row_count {
   size_t bytes = 0;
 };
 
+struct read_count : row_count {
+  /// The elements that the command keeps in memory.
+  row_count held;
+  /// Set if all held elements go into a reply, which may have this size.
+  size_t max_reply_bytes = SIZE_MAX;
+};
+
 /// Collects changes in a layer of its own, which the caller keeps only if
 /// `status` is `ok`. After a failure, reads find nothing and writes do nothing,
 /// so commands need not check each step.
@@ -278,7 +288,7 @@ public:
     return totals_;
   }
   /// A command resets it when it starts.
-  row_count& reads() {
+  read_count& reads() {
     return read_;
   }
   leader_notes& notes() {
@@ -310,7 +320,7 @@ private:
   uint64_t first_counter_;
   uint64_t commands_ = 0;
   bool is_expiring_ = false;
-  row_count read_;
+  read_count read_;
   row_count written_;
   operation_events events_;
   size_t bytes_published_ = 0;
@@ -322,6 +332,14 @@ private:
 /// `queue` compete. `remaining` elements are left.
 void note_take(database& db, std::string_view key, std::string_view queue,
                uint64_t remaining);
+
+/// Call it for each element or value that a command keeps in memory, if their
+/// number depends on the data. False if the operation has failed, at a limit or
+/// because it must wait for memory.
+bool hold_element(database& db, size_t bytes);
+
+/// The text of the failure at `bytes_returned`.
+std::string reply_too_large_text(const operation_limits& limits);
 
 /// The number of keys, once the transactions that may have changed it are done.
 uint64_t count_keys(database& db);

@@ -39,6 +39,7 @@ std::string row_collection::key_of(uint64_t bucket) const {
 
 void row_collection::decode_bucket(std::string_view bytes,
                                    collection_items& out) {
+  hold_element(db_, bytes.size());
   byte_reader in{rows_.emplace_front(bytes)};
   while (in.ok() && in.remaining() > 0) {
     auto field = in.bytes();
@@ -153,6 +154,8 @@ uint64_t row_collection::read_part(uint64_t cursor, collection_part& out) {
 collection_items row_collection::all() {
   collection_items result;
   read_range(0, bucket_count, SIZE_MAX, result);
+  if (db_.status() != operation_status::ok)
+    return {};
   std::sort(result.begin(), result.end());
   return result;
 }

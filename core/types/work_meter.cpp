@@ -2,8 +2,10 @@
 
 namespace covey::core {
 
-void work_meter::begin_series(bool allows_long) {
+void work_meter::begin_series(bool allows_long, bool allows_large) {
   allows_long_ = allows_long;
+  allows_large_ = allows_large;
+  has_postponed_large_ = false;
   has_met_long_.store(false, std::memory_order_relaxed);
 }
 
@@ -11,6 +13,7 @@ void work_meter::begin_operation() {
   has_script_ = has_started_ = false;
   verdict_ = verdict::proceed;
   units_ = 0;
+  small_bytes_ = limits_.small_bytes;
 }
 
 void work_meter::begin_script() {
@@ -41,7 +44,20 @@ work_meter::verdict work_meter::check() {
   return verdict_;
 }
 
+work_meter::verdict work_meter::note_large_operation() {
+  small_bytes_ = SIZE_MAX;
+  has_met_long_ = true;
+  if (allows_large_ || verdict_ != verdict::proceed)
+    return verdict_;
+  // A script whose kill has succeeded must not run again.
+  if (script_.exchange(script_state::none) == script_state::killed)
+    return verdict_ = verdict::killed;
+  has_postponed_large_ = true;
+  return verdict_ = verdict::postpone;
+}
+
 work_meter::verdict work_meter::end_operation() {
+  small_bytes_ = SIZE_MAX;
   if (has_script_
       && script_.exchange(script_state::none) == script_state::killed)
     verdict_ = verdict::killed;

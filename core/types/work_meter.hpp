@@ -1,4 +1,4 @@
-// Limits the CPU time of a leader's operations.
+// Limits the CPU time of a leader's operations, and finds the large ones.
 
 #pragma once
 
@@ -16,6 +16,8 @@ struct work_limits {
   /// An operation that needs more CPU time is *long*.
   uint64_t slice_us = 20'000;
   uint64_t operation_us = 5'000'000;
+  /// An operation that holds more data is *large*, and also counts as long.
+  size_t small_bytes = 8 << 20;
   /// The clock is read once in this many units. A row or 4 KB is one unit.
   size_t units_per_check = 256;
 };
@@ -31,8 +33,8 @@ public:
   explicit work_meter(const work_limits& limits) : limits_(limits) {}
 
   /// Starts a series of operations. Unless `allows_long`, a long one is
-  /// postponed.
-  void begin_series(bool allows_long);
+  /// postponed, and likewise a large one.
+  void begin_series(bool allows_long, bool allows_large = false);
   void begin_operation();
   /// From now on, `kill_script` can end the operation once it is long.
   void begin_script();
@@ -43,9 +45,17 @@ public:
   }
   /// Measures from the first check, so a small operation reads no clock.
   verdict check();
+  /// The running operation now holds this much data of one kind.
+  verdict hold(size_t bytes) {
+    return bytes <= small_bytes_ ? verdict::proceed : note_large_operation();
+  }
   verdict end_operation();
   /// The error text for `too_long` or `killed`.
   std::string explain(verdict x) const;
+
+  bool has_postponed_large_operation() const {
+    return has_postponed_large_;
+  }
 
   /// Whether the series has run or postponed a long operation.
   bool has_met_long_operation() const {
@@ -62,8 +72,14 @@ private:
   static constexpr size_t unit_bytes = 4 << 10;
   enum class script_state : uint8_t { none, killable, killed };
 
+  verdict note_large_operation();
+
   const work_limits& limits_;
+  /// Unlimited between operations, when nothing can be postponed.
+  size_t small_bytes_ = SIZE_MAX;
   bool allows_long_ = false;
+  bool allows_large_ = false;
+  bool has_postponed_large_ = false;
   bool has_script_ = false;
   bool has_started_ = false;
   verdict verdict_ = verdict::proceed;

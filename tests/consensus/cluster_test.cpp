@@ -175,6 +175,54 @@ CAF_TEST(a long operation delays only its partition and causes no election) {
   CAF_CHECK_EQUAL(x.term(), term);
 }
 
+CAF_TEST(large operations are admitted in the order of their arrival) {
+  auto queue = std::make_shared<operation_queue>();
+  std::vector<std::unique_ptr<operation_queue::place>> places(5);
+  for (auto& x : places)
+    x = std::make_unique<operation_queue::place>(queue, 2);
+  CAF_CHECK(places[1]->is_admitted() && !places[2]->is_admitted());
+  places[2].reset();
+  CAF_CHECK(!places[3]->is_admitted());
+  places[1].reset();
+  CAF_CHECK(places[0]->is_admitted() && places[3]->is_admitted());
+  CAF_CHECK(!places[4]->is_admitted());
+}
+
+CAF_TEST(the large operations of all workers of a node take turns) {
+  partition_node_options options;
+  options.replicas.execution.work.small_bytes = 1000;
+  options.replicas.large_operations = 1;
+  cluster x{1, 4, 1, 1, options};
+  x.restart_with_workers({2});
+  x.is_patient = true;
+  x.nodes[0].helper_speed = 0;
+  std::map<uint32_t, std::string> keys;
+  for (int i = 0; keys.size() < 4; ++i)
+    keys[x.partition_of(std::to_string(i)).index] = std::to_string(i);
+  auto spared = keys.extract(keys.begin()).mapped();
+  std::vector<std::shared_ptr<std::optional<core::routed_completion>>> results;
+  results.reserve(keys.size());
+  for (const auto& [partition, key] : keys)
+    results.push_back(
+      x.begin(0, key,
+              core::command_list{core::command_mode::atomic,
+                                 {},
+                                 {{"append", key, std::string(2000, 'v')}}}));
+  x.run(1000);
+  size_t running = 0;
+  for (const auto& worker : x.nodes[0].workers)
+    for (const auto& job : worker.jobs)
+      running += job.is_upkeep ? 0 : 1;
+  CAF_CHECK_EQUAL(running, 1U);
+  CAF_CHECK(x.succeeds(0, {"set", spared, "small"}));
+  x.nodes[0].helper_speed = 50;
+  x.run(2000);
+  for (const auto& result : results) {
+    auto replies = core::decode_reply(result->value().result.bytes.view());
+    CAF_CHECK_EQUAL(replies.value().items.at(0).number, 2000);
+  }
+}
+
 CAF_TEST(a request that waits for a stuck disk still times out) {
   cluster x;
   x.is_patient = true;

@@ -132,6 +132,7 @@ public:
     x.gateway = make_gateway(i);
     auto options = options_;
     options.replicas.budget = std::make_shared<core::replica_budget>();
+    options.replicas.large_queue = std::make_shared<operation_queue>();
     options.survey = x.survey = std::make_shared<core::settings_survey>();
     for (uint32_t w = 0; w < x.worker_count; ++w) {
       options.replicas.share = {w, x.worker_count};

@@ -69,15 +69,26 @@ CAF_TEST(the budgets for common containers) {
     return budgets_of(plan_memory(node_with(limit_mb, workers, answers)));
   };
   CAF_CHECK_EQUAL(plan(256, 1), (budgets{48, 32, 32, 32, 64, 16, 2, 32}));
-  CAF_CHECK_EQUAL(plan(1024, 2), (budgets{128, 33, 33, 33, 66, 16, 8, 66}));
-  CAF_CHECK_EQUAL(plan(2048, 2), (budgets{256, 74, 74, 64, 148, 37, 18, 148}));
+  CAF_CHECK_EQUAL(plan(1024, 2), (budgets{128, 32, 32, 32, 64, 16, 5, 46}));
+  CAF_CHECK_EQUAL(plan(2048, 2), (budgets{256, 65, 65, 64, 130, 32, 16, 130}));
   CAF_CHECK_EQUAL(plan(2048, 2, 10),
-                  (budgets{256, 58, 58, 58, 116, 29, 14, 116}));
-  CAF_CHECK_EQUAL(plan(2048, 16), (budgets{256, 32, 32, 32, 64, 16, 5, 46}));
+                  (budgets{256, 51, 51, 51, 102, 25, 12, 102}));
+  CAF_CHECK_EQUAL(plan(2048, 16), (budgets{256, 32, 32, 32, 64, 16, 4, 38}));
   CAF_CHECK_EQUAL(plan(4096, 4),
-                  (budgets{512, 131, 131, 64, 262, 65, 32, 262}));
+                  (budgets{512, 115, 115, 64, 230, 57, 28, 230}));
   CAF_CHECK_EQUAL(plan(16384, 8),
-                  (budgets{2048, 256, 256, 64, 512, 128, 64, 4016}));
+                  (budgets{2048, 256, 256, 64, 512, 128, 64, 2992}));
+}
+
+CAF_TEST(large operations share an eighth of the limit) {
+  auto plan = [](uint64_t limit_mb, uint32_t workers) {
+    auto x = plan_memory(node_with(limit_mb, workers));
+    return budgets{x.large_operations, x.operation_mb};
+  };
+  CAF_CHECK_EQUAL(plan(0, 8), (budgets{16, 0}));
+  CAF_CHECK_EQUAL(plan(1024, 2), (budgets{1, 128}));
+  CAF_CHECK_EQUAL(plan(16384, 8), (budgets{4, 512}));
+  CAF_CHECK_EQUAL(plan(65536, 2), (budgets{4, 1024}));
 }
 
 CAF_TEST(the maximums fit the limit unless the smallest budgets do not ) {
@@ -85,6 +96,8 @@ CAF_TEST(the maximums fit the limit unless the smallest budgets do not ) {
     auto tiny = x;
     tiny.limit_mb = 1;
     auto smallest = plan_memory(tiny);
+    smallest.large_operations = plan.large_operations;
+    smallest.operation_mb = plan.operation_mb;
     if (needed_mb(x, smallest) <= x.limit_mb)
       CAF_REQUIRE(needed_mb(x, plan) <= x.limit_mb);
     else

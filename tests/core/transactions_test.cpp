@@ -65,6 +65,17 @@ CAF_TEST(a condition that fails in one partition leaves only the gets) {
   CAF_CHECK_EQUAL(count_rows(row_key::intents), 0U);
 }
 
+CAF_TEST(results beyond the limit of the reply are dropped as they arrive) {
+  transaction x{{}, {put_step("b", std::string(1 << 20, 'n'))}};
+  for (const auto* key : {"a", "b", "c"}) {
+    call({"set", key, std::string(1 << 20, 'v')});
+    x.steps.insert(x.steps.end(), 12, get_step(key));
+  }
+  CAF_CHECK_EQUAL(result_of(begin(x)).bytes, reply_too_large_text({}));
+  CAF_CHECK_EQUAL(call({"getrange", "b", "0", "0"}).text, "v");
+  CAF_CHECK_EQUAL(count_rows(row_key::intents), 0U);
+}
+
 CAF_TEST(concurrent copies of a request apply once) {
   auto first = begin(transfer(), {7, 7});
   auto second = begin(transfer(), {7, 7});

@@ -210,6 +210,11 @@ CAF_TEST(a batch read stops at 16 MB and returns a request for the rest) {
     = ok("BatchGetItem", {{"RequestItems", first["UnprocessedKeys"]}});
   CAF_CHECK_EQUAL(second["Responses"]["plain"].size(), 3u);
   CAF_CHECK(second["UnprocessedKeys"] == json::object());
+  // It stops at 1 MB while other clients hold the memory.
+  store.has_memory = false;
+  auto third = ok("BatchGetItem", batch_of("plain", reads));
+  CAF_CHECK_EQUAL(third["Responses"]["plain"].size(), 4u);
+  CAF_CHECK_EQUAL(third["UnprocessedKeys"]["plain"]["Keys"].size(), 51u);
 }
 
 CAF_TEST(a batch fails only if no item has been processed) {

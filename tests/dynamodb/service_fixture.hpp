@@ -35,6 +35,11 @@ public:
     std::sort(result.begin(), result.end());
     return result;
   }
+  memory_charge charge_memory() override {
+    return [this](size_t) {
+      return has_memory;
+    };
+  }
   void after(uint64_t delay_ms, std::function<void()> f) override {
     timers_.emplace(keys.clock_ms + delay_ms, std::move(f));
   }
@@ -90,6 +95,7 @@ public:
   static constexpr uint64_t start_ms = 1'800'000'000'000;
 
   keyspace_fixture keys{true};
+  bool has_memory = true;
   bool is_shuffled = false;
   /// Null: there are no faults.
   std::function<fault(const calls&)> inject;

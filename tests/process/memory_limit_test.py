@@ -9,6 +9,7 @@ import re
 import subprocess
 import unittest
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import dynamodb
@@ -78,6 +79,29 @@ class DerivedSettingsTest(ProcessTest):
                 with self.assertRaisesRegex(redis.ResponseError, f"share {budget} MB"):
                     client.eval(script, 1, "k", budget * 2)
                 client.eval(script, 1, "k", budget // 3)
+
+
+class LargeOperationsTest(ProcessTest):
+    def test_concurrent_large_reads_stay_within_the_limit(self) -> None:
+        names = ["default", "second", "third", "fourth"]
+        knobs = {"limits.memory-mb": 1024, "runtime.workers": 2, "redis.port": PORT_POOL.take()}
+        knobs["redis.databases"] = ",".join(names)
+        node = self.start_cluster(1, {x: {"policy": "linearizable"} for x in names}, knobs)["n1"]
+
+        def read(database: int) -> None:
+            with redis.Redis(port=knobs["redis.port"], db=database, socket_timeout=60) as client:
+                client.setbit("bits", 8_000_000, 1)
+                with self.assertRaisesRegex(redis.ResponseError, "reply would be larger"):
+                    client.pipeline().incr("n").mget(["bits"] * 250).execute()
+                with self.assertRaisesRegex(redis.ResponseError, "memory limit"):
+                    client.bitop("OR", "n", *["bits"] * 250)
+                self.assertEqual(client.exists("n"), 0)
+                self.assertEqual(client.bitop("OR", "n", *["bits"] * 50), 1_000_001)
+                self.assertEqual(len(client.mget(["bits"] * 10)), 10)
+
+        with ThreadPoolExecutor(len(names)) as pool:
+            list(pool.map(read, range(len(names))))
+        self.assertLess(memory_mb(node), 768)
 
 
 class MixedLoadTest(ProcessTest):

@@ -4,6 +4,7 @@
 #include "covey/core/dynamodb/api/item_handlers.hpp"
 #include "covey/core/dynamodb/expressions/evaluation.hpp"
 #include "covey/core/dynamodb/expressions/legacy_parameters.hpp"
+#include "covey/core/dynamodb/gateway/store.hpp"
 #include "covey/core/dynamodb/gateway/table_access.hpp"
 #include "covey/core/dynamodb/rows/item_keys.hpp"
 #include "covey/core/dynamodb/values/attribute_json.hpp"
@@ -16,6 +17,8 @@ constexpr size_t max_batch_reads = 100;
 /// DynamoDB documents that 52 items of 300 KB fit, so its megabytes are
 /// decimal.
 constexpr size_t max_batch_read_bytes = 16'000'000;
+/// A node that is short of memory leaves the keys beyond this unprocessed.
+constexpr size_t min_batch_read_bytes = 1 << 20;
 /// Bounds what is read in vain once a response is full.
 constexpr size_t max_batch_reads_in_flight = 32;
 
@@ -79,7 +82,7 @@ public:
                std::vector<table_ptr> tables)
     : exchange_(x), batch_(std::move(reads)), tables_(std::move(tables)),
       progress_(batch_->entries.size()), capacity_(batch_->capacity),
-      found_(batch_->entries.size()) {}
+      found_(batch_->entries.size()), charge_(x.parts().data.charge_memory()) {}
 
   void start() {
     for (size_t i = 0; i < tables_.size(); ++i)
@@ -126,13 +129,15 @@ private:
       if (wanted.paths)
         found = project(*found, *wanted.paths);
       bytes_ += size_of(*found);
-      if (bytes_ > max_batch_read_bytes) {
+      if (bytes_ > max_batch_read_bytes
+          || (json_bytes_ > min_batch_read_bytes && !charge_(json_bytes_))) {
         is_stopped_ = true;
         return;
       }
       json_writer out;
       write_json(out, *found);
       found_[entry] = out.take();
+      json_bytes_ += found_[entry].size();
     }
     progress_.succeed(entry);
   }
@@ -159,6 +164,8 @@ private:
     for (size_t table = 0; table < tables_.size(); ++table)
       write_unprocessed(out, table);
     capacity_.write_list(out.end_object());
+    // The session counts the response.
+    charge_ = nullptr;
     exchange_.respond(std::move(out.end_object()));
   }
 
@@ -183,6 +190,8 @@ private:
   consumed_capacity capacity_;
   /// The JSON of each entry's item, or nothing.
   std::vector<std::string> found_;
+  size_t json_bytes_ = 0;
+  store::memory_charge charge_;
   size_t bytes_ = 0;
   size_t next_ = 0;
   size_t in_flight_ = 0;

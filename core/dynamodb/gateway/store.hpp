@@ -52,6 +52,11 @@ public:
   /// The first key of each partition, in order, as far as this node knows. The
   /// list is empty if the keyspace is missing or unsuitable.
   virtual std::vector<std::string> partition_starts() const = 0;
+  /// Counts the bytes that a request has collected for its response against the
+  /// memory of the port's clients, until it is destroyed. It takes their total,
+  /// and returns whether there is room for more.
+  using memory_charge = std::function<bool(size_t bytes)>;
+  virtual memory_charge charge_memory() = 0;
 
   /// Never calls `f` at once.
   virtual void after(uint64_t delay_ms, std::function<void()> f) = 0;

@@ -137,6 +137,9 @@ reply on_rows::dump(database& db, const command_line& line) {
   auto head = db.find(line[1]);
   if (!head)
     return {};
+  // The payload of a stream omits repeated field names.
+  if (head->kind == value_kind::stream)
+    db.reads().max_reply_bytes = SIZE_MAX;
   return reply::bulk(rdb::encode_payload(head->kind == value_kind::string
                                            ? pack_string(std::move(head->value))
                                            : pack_collection(db, *head)));

@@ -96,6 +96,8 @@ reply bitop(database& db, const command_line& line) {
     auto head = db.find(line[i]).value_or(key_head{});
     if (head.kind != value_kind::string)
       return reply::error(wrong_kind);
+    if (!head.value.empty() && !hold_element(db, head.value.size()))
+      return {};
     values.push_back(std::move(head.value));
   }
   auto value = combined(how, {values.begin(), values.end()});

@@ -115,12 +115,11 @@ reply run_valid(const command_spec& spec, database& db,
            : run_on_value(spec, db, line);
 }
 
-} // namespace
-
-reply run(const command_spec& spec, database& db, const command_line& line) {
+reply run_counted(const command_spec& spec, database& db,
+                  const command_line& line, size_t max_reply_bytes) {
   if (!spec.accepts_count(line.size()))
     return wrong_arity(spec.name);
-  db.reads() = {};
+  db.reads() = {{}, {}, max_reply_bytes};
   if (db.context().feed.is_on())
     db.notes().command = spec.name;
   auto& changes = db.notes().changes.items();
@@ -131,10 +130,30 @@ reply run(const command_spec& spec, database& db, const command_line& line) {
   return result;
 }
 
+/// The executor admits a reply that is as large as the operation's writes.
+size_t reply_limit_of(database& db) {
+  return std::max(db.context().limits.bytes_returned,
+                  db.changes().changes().empty() ? 0
+                                                 : db.notes().written_bytes);
+}
+
+} // namespace
+
+reply run(const command_spec& spec, database& db, const command_line& line) {
+  return run_counted(spec, db, line, SIZE_MAX);
+}
+
 void append_result(const command_spec& spec, database& db,
                    const command_line& line, std::string& out) {
-  if (spec.name != "get" || line.size() != 2)
-    return append_encoded(run(spec, db, line), out);
+  if (spec.name != "get" || line.size() != 2) {
+    auto result = run_counted(
+      spec, db, line,
+      spec.has(command_flag::returns_reads) ? reply_limit_of(db) : SIZE_MAX);
+    // The reply of a failed operation is dropped, and may be large.
+    if (!result.has_items() || db.status() == operation_status::ok)
+      append_encoded(result, out);
+    return;
+  }
   std::string_view value;
   db.reads() = {};
   auto head = db.find(line[1], value);
@@ -160,7 +179,8 @@ reply parse_timeout(const std::string& text, uint64_t& timeout_ms) {
 reply mget(database& db, const command_line& line) {
   std::vector<reply> values(line.size() - 1);
   for (size_t i = 1; i < line.size(); ++i)
-    if (auto head = db.find(line[i]); head && head->kind == value_kind::string)
+    if (auto head = db.find(line[i]); head && head->kind == value_kind::string
+                                      && hold_element(db, head->value.size()))
       values[i - 1] = reply::bulk(std::move(head->value));
   return reply::array(std::move(values));
 }
@@ -266,7 +286,7 @@ reply scan(database& db, const command_line& line) {
                  auto previous = std::exchange(slot, in.u16());
                  if (slot != previous && names.size() >= options.count)
                    next = slot;
-                 else
+                 else if (hold_element(db, in.remaining()))
                    names.emplace_back(in.raw(in.remaining()));
                  return next == 0;
                });
@@ -292,7 +312,7 @@ reply keys(database& db, const command_line& line) {
                row_key::head(generation, slot_count, {}),
                [&](std::string_view row, std::string_view) {
                  auto key = row.substr(row_key::kind_prefix_bytes + 2);
-                 if (glob.matches(line[1], key))
+                 if (glob.matches(line[1], key) && hold_element(db, key.size()))
                    names.emplace_back(key);
                  return !glob.exhausted();
                });

@@ -86,6 +86,7 @@ public:
       db_.fail(operation_status::too_large,
                "SORT needs more than " + std::to_string(limit >> 20)
                  + " MB and was not applied; use LIMIT or fewer patterns");
+    hold_element(db_, result.text.size());
     return result;
   }
 
@@ -193,8 +194,10 @@ select_elements(database& db, const key_head& head, const sort_options& how,
   auto [first, end] = window_of(how, head.size);
   if (!how.sorts && head.kind == value_kind::list) {
     lists::row_list list{db, head};
-    for (auto i = first; i < end && db.status() == operation_status::ok; ++i)
+    for (auto i = first; i < end && db.status() == operation_status::ok; ++i) {
       result.emplace_back(list.at(how.descends ? head.size - 1 - i : i));
+      hold_element(db, result.back().size());
+    }
     return result;
   }
   auto entries = read_entries(db, head);

@@ -13,7 +13,7 @@ uint64_t read_items(database& db, const key_head& head, uint64_t cursor,
             [&](uint64_t index, std::string_view element) {
               if (!out.add(row_key::numbered({}, index), std::string{element}))
                 next = index;
-              return next == 0;
+              return next == 0 && hold_element(db, element.size());
             });
   return next;
 }

@@ -68,9 +68,9 @@ void sorted_set::visit(rank_range ranks, const visitor& f) {
 
 std::vector<element> sorted_set::read(rank_range ranks) {
   std::vector<element> result;
-  visit(ranks, [&result](std::string_view member, double score) {
+  visit(ranks, [this, &result](std::string_view member, double score) {
     result.push_back({std::string{member}, score});
-    return true;
+    return hold_element(db_, member.size());
   });
   return result;
 }

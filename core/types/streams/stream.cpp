@@ -118,8 +118,10 @@ reply stream::entry_reply(entry_id id) {
     return result;
   auto& fields = result.items.back() = reply::array();
   byte_reader in{*row};
-  for (auto n = in.varint(); n > 0 && in.ok(); --n)
+  for (auto n = in.varint(); n > 0 && in.ok(); --n) {
     fields.items.push_back(reply::bulk(std::string{in.bytes()}));
+    hold_element(db_, fields.items.back().text.size());
+  }
   strings_read_ += fields.items.size();
   if (!in.done())
     db_.fail_damaged();

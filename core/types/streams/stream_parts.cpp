@@ -100,6 +100,7 @@ private:
       auto [field, value] = item_at(rank);
       // Each item of a group repeats its name, which is read only once.
       bytes_ += field.size();
+      hold_element(db, field.size() + value.size());
       if (!out_.add(std::move(field), std::move(value)))
         return rank;
       if (bytes_ > db.context().limits.bytes_read)

@@ -27,11 +27,14 @@ public:
     check_options();
     if (!error_.empty())
       return reply::error(error_);
-    auto matches = find_matches();
+    auto matches = find_matches(db);
     if (destination_ == nullptr) {
       auto result = reply::array();
-      for (auto& x : matches)
-        result.items.push_back(describe(std::move(x)));
+      for (auto& x : matches) {
+        const auto& item = result.items.emplace_back(describe(std::move(x)));
+        if (!hold_element(db, item.items.size() * sizeof(reply)))
+          break;
+      }
       return result;
     }
     std::vector<sorted_sets::element> elements;
@@ -183,11 +186,12 @@ private:
       fail("ERR the ANY argument requires COUNT argument");
   }
 
-  std::vector<match> find_matches() {
+  std::vector<match> find_matches(database& db) {
     std::vector<match> result;
     auto enough = takes_any_ ? *count_ : SIZE_MAX;
     auto add = [&](std::string_view member, double score) {
-      if (auto at = from_score(score); region_.contains(at))
+      if (auto at = from_score(score);
+          region_.contains(at) && hold_element(db, member.size()))
         result.push_back(
           {std::string{member}, score, distance(region_.centre, at)});
       return result.size() < enough;

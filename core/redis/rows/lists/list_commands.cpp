@@ -101,9 +101,9 @@ reply lrange(database& db, const command_line& line) {
   return with_list(db, line[1], reply::array(), [&](row_list& list, auto&) {
     auto [first, count] = range_in(list, *start, *stop);
     auto result = reply::array();
-    list.read(first, count, [&result](uint64_t, std::string_view element) {
+    list.read(first, count, [&](uint64_t, std::string_view element) {
       result.items.push_back(reply::bulk(std::string{element}));
-      return true;
+      return hold_element(db, element.size());
     });
     return result;
   });
@@ -225,7 +225,7 @@ void add_list_commands(std::vector<command_spec>& out) {
                          {"llen", 2, flag::read, llen},
                          {"lindex", 3, flag::read, lindex},
                          {"lset", 4, flag::write, lset},
-                         {"lrange", 4, flag::read, lrange},
+                         {"lrange", 4, flag::returns_reads, lrange},
                          {"ltrim", 4, flag::write, ltrim},
                          {"linsert", 5, flag::write, linsert},
                          {"lrem", 4, flag::write, lrem},

@@ -136,19 +136,20 @@ reply zremrange(database& db, const command_line& line) {
 void add_range_commands(std::vector<command_spec>& out) {
   namespace flag = command_flag;
   using by = bound_type;
-  out.insert(out.end(),
-             {{"zrange", -4, flag::read, zrange},
-              {"zrangestore", -5, flag::write, zrangestore, {1, 2, 1}},
-              {"zrevrange", -4, flag::read, zrange_by<by::rank, true>},
-              {"zrangebyscore", -4, flag::read, zrange_by<by::score, false>},
-              {"zrevrangebyscore", -4, flag::read, zrange_by<by::score, true>},
-              {"zrangebylex", -4, flag::read, zrange_by<by::lex, false>},
-              {"zrevrangebylex", -4, flag::read, zrange_by<by::lex, true>},
-              {"zcount", 4, flag::read, zcount<by::score>},
-              {"zlexcount", 4, flag::read, zcount<by::lex>},
-              {"zremrangebyrank", 4, flag::write, zremrange<by::rank>},
-              {"zremrangebyscore", 4, flag::write, zremrange<by::score>},
-              {"zremrangebylex", 4, flag::write, zremrange<by::lex>}});
+  out.insert(
+    out.end(),
+    {{"zrange", -4, flag::returns_reads, zrange},
+     {"zrangestore", -5, flag::write, zrangestore, {1, 2, 1}},
+     {"zrevrange", -4, flag::returns_reads, zrange_by<by::rank, true>},
+     {"zrangebyscore", -4, flag::returns_reads, zrange_by<by::score, false>},
+     {"zrevrangebyscore", -4, flag::returns_reads, zrange_by<by::score, true>},
+     {"zrangebylex", -4, flag::returns_reads, zrange_by<by::lex, false>},
+     {"zrevrangebylex", -4, flag::returns_reads, zrange_by<by::lex, true>},
+     {"zcount", 4, flag::read, zcount<by::score>},
+     {"zlexcount", 4, flag::read, zcount<by::lex>},
+     {"zremrangebyrank", 4, flag::write, zremrange<by::rank>},
+     {"zremrangebyscore", 4, flag::write, zremrange<by::score>},
+     {"zremrangebylex", 4, flag::write, zremrange<by::lex>}});
 }
 
 } // namespace covey::core::sorted_sets

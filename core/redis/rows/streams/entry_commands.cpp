@@ -291,13 +291,14 @@ reply xsetid(database& db, const command_line& line) {
 } // namespace
 
 void add_entry_commands(std::vector<command_spec>& out) {
-  out.insert(out.end(), {{"xadd", -5, command_flag::write, xadd},
-                         {"xtrim", -4, command_flag::write, xtrim},
-                         {"xlen", 2, command_flag::read, xlen},
-                         {"xrange", -4, command_flag::read, xrange<false>},
-                         {"xrevrange", -4, command_flag::read, xrange<true>},
-                         {"xdel", -3, command_flag::write, xdel},
-                         {"xsetid", -3, command_flag::write, xsetid}});
+  out.insert(out.end(),
+             {{"xadd", -5, command_flag::write, xadd},
+              {"xtrim", -4, command_flag::write, xtrim},
+              {"xlen", 2, command_flag::read, xlen},
+              {"xrange", -4, command_flag::returns_reads, xrange<false>},
+              {"xrevrange", -4, command_flag::returns_reads, xrange<true>},
+              {"xdel", -3, command_flag::write, xdel},
+              {"xsetid", -3, command_flag::write, xsetid}});
 }
 
 } // namespace covey::core::streams

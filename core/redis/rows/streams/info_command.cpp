@@ -40,8 +40,8 @@ void add_progress(reply& fields, consumer_group& group) {
   add_field(fields, "lag", count_or_nil(group.lag()));
 }
 
-void add_pending(reply& fields, consumer_group& group, uint64_t consumer,
-                 uint64_t count) {
+void add_pending(database& db, reply& fields, consumer_group& group,
+                 uint64_t consumer, uint64_t count) {
   auto list = reply::array();
   group.visit_pending(consumer, {}, [&](const pending_entry& x) {
     auto& row = list.items.emplace_back(reply::array({to_reply(x.id)})).items;
@@ -51,7 +51,9 @@ void add_pending(reply& fields, consumer_group& group, uint64_t consumer,
       row.push_back(reply::bulk(std::move(owner.name)));
     row.push_back(count_reply(x.delivered_ms));
     row.push_back(count_reply(x.deliveries));
-    return list.items.size() < count;
+    return hold_element(db, approximate_size(list.items.back())
+                              + row.size() * sizeof(reply))
+           && list.items.size() < count;
   });
   add_field(fields, "pel-count", count_reply(group.pending_count(consumer)));
   add_field(fields, "pending", std::move(list));
@@ -62,11 +64,11 @@ reply describe_groups_fully(stream& entries, uint64_t count) {
   return describe_all(db, entries.groups(), [&](uint64_t number, reply& out) {
     consumer_group group{entries, number};
     add_progress(out, group);
-    add_pending(out, group, all_consumers, count);
+    add_pending(db, out, group, all_consumers, count);
     auto describe = [&](uint64_t consumer, reply& fields) {
       add_field(fields, "seen-time",
                 count_reply(group.consumer(consumer).seen_ms));
-      add_pending(fields, group, consumer, count);
+      add_pending(db, fields, group, consumer, count);
     };
     add_field(out, "consumers", describe_all(db, group.consumers(), describe));
   });

@@ -105,10 +105,13 @@ reply xpending(database& db, const command_line& line) {
   if (!consumer || query.count == 0)
     return result;
   group->visit_pending(*consumer, query.interval, [&](const pending_entry& x) {
-    if (auto idle = idle_ms(db, x.delivered_ms); idle >= query.min_idle_ms)
-      result.items.push_back(reply::array(
+    if (auto idle = idle_ms(db, x.delivered_ms); idle >= query.min_idle_ms) {
+      const auto& row = result.items.emplace_back(reply::array(
         {to_reply(x.id), reply::bulk(group->consumer(x.consumer).name),
          count_reply(idle), count_reply(x.deliveries)}));
+      hold_element(db,
+                   approximate_size(row) + row.items.size() * sizeof(reply));
+    }
     return result.items.size() < query.count;
   });
   return result;
