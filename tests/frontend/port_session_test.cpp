@@ -22,6 +22,10 @@ public:
     });
   }
 
+  bool is_logged_in() const override {
+    return true;
+  }
+
   std::string started;
 
 private:
