@@ -81,6 +81,13 @@ if(COVEY_SANITIZE)
                       -fno-sanitize-recover=all -fno-omit-frame-pointer)
   add_link_options(-fsanitize=${COVEY_SANITIZE})
 endif()
+# For unoptimized templates, in which these checks would lengthen almost every function. ASan
+# still finds a bad pointer where it is used.
+set(light_checks)
+if(COVEY_SANITIZE MATCHES address AND CMAKE_CXX_COMPILER_ID MATCHES Clang AND NOT COVEY_FUZZ)
+  set(light_checks -fno-sanitize=alignment,function,nonnull-attribute,pointer-overflow,vptr
+      -fsanitize-address-use-after-return=never -fno-sanitize-address-use-after-scope)
+endif()
 if(COVEY_FUZZ)
   add_compile_options(-fsanitize=fuzzer-no-link)
 endif()
@@ -144,7 +151,7 @@ function(covey_library name)
   covey_unity(covey_${name} ${arg_UNPARSED_ARGUMENTS})
   # With sanitizers CAF's templates cost the optimizer more than it saves.
   if(COVEY_SANITIZE AND NOT name MATCHES "^(core|storage)$")
-    target_compile_options(covey_${name} PRIVATE -O0)
+    target_compile_options(covey_${name} PRIVATE -O0 ${light_checks})
   endif()
 endfunction()
 
@@ -163,7 +170,12 @@ function(covey_plantable_library name)
     endif()
   endforeach()
   list(REMOVE_ITEM arg_UNPARSED_ARGUMENTS ${plantable})
-  covey_library(${name} ${arg_UNPARSED_ARGUMENTS} $<TARGET_OBJECTS:covey_${name}_without_bugs>
+  # Sanitized programs are only for tests, so their build compiles these sources once.
+  set(members covey_${name}_without_bugs)
+  if(COVEY_SANITIZE)
+    set(members covey_${name}_with_bugs)
+  endif()
+  covey_library(${name} ${arg_UNPARSED_ARGUMENTS} $<TARGET_OBJECTS:${members}>
                 LINKS ${arg_LINKS})
   foreach(objects covey_${name}_without_bugs covey_${name}_with_bugs)
     add_library(${objects} OBJECT EXCLUDE_FROM_ALL ${plantable})

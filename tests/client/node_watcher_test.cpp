@@ -190,7 +190,8 @@ CAF_TEST(crashes of children are reported as they are told) {
 
 CAF_TEST(an event from nobody we know is dropped) {
   start_three();
-  auto stranger = sys.spawn(client::test::play_supervisor, w, uint16_t{9});
+  auto stranger
+    = sys.spawn(covey::client::test::play_supervisor, w, uint16_t{9});
   caf::send_as(caf::actor_cast<caf::actor>(stranger),
                caf::actor_cast<caf::actor>(aut), restart_of("gateway", 1));
   wire::NodeState state;

@@ -7,6 +7,7 @@
 #include "covey/tests/consensus/feed_history.hpp"
 #include "covey/tests/consensus/lock_history.hpp"
 #include "covey/tests/consensus/serial_history.hpp"
+#include "covey/tests/core/random_cases.hpp"
 
 #include <caf/test/unit_test.hpp>
 
@@ -274,7 +275,8 @@ bool is_found_in_splits(planted_bug bug) {
 
 CAF_TEST(transactions are strictly serializable) {
   auto first = seed_setting("COVEY_SEED", 1);
-  auto count = seed_setting("COVEY_SEEDS", first == 1 ? 60 : 1);
+  auto count
+    = seed_setting("COVEY_SEEDS", first == 1 ? covey::test::long_cases(60) : 1);
   size_t successes = 0;
   size_t epochs = 0;
   for (auto seed = first; seed < first + count; ++seed) {
@@ -290,7 +292,8 @@ CAF_TEST(transactions are strictly serializable) {
 
 CAF_TEST(a follower of the feed gets every committed write once and in order) {
   auto first = seed_setting("COVEY_SEED", 1);
-  auto count = seed_setting("COVEY_SEEDS", first == 1 ? 30 : 1);
+  auto count
+    = seed_setting("COVEY_SEEDS", first == 1 ? covey::test::long_cases(30) : 1);
   size_t successes = 0;
   for (auto seed = first; seed < first + count; ++seed) {
     scenario x{seed, planted_bug::none};
@@ -303,7 +306,8 @@ CAF_TEST(a follower of the feed gets every committed write once and in order) {
 
 CAF_TEST(transactions and the feed stay correct while partitions split) {
   auto first = seed_setting("COVEY_SEED", 1);
-  auto count = seed_setting("COVEY_SEEDS", first == 1 ? 30 : 1);
+  auto count
+    = seed_setting("COVEY_SEEDS", first == 1 ? covey::test::long_cases(30) : 1);
   size_t successes = 0;
   size_t splits = 0;
   for (auto seed = first; seed < first + count; ++seed) {
@@ -318,7 +322,7 @@ CAF_TEST(transactions and the feed stay correct while partitions split) {
   CAF_CHECK_GREATER_OR_EQUAL(splits, count);
 }
 
-CAF_TEST(the seeds find the planted bugs of splits) {
+COVEY_SEARCH_TEST(the seeds find the planted bugs of splits) {
   CAF_CHECK(is_found_in_splits(planted_bug::serve_frozen_range));
   CAF_CHECK(is_found_in_splits(planted_bug::drop_changes_in_split));
   CAF_CHECK(is_found_in_splits(planted_bug::drop_request_ids_in_split));
@@ -326,7 +330,7 @@ CAF_TEST(the seeds find the planted bugs of splits) {
   CAF_CHECK(is_found_in_splits(planted_bug::read_child_first));
 }
 
-CAF_TEST(the seeds find planted bugs) {
+COVEY_SEARCH_TEST(the seeds find planted bugs) {
   CAF_CHECK(is_found(planted_bug::ack_before_flush));
   CAF_CHECK(is_found(planted_bug::serve_before_noop));
   CAF_CHECK(is_found(planted_bug::pages_without_entries));

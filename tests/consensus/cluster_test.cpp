@@ -3,6 +3,7 @@
 #define CAF_SUITE consensus.cluster
 
 #include "covey/tests/consensus/partition_cluster.hpp"
+#include "covey/tests/core/random_cases.hpp"
 
 #include <caf/test/unit_test.hpp>
 
@@ -274,7 +275,7 @@ CAF_TEST(writes wait for the write out of a majority and reads go on) {
 
 CAF_TEST(a split vote does not double the time of a failover) {
   uint64_t longest_ms = 0;
-  for (uint64_t seed = 1; seed <= 100; ++seed) {
+  for (uint64_t seed = 1; seed <= covey::test::long_cases(100); ++seed) {
     cluster x{3, 1, 3, seed};
     auto via = x.follower();
     x.call(via, {"incr", "k"});

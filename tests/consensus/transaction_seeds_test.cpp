@@ -7,6 +7,7 @@
 #include "covey/tests/consensus/cluster_faults.hpp"
 #include "covey/tests/consensus/feed_client.hpp"
 #include "covey/tests/consensus/range_clients.hpp"
+#include "covey/tests/core/random_cases.hpp"
 
 #include <caf/test/unit_test.hpp>
 
@@ -249,7 +250,8 @@ private:
 tally run_seeds(uint64_t seeds, const std::function<bool(uint64_t)>& is_ordered,
                 bool has_feed) {
   auto first = seed_setting("COVEY_SEED", 1);
-  auto count = seed_setting("COVEY_SEEDS", first == 1 ? seeds : 1);
+  auto count = seed_setting("COVEY_SEEDS",
+                            first == 1 ? covey::test::long_cases(seeds) : 1);
   tally counts;
   for (auto seed = first; seed < first + count; ++seed) {
     scenario x{seed, is_ordered(seed), planted_bug::none};
@@ -268,6 +270,9 @@ tally run_seeds(uint64_t seeds, const std::function<bool(uint64_t)>& is_ordered,
 
 void check_coverage(tally counts) {
   CAF_CHECK_GREATER(counts["spanning writes"], 200U);
+  // A single seed need not meet the rarer events.
+  if (covey::test::samples_cases)
+    return;
   CAF_CHECK_GREATER(counts["spanning reads"], 100U);
   CAF_CHECK_GREATER(counts["failed conditions"], 50U);
   CAF_CHECK_GREATER(counts["repeated replies"], 50U);
@@ -328,14 +333,14 @@ CAF_TEST(the feed has one record for each write of a transaction) {
 }
 
 CAF_TEST(a follower that has read a silent feed continues across its merge) {
-  for (uint64_t seed = 1; seed <= 8; ++seed) {
+  for (uint64_t seed = 1; seed <= covey::test::long_cases(8); ++seed) {
     scenario x{seed, seed % 2 == 1, planted_bug::none};
     auto [anomaly, stall] = x.with_feed(60).run_merge_with_feed();
     CAF_CHECK_EQUAL(anomaly + stall, "");
   }
 }
 
-CAF_TEST(the seeds find the planted bugs of transactions and merges) {
+COVEY_SEARCH_TEST(the seeds find the planted bugs of transactions and merges) {
   CAF_CHECK(is_found(planted_bug::serve_before_hand_over));
   CAF_CHECK(is_found(planted_bug::keep_era_in_merge));
   CAF_CHECK(is_found(planted_bug::scan_past_locks));

@@ -8,6 +8,7 @@
 #include "covey/actors/consensus/table_rows.hpp"
 #include "covey/core/usage/partition_ledger.hpp"
 #include "covey/storage/memory_engine.hpp"
+#include "covey/tests/core/random_cases.hpp"
 
 #include <caf/test/unit_test.hpp>
 
@@ -162,7 +163,7 @@ constexpr int steps = 250;
 } // namespace
 
 CAF_TEST(reads are exact at every step and the log ends trimmed) {
-  for (uint64_t seed = 1; seed <= 20; ++seed) {
+  for (uint64_t seed = 1; seed <= covey::test::random_cases(20); ++seed) {
     replica x{seed};
     for (int i = 0; i < steps; ++i) {
       x.step();

@@ -4,6 +4,7 @@
 #define CAF_SUITE core.paxos_seeds
 
 #include "covey/tests/core/paxos_nodes.hpp"
+#include "covey/tests/core/random_cases.hpp"
 
 #include <caf/test/unit_test.hpp>
 
@@ -246,7 +247,7 @@ std::optional<uint64_t> first_broken(planted bug, uint64_t seeds) {
 } // namespace
 
 CAF_TEST(no two values are ever chosen and one is once the faults end) {
-  for (uint64_t seed = 0; seed < 10'000; ++seed) {
+  for (uint64_t seed = 0; seed < covey::test::long_cases(10'000); ++seed) {
     world x{seed, planted::none};
     x.run();
     if (x.chosen.size() != 1 || !x.all_decided())
@@ -256,14 +257,14 @@ CAF_TEST(no two values are ever chosen and one is once the faults end) {
   }
 }
 
-CAF_TEST(acceptors that forget are found) {
+COVEY_SEARCH_TEST(acceptors that forget are found) {
   auto seed = first_broken(planted::forgets_on_crash, 10'000);
   CAF_REQUIRE(seed.has_value());
   CAF_MESSAGE("acceptors that lose their disk choose twice under seed "
               << *seed);
 }
 
-CAF_TEST(acceptors that answer before the flush are found) {
+COVEY_SEARCH_TEST(acceptors that answer before the flush are found) {
   auto seed = first_broken(planted::answers_before_flush, 10'000);
   CAF_REQUIRE(seed.has_value());
   CAF_MESSAGE("answers before the flush choose twice under seed " << *seed);

@@ -3,6 +3,7 @@
 #define CAF_SUITE core.purge_model
 
 #include "covey/tests/core/purge_model.hpp"
+#include "covey/tests/core/random_cases.hpp"
 
 #include <caf/test/unit_test.hpp>
 
@@ -44,30 +45,32 @@ outcome of_many(purge_rule rule, uint64_t seeds) {
 } // namespace
 
 CAF_TEST(below a proven watermark nothing comes back and nothing is refused) {
-  auto x = of_many(purge_rule::proof, 1'000);
+  constexpr auto seeds = covey::test::long_cases(1'000);
+  auto x = of_many(purge_rule::proof, seeds);
   CAF_MESSAGE(x.purged << " purged, " << x.purged_without_bystander
                        << " of them with a member down");
   CAF_CHECK_EQUAL(x.resurrected, 0u);
   CAF_CHECK_EQUAL(x.stale_hints, 0u);
   CAF_CHECK_EQUAL(x.refused, 0u);
   // All of this is about something.
-  CAF_CHECK_GREATER(x.purged, 1'000u);
-  CAF_CHECK_GREATER(x.purged_without_bystander, 100u);
+  CAF_CHECK_GREATER(x.purged, seeds);
+  CAF_CHECK_GREATER(x.purged_without_bystander, seeds / 10);
 }
 
-CAF_TEST(purging by time alone brings deleted values back) {
+COVEY_SEARCH_TEST(purging by time alone brings deleted values back) {
   CAF_CHECK_GREATER(of_many(purge_rule::time_alone, 200).resurrected, 0u);
 }
 
-CAF_TEST(purging without a look at hints brings deleted values back) {
+COVEY_SEARCH_TEST(purging without a look at hints brings deleted values back) {
   CAF_CHECK_GREATER(of_many(purge_rule::without_hints, 1'000).resurrected, 0u);
 }
 
-CAF_TEST(ignoring the fallbacks of earlier epochs leaves old values in hints) {
+COVEY_SEARCH_TEST(
+  ignoring the fallbacks of earlier epochs leaves old values in hints) {
   CAF_CHECK_GREATER(of_many(purge_rule::without_former, 300).stale_hints, 0u);
 }
 
-CAF_TEST(one equal comparison with each owner does not suffice) {
+COVEY_SEARCH_TEST(one equal comparison with each owner does not suffice) {
   CAF_CHECK_GREATER(of_many(purge_rule::one_look, 1'000).resurrected, 0u);
 }
 

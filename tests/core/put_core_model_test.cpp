@@ -4,6 +4,7 @@
 
 #include "covey/core/requests/put_core.hpp"
 #include "covey/tests/core/level_model.hpp"
+#include "covey/tests/core/random_cases.hpp"
 
 #include <caf/test/unit_test.hpp>
 
@@ -249,7 +250,7 @@ CAF_TEST(a put with stand - ins is what the model says in any order) {
     {"a", "b", "a", "b"},
     {"a", "a", "b", "b", "b"},
   };
-  for (uint64_t seed = 1; seed <= 2000; ++seed) {
+  for (uint64_t seed = 1; seed <= covey::test::long_cases(2000); ++seed) {
     std::mt19937_64 random{seed};
     for (const auto& xs : placements)
       for (auto level :

@@ -237,7 +237,7 @@ bool is_found(planted_bug bug, uint64_t first_seed = 1) {
 
 CAF_TEST(committed entries survive and the group converges) {
   auto first = from_environment("COVEY_SEED", 0);
-  auto count = from_environment("COVEY_SEEDS", covey::test::random_cases(1500));
+  auto count = from_environment("COVEY_SEEDS", covey::test::long_cases(1500));
   size_t committed = 0;
   size_t reads = 0;
   size_t snapshots = 0;
@@ -260,7 +260,7 @@ CAF_TEST(committed entries survive and the group converges) {
     || (committed > 20 * count && reads > 5 * count && snapshots > count));
 }
 
-CAF_TEST(the seeds find planted bugs) {
+COVEY_SEARCH_TEST(the seeds find planted bugs) {
   CAF_CHECK(is_found(planted_bug::forget_vote));
   CAF_CHECK(is_found(planted_bug::ack_before_flush));
   CAF_CHECK(is_found(planted_bug::skip_joint));

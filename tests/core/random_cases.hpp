@@ -1,20 +1,41 @@
-// How many random cases a test tries.
+// How many random cases a test tries. The gate runs a sample with sanitizers,
+// and `make test-slow` runs every suite that includes this file in full.
 
 #pragma once
 
 #include <cstdint>
 
-namespace covey::test {
-
-/// A fifth of `n` with sanitizers: each takes five times as long then, and all
-/// are tried without.
-constexpr uint64_t random_cases(uint64_t n) {
 #ifdef __has_feature
 #if __has_feature(address_sanitizer)
-  return n / 5;
+#define COVEY_SAMPLES_CASES
 #endif
 #endif
-  return n;
+
+/// A test that searches until it finds a planted bug. A sample would miss the
+/// bug, so the test is left to the full run.
+#ifdef COVEY_SAMPLES_CASES
+#define COVEY_SEARCH_TEST(name) [[maybe_unused]] void CAF_UNIQUE(search)()
+#else
+#define COVEY_SEARCH_TEST(name) CAF_TEST(name)
+#endif
+
+namespace covey::test {
+
+#ifdef COVEY_SAMPLES_CASES
+inline constexpr bool samples_cases = true;
+#else
+inline constexpr bool samples_cases = false;
+#endif
+
+/// A fifth of `n` with sanitizers, under which a case takes five times as long.
+constexpr uint64_t random_cases(uint64_t n) {
+  return samples_cases ? n / 5 : n;
+}
+
+/// For long searches and simulations of whole nodes: with sanitizers a
+/// thirtieth of `n`, and at least one.
+constexpr uint64_t long_cases(uint64_t n) {
+  return samples_cases ? (n + 29) / 30 : n;
 }
 
 } // namespace covey::test

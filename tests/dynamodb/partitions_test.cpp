@@ -4,6 +4,7 @@
 
 #include "covey/core/dynamodb/rows/call_format.hpp"
 #include "covey/core/dynamodb/rows/key_layout.hpp"
+#include "covey/tests/core/random_cases.hpp"
 #include "covey/tests/dynamodb/service_fixture.hpp"
 
 namespace covey::core::test::dynamodb_partitions {
@@ -229,7 +230,7 @@ struct random_run : table_fixture {
 };
 
 CAF_TEST(indexes and streams follow their table through faults and splits) {
-  for (uint64_t seed = 1; seed <= 8; ++seed) {
+  for (uint64_t seed = 1; seed <= covey::test::long_cases(8); ++seed) {
     CAF_MESSAGE("seed " << seed);
     random_run x{seed};
     x.run_clients(20);

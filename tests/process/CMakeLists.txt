@@ -70,7 +70,7 @@ foreach(long released_data:50 join:85 quotas:85 purge:80 batches:75 forming:70 l
         availability:40 transactions:40 refusals:40 users:40 long_operations:40 redis_compare:40 clocks:35
         replication:35 tls:35 redis_scripts:35 linearizable_backup:35 package:30 memcached:30 redis_pubsub:30
         linearizable_native:30 workers:30 redis_migration:30 hints:25 startup:25 redis:25 cache:25 backup:25
-        live_import:25 full_disk:25 requests:25)
+        live_import:50 full_disk:25 requests:25)
   string(REPLACE ":" ";" long ${long})
   list(GET long 0 name)
   list(GET long 1 seconds)

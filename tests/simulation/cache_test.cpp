@@ -5,6 +5,7 @@
 
 #include "covey/actors/frontend/keyspace_scope.hpp"
 #include "covey/messages/registration.hpp"
+#include "covey/tests/core/random_cases.hpp"
 #include "covey/tests/simulation/world/sim_cluster.hpp"
 
 #include <caf/event_based_actor.hpp>
@@ -149,7 +150,7 @@ struct world {
 } // namespace
 
 CAF_TEST(a node that is removed while it is cut off serves no replaced value) {
-  for (uint64_t seed = 0; seed < 3; ++seed) {
+  for (uint64_t seed = 0; seed < covey::test::long_cases(3); ++seed) {
     CAF_MESSAGE("seed " << seed);
     world x{seed};
     x.isolate(x.reader);
@@ -162,7 +163,7 @@ CAF_TEST(a node that is removed while it is cut off serves no replaced value) {
 }
 
 CAF_TEST(a slot that leaves and returns during a fault starts empty) {
-  for (uint64_t seed = 0; seed < 4; ++seed) {
+  for (uint64_t seed = 0; seed < covey::test::long_cases(4); ++seed) {
     CAF_MESSAGE("seed " << seed);
     world x{seed};
     if (seed % 2 == 0)
@@ -180,7 +181,7 @@ CAF_TEST(a slot that leaves and returns during a fault starts empty) {
 }
 
 CAF_TEST(crashes and changes of weights at random times lose only hits) {
-  for (uint64_t seed = 0; seed < 2; ++seed) {
+  for (uint64_t seed = 0; seed < covey::test::long_cases(2); ++seed) {
     CAF_MESSAGE("seed " << seed);
     world x{seed};
     for (uint32_t round = 0; round < 4; ++round) {

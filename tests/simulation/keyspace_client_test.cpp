@@ -5,6 +5,7 @@
 #include "covey/actors/frontend/keyspace_client.hpp"
 #include "covey/messages/registration.hpp"
 #include "covey/runtime/procedures.hpp"
+#include "covey/tests/core/random_cases.hpp"
 #include "covey/tests/simulation/world/sim_cluster.hpp"
 
 #include <caf/event_based_actor.hpp>
@@ -256,7 +257,7 @@ CAF_TEST(pipelined updates of one key share a request) {
 }
 
 CAF_TEST(increments count once and in order while nodes fail) {
-  for (uint64_t seed = 0; seed < 12; ++seed) {
+  for (uint64_t seed = 0; seed < covey::test::long_cases(12); ++seed) {
     CAF_MESSAGE("seed " << seed);
     port p{all_policies[seed % all_policies.size()], seed};
     auto send_for = [&p](uint64_t steps) {
