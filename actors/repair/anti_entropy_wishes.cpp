@@ -12,6 +12,8 @@ constexpr auto mark_timeout = std::chrono::seconds(10);
 constexpr uint64_t max_marks_wait_ms = 10'000;
 /// How long a client's repair waits for a peer that is busy.
 constexpr uint64_t max_busy_ms = 30'000;
+/// A repair waits this long for peers to connect, as after a restart.
+constexpr uint64_t max_peer_wait_ms = 10'000;
 
 } // namespace
 
@@ -162,6 +164,9 @@ bool anti_entropy_state::begin_commanded() {
       begin(x, reason::client, {first, end});
       return true;
     }
+    if (liveness->state_of(x.second) != core::health::down
+        && now_ms() < c.started_ms + max_peer_wait_ms)
+      return false;
     c.jobs.pop_back();
     c.sums.add_skipped(view->at(x.second).name);
   }

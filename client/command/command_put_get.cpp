@@ -229,12 +229,11 @@ int run_get(const options& opts, client& kv) {
     }
   } else if (code == exits::done) {
     print_value(opts, kv, r);
-  } else {
-    std::fprintf(stderr,
-                 "covey: get: %zu siblings: use --json, then put with "
-                 "--context.\n",
-                 r.values.size());
   }
+  if (code == exits::siblings)
+    std::fprintf(stderr,
+                 "covey: get: %zu siblings: %s, then put with --context.\n",
+                 r.values.size(), opts.json ? "merge them" : "use --json");
   return code;
 }
 

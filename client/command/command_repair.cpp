@@ -8,6 +8,7 @@
 #include <cstdio>
 #include <nlohmann/json.hpp>
 #include <random>
+#include <set>
 #include <thread>
 #include <unistd.h>
 
@@ -73,6 +74,22 @@ void note_skipped_keyspaces(const wire::StatusReply& s) {
                    k.name().c_str());
 }
 
+int report_incomplete_repair(const wire::RepairReply& r) {
+  std::string why;
+  for (const auto& name :
+       std::set<std::string>{r.skipped().begin(), r.skipped().end()})
+    why += (why.empty() ? "could not compare with " : ", ") + name;
+  if (r.left() != 0)
+    why += (why.empty() ? "" : ", and ") + std::to_string(r.left())
+           + " slots still differ";
+  std::fprintf(stderr,
+               "covey: repair: incomplete: %s. Check 'covey members' for "
+               "members that are down or have a full disk, and repeat the "
+               "command.\n",
+               why.c_str());
+  return exits::unavailable;
+}
+
 } // namespace
 
 int run_repair(const options& opts, client& kv) {
@@ -104,7 +121,7 @@ int run_repair(const options& opts, client& kv) {
   note_skipped_keyspaces(kv.status(opts.request));
   print(opts.json ? json_line(r) : last_line(r));
   return r.left() == 0 && r.skipped().empty() ? exits::done
-                                              : exits::unavailable;
+                                              : report_incomplete_repair(r);
 }
 
 } // namespace covey::client

@@ -141,6 +141,10 @@ int run_verify(const options& opts) {
                found.problem.empty() ? "sound" : found.problem});
   }
   print(opts.json ? json_text({{"backups", array}}, 2) + '\n' : shown.str());
+  if (result != exits::done)
+    std::fputs("covey: verify: a backup is damaged. Run 'covey backup --full' "
+               "to create a valid one.\n",
+               stderr);
   return result;
 }
 

@@ -145,6 +145,10 @@ int watch_once(const options& opts, watcher& nodes, inbox& news) {
   auto whole = std::all_of(all.begin(), all.end(), [](const auto& x) {
     return x.phase == node_phase::up;
   });
+  if (!whole)
+    std::fputs("covey: watch: not all nodes are up. Check those that the "
+               "output lists in another state.\n",
+               stderr);
   return whole ? exits::done : exits::unavailable;
 }
 

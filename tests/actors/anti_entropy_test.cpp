@@ -218,11 +218,13 @@ CAF_TEST(a client has slots repaired now and hears how far that is) {
   auto r = repair(7, slot, slot);
   CAF_CHECK_EQUAL(r.code(), 0u);
   CAF_CHECK(!r.done());
-  for (int i = 0; i < 40 && !r.done(); ++i) {
+  for (int i = 0; i < 400 && !r.done(); ++i) {
     run_ms(50);
     r = repair(7, slot, slot);
   }
   CAF_CHECK(r.done());
+  // A member that is not down gets time to connect.
+  CAF_CHECK_GREATER_OR_EQUAL(r.elapsed_ms(), 10'000u);
   // The third member cannot be reached, in either group that has the slot.
   CAF_CHECK_EQUAL(r.fetched(), 1u);
   CAF_CHECK_EQUAL(r.sent(), 0u);

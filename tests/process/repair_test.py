@@ -44,6 +44,7 @@ class RepairTest(ProcessTest):
                 60,
                 f"{name} sees that n3 is away",
             )
+        self.refused(cluster.covey("repair", "--slot", "7", via="n1"), 3, "compare with n3")
         stale = range(0, KEYS, 10)
         fresh = range(KEYS, KEYS + NEW)
         self.put_all(cluster, "n1 n2", stale, lambda i: f"new {i}")

@@ -156,7 +156,7 @@ class WatchTest(ProcessTest):
         self.assertIn("peer-link/n2", names)
         cluster["n3"].kill()
         once = cluster.covey("watch", "--once")
-        self.assertEqual(once.code, 3, once)
+        self.refused(once, 3, "not all nodes are up")
         self.assertIn(b"connection refused", once.out)
         # The others are whole.
         self.done(cluster.covey("watch", "--once", "--only-given", via="n1 n2"))
