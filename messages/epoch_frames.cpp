@@ -200,6 +200,7 @@ std::optional<core::epoch_change> change_of(const wire::KeyspaceRequest& in,
   if (in.alter())
     return asked;
   core::add_keyspace added;
+  added.replaces = in.replace();
   auto& k = added.what;
   k.name = asked.name;
   k.replication = *asked.replication;

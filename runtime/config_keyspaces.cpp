@@ -124,8 +124,8 @@ void add_order_and_transaction_knobs(std::vector<knob>& out) {
     out, "transactions", knob_type::flag,
     "Let a transaction in a linearizable keyspace use keys of several "
     "partitions, which is slower than a transaction within one. It turns on "
-    "`hash-tags`, makes `manual` the default of `splits`, and cannot be turned "
-    "off later.",
+    "`hash-tags`, makes `manual` the default of `splits`, and can be turned "
+    "off only while there is one partition.",
     [](keyspace& k, const knob_value& x) -> problem {
       k.layout.has_transactions = std::get<bool>(x);
       return {};

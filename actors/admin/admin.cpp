@@ -5,6 +5,7 @@
 #include "covey/actors/frontend/client_labels.hpp"
 #include "covey/core/base/printable.hpp"
 #include "covey/core/cache/epoch_lease.hpp"
+#include "covey/core/changes/change_warnings.hpp"
 #include "covey/core/changes/copy_pace.hpp"
 #include "covey/core/changes/partition_placement.hpp"
 #include "covey/core/ring/partition_ranges.hpp"
@@ -55,6 +56,14 @@ Reply admin_error(uint64_t id, errc code, const std::string& text = {}) {
   out.set_code(static_cast<uint32_t>(code));
   out.set_text(text);
   return out;
+}
+
+template <class Request, class Reply>
+void add_dry_run_warnings(const Request& in, const epoch_outcome& outcome,
+                          Reply& out) {
+  if (in.dry_run() && outcome.before && outcome.made)
+    for (const auto& line : core::warnings_of(*outcome.before, *outcome.made))
+      out.add_warnings(line);
 }
 
 /// The average size of a slot on this node; 0 if unknown.
@@ -391,11 +400,14 @@ void admin_state::propose_keyspace_change(
     wire::KeyspaceReply reply;
     reply.set_id(in.id());
     to_wire(outcome, reply);
+    add_dry_run_warnings(in, outcome, reply);
     const auto* ks = outcome.made && !in.dry_run()
                        ? outcome.made->find_keyspace(in.name())
                        : nullptr;
-    if (ks != nullptr && in.has_split() && ks->layout.pending)
+    if (ks != nullptr && in.has_split() && ks->layout.pending) {
       reply.set_split_slot(ks->layout.pending->target.first_slot);
+      reply.set_split_source(ks->layout.pending->source);
+    }
     // An owner that misses this epoch serves its items until its lease ends.
     if (ks != nullptr && ks->is_cache() && effect == keyspace_effect::empties) {
       deferred_.add(
@@ -438,6 +450,7 @@ admin_state::change_members(const wire::MemberRequest& in,
   auto to = self_->make_response_promise<wire::MemberReply>();
   auto finish = [this, to, in](const epoch_outcome& outcome) {
     auto result = describe_member_change(in, outcome, node_->seed_hash);
+    add_dry_run_warnings(in, outcome, result.reply);
     reply_with_moves(std::move(result.reply), result.moves, result.epoch, to);
   };
   propose(members_.plan(in, cluster(), now_ms()), in.dry_run(), terms, finish);

@@ -145,7 +145,7 @@ keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& request,
     awaits_partitions = true;
   } else if (auto* added = std::get_if<core::add_keyspace>(&*change)) {
     added->what.emptied_us = after_all_clocks_us(cluster);
-    if (existing != nullptr && existing->removed)
+    if (existing != nullptr && (existing->removed || added->replaces))
       effect = keyspace_effect::empties;
   } else if (auto* altered = std::get_if<core::alter_keyspace>(&*change)) {
     if (existing != nullptr && existing->is_linearizable()

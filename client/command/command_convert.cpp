@@ -9,6 +9,7 @@
 #include "covey/client/command/keyspace_list.hpp"
 #include "covey/client/command/record_loader.hpp"
 #include "covey/client/command/report.hpp"
+#include "covey/client/command/warnings.hpp"
 #include "covey/core/versions/record.hpp"
 
 #include <algorithm>
@@ -74,6 +75,34 @@ wire::KeyspaceRequest creation_request(const wire::KeyspaceStatus& source,
   result.set_hash_tags(
     source.hash_tags() || result.partitions() > 1 || may_split ? 2 : 1);
   return result;
+}
+
+/// The settings that `warn_of_conversion` compares.
+wire::KeyspaceStatus planned_keyspace(const wire::KeyspaceRequest& creation) {
+  wire::KeyspaceStatus result;
+  result.set_name(creation.name());
+  result.set_partitions(creation.partitions());
+  result.set_splits(creation.splits());
+  result.set_ordered(creation.ordered());
+  result.set_transactions(creation.ordered() || creation.transactions() == 2);
+  *result.mutable_feed() = creation.feed();
+  return result;
+}
+
+void warn_of_conversion(const wire::KeyspaceStatus& source,
+                        const wire::KeyspaceStatus& target) {
+  if (source.ordered() && !target.ordered())
+    print_warning("keyspace", source.name() + " is ordered, but "
+                                + target.name()
+                                + " will not be, so it cannot scan ranges");
+  warn_of_slot_rules("keyspace", source, target);
+  if (source.has_feed())
+    print_warning("keyspace",
+                  target.feed().content().empty()
+                    ? target.name() + " has no change feed, unlike "
+                        + source.name()
+                    : "the records and cursors of the change feed of "
+                        + source.name() + " are not copied");
 }
 
 /// Each step returns false after it has reported why the conversion stops.
@@ -213,16 +242,14 @@ bool conversion::check_target() {
   const auto* found = find_keyspace(status_, target_name_);
   if (found == nullptr) {
     creation_ = creation_request(source_, opts_.change);
-    if (source_.ordered() && !creation_.ordered())
-      std::fprintf(stderr,
-                   "covey: keyspace: warning: %s is ordered, but with these "
-                   "options %s will not be, so it cannot scan ranges.\n",
-                   source_.name().c_str(), target_name_.c_str());
-    warn_of_lost_quota("keyspace", source_, target_name_);
     // Invalid settings must show before writes are paused.
     auto trial = creation_;
     trial.set_dry_run(true);
-    return change(trial);
+    if (!change(trial))
+      return false;
+    warn_of_conversion(source_, planned_keyspace(creation_));
+    warn_of_lost_quota("keyspace", source_, target_name_);
+    return true;
   }
   if (!is_linearizable(*found) || found->read_only()
       || (partitions != 0 && partitions != found->partitions()))
@@ -248,6 +275,7 @@ bool conversion::check_target() {
                     "an interrupted conversion",
                 exits::rejected);
   target_ = *found;
+  warn_of_conversion(source_, target_);
   return true;
 }
 

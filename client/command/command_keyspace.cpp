@@ -6,6 +6,7 @@
 #include "covey/client/command/keyspace_list.hpp"
 #include "covey/client/command/report.hpp"
 #include "covey/client/command/split_waiting.hpp"
+#include "covey/client/command/warnings.hpp"
 
 #include <cstdio>
 #include <nlohmann/json.hpp>
@@ -45,7 +46,13 @@ int run_keyspace(const options& opts, client& kv) {
                    "the node runs a release without quotas; upgrade all nodes "
                    "first",
                    false, false});
-  auto r = kv.change_keyspace(opts.change, opts.request);
+  auto send = [&](const wire::KeyspaceRequest& x) {
+    return kv.change_keyspace(x, opts.request);
+  };
+  // A new keyspace gives up nothing.
+  auto r = opts.change.alter() && !opts.change.cancel()
+             ? send_after_warnings("keyspace", opts.change, send)
+             : send(opts.change);
   if (auto code = static_cast<errc>(r.code()); code != errc::none)
     return report("keyspace", {code, r.text(), false, false});
   auto dry = opts.change.dry_run();

@@ -6,6 +6,7 @@
 #include "covey/client/command/json_lines.hpp"
 #include "covey/client/command/report.hpp"
 #include "covey/client/command/table.hpp"
+#include "covey/client/command/warnings.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -116,7 +117,10 @@ std::optional<core::change_kind> kind_of(const wire::MemberRequest& in) {
 
 int run_member_change(const options& opts, client& kv) {
   const auto& in = opts.member_change;
-  auto r = kv.change_members(in, opts.request);
+  auto r
+    = send_after_warnings(opts.command, in, [&](const wire::MemberRequest& x) {
+        return kv.change_members(x, opts.request);
+      });
   if (auto code = static_cast<errc>(r.code()); code != errc::none)
     return report(opts.command, {code, r.text(), false, false});
   print(opts.json ? plan_json(r, in.dry_run()) : plan_text(r, in.dry_run()));

@@ -7,16 +7,22 @@
 #include "covey/client/command/keyspace_list.hpp"
 #include "covey/client/command/record_loader.hpp"
 #include "covey/client/command/report.hpp"
+#include "covey/client/command/warnings.hpp"
 #include "covey/core/ring/key_span.hpp"
 #include "covey/scanner.hpp"
 
 #include <algorithm>
 #include <cstdio>
+#include <thread>
 #include <unistd.h>
 
 namespace covey::client {
 
 namespace {
+
+/// For all members to learn that a keyspace is read-only, and for admitted
+/// writes to finish.
+constexpr auto read_only_settle_time = std::chrono::milliseconds{1500};
 
 std::string text(uint64_t n) {
   return std::to_string(n);
@@ -26,9 +32,54 @@ std::string text(uint64_t n) {
 /// linearizable keyspace takes the value, and refuses keys that have several.
 bool can_restore(const wire::KeyspaceStatus& saved,
                  const wire::KeyspaceStatus& target) {
-  return saved.policy() == target.policy() || is_linearizable(saved)
+  return saved.policy() == target.policy()
+         || (is_linearizable(saved) && !is_cache(target))
          || is_linearizable(target)
          || (saved.policy() == "lww" && is_mergeable(target));
+}
+
+/// What follows from restoring under another policy that `can_restore` allows.
+const char* effect_of_policy(const wire::KeyspaceStatus& saved,
+                             const wire::KeyspaceStatus& target) {
+  if (is_linearizable(saved))
+    return "requests are no longer linearizable, and lists, sorted sets, "
+           "streams and large collections are not restored";
+  if (is_mergeable(target))
+    return "concurrent writes are merged, and some Redis commands are refused";
+  return saved.policy() == "siblings"
+           ? "every request needs a majority of the replicas, and keys with "
+             "siblings are not restored"
+           : "every request needs a majority of the replicas";
+}
+
+wire::KeyspaceRequest request_to_create(const wire::KeyspaceStatus& s) {
+  wire::KeyspaceRequest request;
+  request.set_name(s.name());
+  request.set_replication(s.replication());
+  request.set_policy(s.policy());
+  request.set_partitions(s.partitions());
+  request.set_splits(s.splits());
+  request.set_ordered(s.ordered());
+  if (s.transactions())
+    request.set_transactions(2);
+  request.set_split_mb(s.split_mb());
+  request.set_split_ops(s.split_ops());
+  *request.mutable_feed() = s.feed();
+  auto read = core::parse_consistency(s.default_read());
+  auto write = core::parse_consistency(s.default_write());
+  if (read && write) {
+    request.set_read_level(static_cast<uint32_t>(read->level));
+    request.set_read_count(read->count);
+    request.set_write_level(static_cast<uint32_t>(write->level));
+    request.set_write_count(write->count);
+  }
+  request.set_quorum(static_cast<uint32_t>(s.write_quorum() == "strict"
+                                             ? core::quorum_kind::strict
+                                             : core::quorum_kind::sloppy));
+  request.set_has_ttl(true);
+  request.set_default_ttl_s(s.default_ttl_s());
+  request.set_hash_tags(s.hash_tags() ? 2 : 1);
+  return request;
 }
 
 class restore_run {
@@ -44,11 +95,27 @@ private:
     return opts_.as.empty() ? ks.settings.name() : opts_.as;
   }
   /// An exit code, if it is not to go on.
-  int make_ready(const backup_keyspace& ks, const wire::StatusReply& status);
+  int check_target(const backup_keyspace& ks, const wire::KeyspaceStatus& here);
+  /// Creates the keyspace if that is needed.
+  int make_ready(const backup_keyspace& ks, wire::StatusReply& status);
   int make(const backup_keyspace& ks);
+  /// A keyspace of the same name may be just the default of a new cluster. Only
+  /// --as makes a linearizable keyspace leaderless.
+  bool must_recreate(const backup_keyspace& ks,
+                     const wire::KeyspaceStatus& here) const {
+    return opts_.as.empty() && is_linearizable(ks.settings)
+           && !is_linearizable(here) && !is_cache(here);
+  }
+  /// Replaces the empty keyspace `here`, and updates `here`.
+  int recreate(const backup_keyspace& ks, wire::KeyspaceStatus& here);
   void warn_of_settings(const backup_keyspace& ks,
                         const wire::KeyspaceStatus& here) const;
-  int check_empty(const std::string& name);
+  int replace(const wire::KeyspaceStatus& next);
+  int set_read_only(const std::string& name, bool is_on);
+  int check_empty(const std::string& name, const core::consistency& level,
+                  const std::string& otherwise);
+  /// Reads all replicas, because the keys of `here` would be deleted.
+  int check_replaceable(const wire::KeyspaceStatus& here);
   restore_note note_of(const backup_keyspace& ks) const {
     return {opts_.directory, cluster_, name_of(ks)};
   }
@@ -83,33 +150,10 @@ int restore_run::stop(const std::string& why, int code) {
 
 int restore_run::make(const backup_keyspace& ks) {
   const auto& s = ks.settings;
-  wire::KeyspaceRequest request;
+  auto request = request_to_create(s);
   request.set_name(name_of(ks));
-  request.set_replication(opts_.replication.empty() ? s.replication()
-                                                    : opts_.replication);
-  request.set_policy(s.policy());
-  request.set_partitions(s.partitions());
-  request.set_splits(s.splits());
-  request.set_ordered(s.ordered());
-  if (s.transactions())
-    request.set_transactions(2);
-  request.set_split_mb(s.split_mb());
-  request.set_split_ops(s.split_ops());
-  *request.mutable_feed() = s.feed();
-  auto read = core::parse_consistency(s.default_read());
-  auto write = core::parse_consistency(s.default_write());
-  if (read && write) {
-    request.set_read_level(static_cast<uint32_t>(read->level));
-    request.set_read_count(read->count);
-    request.set_write_level(static_cast<uint32_t>(write->level));
-    request.set_write_count(write->count);
-  }
-  request.set_quorum(static_cast<uint32_t>(s.write_quorum() == "strict"
-                                             ? core::quorum_kind::strict
-                                             : core::quorum_kind::sloppy));
-  request.set_has_ttl(true);
-  request.set_default_ttl_s(s.default_ttl_s());
-  request.set_hash_tags(s.hash_tags() ? 2 : 1);
+  if (!opts_.replication.empty())
+    request.set_replication(opts_.replication);
   auto reply = kv_.change_keyspace(request, opts_.request);
   if (auto code = static_cast<errc>(reply.code()); code != errc::none)
     return report("restore",
@@ -122,48 +166,146 @@ int restore_run::make(const backup_keyspace& ks) {
   return exits::done;
 }
 
-int restore_run::check_empty(const std::string& name) {
+int restore_run::check_empty(const std::string& name,
+                             const core::consistency& level,
+                             const std::string& otherwise) {
   scan_options what;
   what.request = opts_.request;
   what.request.keyspace = name;
+  what.request.level = level;
   what.collections = large_collections::truncated;
   scanner pages{kv_, what};
   for (scan_page page; pages.next(page);) {
     if (!page.ok())
-      return report("restore", {page.code, page.text, false, false});
+      return report("restore", {page.code,
+                                "cannot check that keyspace " + name
+                                  + " is empty: " + page.text,
+                                false, false});
     if (!page.entries.empty())
-      return stop(
-        "keyspace " + name
-          + " is not empty. Use --as NAME to restore into a new keyspace, or "
-            "--continue to resume an interrupted restore",
-        exits::rejected);
+      return stop("keyspace " + name + otherwise, exits::rejected);
   }
   return exits::done;
 }
 
+int restore_run::check_replaceable(const wire::KeyspaceStatus& here) {
+  return check_empty(
+    here.name(), {core::consistency_level::all, 0},
+    " has policy " + here.policy()
+      + " in the cluster but linearizable in the backup, and is not empty: use "
+        "--as NAME to restore into a new keyspace, or --as "
+      + here.name() + " to keep the policy " + here.policy());
+}
+
+int restore_run::set_read_only(const std::string& name, bool is_on) {
+  wire::KeyspaceRequest request;
+  request.set_name(name);
+  request.set_alter(true);
+  request.set_read_only(is_on ? 2 : 1);
+  auto reply = kv_.change_keyspace(request, opts_.request);
+  if (auto code = static_cast<errc>(reply.code()); code != errc::none)
+    return report("restore",
+                  {code,
+                   reply.text() + " (if keyspace " + name
+                     + " is left read-only, run 'covey keyspace alter " + name
+                     + " --read-only off')",
+                   false, false});
+  return exits::done;
+}
+
+int restore_run::replace(const wire::KeyspaceStatus& next) {
+  auto request = request_to_create(next);
+  request.set_replace(true);
+  if (next.quota().max_mb() != 0 || next.quota().max_rate() != 0) {
+    request.set_max_mb(next.quota().max_mb());
+    request.set_max_rate(next.quota().max_rate());
+  }
+  auto reply = kv_.change_keyspace(request, opts_.request);
+  if (auto code = static_cast<errc>(reply.code()); code != errc::none)
+    return report("restore",
+                  {code,
+                   "keyspace " + next.name()
+                     + " cannot be created again: " + reply.text()
+                     + " (use --as NAME to restore into a new keyspace)",
+                   false, false});
+  return exits::done;
+}
+
+int restore_run::recreate(const backup_keyspace& ks,
+                          wire::KeyspaceStatus& here) {
+  print_warning(
+    "restore",
+    "keyspace " + here.name() + " is empty and has the policy " + here.policy()
+      + "; it refuses writes until it is created again with the backup's "
+        "settings and the policy linearizable");
+  // The records of deleted keys are stored by these two settings.
+  auto next = ks.settings;
+  next.set_replication(here.replication());
+  next.set_hash_tags(here.hash_tags());
+  *next.mutable_quota() = here.quota();
+  // A key that has arrived since the first check must not be deleted.
+  auto code = set_read_only(here.name(), true);
+  if (code != exits::done)
+    return code;
+  std::this_thread::sleep_for(read_only_settle_time);
+  code = check_replaceable(here);
+  if (code == exits::done)
+    code = replace(next);
+  if (code == exits::done)
+    here = std::move(next);
+  else
+    set_read_only(here.name(), false);
+  return code;
+}
+
 int restore_run::make_ready(const backup_keyspace& ks,
-                            const wire::StatusReply& status) {
-  auto name = name_of(ks);
-  const auto* found = find_keyspace(status, name);
-  if (found == nullptr)
-    return make(ks);
-  if (!can_restore(ks.settings, *found))
-    return stop(
-      "keyspace " + name + " has policy " + found->policy()
-        + " in the cluster but " + ks.settings.policy()
-        + " in the backup: use --as NAME to restore into a new keyspace",
-      exits::rejected);
-  if (found->read_only())
+                            wire::StatusReply& status) {
+  for (auto& here : *status.mutable_keyspaces())
+    if (here.name() == name_of(ks))
+      return must_recreate(ks, here) ? recreate(ks, here) : exits::done;
+  return make(ks);
+}
+
+int restore_run::check_target(const backup_keyspace& ks,
+                              const wire::KeyspaceStatus& here) {
+  const auto& name = here.name();
+  const auto& saved = ks.settings;
+  auto mismatch = " has policy " + here.policy() + " in the cluster but "
+                  + saved.policy() + " in the backup";
+  std::string advice = ": use --as NAME to restore into a new keyspace";
+  if (!can_restore(saved, here))
+    return stop("keyspace " + name + mismatch + advice, exits::rejected);
+  if (here.read_only())
     return stop("keyspace " + name + " is read-only: run 'covey keyspace alter "
                   + name + " --read-only off', or use --as NAME",
                 exits::rejected);
-  return opts_.go_on ? exits::done : check_empty(name);
+  if (!must_recreate(ks, here))
+    return opts_.go_on
+             ? exits::done
+             : check_empty(name, opts_.request.level,
+                           " is not empty. Use --as NAME to restore into "
+                           "a new keyspace, or --continue to resume an "
+                           "interrupted restore");
+  if (!here.hash_tags() && (saved.partitions() > 1 || !saved.splits().empty()))
+    return stop("keyspace " + name + mismatch
+                  + ", and lacks the hash tags that the backup's partitions "
+                    "need"
+                  + advice
+                  + ", or create the cluster with the policy linearizable and "
+                    "hash tags for "
+                  + name,
+                exits::rejected);
+  return check_replaceable(here);
 }
 
 /// An existing keyspace keeps its settings: its operator may have chosen them.
 void restore_run::warn_of_settings(const backup_keyspace& ks,
                                    const wire::KeyspaceStatus& here) const {
   const auto& saved = ks.settings;
+  if (here.policy() != saved.policy())
+    print_warning("restore", "keyspace " + here.name() + " has the policy "
+                               + here.policy() + " instead of " + saved.policy()
+                               + ", so " + effect_of_policy(saved, here));
+  warn_of_slot_rules("restore", saved, here);
   std::string differences;
   std::string flags;
   auto compare = [&](const std::string& name, const std::string& now,
@@ -175,6 +317,12 @@ void restore_run::warn_of_settings(const backup_keyspace& ks,
     flags += " --" + name + " " + then;
   };
   compare("ttl-s", text(here.default_ttl_s()), text(saved.default_ttl_s()));
+  if (saved.quota().max_mb() != 0)
+    compare("max-mb", text(here.quota().max_mb()),
+            text(saved.quota().max_mb()));
+  if (saved.quota().max_rate() != 0)
+    compare("max-rate", text(here.quota().max_rate()),
+            text(saved.quota().max_rate()));
   if (!is_linearizable(here) && !is_linearizable(saved)) {
     compare("read", here.default_read(), saved.default_read());
     compare("write", here.default_write(), saved.default_write());
@@ -369,6 +517,10 @@ int restore_run::run() {
   for (const auto* ks : wanted)
     if (auto code = check_begun(*ks); code != exits::done)
       return code;
+  for (const auto* ks : wanted)
+    if (const auto* here = find_keyspace(status, name_of(*ks)))
+      if (auto code = check_target(*ks, *here); code != exits::done)
+        return code;
   for (const auto* ks : wanted)
     if (auto code = make_ready(*ks, status); code != exits::done)
       return code;

@@ -73,7 +73,8 @@ void add_order_and_transaction_options(CLI::App& cmd,
         out.set_transactions(x == "on" ? 2 : 1);
       },
       "Let a transaction use keys of several partitions; implies --splits "
-      "manual unless they are auto, and cannot be turned off again")
+      "manual unless they are auto, so the keys of a script or RENAME must be "
+      "in one slot. It can be turned off only while there is one partition")
     ->check(CLI::IsMember({"on", "off"}))
     ->option_text("on|off");
 }
@@ -312,6 +313,7 @@ void add_deletion(CLI::App& keyspace, options& out, const char* name,
       "Do not wait for the partitions of a linearizable keyspace. Only if "
       "their unreachable replicas are stopped for good")
     ->option_text(" ");
+  add_dry_run_option(cmd, out.change);
   cmd.callback([&out, removes] {
     out.change.set_alter(true);
     out.change.set_empty(true);
@@ -429,7 +431,7 @@ void check_keyspace(options& out, const raw_keyspace_options& raw) {
   auto read = parse_level("--read", raw.read_level);
   auto write = parse_level("--write", raw.write_level);
   auto& request = out.change;
-  if (request.empty() && !out.is_sure)
+  if (request.empty() && !out.is_sure && !request.dry_run())
     throw CLI::ValidationError("--yes", "is required: all data in keyspace "
                                           + request.name()
                                           + " would be permanently deleted");

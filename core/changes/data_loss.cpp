@@ -108,7 +108,7 @@ std::vector<slot_loss> losses_of(const epoch& x) {
   auto lost = lost_members(x);
   auto members = members_before_change(x);
   for (const auto& ks : x.keyspaces) {
-    if (ks.is_cache())
+    if (ks.is_cache() || ks.removed)
       continue;
     ring whole{members, ks.replication};
     std::map<uint32_t, std::vector<uint16_t>> by_left;

@@ -14,6 +14,8 @@ namespace covey::core {
 
 struct add_keyspace {
   keyspace what;
+  /// First removes a leaderless keyspace of this name, with all its keys.
+  bool replaces = false;
 };
 
 /// What is not given stays. What would rewrite data is refused; for another
@@ -103,6 +105,8 @@ struct end_split {
   std::string name;
   uint64_t split = 0;
   outcome what = outcome::cancel;
+  /// With `relocate`: sorted voter IDs to avoid instead of the old target's.
+  std::vector<uint64_t> avoided{};
 };
 
 /// Where a new member may stand: in the place of `gone`, which was removed. It

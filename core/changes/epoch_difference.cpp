@@ -121,6 +121,9 @@ std::string difference(const epoch& from, const epoch& to) {
     if (old == nullptr || (old->removed && !k.removed))
       add("keyspace " + k.name + " with replication "
           + to_string(k.replication));
+    else if (old->policy != k.policy)
+      add("keyspace " + k.name + " is emptied, and has the policy "
+          + to_string(k.policy));
     else if (old->emptied_us != k.emptied_us)
       add("keyspace " + k.name + (k.removed ? " is removed" : " is emptied"));
     else if (k.is_closing()

@@ -1,6 +1,7 @@
 #include "covey/core/changes/keyspace_change.hpp"
 
 #include "covey/core/base/hash.hpp"
+#include "covey/core/ring/partition_ranges.hpp"
 
 #include <algorithm>
 
@@ -151,6 +152,8 @@ std::string change(epoch& next, const add_keyspace& x) {
   if (auto* k = find(all, x.what.name)) {
     if (k->closes_for_good)
       return still_closing(*k);
+    if (x.replaces && !k->is_linearizable() && !k->is_cache())
+      discard_data(*k, x.what.emptied_us, true);
     if (!k->removed)
       return "keyspace " + x.what.name + " already exists; use another name";
     if (x.what.is_cache() != k->is_cache())
@@ -218,9 +221,12 @@ std::string change(epoch& next, const alter_keyspace& x) {
     return label
            + "the order of its keys cannot be changed; copy the data with "
              "'covey keyspace convert'";
-  if (k.layout.has_transactions && !x.splits.transactions.value_or(true))
+  // With one partition, no transaction can be half done.
+  if (k.layout.has_transactions && !x.splits.transactions.value_or(true)
+      && (k.layout.is_ordered || group_ids(k).size() > 1))
     return label
-           + "transactions across partitions cannot be turned off; convert the "
+           + "transactions across partitions cannot be turned off in a "
+             "keyspace that is ordered or has several partitions; convert the "
              "keyspace with --transactions off";
   // The layout must remember which partition IDs have been used.
   if (x.splits.what == splits_change::mode::off

@@ -208,7 +208,7 @@ std::string change(epoch& next, const end_split& x) {
       pending.target,
       new_split_target(*ks, slot, pending.target.first_key, next.id));
     if (relocates)
-      pending.target.founders = std::move(failed.founders);
+      pending.target.founders = x.avoided.empty() ? failed.founders : x.avoided;
     return {};
   }
   if (x.what == end_split::outcome::publish) {
@@ -259,8 +259,10 @@ std::optional<begin_merge> automatic_merge(const epoch& now, const keyspace& ks,
 std::string split_difference(const keyspace& from, const keyspace& to) {
   const auto& before = from.layout.pending;
   const auto& now = to.layout.pending;
-  if (to.layout.has_transactions && !from.layout.has_transactions)
-    return "keyspace " + to.name + " has transactions across partitions";
+  if (to.layout.has_transactions != from.layout.has_transactions)
+    return "keyspace " + to.name
+           + (to.layout.has_transactions ? " has" : " has no")
+           + " transactions across partitions";
   if (from.layout.may_split != to.layout.may_split
       || from.layout.limits != to.layout.limits)
     return "keyspace " + to.name

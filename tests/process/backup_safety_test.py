@@ -24,6 +24,7 @@ class BackupSafetyTest(ProcessTest):
         outcome = self.covey("verify", self.backups, "--json", *options)
         found = [x["problem"] for x in json.loads(outcome.out)["backups"]]
         self.assertEqual(outcome.code, 3 if any(found) else 0)
+        self.assertEqual("damaged" in outcome.err, any(found))
         return found
 
     def test_keys_that_have_just_expired_are_restored(self) -> None:
@@ -102,6 +103,37 @@ class BackupSafetyTest(ProcessTest):
         self.done(self.covey(*shlex.split(outcome.err.split("'covey ")[1].split("'")[0])))
         self.assertNotIn("keeps its settings", self.covey(*restore, "default").err)
         self.assertEqual(self.covey(*restore, "old").err, "")
+
+    def test_a_restore_keeps_a_linearizable_policy_unless_it_is_asked_not_to(self) -> None:
+        def policy() -> str:
+            listed = json.loads(self.done(self.covey("keyspace", "list", "--json")))
+            return next(x["policy"] for x in listed["keyspaces"] if x["name"] == "default")
+
+        old = self.start_cluster(1, {"default": {"replication": 1, "policy": "linearizable"}})
+        self.done(old.covey("set", "balance", "100"))
+        self.done(old.covey("backup", self.backups))
+        asked = self.covey("restore", self.backups, "--as", "default")
+        self.done(asked)
+        self.assertIn("no longer linearizable", asked.err)
+        for options in [], ["--continue"]:
+            self.refused(self.covey("restore", self.backups, *options), 5, "policy", "not empty")
+        self.assertEqual(policy(), "siblings")
+        self.done(self.covey("delete", "balance"))
+        recreated = self.covey("restore", self.backups)
+        self.done(recreated)
+        self.assertIn("is created again", recreated.err)
+        self.cluster["n1"].terminate()
+        self.cluster.start()
+        self.assertEqual(policy(), "linearizable")
+        self.assertEqual(self.done(self.covey("get", "balance")), b"100")
+
+    def test_a_restore_replaces_no_keyspace_whose_replica_is_down(self) -> None:
+        old = self.start_cluster(1, {"default": {"replication": 1, "policy": "linearizable"}})
+        self.done(old.covey("backup", self.backups))
+        new = self.start_cluster(3, {"default": {"replication": 3}})
+        new["n3"].terminate()
+        outcome = new.covey("restore", self.backups, via="n1")
+        self.refused(outcome, 3, "cannot check that keyspace default is empty")
 
 
 if __name__ == "__main__":

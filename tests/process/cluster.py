@@ -323,9 +323,9 @@ class ProcessTest(unittest.TestCase):
         return outcome.out
 
     def refused(self, outcome, code, *words):
-        """A command that must have failed with `code`, saying `words` in one line."""
+        """A command that must have failed with `code` and `words`, in one line beside warnings."""
         self.assertEqual(outcome.code, code, outcome)
         for word in words:
             self.assertIn(word, outcome.err)
-        self.assertEqual(outcome.err.count("\n"), 1, outcome.err)
+        self.assertEqual(outcome.err.count("\n"), 1 + outcome.err.count(": warning: "), outcome.err)
         return outcome.err

@@ -103,6 +103,19 @@ class SettingsTest(TransactionCase):
         untagged = covey("keyspace", "alter", "untagged", "--transactions", "on")
         self.refused(untagged, REJECTED, "hash tags", "convert")
 
+    def test_the_effect_on_one_partition_is_announced_and_can_be_undone(self):
+        self.start(1, **{"hash-tags": True})
+        covey = self.cluster.covey
+        converted = covey("keyspace", "convert", "plain", "copy", "--partitions", 2)
+        self.assertIn("CROSSSLOT", converted.err)
+        for options, reply in (["--dry-run"], "+OK"), ([], "-CROSSSLOT"):
+            outcome = covey("keyspace", "alter", "default", "--transactions", "on", *options)
+            self.done(outcome)
+            self.assertEqual(outcome.err.count("RENAME"), 1, outcome.err)
+            self.assertIn(reply, self.replies("SET a 1; RENAME a b")[1])
+        self.alter("--transactions", "off", "--splits", "off")
+        self.assertEqual(self.replies("SET a 1; RENAME a b"), ["+OK", "+OK"])
+
     def test_restore_conversion_and_emptying_keep_the_setting(self):
         self.start(1, **SPANNING)
         covey = self.cluster.covey
