@@ -24,8 +24,11 @@ void set_id(const core::uuid& id, Message& out) {
 
 template <class Message>
 core::told_load load_of(const Message& in) {
-  return {in.tells_load(), in.busy_permille(), in.requests_per_s(), in.p99_us(),
-          in.disk_used(),  in.disk_free(),     in.may_scale()};
+  return {
+    in.tells_load(),     in.busy_permille(),
+    in.requests_per_s(), in.p99_us(),
+    in.disk_used(),      in.disk_free(),
+    in.may_scale(),      in.has_disk_room() ? in.disk_room() : UINT64_MAX};
 }
 
 template <class Message>
@@ -37,6 +40,8 @@ void set_load(const core::told_load& in, Message& out) {
   out.set_disk_used(in.disk_used);
   out.set_disk_free(in.disk_free);
   out.set_may_scale(in.may_scale);
+  if (in.disk_room != UINT64_MAX)
+    out.set_disk_room(in.disk_room);
 }
 
 void to_wire(const core::row_delta& in, wire::RowDelta& out) {

@@ -164,6 +164,12 @@ public:
     return false;
   }
 
+  /// How many more bytes fitted at the last `disk_is_full` before the disk
+  /// would count as full. UINT64_MAX if that is unknown.
+  virtual uint64_t disk_room() const {
+    return UINT64_MAX;
+  }
+
   /// Writes a checkpoint, so that a restart has little to recover.
   virtual void checkpoint() = 0;
 

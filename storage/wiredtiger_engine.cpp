@@ -180,6 +180,10 @@ public:
     return full;
   }
 
+  uint64_t disk_room() const override {
+    return disk_room_;
+  }
+
   bool reserve_is_low() const override {
     return reserve_is_low_;
   }
@@ -220,8 +224,10 @@ private:
     auto last_resort = runs_ ? floor / 6 + runs_->rewrite_space() : floor / 2;
     connection_->disk_exhausted = floor != 0 && free < last_resort;
     reserve_is_low_ = free < last_resort + floor / 12;
-    if (floor == 0)
+    if (floor == 0) {
+      disk_room_ = free;
       return true;
+    }
     write_backlog backlog;
     {
       std::lock_guard<std::mutex> lock{upkeep_mutex_};
@@ -233,6 +239,7 @@ private:
     auto working = runs_ ? runs_->working_space() : 0;
     auto needed = std::max(floor, floor / 2 + working) + margin
                   + disk_bytes_for(backlog, options_);
+    disk_room_ = free - std::min<uint64_t>(free, needed);
     // A checkpoint shows what the changed pages take, and frees the log.
     auto worthwhile = backlog.dirty_bytes > worth_saving
                       || backlog.logged_bytes > logged_at_save_ + worth_saving;
@@ -366,6 +373,7 @@ private:
   /// Held while free space is checked.
   std::mutex space_mutex_;
   std::atomic<bool> reserve_is_low_{false};
+  std::atomic<uint64_t> disk_room_{UINT64_MAX};
   std::mutex upkeep_mutex_;
   /// For what never takes long.
   WT_SESSION* upkeep_session_;

@@ -167,6 +167,7 @@ void report_partitions(const cluster_snapshot& cluster,
     return m < view.members() ? view.at(m).name : std::string{};
   };
   auto replicas = cluster.node.cluster.partitions();
+  auto obstacles = *cluster.node.cluster.partition_hosts.split_obstacles.lock();
   for (const auto& x : *replicas) {
     const auto* ks = view.find_keyspace(x.keyspace);
     if (ks == nullptr || ks->removed)
@@ -180,6 +181,7 @@ void report_partitions(const cluster_snapshot& cluster,
     row.set_has_copy(x.has_copy);
     row.set_split_bytes(x.splits.bytes);
     row.set_split_awaits_snapshots(x.splits.awaits_pins);
+    row.set_split_obstacle(obstacles[{x.keyspace, x.partition}]);
     row.set_reconfiguring(x.is_reconfiguring);
     row.set_voter_count(x.voter_count);
     for (auto voter : x.voters)

@@ -116,6 +116,7 @@ core::own_state gossiper_state::own() {
   out.epoch_format = core::newest_epoch_format;
   out.disk_full = node->disk.full;
   out.told = node->cluster.peers[node->self].told.get();
+  out.told.disk_room = node->disk.room;
   out.redis_host = node->announced_redis_host;
   out.redis_port = node->announced_redis_port;
   out.build = node->build;

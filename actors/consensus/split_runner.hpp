@@ -35,6 +35,10 @@ private:
     core::split_driver driver;
     uint32_t keyspace = 0;
     uint64_t instance = 0;
+    uint32_t source = 0;
+    core::copy_progress copy{};
+    /// Any failure cancels the split or merge.
+    bool is_last_attempt = false;
     /// Otherwise it is a merge, or waits for a backup.
     bool is_copying = true;
     /// Of the operation in flight, or 0.
@@ -43,6 +47,27 @@ private:
     uint64_t lost_at_ms = 0;
   };
 
+  /// After a split or merge that has not been published, the partition does not
+  /// split or merge by itself for a while.
+  struct pause {
+    uint64_t until_ms = 0;
+    /// Empty unless this node has cancelled it.
+    std::string reason;
+  };
+
+  /// As in core::copy_progress.
+  std::vector<uint64_t> disk_room(const core::cluster_view& view) const;
+  /// 0 if the size is unknown.
+  uint64_t size_of(const core::keyspace& ks,
+                   const replica_report& leader) const;
+  /// Why the split that the leader advises cannot begin, or nothing.
+  std::string why_split_waits(const core::cluster_view& view,
+                              const core::keyspace& ks,
+                              const replica_report& leader) const;
+  void update_obstacles(const core::cluster_view& view);
+  void check_space(uint64_t era, running_split& split);
+  /// Reports a decision other than to publish.
+  void note_decision(const running_split& split);
   void update_retirements(const core::cluster_view& view, uint64_t now_ms);
   void finish_op(running_split& split, const client_answer& x, uint64_t now_ms);
 
@@ -53,9 +78,8 @@ private:
   std::optional<core::end_split> due_retirement_;
   /// By the era of the split or merge.
   std::map<uint64_t, running_split> splits_;
-  /// By instance, source and its last slot: until when a split that has not
-  /// been published keeps the partition from splitting by itself.
-  std::map<std::tuple<uint64_t, uint32_t, uint32_t>, uint64_t> pauses_;
+  /// By instance, source and its last slot.
+  std::map<std::tuple<uint64_t, uint32_t, uint32_t>, pause> pauses_;
   uint64_t last_op_id_ = 0;
 };
 

@@ -32,6 +32,8 @@ struct disk_signals {
 
   /// This node refuses writes; other replicas may accept them.
   std::atomic<bool> full{false};
+  /// As storage::engine::disk_room.
+  std::atomic<uint64_t> room{UINT64_MAX};
   /// Durable commits of all shards.
   std::atomic<uint64_t> written{0};
   /// The disk lacks data that it once held, so this node refuses reads.

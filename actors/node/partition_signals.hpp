@@ -2,11 +2,14 @@
 
 #pragma once
 
+#include "covey/actors/frontend/guarded.hpp"
 #include "covey/actors/node/partition_report.hpp"
 
 #include <atomic>
 #include <cstdint>
+#include <map>
 #include <memory>
+#include <string>
 #include <vector>
 
 namespace covey {
@@ -39,6 +42,10 @@ private:
   std::atomic<uint64_t> doubts_{revoked};
 };
 
+/// By keyspace ID and partition: why a split waits, or why the last split or
+/// merge was cancelled.
+using split_obstacle_map = std::map<std::pair<uint32_t, uint32_t>, std::string>;
+
 /// Thread-safe. It outlasts a restart of the hosts.
 class partition_signals {
 public:
@@ -59,6 +66,8 @@ public:
   const std::shared_ptr<operation_queue> large_queue;
   /// The sequence of the last batch sent to any partition.
   std::atomic<uint64_t> last_batch{0};
+  /// Of the partitions that this node leads.
+  guarded<split_obstacle_map> split_obstacles;
 
 private:
   struct host {

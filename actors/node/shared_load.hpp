@@ -19,11 +19,12 @@ public:
     disk_used_ = x.disk_used;
     disk_free_ = x.disk_free;
     may_scale_ = x.may_scale;
+    disk_room_ = x.disk_room;
     known_ = x.known;
   }
   core::told_load get() const {
     return {known_,     busy_permille_, requests_per_s_, p99_us_,
-            disk_used_, disk_free_,     may_scale_};
+            disk_used_, disk_free_,     may_scale_,      disk_room_};
   }
 
 private:
@@ -34,6 +35,7 @@ private:
   std::atomic<uint64_t> disk_used_{0};
   std::atomic<uint64_t> disk_free_{0};
   std::atomic<bool> may_scale_{false};
+  std::atomic<uint64_t> disk_room_{UINT64_MAX};
 };
 
 } // namespace covey

@@ -29,6 +29,7 @@ void write_gate::tick() {
       context_.config.shard);
   disk_full_ = full;
   context_.node->disk.full = full;
+  context_.node->disk.room = context_.config.engine->disk_room();
 }
 
 void write_gate::admit(std::vector<shard_request>& batch,

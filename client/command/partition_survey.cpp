@@ -119,6 +119,8 @@ std::string partition_survey::problem_lines() const {
         if (x.leader().empty() == has_leader)
           continue;
         auto problem = partition_problem(x);
+        if (problem.empty())
+          problem = x.split_obstacle();
         if (!problem.empty())
           lines.push_back(name + '/' + std::to_string(x.partition()) + ": "
                           + std::move(problem) + '\n');
@@ -157,6 +159,12 @@ partition_survey::split_progress(const std::string& keyspace) const {
               : "");
 }
 
+std::string partition_survey::split_obstacle(const std::string& keyspace,
+                                             uint32_t partition) const {
+  const auto* found = table_.find(keyspace, partition);
+  return found != nullptr ? found->split_obstacle() : std::string{};
+}
+
 std::string partition_survey::text() const {
   if (empty())
     return {};
@@ -189,7 +197,8 @@ nlohmann::ordered_json partition_survey::json() const {
                         {"voters", std::vector<std::string>{x.voters().begin(),
                                                             x.voters().end()}},
                         {"followers", followers},
-                        {"split_bytes", x.split_bytes()}});
+                        {"split_bytes", x.split_bytes()},
+                        {"split_obstacle", x.split_obstacle()}});
     }
   return result;
 }

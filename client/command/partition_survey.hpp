@@ -30,6 +30,10 @@ public:
   std::string text() const;
   /// How far the keyspace's split or merge is; empty if it has none.
   std::string split_progress(const std::string& keyspace) const;
+  /// Why the partition's split waits, or why its last split or merge was
+  /// cancelled; empty if its leader reports neither.
+  std::string split_obstacle(const std::string& keyspace,
+                             uint32_t partition) const;
   /// One object per partition.
   nlohmann::ordered_json json() const;
 

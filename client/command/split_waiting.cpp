@@ -37,7 +37,8 @@ std::string range_text(const wire::KeyspaceStatus& k, int index) {
   return result;
 }
 
-/// Returns the exit code, or nothing while the split is pending.
+/// Returns the exit code, or nothing while the split is pending. Like
+/// `report_merge_end`, it leaves a cancellation to `report_cancellation`.
 std::optional<int> report_split_end(const options& opts,
                                     const wire::KeyspaceStatus& k,
                                     uint32_t slot) {
@@ -58,10 +59,7 @@ std::optional<int> report_split_end(const options& opts,
             + range_text(k, i) + '\n');
     return exits::done;
   }
-  return report_split_problem(
-    "the split was cancelled, and the partition is unchanged; unless an "
-    "operator cancelled it, the log of the partition's leader says why",
-    exits::rejected);
+  return exits::rejected;
 }
 
 /// Returns the exit code, or nothing until the next split or merge can begin.
@@ -72,17 +70,23 @@ std::optional<int> report_merge_end(const options& opts,
     return std::nullopt;
   for (const auto& x : k.ranges())
     if (x.partition() == source)
-      return report_split_problem(
-        "the merge was cancelled, and the partitions are unchanged. A "
-        "partition merges only if it has at most 4 MB and 20,000 rows, "
-        "and its change feed has had no record for the "
-        "retention time. Unless an operator cancelled the merge, the log of "
-        "the partition's leader has the reason",
-        exits::rejected);
+      return exits::rejected;
   if (!opts.json)
     print("partition " + std::to_string(source)
           + " is merged into the partition before it\n");
   return exits::done;
+}
+
+int report_cancellation(const options& opts, const wire::StatusReply& status,
+                        uint32_t source) {
+  auto reason = survey_partitions(opts, status)
+                  .split_obstacle(opts.change.name(), source);
+  if (reason.empty())
+    reason = std::string{opts.change.has_merge() ? "the merge" : "the split"}
+             + " was cancelled; unless an operator cancelled it, the log of "
+               "the partition's leader says why";
+  return report_split_problem(reason + ". The partitions are unchanged",
+                              exits::rejected);
 }
 
 } // namespace
@@ -113,9 +117,13 @@ int wait_for_split_or_merge(const options& opts, client& kv,
     if (keyspace == nullptr)
       return report_split_problem("keyspace " + name + " has been removed",
                                   exits::rejected);
-    if (auto code = is_merge
-                      ? report_merge_end(opts, *keyspace)
-                      : report_split_end(opts, *keyspace, begun.split_slot()))
+    auto code = is_merge
+                  ? report_merge_end(opts, *keyspace)
+                  : report_split_end(opts, *keyspace, begun.split_slot());
+    if (code == exits::rejected)
+      return report_cancellation(
+        opts, status, is_merge ? opts.change.merge() : begun.split_source());
+    if (code)
       return *code;
     if (now >= shown + split_progress_period) {
       shown = now;

@@ -1,5 +1,6 @@
 #include "covey/core/consensus/retry_memory.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace covey::core {
@@ -127,9 +128,35 @@ void retry_memory::import_request_row(std::string_view key,
   remember_request({in.u64(), in.u64()}, std::move(result));
 }
 
+void retry_memory::inherit_request_row(std::string_view key,
+                                       std::string result) {
+  import_request_row(key, std::move(result));
+  are_open_ids_inherited_ = true;
+}
+
+std::vector<std::string> retry_memory::own_request_rows(size_t limit) {
+  std::vector<std::string> result;
+  auto add = [&](std::string_view, std::string_view ids) {
+    for (size_t i = 0; i < ids.size(); i += id_bytes)
+      result.emplace_back(row_key::requests).append(ids.substr(i, id_bytes));
+    return result.size() <= limit;
+  };
+  auto last_inherited
+    = byte_reader{rows_.reader().get(row_key::inherited_requests).value_or("")}
+        .u64();
+  auto first = row_key::numbered(row_key::request_lists, last_inherited + 1);
+  rows_.reader().scan(std::max(first, cursor_),
+                      prefix_end(std::string{row_key::request_lists}), add);
+  add({}, open_ids_);
+  return result;
+}
+
 void retry_memory::close_entry(uint64_t index, uint64_t now_ms) {
   if (open_ids_.empty())
     return;
+  if (std::exchange(are_open_ids_inherited_, false))
+    rows_.put(std::string{row_key::inherited_requests},
+              row_key::numbered({}, index));
   rows_.put(row_key::numbered(row_key::request_lists, index),
             std::exchange(open_ids_, {}));
   set_deadline(index, now_ms);

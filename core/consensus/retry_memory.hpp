@@ -34,6 +34,11 @@ public:
   void remember_request(const request_id& id, std::string result);
   /// Remembers a request's row that another partition has stored.
   void import_request_row(std::string_view key, std::string result);
+  /// The same for a split's target, which has no requests of its own yet.
+  void inherit_request_row(std::string_view key, std::string result);
+  /// The keys of the request rows, except for those that were inherited. It
+  /// stops soon after `limit`. A row may have been deleted.
+  std::vector<std::string> own_request_rows(size_t limit);
 
   /// Must be called before the rows are sealed as entry `index`.
   void close_entry(uint64_t index, uint64_t now_ms);
@@ -65,6 +70,7 @@ private:
   uint64_t stored_clock_ms_ = 0;
   /// The request ids of the open entry.
   std::string open_ids_;
+  bool are_open_ids_inherited_ = false;
   /// Each one is also a row.
   std::deque<deadline> deadlines_;
   /// Skips the deleted rows, which are slow to seek over.

@@ -70,6 +70,9 @@ struct told_load {
   uint64_t disk_free = 0;
   /// It could have nodes added and retired.
   bool may_scale = false;
+  /// The bytes that fit before its disk counts as full, or UINT64_MAX if that
+  /// is unknown. It is about a second old, and independent of `known`.
+  uint64_t disk_room = UINT64_MAX;
 };
 
 /// What a member says of itself. Only it makes new versions.

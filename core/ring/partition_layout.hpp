@@ -118,8 +118,8 @@ struct partition_layout {
   /// Partitions are ranges of keys. It is chosen when the keyspace is created,
   /// and needs `has_transactions`.
   bool is_ordered = false;
-  /// Transactions may span partitions. It needs `may_split`, and is never
-  /// turned off.
+  /// Transactions may span partitions. It needs `may_split`, and can be
+  /// turned off only while there is one partition.
   bool has_transactions = false;
   std::optional<pending_merge> merge{};
   /// How many merges have been published.
@@ -192,6 +192,8 @@ struct split_report {
   bool awaits_pins = false;
   /// The partition is small and idle.
   bool advises_merge = false;
+  /// The partition's size; 0 unless it was measured for automatic splits.
+  uint64_t measured_bytes = 0;
 };
 
 } // namespace covey::core

@@ -50,9 +50,17 @@ split_driver::next_request(uint64_t now_ms) {
                    export_request{split_, next_, step_ == step::check_source})};
 }
 
-void split_driver::decide(end_split::outcome what, const char* reason) {
+void split_driver::decide(end_split::outcome what, std::string reason) {
   decision_ = {keyspace_, split_, what};
-  reason_ = reason;
+  reason_ = std::move(reason);
+}
+
+void split_driver::on_shortage(space_shortage x) {
+  decision_ = {keyspace_, split_,
+               x.may_fit_elsewhere ? end_split::outcome::relocate
+                                   : end_split::outcome::cancel,
+               std::move(x.voters)};
+  reason_ = std::move(x.reason);
 }
 
 void split_driver::start_over(uint64_t now_ms) {
@@ -64,7 +72,8 @@ void split_driver::take_chunk(split_chunk x, uint64_t now_ms,
                               uint64_t bytes_per_s) {
   if (x.what >= split_chunk::kind::broken && is_merge_)
     return decide(end_split::outcome::cancel,
-                  "the partition has more than 4 MB or 20,000 rows, its change "
+                  "the partition exceeds the limits of 4 MB and 20,000 rows or "
+                  "has the IDs of more than 100,000 recent writes, its change "
                   "feed has had a record within the retention time, or the "
                   "partition before it was not ready");
   if (x.what >= split_chunk::kind::broken)
@@ -81,6 +90,7 @@ void split_driver::take_chunk(split_chunk x, uint64_t now_ms,
     paid_us_ = std::max(paid_us_, now_ms * 1000)
                + x.scanned_bytes * 1'000'000 / bytes_per_s;
   step_ = step::import_chunk;
+  copied_bytes_ += x.effects.size();
   chunk_ = std::move(x);
 }
 

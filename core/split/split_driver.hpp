@@ -4,6 +4,7 @@
 
 #include "covey/core/changes/epoch_change.hpp"
 #include "covey/core/consensus/operation.hpp"
+#include "covey/core/split/copy_space.hpp"
 
 namespace covey::core {
 
@@ -26,13 +27,20 @@ public:
   /// `bytes_per_s` limits the scan of the source's rows; 0: no limit.
   void on_result(std::string_view bytes, uint64_t now_ms, uint64_t bytes_per_s);
   void on_failure(bool disk_is_full, uint64_t now_ms);
+  /// Moves the target to other members if they have room, or else cancels.
+  void on_shortage(space_shortage x);
+
+  /// Includes the chunk that the next request would import.
+  uint64_t copied_bytes() const {
+    return copied_bytes_;
+  }
 
   /// Once it is set, it must be proposed until an epoch has ended the split.
   const std::optional<end_split>& decision() const {
     return decision_;
   }
   /// Why the split is not published.
-  const char* reason() const {
+  const std::string& reason() const {
     return reason_;
   }
 
@@ -40,7 +48,7 @@ private:
   enum class step : uint8_t { import_chunk, export_chunk, check_source };
 
   void take_chunk(split_chunk x, uint64_t now_ms, uint64_t bytes_per_s);
-  void decide(end_split::outcome what, const char* reason);
+  void decide(end_split::outcome what, std::string reason);
   /// Asks the target where to continue, after a pause.
   void start_over(uint64_t now_ms);
 
@@ -53,13 +61,14 @@ private:
   bool is_in_flight_ = false;
   split_chunk chunk_;
   copy_position next_;
+  uint64_t copied_bytes_ = 0;
   uint64_t not_before_ms_ = 0;
   /// Set while the imports fail.
   std::optional<uint64_t> failing_since_ms_;
   /// When the rate limit has allowed all that was scanned.
   uint64_t paid_us_ = 0;
   std::optional<end_split> decision_;
-  const char* reason_ = "";
+  std::string reason_;
 };
 
 } // namespace covey::core

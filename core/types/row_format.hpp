@@ -64,6 +64,7 @@ inline constexpr std::string_view requests = "q";
 inline constexpr std::string_view request_lists = "r";
 inline constexpr std::string_view request_clock = "c";
 inline constexpr std::string_view request_deadlines = "t";
+inline constexpr std::string_view inherited_requests = "w";
 /// Followed by a prefix whose rows are to be deleted.
 inline constexpr std::string_view garbage = "g";
 inline constexpr std::string_view pins = "p";
@@ -77,10 +78,10 @@ inline constexpr std::string_view merge = "j";
 static_assert(
   [] {
     std::array kinds{
-      totals,        sessions,      settings,          requests,
-      request_lists, request_clock, request_deadlines, garbage,
-      pins,          undo,          feed_state,        feed_chunks,
-      range,         size,          intents,           merge};
+      totals,        sessions,          settings, requests, request_lists,
+      request_clock, request_deadlines, garbage,  pins,     undo,
+      feed_state,    feed_chunks,       range,    size,     intents,
+      merge,         inherited_requests};
     for (size_t i = 0; i < kinds.size(); ++i)
       for (size_t j = 0; j < i; ++j)
         if (kinds[i] == kinds[j])

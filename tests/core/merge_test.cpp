@@ -112,6 +112,33 @@ CAF_TEST(a large partition is not merged and goes on serving) {
   CAF_CHECK_EQUAL(call({"exists", "{a}0"}).number, 1);
 }
 
+CAF_TEST(request IDs that a split has copied do not prevent a merge) {
+  merge(1);
+  call({"set", "b", std::string(1 << 20, 'x')});
+  // Their results exceed the size limit of a merge.
+  for (uint64_t i = 1; i <= 5; ++i)
+    run_line({"set", "b", std::string(1 << 20, 'x'), "get"}, {1, i});
+  auto inherited = run_line({"incr", "a"}, {2, 1});
+  split_at(12288);
+  auto own = run_line({"incr", "a"}, {2, 2});
+  // The partition before the source is now a third one.
+  split_at(8192);
+  for (auto& [id, side] : sides)
+    side.elect();
+  for (uint32_t source : {2U, 3U}) {
+    merge(source);
+    CAF_CHECK_EQUAL(run_line({"incr", "a"}, {2, 1}).bytes, inherited.bytes);
+    CAF_CHECK_EQUAL(run_line({"incr", "a"}, {2, 2}).bytes, own.bytes);
+  }
+  CAF_CHECK_EQUAL(call({"get", "a"}).text, "2");
+}
+
+CAF_TEST(request IDs do not count toward the limit on rows) {
+  for (uint64_t i = 1; i <= merge_source::max_rows + 1; ++i)
+    run_line({"del", "a"}, {1, i});
+  CAF_CHECK(try_merge() == end_split::outcome::publish);
+}
+
 CAF_TEST(a merge waits for the pins of both partitions) {
   decide(begin_merge{"default", 1});
   for (const auto& x : partition_ranges(ks())) {

@@ -2,6 +2,7 @@
 
 #define CAF_SUITE core.split
 
+#include "covey/core/changes/partition_placement.hpp"
 #include "covey/core/changes/split_change.hpp"
 #include "covey/core/consensus/partition_settings.hpp"
 #include "covey/core/ring/epoch_codec.hpp"
@@ -343,6 +344,40 @@ CAF_TEST(a target with a full disk is replaced by one on other members) {
   auto failed = keyspace_now().layout.pending.value().target.founders;
   decide(*driver->decision());
   CAF_CHECK(keyspace_now().layout.pending.value().target.founders != failed);
+}
+
+CAF_TEST(a copy that does not fit moves to members with room or is cancelled) {
+  constexpr uint64_t size = 60 << 20;
+  cluster_view view{std::make_shared<const epoch>(now)};
+  const auto& ks = *view.find_keyspace("default");
+  auto holders = partition_placement{view}.holders(ks, 1);
+  std::vector<uint64_t> room(view.members(), space_for_copy(size));
+  CAF_CHECK(!shortage_at_target(view, ks, {size, size, room, room}));
+  // The size was unknown, and the reports have not changed yet.
+  CAF_CHECK(shortage_at_target(view, ks, {0, size + 1, room, room}));
+  // Something else has taken the room.
+  CAF_CHECK(shortage_at_target(view, ks, {size, size, room, {0, 0, 0, 0}}));
+  CAF_CHECK(!shortage_at_target(view, ks, {size, size, {}, {}}));
+
+  room[holders[0]] = size;
+  CAF_CHECK(!shortage_for_split(view, ks, size, room));
+  driver->on_shortage(shortage_at_target(view, ks, {size, 0, room, room})
+                        .value_or(space_shortage{}));
+  CAF_CHECK(driver->reason().find(view.at(holders[0]).name + " has 60 MB")
+            != std::string::npos);
+  decide(driver->decision().value_or(end_split{}));
+  CAF_REQUIRE(keyspace_now().layout.pending);
+  CAF_CHECK(!raft::contains(
+    keyspace_now().layout.pending.value_or(pending_split{}).target.founders,
+    voter_of(view.at(holders[0]))));
+
+  room[holders[1]] = size;
+  CAF_CHECK(shortage_for_split(view, ks, size, room));
+  driver.emplace(keyspace_now());
+  driver->on_shortage(shortage_at_target(view, ks, {size, 0, room, room})
+                        .value_or(space_shortage{}));
+  decide(driver->decision().value_or(end_split{}));
+  CAF_CHECK(!keyspace_now().layout.pending);
 }
 
 CAF_TEST(a target that never responds is replaced) {

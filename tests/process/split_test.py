@@ -1,6 +1,7 @@
 """Partitions that split while they serve, through covey keyspace split."""
 
 import json
+import shutil
 import threading
 import unittest
 from typing import Any
@@ -259,6 +260,33 @@ class ClusterTest(SplitCase):
         self.cluster[leader].start()
         self.cluster.wait_until_whole()
         wait_until(lambda: covey("count").out.strip() == b"6000", WAIT_SECONDS, "all keys count")
+
+
+class DiskSpaceTest(SplitCase):
+    def test_a_split_waits_until_each_replica_has_room(self):
+        self.start(3, splits="manual")
+        self.fill(self.connect(), 2)
+        node = self.cluster["n3"]
+
+        def restart(reserve_mb):
+            node.terminate()
+            node.knobs["storage.min-free-mb"] = reserve_mb
+            node.start()
+            self.cluster.wait_until_whole()
+
+        def status():
+            return self.done(self.cluster.covey("status")).decode()
+
+        restart(shutil.disk_usage(node.data).free * 7 // 5 >> 20)
+        self.alter("--splits", "auto", "--split-mb", 1)
+        wait_until(lambda: "the split waits" in status(), WAIT_SECONDS, "the status says why")
+        self.assertEqual(self.first_slots(), [0])
+        cancelled = self.split()
+        self.assertEqual(cancelled.code, 5, cancelled)
+        self.assertIn("n3 has 0 MB above its reserve", cancelled.err)
+        self.alter("--splits", "manual")
+        restart(1)
+        wait_until(lambda: self.split().code == 0, WAIT_SECONDS, "the split fits")
 
 
 if __name__ == "__main__":

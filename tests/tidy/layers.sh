@@ -33,7 +33,7 @@ allow core/feed       'core/(base|ring|types|feed)/'                "$no_caf"
 # The executors know no protocol.
 allow core/cache      'core/(base|ring|types|cache)/'               "$no_caf"
 allow core/consensus  'core/(base|versions|ring|raft|types|feed|consensus)/' "$no_caf"
-allow core/split      'core/(changes|consensus|split)/'             "$no_caf"
+allow core/split      'core/(ring|changes|consensus|split)/'        "$no_caf"
 allow core/transactions 'core/(ring|raft|consensus|transactions)/'   "$no_caf"
 allow core/mergeable  'core/(base|versions|types|mergeable)/'       "$no_caf"
 allow core/updates    'core/(base|versions|ring|requests|repair|types|updates)/' "$no_caf"

@@ -50,7 +50,16 @@ std::optional<std::string> merge_source::pack(const split_settings& settings,
     if (auto head = decode_head(value, unused); head && head->collection != 0)
       add_all(row_key::elements(generation, head->collection));
   }
-  add_all(std::string{row_key::requests});
+  // Each split copies all request IDs, so the partition before this one already
+  // has those that this one has inherited.
+  auto requests = retries_.own_request_rows(max_requests);
+  if (requests.size() > max_requests)
+    return std::nullopt;
+  for (const auto& key : requests)
+    if (auto value = fits() ? reader.get(key) : std::nullopt) {
+      append_effect(result, key, value);
+      used.bytes += key.size() + value->size();
+    }
   return fits() ? std::optional{std::move(result)} : std::nullopt;
 }
 

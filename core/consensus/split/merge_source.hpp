@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/core/consensus/retry_memory.hpp"
 #include "covey/core/consensus/split/owned_range.hpp"
 
 namespace covey::core {
@@ -12,10 +13,12 @@ class merge_source {
 public:
   static constexpr size_t max_bytes = 4 << 20;
   static constexpr size_t max_rows = 20'000;
+  static constexpr size_t max_requests = 100'000;
 
   /// The references outlive this object.
-  merge_source(leader_rows& rows, owned_range& range, uint64_t idle_ms)
-    : rows_(rows), range_(range), idle_ms_(idle_ms) {}
+  merge_source(leader_rows& rows, owned_range& range, retry_memory& retries,
+               uint64_t idle_ms)
+    : rows_(rows), range_(range), retries_(retries), idle_ms_(idle_ms) {}
 
   /// A frozen source returns its rows again, under any leader.
   split_chunk export_all(const export_request& x,
@@ -36,11 +39,12 @@ public:
 
 private:
   /// Each head is followed by its elements, and the request IDs come last.
-  /// Nothing if they exceed `bytes` or `max_rows`.
+  /// Nothing if they exceed `bytes`, `max_rows` or `max_requests`.
   std::optional<std::string> pack(const split_settings& settings, size_t bytes);
 
   leader_rows& rows_;
   owned_range& range_;
+  retry_memory& retries_;
   uint64_t idle_ms_;
   std::optional<uint64_t> watched_since_ms_;
   uint64_t commands_ = 0;

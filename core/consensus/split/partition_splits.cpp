@@ -9,7 +9,8 @@ partition_splits::partition_splits(leader_rows& rows, retry_memory& retries,
   : rows_(rows), retries_(retries), now_us_(options.now_us),
     planted_(options.planted), range_(rows), trimmer_(rows, range_),
     source_(rows, range_, term, options.page_bytes, options.planted),
-    size_(rows, range_), merge_source_(rows, range_, options.merge_idle_ms),
+    size_(rows, range_),
+    merge_source_(rows, range_, retries, options.merge_idle_ms),
     merge_target_(rows, range_, retries, options.planted) {}
 
 void partition_splits::follow(execution_context& context) {
@@ -76,7 +77,7 @@ operation_result partition_splits::run_import(const import_request& x,
 split_report partition_splits::report() const {
   auto advice = size_.advice();
   return {advice ? advice : load_.advice(), source_.scanned_bytes(),
-          source_.awaits_pins(), merge_source_.advises_merge()};
+          source_.awaits_pins(), merge_source_.advises_merge(), size_.bytes()};
 }
 
 bool partition_splits::has_chores(const split_settings& settings) const {

@@ -186,9 +186,12 @@ size_t size_survey::advance(const split_settings& settings, size_t budget) {
   return budget - room.rows;
 }
 
+uint64_t size_survey::bytes() const {
+  return last_ && is_current(*last_) && !has_shrunk(*last_) ? last_->bytes : 0;
+}
+
 split_advice size_survey::advice() const {
-  return last_ && is_current(*last_) && !has_shrunk(*last_)
-             && last_->bytes >= split_size_of(limits_)
+  return last_ && bytes() >= split_size_of(limits_)
            ? split_advice{last_->halving_slot, false, last_->halving_key}
            : split_advice{};
 }

@@ -24,6 +24,8 @@ public:
   /// Reads up to `budget` rows, and returns how many.
   size_t advance(const split_settings& settings, size_t budget);
   split_advice advice() const;
+  /// The measured size, or 0 if there is none or it is outdated.
+  uint64_t bytes() const;
 
 private:
   struct measurement {

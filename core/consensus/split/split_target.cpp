@@ -32,7 +32,7 @@ bool import_chunk(const import_request& request, leader_rows& rows,
     else if (value
              && !is_planted(planted,
                             raft::planted_bug::drop_request_ids_in_split))
-      retries.import_request_row(key, std::string{*value});
+      retries.inherit_request_row(key, std::string{*value});
   });
   rows.set_totals(x.totals);
   range_state next{x.what == split_chunk::kind::last
