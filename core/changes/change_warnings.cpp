@@ -2,6 +2,7 @@
 
 #include "covey/core/changes/data_loss.hpp"
 #include "covey/core/changes/given_up.hpp"
+#include "covey/core/ring/partition_ranges.hpp"
 
 #include <algorithm>
 #include <set>
@@ -142,8 +143,10 @@ void warn_of_expiry(const keyspace& from, const keyspace& to,
                      "requests until --ttl-s is 0 again");
 }
 
-void warn_of_feed(const feed_settings& from, const feed_settings& to,
+void warn_of_feed(const keyspace& before, const keyspace& after,
                   warning_list& out) {
+  const auto& from = before.feed;
+  const auto& to = after.feed;
   if (!from.is_on())
     return;
   if (!to.is_on()) {
@@ -151,7 +154,8 @@ void warn_of_feed(const feed_settings& from, const feed_settings& to,
                      "readers cannot continue");
     return;
   }
-  if (to.retention_s < from.retention_s || to.max_mb < from.max_mb)
+  if (to.retention_s < from.retention_s
+      || feed_limit_mb(after) < feed_limit_mb(before))
     out.emplace_back("records of the change feed beyond the new limit are "
                      "deleted, and readers that lack them get cursor_lost");
   if (to.content < from.content)
@@ -244,7 +248,7 @@ void warn_of_settings_change(const epoch& x, const keyspace& from,
   if (is_leaderless_policy(to))
     warn_of_levels(from, to, out);
   warn_of_expiry(from, to, out);
-  warn_of_feed(from.feed, to.feed, out);
+  warn_of_feed(from, to, out);
   warn_of_layout(from, to, out);
 }
 

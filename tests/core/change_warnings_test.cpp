@@ -133,6 +133,9 @@ CAF_TEST(settings that delete data are announced) {
   feed.feed.retention_s = 60;
   decide(feed);
   CAF_CHECK(says("cursor_lost"));
+  feed.max_mb = 2;
+  decide(feed);
+  CAF_CHECK(says("cursor_lost"));
   feed.feed = {feed_content::off, {}, {}};
   decide(feed);
   CAF_CHECK(says("all records"));
