@@ -1,5 +1,6 @@
 #include "covey/client/client_impl.hpp"
 #include "covey/client/connection/lasting_dialer.hpp"
+#include "covey/core/base/hash.hpp"
 #include "covey/core/base/printable.hpp"
 #include "covey/core/types/reply.hpp"
 
@@ -151,9 +152,17 @@ void client::impl::submit(request_body&& request, const request_options& how,
   caf::anon_send(router, std::move(c));
 }
 
+core::request_id bound_to_keys(core::request_id id, const wire::PutRequest& x) {
+  auto hash = core::hash64(x.key(), x.tombstone() ? 1 : 0);
+  for (const auto& step : x.transaction().steps())
+    hash = core::hash64(step.key(), hash + static_cast<uint64_t>(step.kind()));
+  return {id.high, id.low ^ hash};
+}
+
 void client::impl::write(wire::PutRequest&& request, const request_options& how,
                          callback done) {
-  auto id = how.request ? how.request : new_request_id();
+  auto id
+    = how.request ? bound_to_keys(how.request, request) : new_request_id();
   request.set_request_high(id.high);
   request.set_request_low(id.low);
   submit(std::move(request), how, [done = std::move(done)](outcome& o) {
@@ -162,9 +171,11 @@ void client::impl::write(wire::PutRequest&& request, const request_options& how,
 }
 
 core::request_id client::impl::new_request_id() {
+  // Processes that start from one memory snapshot have the same generator.
+  auto time = std::chrono::system_clock::now().time_since_epoch().count();
   std::lock_guard<std::mutex> guard{rng_mutex};
   auto high = rng();
-  return {high, rng()};
+  return {high, rng() ^ static_cast<uint64_t>(time)};
 }
 
 void client::restore(std::string key, std::string record, bool revives,

@@ -69,4 +69,9 @@ private:
     = std::make_shared<std::promise<T>>();
 };
 
+/// A partition knows a request by its ID alone, and would skip a write of other
+/// keys that repeats it. Values do not count, because a retry may compute them
+/// again.
+core::request_id bound_to_keys(core::request_id id, const wire::PutRequest& x);
+
 } // namespace covey::client

@@ -1,6 +1,7 @@
 #define CAF_SUITE client.client
 
 #include "covey/client.hpp"
+#include "covey/client/client_impl.hpp"
 #include "covey/client/command/importer.hpp"
 #include "covey/scanner.hpp"
 #include "covey/tests/client/fake_node.hpp"
@@ -299,6 +300,19 @@ CAF_TEST(closing the client answers what is in flight) {
   });
   kv.reset();
   CAF_CHECK(answer.get_future().get().code == errc::shutting_down);
+}
+
+CAF_TEST(a request id on the wire depends on the key and the operation) {
+  auto wire_id = [](const char* key, const char* value, bool removes) {
+    wire::PutRequest request;
+    request.set_key(key);
+    request.set_value(value);
+    request.set_tombstone(removes);
+    return client::bound_to_keys({1, 2}, request);
+  };
+  CAF_CHECK(wire_id("a", "1", false) == wire_id("a", "2", false));
+  CAF_CHECK(wire_id("a", "1", false) != wire_id("b", "1", false));
+  CAF_CHECK(wire_id("a", "", false) != wire_id("a", "", true));
 }
 
 CAF_TEST(request ids do not repeat) {
