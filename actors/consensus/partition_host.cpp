@@ -192,6 +192,7 @@ void partition_host_state::publish() {
     worker.counters.raft_elections += activity.elections;
     worker.counters.raft_long_operations += activity.long_operations;
     worker.counters.raft_slowed_ticks += activity.slowed_ticks;
+    worker.counters.raft_expiry_lag_ms = activity.expiry_lag_ms;
     worker.counters.raft_snapshot_bytes += activity.snapshot_bytes;
     auto epoch = view_->id().number;
     auto& configured = node_->cluster.moves.configured;

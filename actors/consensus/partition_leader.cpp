@@ -131,7 +131,7 @@ void partition_leader::start(std::vector<received_batch>& queue,
 }
 
 bool partition_leader::announce_large_entry() {
-  auto bytes = work_->executor()->entry_bytes();
+  auto bytes = work_->executor()->backlog().entry_bytes;
   if (bytes < large_entry_bytes)
     return false;
   auto now_us = host_.execution.now_us();
@@ -170,6 +170,7 @@ void partition_leader::propose(std::vector<received_batch>& queue,
     copied_rows_.read(work_->executor()->next_copied_row(),
                       host_.store.rows().view());
   overdue_parts_ = work_->executor()->overdue_parts();
+  next_expiry_ms_ = work_->executor()->backlog().next_expiry_ms;
   // A committed entry also proves that this replica led after the execution.
   uint64_t round = 0;
   if (!effects.empty())

@@ -64,6 +64,12 @@ public:
   const std::vector<core::part_header>& overdue_parts() const {
     return overdue_parts_;
   }
+  /// How long the oldest expired key has been waiting for its deletion.
+  uint64_t expiry_lag_ms(uint64_t date_ms) const {
+    return next_expiry_ms_ != 0 && next_expiry_ms_ < date_ms
+             ? date_ms - next_expiry_ms_
+             : 0;
+  }
   /// A long operation is running, or waits for its turn.
   bool is_busy() const;
   /// Whether this batch is being executed.
@@ -126,6 +132,7 @@ private:
   uint64_t announced_us_ = 0;
   core::split_report splits_;
   std::vector<core::part_header> overdue_parts_;
+  uint64_t next_expiry_ms_ = 0;
   std::deque<held_response> held_;
   /// The members to tell that the change feed has new records.
   std::set<uint32_t> feed_waiters_;

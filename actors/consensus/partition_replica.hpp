@@ -36,6 +36,9 @@ public:
   bool has_chores(uint64_t date_ms, bool may_expire) const {
     return leader_ ? leader_->has_chores(date_ms, may_expire) : is_serving();
   }
+  uint64_t expiry_lag_ms(uint64_t date_ms) const {
+    return leader_ ? leader_->expiry_lag_ms(date_ms) : 0;
+  }
   core::split_report splits() const {
     return leader_ ? leader_->splits() : core::split_report{};
   }

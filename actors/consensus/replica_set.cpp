@@ -232,6 +232,8 @@ void replica_set::tick(const node_conditions& now,
   for (auto& [id, x] : replicas_) {
     if (disk_has_changed)
       report_disk(id);
+    activity_.expiry_lag_ms = std::max(activity_.expiry_lag_ms,
+                                       x.replica->expiry_lag_ms(now.date_ms));
     auto& raft = x.replica->raft();
     if (!raft.is_asleep()) {
       raft.tick(excuses_silence);

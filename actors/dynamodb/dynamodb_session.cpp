@@ -179,8 +179,11 @@ void dynamodb_session::call_service(const http_request& request,
                              "control is off"));
   if (auto error = host_.charge_request(keyspace_id_, nullptr))
     return finish(http_error(400, "ThrottlingException", error->text));
+  auto invocation = context_.deduplicates_retries
+                      ? request.header("amz-sdk-invocation-id")
+                      : std::string_view{};
   context_.service.handle(
-    {target, request.body, request.header("amz-sdk-invocation-id")},
+    {target, request.body, invocation, request.header("amz-sdk-request")},
     std::move(who), [this, weak = weak_from_this()](const api_response& x) {
       if (auto session = weak.lock())
         finish(x);

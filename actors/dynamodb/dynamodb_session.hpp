@@ -13,6 +13,8 @@ namespace covey::dynamodb {
 struct session_context {
   core::dynamodb::service& service;
   std::string keyspace;
+  /// False: the headers that mark an SDK's retries are ignored.
+  bool deduplicates_retries = true;
   http_writer writer;
   /// Records the latency of a request that began at that time of the host.
   std::function<void(std::string_view operation, std::string_view outcome,

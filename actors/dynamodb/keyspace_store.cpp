@@ -98,6 +98,11 @@ std::vector<std::string> keyspace_store::partition_starts() const {
   return result;
 }
 
+uint64_t keyspace_store::recovery_era() const {
+  const auto* ks = usable_keyspace();
+  return ks != nullptr ? ks->recovery_era : 0;
+}
+
 const core::keyspace* keyspace_store::usable_keyspace() const {
   const auto* ks = client_.keyspace();
   // Only a linearizable keyspace can be ordered.

@@ -38,6 +38,13 @@ public:
   uint64_t random() override {
     return host_.random();
   }
+  bool is_upgraded() const override {
+    return is_upgraded_;
+  }
+  uint64_t recovery_era() const override;
+  void set_upgraded(bool x) {
+    is_upgraded_ = x;
+  }
 
 private:
   /// Null if the keyspace is missing or unsuitable.
@@ -48,6 +55,7 @@ private:
   std::string name_;
   keyspace_client client_;
   std::function<uint64_t()> now_us_;
+  bool is_upgraded_ = false;
 };
 
 } // namespace covey::dynamodb

@@ -46,6 +46,8 @@ struct partition_activity {
   uint64_t long_operations = 0;
   /// Ticks at which writes waited for the write-out.
   uint64_t slowed_ticks = 0;
+  /// The highest of the partitions that the node leads.
+  uint64_t expiry_lag_ms = 0;
 };
 
 } // namespace covey

@@ -54,7 +54,7 @@ public:
 private:
   dynamodb_response call(const std::string& body, retry_schedule& retries) {
     auto request = new_request("BatchWriteItem", body);
-    for (;;) {
+    for (;; ++request.attempt) {
       auto response = connection_.send(request);
       if (response.what == response_kind::success
           || response.what == response_kind::refused || !retries.pause())

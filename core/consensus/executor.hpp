@@ -30,6 +30,13 @@ struct executor_options {
   raft::planted_bug planted = raft::planted_bug::none;
 };
 
+struct executor_backlog {
+  /// Of the open entry.
+  size_t entry_bytes = 0;
+  /// No stored key expires before this time. 0 until the first sweep.
+  uint64_t next_expiry_ms = 0;
+};
+
 /// Commands run one after the other, and only their effects are replicated, so
 /// they need not be deterministic. One executor lasts for one term.
 class executor {
@@ -61,8 +68,8 @@ public:
   bool is_entry_full() const {
     return rows_.open_bytes() >= options_.batch_bytes;
   }
-  size_t entry_bytes() const {
-    return rows_.open_bytes();
+  executor_backlog backlog() {
+    return {rows_.open_bytes(), rows_.notes().next_expiry_ms};
   }
   /// The effects of entry `index`; empty if nothing has changed.
   std::string seal(uint64_t index);

@@ -11,11 +11,12 @@ namespace {
 /// The service of one worker.
 class dynamodb_worker {
 public:
-  dynamodb_worker(const std::string& keyspace, port_host& host,
+  dynamodb_worker(const dynamodb_section& settings, port_host& host,
                   const node_context& node, operation_latencies& latencies)
-    : node_(node), store_(host, keyspace, node.wall_us),
+    : node_(node), host_(host), store_(host, settings.keyspace, node.wall_us),
       service_(store_), context_{service_,
-                                 keyspace,
+                                 settings.keyspace,
+                                 settings.deduplicate_retries,
                                  dynamodb::http_writer{host.random()},
                                  {}} {
     context_.count_operation
@@ -23,6 +24,7 @@ public:
                             std::string_view outcome, uint64_t started_us) {
           latencies.add(operation, outcome, node.wall_us() - started_us);
         };
+    check_releases();
     if (node.worker.index == 0)
       service_.start_polling();
   }
@@ -32,6 +34,23 @@ public:
                                                         context_);
   }
 
+  void tick() {
+    check_releases();
+    report_counters();
+  }
+
+private:
+  void check_releases() {
+    const auto& view = host_.view();
+    auto is_upgraded = true;
+    for (core::member_index m = 0; m < view.members(); ++m)
+      if (m != node_.self && view.at(m).state != core::member_state::removed
+          && node_.cluster.peers[m].epoch_format
+               < core::release_0_5_epoch_format)
+        is_upgraded = false;
+    store_.set_upgraded(is_upgraded);
+  }
+
   /// Adds the increments, so that the counters survive a restart of the actor.
   void report_counters() {
     auto& out = node_.worker.counters;
@@ -39,11 +58,18 @@ public:
     out.dynamodb_deliveries += now.deliveries - reported_.deliveries;
     out.dynamodb_expired_items += now.expired_items - reported_.expired_items;
     out.dynamodb_background_failures += now.failures - reported_.failures;
+    out.dynamodb_trimmed_records
+      += now.trimmed_records - reported_.trimmed_records;
     reported_ = now;
+    auto lag = service_.lag();
+    out.dynamodb_delivery_lag_ms = lag.delivery_ms;
+    out.dynamodb_expiry_lag_ms = lag.expiry_ms;
+    out.dynamodb_trim_lag_ms = lag.trim_ms;
+    out.dynamodb_tables_with_jobs = lag.tables_with_jobs;
   }
 
-private:
   const node_context& node_;
+  const port_host& host_;
   dynamodb::keyspace_store store_;
   core::dynamodb::service service_;
   dynamodb::session_context context_;
@@ -61,16 +87,16 @@ std::shared_ptr<basic_port_config> open_dynamodb_port(const node_config& config,
   out->rejection = dynamodb::too_many_connections_response();
   out->connections = &node_counters::dynamodb_clients;
   out->start_protocol
-    = [keyspace = at.keyspace](port_host& host, const node_context& node,
-                               request_latencies& latencies) {
-        auto worker = std::make_shared<dynamodb_worker>(keyspace, host, node,
+    = [settings = at](port_host& host, const node_context& node,
+                      request_latencies& latencies) {
+        auto worker = std::make_shared<dynamodb_worker>(settings, host, node,
                                                         latencies.operations);
         basic_protocol result;
         result.open_session = [worker](session_start start) {
           return worker->open_session(std::move(start));
         };
         result.on_tick = [worker] {
-          worker->report_counters();
+          worker->tick();
         };
         return result;
       };

@@ -165,6 +165,7 @@ struct random_run : table_fixture {
     std::string operation;
     std::string body;
     std::string invocation;
+    int attempt = 0;
     std::shared_ptr<json> response;
   };
 
@@ -178,6 +179,7 @@ struct random_run : table_fixture {
     auto colour = std::to_string(random() % 3);
     auto is_transfer = random() % 3 == 0;
     x.invocation = std::to_string(random());
+    x.attempt = 0;
     x.operation = is_transfer ? "TransactWriteItems" : "UpdateItem";
     auto body = increment(id, colour);
     if (is_transfer)
@@ -190,7 +192,7 @@ struct random_run : table_fixture {
   }
   void send(client& x) {
     x.response = begin(random() % 2 == 0 ? *service : other, x.operation,
-                       json::parse(x.body), x.invocation);
+                       json::parse(x.body), x.invocation, ++x.attempt);
   }
   void run_clients(int requests) {
     store.inject = [this](const memory_store::calls&) {
@@ -302,7 +304,8 @@ CAF_TEST(a write with synchronous indexes succeeds only with its entries) {
   CAF_CHECK_EQUAL(error_type(call("UpdateItem", increment(1, "red"), "a")),
                   "InternalServerError");
   store.inject = nullptr;
-  CAF_CHECK_EQUAL(error_type(call("UpdateItem", increment(1, "red"), "a")), "");
+  CAF_CHECK_EQUAL(error_type(call("UpdateItem", increment(1, "red"), "a", 2)),
+                  "");
   fail_calls(dynamodb::call_kind::settle_delivery);
   auto entries = ok("Scan", {{"TableName", "things"},
                              {"IndexName", "first"},
@@ -333,8 +336,6 @@ CAF_TEST(a deleted table leaves only its stream and that only for a day) {
   for (int i = 0; i < 30; ++i)
     ok("UpdateItem", increment(i, "red"));
   store.inject = nullptr;
-  for (auto& [id, side] : store.keys.sides)
-    side.context.disk_full = true;
   ok("DeleteTable", {{"TableName", "things"}});
   pass(5000);
   CAF_CHECK_EQUAL(records().size(), 30U);
@@ -342,6 +343,69 @@ CAF_TEST(a deleted table leaves only its stream and that only for a day) {
   jump(2 * dynamodb::stream_retention_ms + 1000);
   // The catalog's counter remains.
   CAF_CHECK_EQUAL(count_keys({"{", "|"}), 1U);
+}
+
+CAF_TEST(a full disk keeps an open stream and frees that of a deleted table) {
+  separate_parts();
+  for (int i = 0; i < 30; ++i) {
+    if (i == 20)
+      fail_calls(dynamodb::call_kind::take_deliveries);
+    ok("UpdateItem", increment(i, "red"));
+    pass(10);
+  }
+  store.inject = nullptr;
+  for (auto& [id, side] : store.keys.sides)
+    side.context.disk_full = true;
+  pass(10'000);
+  CAF_CHECK_EQUAL(records().size(), 20U);
+  ok("DeleteTable", {{"TableName", "things"}});
+  pass(10'000);
+  // The shard's counter remains.
+  CAF_CHECK_EQUAL(count_keys(dynamodb::keys_of_table(table)), 1U);
+}
+
+CAF_TEST(a stream is trimmed in all its partitions) {
+  for (int i = 0; i < 9; ++i)
+    ok("UpdateItem", increment(i, "red"));
+  store.keys.split_after(
+    dynamodb::stream_record_key(dynamodb::counter_key({table, 2, 0}), 3));
+  pass(60'000);
+  ok("UpdateItem", increment(9, "red"));
+  ok("TagResource",
+     {{"ResourceArn", stream.at("TableArn")},
+      {"Tags", {{{"Key", "covey:stream-retention-s"}, {"Value", "30"}}}}});
+  pass(10'000);
+  CAF_CHECK_EQUAL(records().size(), 1U);
+  CAF_CHECK_EQUAL(service->counters().trimmed_records, 9U);
+}
+
+CAF_TEST(a stream continues when the catalog splits off and merges) {
+  auto describe = [this] {
+    pass(5000);
+    return ok("DescribeTable", {{"TableName", "things"}})["Table"];
+  };
+  store.keys.split_after(dynamodb::keys_of_part(table, 3).first);
+  CAF_CHECK(describe()["LatestStreamArn"] == stream["LatestStreamArn"]);
+  store.keys.merge(
+    partition_with_key(store.keys.ks(), dynamodb::record_key(table)).id);
+  CAF_CHECK(describe()["LatestStreamArn"] == stream["LatestStreamArn"]);
+}
+
+CAF_TEST(pending records go to the new stream after a recovery) {
+  separate_parts();
+  ok("UpdateItem", increment(1, "red"));
+  pass(100);
+  fail_calls(dynamodb::call_kind::take_deliveries);
+  ok("UpdateItem", increment(2, "red"));
+  store.era_of_recovery = 9;
+  pass(5000);
+  store.inject = nullptr;
+  pass(5000);
+  CAF_CHECK_EQUAL(records().size(), 1U);
+  stream = ok("DescribeTable", {{"TableName", "things"}}).at("Table");
+  auto later = records();
+  CAF_REQUIRE_EQUAL(later.size(), 1U);
+  CAF_CHECK(later[0]["dynamodb"]["Keys"]["id"] == text("2"));
 }
 
 CAF_TEST(a full disk refuses puts and accepts deletes) {
@@ -395,6 +459,7 @@ CAF_TEST(writes are throttled while the deliveries are far behind) {
   pass(12'000);
   CAF_CHECK_EQUAL(error_type(call("UpdateItem", increment(1, "red"))),
                   "ThrottlingException");
+  CAF_CHECK_GREATER(service->lag().delivery_ms, 9000U);
   ok("DeleteItem", {{"TableName", "things"}, {"Key", {{"id", text("1")}}}});
   store.inject = nullptr;
   pass(5000);

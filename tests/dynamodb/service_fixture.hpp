@@ -52,6 +52,12 @@ public:
   uint64_t random() override {
     return random_();
   }
+  bool is_upgraded() const override {
+    return !has_old_member;
+  }
+  uint64_t recovery_era() const override {
+    return era_of_recovery;
+  }
 
   /// Runs one operation or one step of a transaction, in any order if
   /// `is_shuffled`. False if there is none.
@@ -99,6 +105,8 @@ public:
   bool is_shuffled = false;
   /// Null: there are no faults.
   std::function<fault(const calls&)> inject;
+  bool has_old_member = false;
+  uint64_t era_of_recovery = 0;
 
 private:
   struct queued {
@@ -195,7 +203,8 @@ struct service_fixture {
   /// The result is null until the response has come.
   std::shared_ptr<json> begin(dynamodb::service& at,
                               const std::string& operation, const json& body,
-                              std::string_view invocation = {}) const {
+                              std::string_view invocation = {},
+                              int attempt = 1) const {
     auto is_for_streams
       = operation == "ListStreams" || operation == "DescribeStream"
         || operation == "GetShardIterator" || operation == "GetRecords";
@@ -203,7 +212,8 @@ struct service_fixture {
     at.handle(
       {(is_for_streams ? "DynamoDBStreams_20120810." : "DynamoDB_20120810.")
          + operation,
-       body.dump(), invocation},
+       body.dump(), invocation,
+       "attempt=" + std::to_string(attempt) + "; max=9"},
       std::make_shared<const dynamodb::caller>(who),
       [result](const dynamodb::api_response& x) {
         *result
@@ -220,8 +230,8 @@ struct service_fixture {
   }
   /// Returns the body of the response, which may be an error.
   json call(const std::string& operation, const json& body,
-            std::string_view invocation = {}) {
-    return wait_for(begin(*service, operation, body, invocation));
+            std::string_view invocation = {}, int attempt = 1) {
+    return wait_for(begin(*service, operation, body, invocation, attempt));
   }
   /// As `call`, but requires success.
   json ok(const std::string& operation, const json& body) {

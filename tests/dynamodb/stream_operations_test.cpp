@@ -57,6 +57,39 @@ struct stream_fixture : covey::core::test::table_fixture {
       result += record["dynamodb"]["Keys"]["p"]["S"].get<std::string>();
     return result;
   }
+
+  json last_number() {
+    return records(iterator("TRIM_HORIZON"))
+      .back()["dynamodb"]["SequenceNumber"];
+  }
+
+  std::string latest_arn() {
+    return describe("orders")["LatestStreamArn"];
+  }
+
+  std::vector<covey::core::restore_request> back_up() {
+    namespace core = covey::core;
+    core::range_request all;
+    all.page.max_bytes = 1 << 20;
+    auto page
+      = store.keys.run_on(core::partition_with_key(store.keys.ks(), "{"), all);
+    std::vector<core::restore_request> result;
+    for (auto& [key, x] : core::decode_page_result(page.bytes)
+                            .value_or(core::page_result{})
+                            .entries)
+      result.push_back({key, x.value.value_or(""), x.expires_at_ms, false, {}});
+    return result;
+  }
+
+  /// The gateway keeps its cache.
+  void restore(const std::vector<covey::core::restore_request>& backup) {
+    auto& side = store.keys.sides.at(0);
+    side.stored.rows.clear();
+    side.elect();
+    for (const auto& x : backup)
+      store.keys.run_on(covey::core::partition_with_key(store.keys.ks(), x.key),
+                        x);
+  }
 };
 
 CAF_TEST_FIXTURE_SCOPE(stream_operation_tests, stream_fixture)
@@ -169,6 +202,71 @@ CAF_TEST(a reader learns that records were trimmed) {
     "TrimmedDataAccessException");
   CAF_CHECK_EQUAL(keys(iterator("AFTER_SEQUENCE_NUMBER", first)), "b");
   CAF_CHECK_EQUAL(keys(iterator("TRIM_HORIZON")), "b");
+}
+
+CAF_TEST(a shard keeps its newest records up to its size limit) {
+  json tags{{"ResourceArn", describe("orders")["TableArn"]}};
+  tags["Tags"] = R"([{"Key": "covey:stream-mb", "Value": "1"}])"_json;
+  ok("TagResource", tags);
+  auto slow = iterator("LATEST");
+  for (const auto* key : {"a", "b", "c", "d", "e", "f", "g", "h"})
+    ok("PutItem",
+       {{"TableName", "orders"},
+        {"Item",
+         {{"p", {{"S", key}}}, {"v", {{"S", std::string(300'000, 'x')}}}}}});
+  pass(1000);
+  CAF_CHECK_EQUAL(keys(iterator("TRIM_HORIZON")), "efgh");
+  CAF_CHECK_EQUAL(error_of("GetRecords", slow), "TrimmedDataAccessException");
+}
+
+CAF_TEST(a disabled stream loses its records only at a quota) {
+  put("a");
+  update("orders", stream_off);
+  pass(10'000);
+  CAF_CHECK_EQUAL(keys(iterator("TRIM_HORIZON")), "a");
+  std::atomic<uint64_t> refusals{0};
+  store.keys.sides.at(0).context.over_quota = &refusals;
+  pass(10'000);
+  CAF_CHECK_EQUAL(keys(iterator("TRIM_HORIZON")), "");
+}
+
+CAF_TEST(a restore ends the stream and begins another) {
+  put("a");
+  auto backup = back_up();
+  put("b");
+  auto checkpoint = position("AFTER_SEQUENCE_NUMBER", last_number());
+  auto reader = ok("GetShardIterator", checkpoint);
+  restore(backup);
+  put("c");
+  put("d");
+  pass(5000);
+  CAF_CHECK_EQUAL(error_of("GetShardIterator", checkpoint),
+                  "ValidationException");
+  CAF_CHECK_EQUAL(error_of("GetRecords", reader), "ValidationException");
+  CAF_CHECK(stream()["StreamStatus"] == "DISABLED");
+  CAF_CHECK_EQUAL(keys(iterator("TRIM_HORIZON")), "a");
+  arn = latest_arn();
+  CAF_CHECK_EQUAL(keys(iterator("TRIM_HORIZON")), "cd");
+}
+
+CAF_TEST(a restored table can be read while its keyspace is read only) {
+  put("a");
+  restore(back_up());
+  store.keys.sides.at(0).context.read_only = true;
+  CAF_CHECK(ok("Scan", {{"TableName", "orders"}})["Count"] == 1);
+  store.keys.sides.at(0).context.read_only = false;
+  pass(10'000);
+  CAF_CHECK(stream()["StreamStatus"] == "DISABLED");
+}
+
+CAF_TEST(a forced recovery replaces the stream once) {
+  store.era_of_recovery = 9;
+  pass(10'000);
+  CAF_CHECK(stream()["StreamStatus"] == "DISABLED");
+  std::string other = create("baskets", stream_on)["LatestStreamArn"];
+  pass(10'000);
+  CAF_CHECK(describe("baskets")["LatestStreamArn"] == other);
+  CAF_CHECK_EQUAL(call("ListStreams", json::object())["Streams"].size(), 3u);
 }
 
 CAF_TEST(an iterator lasts fifteen minutes) {

@@ -275,6 +275,8 @@ CAF_TEST(the tags of covey are validated) {
   create("orders");
   for (const auto& tag : {tag_request("covey:stream-shards", "0"),
                           tag_request("covey:stream-shards", "65"),
+                          tag_request("covey:stream-mb", "0"),
+                          tag_request("covey:stream-retention-s", "86401"),
                           tag_request("covey:synchronous-indexes", "yes"),
                           tag_request("covey:synchronous", "true")})
     CAF_CHECK_EQUAL(error_of("TagResource", tag), "ValidationException");

@@ -31,6 +31,8 @@ MAX_ITEM_BYTES = 409_600
 TTL = {"Enabled": True, "AttributeName": "expires"}
 # They change with time.
 STATISTICS = "ItemCount", "TableSizeBytes", "IndexSizeBytes"
+# A restore replaces the stream.
+STREAM_NAMES = "LatestStreamArn", "LatestStreamLabel"
 
 
 def without_statistics(value: Any) -> Any:
@@ -42,7 +44,7 @@ def without_statistics(value: Any) -> Any:
 def schema_of(client: Any, name: str) -> Item:
     table = client.describe_table(TableName=name)["Table"]
     return {
-        "table": without_statistics(table),
+        "table": without_statistics({k: x for k, x in table.items() if k not in STREAM_NAMES}),
         "tags": client.list_tags_of_resource(ResourceArn=table["TableArn"])["Tags"],
         "ttl": client.describe_time_to_live(TableName=name)["TimeToLiveDescription"],
     }
@@ -105,29 +107,30 @@ class Editor:
 
 
 class BackupTest(SdkCase):
-    def check_indexes_and_stream(self, node: Any, arn: str) -> list[Item]:
-        """The stream must replay to the table. Returns its records."""
+    def check_indexes_and_stream(self, node: Any, *arns: str) -> list[Item]:
+        """The streams must replay to the table. Returns their records."""
         client, streams = self.client(node), self.client(node, "dynamodbstreams")
         items = scan(client, "Notes", ConsistentRead=True)
         ranked = scan(client, "Notes", IndexName="by-rank", ConsistentRead=True)
         self.assert_same_items(ranked, [x for x in items if "rank" in x], *KEYS)
         by_topic = functools.partial(scan, client, "Notes", IndexName="by-topic")
         self.wait_for_same_items(by_topic, [x for x in items if "topic" in x], *KEYS)
-        reader = StreamReader(streams, arn)
+        readers = [StreamReader(streams, arn) for arn in arns]
 
         def replay() -> list[Item]:
             latest: dict[Any, Item] = {}
-            for record in reader.read(streams):
+            records = [x for reader in readers for x in reader.read(streams)]
+            for record in records:
                 change = record["dynamodb"]
                 key = tuple(change["Keys"][x]["S"] for x in KEYS)
                 if change.get("OldImage", {}) != latest.get(key, {}):
-                    history = [x for x in reader.records if x["dynamodb"]["Keys"] == change["Keys"]]
+                    history = [x for x in records if x["dynamodb"]["Keys"] == change["Keys"]]
                     self.fail(f"a record is missing or repeated: {[*map(summary, history)]}")
                 latest[key] = change.get("NewImage", {})
             return [plain(x) for x in latest.values() if x]
 
         self.wait_for_same_items(replay, items, *KEYS)
-        return reader.records
+        return [x for reader in readers for x in reader.records]
 
     def test_a_new_cluster_gets_items_schemas_indexes_streams_and_expiry(self) -> None:
         source = self.start_dynamodb(3, {"dynamodb": TABLES["dynamodb"] | {"split-mb": 1}})
@@ -173,7 +176,9 @@ class BackupTest(SdkCase):
             self.assertEqual(ranks, [*range(ranks[0], ranks[0] + Editor.NOTES)], "one moment")
             self.assertGreaterEqual(ranks[-1], rank - 1)
         self.check_new_writes(client)
-        restored = self.check_indexes_and_stream(target["n3"], arn)
+        new_arn = client.describe_table(TableName="Notes")["Table"]["LatestStreamArn"]
+        self.assertNotEqual(new_arn, arn)
+        restored = self.check_indexes_and_stream(target["n3"], arn, new_arn)
         by_id = {x["eventID"]: x for x in restored}
         self.assertEqual(len(by_id), len(restored))
         self.assertTrue(all(by_id.get(x["eventID"]) == x for x in records), "records have changed")
@@ -194,6 +199,28 @@ class BackupTest(SdkCase):
         self.done(target.covey("--keyspace", "dynamodb", "restore", backups))
         streams = self.client(target["n1"], "dynamodbstreams")
         self.assertEqual(len(StreamReader(streams, arn).read(streams)), 2)
+
+    def test_a_forced_recovery_ends_the_stream_and_begins_another(self) -> None:
+        cluster = self.start_dynamodb(2)
+        client, streams = self.client(cluster["n1"]), self.client(cluster["n1"], "dynamodbstreams")
+        arn = create_notes(client)["LatestStreamArn"]
+        client.put_item(TableName="Notes", Item=typed({"owner": "o", "title": "before"}))
+        cluster.terminate_all()
+        for node in cluster:
+            node.start("--restored")
+        cluster.wait_until_whole()
+
+        def has_new_voters() -> bool:
+            rows = cluster.status("n1")["partitions"]
+            return bool(rows) and all(x["voter_count"] and not x["voters"] for x in rows)
+
+        wait_until(has_new_voters, WAIT_SECONDS, "all voter IDs are replaced")
+        self.done(cluster.covey("accept-loss"))
+        client.put_item(TableName="Notes", Item=typed({"owner": "o", "title": "after"}))
+        new_arn = client.describe_table(TableName="Notes")["Table"]["LatestStreamArn"]
+        for stream, title in (arn, "before"), (new_arn, "after"):
+            records = StreamReader(streams, stream).read(streams)
+            self.assertEqual([x["dynamodb"]["Keys"]["title"]["S"] for x in records], [title])
 
     def wait_for_expiry(self, client: Any, item: Item) -> None:
         read = {"TableName": "Notes", "Key": typed({x: item[x] for x in KEYS})}

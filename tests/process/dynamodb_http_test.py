@@ -53,6 +53,11 @@ def count_in(response: Response) -> int:
     return int(response.json()["Attributes"]["n"]["N"])
 
 
+def count_after(client: Connection, invocation: str, attempt: int) -> int:
+    headers = f"amz-sdk-invocation-id: {invocation}", f"amz-sdk-request: attempt={attempt}; max=3"
+    return count_in(client.send(request("UpdateItem", increment("retried"), *headers)))
+
+
 class HttpTest(DynamoDBCase):
     cluster: Any
 
@@ -94,11 +99,26 @@ class HttpTest(DynamoDBCase):
             self.assertIn(b"healthy", client.response().body)
 
     def test_a_retry_with_the_same_invocation_id_applies_once(self) -> None:
-        def attempt(invocation: str) -> int:
-            header = f"amz-sdk-invocation-id: {invocation}"
-            return count_in(self.client().send(request("UpdateItem", increment("retried"), header)))
+        attempts = ("a", 1), ("a", 2), ("b", 1), ("a", 1), ("a", 2)
+        self.assertEqual([count_after(self.client(), *x) for x in attempts], [1, 1, 2, 3, 3])
 
-        self.assertEqual([attempt("a"), attempt("a"), attempt("b")], [1, 1, 2])
+    def test_a_stream_is_trimmed_to_its_size_limit(self) -> None:
+        client = self.client()
+        client.call(
+            "CreateTable",
+            **table("logs"),
+            StreamSpecification={"StreamEnabled": True, "StreamViewType": "NEW_IMAGE"},
+            Tags=[{"Key": "covey:stream-mb", "Value": "1"}],
+        )
+        self.addCleanup(client.call, "DeleteTable", TableName="logs")
+        for letter in "abcdefgh":
+            item = {"id": {"S": "one"}, "text": {"S": letter * 300_000}}
+            client.call("PutItem", TableName="logs", Item=item)
+        wait_until(
+            lambda: self.cluster.statistic("n1", "dynamodb.trimmed_records") == 4,
+            WAIT_SECONDS,
+            "the four oldest records are deleted",
+        )
 
     def test_a_chunked_request_may_arrive_byte_by_byte(self) -> None:
         client = self.client()
@@ -256,6 +276,12 @@ class SettingsTest(DynamoDBCase):
         self.assertEqual(self.connect(node).response().status, 503)
         clients[0].socket.sendall(b"POST / HT")
         self.assertTrue(clients[0].is_closed())
+
+    def test_a_setting_makes_each_retry_a_new_call(self) -> None:
+        cluster = self.start_dynamodb(1, knobs={"dynamodb.deduplicate-retries": False})
+        client = self.connect(cluster["n1"])
+        client.call("CreateTable", **table("things"))
+        self.assertEqual([count_after(client, "a", x) for x in (1, 2)], [1, 2])
 
     def test_requests_wait_for_the_election_of_a_leader(self) -> None:
         cluster = self.start_dynamodb(3)

@@ -1,8 +1,11 @@
 #include "covey/core/dynamodb/api/service.hpp"
 
 #include "covey/core/dynamodb/api/operations.hpp"
+#include "covey/core/dynamodb/api/tables/table_tags.hpp"
 #include "covey/core/dynamodb/gateway/poller.hpp"
 #include "covey/core/dynamodb/values/sha256.hpp"
+
+#include <charconv>
 
 namespace covey::core::dynamodb {
 
@@ -46,16 +49,27 @@ api_response unknown_operation(std::string_view target) {
   return result;
 }
 
-/// All attempts of one call of an SDK have the same ID, and no other request
-/// has.
-request_id id_of(const api_request& x, const caller& who) {
-  if (x.invocation.empty())
+/// 0 if the header has none.
+uint32_t attempt_number(std::string_view header) {
+  constexpr std::string_view name = "attempt=";
+  uint32_t result = 0;
+  if (auto at = header.find(name); at != std::string_view::npos)
+    std::from_chars(header.data() + at + name.size(),
+                    header.data() + header.size(), result);
+  return result;
+}
+
+/// Without an attempt number, nothing tells a retry from a new call that
+/// repeats the ID.
+sdk_attempt attempt_of(const api_request& x, const caller& who) {
+  auto number = attempt_number(x.attempt);
+  if (x.invocation.empty() || number == 0)
     return {};
   constexpr std::string_view separator{"\n"};
   auto digest = sha256({x.invocation, separator, who.user, separator, x.target,
                         separator, x.body});
   byte_reader in{view_of(digest)};
-  return {in.u64() | 1, in.u64()};
+  return {{in.u64() | 1, in.u64()}, number};
 }
 
 } // namespace
@@ -67,7 +81,8 @@ struct service::state {
   catalog tables{data};
   courier deliveries{data, tables};
   job_runner jobs{data, tables, deliveries};
-  poller polls{data, tables, deliveries, jobs};
+  stream_trimmer streams{data, tables, stream_limits_of};
+  poller polls{data, tables, deliveries, jobs, streams};
   json_document document;
 };
 
@@ -80,11 +95,11 @@ void service::handle(const api_request& request,
   const auto* operation = find_operation(request.target);
   if (operation == nullptr)
     return done(unknown_operation(request.target));
-  auto id = operation->writes ? id_of(request, *who) : request_id{};
+  auto attempt = operation->writes ? attempt_of(request, *who) : sdk_attempt{};
   auto x = std::make_shared<api_exchange>(
     service_parts{state_->data, state_->tables, state_->deliveries,
                   state_->jobs},
-    std::move(who), id,
+    std::move(who), attempt,
     [operation, done = std::move(done)](api_response response) {
       response.operation = operation->name;
       done(std::move(response));
@@ -99,12 +114,20 @@ void service::handle(const api_request& request,
 
 void service::start_polling() {
   state_->polls.run();
+  state_->streams.run();
 }
 
 background_counters service::counters() const {
   return {state_->deliveries.delivered(), state_->polls.expired_items(),
+          state_->streams.trimmed_records(),
           state_->deliveries.failures() + state_->jobs.failures()
-            + state_->polls.failures()};
+            + state_->polls.failures() + state_->streams.failures()};
+}
+
+background_lag service::lag() const {
+  const auto& found = state_->polls.backlog();
+  return {found.delivery_lag_ms, found.expiry_lag_ms, state_->streams.lag_ms(),
+          found.tables_with_jobs};
 }
 
 } // namespace covey::core::dynamodb

@@ -15,7 +15,17 @@ inline constexpr size_t max_request_bytes = 16 << 20;
 struct background_counters {
   uint64_t deliveries = 0;
   uint64_t expired_items = 0;
+  uint64_t trimmed_records = 0;
   uint64_t failures = 0;
+};
+
+/// How long the oldest unfinished work of each kind has been due.
+struct background_lag {
+  uint64_t delivery_ms = 0;
+  uint64_t expiry_ms = 0;
+  uint64_t trim_ms = 0;
+  /// Jobs have no due time.
+  uint64_t tables_with_jobs = 0;
 };
 
 class service {
@@ -29,10 +39,11 @@ public:
   /// Calls `done` once, possibly at once.
   void handle(const api_request& request, std::shared_ptr<const caller> who,
               response_handler done);
-  /// Looks for unfinished index entries, expired items and jobs from now on.
-  /// One worker of each node calls it.
+  /// Looks for unfinished index entries, expired items, jobs and streams to
+  /// trim from now on. One worker of each node calls it.
   void start_polling();
   background_counters counters() const;
+  background_lag lag() const;
 
 private:
   struct state;

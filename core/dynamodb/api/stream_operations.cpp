@@ -265,7 +265,10 @@ void read_from(api_exchange& x, const shard_position& at, uint64_t last,
                uint32_t limit,
                std::function<void(const std::vector<stream_record>&)> done) {
   auto after = at.after.value_or(0);
-  if (after >= last) {
+  if (after > last)
+    refuse("Invalid ShardIterator: a restore or recovery has removed its "
+           "position; continue with the table's LatestStreamArn");
+  if (after == last) {
     done({});
     return;
   }
@@ -304,8 +307,11 @@ void seek(api_exchange& x, const shard_position& start, const std::string& type,
     auto sequence = type == "LATEST" ? last
                                      : parse_sequence_number(at.stream.history,
                                                              at.shard, number);
-    if (!sequence || *sequence > last)
+    if (!sequence)
       refuse("Invalid SequenceNumber for the shard");
+    if (*sequence > last)
+      refuse("Invalid SequenceNumber for the shard: a restore or recovery has "
+             "removed it; continue with the table's LatestStreamArn");
     // A shard outlives its records, so its StartingSequenceNumber stands for
     // the oldest record that it still has.
     if (*sequence != 0 || type == "LATEST")

@@ -10,7 +10,8 @@ namespace {
 
 constexpr std::string_view client_algorithm = "AWS4-HMAC-SHA256";
 constexpr std::string_view client_signed_headers
-  = "amz-sdk-invocation-id;content-type;host;x-amz-date;x-amz-target";
+  = "amz-sdk-invocation-id;amz-sdk-request;content-type;host;x-amz-date;x-amz-"
+    "target";
 constexpr size_t max_response_head_bytes = 64 << 10;
 constexpr int64_t max_response_body_bytes = 32 << 20;
 
@@ -54,6 +55,7 @@ void request_signer::write(const client_request& request, int64_t unix_s,
   if (unix_s != unix_s_)
     set_time(unix_s);
   auto invocation = uuid_of(request.invocation);
+  auto attempt = "attempt=" + std::to_string(request.attempt);
   auto target = std::string{"DynamoDB_20120810."}.append(request.operation);
   auto length = std::to_string(request.body.size());
   signed_request http{"POST",
@@ -64,7 +66,8 @@ void request_signer::write(const client_request& request, int64_t unix_s,
                        {"Content-Length", length},
                        {"X-Amz-Date", time_},
                        {"X-Amz-Target", target},
-                       {"amz-sdk-invocation-id", invocation}}};
+                       {"amz-sdk-invocation-id", invocation},
+                       {"amz-sdk-request", attempt}}};
   out += "POST / HTTP/1.1\r\n";
   for (const auto& [name, value] : http.headers)
     out.append(name).append(": ").append(value).append("\r\n");

@@ -15,6 +15,7 @@ struct client_request {
   std::string_view body;
   /// Random, and the same in all attempts of one call.
   std::array<uint64_t, 2> invocation{};
+  uint32_t attempt = 1;
 };
 
 /// Writes requests with Signature Version 4.

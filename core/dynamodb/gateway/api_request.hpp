@@ -28,6 +28,8 @@ struct api_request {
   std::string_view body;
   /// The header amz-sdk-invocation-id, which all attempts of a call share.
   std::string_view invocation;
+  /// The header amz-sdk-request, such as "attempt=2; max=3".
+  std::string_view attempt;
 };
 
 struct api_response {

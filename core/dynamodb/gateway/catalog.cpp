@@ -1,6 +1,7 @@
 #include "covey/core/dynamodb/gateway/catalog.hpp"
 
 #include "covey/core/base/base64.hpp"
+#include "covey/core/dynamodb/gateway/table_changes.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -12,13 +13,6 @@ namespace {
 constexpr size_t max_cached_tables = 2 * max_tables;
 /// A transaction may meet a new leader in each of its partitions.
 constexpr uint32_t max_installs = 1000;
-
-table_ptr read_table(byte_reader in) {
-  if (in.remaining() == 0)
-    return nullptr;
-  return std::make_shared<const table_record>(
-    decode_table_record(in.raw(in.remaining())));
-}
 
 /// Removes a number and the space after it.
 uint64_t take_number(std::string_view& text) {
@@ -55,30 +49,64 @@ void catalog::remember(const table_ptr& x) {
 }
 
 void catalog::load(const std::string& name, table_handler done,
-                   failure_handler on_failure) {
-  send_call(data_, begin_call(call_kind::find_by_name, name_key(name)), false,
-            with_reply(
-              [this, name, done = std::move(done)](byte_reader reply) {
-                auto table = read_table(reply);
-                if (table)
-                  remember(table);
-                else
-                  by_name_.erase(name);
-                done(table);
-              },
-              std::move(on_failure)));
+                   const failure_handler& on_failure) {
+  auto call = begin_call(call_kind::find_by_name, name_key(name));
+  arguments_of(call).u8(extended_reply);
+  auto on_found = [this, name, done = std::move(done)](const table_ptr& table) {
+    if (table)
+      remember(table);
+    else
+      by_name_.erase(name);
+    done(table);
+  };
+  find(call, on_found, on_failure);
 }
 
-void catalog::load(uint32_t id, uint64_t holder, table_handler done,
-                   failure_handler on_failure) {
+void catalog::load(uint32_t id, uint64_t holder, const table_handler& done,
+                   const failure_handler& on_failure) {
   auto call = begin_call(call_kind::find_by_id, record_key(id));
   arguments_of(call).u64(holder);
-  send_call(data_, std::move(call), false,
-            with_reply(
-              [done = std::move(done)](byte_reader reply) {
-                done(read_table(reply));
-              },
-              std::move(on_failure)));
+  arguments_of(call).u8(extended_reply);
+  find(call, done, on_failure);
+}
+
+void catalog::find(const store_call& call, const table_handler& done,
+                   const failure_handler& on_failure) {
+  auto on_reply = [this, call, done, on_failure](byte_reader reply) {
+    if (reply.remaining() == 0)
+      return done(nullptr);
+    auto was_restored = take_extension(reply);
+    auto found = std::make_shared<table_record>(
+      decode_table_record(reply.raw(reply.remaining())));
+    auto era = data_.recovery_era();
+    if (!found->has_open_stream()) {
+      found->recovery_era = era;
+      return done(found);
+    }
+    auto is_rewound = was_restored || found->recovery_era.value_or(era) < era;
+    // A record of release 0.4 gets its era once no node would drop it again.
+    if (!is_rewound && (found->recovery_era || !data_.is_upgraded()))
+      return done(found);
+    auto next = *found;
+    next.recovery_era = era;
+    if (is_rewound)
+      plan_stream_restart(next, data_.date_ms());
+    save(
+      std::move(next),
+      [this, call, done, on_failure](catalog_verdict verdict,
+                                     const table_ptr& saved) {
+        if (verdict == catalog_verdict::stored)
+          return done(saved);
+        find(call, done, on_failure);
+      },
+      [found, done, on_failure](const store_failure& failure) {
+        // A read-only keyspace must stay readable, and adds no records.
+        if (failure.what == store_failure::kind::rejected)
+          return done(found);
+        on_failure(failure);
+      });
+  };
+  send_call(data_, call, false, with_reply(std::move(on_reply), on_failure));
 }
 
 void catalog::save(table_record x,
@@ -102,7 +130,7 @@ void catalog::save(table_record x,
 }
 
 void catalog::update(uint32_t id, record_edit edit, table_handler done,
-                     failure_handler on_failure) {
+                     const failure_handler& on_failure) {
   auto on_loaded = [this, id, edit = std::move(edit), done = std::move(done),
                     on_failure](const table_ptr& old) {
     auto next = old ? *old : table_record{};
@@ -118,7 +146,7 @@ void catalog::update(uint32_t id, record_edit edit, table_handler done,
       },
       on_failure);
   };
-  load(id, 0, std::move(on_loaded), std::move(on_failure));
+  load(id, 0, std::move(on_loaded), on_failure);
 }
 
 void catalog::run(std::vector<store_call> calls, std::vector<table_ptr> tables,

@@ -22,18 +22,18 @@ public:
 
   table_ptr cached(const std::string& name) const;
   void load(const std::string& name, table_handler done,
-            failure_handler on_failure);
+            const failure_handler& on_failure);
   /// Also finds deleted tables. With a `holder` other than 0, it finds the
   /// table only if that has jobs, and the holder has got their lease.
-  void load(uint32_t id, uint64_t holder, table_handler done,
-            failure_handler on_failure);
+  void load(uint32_t id, uint64_t holder, const table_handler& done,
+            const failure_handler& on_failure);
   /// Stores `x` as the revision after its own.
   void save(table_record x,
             std::function<void(catalog_verdict, const table_ptr&)> done,
             failure_handler on_failure);
   /// Edits the table's newest record until no other change comes between.
   void update(uint32_t id, record_edit edit, table_handler done,
-              failure_handler on_failure);
+              const failure_handler& on_failure);
 
   /// Runs calls for these tables, and installs a schema where a leader lacks
   /// it. Fails with `refusal::outdated` if the catalog has another version.
@@ -44,6 +44,10 @@ public:
 private:
   struct pending_calls;
 
+  /// Runs a call that finds a record. Before any leader can get the table's
+  /// schema, it replaces a stream whose history has gone back.
+  void find(const store_call& call, const table_handler& done,
+            const failure_handler& on_failure);
   void remember(const table_ptr& x);
   void send(const std::shared_ptr<pending_calls>& x);
   void install_schema(const std::shared_ptr<pending_calls>& x,

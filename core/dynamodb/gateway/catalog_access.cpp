@@ -15,8 +15,16 @@ constexpr uint64_t job_patience_ms = 500;
 /// Of those that have or recently had a stream.
 constexpr size_t max_stream_tables = 20'000;
 
+/// The value of `table_record::last_request`, which includes the attempt.
+request_id request_of_change(const api_exchange& x) {
+  return x.request() ? x.request(x.attempt_number() - 1) : request_id{};
+}
+
+/// Whether an earlier attempt of this call has made the table's last change.
 bool is_retry(const api_exchange& x, const table_record& table) {
-  return x.request() && x.request() == table.last_request;
+  auto first = x.request();
+  return first && first.high == table.last_request.high
+         && table.last_request.low - first.low < x.attempt_number() - 1;
 }
 
 struct stream_table_list {
@@ -154,7 +162,8 @@ void create_table(api_exchange& x, table_record wanted, table_handler done) {
             [&x, wanted = std::move(wanted),
              done = std::move(done)](byte_reader reply) mutable {
               plan_creation(wanted, reply.u32(), x.parts().data.date_ms());
-              wanted.last_request = x.request();
+              wanted.last_request = request_of_change(x);
+              wanted.recovery_era = x.parts().data.recovery_era();
               save_new_table(x, std::move(wanted), done);
             });
 }
@@ -170,7 +179,7 @@ void alter_table(api_exchange& x, const std::string& name,
     auto next = *old;
     edit(next);
     plan_change(*old, next, x.parts().data.date_ms());
-    next.last_request = x.request();
+    next.last_request = request_of_change(x);
     auto on_saved = [&x, name, edit, done](catalog_verdict verdict,
                                            const table_ptr& saved) {
       if (verdict == catalog_verdict::stored)

@@ -117,6 +117,15 @@ void courier::deliver(const std::shared_ptr<trip>& x, byte_reader taken) {
     auto is_forced
       = what.is_for_stream()
         && (!schema.stream || schema.stream->part != part_of_key(what.key));
+    std::string redirected;
+    if (what.is_for_stream()
+        && part_of_key(what.key) <= x->table->last_rewound_part) {
+      if (!schema.stream)
+        continue;
+      what.key = counter_key({schema.id, schema.stream->part,
+                              shard_of_item(key, schema.stream->shards)});
+      value = redirected = encode(what);
+    }
     calls.push_back(
       begin_call(call_kind::deliver, std::move(what.key), x->table.get()));
     arguments_of(calls.back()).u8(is_forced ? 1 : 0);

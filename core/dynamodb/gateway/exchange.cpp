@@ -52,19 +52,20 @@ api_error missing_table() {
 }
 
 api_exchange::api_exchange(service_parts with,
-                           std::shared_ptr<const caller> who,
-                           request_id request, response_handler done)
-  : parts_(with), who_(std::move(who)), request_(request),
-    done_(std::move(done)) {}
+                           std::shared_ptr<const caller> who, sdk_attempt sdk,
+                           response_handler done)
+  : parts_(with), who_(std::move(who)), sdk_(sdk), done_(std::move(done)) {}
 
 request_id api_exchange::request(uint64_t position) const {
-  if (position == 0)
-    return request_;
-  if (!request_ && !own_request_)
+  if (sdk_.call)
+    return {sdk_.call.high, sdk_.call.low + position};
+  return position == 0 ? request_id{} : own_request(position);
+}
+
+request_id api_exchange::own_request(uint64_t position) const {
+  if (!own_request_)
     own_request_ = {parts_.data.random() | 1, parts_.data.random()};
-  auto result = request_ ? request_ : own_request_;
-  result.low += position;
-  return result;
+  return {own_request_.high, own_request_.low + position};
 }
 
 void api_exchange::require(std::string_view table, table_right right) const {

@@ -22,6 +22,14 @@ struct service_parts {
   job_runner& jobs;
 };
 
+/// How an SDK marks a request. Both are zero if it does not.
+struct sdk_attempt {
+  /// The same for all attempts of a call. Other calls may repeat it.
+  request_id call{};
+  /// Counts from 1.
+  uint32_t number = 0;
+};
+
 /// Its first response or failure counts, and later ones are ignored. The
 /// callbacks that the functions of `gateway` take for an exchange are called
 /// only while it is open, and an `api_error` that they throw ends it.
@@ -30,9 +38,8 @@ public:
   /// Null for a table that does not exist.
   using tables_handler = std::function<void(const std::vector<table_ptr>&)>;
 
-  /// `request` is zero if the client does not mark its retries.
   api_exchange(service_parts with, std::shared_ptr<const caller> who,
-               request_id request, response_handler done);
+               sdk_attempt sdk, response_handler done);
 
   const caller& who() const {
     return *who_;
@@ -43,6 +50,11 @@ public:
   /// The same for all attempts of the SDK's call. `position` tells the writes
   /// of one batch apart.
   request_id request(uint64_t position = 0) const;
+  uint32_t attempt_number() const {
+    return sdk_.number;
+  }
+  /// Random, so no other exchange has it.
+  request_id own_request(uint64_t position = 0) const;
 
   /// Throws an AccessDeniedException unless the caller has the right.
   void require(std::string_view table, table_right right) const;
@@ -83,8 +95,8 @@ private:
 
   service_parts parts_;
   std::shared_ptr<const caller> who_;
-  request_id request_;
-  /// Stands for `request_` in a batch that has none.
+  sdk_attempt sdk_;
+  /// Drawn when it is first needed.
   mutable request_id own_request_;
   response_handler done_;
   std::vector<std::string> names_;

@@ -64,6 +64,11 @@ public:
   virtual uint64_t date_ms() const = 0;
   virtual uint64_t monotonic_ms() const = 0;
   virtual uint64_t random() = 0;
+
+  /// Whether every member runs release 0.5 or later.
+  virtual bool is_upgraded() const = 0;
+  /// Rises whenever an operator accepts that the keyspace has lost data.
+  virtual uint64_t recovery_era() const = 0;
 };
 
 } // namespace covey::core::dynamodb

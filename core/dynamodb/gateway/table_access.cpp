@@ -1,5 +1,6 @@
 #include "covey/core/dynamodb/gateway/table_access.hpp"
 
+#include "covey/core/dynamodb/gateway/retries.hpp"
 #include "covey/core/dynamodb/gateway/table_calls.hpp"
 
 namespace covey::core::dynamodb {
@@ -59,6 +60,54 @@ void read_next_slice(api_exchange& x, const std::shared_ptr<page_read>& read) {
     read->on_error);
 }
 
+struct single_write {
+  table_ptr table;
+  store_call call;
+  uint64_t position = 0;
+  std::function<void(write_outcome)> done;
+  error_handler on_error;
+  write_outcome outcome{};
+};
+
+void finish_single_write(api_exchange& x,
+                         const std::shared_ptr<single_write>& write) {
+  const auto& schema = write->table->schema;
+  // The first attempt of a retry may have met another schema.
+  if (!write->outcome.has_deliveries
+      || (!schema.stream && schema.indexes.empty()))
+    return write->done(std::move(write->outcome));
+  pass_on(
+    x, write->table, write->call.key,
+    [write] {
+      write->done(std::move(write->outcome));
+    },
+    write->on_error);
+}
+
+/// `call` is 0, or from `identify_call`.
+void send_write(api_exchange& x, const std::shared_ptr<single_write>& write,
+                uint64_t call) {
+  auto on_reply = [&x, write, call](std::string_view reply) {
+    byte_reader in{reply};
+    auto stamp = take_extension(in) ? in.bytes() : std::string_view{};
+    write->outcome = read_outcome(in);
+    if (call != 0)
+      return finish_single_write(x, write);
+    identify_call(
+      x, write->position, stamp, write->table->schema.id,
+      [&x, write](uint64_t other) {
+        if (other != 0)
+          return send_write(x, write, other);
+        finish_single_write(x, write);
+      },
+      write->on_error);
+  };
+  auto id = x.request(write->position);
+  id.low += call;
+  call_table(x, write->table, write->call, id, std::move(on_reply),
+             write->on_error);
+}
+
 } // namespace
 
 void get_item(api_exchange& x, const table_ptr& table, const item& key,
@@ -78,26 +127,15 @@ void write_item(api_exchange& x, const table_ptr& table,
                 const item_write& write, uint64_t position,
                 std::function<void(write_outcome)> done,
                 error_handler on_error) {
-  auto call = write_call(*table, write, write_mode::single);
-  const auto& schema = table->schema;
-  auto on_written =
-    [&x, table,
-     key = schema.stream || !schema.indexes.empty() ? call.key : std::string{},
-     done = std::move(done), on_error](std::string_view reply) {
-      byte_reader in{reply};
-      auto outcome = read_outcome(in);
-      // The first attempt of a retry may have met another schema.
-      if (!outcome.has_deliveries || key.empty())
-        return done(std::move(outcome));
-      pass_on(
-        x, table, key,
-        [done, outcome = std::move(outcome)]() mutable {
-          done(std::move(outcome));
-        },
-        on_error);
-    };
-  call_table(x, table, std::move(call), x.request(position),
-             std::move(on_written), std::move(on_error));
+  auto stamp = x.request() ? stamp_of(x, table->schema.id) : std::string{};
+  auto call = write_call(
+    *table, write, stamp.empty() ? write_mode::single : write_mode::stamped,
+    stamp);
+  send_write(
+    x,
+    std::make_shared<single_write>(single_write{
+      table, std::move(call), position, std::move(done), std::move(on_error)}),
+    0);
 }
 
 void read_range(api_exchange& x, const table_ptr& table, const range_read& read,

@@ -13,11 +13,13 @@ void handle_failure(api_exchange& x, const store_failure& failure,
 }
 
 store_call write_call(const table_record& table, const item_write& write,
-                      write_mode mode) {
+                      write_mode mode, std::string_view stamp) {
   auto result = begin_call(call_kind::write,
                            item_key(table.schema, write.attributes), &table);
   auto out = arguments_of(result);
   out.u8(static_cast<uint8_t>(mode));
+  if (mode == write_mode::stamped)
+    out.bytes(stamp);
   write_request(out, write);
   return result;
 }

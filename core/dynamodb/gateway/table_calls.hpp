@@ -29,8 +29,9 @@ void call_table(api_exchange& x, const table_ptr& table, store_call call,
     }));
 }
 
+/// `stamp` is only for `write_mode::stamped`.
 store_call write_call(const table_record& table, const item_write& write,
-                      write_mode mode);
+                      write_mode mode, std::string_view stamp = {});
 std::optional<item> read_found_item(std::string_view reply);
 
 /// Starts the deliveries of a written item. `done` is called at once, or with

@@ -84,6 +84,13 @@ void plan_jobs(const table_schema& old, table_record& x) {
     x.jobs.push_back({job_kind::backfill});
 }
 
+void plan_new_schema(const table_schema& old, table_record& x,
+                     uint64_t now_ms) {
+  x.schema.version = std::max(old.version + 1, version_at(now_ms));
+  number_parts(x, now_ms);
+  plan_jobs(old, x);
+}
+
 } // namespace
 
 void plan_creation(table_record& x, uint32_t id, uint64_t now_ms) {
@@ -101,9 +108,7 @@ void plan_change(const table_record& old, table_record& next, uint64_t now_ms) {
     next.schema.stream.reset();
   if (bytes_of(old.schema) == bytes_of(next.schema))
     return;
-  next.schema.version = std::max(old.schema.version + 1, version_at(now_ms));
-  number_parts(next, now_ms);
-  plan_jobs(old.schema, next);
+  plan_new_schema(old.schema, next, now_ms);
   if (next.last_part > old.last_part
       && (next.streams.size() > max_retained_streams
           || next.jobs.size() > max_jobs || next.last_part > max_part_number))
@@ -112,6 +117,15 @@ void plan_change(const table_record& old, table_record& next, uint64_t now_ms) {
       "Too many streams or indexes of table " + next.name
         + " have been replaced recently; retry tomorrow, or use a "
           "new table"};
+}
+
+void plan_stream_restart(table_record& x, uint64_t now_ms) {
+  x.last_rewound_part = x.last_part;
+  if (!x.schema.stream)
+    return;
+  auto old = x.schema;
+  x.schema.stream->part = 0;
+  plan_new_schema(old, x, now_ms);
 }
 
 bool needs_count(const table_record& x, uint64_t now_ms) {

@@ -13,6 +13,10 @@ void plan_creation(table_record& x, uint32_t id, uint64_t now_ms);
 /// new indexes and streams, raises the version and plans the jobs.
 void plan_change(const table_record& old, table_record& next, uint64_t now_ms);
 
+/// The table's history has gone back. This ends its open streams, and replaces
+/// the enabled one.
+void plan_stream_restart(table_record& x, uint64_t now_ms);
+
 /// Whether the statistics are outdated, and no job will count them.
 bool needs_count(const table_record& x, uint64_t now_ms);
 

@@ -18,6 +18,12 @@ bool table_record::has_job(table_job::kind what, part_number part) const {
   });
 }
 
+bool table_record::has_open_stream() const {
+  return std::any_of(streams.begin(), streams.end(), [](const auto& x) {
+    return x.closed_ms == 0;
+  });
+}
+
 std::string encode(const table_record& x) {
   std::string result;
   byte_writer out{result};
@@ -49,6 +55,10 @@ std::string encode(const table_record& x) {
   out.varint(x.counted_ms);
   out.u64(x.last_request.high);
   out.u64(x.last_request.low);
+  if (x.recovery_era) {
+    out.varint(*x.recovery_era);
+    out.varint(x.last_rewound_part);
+  }
   return result;
 }
 
@@ -69,6 +79,10 @@ table_record decode_table_record(std::string_view bytes) {
     x.statistics.push_back({in.u32(), in.varint(), in.varint()});
   x.counted_ms = in.varint();
   x.last_request = {in.u64(), in.u64()};
+  if (in.remaining() > 0) {
+    x.recovery_era = in.varint();
+    x.last_rewound_part = static_cast<part_number>(in.varint());
+  }
   check_intact(in);
   return x;
 }

@@ -46,6 +46,12 @@ struct stream_history {
   uint64_t closed_ms = 0;
 };
 
+/// A shard's oldest records are deleted while it exceeds either limit.
+struct stream_limits {
+  uint64_t max_bytes = 0;
+  uint64_t retention_ms = 0;
+};
+
 struct table_record {
   // A change of the table edits these. An index or stream is added with part 0,
   // and a table is deleted by setting `schema.is_deleted`.
@@ -66,8 +72,16 @@ struct table_record {
   uint64_t counted_ms = 0;
   /// Of the last change, so that its retry succeeds.
   request_id last_request{};
+  /// The `store::recovery_era` in which the open streams began. Release 0.4
+  /// stores neither this nor the next member.
+  std::optional<uint64_t> recovery_era{};
+  /// The streams up to this part have lost their newest records, whose sequence
+  /// numbers must not be used again.
+  part_number last_rewound_part = 0;
 
   bool has_job(table_job::kind what, part_number part) const;
+  /// Whether a stream can still get records.
+  bool has_open_stream() const;
 };
 
 using table_ptr = std::shared_ptr<const table_record>;

@@ -1,4 +1,6 @@
+#include "covey/core/base/hash.hpp"
 #include "covey/core/dynamodb/gateway/exchange_calls.hpp"
+#include "covey/core/dynamodb/gateway/retries.hpp"
 #include "covey/core/dynamodb/gateway/table_calls.hpp"
 #include "covey/core/dynamodb/values/sha256.hpp"
 
@@ -47,22 +49,23 @@ public:
   write_transaction(api_exchange& x, std::vector<table_write> writes,
                     std::string_view token,
                     std::function<void(transaction_outcome)> done)
-    : exchange_(x), writes_(std::move(writes)), done_(std::move(done)) {
-    auto request = x.request();
-    std::string own_token;
-    if (token.empty() && request)
-      token = own_token
+    : exchange_(x), writes_(std::move(writes)), done_(std::move(done)),
+      token_(token), has_client_token_(!token.empty()) {
+    if (auto request = x.request(); token.empty() && request)
+      token_
         = row_key::numbered(row_key::numbered({}, request.high), request.low);
-    if (token.empty())
+    if (token_.empty())
       return;
-    token_key_ = token_key(x.who().user, token);
+    token_key_ = token_key(x.who().user, token_);
     std::string all;
     byte_writer out{all};
     for (const auto& [table, write] : writes_) {
       out.bytes(table->name);
       write_request(out, write);
+      tables_ = hash64(row_key::numbered({}, table->schema.id), tables_) | 1;
     }
-    digest_ = view_of(sha256({all}));
+    token_value_ = view_of(sha256({all}));
+    token_value_ += stamp_of(x, tables_);
   }
 
   void commit() {
@@ -108,7 +111,7 @@ private:
     // The refusal says nothing about an earlier attempt.
     send_call(exchange_, token_call(write_mode::dry_run), false,
               [self = shared_from_this(), failure](byte_reader reply) {
-                if (!self->ends_by_token(static_cast<token_state>(reply.u8())))
+                if (!self->follows_token(reply))
                   throw error_of(failure);
               });
   }
@@ -116,11 +119,13 @@ private:
   store_call token_call(write_mode mode) const {
     auto result = begin_call(call_kind::use_token, token_key_);
     arguments_of(result).u8(static_cast<uint8_t>(mode));
-    arguments_of(result).raw(digest_);
+    arguments_of(result).raw(token_value_);
     return result;
   }
 
-  bool ends_by_token(token_state token) {
+  /// False if the token is unused.
+  bool follows_token(byte_reader reply) {
+    auto token = static_cast<token_state>(reply.u8());
     if (token == token_state::different)
       throw api_error{
         "IdempotentParameterMismatchException",
@@ -128,15 +133,33 @@ private:
         "parameters within the idempotency window"};
     if (token != token_state::same)
       return false;
-    outcome_.what = transaction_outcome::kind::replayed;
-    pass_on_from(0);
+    auto stamp = reply.raw(reply.remaining());
+    if (is_identified_)
+      continue_as(0);
+    else if (has_client_token_)
+      continue_as(is_stamp_for(stamp, tables_) ? 0 : tables_);
+    else
+      identify_call(exchange_, 0, stamp, tables_,
+                    [self = shared_from_this()](uint64_t call) {
+                      self->continue_as(call);
+                    });
     return true;
   }
 
+  /// `call` is as from `identify_call`.
+  void continue_as(uint64_t call) {
+    if (call == 0) {
+      outcome_.what = transaction_outcome::kind::replayed;
+      return pass_on_from(0);
+    }
+    is_identified_ = true;
+    token_key_
+      = token_key(exchange_.who().user, row_key::numbered(token_, call));
+    commit();
+  }
+
   void on_replies(write_mode mode, const std::vector<std::string>& replies) {
-    if (!token_key_.empty()
-        && ends_by_token(
-          static_cast<token_state>(byte_reader{replies.back()}.u8())))
+    if (!token_key_.empty() && follows_token(byte_reader{replies.back()}))
       return;
     limit_replies(replies);
     std::vector<write_outcome> outcomes;
@@ -171,9 +194,16 @@ private:
   api_exchange& exchange_;
   std::vector<table_write> writes_;
   std::function<void(transaction_outcome)> done_;
-  /// Empty if there is no token.
+  /// Empty if there is none.
+  std::string token_;
+  /// Otherwise the token is the SDK's invocation ID.
+  bool has_client_token_;
+  /// The token was of another call, and `token_key_` has been replaced.
+  bool is_identified_ = false;
   std::string token_key_;
-  std::string digest_;
+  std::string token_value_;
+  /// A hash of the tables' IDs.
+  uint64_t tables_ = 0;
   uint32_t attempts_ = 0;
   transaction_outcome outcome_;
 };

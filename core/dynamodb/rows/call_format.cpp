@@ -28,6 +28,14 @@ byte_reader reader_of_format(std::string_view bytes, uint8_t format) {
   return in;
 }
 
+bool take_extension(byte_reader& in) {
+  auto rest = in;
+  if (rest.u8() != extended_reply)
+    return false;
+  in = rest;
+  return true;
+}
+
 item stored_item::decode() const {
   byte_reader in{attributes};
   return read_item(in);
@@ -156,6 +164,13 @@ stream_record decode_stream_record(std::string_view bytes) {
                   read_optional_item(in)};
   check_intact(in);
   return x;
+}
+
+uint64_t time_of_record(std::string_view bytes) {
+  byte_reader in{bytes};
+  in.varint();
+  in.u8();
+  return in.varint();
 }
 
 std::string encode(const delivery& x) {

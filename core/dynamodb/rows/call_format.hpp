@@ -10,6 +10,8 @@ namespace covey::core::dynamodb {
 inline constexpr size_t max_tables = 2500;
 /// Of the items of one transaction.
 inline constexpr size_t max_transaction_bytes = 4 << 20;
+/// Of one `call_kind::purge`.
+inline constexpr size_t max_purged_keys = 1024;
 
 /// DO NOT REORDER: the numbers travel. The function that runs a call describes
 /// its arguments and its reply.
@@ -40,6 +42,9 @@ enum class call_kind : uint8_t {
   list_stream_tables = 21,
   allocate_id = 22,
   store_record = 23,
+  // Release 0.4 does not know these.
+  record_attempt = 24,
+  find_stale_records = 25,
 };
 
 inline bool needs_schema(call_kind x) {
@@ -67,7 +72,16 @@ enum class write_mode : uint8_t {
   transaction = 1,
   /// Only reports the outcome.
   dry_run = 2,
+  /// As `single`, with an attempt's stamp. Release 0.4 does not know it.
+  stamped = 3,
 };
+
+/// Begins a reply in the form that release 0.5 has added, which a leader sends
+/// only on request. No reply in the earlier form begins with it.
+inline constexpr uint8_t extended_reply = 0xff;
+
+/// DO NOT REORDER: the numbers travel.
+enum class attempt_verdict : uint8_t { belongs_to_call = 0, overtaken = 1 };
 
 /// DO NOT REORDER: the numbers travel.
 enum class token_state : uint8_t { unused = 0, same = 1, different = 2 };
@@ -76,6 +90,8 @@ enum class token_state : uint8_t { unused = 0, same = 1, different = 2 };
 void check_intact(const byte_reader& in);
 /// Reads what follows the first byte, and fails unless that is `format`.
 byte_reader reader_of_format(std::string_view bytes, uint8_t format);
+/// Skips the byte `extended_reply`. False if the reply begins otherwise.
+bool take_extension(byte_reader& in);
 
 /// The value of an item or index entry.
 struct stored_item {
@@ -110,6 +126,8 @@ write_outcome read_outcome(byte_reader& in);
 /// Without the sequence number, which its shard puts before these bytes.
 std::string encode(const stream_record& x);
 stream_record decode_stream_record(std::string_view bytes);
+/// As `decode_stream_record(bytes).time_ms`, without decoding the items.
+uint64_t time_of_record(std::string_view bytes);
 
 /// A change that an item's partition owes to an index or stream.
 struct delivery {

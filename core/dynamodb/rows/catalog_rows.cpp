@@ -21,6 +21,25 @@ std::string record_at(database& db, std::string_view key) {
   return value.erase(0, sizeof(uint64_t));
 }
 
+/// The catalog stores the record of a table with streams and its listing in one
+/// operation, so they have the same version. A restore stores each key alone.
+bool was_restored(database& db, std::string_view key, std::string_view record) {
+  byte_reader in{record};
+  in.u8();
+  std::string_view unused;
+  auto listing = db.find(stream_tables_prefix(in.bytes()).append(key), unused);
+  auto head = db.find(key, unused);
+  return !listing || !head || listing->version != head->version;
+}
+
+void reply_with_record(leader_call& call, std::string_view key) {
+  auto record = record_at(call.db, key);
+  if (!record.empty() && take_extension(call.in)
+      && was_restored(call.db, key, record))
+    call.out().u8(extended_reply);
+  call.out().raw(record);
+}
+
 catalog_verdict update_name(leader_call& call, const record_update& x) {
   auto key = name_key(x.name);
   auto owner = value_of_key(call.db, key);
@@ -67,7 +86,7 @@ void write_record_update(byte_writer& out, const record_update& x) {
 }
 
 void find_by_name(leader_call& call) {
-  call.reply = record_at(call.db, value_of_key(call.db, call.key));
+  reply_with_record(call, value_of_key(call.db, call.key));
 }
 
 void find_by_id(leader_call& call) {
@@ -77,7 +96,7 @@ void find_by_id(leader_call& call) {
         || !call.notes.jobs[table_of_key(call.key)].take(holder, call.now_ms()))
       return;
   }
-  call.reply = record_at(call.db, call.key);
+  reply_with_record(call, call.key);
 }
 
 void list_names(leader_call& call) {

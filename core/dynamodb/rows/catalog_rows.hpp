@@ -1,5 +1,5 @@
-// The catalog of tables at its partition's leader, which does not decode
-// records.
+// The catalog of tables at its partition's leader, which reads only the name
+// in a record.
 
 #pragma once
 
@@ -28,7 +28,9 @@ struct record_update {
 
 void write_record_update(byte_writer& out, const record_update& x);
 
-// A record is returned as it was given, and a missing one is empty.
+// A record is returned as it was given, and a missing one is empty. If the
+// arguments of a `find` end with `extended_reply`, that byte also precedes the
+// record of a table that has no streams, or is unchanged since a restore.
 
 /// Replies with the record of the `name_key`.
 void find_by_name(leader_call& call);

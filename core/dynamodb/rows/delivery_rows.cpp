@@ -9,6 +9,8 @@ namespace {
 constexpr size_t max_taken_deliveries = 500;
 constexpr size_t max_taken_bytes = 2 << 20;
 constexpr size_t max_record_page_bytes = 1 << 20;
+/// A shard asks to be trimmed whenever it has grown by this much.
+constexpr uint64_t trim_step_bytes = 1 << 20;
 /// Writes are throttled while both of these are exceeded.
 constexpr uint64_t max_lag_ms = 10'000;
 constexpr uint64_t max_unthrottled_deliveries = 10'000;
@@ -17,15 +19,22 @@ work_mark delivery_mark(uint32_t table, uint64_t due_ms) {
   return {work_mark::kind::delivery, table, due_ms};
 }
 
-/// The sequence number of the shard's last record, and its position.
-std::pair<uint64_t, uint64_t> counter_of(database& db, std::string_view key) {
+/// Describes the last record of a shard.
+struct shard_counter {
+  uint64_t sequence = 0;
+  uint64_t position = 0;
+  /// Release 0.4 does not store it.
+  uint64_t end_offset = 0;
+};
+
+shard_counter counter_of(database& db, std::string_view key) {
   auto value = value_of_key(db, key);
   byte_reader in{value};
-  return {in.varint(), in.varint()};
+  return {in.varint(), in.varint(), in.varint()};
 }
 
 void append_record(leader_call& call, const delivery& x) {
-  auto [sequence, position] = counter_of(call.db, x.key);
+  auto [sequence, position, offset] = counter_of(call.db, x.key);
   // A split may have begun at the key of a record that was never committed.
   auto key = stream_record_key(x.key, ++position);
   if (!call.serves(key)) {
@@ -38,8 +47,14 @@ void append_record(leader_call& call, const delivery& x) {
   std::string record;
   byte_writer{record}.varint(++sequence);
   auto counter = record;
+  record += x.value;
+  auto end_offset = offset + key.size() + record.size();
+  if (end_offset / trim_step_bytes != offset / trim_step_bytes)
+    call.notes.grown_streams.insert(table_of_key(x.key));
   byte_writer{counter}.varint(position);
-  store_key(call.db, key, record + x.value,
+  byte_writer{counter}.varint(end_offset);
+  store_key(call.db, with_end_offset(std::move(key), end_offset),
+            std::move(record),
             call.db.context().latest_ms() + stream_retention_ms);
   store_key(call.db, x.key, std::move(counter));
 }
@@ -204,7 +219,9 @@ void check_deliveries(leader_call& call) {
 }
 
 void read_counter(leader_call& call) {
-  call.out().varint(counter_of(call.db, call.key).first);
+  auto counter = counter_of(call.db, call.key);
+  call.out().varint(counter.sequence);
+  call.out().varint(counter.end_offset);
 }
 
 void close_shard(leader_call& call) {
@@ -228,6 +245,26 @@ void read_records(leader_call& call) {
                  });
   call.out().bytes(rest.empty() ? std::string{} : rest.first);
   call.out().raw(records);
+}
+
+void find_stale_records(leader_call& call) {
+  key_span keys{std::string{call.key}, std::string{call.in.bytes()}};
+  auto min_offset = call.in.varint();
+  auto min_time_ms = call.in.varint();
+  std::string last;
+  size_t count = 0;
+  auto is_stale = true;
+  auto rest = scan_slice(call.db, std::move(keys), false,
+                         [&](std::string_view key, std::string_view value) {
+                           is_stale = end_offset_of(key) < min_offset
+                                      || time_of_record(value) < min_time_ms;
+                           if (is_stale)
+                             last = key;
+                           return is_stale && ++count < max_purged_keys;
+                         });
+  call.out().varint(count);
+  call.out().bytes(last);
+  call.out().bytes(!is_stale || rest.empty() ? std::string{} : rest.first);
 }
 
 } // namespace covey::core::dynamodb

@@ -46,7 +46,8 @@ void deliver(leader_call& call);
 /// first.
 void check_deliveries(leader_call& call);
 
-/// Replies with the sequence number of the shard's last record (varint).
+/// Replies with the sequence number and the end offset of the shard's last
+/// record (varints).
 void read_counter(leader_call& call);
 /// Makes the counter expire after the shard's last record.
 void close_shard(leader_call& call);
@@ -54,5 +55,10 @@ void close_shard(leader_call& call);
 /// Replies with the next key (bytes), and the records after that number
 /// (bytes).
 void read_records(leader_call& call);
+/// Takes the end of the range (bytes), an offset and a time (varints). Finds
+/// the first records of the range that end before the offset or are older than
+/// the time. Replies with their number (varint), the key of the last one, and
+/// the next key if more may follow (bytes).
+void find_stale_records(leader_call& call);
 
 } // namespace covey::core::dynamodb

@@ -98,6 +98,7 @@ struct range_page {
   std::optional<item> last_key{};
 };
 
+/// The longest retention, after which a record expires.
 inline constexpr uint64_t stream_retention_ms = 24ULL * 3600 * 1000;
 
 struct stream_record {

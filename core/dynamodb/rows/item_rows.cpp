@@ -11,7 +11,6 @@ namespace covey::core::dynamodb {
 namespace {
 
 constexpr uint64_t max_ttl_age_ms = 5ULL * 365 * 24 * 3600 * 1000;
-constexpr uint64_t token_lifetime_ms = 600'000;
 /// Of one call that expires items or fills an index.
 constexpr size_t max_changed_items = 256;
 constexpr size_t max_changed_bytes = 1 << 20;
@@ -246,6 +245,11 @@ void get_stored_item(leader_call& call) {
 
 void write_stored_item(leader_call& call) {
   auto mode = static_cast<write_mode>(call.in.u8());
+  if (mode == write_mode::stamped) {
+    call.out().u8(extended_reply);
+    call.out().bytes(call.in.bytes());
+    mode = write_mode::single;
+  }
   auto request = read_request(call.in);
   auto change = find_item(call.db, call.key);
   auto outcome = evaluate(call.table->schema, request, change);
@@ -322,21 +326,6 @@ void backfill_items(leader_call& call) {
     }
   }
   call.out().bytes(rest.empty() ? std::string{} : rest.first);
-}
-
-void use_token(leader_call& call) {
-  auto mode = static_cast<write_mode>(call.in.u8());
-  auto digest = call.in.raw(call.in.remaining());
-  auto known = value_of_key(call.db, call.key);
-  if (mode == write_mode::transaction && !known.empty())
-    return call.refuse(refusal::cancelled);
-  if (mode == write_mode::transaction)
-    store_key(call.db, call.key, std::string{digest},
-              call.db.context().latest_ms() + token_lifetime_ms);
-  call.out().u8(static_cast<uint8_t>(known.empty() ? token_state::unused
-                                     : known == digest
-                                       ? token_state::same
-                                       : token_state::different));
 }
 
 } // namespace covey::core::dynamodb

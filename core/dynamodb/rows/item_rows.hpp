@@ -8,7 +8,9 @@ namespace covey::core::dynamodb {
 
 /// Replies with the stored item, or nothing.
 void get_stored_item(leader_call& call);
-/// Takes a `write_mode` (u8) and an `item_write`. Replies with its outcome.
+/// Takes a `write_mode` (u8), for `stamped` a stamp (bytes), and an
+/// `item_write`. Replies with its outcome. An `extended_reply` has the stamp
+/// first.
 void write_stored_item(leader_call& call);
 /// Deletes some of the table's expired items. Replies with their number
 /// (varint), and whether more may be due (u8).
@@ -16,8 +18,5 @@ void expire_items(leader_call& call);
 /// Takes an index (u32), or 0 for the TTL setting, and applies it to a slice of
 /// the items. Replies with the next key (bytes), which is empty at the end.
 void backfill_items(leader_call& call);
-/// Takes a `write_mode` (u8) and the digest of a transaction. Replies with a
-/// `token_state` (u8).
-void use_token(leader_call& call);
 
 } // namespace covey::core::dynamodb

@@ -257,6 +257,16 @@ std::string stream_record_key(std::string_view counter, uint64_t position) {
   return result;
 }
 
+std::string with_end_offset(std::string record_key, uint64_t offset) {
+  append_digits(record_key, offset, position_digits);
+  return record_key;
+}
+
+uint64_t end_offset_of(std::string_view record_key) {
+  return read_digits(record_key, part_end + 1 + position_digits,
+                     position_digits);
+}
+
 std::string token_key(std::string_view user, std::string_view token) {
   std::string result{token_group};
   end_group(result, sha256({user, {"\0", 1}, token}));

@@ -36,7 +36,12 @@ uint32_t shard_of_item(std::string_view key, uint32_t shards);
 /// It sorts after the shard's records, so no split at an existing key separates
 /// the counter from the next record.
 std::string counter_key(const shard_address& shard);
+/// The start of a record's key. `with_end_offset` completes it.
 std::string stream_record_key(std::string_view counter, uint64_t position);
+/// `offset` is the size of all records that the shard has had, with this one.
+std::string with_end_offset(std::string record_key, uint64_t offset);
+/// 0 for a record that release 0.4 has stored.
+uint64_t end_offset_of(std::string_view record_key);
 
 std::string token_key(std::string_view user, std::string_view token);
 
@@ -54,7 +59,13 @@ std::string stream_tables_prefix(std::string_view name);
 /// its queue of work, which splits, transactions and backups already preserve.
 struct work_mark {
   /// DO NOT REORDER: the numbers are stored.
-  enum class kind : uint8_t { delivery = 0, expiry = 1, job = 2 };
+  enum class kind : uint8_t {
+    delivery = 0,
+    expiry = 1,
+    job = 2,
+    /// Only in the reply to a poll.
+    grown_stream = 3,
+  };
 
   static constexpr uint64_t max_ms = (uint64_t{1} << 42) - 1;
   static constexpr uint64_t first = uint64_t{1} << 62;

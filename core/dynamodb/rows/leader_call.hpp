@@ -6,6 +6,8 @@
 #include "covey/core/dynamodb/rows/key_layout.hpp"
 #include "covey/core/types/database.hpp"
 
+#include <set>
+
 namespace covey::core::dynamodb {
 
 /// Keeps several gateways from doing the same work at once. Nothing depends on
@@ -41,6 +43,8 @@ struct partition_notes {
   uint64_t nonce = 0;
   std::map<uint32_t, table_notes> tables{};
   std::map<uint32_t, work_lease> jobs{};
+  /// The tables whose streams have grown much since the last poll.
+  std::set<uint32_t> grown_streams{};
   /// Of the items that the current operation has used.
   size_t transaction_bytes = 0;
 };

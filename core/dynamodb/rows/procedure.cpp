@@ -5,7 +5,10 @@
 #include "covey/core/dynamodb/rows/delivery_rows.hpp"
 #include "covey/core/dynamodb/rows/item_rows.hpp"
 #include "covey/core/dynamodb/rows/range_rows.hpp"
+#include "covey/core/dynamodb/rows/token_rows.hpp"
 #include "covey/core/dynamodb/values/api_error.hpp"
+
+#include <utility>
 
 namespace covey::core::dynamodb {
 
@@ -60,18 +63,34 @@ void forget_schema(leader_call& call) {
   call.out().bytes(next_partition(call.db, keys_of_table(table)));
 }
 
-/// Replies with the kind (u8) and a key (bytes) of each queue with due work.
+/// Replies with the kind (u8) and a key (bytes) of each queue with due work. On
+/// request it is an `extended_reply`, which first says whether the partition
+/// lacks room (u8), and has after each key how long the work has been due
+/// (varint).
 void poll(leader_call& call) {
+  using kind = work_mark::kind;
+  auto out = call.out();
+  auto is_extended = take_extension(call.in);
+  auto add = [&](kind what, std::string_view key, uint64_t due_ms) {
+    out.u8(static_cast<uint8_t>(what));
+    out.bytes(key);
+    if (is_extended)
+      out.varint(call.now_ms() - std::min(call.now_ms(), due_ms));
+  };
+  if (is_extended) {
+    out.u8(extended_reply);
+    out.u8(call.db.context().refuses_values() ? 1 : 0);
+    for (auto table : std::exchange(call.notes.grown_streams, {}))
+      add(kind::grown_stream, record_key(table), call.now_ms());
+  }
   constexpr auto last = 2 * work_mark::first - 1;
   for (auto from = work_mark::first; from <= last;) {
     auto next = last + 1;
     scan_work(call.db, from, last, [&](work_mark mark, std::string_view key) {
-      if (mark.what != work_mark::kind::expiry
-          || mark.due_ms <= call.now_ms()) {
-        call.out().u8(static_cast<uint8_t>(mark.what));
-        call.out().bytes(mark.what == work_mark::kind::job ? key
-                                                           : group_of_key(key));
-      }
+      if (mark.what == kind::job)
+        add(mark.what, key, call.now_ms());
+      else if (mark.what != kind::expiry || mark.due_ms <= call.now_ms())
+        add(mark.what, group_of_key(key), mark.due_ms);
       next = (mark.pack() | work_mark::max_ms) + 1;
       return false;
     });
@@ -80,13 +99,14 @@ void poll(leader_call& call) {
 }
 
 /// In the order of `call_kind`.
-constexpr std::array<void (*)(leader_call&), 24> handlers{
+constexpr std::array<void (*)(leader_call&), 26> handlers{
   get_stored_item,  write_stored_item,  read_slice,   expire_items,
   backfill_items,   take_deliveries,    deliver,      settle_delivery,
   check_deliveries, read_records,       close_shard,  read_counter,
   purge_slice,      count_slice,        poll,         install_schema,
   forget_schema,    use_token,          find_by_name, find_by_id,
-  list_names,       list_stream_tables, allocate_id,  store_record};
+  list_names,       list_stream_tables, allocate_id,  store_record,
+  record_attempt,   find_stale_records};
 
 /// The argument has the kind (u8), the key (bytes), and if the call needs a
 /// schema, the table and its version (varint).

@@ -12,7 +12,6 @@ constexpr size_t read_unit_bytes = 4096;
 constexpr size_t max_fetches = 16;
 /// Each term of a filter may read the whole item.
 constexpr uint64_t max_filtered_bytes = 4 << 20;
-constexpr size_t max_purged_keys = 1024;
 
 /// Counts and filters what a slice reads.
 struct page_filler {

@@ -4,6 +4,7 @@
 
 #include "covey/core/base/text.hpp"
 #include "covey/core/dynamodb/api/tables/resource_names.hpp"
+#include "covey/core/dynamodb/rows/item_requests.hpp"
 
 namespace covey::core::dynamodb {
 
@@ -14,7 +15,26 @@ constexpr size_t max_tag_key_length = 128;
 constexpr size_t max_tag_value_length = 256;
 constexpr size_t max_tag_set_bytes = 10'240;
 constexpr std::string_view synchronous_tag = "covey:synchronous-indexes";
-constexpr std::string_view shards_tag = "covey:stream-shards";
+
+/// A setting whose value is a number from 1 to `max`.
+struct number_tag {
+  std::string_view name;
+  int64_t max = 0;
+  int64_t by_default = 0;
+
+  uint64_t value_in(const tag_map& tags) const {
+    auto i = tags.find(name);
+    return static_cast<uint64_t>(
+      i == tags.end() ? by_default
+                      : to_integer(i->second).value_or(by_default));
+  }
+};
+
+constexpr int64_t max_retention_s = stream_retention_ms / 1000;
+constexpr number_tag shards_tag{"covey:stream-shards", max_stream_shards, 1};
+constexpr number_tag size_tag{"covey:stream-mb", 1 << 20, 1024};
+constexpr number_tag retention_tag{"covey:stream-retention-s", max_retention_s,
+                                   max_retention_s};
 
 /// Unlike DynamoDB, it takes every character beyond ASCII for a letter.
 bool is_tag_text(std::string_view x, size_t max_length) {
@@ -59,15 +79,22 @@ void check_meaning(const std::string& key, const std::string& value) {
   if (key == synchronous_tag) {
     if (value != "true" && value != "false")
       refuse("The tag " + key + " must be true or false, not '" + value + "'");
-  } else if (key == shards_tag) {
-    auto shards = to_integer(value).value_or(0);
-    if (shards < 1 || shards > max_stream_shards)
-      refuse("The tag " + key + " must be a number from 1 to "
-             + std::to_string(max_stream_shards) + ", not '" + value + "'");
-  } else if (lower(key.substr(0, 6)) == "covey:") {
-    refuse("The tag " + key + " is unknown. The prefix covey: is reserved for "
-           + std::string{synchronous_tag} + " and " + std::string{shards_tag});
+    return;
   }
+  for (const auto& tag : {shards_tag, size_tag, retention_tag}) {
+    if (key != tag.name)
+      continue;
+    if (auto number = to_integer(value).value_or(0);
+        number < 1 || number > tag.max)
+      refuse("The tag " + key + " must be a number from 1 to "
+             + std::to_string(tag.max) + ", not '" + value + "'");
+    return;
+  }
+  if (lower(key.substr(0, 6)) == "covey:")
+    refuse("The tag " + key + " is unknown. The prefix covey: is reserved for "
+           + std::string{synchronous_tag} + ", " + std::string{shards_tag.name}
+           + ", " + std::string{size_tag.name} + " and "
+           + std::string{retention_tag.name});
 }
 
 } // namespace
@@ -118,10 +145,12 @@ void change_tags(table_record& table, const tag_map& added,
 }
 
 uint32_t stream_shards(const tag_map& tags) {
-  auto i = tags.find(shards_tag);
-  return i == tags.end()
-           ? 1
-           : static_cast<uint32_t>(to_integer(i->second).value_or(1));
+  return static_cast<uint32_t>(shards_tag.value_in(tags));
+}
+
+stream_limits stream_limits_of(const table_record& table) {
+  auto tags = decode_table_settings(table.settings).tags;
+  return {size_tag.value_in(tags) << 20, retention_tag.value_in(tags) * 1000};
 }
 
 } // namespace covey::core::dynamodb

@@ -19,5 +19,6 @@ void change_tags(table_record& table, const tag_map& added,
 
 /// The number of shards of a stream that is enabled now.
 uint32_t stream_shards(const tag_map& tags);
+stream_limits stream_limits_of(const table_record& table);
 
 } // namespace covey::core::dynamodb
