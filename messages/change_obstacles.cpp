@@ -35,6 +35,11 @@ uint64_t statistic_named(const wire::StatusReply& s, std::string_view name) {
   return 0;
 }
 
+bool has_failing_storage(const wire::StatusReply& s) {
+  return statistic_named(s, "disk.failing") != 0
+         || statistic_named(s, "raft.failing_workers") != 0;
+}
+
 std::vector<std::string> obstacles_to_change(const wire::StatusReply& s,
                                              const member_asker& ask) {
   std::vector<std::string> result;

@@ -16,6 +16,9 @@ namespace covey {
 /// 0 if the status lacks it.
 uint64_t statistic_named(const wire::StatusReply& s, std::string_view name);
 
+/// Whether the node that sent the status has storage errors.
+bool has_failing_storage(const wire::StatusReply& s);
+
 /// Returns the status replies of those of the members that respond.
 using member_asker = std::function<std::vector<wire::StatusReply>(
   const std::vector<wire::MemberStatus>&)>;

@@ -88,13 +88,6 @@ applicant::applicant(const node_config& config,
     add(nodes_, *mark.epoch, config);
 }
 
-bool applicant::finds_anybody() const {
-  auto found = ask_.status(nodes_);
-  return std::any_of(found.begin(), found.end(), [this](const auto& status) {
-    return status.code() == 0 && status.cluster() == seeker_.cluster;
-  });
-}
-
 place_answer applicant::ask(const node_address& node) const {
   place_answer result;
   auto status = ask_.status({node}).front();

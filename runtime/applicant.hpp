@@ -34,7 +34,6 @@ public:
   }
   /// The text also tells who says it.
   place_answer ask(const node_address& node) const;
-  bool finds_anybody() const;
 
 private:
   place_seeker seeker_;

@@ -5,6 +5,7 @@
 #include "covey/messages/network/socket.hpp"
 #include "covey/runtime/allocator_watch.hpp"
 #include "covey/runtime/config.hpp"
+#include "covey/runtime/disk_repair.hpp"
 #include "covey/runtime/logging.hpp"
 #include "covey/runtime/node.hpp"
 #include "covey/runtime/settling.hpp"
@@ -135,23 +136,11 @@ int fail(const failure& error) {
   return error.kind == failure_kind::passing ? exit_crashed : 1;
 }
 
-/// A node that could not start. If its disk has lost data, and others can
-/// refill it, it begins anew as another member.
-int end_or_come_back(const covey::runtime::node_config& config, failure error,
-                     char** arguments) {
-  if (error.kind != failure_kind::damage
-      || !covey::runtime::can_come_back(config))
-    return fail(error);
-  auto found = error.text;
-  if (!covey::runtime::finds_others(config))
-    return fail(
-      {failure_kind::passing,
-       found
-         + ": no other node is reachable; restart this node once other nodes "
-           "are up, so that it can be rebuilt from them"});
-  if (covey::runtime::come_back(config, found, error))
+/// For any step but `serve`.
+int end_or_restart(next_step next, const failure& error, char** arguments) {
+  if (next == next_step::restart)
     start_anew(arguments);
-  return fail(error);
+  return next == next_step::stop ? 0 : fail(error);
 }
 
 /// A removed node that has both cluster.members and cluster.join. Starting it
@@ -173,11 +162,17 @@ enum class sequel : uint8_t { exit, restart, rejoin_or_idle };
 
 /// Until a signal, or until the node is not to go on.
 sequel wait_for_end(const covey::runtime::node_config& config,
-                    const covey::runtime::node& node) {
+                    covey::runtime::node& node,
+                    covey::runtime::disk_repair& repair) {
   auto signals = awaited_signals();
+  const timespec check_period{1, 0};
   for (;;) {
-    int signal = 0;
-    sigwait(&signals, &signal);
+    auto signal = sigtimedwait(&signals, nullptr, &check_period);
+    if (signal < 0) {
+      if (repair.check(node))
+        return sequel::restart;
+      continue;
+    }
     if (signal == SIGHUP) {
       covey::runtime::reopen_log();
       node.reload_users();
@@ -243,13 +238,19 @@ int run(covey::runtime::node_config config, char** arguments) {
   covey::runtime::systemd_watchdog watchdog{loop};
   covey::runtime::allocator_watch allocator{config.memory_request.limit_mb
                                             << 20};
+  covey::runtime::disk_repair repair{config, wait_for};
+  if (!repair.pause_after_error())
+    return 0;
   failure error;
   auto next = covey::runtime::settle(config, wait_for, error);
-  if (next == next_step::restart)
-    start_anew(arguments);
+  if (next == next_step::serve)
+    next = repair.before_start(error);
+  else if (next == next_step::fail)
+    next = repair.after_failed_start(error);
   if (next != next_step::serve)
-    return next == next_step::stop ? 0 : fail(error);
-  auto node = covey::runtime::node::start(config, node_events(), error, loop);
+    return end_or_restart(next, error, arguments);
+  auto node = covey::runtime::node::start(config, node_events(), error, loop,
+                                          repair.failures());
   // A stop request cancels a rewrite of the store.
   if (!node && error.kind == failure_kind::passing && !wait_for({})) {
     spdlog::info("node {} has stopped: {}", config.node.name, error.text);
@@ -258,9 +259,10 @@ int run(covey::runtime::node_config config, char** arguments) {
   if (!node)
     return removed && config.founders
              ? rejoin_or_idle(config, arguments)
-             : end_or_come_back(config, error, arguments);
+             : end_or_restart(repair.after_failed_start(error), error,
+                              arguments);
   announce_ready(config, node->run());
-  auto then = wait_for_end(config, *node);
+  auto then = wait_for_end(config, *node, repair);
   spdlog::info("node {} is shutting down", config.node.name);
   // A removed node is usually told to stop at about this time.
   if (!removed)

@@ -351,9 +351,10 @@ node::~node() {
   stop();
 }
 
-std::unique_ptr<node> node::start(const node_config& config, node_events events,
-                                  storage::failure& error,
-                                  std::shared_ptr<loop_monitor> loop) {
+std::unique_ptr<node>
+node::start(const node_config& config, node_events events,
+            storage::failure& error, std::shared_ptr<loop_monitor> loop,
+            const std::shared_ptr<storage::failure_log>& failures) {
   // Bytes from outside that do not parse are ours to report, not Protobuf's.
   google::protobuf::SetLogHandler(nullptr);
   auto x = std::make_unique<impl>(config);
@@ -363,10 +364,11 @@ std::unique_ptr<node> node::start(const node_config& config, node_events events,
                   "certificates: {}",
                   problem);
   });
-  if (!x->open_http(error) || !settle_shards(x->config, error))
+  if (!x->open_http(error) || !settle_shards(x->config, failures, error))
     return nullptr;
-  x->directory
-    = storage::data_directory::open(directory_options_of(x->config), error);
+  auto options = directory_options_of(x->config);
+  options.engine.failures = failures;
+  x->directory = storage::data_directory::open(options, error);
   if (!x->directory)
     return nullptr;
   auto was_removed = false;
@@ -492,6 +494,29 @@ void node::stop() {
 void node::reload_users() const {
   if (auto port = child("redis-gateway"))
     caf::anon_send(caf::actor_cast<caf::actor>(port), reload_users_atom::value);
+}
+
+void node::set_disk_failing(bool is_failing) {
+  impl_->context->worker.counters.disk_failing = is_failing ? 1 : 0;
+}
+
+uint64_t node::undelivered_writes() const {
+  const auto& disk = impl_->context->disk;
+  uint64_t result = disk.repair_marks;
+  for (const auto& hints : disk.hints)
+    result += hints.rows;
+  // A shard that has not reported yet may have any number.
+  for (const auto& reported_ms : disk.oldest_hint_ms)
+    result += reported_ms == 0 ? UINT32_MAX : 0;
+  return result;
+}
+
+node_config node::current_config() const {
+  auto result = impl_->config;
+  result.epoch = impl_->context->newest_view()->epoch();
+  result.self = impl_->context->self;
+  result.seed_hash = impl_->seed_hash();
+  return result;
 }
 
 local_supervisor_actor node::supervisor() const {

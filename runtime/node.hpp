@@ -6,6 +6,7 @@
 #include "covey/runtime/config.hpp"
 #include "covey/runtime/loop_monitor.hpp"
 #include "covey/storage/failure.hpp"
+#include "covey/storage/failure_log.hpp"
 
 #include <functional>
 #include <memory>
@@ -32,10 +33,11 @@ class node {
 public:
   /// Opens the data directory, starts the actors and publishes the supervisor.
   /// Nothing but an `error` when it cannot. `loop` follows the event loop while
-  /// the node serves.
+  /// the node serves. `failures`, if any, is told of the errors of its files.
   static std::unique_ptr<node>
   start(const node_config& config, node_events events, storage::failure& error,
-        std::shared_ptr<loop_monitor> loop = std::make_shared<loop_monitor>());
+        std::shared_ptr<loop_monitor> loop = std::make_shared<loop_monitor>(),
+        const std::shared_ptr<storage::failure_log>& failures = nullptr);
   ~node();
 
   /// Finishes the requests and sets the clean-stop marks. False if it could
@@ -46,6 +48,13 @@ public:
 
   /// Reads redis.users-file again, in the background.
   void reload_users() const;
+
+  /// For the health checks and the statistics.
+  void set_disk_failing(bool is_failing);
+  /// The hints and repair marks for writes that other replicas have missed.
+  uint64_t undelivered_writes() const;
+  /// The configuration that the node was started with, but the newest epoch.
+  node_config current_config() const;
 
   local_supervisor_actor supervisor() const;
   uint64_t run() const;

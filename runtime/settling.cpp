@@ -170,10 +170,10 @@ next_step identify(node_config& config, const interruptible_wait& wait,
   if (mark && mark->admitted())
     return take_over(*mark, config, error);
   if (!mark && !storage::is_unused(directory)) {
-    error = "data directory " + directory
-            + " has no member identity, because it is damaged or was created "
-              "by another version: set cluster.members instead of "
-              "cluster.join, or use a different directory";
+    error = {storage::failure_kind::damage,
+             "data directory " + directory
+               + " has no member identity (if an early version created it, set "
+                 "cluster.members instead of cluster.join)"};
     return next_step::fail;
   }
   if (!storage::create_directory(directory, error))
@@ -199,7 +199,8 @@ std::string shed_identity(const node_config& config, storage::failure& error) {
   storage::member_mark mark;
   mark.id = random_member_id();
   // Whom to ask.
-  mark.epoch = config.epoch;
+  if (!knows_no_members(config))
+    mark.epoch = config.epoch;
   return storage::write_member(directory, mark, error) ? kept : std::string{};
 }
 
@@ -247,8 +248,8 @@ bool serves_without_data(const node_config& config) {
   return config.epoch.members.size() > 1 && !can_come_back(config);
 }
 
-bool finds_others(const node_config& config) {
-  return applicant{config, {}}.finds_anybody();
+bool knows_no_members(const node_config& config) {
+  return !listed(config) && !config.seed_hash;
 }
 
 bool come_back(const node_config& config, const std::string& why,

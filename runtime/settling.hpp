@@ -44,8 +44,8 @@ bool can_come_back(const node_config& config);
 /// operator acts: of two members. One that was thought to be alone is not.
 bool serves_without_data(const node_config& config);
 
-/// Whether any other node answers.
-bool finds_others(const node_config& config);
+/// Whether `config` joins, and its member file could not be read.
+bool knows_no_members(const node_config& config);
 
 /// Moves the data directory of the settled `config` aside, and leaves there
 /// what makes the process ask to be a new member when it is started anew.

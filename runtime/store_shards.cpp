@@ -25,9 +25,12 @@ bool is_stop_requested() {
              || ::sigismember(&pending, SIGINT) == 1);
 }
 
-storage::failure rewrite_store(const node_config& config, uint32_t stored) {
+storage::failure
+rewrite_store(const node_config& config, uint32_t stored,
+              const std::shared_ptr<storage::failure_log>& failures) {
   storage::directory_options options;
   options.engine = engine_options_of(config);
+  options.engine.failures = failures;
   options.member = config.epoch.members[config.self].id;
   options.now_s = wall_us() / 1'000'000;
   options.random = std::random_device{}();
@@ -55,7 +58,9 @@ storage::failure rewrite_store(const node_config& config, uint32_t stored) {
 
 } // namespace
 
-bool settle_shards(node_config& config, storage::failure& error) {
+bool settle_shards(node_config& config,
+                   const std::shared_ptr<storage::failure_log>& failures,
+                   storage::failure& error) {
   const auto& directory = config.node.data_directory;
   error = storage::recover_from_reshard(directory);
   if (!error.empty())
@@ -66,7 +71,7 @@ bool settle_shards(node_config& config, storage::failure& error) {
   if (shards == 0)
     shards = stored.value_or(workers);
   if (stored && *stored != shards)
-    error = rewrite_store(config, *stored);
+    error = rewrite_store(config, *stored, failures);
   if (error.empty() && shards < workers)
     spdlog::info("node: only {} of {} workers do storage work, because the "
                  "store has fewer shards than the node has workers; to use "

@@ -4,11 +4,16 @@
 
 #include "covey/runtime/config.hpp"
 #include "covey/storage/failure.hpp"
+#include "covey/storage/failure_log.hpp"
+
+#include <memory>
 
 namespace covey::runtime {
 
 /// Sets `config.storage.shards` to the number of shards that the store has
 /// afterwards. `config.runtime.workers` must not be 0.
-bool settle_shards(node_config& config, storage::failure& error);
+bool settle_shards(node_config& config,
+                   const std::shared_ptr<storage::failure_log>& failures,
+                   storage::failure& error);
 
 } // namespace covey::runtime

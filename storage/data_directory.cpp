@@ -5,12 +5,14 @@
 #include "covey/core/consensus/host_share.hpp"
 #include "covey/core/membership/run.hpp"
 #include "covey/storage/directory_lock.hpp"
+#include "covey/storage/failure_log.hpp"
 #include "covey/storage/file_system.hpp"
 #include "covey/storage/keyspace_guard.hpp"
 #include "covey/storage/layout.hpp"
 #include "covey/storage/wiredtiger_files.hpp"
 
 #include <algorithm>
+#include <cerrno>
 #include <cstdio>
 #include <numeric>
 
@@ -250,7 +252,7 @@ struct data_directory::impl {
     runs.push_back(marks.run);
     if (!write_identity(*inside, {options.member, marks.run}, runs))
       return unwritable_store();
-    if (!outside->write(marks, true))
+    if (!store_marks(true))
       return {failure_kind::passing,
               std::string{"the file "} + marker_file::name
                 + " cannot be written: check the disk, then restart the node"};
@@ -258,8 +260,17 @@ struct data_directory::impl {
     return {};
   }
 
+  bool store_marks(bool sync) {
+    if (outside->write(marks, sync))
+      return true;
+    if (int code = errno; options.engine.failures && is_io_error(code))
+      options.engine.failures->note(code, std::string{marker_file::name}
+                                            + " cannot be written");
+    return false;
+  }
+
   void write_marks(bool sync) {
-    bool failed = !outside->write(marks, sync);
+    bool failed = !store_marks(sync);
     if (failed && !failing)
       log("the file " + options.engine.directory + "/" + marker_file::name
             + " cannot be written: a loss of acknowledged writes might go "

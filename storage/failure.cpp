@@ -55,6 +55,13 @@ const char* to_string(failure_kind x) {
   return "invalid";
 }
 
+bool is_io_error(int code) {
+  // File systems report a bad checksum or structure with the next two, and the
+  // block layer a bad medium or integrity tag with the last two.
+  return code == EIO || code == EBADMSG || code == EUCLEAN || code == ENODATA
+         || code == EILSEQ;
+}
+
 std::string advise(const failure& x) {
   return x.kind == failure_kind::damage ? x.text + ": " + refill_advice
                                         : x.text;
@@ -82,6 +89,7 @@ failure unwritable_store() {
 failure refused(const std::string& what, int code, const std::string& reason) {
   auto result = judge(code);
   result.text = what + " (" + reason + "): " + result.text;
+  result.code = code;
   return result;
 }
 

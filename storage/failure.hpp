@@ -13,7 +13,7 @@ enum class failure_kind : uint8_t {
   /// since it neither moves data nor starts in a loop.
   mend,
   /// It may be over at the next start: a full disk, too little memory, an I/O
-  /// error.
+  /// error. `failure_log` tells when an I/O error is not.
   passing,
   /// The disk itself proves that data is missing or damaged. Only then may the
   /// node leave it aside and have others refill it.
@@ -35,7 +35,13 @@ struct failure {
   failure_kind kind = failure_kind::mend;
   /// One line: what is wrong and, unless it is damage, what to do.
   std::string text;
+  /// The errno value with which the system refused, if that is known.
+  int code = 0;
 };
+
+/// Whether an errno value blames the disk or the file system's own structures,
+/// and not a limit, a permission or a lack of space.
+bool is_io_error(int code);
 
 /// What to do about damage that the node cannot mend by itself.
 inline constexpr const char* refill_advice

@@ -147,8 +147,10 @@ bool marker_file::write(const markers& m, bool sync) {
     // The first copy: a crash must leave either this or no file at all.
     failure error;
     bytes.resize(copies * copy_size);
-    if (!replace_file(impl_->path, bytes, error))
+    if (!replace_file(impl_->path, bytes, error)) {
+      errno = error.code;
       return false;
+    }
     impl_->file = ::open(impl_->path.c_str(), O_RDWR | O_CLOEXEC);
     if (impl_->file < 0)
       return false;

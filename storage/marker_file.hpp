@@ -58,7 +58,7 @@ public:
   /// The newest sound copy; nothing if the file did not exist.
   const std::optional<markers>& read() const;
   /// Writes a copy; with `sync`, returns after it is on disk. False if the
-  /// disk refused.
+  /// disk refused, with the reason in errno.
   bool write(const markers& m, bool sync);
 
 private:

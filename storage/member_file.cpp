@@ -18,6 +18,19 @@ std::string path_in(const std::string& directory) {
   return directory + "/" + member_file;
 }
 
+/// For bytes that cannot be decoded: the magic has a higher number, or the
+/// checksum is right.
+bool is_newer_member(std::string_view bytes) {
+  constexpr size_t checksum_size = 8;
+  if (bytes.size() < member_magic.size() + checksum_size)
+    return false;
+  auto magic = bytes.substr(0, member_magic.size());
+  auto summed = bytes.substr(0, bytes.size() - checksum_size);
+  return (magic > member_magic && magic <= "coveymb9")
+         || core::byte_reader{bytes.substr(summed.size())}.u64()
+              == core::hash64(summed);
+}
+
 } // namespace
 
 std::string encode_member(const member_mark& x) {
@@ -59,12 +72,14 @@ std::optional<member_mark> read_member(const std::string& directory,
   if (!bytes)
     return std::nullopt;
   auto result = decode_member(*bytes);
-  if (!result)
-    error = path
-            + " is damaged or was written by a newer version; the store itself "
-              "may be intact. If cluster.members still lists the current "
-              "members, move this file away. If the members have changed: "
-            + refill_advice;
+  if (!result && is_newer_member(*bytes))
+    error
+      = path + " was written by a newer version of coveyd: run that version";
+  else if (!result)
+    error = {failure_kind::damage,
+             path
+               + " is damaged (the store may be intact: if cluster.members "
+                 "still lists the current members, move only this file away)"};
   return result;
 }
 

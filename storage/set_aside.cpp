@@ -46,6 +46,20 @@ bool empty_into(const fs::path& directory, const fs::path& target,
   return !code;
 }
 
+fs::path plain_path(const std::string& directory) {
+  auto result = fs::path{directory}.lexically_normal();
+  return result.has_filename() ? result : result.parent_path();
+}
+
+size_t count_names(const fs::path& directory, const std::string& start) {
+  size_t result = 0;
+  std::error_code code;
+  for (fs::directory_iterator i{directory, code}, end; i != end;
+       i.increment(code))
+    result += i->path().filename().string().rfind(start, 0) == 0 ? 1 : 0;
+  return result;
+}
+
 } // namespace
 
 bool is_unused(const std::string& directory) {
@@ -56,11 +70,16 @@ bool is_unused(const std::string& directory) {
   return true;
 }
 
+size_t count_set_aside(const std::string& directory) {
+  auto plain = plain_path(directory);
+  return count_names(plain, std::string{prefix})
+         + count_names(plain.has_parent_path() ? plain.parent_path() : ".",
+                       plain.filename().string() + "." + std::string{prefix});
+}
+
 std::string set_aside(const std::string& directory, uint64_t now_s,
                       failure& error) {
-  auto plain = fs::path{directory}.lexically_normal();
-  if (!plain.has_filename())
-    plain = plain.parent_path();
+  auto plain = plain_path(directory);
   auto beside = [&](uint64_t n) {
     return plain.string() + "." + std::string{prefix} + std::to_string(n);
   };

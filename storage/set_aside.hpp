@@ -17,6 +17,9 @@ inline constexpr const char* doubt_file = "DOUBT";
 /// True if `directory` is missing, or nothing of a store was ever in it.
 bool is_unused(const std::string& directory);
 
+/// How many directories that `set_aside` made of `directory` still exist.
+size_t count_set_aside(const std::string& directory);
+
 /// Moves what is in `directory` away, deleting nothing: to "DIRECTORY.lost-N",
 /// or, where the directory itself cannot be moved (it is a link or a mount
 /// point, or its parent is another user's), into "lost-N" in it. N is `now_s`

@@ -1,5 +1,6 @@
 #include "covey/storage/wiredtiger_connection.hpp"
 
+#include "covey/storage/failure_log.hpp"
 #include "covey/storage/file_system.hpp"
 #include "covey/storage/wiredtiger_config.hpp"
 
@@ -84,6 +85,19 @@ bool proves_damage(int code, std::string_view complaint) {
   return code == WT_TRY_SALVAGE;
 }
 
+/// Whether an error while opening blames WiredTiger's metadata, whose root in
+/// WiredTiger.turtle has no checksum. Settings are checked before, by a session
+/// that is not yet called "connection".
+bool proves_bad_metadata(int code, std::string_view complaint) {
+  auto has = [complaint](std::string_view word) {
+    return complaint.find(word) != std::string_view::npos;
+  };
+  auto is_system_call
+    = has(": handle-") || has(": directory-") || has(": file-");
+  return code == WT_NOTFOUND || (code == ENOENT && complaint.empty())
+         || (code == EINVAL && has("connection: ") && !is_system_call);
+}
+
 /// Files are written up to here while the engine recovers: each table once
 /// more, beside its last checkpoint, with what the log has for it, and the next
 /// files of the log.
@@ -117,9 +131,13 @@ wiredtiger_connection::open(const wiredtiger_options& options, failure& error) {
     new wiredtiger_connection(options)};
   auto free = free_bytes(options.directory).value_or(0);
   auto enough = enough_to_start(options);
-  int code
-    = open_or_die(options.directory, &result->handler_.base,
-                  connection_config(options), &result->connection_, *result);
+  auto config = connection_config(options);
+  // That file only repeats the settings for other tools, so its damage must not
+  // matter.
+  if (file_exists(options.directory + "/WiredTiger.basecfg"))
+    config += ",config_base=false";
+  int code = open_or_die(options.directory, &result->handler_.base, config,
+                         &result->connection_, *result);
   if (code == 0) {
     // A full disk is the reason of the panic that follows it.
     if (!result->found_no_space()) {
@@ -227,14 +245,16 @@ std::string wiredtiger_connection::reason(int code) const {
 failure wiredtiger_connection::explain(const std::string& what,
                                        int code) const {
   auto why = reason(code);
+  auto has_bad_metadata = false;
   {
     // What follows the first complaint, a panic mostly, tells nothing.
     std::lock_guard<std::mutex> lock{mutex_};
     if (!complaint_.empty())
       code = complaint_code_;
+    has_bad_metadata = proves_bad_metadata(code, complaint_);
   }
   auto found = what + " (" + why + ")";
-  if (proves_damage(code, why))
+  if (has_bad_metadata || proves_damage(code, why))
     return {failure_kind::damage, found};
   if (why.find("unsupported WiredTiger file version") != std::string::npos)
     return found + ": run the coveyd version that wrote it";
@@ -255,6 +275,10 @@ int wiredtiger_connection::on_error(WT_EVENT_HANDLER* handler, WT_SESSION*,
 }
 
 void wiredtiger_connection::complain(int code, const std::string& line) {
+  // Recovery gets over some damage, such as a torn log, and reports the rest.
+  if (options_.failures
+      && (is_io_error(code) || (serving_ && proves_damage(code, line))))
+    options_.failures->note(code, line);
   if (code == WT_PANIC) {
     panicked_ = true;
     if (serving_)

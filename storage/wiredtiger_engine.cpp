@@ -9,6 +9,7 @@
 #include "covey/storage/wiredtiger_config.hpp"
 #include "covey/storage/wiredtiger_connection.hpp"
 #include "covey/storage/wiredtiger_cursor.hpp"
+#include "covey/storage/wiredtiger_file_watch.hpp"
 #include "covey/storage/wiredtiger_files.hpp"
 #include "covey/storage/wiredtiger_session.hpp"
 #include "covey/storage/wiredtiger_statistics.hpp"
@@ -287,6 +288,7 @@ private:
       save_wanted_ = false;
     }
     std::lock_guard<std::mutex> lock{checkpoint_mutex_};
+    missing_files_.step(checkpoint_session_, options_, steady::now());
     for (auto& [table, shrinker] : shrinkers_)
       if (options_.compacts && !saver_.stopping()
           && (table == system_table || has_partition_tables_))
@@ -384,7 +386,8 @@ private:
   std::atomic<bool> save_wanted_{false};
   std::atomic<uint64_t> logged_at_save_{0};
   std::map<table_id, tree_shrinker> shrinkers_;
-  /// Writes checkpoints that make room, and runs the shrinkers.
+  wiredtiger_file_watch missing_files_;
+  /// Writes checkpoints that make room, and runs the shrinkers and the watch.
   background_worker saver_;
   /// The record tables, unless they are trees.
   std::unique_ptr<run_store> runs_;

@@ -11,12 +11,15 @@
 
 namespace covey::storage {
 
+class failure_log;
+
 /// The structure of the record tables. `automatic` is that of an existing
 /// store, and `runs` for a new one. `runs` converts an existing store.
 enum class table_type : uint8_t { btree, lsm, runs, automatic };
 enum class compression : uint8_t { none, snappy, zlib };
 
-/// Left in the directory by a process that found a damaged page; says where.
+/// Left in the directory by a process that found a damaged page, or a file that
+/// keeps failing; says where.
 inline constexpr const char* damage_file = "DAMAGED";
 
 struct wiredtiger_options {
@@ -31,6 +34,8 @@ struct wiredtiger_options {
   bool compacts = true;
   /// False neither writes nor heeds `damage_file`, for checks of the store.
   bool remembers_damage = true;
+  /// Is told of every error of a file, whichever thread meets it. May be null.
+  std::shared_ptr<failure_log> failures;
   table_type type = table_type::automatic;
   compression compressor = compression::none;
   /// Page size of leaves; `compression` needs 8 or more to gain anything.

@@ -47,13 +47,26 @@ table_type stored_type(const std::string& text) {
   return table_type::runs;
 }
 
+/// Whether a store in `directory` can have been created with `value`.
+bool is_possible_layout(const std::string& directory, const std::string& knob,
+                        const std::string& value) {
+  if (knob == "storage.shards")
+    return value == std::to_string(stored_shards(directory).value_or(0));
+  if (knob == "storage.table-type")
+    return value == to_string(stored_type(value));
+  return value == to_string(compression::none)
+         || value == to_string(compression::snappy)
+         || value == to_string(compression::zlib);
+}
+
 bool check_layout(const wiredtiger_options& options, const std::string& path,
                   const std::string& text, failure& error) {
   std::istringstream in{text};
   std::string title;
   std::getline(in, title);
   auto known = title == layout_title || title == runs_layout_title;
-  if (!known && title.compare(0, layout_name.size(), layout_name) == 0) {
+  if (!known && !in.eof()
+      && title.compare(0, layout_name.size(), layout_name) == 0) {
     error = path + " specifies the unsupported format \"" + title
             + "\": run the coveyd version that wrote it";
     return false;
@@ -63,10 +76,13 @@ bool check_layout(const wiredtiger_options& options, const std::string& path,
     std::string name;
     std::string created;
     if (!known || has_runs != (title == runs_layout_title)
-        || !(in >> name >> created) || name != knob) {
-      error = path
-              + " is damaged: recreate it with the store's original settings, "
-                "as described in docs/internals/format/keys.md";
+        || !(in >> name >> created) || name != knob
+        || (created != value
+            && !is_possible_layout(options.directory, knob, created))) {
+      error = {failure_kind::damage,
+               path
+                 + " is damaged (it can be recreated with the store's original "
+                   "settings, as described in docs/internals/format/keys.md)"};
       return false;
     }
     if (created != value) {

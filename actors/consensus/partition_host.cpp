@@ -10,6 +10,8 @@ namespace covey {
 namespace {
 
 constexpr uint64_t report_period_ms = 250;
+/// Replicas that were reloaded after a storage error may fail again so soon.
+constexpr uint64_t failing_period_ms = 10'000;
 constexpr uint64_t proposal_turn_ms = 2000;
 constexpr auto proposal_timeout = std::chrono::seconds{10};
 /// After a turn this long, other actors and the sockets get time first.
@@ -245,6 +247,8 @@ void partition_host_state::tick() {
   if (now_ms < times_.last_tick + config_.min_tick_ms)
     return;
   times_.last_tick = now_ms;
+  node_->worker.counters.raft_failing_workers
+    = now_ms < times_.failing_until ? 1 : 0;
   supervise_replicas();
   if (!has_partitions_ && partitions_->replicas() == nullptr)
     return;
@@ -325,6 +329,8 @@ void partition_host_state::run_turn() {
       to_string(out.failure), node_->worker.index);
     times_.next_load = now_us() / 1000 + config_.retry_ms;
   }
+  if (out.failure == storage::status::failed)
+    times_.failing_until = now_us() / 1000 + failing_period_ms;
   const auto* replicas = partitions_->replicas();
   if (drained_.pending()
       && (replicas == nullptr || !replicas->must_hand_over()))

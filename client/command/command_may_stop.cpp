@@ -6,6 +6,7 @@
 #include "covey/client/command/report.hpp"
 #include "covey/client/command/stop_rules.hpp"
 #include "covey/client/connection/address.hpp"
+#include "covey/messages/change_obstacles.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -21,6 +22,8 @@ namespace {
 using steady = std::chrono::steady_clock;
 
 constexpr auto look_pause = std::chrono::milliseconds{500};
+/// A working follower stores a committed entry within this time.
+constexpr auto catch_up_time = std::chrono::seconds{1};
 
 /// What speaks against it, and who says so, if it is a member's view.
 using objections = std::map<std::string, std::string>;
@@ -39,9 +42,11 @@ std::vector<std::string> lines_of(const objections& all) {
   return out;
 }
 
-/// What `s`, the view of one node, says of the others but `name`.
+/// What `s`, the view of one node, says of itself and the others but `name`.
 void judge(const wire::StatusReply& s, const std::string& name,
            objections& out) {
+  if (has_failing_storage(s))
+    out[s.node() + " has storage errors; see its log"];
   for (const auto& m : s.members()) {
     if (m.name() == name || m.name() == s.node())
       continue;
@@ -77,8 +82,19 @@ client& client_of(const options& opts, const std::string& address,
   return *result;
 }
 
+std::vector<std::string> partition_objections(const options& opts, client& kv,
+                                              const wire::StatusReply& first) {
+  auto earlier = survey_partitions(opts, first);
+  if (!earlier.has_lag())
+    return earlier.objections_to_stopping(opts.key, earlier);
+  std::this_thread::sleep_for(catch_up_time);
+  auto status = kv.status(opts.request);
+  return (status.code() == 0 ? survey_partitions(opts, status) : earlier)
+    .objections_to_stopping(opts.key, earlier);
+}
+
 /// Asks every member itself: one node's view of the others is not theirs.
-objections look(const options& opts, const wire::StatusReply& first,
+objections look(const options& opts, client& kv, const wire::StatusReply& first,
                 clients& all) {
   objections out;
   if (auto code = static_cast<errc>(first.code()); code != errc::none)
@@ -101,8 +117,7 @@ objections look(const options& opts, const wire::StatusReply& first,
     else
       judge(s, opts.key, out);
   }
-  for (const auto& line :
-       survey_partitions(opts, first).objections_to_stopping(opts.key))
+  for (const auto& line : partition_objections(opts, kv, first))
     out[line];
   for (const auto& line : replication_objections(first, *member))
     out[line];
@@ -121,7 +136,7 @@ int run_may_stop(const options& opts, client& kv) {
     // Waiting does not help against missing rights.
     if (static_cast<errc>(status.code()) == errc::permission_denied)
       return report("may-stop", {errc::permission_denied, status.text()});
-    against = look(opts, status, all);
+    against = look(opts, kv, status, all);
     if (against.empty() || steady::now() >= end)
       break;
   }

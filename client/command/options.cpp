@@ -426,9 +426,9 @@ void add_commands(CLI::App& app, options& out, raw_options& raw) {
     "Check whether a node is safe to stop, for example to upgrade it",
     "Queries all other members. They must be up, able to reach each other, "
     "and\n"
-    "caught up on missed writes. Each partition of a linearizable keyspace "
-    "must\n"
-    "keep a majority of its voters.\n"
+    "caught up on missed writes, without storage errors. Each partition of a\n"
+    "linearizable keyspace must keep a majority, and its other replicas must "
+    "work.\n"
     "Exit codes: 0 safe to stop, 3 not safe yet (reasons are printed to "
     "stderr),\n"
     "5 permission denied.\n"

@@ -18,35 +18,24 @@ constexpr size_t max_problem_lines = 10;
 /// A follower that lacks more entries would delay commits if they needed it.
 constexpr uint64_t max_voter_lag = 1000;
 
-bool is_ready_to_vote(const partition_status& x, const std::string& name) {
-  return name == x.leader()
-         || std::any_of(x.followers().begin(), x.followers().end(),
-                        [&](const partition_status::Follower& f) {
-                          return f.name() == name && f.responds()
-                                 && !f.receives_snapshot()
-                                 && f.lag() <= max_voter_lag;
-                        });
+/// Appends "keyspace K WHAT in 2 of 8 partitions" unless `n` is 0.
+void describe_count(const std::string& keyspace,
+                    const std::vector<partition_status>& partitions,
+                    const std::string& what, size_t n,
+                    std::vector<std::string>& out) {
+  if (n != 0)
+    out.push_back("keyspace " + keyspace + ' ' + what + " in "
+                  + std::to_string(n) + " of "
+                  + std::to_string(partitions.size()) + " partitions");
 }
 
-bool keeps_majority_without(const partition_status& x,
-                            const std::string& member) {
-  auto ready = std::count_if(
-    x.voters().begin(), x.voters().end(), [&](const std::string& name) {
-      return name != member && is_ready_to_vote(x, name);
-    });
-  return 2 * ready > x.voter_count();
-}
-
-/// Appends "keyspace K WHAT in 2 of 8 partitions" if any of them matches.
 template <class Predicate>
 void describe_matches(const std::string& keyspace,
                       const std::vector<partition_status>& partitions,
                       const std::string& what, Predicate matches,
                       std::vector<std::string>& out) {
-  if (auto n = std::count_if(partitions.begin(), partitions.end(), matches))
-    out.push_back("keyspace " + keyspace + ' ' + what + " in "
-                  + std::to_string(n) + " of "
-                  + std::to_string(partitions.size()) + " partitions");
+  auto n = std::count_if(partitions.begin(), partitions.end(), matches);
+  describe_count(keyspace, partitions, what, static_cast<size_t>(n), out);
 }
 
 } // namespace
@@ -66,6 +55,9 @@ void partition_survey::add(const wire::StatusReply& reply) {
   totals.replicas = static_cast<uint64_t>(reply.partitions_size());
   totals.elections = statistic_named(reply, "raft.elections");
   table_.add(reply);
+  for (const auto& x : reply.partitions())
+    if (x.has_copy())
+      followed_[{x.keyspace(), x.partition(), reply.node()}] = x.leader();
 }
 
 std::string partition_survey::keyspace_table() const {
@@ -215,8 +207,38 @@ std::vector<std::string> partition_survey::leaderless() const {
   return result;
 }
 
-std::vector<std::string>
-partition_survey::objections_to_stopping(const std::string& member) const {
+bool partition_survey::has_lag() const {
+  for (const auto& [name, partitions] : table_.keyspaces())
+    for (const auto& x : partitions)
+      for (const auto& follower : x.followers())
+        if (follower.lag() != 0)
+          return true;
+  return false;
+}
+
+bool partition_survey::is_serving(const partition_status& x,
+                                  const std::string& name,
+                                  const partition_survey& earlier) const {
+  if (name == x.leader())
+    return true;
+  // The leader of an idle partition sends nothing, and so misses no response.
+  auto own = followed_.find({x.keyspace(), x.partition(), name});
+  if (own == followed_.end() || own->second != x.leader())
+    return false;
+  const auto* before = earlier.table_.find(x.keyspace(), x.partition());
+  auto since
+    = x.applied()
+      - std::min(x.applied(), before != nullptr ? before->applied() : 0);
+  return std::any_of(x.followers().begin(), x.followers().end(),
+                     [&](const partition_status::Follower& f) {
+                       return f.name() == name && f.responds()
+                              && !f.receives_snapshot()
+                              && f.lag() <= std::min(since, max_voter_lag);
+                     });
+}
+
+std::vector<std::string> partition_survey::objections_to_stopping(
+  const std::string& member, const partition_survey& earlier) const {
   auto result = leaderless();
   for (const auto& [name, partitions] : table_.keyspaces()) {
     describe_matches(
@@ -225,12 +247,24 @@ partition_survey::objections_to_stopping(const std::string& member) const {
         return !x.leader().empty() && x.reconfiguring();
       },
       result);
-    describe_matches(
-      name, partitions, "needs " + member + " for a majority",
-      [&](const partition_status& x) {
-        return !x.leader().empty() && !keeps_majority_without(x, member);
-      },
-      result);
+    std::map<std::string, size_t> not_serving;
+    size_t needed = 0;
+    for (const auto& x : partitions) {
+      if (x.leader().empty())
+        continue;
+      uint32_t serving = 0;
+      for (const auto& voter : x.voters())
+        if (voter != member && is_serving(x, voter, earlier))
+          ++serving;
+        else if (voter != member)
+          ++not_serving[voter];
+      needed += 2 * serving <= x.voter_count() ? 1 : 0;
+    }
+    describe_count(name, partitions, "needs " + member + " for a majority",
+                   needed, result);
+    for (const auto& [voter, n] : not_serving)
+      describe_count(name, partitions, "has no working replica on " + voter, n,
+                     result);
   }
   return result;
 }

@@ -10,6 +10,7 @@
 #include <map>
 #include <nlohmann/json.hpp>
 #include <string>
+#include <tuple>
 #include <vector>
 
 namespace covey::client {
@@ -39,9 +40,13 @@ public:
 
   /// A line for each keyspace that has partitions without a leader.
   std::vector<std::string> leaderless() const;
+  /// Whether any follower lacks committed entries.
+  bool has_lag() const;
   /// Why stopping `member` could interrupt a partition, one line per reason.
+  /// Followers must have what was committed at the time of `earlier`.
   std::vector<std::string>
-  objections_to_stopping(const std::string& member) const;
+  objections_to_stopping(const std::string& member,
+                         const partition_survey& earlier) const;
 
 private:
   struct member_totals {
@@ -49,12 +54,20 @@ private:
     uint64_t elections = 0;
   };
 
+  /// Whether the voter `name` of a partition with a leader does its part, by
+  /// its own report and by the leader's.
+  bool is_serving(const wire::PartitionStatus& x, const std::string& name,
+                  const partition_survey& earlier) const;
   std::string keyspace_table() const;
   std::string member_table() const;
   std::string problem_lines() const;
 
   partition_table table_;
   std::map<std::string, member_totals> members_;
+  /// By keyspace, partition and member: the leader that a replica with a copy
+  /// follows.
+  std::map<std::tuple<std::string, uint32_t, std::string>, std::string>
+    followed_;
   /// The keyspaces with a pending split or merge.
   std::map<std::string, wire::KeyspaceStatus> splits_;
 };

@@ -97,6 +97,17 @@ groups:
             TTL with 'covey keyspace alter NAME --ttl-s SECONDS'.
           runbook: docs/how-to/troubleshoot.md#a-disk-is-full
 
+      - alert: CoveyStorageFails
+        expr: covey_disk_failing > 0 or covey_raft_failing_workers > 0
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} has storage errors and has not been rebuilt"
+          action: >-
+            Do not stop other nodes. The node's log names the error, and what keeps the node from being rebuilt from the
+            other replicas.
+          runbook: docs/how-to/recover.md#repair-a-failing-file
+
       - alert: CoveyCompactionLags
         expr: >-
           covey_engine_runs > 20

@@ -69,6 +69,13 @@ constexpr member_rule member_rules[] = {
    [](const member_facts& m) {
      return !m.is_down() && !m.has_reported() && !m.is_older;
    }},
+  {severity::critical, "Storage errors",
+   "Do not stop other nodes. The node's log names the error, and what keeps "
+   "the node from being rebuilt from the other replicas.",
+   "recover.md#repair-a-failing-file",
+   [](const member_facts& m) {
+     return has_failing_storage(m.own);
+   }},
   {severity::critical, "Disk full",
    "The node rejects writes but still serves reads. Free some space, delete "
    "data or add a node.",

@@ -122,6 +122,9 @@ std::string operator_port::why_not_ready() {
     return why_waiting_;
   if (node_->disk.lost)
     return "the node is missing data and refuses reads until it is repaired";
+  if (node_->worker.total(&node_counters::disk_failing) != 0
+      || node_->worker.total(&node_counters::raft_failing_workers) != 0)
+    return "the node has storage errors; see its log";
   return {};
 }
 

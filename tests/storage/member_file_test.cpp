@@ -84,7 +84,9 @@ CAF_TEST(a mark is read as it was written or not at all) {
   CAF_CHECK(!decode_member(bytes + "x"));
   write(member_file, "x");
   CAF_CHECK(!read_member(directory, error));
-  // The store may be sound.
+  CAF_CHECK(error.kind == failure_kind::damage);
+  write(member_file, "coveymb2" + bytes.substr(8));
+  CAF_CHECK(!read_member(directory, error));
   CAF_CHECK(error.kind == failure_kind::mend);
   forget_member(directory);
   error = {};

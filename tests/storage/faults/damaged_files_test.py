@@ -2,6 +2,7 @@
 """Damaged and missing files: nothing acknowledged is lost in silence."""
 
 import os
+import pathlib
 import re
 import shutil
 import tempfile
@@ -134,7 +135,46 @@ class DamagedFiles(FaultCase):
 
     def test_garbage_in_layout(self):
         self.write(self.path("LAYOUT"), 0, b"garbage")
-        self.untouched("mend", "LAYOUT is damaged")
+        self.damaged("LAYOUT is damaged")
+
+    def check_each(self, name: str, contents: list[bytes], pattern: str) -> None:
+        for content in contents:
+            with self.subTest(content=content[-30:]):
+                pathlib.Path(self.path(name)).write_bytes(content)
+                self.damaged(pattern)
+
+    def test_a_damaged_layout_is_not_blamed_on_the_settings(self) -> None:
+        intact = pathlib.Path(self.path("LAYOUT")).read_bytes()
+        contents = [intact[:12], intact[:-2], intact.replace(b"shards 2", b"shards 3")]
+        self.check_each("LAYOUT", contents, "LAYOUT is damaged")
+
+    def test_a_damaged_turtle_is_not_blamed_on_the_settings(self) -> None:
+        intact = pathlib.Path(self.path("WiredTiger.turtle")).read_bytes()
+        root = intact.index(b'addr="') + 6
+        contents = [intact[:root + 10], intact[:root] + b"x" + intact[root + 1:], intact[:-60]]
+        self.check_each("WiredTiger.turtle", contents, "cannot be opened")
+
+    def test_a_truncated_base_configuration_is_harmless(self) -> None:
+        path = pathlib.Path(self.path("WiredTiger.basecfg"))
+        os.truncate(path, path.read_bytes().index(b"log=(") + 8)
+        self.assertEqual(self.open().ask("count 0"), str(ROWS))
+
+    def test_a_torn_write_that_was_never_acknowledged_is_no_damage(self) -> None:
+        """A power failure may keep the later blocks of an unfinished sync, and lose the first."""
+        store = self.open("checkpoint_interval_s=3600", "log_file_mb=8")
+        self.assertEqual(store.ask("put 1 1 300"), "ok")
+        self.assertEqual(store.ask("flush"), "flushed")
+        log, marks = pathlib.Path(self.logs()[-1]), pathlib.Path(self.path("MARKERS"))
+        synced_log, synced_marks = log.read_bytes(), marks.read_bytes()
+        self.assertEqual(store.ask("put 1 1 20000"), "ok")
+        self.assertEqual(store.ask("flush"), "flushed")
+        store.kill()
+        marks.write_bytes(synced_marks)
+        first = log.read_bytes().index(b"v" * 20000) // 4096 * 4096
+        self.write(log, first, synced_log[first:first + 4096].ljust(4096, b"\0"))
+        store = self.open()
+        self.assertEqual(store.ask("count 0"), str(ROWS))
+        self.assertEqual(store.ask("count 1"), "101")
 
     def test_garbage_in_marks(self):
         self.write(self.path("MARKERS"), 0, b"garbage!" * 1024)

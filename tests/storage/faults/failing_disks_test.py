@@ -48,6 +48,7 @@ class FailingDisks(FaultCase):
         self.assertEqual(store.ask("flush"), "flushed")
         store.finish()
         self.assertIn("MARKERS cannot be written", "".join(store.lines))
+        self.assertIn("MARKERS", self.files("FAILING")[0].read_text())
         self.open().finish()
 
     def test_an_unreadable_page_is_a_failure_and_not_an_absent_key(self):
@@ -62,6 +63,21 @@ class FailingDisks(FaultCase):
         self.assertEqual(store.ask(f"copy 0 {ROWS // 2}"), "ok")
         self.assertEqual(store.ask(f"get 0 {ROWS // 2}"), "ok")
         store.finish()
+
+    def test_only_errors_of_the_disk_are_recorded(self) -> None:
+        self.store_rows()
+        store = self.faulty()
+        for code in errno.ENOMEM, errno.EACCES, errno.EIO:
+            self.assertEqual(self.files("FAILING"), [])
+            self.inject("read", code, self.table)
+            self.assertEqual(store.ask("count 0"), "failed")
+        self.assertIn(f"{self.table}: handle-read: pread", self.files("FAILING")[0].read_text())
+
+    def test_a_file_that_is_deleted_while_it_is_open_is_recorded(self) -> None:
+        self.open()
+        self.files(self.small_table)[0].unlink()
+        self.wait_until(lambda: self.files("FAILING"), "the file is missed")
+        self.assertIn(f"{self.small_table} is missing", self.files("FAILING")[0].read_text())
 
     def test_a_disk_that_fails_while_it_is_opened_proves_no_damage(self):
         store = self.open()

@@ -3,6 +3,7 @@
 
 #include "covey/core/base/bytes.hpp"
 #include "covey/storage/data_directory.hpp"
+#include "covey/storage/failure_log.hpp"
 #include "covey/storage/layout.hpp"
 #include "covey/storage/wiredtiger_config.hpp"
 
@@ -16,6 +17,11 @@ using namespace covey;
 using namespace covey::storage;
 
 namespace {
+
+uint64_t monotonic_ms() {
+  auto now = std::chrono::steady_clock::now().time_since_epoch();
+  return static_cast<uint64_t>(now / std::chrono::milliseconds{1});
+}
 
 std::string key_of(uint64_t n) {
   auto digits = std::to_string(n);
@@ -221,10 +227,8 @@ private:
   }
 
   std::string flush() {
-    auto now = std::chrono::steady_clock::now().time_since_epoch();
-    auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(now);
     if (store_->engine().flush())
-      store_->note_flushed(sequences_, static_cast<uint64_t>(ms.count()));
+      store_->note_flushed(sequences_, monotonic_ms());
     return "flushed";
   }
 
@@ -252,6 +256,8 @@ int main(int argc, char** argv) {
   if (argc < 2)
     return 2;
   options.engine.directory = argv[1];
+  options.engine.failures
+    = std::make_shared<failure_log>(argv[1], monotonic_ms);
   failure error;
   auto store = data_directory::open(options, error);
   if (!store) {

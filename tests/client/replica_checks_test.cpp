@@ -1,0 +1,142 @@
+#define CAF_SUITE client.replica_checks
+
+#include "covey/client/command/partition_survey.hpp"
+#include "covey/messages/last_copies.hpp"
+
+#include <caf/test/unit_test.hpp>
+
+namespace replica_checks_test {
+
+using namespace covey;
+
+namespace {
+
+/// Five members, all voters of one partition that n1 leads.
+struct fixture {
+  fixture() {
+    wire::StatusReply shared;
+    auto& keyspace = *shared.add_keyspaces();
+    keyspace.set_name("jobs");
+    keyspace.set_replication("5");
+    keyspace.set_partitions(1);
+    auto& partition = *shared.add_partitions();
+    partition.set_keyspace("jobs");
+    partition.set_leader("n1");
+    partition.set_applied(100);
+    partition.set_has_copy(true);
+    partition.set_voter_count(5);
+    for (const auto* name : {"n1", "n2", "n3", "n4", "n5"}) {
+      auto& member = *shared.add_members();
+      member.set_name(name);
+      member.set_up(true);
+      partition.add_voters(name);
+    }
+    for (const auto& member : shared.members())
+      replies.emplace_back(shared).set_node(member.name());
+    for (const auto* name : {"n2", "n3", "n4", "n5"}) {
+      auto& follower = *leader().add_followers();
+      follower.set_name(name);
+      follower.set_responds(true);
+    }
+  }
+
+  wire::PartitionStatus& leader() {
+    return *replies[0].mutable_partitions(0);
+  }
+  client::partition_survey survey() const {
+    client::partition_survey result{replies[0]};
+    for (const auto& x : replies)
+      result.add(x);
+    return result;
+  }
+  std::string objections(const std::string& member,
+                         const client::partition_survey& earlier) const {
+    std::string result;
+    for (const auto& line : survey().objections_to_stopping(member, earlier))
+      result += line;
+    return result;
+  }
+  std::string why_n5_is_needed(copy_state state = copy_state::failing) const {
+    return why_copy_is_needed("n5", state,
+                              {replies.begin(), replies.end() - 1});
+  }
+  void set_statistic(size_t reply, const char* name) {
+    auto& x = *replies[reply].add_statistics();
+    x.set_name(name);
+    x.set_value(1);
+  }
+
+  std::vector<wire::StatusReply> replies;
+  const std::string about_n2
+    = "keyspace jobs has no working replica on n2 in 1 of 1 partitions";
+};
+
+} // namespace
+
+CAF_TEST_FIXTURE_SCOPE(replica_checks_tests, fixture)
+
+CAF_TEST(a stop waits for a replica that its idle leader takes for working) {
+  CAF_CHECK_EQUAL(objections("n5", survey()), "");
+  replies[1].mutable_partitions(0)->clear_leader();
+  CAF_CHECK_EQUAL(objections("n5", survey()), about_n2);
+  replies[1].clear_partitions();
+  CAF_CHECK_EQUAL(objections("n5", survey()), about_n2);
+  CAF_CHECK_EQUAL(objections("n2", survey()), "");
+}
+
+CAF_TEST(a stop waits for a replica that responds and stores nothing) {
+  CAF_CHECK(!survey().has_lag());
+  leader().mutable_followers(0)->set_lag(3);
+  auto earlier = survey();
+  CAF_CHECK(earlier.has_lag());
+  leader().set_applied(110);
+  CAF_CHECK_EQUAL(objections("n5", earlier), "");
+  leader().mutable_followers(0)->set_lag(13);
+  CAF_CHECK_EQUAL(objections("n5", earlier), about_n2);
+}
+
+CAF_TEST(a member is not rebuilt while another is down or has lost data) {
+  CAF_CHECK_EQUAL(why_n5_is_needed(), "");
+  replies[0].mutable_members(3)->set_up(false);
+  CAF_CHECK_EQUAL(why_n5_is_needed(), "n4 is not up");
+  set_statistic(2, "disk.in_doubt");
+  CAF_CHECK_EQUAL(why_n5_is_needed(), "n3 is missing data too");
+  set_statistic(1, "disk.failing");
+  CAF_CHECK_EQUAL(why_n5_is_needed(), "n2 has storage errors too");
+  replies.erase(replies.begin() + 1);
+  CAF_CHECK_EQUAL(why_n5_is_needed(), "n2 is not up");
+}
+
+CAF_TEST(a store that cannot be opened waits only for a majority) {
+  replies.erase(replies.begin() + 1);
+  CAF_CHECK_EQUAL(why_n5_is_needed(copy_state::damaged), "");
+  set_statistic(1, "disk.failing");
+  CAF_CHECK_EQUAL(why_n5_is_needed(copy_state::damaged), "n2 is not up");
+}
+
+CAF_TEST(a member is not rebuilt if a partition needs its copy) {
+  replies[1].clear_partitions();
+  CAF_CHECK_EQUAL(why_n5_is_needed(), "");
+  replies[2].mutable_partitions(0)->set_has_copy(false);
+  const std::string why
+    = "partition 0 of keyspace jobs has no majority without n5";
+  CAF_CHECK_EQUAL(why_n5_is_needed(), why);
+  for (auto& x : replies)
+    x.clear_partitions();
+  CAF_CHECK_EQUAL(why_n5_is_needed(), why);
+}
+
+CAF_TEST(a member is not rebuilt if a keyspace has one replica) {
+  auto& keyspace = *replies[0].add_keyspaces();
+  keyspace.set_name("logs");
+  keyspace.set_replication("east:1,west:1");
+  CAF_CHECK_EQUAL(why_n5_is_needed(), "");
+  keyspace.set_replication("1");
+  CAF_CHECK_EQUAL(why_n5_is_needed(), "keyspace logs has only one replica");
+  keyspace.set_cache_mb(64);
+  CAF_CHECK_EQUAL(why_n5_is_needed(), "");
+}
+
+CAF_TEST_FIXTURE_SCOPE_END()
+
+} // namespace replica_checks_test
