@@ -52,11 +52,8 @@ std::string encode_usage(const usage_list& x) {
       out.varint(partition.bytes);
     }
   }
-  for (const auto& row : x) {
+  for (const auto& row : x)
     out.varint(row.data.garbage_bytes);
-    for (const auto& partition : row.data.partitions)
-      out.varint(partition.garbage_bytes);
-  }
   return result;
 }
 
@@ -78,11 +75,8 @@ std::optional<usage_list> decode_usage(std::string_view bytes) {
   }
   // Release 0.4.0 ends here, and a later release may append more.
   if (in.ok() && in.remaining() > 0)
-    for (auto& row : result) {
+    for (auto& row : result)
       row.data.garbage_bytes = in.varint();
-      for (auto& partition : row.data.partitions)
-        partition.garbage_bytes = in.varint();
-    }
   if (!in.ok())
     return std::nullopt;
   return result;

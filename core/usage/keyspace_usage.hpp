@@ -14,7 +14,6 @@ struct partition_size {
   uint32_t id = 0;
   uint64_t keys = 0;
   uint64_t bytes = 0;
-  uint64_t garbage_bytes = 0;
 };
 
 struct data_count {

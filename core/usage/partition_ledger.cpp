@@ -16,12 +16,6 @@ bool is_data_row(std::string_view key) {
   return key.size() > row_key::kind_prefix_bytes && key.front() == 'd';
 }
 
-/// These keep the results of requests for their retries.
-bool is_result_row(std::string_view key) {
-  auto kind = key.substr(0, 1);
-  return kind == row_key::requests || kind == row_key::request_lists;
-}
-
 } // namespace
 
 void partition_ledger::tally::add(std::string_view key, size_t value_bytes,
@@ -32,8 +26,6 @@ void partition_ledger::tally::add(std::string_view key, size_t value_bytes,
     key_bytes += bytes;
   else if (is_data_row(key))
     element_bytes += bytes;
-  else if (is_result_row(key))
-    result_bytes += bytes;
 }
 
 partition_ledger::partition_ledger(row_reader& table)
@@ -46,7 +38,7 @@ partition_ledger::partition_ledger(row_reader& table)
   };
   for (auto* x : {&count_, &scanned_})
     if (in.u8() != 0)
-      *x = tally{number(), number(), number(), number()};
+      *x = tally{number(), number(), number()};
   cursor_ = in.bytes();
   if (!in.done() || table.failed())
     count_ = scanned_ = std::nullopt;
@@ -60,8 +52,7 @@ std::string partition_ledger::encode() const {
   for (const auto& x : {count_, scanned_}) {
     out.u8(x ? 1 : 0);
     if (x)
-      for (auto number :
-           {x->heads, x->key_bytes, x->element_bytes, x->result_bytes})
+      for (auto number : {x->heads, x->key_bytes, x->element_bytes})
         out.u64(static_cast<uint64_t>(number));
   }
   out.bytes(cursor_);
@@ -72,7 +63,7 @@ void partition_ledger::note(row_reader& table, std::string_view key,
                             std::optional<std::string_view> value) {
   if (key == row_key::totals)
     totals_ = value.value_or("");
-  if (!is_active() || !(is_data_row(key) || is_result_row(key)))
+  if (!is_active() || !is_data_row(key))
     return;
   auto old = table.get(key);
   auto replace_in = [&](tally& x) {
@@ -128,8 +119,7 @@ partition_size partition_ledger::size(uint32_t partition,
   return {partition, std::min(keys, heads),
           without_removed(count.key_bytes)
             + (shares_elements ? at_least_zero(count.element_bytes) / 2
-                               : without_removed(count.element_bytes)),
-          at_least_zero(count.result_bytes)};
+                               : without_removed(count.element_bytes))};
 }
 
 } // namespace covey::core

@@ -47,7 +47,6 @@ private:
     /// Of heads and expiry rows.
     int64_t key_bytes = 0;
     int64_t element_bytes = 0;
-    int64_t result_bytes = 0;
 
     void add(std::string_view key, size_t value_bytes, int64_t sign);
   };

@@ -66,7 +66,6 @@ data_count total_of_partitions(const keyspace& ks, const count_list& counts) {
     const auto& median = sizes[(sizes.size() - 1) / 2];
     result.keys += median.keys;
     result.bytes += median.bytes;
-    result.garbage_bytes += median.garbage_bytes;
   }
   return result;
 }

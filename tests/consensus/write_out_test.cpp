@@ -24,6 +24,11 @@ namespace {
 constexpr core::partition_id partition{1, 0};
 constexpr int keys = 40;
 
+/// A row of an element, which the usage ledger counts.
+std::string key_of(uint64_t number) {
+  return "d0000e" + std::to_string(number);
+}
+
 /// One replica that trims its log as early as Raft allows.
 class replica {
 public:
@@ -51,7 +56,7 @@ public:
     auto rows = history_.back();
     std::string effects;
     for (int i = 0; i < 5; ++i) {
-      auto key = "q" + std::to_string(random_() % keys);
+      auto key = key_of(random_() % keys);
       std::optional<std::string> value;
       if (random_() % 3 != 0)
         value = rows[key]
@@ -95,9 +100,9 @@ public:
     row_map read;
     row_map scanned;
     for (int i = 0; i < keys; ++i)
-      if (auto value = rows.get("q" + std::to_string(i)))
-        read["q" + std::to_string(i)] = *value;
-    rows.scan("q", "r", [&](std::string_view key, std::string_view value) {
+      if (auto value = rows.get(key_of(i)))
+        read[key_of(i)] = *value;
+    rows.scan("d", "e", [&](std::string_view key, std::string_view value) {
       return scanned.emplace(key, value).second;
     });
     return read == history_.back() && scanned == read;
@@ -117,8 +122,7 @@ public:
     uint64_t bytes = 0;
     for (const auto& [key, value] : history_.back())
       bytes += key.size() + value.size();
-    // The keys are those of request IDs.
-    return ledger.has_count() && ledger.size(0, false).garbage_bytes == bytes;
+    return ledger.has_count() && ledger.size(0, false).bytes == bytes;
   }
   storage::memory_disk::table& log() {
     return disk->durable[storage::partition_log_table];
@@ -323,7 +327,7 @@ CAF_TEST(a reader that a write out has overtaken caches nothing stale) {
   replica_rows slow{x.space()};
   slow.open(*session, view);
   for (int i = keys - 1; i >= 0; --i)
-    slow.get("q" + std::to_string(i));
+    slow.get(key_of(i));
   CAF_CHECK(x.is_exact());
 }
 

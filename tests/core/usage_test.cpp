@@ -233,10 +233,10 @@ CAF_TEST(removed keys stop counting before their rows are deleted) {
   x.scan(1000);
   for (const auto* key : {"a", "b", "c", "d"})
     x.write(row_key::head(0, 0, key), std::string(91, 'v'));
+  // Deleting cannot remove a result that is kept for retries, so none counts.
   x.write(std::string{row_key::requests}, std::string(9, 'r'));
   x.set_keys(1);
   CAF_CHECK(x.size().keys == 1 && x.size().bytes == 100);
-  CAF_CHECK_EQUAL(x.size().garbage_bytes, 10U);
   x.write(row_key::elements(0, 1), std::string(986, 'e'));
   CAF_CHECK_EQUAL(x.size(true).bytes, 600U);
   x.set_keys(0);
@@ -304,14 +304,14 @@ CAF_TEST(the report of a silent member stops counting) {
 }
 
 CAF_TEST(a report survives its encoding and may lack the garbage) {
-  auto bytes = encode_usage(usage_list{
-    {7, {1, 2, 3, false, true, {{6, 7, 8, 10}}, 9, 11}, 4, true, 5}});
+  auto bytes = encode_usage(
+    usage_list{{7, {1, 2, 3, false, true, {{6, 7, 8}}, 9, 11}, 4, true, 5}});
   CAF_CHECK_EQUAL(encode_usage(decode_usage(bytes).value_or(usage_list{})),
                   bytes);
-  // Release 0.4.0 does not send the last two numbers.
+  // Release 0.4.0 does not send the last number.
   for (size_t size = 0; size < bytes.size(); ++size)
     CAF_CHECK_EQUAL(decode_usage(bytes.substr(0, size)).has_value(),
-                    size == bytes.size() - 2);
+                    size == bytes.size() - 1);
 }
 
 CAF_TEST(busy members divide what the others leave of the rate) {
