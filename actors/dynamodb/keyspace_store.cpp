@@ -98,6 +98,11 @@ std::vector<std::string> keyspace_store::partition_starts() const {
   return result;
 }
 
+uint64_t keyspace_store::quota_bytes() const {
+  const auto* ks = usable_keyspace();
+  return ks != nullptr ? uint64_t{ks->quota.max_mb} << 20 : 0;
+}
+
 uint64_t keyspace_store::recovery_era() const {
   const auto* ks = usable_keyspace();
   return ks != nullptr ? ks->recovery_era : 0;

@@ -42,6 +42,7 @@ public:
     return is_upgraded_;
   }
   uint64_t recovery_era() const override;
+  uint64_t quota_bytes() const override;
   void set_upgraded(bool x) {
     is_upgraded_ = x;
   }

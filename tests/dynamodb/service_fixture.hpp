@@ -58,6 +58,9 @@ public:
   uint64_t recovery_era() const override {
     return era_of_recovery;
   }
+  uint64_t quota_bytes() const override {
+    return size_quota;
+  }
 
   /// Runs one operation or one step of a transaction, in any order if
   /// `is_shuffled`. False if there is none.
@@ -106,6 +109,7 @@ public:
   /// Null: there are no faults.
   std::function<fault(const calls&)> inject;
   bool has_old_member = false;
+  uint64_t size_quota = 0;
   uint64_t era_of_recovery = 0;
 
 private:

@@ -230,6 +230,21 @@ CAF_TEST(a disabled stream loses its records only at a quota) {
   CAF_CHECK_EQUAL(keys(iterator("TRIM_HORIZON")), "");
 }
 
+CAF_TEST(an open stream keeps half of a quota that has been reached) {
+  store.size_quota = 1'000'000;
+  for (const auto* key : {"a", "b", "c", "d"})
+    ok("PutItem",
+       {{"TableName", "orders"},
+        {"Item",
+         {{"p", {{"S", key}}}, {"v", {{"S", std::string(300'000, 'x')}}}}}});
+  pass(10'000);
+  CAF_CHECK_EQUAL(keys(iterator("TRIM_HORIZON")), "abcd");
+  std::atomic<uint64_t> refusals{0};
+  store.keys.sides.at(0).context.over_quota = &refusals;
+  pass(10'000);
+  CAF_CHECK_EQUAL(keys(iterator("TRIM_HORIZON")), "cd");
+}
+
 CAF_TEST(a restore ends the stream and begins another) {
   put("a");
   auto backup = back_up();

@@ -69,6 +69,8 @@ public:
   virtual bool is_upgraded() const = 0;
   /// Rises whenever an operator accepts that the keyspace has lost data.
   virtual uint64_t recovery_era() const = 0;
+  /// The keyspace's size quota; 0 if it has none.
+  virtual uint64_t quota_bytes() const = 0;
 };
 
 } // namespace covey::core::dynamodb

@@ -33,9 +33,10 @@ void stream_trimmer::list_tables(std::string key, uint64_t shards) {
         shards += stream.schema.shards;
       trim(table.schema.id);
     }
-    if (next.empty())
-      return run_later(shards);
-    list_tables(std::string{next}, shards);
+    if (!next.empty())
+      return list_tables(std::string{next}, shards);
+    shards_ = shards;
+    run_later(shards);
   };
   auto on_failure = [this, shards](const store_failure&) {
     ++failures_;
@@ -100,7 +101,7 @@ void stream_trimmer::measure_shard(uint32_t table, const turn_end& end_turn) {
     auto end_offset = reply.varint();
     auto& pass = passes_.at(table);
     const auto& [counter, is_closed] = pass.shards.back();
-    auto max_bytes = is_closed && lacks_room_ ? 0 : pass.limits.max_bytes;
+    auto max_bytes = shard_limit(pass, is_closed);
     pass.min_offset = end_offset >= max_bytes ? end_offset - max_bytes + 1 : 0;
     advance(table, stream_record_key(counter, 0), end_turn);
   };
@@ -108,6 +109,17 @@ void stream_trimmer::measure_shard(uint32_t table, const turn_end& end_turn) {
     data_,
     begin_call(call_kind::read_counter, passes_.at(table).shards.back().first),
     false, with_reply(on_reply, end_pass_on_failure(table, end_turn)));
+}
+
+uint64_t stream_trimmer::shard_limit(const table_pass& pass,
+                                     bool is_closed) const {
+  if (lacks_room_ && is_closed)
+    return 0;
+  auto quota = data_.quota_bytes();
+  if (!lacks_room_ || quota == 0 || shards_ == 0)
+    return pass.limits.max_bytes;
+  // Each delete adds a record, so deleting items would never free the quota.
+  return std::min(pass.limits.max_bytes, quota / 2 / shards_);
 }
 
 void stream_trimmer::trim_slice(uint32_t table, const turn_end& end_turn) {

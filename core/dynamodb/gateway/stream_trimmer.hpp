@@ -21,7 +21,8 @@ public:
   void run();
   /// Trims the table's streams in the background, unless that is in progress.
   void trim(uint32_t table);
-  /// While it is set, closed streams lose all their records.
+  /// While it is set, closed streams lose all their records, and open streams
+  /// share half of the size quota, if there is one.
   void set_lacks_room(bool x) {
     lacks_room_ = x;
   }
@@ -57,6 +58,7 @@ private:
   // The steps of a pass.
   void load_table(uint32_t table, const turn_end& end_turn);
   void measure_shard(uint32_t table, const turn_end& end_turn);
+  uint64_t shard_limit(const table_pass& pass, bool is_closed) const;
   void trim_slice(uint32_t table, const turn_end& end_turn);
   /// Continues at `cursor`, or if that is empty with the next shard.
   void advance(uint32_t table, std::string cursor, const turn_end& end_turn);
@@ -66,6 +68,8 @@ private:
   catalog& tables_;
   limits_reader limits_of_;
   bool lacks_room_ = false;
+  /// Of all streams, at the last listing.
+  uint64_t shards_ = 0;
   std::map<uint32_t, table_pass> passes_;
   work_queue steps_;
   uint64_t trimmed_records_ = 0;
