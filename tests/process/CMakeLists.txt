@@ -86,7 +86,7 @@ covey_test_slots(4 process.autoscale process.dynamodb_faults process.kill proces
 covey_slow_tests(process.release_from_git_history process.conversion process.upgrade process.upgrade_backup)
 # The longest scenarios, and those that leave little of the machine to other tests.
 foreach(name autoscale availability batches clocks data_centres disaster durability dynamodb_faults
-        forming join kill linearizable_backup linearizable_disaster linearizable_members
+        failing_files forming join kill linearizable_backup linearizable_disaster linearizable_members
         linearizable_recovery linearizable_redis long_operations memcached_clients membership merge
         mergeable_purge moves ordered overload package purge quota_faults quotas redis_apps
         redis_failover released_data_shards replication reshard restored split ${port_tests})
