@@ -130,6 +130,16 @@ spec:
         for: 15m
         labels:
           severity: page
+      - alert: CoveyStorageFails
+        annotations:
+          action: Do not stop other nodes. The node's log names the error, and what keeps
+            the node from being rebuilt from the other replicas.
+          runbook: docs/how-to/recover.md#repair-a-failing-file
+          summary: '{{ $labels.instance }} has storage errors and has not been rebuilt'
+        expr: covey_disk_failing > 0 or covey_raft_failing_workers > 0
+        for: 1m
+        labels:
+          severity: page
       - alert: CoveyCompactionLags
         annotations:
           action: Look for 'compaction' in the node's log. If it reports an error, free
