@@ -16,17 +16,29 @@ help: ## List the targets
 demo: build ## Show a three-node cluster surviving the loss of a node
 	@scripts/demo.sh
 
-# $(call run_tests,DIRECTORY,LABEL). tests/schedule.cmake explains the labels and the 7 job slots.
-run_tests = ctest --test-dir $(1) --label-regex '^$(2)$$' --parallel 7 --output-on-failure \
-  --no-tests=error --output-junit "$(CURDIR)/build/$(2).xml"
+# $(call run_tests,PRESET,LABEL). tests/schedule.cmake explains the labels and the 7 job slots.
+run_tests = ctest --test-dir build/$(1) --label-regex '^$(2)$$' --parallel 7 --output-on-failure \
+  --no-tests=error --output-junit "$(CURDIR)/build/$(1)-$(2).xml"
 
+# The sanitized build uses the CPU time that the process tests leave. Both kinds of tests always run.
 .PHONY: test
 test: setup-all configure ## Run the process tests, and the unit and port tests under ASan and UBSan
 	@cmake --build --preset release -j $(JOBS) --target covey_gate_programs
-	@cmake --preset asan
-	@install -D -m 644 tests/gate.cmake build/gate/CTestTestfile.cmake
-	@echo "The first test, sanitized.build, compiles build/asan. With an empty cache it takes many minutes."
-	@$(call run_tests,build/gate,gate)
+	@$(MAKE) --no-print-directory -j2 test-processes sanitized-in-background; code=$$?; \
+	  $(MAKE) --no-print-directory test-sanitized && exit $$code
+
+.PHONY: test-processes
+test-processes:
+	@$(call run_tests,release,gate)
+
+.PHONY: sanitized-in-background
+sanitized-in-background:
+	@echo "Compiling build/asan at low priority; build/sanitized.log shows the progress."
+	@-nice -n 19 $(MAKE) sanitized >build/sanitized.log 2>&1
+
+.PHONY: test-sanitized
+test-sanitized: sanitized
+	@$(call run_tests,asan,gate)
 
 .PHONY: sanitized
 sanitized: ## Build the programs and the unit tests with ASan and UBSan in build/asan
@@ -40,7 +52,7 @@ test-second-tier: ## Run the rest of CI's tests: test-slow, test-kubernetes, tes
 .PHONY: test-slow
 test-slow: setup-all configure ## Run the long fault scenarios, the seed sweeps, and the upgrade from the last release
 	@cmake --build --preset release -j $(JOBS) --target covey_slow_programs
-	@$(call run_tests,build/release,slow)
+	@$(call run_tests,release,slow)
 
 .PHONY: test-fuzzers
 test-fuzzers: setup-all ## Run each fuzzer for 30 seconds
