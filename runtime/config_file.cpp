@@ -20,7 +20,7 @@ namespace {
 
 constexpr size_t max_file_size = 1048576;
 
-using state = caf::string_parser_state;
+using parse_state = caf::string_parser_state;
 
 knob_value convert(int64_t x) {
   return x;
@@ -143,7 +143,7 @@ struct value_consumer {
 /// list is still being read live in `out`, hence the indirection by index.
 class section_consumer {
 public:
-  section_consumer(file_content& out, const state& ps, std::string name)
+  section_consumer(file_content& out, const parse_state& ps, std::string name)
     : out_(out), ps_(ps), name_(std::move(name)) {
     // nop
   }
@@ -179,7 +179,7 @@ public:
 
 private:
   file_content& out_;
-  const state& ps_;
+  const parse_state& ps_;
   std::string name_;
   std::string key_;
   int line_ = 0;
@@ -303,7 +303,7 @@ std::string known_mistake(size_t position, std::string_view text) {
   return {};
 }
 
-std::string explain(const state& ps, std::string_view text) {
+std::string explain(const parse_state& ps, std::string_view text) {
   auto position = static_cast<size_t>(ps.i - text.data());
   if (auto mistake = known_mistake(position, text); !mistake.empty())
     return mistake;
@@ -351,7 +351,7 @@ file_content parse_config_text(std::string_view as_saved) {
     result.error = "contains a NUL byte; check that it is a configuration file";
     return result;
   }
-  state ps{text.data(), text.data() + text.size()};
+  parse_state ps{text.data(), text.data() + text.size()};
   caf::detail::parser::read_ini(ps, section_consumer{result, ps, ""});
   if (ps.code != caf::pec::success)
     result.error = explain(ps, text);
@@ -387,7 +387,7 @@ knob_value parse_config_value(std::string_view as_given) {
     std::min(as_given.find_first_not_of(" \t"), as_given.size()))};
   if (auto zeros = zero_prefix_length(text); zeros > 0)
     text.replace(0, zeros, text.front() == '-' ? "-" : "");
-  state ps{text.data(), text.data() + text.size()};
+  parse_state ps{text.data(), text.data() + text.size()};
   value_consumer consumer;
   caf::detail::parser::read_ini_value(ps, consumer);
   if (ps.code != caf::pec::success)

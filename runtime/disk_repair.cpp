@@ -126,13 +126,13 @@ next_step disk_repair::after_failed_start(storage::failure& error) {
       return come_back(config_, found, error) ? next_step::restart
                                               : next_step::fail;
     if (obstacle == no_node_reachable || steady_ms() >= end_ms) {
-      error = {
-        storage::failure_kind::passing,
-        found
-          + ": the node cannot be rebuilt from the other replicas yet, because "
-          + obstacle
-          + "; restart it once that is resolved, or see "
-            "docs/how-to/recover.md"};
+      error = {storage::failure_kind::passing,
+               found
+                 + ": the node cannot be rebuilt from the other replicas yet, "
+                   "because "};
+      error.text += obstacle
+                    + "; restart it once that is resolved, or see "
+                      "docs/how-to/recover.md";
       return next_step::fail;
     }
     report_obstacle(found, obstacle);

@@ -156,8 +156,8 @@ index_request read_index(constraints& check, json_value x,
     = check.name(check.required(x.find("IndexName"), name_path), name_path);
   result.keys = read_keys(check, x, path + ".keySchema", !is_local);
   auto projection_path = path + ".projection";
-  if (auto projection = check.required(x.find("Projection"), projection_path))
-    read_projection(check, *projection, projection_path, result);
+  if (auto given = check.required(x.find("Projection"), projection_path))
+    read_projection(check, *given, projection_path, result);
   if (!is_local)
     result.throughput = read_throughput(check, x, path + '.');
   return result;

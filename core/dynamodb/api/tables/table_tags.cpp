@@ -86,8 +86,10 @@ void check_meaning(const std::string& key, const std::string& value) {
       continue;
     if (auto number = to_integer(value).value_or(0);
         number < 1 || number > tag.max)
-      refuse("The tag " + key + " must be a number from 1 to "
-             + std::to_string(tag.max) + ", not '" + value + "'");
+      refuse(("The tag " + key + " must be a number from 1 to "
+              + std::to_string(tag.max) + ", not '")
+               .append(value)
+             + "'");
     return;
   }
   if (lower(key.substr(0, 6)) == "covey:")
