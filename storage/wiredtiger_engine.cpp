@@ -297,8 +297,21 @@ private:
 
   /// In `start`, a failure shows when the table is opened.
   int create_table(table_id table) {
-    return upkeep_session_->create(upkeep_session_, table_uri(table).c_str(),
-                                   table_config(options_, table).c_str());
+    auto config = table_config(options_, table);
+    auto create = [&](const std::string& uri) {
+      return upkeep_session_->create(upkeep_session_, uri.c_str(),
+                                     config.c_str());
+    };
+    if (int code = create(table_uri(table)); code != 0)
+      return code;
+    // A power cut can leave a new table without its column group, which
+    // creating the table again does not add.
+    auto group = "colgroup:" + table_name(table);
+    bool has_group = false;
+    int code = visit_metadata(upkeep_session_, [&](const std::string& uri) {
+      has_group = has_group || uri == group;
+    });
+    return code != 0 || has_group ? code : create(group);
   }
 
   /// LSM trees make a missing file anew, empty, when they are opened: so
