@@ -60,6 +60,7 @@ set_tests_properties(process.autoscale PROPERTIES RUN_SERIAL ON)
 set_tests_properties(process.linearizable_redis PROPERTIES RUN_SERIAL ON)
 # Its libraries keep their default timeouts of about a second.
 set_tests_properties(process.memcached_clients PROPERTIES RUN_SERIAL ON)
+set_property(TEST process.power_loss APPEND PROPERTY ENVIRONMENT COVEY_SEED=1)
 # The stores of the releases have fixed ports.
 set_tests_properties(process.released_data process.released_data_shards process.upgrade PROPERTIES
   RESOURCE_LOCK released_ports)

@@ -50,6 +50,9 @@ get_directory_property(tests TESTS)
 # The preloaded library stands before the sanitizer's.
 set_tests_properties(${tests} PROPERTIES LABELS "process;storage" TIMEOUT 300
   ENVIRONMENT "ASAN_OPTIONS=verify_asan_link_order=0:detect_leaks=0")
+# With this seed, periodic_power_loss cuts the power in the middle of a table's creation. Without
+# COVEY_SEED, the programs draw a seed.
+set_property(TEST ${tests} APPEND PROPERTY ENVIRONMENT COVEY_SEED=4009927869)
 # These die at a given write or sync, however long it takes, so they need no real disk. Smaller
 # log files mean fewer writes of zeros.
 if(IS_DIRECTORY /dev/shm)
