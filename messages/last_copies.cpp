@@ -73,8 +73,9 @@ std::string why_partitions_need_copy(const std::string& member,
     for (const auto& x : partitions)
       if ((x.voter_count() == 0 || votes(x, member))
           && 2 * copies[{keyspace, x.partition()}] <= x.voter_count())
-        return "partition " + std::to_string(x.partition()) + " of keyspace "
-               + keyspace + " has no majority without " + member;
+        return ("partition " + std::to_string(x.partition()) + " of keyspace "
+                + keyspace + " has no majority without ")
+          .append(member);
   return {};
 }
 

@@ -182,7 +182,7 @@ int restore_run::check_empty(const std::string& name,
                                   + " is empty: " + page.text,
                                 false, false});
     if (!page.entries.empty())
-      return stop("keyspace " + name + otherwise, exits::rejected);
+      return stop(("keyspace " + name).append(otherwise), exits::rejected);
   }
   return exits::done;
 }
