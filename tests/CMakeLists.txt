@@ -202,7 +202,7 @@ add_subdirectory(process)
 add_subdirectory(histories)
 
 add_dependencies(covey_unit_tests chaos_test)
-add_dependencies(covey_gate_programs coveyd covey covey_bench covey_cost_counter covey_hindrance)
+add_dependencies(covey_gate_programs coveyd covey covey_bench covey_hindrance)
 covey_add_programs(covey_gate_programs storage/crash storage/faults process ../examples)
 add_dependencies(covey_slow_programs covey_gate_programs covey_simulate covey_chaos_load)
 # No test runs most of the benchmarks, but they must still compile.
@@ -225,10 +225,11 @@ elseif(CMAKE_BUILD_TYPE STREQUAL Release AND NOT COVEY_SLOTS)
 endif()
 
 if(CMAKE_BUILD_TYPE STREQUAL Release AND NOT COVEY_SANITIZE)
-  # Other tests would change the sizes of its batches.
+  # Other tests, or the gate's background build, would change the sizes of its batches.
   add_test(NAME bench.costs COMMAND ${Python3_EXECUTABLE} -B ${PROJECT_SOURCE_DIR}/bench/costs.py)
   set_tests_properties(bench.costs PROPERTIES LABELS bench TIMEOUT 600 RUN_SERIAL ON
     ENVIRONMENT "COVEY_BIN=$<TARGET_FILE_DIR:coveyd>")
+  covey_slow_tests(bench.costs)
 endif()
 
 add_test(NAME bench.dynamodb
