@@ -135,7 +135,7 @@ bool dump(const chaos::load_config& config) {
 
 } // namespace
 
-int main(int argc, char** argv) {
+int main(int argc, char** argv) try {
   chaos::load_config config;
   std::vector<std::string> nodes;
   std::string history_file = "/dev/null";
@@ -173,4 +173,7 @@ int main(int argc, char** argv) {
   say_seconds(load);
   auto errors = load.read_all(std::chrono::seconds{patience_s});
   return judge(load, history_file, std::move(errors)) ? 0 : 1;
+} catch (const std::exception& x) {
+  std::fprintf(stderr, "chaos load: %s\n", x.what());
+  return 2;
 }
