@@ -150,9 +150,9 @@ void append_result(const command_spec& spec, database& db,
       spec, db, line,
       spec.has(command_flag::returns_reads) ? reply_limit_of(db) : SIZE_MAX);
     // The reply of a failed operation is dropped, and may be large.
-    if (!result.has_items() || db.status() == operation_status::ok)
-      append_encoded(result, out);
-    return;
+    if (result.has_items() && db.status() != operation_status::ok)
+      result = reply::array();
+    return append_encoded(result, out);
   }
   std::string_view value;
   db.reads() = {};
