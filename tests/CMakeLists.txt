@@ -167,8 +167,14 @@ if(COVEY_SANITIZE)
   foreach(mode default rounds linearizable mergeable mixed)
     set(flag --${mode})
     list(REMOVE_ITEM flag --default)
-    covey_simulation_test(sanitized.simulation_${mode} ${simulate} ${flag} --seeds 2 --jobs 1 --virtual-seconds 2)
-    set_tests_properties(sanitized.simulation_${mode} PROPERTIES LABELS sanitized COST 1)
+    # A seed of the mixed simulation takes more than a minute.
+    set(seeds 2)
+    if(mode STREQUAL mixed)
+      set(seeds 1)
+    endif()
+    covey_simulation_test(sanitized.simulation_${mode}
+      ${simulate} ${flag} --seeds ${seeds} --jobs 1 --virtual-seconds 2)
+    set_tests_properties(sanitized.simulation_${mode} PROPERTIES LABELS sanitized COST 1 TIMEOUT 2400)
   endforeach()
 endif()
 

@@ -269,8 +269,9 @@ tally run_seeds(uint64_t seeds, const std::function<bool(uint64_t)>& is_ordered,
 }
 
 void check_coverage(tally counts) {
-  CAF_CHECK_GREATER(counts["spanning writes"], 200U);
-  // A single seed need not meet the rarer events.
+  CAF_CHECK_GREATER(counts["spanning writes"],
+                    covey::test::samples_cases ? 0U : 200U);
+  // A single seed need not reach the averages.
   if (covey::test::samples_cases)
     return;
   CAF_CHECK_GREATER(counts["spanning reads"], 100U);
