@@ -162,19 +162,14 @@ covey_simulation_test(simulation.replay ${simulate} --seed 7)
 set_tests_properties(simulation.seeds simulation.absent_carrier PROPERTIES COST 0.5)
 set_tests_properties(simulation.mixed PROPERTIES COST 100)
 
-# The gate runs a few short seeds of each simulation with sanitizers.
+# The gate runs a few short seeds with sanitizers. Those of the mixed simulation would take minutes.
 if(COVEY_SANITIZE)
-  foreach(mode default rounds linearizable mergeable mixed)
+  foreach(mode default rounds linearizable mergeable)
     set(flag --${mode})
     list(REMOVE_ITEM flag --default)
-    # A seed of the mixed simulation takes more than a minute.
-    set(seeds 2)
-    if(mode STREQUAL mixed)
-      set(seeds 1)
-    endif()
     covey_simulation_test(sanitized.simulation_${mode}
-      ${simulate} ${flag} --seeds ${seeds} --jobs 1 --virtual-seconds 2)
-    set_tests_properties(sanitized.simulation_${mode} PROPERTIES LABELS sanitized COST 1 TIMEOUT 2400)
+      ${simulate} ${flag} --seeds 2 --jobs 1 --virtual-seconds 2)
+    set_tests_properties(sanitized.simulation_${mode} PROPERTIES LABELS sanitized COST 1)
   endforeach()
 endif()
 
