@@ -30,6 +30,21 @@ std::string why_member_is_unsound(const wire::MemberStatus& m,
   return {};
 }
 
+/// The fewest replicas that acknowledge a write at QUORUM or LOCAL_QUORUM in
+/// any leaderless keyspace.
+size_t smallest_quorum(const wire::StatusReply& status) {
+  size_t result = SIZE_MAX;
+  for (const auto& keyspace : status.keyspaces()) {
+    auto spec = core::parse_replication(keyspace.replication());
+    if (keyspace.cache_mb() != 0 || keyspace.partitions() != 0 || !spec)
+      continue;
+    result = std::min<size_t>(result, spec->replicas() / 2 + 1);
+    for (const auto& [data_centre, replicas] : spec->per_data_centre)
+      result = std::min<size_t>(result, replicas / 2 + 1);
+  }
+  return result;
+}
+
 std::string why_members_need_copy(const std::string& member, copy_state state,
                                   const status_replies& others) {
   auto is_listed = false;
@@ -51,7 +66,8 @@ std::string why_members_need_copy(const std::string& member, copy_state state,
     return "the cluster has no member " + member;
   if (voters < 3)
     return "the cluster has fewer than three members";
-  if (state == copy_state::damaged && 2 * sound > voters)
+  if (state == copy_state::damaged && 2 * sound > voters
+      && voters - sound < smallest_quorum(others.front()))
     return {};
   return first_problem;
 }

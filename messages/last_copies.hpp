@@ -13,7 +13,8 @@ namespace covey {
 enum class copy_state : uint8_t {
   /// It serves some data, or may again: all other members must be sound.
   failing,
-  /// It cannot be opened: a majority of the members must be sound.
+  /// It cannot be opened: a majority of the members must be sound, and so must
+  /// one replica of every quorum.
   damaged,
 };
 

@@ -114,6 +114,18 @@ CAF_TEST(a store that cannot be opened waits only for a majority) {
   CAF_CHECK_EQUAL(why_n5_is_needed(copy_state::damaged), "n2 is not up");
 }
 
+CAF_TEST(a store that cannot be opened is kept if a quorum may be unsound) {
+  replies.erase(replies.begin() + 1);
+  auto& keyspace = *replies[0].add_keyspaces();
+  keyspace.set_name("logs");
+  keyspace.set_replication("5");
+  CAF_CHECK_EQUAL(why_n5_is_needed(copy_state::damaged), "");
+  for (const auto* replication : {"2", "3", "east:3,west:2"}) {
+    keyspace.set_replication(replication);
+    CAF_CHECK_EQUAL(why_n5_is_needed(copy_state::damaged), "n2 is not up");
+  }
+}
+
 CAF_TEST(a member is not rebuilt if a partition needs its copy) {
   replies[1].clear_partitions();
   CAF_CHECK_EQUAL(why_n5_is_needed(), "");
