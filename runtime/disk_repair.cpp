@@ -143,7 +143,7 @@ next_step disk_repair::after_failed_start(storage::failure& error) {
 
 bool disk_repair::check(node& running) {
   // Also before the read, which a failing disk can hold up for long.
-  running.set_disk_failing(failures_->streak().is_failing(steady_ms()));
+  running.set_disk_failing(failures_->is_failing());
   failures_->retry_read();
   if (first_check_ms_ == 0)
     first_check_ms_ = steady_ms();
@@ -154,7 +154,7 @@ bool disk_repair::check(node& running) {
   auto now_ms = steady_ms();
   if (!streak.is_persistent(now_ms))
     handover_ = {};
-  running.set_disk_failing(streak.is_failing(now_ms));
+  running.set_disk_failing(failures_->is_failing());
   if (!streak.is_persistent(now_ms) || now_ms < next_inquiry_ms_)
     return false;
   auto current = running.current_config();

@@ -261,12 +261,16 @@ struct data_directory::impl {
   }
 
   bool store_marks(bool sync) {
-    if (outside->write(marks, sync))
-      return true;
-    if (int code = errno; options.engine.failures && is_io_error(code))
-      options.engine.failures->note(code, std::string{marker_file::name}
-                                            + " cannot be written");
-    return false;
+    auto is_written = outside->write(marks, sync);
+    int code = is_written ? 0 : errno;
+    if (const auto& failures = options.engine.failures) {
+      // A full disk has reports of its own.
+      failures->set_unwritable(!is_written && code != ENOSPC && code != EDQUOT);
+      if (is_io_error(code))
+        failures->note(code,
+                       std::string{marker_file::name} + " cannot be written");
+    }
+    return is_written;
   }
 
   void write_marks(bool sync) {

@@ -108,6 +108,10 @@ void failure_log::relent() {
     save();
 }
 
+bool failure_log::is_failing() const {
+  return is_unwritable_ || streak().is_failing(now_ms_());
+}
+
 core::failure_streak failure_log::streak() const {
   std::lock_guard<std::mutex> lock{mutex_};
   return streak_;

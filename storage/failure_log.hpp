@@ -4,6 +4,7 @@
 
 #include "covey/core/space/failure_streak.hpp"
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <mutex>
@@ -30,6 +31,13 @@ public:
   /// As `failure_streak::relent`.
   void relent();
 
+  /// For an error that a rebuild would not repair, such as a lost permission.
+  void set_unwritable(bool x) {
+    is_unwritable_ = x;
+  }
+  /// Whether readiness and `may-stop` must know of an error.
+  bool is_failing() const;
+
   core::failure_streak streak() const;
   std::string last_error() const;
   /// Whether an error has counted since the last call, and the next process
@@ -47,6 +55,7 @@ private:
   int code_ = 0;
   std::string text_;
   bool has_saved_error_ = false;
+  std::atomic<bool> is_unwritable_{false};
 };
 
 } // namespace covey::storage

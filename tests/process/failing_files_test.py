@@ -23,8 +23,10 @@ class FailingFilesTest(ProcessTest):
         cluster["n1"].terminate()
         return cluster
 
-    def start_failing(self, cluster: Cluster, call: str, file: str) -> None:
-        (cluster.home / "fault").write_text(f"{call} {errno.EIO} /n1/{file} 0 {10**9}")
+    def start_failing(
+        self, cluster: Cluster, call: str, file: str, code: int = errno.EIO, after: int = 0
+    ) -> None:
+        (cluster.home / "fault").write_text(f"{call} {code} /n1/{file} {after} {10**9}")
         cluster["n1"].environment = {
             "LD_PRELOAD": str(FAULT_LIBRARY),
             "COVEY_FAULT": str(cluster.home / "fault"),
@@ -70,6 +72,21 @@ class FailingFilesTest(ProcessTest):
         cluster = self.start()
         self.start_failing(cluster, "write", "WiredTigerLog")
         self.check_rebuilt(cluster)
+
+    def test_a_lost_permission_is_reported_until_it_is_back(self) -> None:
+        cluster = self.start()
+        # The first writes belong to the start.
+        self.start_failing(cluster, "write", "MARKERS", errno.EPERM, after=2)
+
+        def reports(expected: int) -> bool:
+            cluster.covey("put", "key", "other")
+            return bool(cluster.statistic("n1", "disk.failing") == expected)
+
+        cluster.wait_until_whole()
+        wait_until(lambda: reports(1), START_SECONDS, "n1 reports the file")
+        (cluster.home / "fault").unlink()
+        wait_until(lambda: reports(0), START_SECONDS, "n1 writes the file again")
+        self.assertEqual(list(cluster.home.glob("n1.lost-*")), [])
 
     def test_a_transient_error_at_the_start_leaves_the_data(self) -> None:
         cluster = self.start()
