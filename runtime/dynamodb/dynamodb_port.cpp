@@ -40,15 +40,25 @@ public:
   }
 
 private:
+  /// A member that this node has never heard of may not have been started, or
+  /// be lost, so such a minority does not turn the features of 0.5 off.
   void check_releases() {
     const auto& view = host_.view();
-    auto is_upgraded = true;
-    for (core::member_index m = 0; m < view.members(); ++m)
-      if (m != node_.self && view.at(m).state != core::member_state::removed
-          && node_.cluster.peers[m].epoch_format
-               < core::release_0_5_epoch_format)
-        is_upgraded = false;
-    store_.set_upgraded(is_upgraded);
+    size_t upgraded = 1;
+    size_t unknown = 0;
+    auto has_older = false;
+    for (core::member_index m = 0; m < view.members(); ++m) {
+      if (m == node_.self || view.at(m).state == core::member_state::removed)
+        continue;
+      uint32_t level = node_.cluster.peers[m].epoch_format;
+      if (level == 0)
+        ++unknown;
+      else if (level < core::release_0_5_epoch_format)
+        has_older = true;
+      else
+        ++upgraded;
+    }
+    store_.set_upgraded(!has_older && upgraded > unknown);
   }
 
   /// Adds the increments, so that the counters survive a restart of the actor.

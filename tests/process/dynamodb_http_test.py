@@ -240,6 +240,17 @@ class HttpTest(DynamoDBCase):
 
 
 class SettingsTest(DynamoDBCase):
+    def test_a_member_that_has_never_run_does_not_turn_new_calls_into_retries(self) -> None:
+        cluster = dynamodb_cluster(3)
+        self.own(cluster)
+        for name in "n1", "n2":
+            cluster[name].start()
+        wait_until_serving(cluster["n1"])
+        client = self.connect(cluster["n1"])
+        client.call("CreateTable", **table("things"))
+        # The port looks at the members' releases once a second.
+        wait_until(lambda: count_after(client, "a", 1) > 1, WAIT_SECONDS, "a second increment")
+
     def test_a_missing_keyspace_is_reported_with_the_command_that_adds_it(self) -> None:
         cluster = dynamodb_cluster(1, {"default": {"policy": "lww"}})
         self.own(cluster)

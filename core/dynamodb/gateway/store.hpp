@@ -65,7 +65,8 @@ public:
   virtual uint64_t monotonic_ms() const = 0;
   virtual uint64_t random() = 0;
 
-  /// Whether every member runs release 0.5 or later.
+  /// Whether a majority of the members runs release 0.5 or later, and none is
+  /// known to run an older one.
   virtual bool is_upgraded() const = 0;
   /// Rises whenever an operator accepts that the keyspace has lost data.
   virtual uint64_t recovery_era() const = 0;
