@@ -73,5 +73,8 @@ private:
 /// keys that repeats it. Values do not count, because a retry may compute them
 /// again.
 core::request_id bound_to_keys(core::request_id id, const wire::PutRequest& x);
+/// The same for the name and the options of a read-modify-write command.
+core::request_id bound_to_command(core::request_id id,
+                                  const std::vector<std::string>& command);
 
 } // namespace covey::client

@@ -1,6 +1,7 @@
 // The client's writes that go by the value of before.
 
 #include "covey/client/client_impl.hpp"
+#include "covey/core/base/hash.hpp"
 #include "covey/core/types/reply.hpp"
 #include "covey/mergeable.hpp"
 
@@ -21,6 +22,16 @@ std::vector<std::string> set_command(std::string&& value,
 
 } // namespace
 
+core::request_id bound_to_command(core::request_id id,
+                                  const std::vector<std::string>& command) {
+  auto hash = core::hash64(command.front(), 0);
+  // Options and their values alternate after the key and the first argument.
+  for (size_t i = 3; i < command.size(); i += 2)
+    if (command[i] != "px")
+      hash = core::hash64(command[i], hash);
+  return {id.high, id.low ^ hash};
+}
+
 void client::run(std::vector<std::string> command, std::string key,
                  const request_options& options, callback done) {
   wire::PutRequest request;
@@ -31,7 +42,10 @@ void client::run(std::vector<std::string> command, std::string key,
   request.set_level(static_cast<uint32_t>(options.level.level));
   request.set_level_count(options.level.count);
   request.set_quorum(static_cast<uint32_t>(options.quorum));
-  impl_->write(std::move(request), options, std::move(done));
+  auto bound = options;
+  if (options.request)
+    bound.request = bound_to_command(options.request, command);
+  impl_->write(std::move(request), bound, std::move(done));
 }
 
 result client::put_if_absent(std::string key, std::string value,

@@ -313,6 +313,16 @@ CAF_TEST(a request id on the wire depends on the key and the operation) {
   CAF_CHECK(wire_id("a", "1", false) == wire_id("a", "2", false));
   CAF_CHECK(wire_id("a", "1", false) != wire_id("b", "1", false));
   CAF_CHECK(wire_id("a", "", false) != wire_id("a", "", true));
+  auto id_of = [](const std::vector<std::string>& command) {
+    return client::bound_to_command({1, 2}, command);
+  };
+  std::set<core::request_id> ids{{1, 2},
+                                 id_of({"set", "a", "1", "nx"}),
+                                 id_of({"set", "a", "1", "ifeq", "0"}),
+                                 id_of({"delifeq", "a", "1"}),
+                                 id_of({"incrby", "a", "1"})};
+  CAF_CHECK_EQUAL(ids.size(), 5U);
+  CAF_CHECK(ids.count(id_of({"set", "a", "2", "px", "9", "ifeq", "1"})) == 1);
 }
 
 CAF_TEST(request ids do not repeat) {
