@@ -7,6 +7,7 @@
 #include "covey/core/ring/partition_ranges.hpp"
 #include "covey/core/usage/partition_ledger.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace covey {
@@ -53,9 +54,13 @@ void usage_counter_state::read(const replica_report& replica,
   // A write-out may have come between the ledger's two reads.
   if (!ledger.has_count())
     ledger = core::partition_ledger{table};
-  out.size.reset();
+  auto earlier = std::exchange(out.size, std::nullopt);
   auto range
     = core::decode_range_state(table.get(core::row_key::range).value_or(""));
+  if (!range || !range->must_trim)
+    out.bytes_before_split.reset();
+  else if (earlier && earlier->keys != 0 && out.bounds != range->slots)
+    out.bytes_before_split = earlier->bytes;
   if (range)
     out.bounds = range->slots;
   out.has_foreign_rows
@@ -66,18 +71,34 @@ void usage_counter_state::read(const replica_report& replica,
     out.size = ledger.size(replica.partition, out.has_foreign_rows);
 }
 
+core::partition_size
+usage_counter_state::size_of(const replica_usage& x) const {
+  auto result = x.size.value_or(core::partition_size{});
+  if (!x.bytes_before_split || !x.bounds)
+    return result;
+  auto before = *x.bytes_before_split;
+  for (const auto& [space, next] : replicas_)
+    if (next.keyspace == x.keyspace && next.size && next.bounds
+        && !next.bounds->empty() && next.bounds->first == x.bounds->end)
+      result.bytes
+        = std::min(result.bytes, before - std::min(before, next.size->bytes));
+  return result;
+}
+
 void usage_counter_state::count_stored(uint64_t now_ms) {
   // Rows reach the table up to 5 s after they are applied.
   constexpr uint64_t settle_ms = 10'000;
   constexpr uint64_t idle_period_ms = 30'000;
   auto view = node_->newest_view();
   std::map<uint32_t, core::data_count> counts;
+  std::vector<const replica_usage*> published;
   auto previous = std::exchange(replicas_, {});
   for (const auto& replica : node_->cluster.partition_hosts.replicas()) {
     const auto* ks = view->find_keyspace(replica.keyspace);
     if (ks == nullptr || !replica.has_copy || !config_.reads_ledgers)
       continue;
     auto& x = replicas_[replica.space] = previous[replica.space];
+    x.keyspace = ks->id;
     if (std::exchange(x.applied, replica.applied) != replica.applied)
       x.changed_ms = now_ms;
     if (!x.size || now_ms < x.changed_ms + settle_ms
@@ -86,8 +107,10 @@ void usage_counter_state::count_stored(uint64_t now_ms) {
       x.read_ms = now_ms;
     }
     if (x.size && has_published_range(*ks, replica.partition, x.bounds))
-      counts[ks->id].partitions.push_back(*x.size);
+      published.push_back(&x);
   }
+  for (const auto* x : published)
+    counts[x->keyspace].partitions.push_back(size_of(*x));
   for (const auto& ks : view->keyspaces()) {
     if (ks.removed)
       continue;

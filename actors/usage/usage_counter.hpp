@@ -38,6 +38,7 @@ public:
 private:
   /// What the table has said about a replica.
   struct replica_usage {
+    uint32_t keyspace = 0;
     uint64_t applied = 0;
     uint64_t changed_ms = 0;
     uint64_t read_ms = 0;
@@ -46,9 +47,14 @@ private:
     std::optional<core::partition_bounds> bounds{};
     /// Rows that a split has given to another partition still await deletion.
     bool has_foreign_rows = false;
+    /// Set while a split's source still has the keys that it has given away.
+    std::optional<uint64_t> bytes_before_split{};
   };
 
   void read(const replica_report& replica, replica_usage& out);
+  /// The size of a split's source is an estimate that takes all keys as equally
+  /// large, so it is limited to what the source has not given to the target.
+  core::partition_size size_of(const replica_usage& x) const;
   void count_stored(uint64_t now_ms);
   void count_caches();
 

@@ -38,8 +38,9 @@ public:
   uint64_t update(const data_count& total, uint32_t max_mb);
 
 private:
-  /// The most garbage that deleting all recent data would have left.
-  uint64_t peak_bytes_ = 0;
+  /// The most garbage that deleting all recent data would have left. It
+  /// is unknown after a start, so the first total's garbage is allowed.
+  uint64_t peak_bytes_ = UINT64_MAX;
 };
 
 /// Whether a keyspace of this size has also used up the margin beyond its quota

@@ -140,7 +140,10 @@ CAF_TEST(garbage counts against a quota beyond an allowance) {
     result.garbage_bytes = garbage_bytes;
     return result;
   };
+  // After a restart, the tombstones of deleted data do not fill the quota.
+  CAF_CHECK_EQUAL(size_charge{}.update(total(1, 5, 30 * megabyte), 10), 5U);
   size_charge charge;
+  charge.update(total(0, 0, 0), 10);
   CAF_CHECK_EQUAL(charge.update(total(1, 5, 10 * megabyte), 10), 5U);
   CAF_CHECK_EQUAL(charge.update(total(1, 5, 20 * megabyte), 10),
                   10 * megabyte + 5);
