@@ -119,7 +119,11 @@ std::optional<core::epoch_change> cancel_of(const wire::KeyspaceRequest& in,
   if (ks != nullptr && ks->is_closing())
     return core::cancel_closing{ks->name};
   if (ks != nullptr && ks->layout.pending)
-    return core::end_split{ks->name, ks->layout.pending->target.era};
+    return core::end_split{ks->name,
+                           ks->layout.pending->target.era,
+                           core::end_split::outcome::cancel,
+                           {},
+                           true};
   if (ks != nullptr && ks->layout.merge && !ks->layout.merge->retired)
     return core::end_split{ks->name, ks->layout.merge->era};
   if (ks != nullptr)

@@ -143,6 +143,21 @@ void warn_of_expiry(const keyspace& from, const keyspace& to,
                      "requests until --ttl-s is 0 again");
 }
 
+/// As it will be once a pending split has ended.
+uint32_t final_feed_limit_mb(keyspace ks) {
+  if (ks.layout.pending)
+    ks.layout.added.push_back(ks.layout.pending->target);
+  return feed_limit_mb(ks);
+}
+
+void warn_of_quota(const keyspace& from, const keyspace& to,
+                   warning_list& out) {
+  if (to.layout.is_ordered && to.quota.max_mb != 0
+      && (from.quota.max_mb == 0 || to.quota.max_mb < from.quota.max_mb))
+    out.emplace_back("if it has DynamoDB tables, their streams lose unread "
+                     "records whenever the size quota is reached");
+}
+
 void warn_of_feed(const keyspace& before, const keyspace& after,
                   warning_list& out) {
   const auto& from = before.feed;
@@ -155,7 +170,7 @@ void warn_of_feed(const keyspace& before, const keyspace& after,
     return;
   }
   if (to.retention_s < from.retention_s
-      || feed_limit_mb(after) < feed_limit_mb(before))
+      || final_feed_limit_mb(after) < final_feed_limit_mb(before))
     out.emplace_back("records of the change feed beyond the new limit are "
                      "deleted, and readers that lack them get cursor_lost");
   if (to.content < from.content)
@@ -248,6 +263,7 @@ void warn_of_settings_change(const epoch& x, const keyspace& from,
   if (is_leaderless_policy(to))
     warn_of_levels(from, to, out);
   warn_of_expiry(from, to, out);
+  warn_of_quota(from, to, out);
   warn_of_feed(from, to, out);
   warn_of_layout(from, to, out);
 }

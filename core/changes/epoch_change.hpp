@@ -107,6 +107,8 @@ struct end_split {
   outcome what = outcome::cancel;
   /// With `relocate`: sorted voter IDs to avoid instead of the old target's.
   std::vector<uint64_t> avoided{};
+  /// For an operator's cancellation: the split may have started again since.
+  bool includes_restarts = false;
 };
 
 /// Where a new member may stand: in the place of `gone`, which was removed. It

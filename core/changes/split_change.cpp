@@ -195,8 +195,11 @@ std::string change(epoch& next, const end_split& x) {
   auto* ks = keyspace_to_split(next, x.name);
   if (ks != nullptr && ks->layout.merge && ks->layout.merge->era == x.split)
     return end_merge(*ks, *ks->layout.merge, x.what);
-  if (ks == nullptr || !ks->layout.pending
-      || ks->layout.pending->target.era != x.split)
+  auto is_meant = [&x](const pending_split& pending) {
+    return pending.target.era == x.split
+           || (x.includes_restarts && pending.restarts > 0);
+  };
+  if (ks == nullptr || !ks->layout.pending || !is_meant(*ks->layout.pending))
     return "the split or merge in keyspace " + x.name + " has already ended";
   auto& layout = ks->layout;
   auto& pending = *layout.pending;

@@ -141,6 +141,29 @@ CAF_TEST(settings that delete data are announced) {
   CAF_CHECK(says("all records"));
 }
 
+CAF_TEST(a quota says that it shortens streams and a split the feed) {
+  auto quota = alter("ordered");
+  quota.max_mb = 8;
+  quota.feed.content = feed_content::both;
+  decide(quota);
+  CAF_CHECK(says("streams lose unread records"));
+  quota.max_mb = 10;
+  decide(quota);
+  CAF_CHECK_EQUAL(said, "");
+  decide(begin_split{"ordered", {}, {}, "m"});
+  CAF_CHECK(says("cursor_lost"));
+}
+
+CAF_TEST(only an operator cancels a split that has started again) {
+  decide(begin_split{"ordered", {}, {}, "m"});
+  end_split cancel{"ordered", now.id.number};
+  decide(end_split{"ordered", now.id.number, end_split::outcome::restart});
+  CAF_CHECK(!make_next(now, cancel).next);
+  cancel.includes_restarts = true;
+  decide(cancel);
+  CAF_CHECK(!now.find_keyspace("ordered")->layout.pending);
+}
+
 CAF_TEST(emptying names what it loses beside the keys) {
   decide(empty_keyspace{"lww", 1, false, true});
   CAF_CHECK_EQUAL(said, "");
