@@ -29,6 +29,7 @@ private:
   source_status check_source();
   /// Returns the state of the source whose writes have then been replayed.
   source_status catch_up();
+  void replay_for_a_second();
   void await_silence();
   void verify();
   void follow();
@@ -44,6 +45,9 @@ private:
   source_probe probe_{source_};
   source_link link_;
   bool is_partial_shard_ = false;
+  bool is_writable_replica_ = false;
+  /// A single copy has seen a write to its source.
+  bool has_writers_ = false;
   std::optional<snapshot_loader> loader_;
   nlohmann::ordered_json json_;
 };
@@ -67,6 +71,13 @@ live_import::source_status live_import::check_source() {
                  + " is a replica that has lost its primary, so it may lack "
                    "writes; repair its link, import from the primary, or "
                    "accept the loss with --finish --no-wait");
+  if (core::migration::would_displace_keys(*found))
+    report_.stop(name
+                   + " would evict keys or refuse writes, because its "
+                     "replication backlog does not fit below its maxmemory; "
+                     "raise maxmemory or lower repl-backlog-size",
+                 exits::usage);
+  is_writable_replica_ = found->is_writable_replica;
   is_partial_shard_ = found->is_in_cluster && probe_.is_partial_shard();
   if (is_partial_shard_ && !opts_.migration.is_one_shard)
     report_.stop(name
@@ -83,14 +94,18 @@ live_import::source_status live_import::catch_up() {
   return status;
 }
 
-void live_import::await_silence() {
+void live_import::replay_for_a_second() {
   using clock = std::chrono::steady_clock;
+  for (auto end = clock::now() + std::chrono::seconds{1};
+       clock::now() < end && report_.ok();)
+    link_.step();
+}
+
+void live_import::await_silence() {
   auto silent_from = link_.applied();
   while (report_.ok()) {
     auto before = target_.client_writes;
-    for (auto end = clock::now() + std::chrono::seconds{1};
-         clock::now() < end && report_.ok();)
-      link_.step();
+    replay_for_a_second();
     auto is_replica = catch_up().is_replica;
     auto is_written = target_.client_writes != before;
     // A replica takes a minute to notice a dead link. Only a later heartbeat of
@@ -159,6 +174,11 @@ void live_import::replicate() {
     follow();
   else if (mode.finishes)
     catch_up();
+  else if (!mode.verifies) {
+    replay_for_a_second();
+    catch_up();
+    has_writers_ = target_.client_writes > 0;
+  }
   link_.close();
 }
 
@@ -171,7 +191,10 @@ void live_import::finish() {
     add_gap("the other shards of the Redis Cluster");
   if (report_.losses > 0)
     add_gap("the keys or writes that were named as not stored");
-  if (opts_.no_wait || target_.state().phase == phase::finishing)
+  if (is_writable_replica_)
+    add_gap("any writes that clients have sent to the replica itself");
+  if (has_writers_ || opts_.no_wait
+      || target_.state().phase == phase::finishing)
     add_gap("any writes since the import last read the source");
   report_.say("covey: import: restoring expiry times. Do not use covey yet.");
   target_.finish();

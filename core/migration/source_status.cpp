@@ -47,6 +47,16 @@ source_status parse_source_status(std::string_view info) {
       result.is_replica = value != "master";
     else if (name == "master_link_status")
       result.has_lost_primary = value != "up";
+    else if (name == "slave_read_only")
+      result.is_writable_replica = value == "0";
+    else if (name == "used_memory")
+      result.used_bytes = info_number(value).value_or(0);
+    else if (name == "maxmemory")
+      result.max_bytes = info_number(value).value_or(0);
+    else if (name == "repl_backlog_size")
+      result.backlog_bytes = info_number(value).value_or(0);
+    else if (name == "repl_backlog_active")
+      result.has_backlog = value == "1";
     else if (name == "shutdown_in_milliseconds")
       result.is_shutting_down = true;
     else if (name == "min_slaves_good_slaves")
@@ -64,6 +74,14 @@ bool would_complete_write_quorum(const source_status& x, uint64_t required) {
     return false;
   auto real = *x.good_replicas - std::min(*x.good_replicas, x.imports);
   return real < required && required <= real + std::max<uint64_t>(x.imports, 1);
+}
+
+bool would_displace_keys(const source_status& x) {
+  // A replica ignores its maxmemory.
+  if (x.max_bytes == 0 || x.has_backlog || x.is_replica)
+    return false;
+  auto free_bytes = x.max_bytes - std::min(x.max_bytes, x.used_bytes);
+  return x.backlog_bytes > free_bytes + x.max_bytes / 20;
 }
 
 bool is_partial_shard(std::string_view nodes) {

@@ -17,12 +17,20 @@ struct source_status {
   bool is_replica = false;
   /// Of a replica: it knows that it gets no writes from its primary.
   bool has_lost_primary = false;
+  /// Of a replica: clients may write to it, and it does not pass that on.
+  bool is_writable_replica = false;
   /// It has paused writes, and waits for its replicas.
   bool is_shutting_down = false;
   /// Only of a primary with min-replicas-to-write: the replicas that count.
   std::optional<uint64_t> good_replicas;
   /// Online replicas without a port of their own, such as imports.
   uint64_t imports = 0;
+  /// The memory that counts against maxmemory, and that limit, or 0.
+  uint64_t used_bytes = 0;
+  uint64_t max_bytes = 0;
+  /// The size of the replication backlog, which only a replica activates.
+  uint64_t backlog_bytes = 0;
+  bool has_backlog = false;
 };
 
 /// `info` is the reply to INFO, or to INFO with a section.
@@ -31,6 +39,10 @@ source_status parse_source_status(std::string_view info);
 /// Whether a source whose min-replicas-to-write is `required` accepts writes
 /// only because it counts imports as replicas, or would once one connects.
 bool would_complete_write_quorum(const source_status& x, uint64_t required);
+
+/// Whether the backlog that an import activates would take more than a
+/// twentieth of maxmemory from the source's keys.
+bool would_displace_keys(const source_status& x);
 
 /// Whether the node that replied `nodes` to CLUSTER NODES may lack keys of its
 /// cluster.

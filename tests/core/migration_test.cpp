@@ -130,6 +130,19 @@ CAF_TEST(INFO tells the kind and the state of a source) {
   CAF_CHECK(!parse_source_status("NOAUTH").offset);
 }
 
+CAF_TEST(an import must not activate a backlog that evicts keys) {
+  auto evicts = [](int used, int backlog, const std::string& more) {
+    return would_displace_keys(parse_source_status(
+      "maxmemory:1000\nused_memory:" + std::to_string(used)
+      + "\nrepl_backlog_size:" + std::to_string(backlog) + '\n' + more));
+  };
+  CAF_CHECK(evicts(100, 8000, "") && evicts(1010, 60, ""));
+  CAF_CHECK(!evicts(100, 900, "") && !evicts(1000, 10, ""));
+  for (const auto* line :
+       {"maxmemory:0", "repl_backlog_active:1", "role:slave"})
+    CAF_CHECK(!evicts(100, 8000, line));
+}
+
 CAF_TEST(an import must not be the replica that lets a source accept writes) {
   const std::string replica = "slave0:ip=a,port=6380,state=online,lag=0\n";
   const std::string importer = "slave1:ip=b,port=0,state=online,lag=0\n";

@@ -245,8 +245,20 @@ class FollowTest(ReplayCase):
         self.assert_says(self.replay(self.url, "--finish"), 3, "lost its primary")
         run(replica, "CONFIG SET masterauth secret")
         wait_until(lambda: replica.exists("second"), 60, "the link is back")
-        self.finish()
+        run(replica, "CONFIG SET replica-read-only no")
+        self.assert_says(self.replay(self.url, "--finish"), 0, "sent to the replica itself")
         self.assertEqual(self.default.get("second"), b"2")
+
+    def test_a_single_copy_spares_its_source_and_names_writes_that_it_may_lack(self) -> None:
+        server = self.source()
+        run(server, "CONFIG SET maxmemory 32mb")
+        self.assert_says(self.replay(self.url), 2, "raise maxmemory")
+        run(server, "CONFIG SET maxmemory 0")
+        node = "--node", self.cluster["n1"].address, "--redis-port", str(self.port)
+        command = [str(BIN / "covey"), "import", self.url, *node]
+        with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as process:
+            wait_until(lambda: server.incr("n") and process.poll() is not None, 60, "the import")
+            self.assertIn("lacks any writes since", process.communicate()[1])
 
     def test_a_sentinel_and_an_unwanted_shard_are_refused(self) -> None:
         (self.home / "sentinel.conf").touch()
@@ -269,6 +281,8 @@ class FollowTest(ReplayCase):
         self.assertEqual(self.default.dbsize(), 0)
         self.assert_says(self.replay(url(port_of(first)), "--one-shard"), 0, "lacks the other")
         self.assertEqual(self.default.dbsize(), first.dbsize())
+        # The server may not yet have noticed the end of the process that sent its snapshot.
+        wait_until(lambda: not first.info()["rdb_bgsave_in_progress"], 60, "the snapshot's end")
         first.save()
         self.assert_says(self.cluster.covey("import", self.home / "dump.rdb"), 0, "one shard")
 
