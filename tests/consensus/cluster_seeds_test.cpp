@@ -322,7 +322,7 @@ CAF_TEST(transactions and the feed stay correct while partitions split) {
   CAF_CHECK_GREATER_OR_EQUAL(splits, count);
 }
 
-COVEY_SEARCH_TEST(the seeds find the planted bugs of splits) {
+COVEY_FULL_RUN_TEST(the seeds find the planted bugs of splits) {
   CAF_CHECK(is_found_in_splits(planted_bug::serve_frozen_range));
   CAF_CHECK(is_found_in_splits(planted_bug::drop_changes_in_split));
   CAF_CHECK(is_found_in_splits(planted_bug::drop_request_ids_in_split));
@@ -330,7 +330,7 @@ COVEY_SEARCH_TEST(the seeds find the planted bugs of splits) {
   CAF_CHECK(is_found_in_splits(planted_bug::read_child_first));
 }
 
-COVEY_SEARCH_TEST(the seeds find planted bugs) {
+COVEY_FULL_RUN_TEST(the seeds find planted bugs) {
   CAF_CHECK(is_found(planted_bug::ack_before_flush));
   CAF_CHECK(is_found(planted_bug::serve_before_noop));
   CAF_CHECK(is_found(planted_bug::pages_without_entries));

@@ -273,6 +273,23 @@ CAF_TEST(writes wait for the write out of a majority and reads go on) {
   }
 }
 
+CAF_TEST(a leader reports the lag of expiry until it has deleted the key) {
+  cluster x;
+  auto leader = x.leader();
+  auto take_lag_ms = [&] {
+    auto* replicas = x.nodes[leader].workers.front().host->replicas();
+    return replicas->take_activity().expiry_lag_ms;
+  };
+  CAF_REQUIRE(x.succeeds(leader, {"set", "k", "v", "px", "10000"}));
+  CAF_CHECK_EQUAL(take_lag_ms(), 0U);
+  for (auto& node : x.nodes)
+    node.clock_ahead_ms = 60'000;
+  x.run(2000);
+  CAF_CHECK_GREATER(take_lag_ms(), 40'000U);
+  x.run(2000);
+  CAF_CHECK_EQUAL(take_lag_ms(), 0U);
+}
+
 CAF_TEST(a split vote does not double the time of a failover) {
   uint64_t longest_ms = 0;
   for (uint64_t seed = 1; seed <= covey::test::long_cases(100); ++seed) {

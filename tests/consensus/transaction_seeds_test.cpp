@@ -341,7 +341,8 @@ CAF_TEST(a follower that has read a silent feed continues across its merge) {
   }
 }
 
-COVEY_SEARCH_TEST(the seeds find the planted bugs of transactions and merges) {
+COVEY_FULL_RUN_TEST(
+  the seeds find the planted bugs of transactions and merges) {
   CAF_CHECK(is_found(planted_bug::serve_before_hand_over));
   CAF_CHECK(is_found(planted_bug::keep_era_in_merge));
   CAF_CHECK(is_found(planted_bug::scan_past_locks));

@@ -257,14 +257,14 @@ CAF_TEST(no two values are ever chosen and one is once the faults end) {
   }
 }
 
-COVEY_SEARCH_TEST(acceptors that forget are found) {
+COVEY_FULL_RUN_TEST(acceptors that forget are found) {
   auto seed = first_broken(planted::forgets_on_crash, 10'000);
   CAF_REQUIRE(seed.has_value());
   CAF_MESSAGE("acceptors that lose their disk choose twice under seed "
               << *seed);
 }
 
-COVEY_SEARCH_TEST(acceptors that answer before the flush are found) {
+COVEY_FULL_RUN_TEST(acceptors that answer before the flush are found) {
   auto seed = first_broken(planted::answers_before_flush, 10'000);
   CAF_REQUIRE(seed.has_value());
   CAF_MESSAGE("answers before the flush choose twice under seed " << *seed);

@@ -57,20 +57,21 @@ CAF_TEST(below a proven watermark nothing comes back and nothing is refused) {
   CAF_CHECK_GREATER(x.purged_without_bystander, seeds / 10);
 }
 
-COVEY_SEARCH_TEST(purging by time alone brings deleted values back) {
+COVEY_FULL_RUN_TEST(purging by time alone brings deleted values back) {
   CAF_CHECK_GREATER(of_many(purge_rule::time_alone, 200).resurrected, 0u);
 }
 
-COVEY_SEARCH_TEST(purging without a look at hints brings deleted values back) {
+COVEY_FULL_RUN_TEST(
+  purging without a look at hints brings deleted values back) {
   CAF_CHECK_GREATER(of_many(purge_rule::without_hints, 1'000).resurrected, 0u);
 }
 
-COVEY_SEARCH_TEST(
+COVEY_FULL_RUN_TEST(
   ignoring the fallbacks of earlier epochs leaves old values in hints) {
   CAF_CHECK_GREATER(of_many(purge_rule::without_former, 300).stale_hints, 0u);
 }
 
-COVEY_SEARCH_TEST(one equal comparison with each owner does not suffice) {
+COVEY_FULL_RUN_TEST(one equal comparison with each owner does not suffice) {
   CAF_CHECK_GREATER(of_many(purge_rule::one_look, 1'000).resurrected, 0u);
 }
 

@@ -260,7 +260,7 @@ CAF_TEST(committed entries survive and the group converges) {
     || (committed > 20 * count && reads > 5 * count && snapshots > count));
 }
 
-COVEY_SEARCH_TEST(the seeds find planted bugs) {
+COVEY_FULL_RUN_TEST(the seeds find planted bugs) {
   CAF_CHECK(is_found(planted_bug::forget_vote));
   CAF_CHECK(is_found(planted_bug::ack_before_flush));
   CAF_CHECK(is_found(planted_bug::skip_joint));

@@ -11,12 +11,12 @@
 #endif
 #endif
 
-/// A test that searches until it finds a planted bug. A sample would miss the
-/// bug, so the test is left to the full run.
+/// A long test that cannot be sampled, such as a search for a planted bug. Only
+/// the full run has it.
 #ifdef COVEY_SAMPLES_CASES
-#define COVEY_SEARCH_TEST(name) [[maybe_unused]] void CAF_UNIQUE(search)()
+#define COVEY_FULL_RUN_TEST(name) [[maybe_unused]] void CAF_UNIQUE(omitted)()
 #else
-#define COVEY_SEARCH_TEST(name) CAF_TEST(name)
+#define COVEY_FULL_RUN_TEST(name) CAF_TEST(name)
 #endif
 
 namespace covey::test {

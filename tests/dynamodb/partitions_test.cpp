@@ -379,6 +379,24 @@ CAF_TEST(a stream is trimmed in all its partitions) {
   CAF_CHECK_EQUAL(service->counters().trimmed_records, 9U);
 }
 
+CAF_TEST(unfinished trimming and unfinished jobs are reported) {
+  ok("UpdateItem", increment(0, "red"));
+  ok("TagResource",
+     {{"ResourceArn", stream.at("TableArn")},
+      {"Tags", {{{"Key", "covey:stream-retention-s"}, {"Value", "30"}}}}});
+  fail_calls(dynamodb::call_kind::purge);
+  pass(50'000);
+  CAF_CHECK_GREATER(service->lag().trim_ms, 10'000U);
+  CAF_CHECK_EQUAL(service->lag().tables_with_jobs, 0U);
+  ok("DeleteTable", {{"TableName", "things"}});
+  pass(5000);
+  CAF_CHECK_EQUAL(service->lag().tables_with_jobs, 1U);
+  store.inject = nullptr;
+  pass(10'000);
+  CAF_CHECK_EQUAL(service->lag().trim_ms, 0U);
+  CAF_CHECK_EQUAL(service->lag().tables_with_jobs, 0U);
+}
+
 CAF_TEST(a stream continues when the catalog splits off and merges) {
   auto describe = [this] {
     pass(5000);
@@ -451,7 +469,7 @@ CAF_TEST(
   CAF_CHECK(records().back().contains("userIdentity"));
 }
 
-CAF_TEST(writes are throttled while the deliveries are far behind) {
+COVEY_FULL_RUN_TEST(writes are throttled while the deliveries are far behind) {
   separate_parts();
   fail_calls(dynamodb::call_kind::settle_delivery);
   for (int i = 0; i < 5100; ++i)
@@ -564,6 +582,24 @@ CAF_TEST(an index is purged while the backfill of another waits) {
                       {{{"Delete", {{"IndexName", "first"}}}}}}});
   pass(5000);
   CAF_CHECK_EQUAL(count_keys(dynamodb::keys_of_part(table, 1)), 0U);
+}
+
+CAF_TEST(expiry begins while an index waits for room) {
+  ok("PutItem",
+     {{"TableName", "things"},
+      {"Item",
+       {{"id", text("old")},
+        {"colour", text("red")},
+        {"until", number(static_cast<int64_t>(store.date_ms() / 1000))}}}});
+  pass(1000);
+  std::atomic<uint64_t> refusals{0};
+  store.keys.sides.at(0).context.over_quota = &refusals;
+  add_index();
+  ok("UpdateTimeToLive", {{"TableName", "things"},
+                          {"TimeToLiveSpecification",
+                           {{"Enabled", true}, {"AttributeName", "until"}}}});
+  pass(20'000);
+  CAF_CHECK_EQUAL(scan().size(), 0U);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -13,6 +13,12 @@ constexpr uint64_t trim_pause_ms_per_shard = 20;
 void stream_trimmer::run() {
   if (!data_.is_upgraded() || data_.partition_starts().empty())
     return run_later(0);
+  std::vector<uint32_t> failed;
+  for (const auto& [table, pass] : passes_)
+    if (pass.has_failed)
+      failed.push_back(table);
+  for (auto table : failed)
+    trim(table);
   list_tables(stream_tables_prefix({}), 0);
 }
 
@@ -46,9 +52,14 @@ void stream_trimmer::list_tables(std::string key, uint64_t shards) {
 }
 
 void stream_trimmer::trim(uint32_t table) {
-  if (data_.is_upgraded()
-      && passes_.try_emplace(table, table_pass{data_.monotonic_ms()}).second)
-    queue(table, &stream_trimmer::load_table);
+  if (!data_.is_upgraded())
+    return;
+  auto [i, is_new]
+    = passes_.try_emplace(table, table_pass{data_.monotonic_ms()});
+  if (!is_new && !i->second.has_failed)
+    return;
+  i->second = table_pass{i->second.started_ms};
+  queue(table, &stream_trimmer::load_table);
 }
 
 uint64_t stream_trimmer::lag_ms() const {
@@ -70,7 +81,7 @@ failure_handler stream_trimmer::end_pass_on_failure(uint32_t table,
                                                     const turn_end& end_turn) {
   return [this, table, end_turn](const store_failure&) {
     ++failures_;
-    passes_.erase(table);
+    passes_.at(table).has_failed = true;
     end_turn();
   };
 }

@@ -27,7 +27,7 @@ public:
     lacks_room_ = x;
   }
 
-  /// The age of the oldest unfinished `trim`.
+  /// The age of the oldest unfinished `trim`, including its failed attempts.
   uint64_t lag_ms() const;
   uint64_t trimmed_records() const {
     return trimmed_records_;
@@ -48,6 +48,8 @@ private:
     std::string cursor{};
     /// Records that end before it are deleted.
     uint64_t min_offset = 0;
+    /// The next `run` or `trim` starts the pass again.
+    bool has_failed = false;
   };
 
   using step = void (stream_trimmer::*)(uint32_t table, const turn_end&);

@@ -79,9 +79,11 @@ void plan_jobs(const table_schema& old, table_record& x) {
   for (const auto& index : next.indexes)
     if (old.find_index(index.part) == nullptr)
       x.jobs.push_back({job_kind::backfill, index.part});
-  // The marks of a TTL that is off are removed when they are due.
+  // The marks of a TTL that is off are removed when they are due. Expiry may
+  // free the space that an index is waiting for.
   if (changes_ttl && !next.ttl_attribute.empty())
-    x.jobs.push_back({job_kind::backfill});
+    x.jobs.insert(std::find_if(x.jobs.begin(), x.jobs.end(), is_backfill),
+                  {job_kind::backfill});
 }
 
 void plan_new_schema(const table_schema& old, table_record& x,
