@@ -145,7 +145,8 @@ void port_broker::welcome(accepted_client accepted) {
     accepted.other_brokers.pop_back();
     return caf::anon_send(next, std::move(accepted));
   }
-  auto socket = factory_->adopt(accepted.socket->release());
+  auto descriptor = accepted.socket->release();
+  auto socket = factory_->adopt(descriptor);
   if (!socket)
     return;
   socket->allow_half_close();
@@ -157,7 +158,7 @@ void port_broker::welcome(accepted_client accepted) {
                     connections_.output_handler(x)})
                                     : nullptr;
   if (session)
-    return connections_.add(x, std::move(session),
+    return connections_.add(x, descriptor, std::move(session),
                             std::move(accepted.admission));
   auto text = protocol_.reject_client();
   self_.write(x, text.size(), text.data());

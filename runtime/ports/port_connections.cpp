@@ -14,9 +14,9 @@ namespace {
 constexpr size_t max_write_bytes = 128 << 10;
 
 /// Closing a socket that has unread input discards such bytes.
-bool has_unacknowledged_bytes(port_connections::handle x) {
+bool has_unacknowledged_bytes(int socket) {
   int bytes = 0;
-  return ::ioctl(static_cast<int>(x.id()), SIOCOUTQ, &bytes) == 0 && bytes > 0;
+  return ::ioctl(socket, SIOCOUTQ, &bytes) == 0 && bytes > 0;
 }
 
 } // namespace
@@ -39,9 +39,11 @@ std::function<void()> port_connections::output_handler(handle x) {
   };
 }
 
-void port_connections::add(handle x, std::shared_ptr<port_session> session,
+void port_connections::add(handle x, int socket,
+                           std::shared_ptr<port_session> session,
                            std::shared_ptr<void> admission) {
   auto& c = connections_[x];
+  c.socket = socket;
   c.heard_ms = now_ms();
   c.admission = std::move(admission);
   c.session = std::move(session);
@@ -254,7 +256,8 @@ void port_connections::close_drained() {
   for (auto i = connections_.begin(); i != connections_.end();) {
     auto x = i->first;
     const auto& c = (i++)->second;
-    if (c.session->ends() && !c.congested && !has_unacknowledged_bytes(x))
+    if (c.session->ends() && !c.congested
+        && !has_unacknowledged_bytes(c.socket))
       disconnect(x);
   }
 }

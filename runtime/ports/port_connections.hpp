@@ -31,7 +31,7 @@ public:
   /// For `port_session::services` of the connection `x`.
   std::function<void()> output_handler(handle x);
   /// Holds `admission` until the session has ended.
-  void add(handle x, std::shared_ptr<port_session> session,
+  void add(handle x, int socket, std::shared_ptr<port_session> session,
            std::shared_ptr<void> admission);
   /// Closes the oldest connection that has not logged in, and returns its
   /// admission. Null if there is none.
@@ -67,6 +67,8 @@ private:
   };
   struct connection : admitted_client {
     client_registry::registration registration;
+    /// The file descriptor, which the broker owns. A handle is not one.
+    int socket = -1;
     uint64_t heard_ms = 0;
     /// Of its entry in `pending_logins_`, if it has one.
     uint64_t pending_since_ms = 0;

@@ -132,6 +132,32 @@ class HalfCloseTest(PortsCase):
             self.assertIn(reply, self.replies_after_close_notify(port, request), port)
 
 
+class ShutdownTest(PortsCase):
+    def test_a_stopping_node_does_not_discard_a_reply_that_is_in_its_socket(self) -> None:
+        self.start_node(has_tls=False)
+        node, size = self.cluster["n1"], 20_000
+        self.done(self.cluster.covey("put", "large", "x" * size))
+        slow = socket.socket()
+        self.addCleanup(slow.close)
+        slow.settimeout(WAIT_SECONDS)
+        slow.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 2048)
+        slow.connect(("127.0.0.1", self.ports["redis.port"]))
+        slow.sendall(b"GET large\r\n")
+        received = slow.recv(1)
+        idle = self.connect("redis.port")
+        idle.sendall(b"PING\r\n")
+        self.assertEqual(idle.recv(100), b"+PONG\r\n")
+        node.ask_to_stop()
+        self.assertEqual(read_to_end(idle), b"")
+        # A closed socket would answer this command with a reset, and drop the rest of the reply.
+        slow.sendall(b"PING\r\n")
+        with contextlib.suppress(ConnectionResetError):
+            while chunk := slow.recv(size):
+                received += chunk
+        self.assertEqual(received.count(b"x"), size)
+        node.wait_for_clean_exit()
+
+
 class LoginTest(PortsCase):
     def start_with_users(self, login_timeout_s: int) -> None:
         limits = {port.replace("port", "clients"): CLIENTS for port in CLIENT_PORTS}
