@@ -35,25 +35,25 @@ std::optional<uint64_t> next_expiry(const record& r) {
 }
 
 bool expire(record& r, uint64_t now_ms) {
-  auto any = false;
+  auto changed = false;
   for (auto& s : r.siblings)
     if (!s.tombstone && s.expires_at_ms != 0 && s.expires_at_ms <= now_ms) {
       s.tombstone = true;
       s.value = {};
-      any = true;
+      changed = true;
     }
-  return any;
+  return changed;
 }
 
 bool annul(record& r, uint64_t emptied_us) {
-  auto any = false;
+  auto changed = false;
   for (auto& s : r.siblings)
     if (!s.tombstone && s.stamp <= emptied_us) {
       s.tombstone = true;
       s.value = {};
-      any = true;
+      changed = true;
     }
-  return any;
+  return changed;
 }
 
 admission admit(const record* stored, const record& incoming,

@@ -18,7 +18,7 @@ CAF_TEST(one that was given back is used again) {
   auto first = borrow_system();
   auto* address = first.get();
   first.reset();
-  CAF_CHECK_EQUAL(borrow_system().get(), address);
+  CAF_CHECK(borrow_system().get() == address);
 }
 
 CAF_TEST(no two of a process are the same node and the last one says why) {

@@ -52,7 +52,7 @@ CAF_TEST(a doubted disk votes again only under a new listed id) {
 CAF_TEST(an id that this disk has not drawn is never used) {
   facts.listed = 99;
   CAF_CHECK(!may_vote());
-  CAF_CHECK_NOT_EQUAL(identity->unlisted().value(), 99U);
+  CAF_CHECK(identity->unlisted().value() != 99U);
 }
 
 CAF_TEST(a doubt from before the restart also replaces the id) {

@@ -170,11 +170,10 @@ void job_runner::backfill(uint32_t table, const table_job& job,
   auto call = begin_call(call_kind::backfill, key, record.get());
   arguments_of(call).u32(job.part);
   // Waiting for each slice's deliveries keeps the job from filling the queue.
-  auto on_reply
-    = [this, table, record, key = std::move(key)](byte_reader reply) {
-        std::string next{reply.bytes()};
-        flush_slice(record, key, std::move(next));
-      };
+  auto on_reply = [this, record, key = std::move(key)](byte_reader reply) {
+    std::string next{reply.bytes()};
+    flush_slice(record, key, std::move(next));
+  };
   tables_.run({std::move(call)}, {record}, true, {},
               with_reply(std::move(on_reply), stop_on_failure(table)));
 }
