@@ -22,7 +22,7 @@ using namespace covey::test;
 
 namespace {
 
-constexpr uint64_t runs = random_cases(60);
+constexpr uint64_t runs = long_cases(60);
 constexpr uint32_t slot_step = 701;
 /// Far more than any queue of changes needs.
 constexpr int max_epochs = 100;

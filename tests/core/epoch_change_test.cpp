@@ -4,6 +4,7 @@
 
 #include "covey/core/ring/ring.hpp"
 #include "covey/tests/core/epoch_changes.hpp"
+#include "covey/tests/core/random_cases.hpp"
 
 #include <caf/test/unit_test.hpp>
 
@@ -207,7 +208,7 @@ CAF_TEST(an epoch that shifts indexes or goes back is no continuation) {
 
 CAF_TEST(any chain of changes keeps epochs sound and members at their place) {
   std::mt19937_64 random{1};
-  for (int seed = 0; seed < 20; ++seed) {
+  for (uint64_t seed = 0; seed < covey::test::long_cases(20); ++seed) {
     auto x = make_epoch();
     auto next_name = 5;
     for (int i = 0; i < 40; ++i) {

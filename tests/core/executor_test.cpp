@@ -4,6 +4,7 @@
 
 #include "covey/core/redis/value_command.hpp"
 #include "covey/tests/core/executor_fixture.hpp"
+#include "covey/tests/core/random_cases.hpp"
 
 #include <caf/test/unit_test.hpp>
 
@@ -41,7 +42,7 @@ CAF_TEST_FIXTURE_SCOPE(executor_tests, fixture)
 CAF_TEST(rows give the same replies as whole values) {
   std::mt19937_64 random{1};
   std::map<std::string, value_state> model;
-  for (int i = 0; i < 20'000; ++i) {
+  for (uint64_t i = 0; i < covey::test::random_cases(20'000); ++i) {
     auto key = std::to_string(random() % 4);
     auto x = std::to_string(random() % 6);
     auto y = std::string(random() % 2 * 2000, 'y') + x;

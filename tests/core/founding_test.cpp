@@ -5,6 +5,7 @@
 
 #include "covey/core/membership/founding.hpp"
 #include "covey/tests/core/epochs.hpp"
+#include "covey/tests/core/random_cases.hpp"
 #include "covey/tests/core/ring_model.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -316,7 +317,8 @@ CAF_TEST_FIXTURE_SCOPE_END()
 
 CAF_TEST(no history forms a second cluster and every history ends in one) {
   size_t refounded = 0;
-  for (uint64_t n = 0; n < histories; ++n) {
+  constexpr auto tried = covey::test::long_cases(histories);
+  for (uint64_t n = 0; n < tried; ++n) {
     auto seed = covey::test::base_seed() + n;
     world pods{seed, planted_bug::none};
     if (!pods.run_with_faults(bursts))
@@ -326,7 +328,7 @@ CAF_TEST(no history forms a second cluster and every history ends in one) {
     refounded += pods.foundings > 1 ? 1 : 0;
   }
   // Else the faults would be too mild to test anything.
-  CAF_CHECK(refounded > histories / 10);
+  CAF_CHECK(refounded > tried / 10);
 }
 
 CAF_TEST(the histories detect a node that confirms while it joins) {

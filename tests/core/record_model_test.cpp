@@ -383,7 +383,8 @@ CAF_TEST(beyond the bound of single dots nothing is lost and all converge) {
   opts.steps = 400;
   opts.max_requests = 100;
   opts.blind = true;
-  CAF_CHECK_GREATER(run_all(100, opts).bounds_hit, 50u);
+  constexpr auto runs = covey::test::long_cases(100);
+  CAF_CHECK_GREATER(run_all(runs, opts).bounds_hit, runs / 2);
 }
 
 CAF_TEST(the highest stamp ever wins under last write wins) {

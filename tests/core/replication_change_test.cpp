@@ -8,6 +8,7 @@
 #include "covey/core/ring/cluster_view.hpp"
 #include "covey/core/ring/epoch_codec.hpp"
 #include "covey/tests/core/epoch_changes.hpp"
+#include "covey/tests/core/random_cases.hpp"
 #include "covey/tests/core/ring_model.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -174,8 +175,11 @@ CAF_TEST(no read at the same level misses a write of before) {
   auto answer = [](member_index) {
     return answers::now;
   };
+  int pairs = 0;
   for (const auto* from : specs)
     for (const auto* next : specs) {
+      if (covey::test::samples_cases && pairs++ % 10 != 0)
+        continue;
       ring before{members, *parse_replication(from)};
       ring after{members, *parse_replication(next)};
       ring both{before, after};

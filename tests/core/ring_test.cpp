@@ -3,6 +3,7 @@
 #define CAF_SUITE core.ring
 
 #include "covey/core/base/bytes.hpp"
+#include "covey/tests/core/random_cases.hpp"
 #include "covey/tests/core/ring_model.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -17,9 +18,9 @@ namespace {
 /// Calls `f(random, cluster)` for `n` random clusters; what it returns says
 /// what is wrong, if anything.
 template <class F>
-void for_random_clusters(int n, F f) {
-  for (int i = 0; i < n; ++i) {
-    auto seed = base_seed() + static_cast<uint64_t>(i);
+void for_random_clusters(uint64_t n, F f) {
+  for (uint64_t i = 0; i < covey::test::long_cases(n); ++i) {
+    auto seed = base_seed() + i;
     std::mt19937_64 random{seed};
     auto x = random_cluster(random);
     std::string wrong = f(random, x);

@@ -103,7 +103,7 @@ CAF_TEST(who was told to stay is not retired) {
 }
 
 CAF_TEST(two never act whatever fails) {
-  for (uint64_t seed = 0; seed < covey::test::random_cases(300); ++seed) {
+  for (uint64_t seed = 0; seed < covey::test::long_cases(300); ++seed) {
     std::mt19937_64 random{seed};
     cluster c{4};
     auto one_in = [&](uint64_t n) {

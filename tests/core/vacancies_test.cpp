@@ -6,6 +6,7 @@
 #include "covey/core/membership/settled_epoch.hpp"
 #include "covey/core/ring/cluster_view.hpp"
 #include "covey/tests/core/epoch_changes.hpp"
+#include "covey/tests/core/random_cases.hpp"
 
 #include <caf/test/unit_test.hpp>
 
@@ -251,7 +252,7 @@ CAF_TEST(an epoch is settled in after a while and others do not put it off) {
 }
 
 CAF_TEST(members are replaced as often as one likes) {
-  for (uint64_t seed = 1; seed <= 5; ++seed) {
+  for (uint64_t seed = 1; seed <= covey::test::random_cases(5); ++seed) {
     model x{seed, true};
     for (int i = 0; i < 10'000; ++i)
       if (!x.replace())

@@ -1,5 +1,6 @@
 """The Memcached port replies as Debian's memcached does, and passes memccapable."""
 
+import os
 import random
 import re
 import shutil
@@ -22,7 +23,7 @@ from memcached import (
     reference_server,
 )
 
-STEPS = 2500
+STEPS = int(os.environ.get("COVEY_COMMANDS", 2500))
 KEYS = ["a", "b", "c", "d", "k" * 250]
 # No counter gets shorter, because memcached would pad it with spaces, and covey does not.
 VALUES = [

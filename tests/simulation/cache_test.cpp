@@ -184,7 +184,8 @@ CAF_TEST(crashes and changes of weights at random times lose only hits) {
   for (uint64_t seed = 0; seed < covey::test::long_cases(2); ++seed) {
     CAF_MESSAGE("seed " << seed);
     world x{seed};
-    for (uint32_t round = 0; round < 4; ++round) {
+    for (uint32_t round = 0; round < (covey::test::samples_cases ? 1 : 4);
+         ++round) {
       auto victim = static_cast<host>(1 + x.net.random()() % (nodes - 1));
       auto crashes = x.net.chance(40);
       x.cluster.propose(
