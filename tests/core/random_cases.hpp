@@ -14,7 +14,7 @@
 /// A long test that cannot be sampled, such as a search for a planted bug. Only
 /// the full run has it.
 #ifdef COVEY_SAMPLES_CASES
-#define COVEY_FULL_RUN_TEST(name) [[maybe_unused]] void CAF_UNIQUE(omitted)()
+#define COVEY_FULL_RUN_TEST(name) CAF_TEST_DISABLED(name)
 #else
 #define COVEY_FULL_RUN_TEST(name) CAF_TEST(name)
 #endif
