@@ -281,6 +281,9 @@ CAF_TEST(a leader reports the lag of expiry until it has deleted the key) {
     return replicas->take_activity().expiry_lag_ms;
   };
   CAF_REQUIRE(x.succeeds(leader, {"set", "k", "v", "px", "10000"}));
+  // An idle leader notices the time only at a tick, which also measures the
+  // lag.
+  x.run(3000);
   CAF_CHECK_EQUAL(take_lag_ms(), 0U);
   for (auto& node : x.nodes)
     node.clock_ahead_ms = 60'000;

@@ -245,10 +245,11 @@ class SettingsTest(DynamoDBCase):
         self.own(cluster)
         for name in "n1", "n2":
             cluster[name].start()
+        cluster.wait_until_whole()
         wait_until_serving(cluster["n1"])
         client = self.connect(cluster["n1"])
         client.call("CreateTable", **table("things"))
-        # The port looks at the members' releases once a second.
+        # The port looks at the members' releases only from time to time.
         wait_until(lambda: count_after(client, "a", 1) > 1, WAIT_SECONDS, "a second increment")
 
     def test_a_missing_keyspace_is_reported_with_the_command_that_adds_it(self) -> None:

@@ -250,18 +250,19 @@ class BoundsTest(QuotaCase):
         self.wait_for_usage("n1", default={"over_quota": True})
 
     def test_a_split_between_small_and_large_keys_does_not_reach_the_quota(self) -> None:
-        options = {"policy": "linearizable", "ordered": True, "splits": "manual", "max-mb": 24}
+        options = {"policy": "linearizable", "ordered": True, "splits": "manual", "max-mb": 48}
         redis = self.start_with(**options)
-        for batch in range(200):
-            prefix, value = ("a", "v") if batch < 150 else ("z", "v" * 300)
+        # The source needs some seconds to delete the large keys, which it has given away.
+        for batch in range(450):
+            prefix, value = ("a", "v") if batch < 300 else ("z", "v" * 200)
             pairs = [x for i in range(1000) for x in (f"{prefix}{batch:03}{i:03}", value)]
             self.assertEqual(redis.run(["MSET", *pairs]), "+OK")
-        self.wait_for_usage("n1", default={"keys": 200_000, "complete": True})
+        self.wait_for_usage("n1", default={"keys": 450_000, "complete": True})
         self.done(self.cluster.covey("keyspace", "split", "default", "--after", "m", "--no-wait"))
         for _ in range(100):
             self.assertEqual(redis.run(["SET", "b", "1"]), "+OK")
             time.sleep(0.1)
-        self.wait_for_usage("n1", default={"keys": 200_001, "complete": True, "over_quota": False})
+        self.wait_for_usage("n1", default={"keys": 450_001, "complete": True, "over_quota": False})
 
     def test_expired_values_fill_a_quota(self) -> None:
         redis = self.start_with(policy="lww")

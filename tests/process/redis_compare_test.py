@@ -15,7 +15,8 @@ import redis_commands_basic
 import skips
 from redis_differential import SERVER, Author, DifferentialCase, draw_lines
 
-COMMANDS = int(os.environ.get("COVEY_COMMANDS", 4_000))
+DEFAULT_COMMANDS = 4_000
+COMMANDS = int(os.environ.get("COVEY_COMMANDS", DEFAULT_COMMANDS))
 SEED = int(os.environ.get("COVEY_SEED", 0))
 
 
@@ -53,7 +54,7 @@ class RedisCompareTest(DifferentialCase):
         # QUIT ends each comparison. Other tests check the commands that describe the server.
         sent = {"quit", "monitor", "role"}
         for generator in generators():
-            lines = draw_lines(generator.command, Author(2), COMMANDS // 2)
+            lines = draw_lines(generator.command, Author(2), DEFAULT_COMMANDS // 2)
             sent |= {words[0].lower() for group in lines for words in group}
         self.assertEqual(ours & theirs - sent, set())
 
