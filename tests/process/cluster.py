@@ -236,6 +236,8 @@ class Cluster:
         """Stops and removes everything; fails if a node crashed or does not stop cleanly."""
         crashed = [
             f"{node.name} with code {node.process.returncode}"
+            # A sanitizer's report is longer than the end of the log that a failure shows.
+            + "".join(f" ({x})" for x in node.log_text().splitlines() if x.startswith("SUMMARY:"))
             for node in self
             if node.ended_by_itself()
         ]
