@@ -22,55 +22,41 @@ foreach(name IN LISTS libraries)
 endforeach()
 target_include_directories(covey_core INTERFACE
   $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}> $<INSTALL_INTERFACE:${released}>)
-install(DIRECTORY client/api/ DESTINATION ${headers} FILES_MATCHING PATTERN "*.hpp")
-install(DIRECTORY core messages client DESTINATION ${headers}
-        FILES_MATCHING PATTERN "*.hpp" PATTERN client/api EXCLUDE)
-install(DIRECTORY ${PROJECT_BINARY_DIR}/generated/covey/messages DESTINATION ${headers}
-        FILES_MATCHING PATTERN "*.pb.h")
 
-# Programs written for 0.1.0 include "client/client.hpp", "core/epoch.hpp" and so
-# on, without the folders of today, and may use whatever was installed then.
+# Each released include path that is not a current header gets a file that includes its successors.
+# The paths of 0.1.0 do not begin with covey/, so they are kept out of the shared include folder.
 set(forwarding ${PROJECT_BINARY_DIR}/forwarding)
+set(table ${PROJECT_SOURCE_DIR}/client/released_headers.txt)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${table})
+file(STRINGS ${table} rows REGEX "^covey/")
 file(REMOVE_RECURSE ${forwarding})
-file(GLOB_RECURSE paths RELATIVE ${COVEY_INCLUDE} FOLLOW_SYMLINKS CONFIGURE_DEPENDS
-     ${COVEY_INCLUDE}/covey/core/*.hpp ${COVEY_INCLUDE}/covey/client/*.hpp
-     ${COVEY_INCLUDE}/covey/messages/*.hpp)
-foreach(path IN LISTS paths ITEMS covey/messages/client.pb.h covey/messages/peer.pb.h covey/messages/watch.pb.h)
-  string(REGEX REPLACE "^covey/(core|client)/.*/" "\\1/" old ${path})
-  string(REGEX REPLACE "^covey/" "" old ${old})
-  string(REPLACE "covey/client/api/" "covey/" path ${path})
-  file(WRITE ${forwarding}/${old} "#include <${path}>\n")
+list(TRANSFORM api REPLACE "^client/api/" "covey/" OUTPUT_VARIABLE wanted)
+foreach(row IN LISTS rows)
+  string(REPLACE " " ";" paths ${row})
+  list(POP_FRONT paths current)
+  if(NOT current MATCHES "\\.pb\\.h$" AND NOT EXISTS ${COVEY_INCLUDE}/${current})
+    message(FATAL_ERROR "${current} is gone; name its successor in ${table}")
+  endif()
+  list(APPEND wanted ${current})
+  foreach(path IN LISTS paths)
+    if(NOT path MATCHES "^covey/")
+      file(APPEND ${forwarding}/0.1/${path} "#include <${current}>\n")
+    elseif(NOT path MATCHES "\\.pb\\.h$" AND NOT EXISTS ${COVEY_INCLUDE}/${path})
+      file(APPEND ${forwarding}/moved/${path} "#include <${current}>\n")
+    endif()
+  endforeach()
 endforeach()
-foreach(renamed
-    client/back_off:client/connection/retry_pause client/cluster_view:client/router/routing_table
-    client/dialer:client/connection/lasting_dialer client/node_watch:client/node_events
-    core/watch:core/membership/failure_detector core/watchers:core/membership/watch_circle)
-  string(REPLACE ":" ";" renamed ${renamed})
-  list(POP_FRONT renamed old new)
-  file(WRITE ${forwarding}/${old}.hpp "#include <covey/${new}.hpp>\n")
-endforeach()
-file(APPEND ${forwarding}/client/client.hpp "#include <covey/core/ring/epoch.hpp>\n")
-file(APPEND ${forwarding}/client/report.hpp "#include <covey/messages/errors.hpp>\n")
-install(DIRECTORY ${forwarding}/ DESTINATION ${released})
-# Earlier releases installed core/redis as core/commands.
-foreach(name arguments collection collection_command combination command_list glob
-    replace_command reply resp_parser script_cache value_command)
-  install(FILES ${forwarding}/core/${name}.hpp DESTINATION ${headers}/core/commands)
-endforeach()
-# Headers that have moved within core since 0.3.
-foreach(moved
-    redis/reply:types redis/value_state:types redis/collection:types redis/collection_access:types
-    types/row_commands:redis/rows types/dump_commands:redis/rows types/multi_pop:redis/rows
-    types/linearizable_commands:redis/rows types/geo/commands:redis/rows/geo
-    types/geo/geohash:redis/rows/geo types/sorted_sets/commands:redis/rows/sorted_sets
-    types/sorted_sets/intervals:redis/rows/sorted_sets
-    types/streams/stream_commands:redis/rows/streams mergeable/merge_commands:redis)
-  string(REPLACE ":" ";" moved ${moved})
-  list(POP_FRONT moved old folder)
-  get_filename_component(name ${old} NAME)
-  file(WRITE ${PROJECT_BINARY_DIR}/moved/${old}.hpp "#include <covey/core/${folder}/${name}.hpp>\n")
-endforeach()
-install(DIRECTORY ${PROJECT_BINARY_DIR}/moved/ DESTINATION ${headers}/core)
+if(used_by_another)
+  target_include_directories(covey_core INTERFACE $<BUILD_INTERFACE:${forwarding}/moved>)
+endif()
+install(DIRECTORY ${forwarding}/0.1/ DESTINATION ${released} COMPONENT headers)
+install(DIRECTORY ${forwarding}/moved/covey/ DESTINATION ${headers} COMPONENT headers)
+install(DIRECTORY ${PROJECT_BINARY_DIR}/generated/covey/messages DESTINATION ${headers}
+        COMPONENT headers FILES_MATCHING PATTERN "*.pb.h")
+install(CODE "set(wanted \"${wanted}\")
+  set(from \"${COVEY_INCLUDE}\")
+  set(to \"${CMAKE_INSTALL_INCLUDEDIR}\")
+  include(\"${PROJECT_SOURCE_DIR}/client/install_headers.cmake\")" COMPONENT headers)
 if(TARGET covey_command)
   target_link_libraries(covey_client INTERFACE $<INSTALL_INTERFACE:covey::command>)
 endif()

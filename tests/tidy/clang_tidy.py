@@ -71,7 +71,7 @@ def read_build(build: Path) -> tuple[dict[Path, str], list[str]]:
         for source in INCLUDE.findall(Path(file).read_text()) if "/Unity/" in file else [file]:
             targets[relative(source)] = words[words.index("-o") + 1].split(".dir/")[0]
     # tests/package/released.cpp uses the include paths of the first release.
-    return targets, [*dict.fromkeys(flags), f"-idirafter{build}/forwarding"]
+    return targets, [*dict.fromkeys(flags), f"-idirafter{build}/forwarding/0.1"]
 
 
 def source_for(header: Path, sources: list[Path], selected: set[Path]) -> Path:

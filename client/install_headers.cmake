@@ -1,0 +1,17 @@
+# Runs at installation. Copies the headers in `wanted`, and the headers that they include, from the
+# folder `from` to the folder `to`.
+cmake_path(ABSOLUTE_PATH to BASE_DIRECTORY "${CMAKE_INSTALL_PREFIX}/")
+set(copied)
+while(wanted)
+  list(POP_FRONT wanted path)
+  list(FIND copied ${path} index)
+  if(index EQUAL -1 AND NOT path MATCHES "\\.pb\\.h$")
+    list(APPEND copied ${path})
+    file(REAL_PATH "${from}/${path}" header)
+    cmake_path(GET path PARENT_PATH folder)
+    file(INSTALL "${header}" DESTINATION "${to}/${folder}")
+    file(STRINGS "${header}" includes REGEX "^ *#include [\"<]covey/")
+    list(TRANSFORM includes REPLACE "^[^\"<]*[\"<]([^\">]*).*" "\\1")
+    list(APPEND wanted ${includes})
+  endif()
+endwhile()
