@@ -4,12 +4,12 @@
 
 #include "covey/core/access/access_policy.hpp"
 #include "covey/core/base/uuid.hpp"
+#include "covey/core/ring/conflict_policy.hpp"
 #include "covey/core/ring/epoch_id.hpp"
 #include "covey/core/ring/feed_settings.hpp"
 #include "covey/core/ring/level.hpp"
 #include "covey/core/ring/partition_layout.hpp"
 #include "covey/core/ring/scaling_duty.hpp"
-#include "covey/core/versions/record.hpp"
 
 #include <cstddef>
 #include <cstdint>

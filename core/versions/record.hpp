@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/core/ring/conflict_policy.hpp"
 #include "covey/core/versions/context.hpp"
 #include "covey/core/versions/request_id.hpp"
 
@@ -12,26 +13,6 @@
 #include <vector>
 
 namespace covey::core {
-
-/// DO NOT REORDER: stored with keyspaces.
-enum class conflict_policy : uint8_t {
-  /// Concurrent writes are all kept until a client resolves them.
-  siblings = 0,
-  /// The write with the highest (stamp, dot) is kept.
-  lww = 1,
-  /// Raft orders all writes, and the keyspace stores no records.
-  linearizable = 2,
-  /// Each sibling is an entry of a counter, set, map or register, and
-  /// concurrent writes merge (docs/internals/design/mergeable.md).
-  mergeable = 3,
-  /// One node keeps each item in memory, and the keyspace stores no records
-  /// (docs/internals/design/cache.md).
-  cache = 4,
-};
-
-/// The name in configuration files and on the command line.
-const char* to_string(conflict_policy x);
-std::optional<conflict_policy> parse_policy(std::string_view name);
 
 /// What a sibling holds in a mergeable keyspace. DO NOT REORDER: stored.
 enum class entry_kind : uint8_t {
