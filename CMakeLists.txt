@@ -59,7 +59,7 @@ if(NOT COVEY_CLIENT_ONLY)
   find_library(MIMALLOC mimalloc REQUIRED)
   find_path(BOOST_INCLUDE_DIR boost/beast.hpp REQUIRED)
   find_path(LUA_INCLUDE_DIR lua.hpp PATH_SUFFIXES lua5.1 REQUIRED)
-  # Static, because actors/redis/lua_strings.cpp replaces a function inside it.
+  # Static, because actors/redis/lua/lua_strings.cpp replaces a function inside it.
   find_library(LUA_ARCHIVE liblua5.1.a REQUIRED)
   find_library(LUA_CJSON_ARCHIVE liblua5.1-cjson.a REQUIRED)
   find_library(LUA_BITOP_ARCHIVE liblua5.1-bitop.a REQUIRED)
@@ -92,8 +92,8 @@ if(COVEY_FUZZ)
   add_compile_options(-fsanitize=fuzzer-no-link)
 endif()
 
-# All headers are included as those who use covey do it: "covey/core/ring/ring.hpp"
-# is core/ring/ring.hpp, "covey/client.hpp" is client/api/client.hpp. So no folder
+# All headers are included as those who use covey do it: "covey/core/cluster/ring/ring.hpp"
+# is core/cluster/ring/ring.hpp, "covey/client.hpp" is client/api/client.hpp. So no folder
 # of another project can be taken for one of ours.
 set(COVEY_INCLUDE ${PROJECT_BINARY_DIR}/include)
 file(MAKE_DIRECTORY ${COVEY_INCLUDE}/covey)
@@ -109,8 +109,10 @@ endforeach()
 
 # Sources that no request runs through. They compile faster with less optimization.
 string(JOIN "|" cold_sources
-  "actors/(access|admin|node|scaling|survey)/" "actors/cluster/(epoch_keeper|gossiper|slot_mover)"
-  "client/(backup|command|dynamodb|migration)/" "core/(changes|migration|scaling)/" "runtime/(http/|[^/]*$)")
+  "actors/(access|admin|scaling|survey)/" "actors/node/[^/]*$"
+  "actors/cluster/(epoch_keeper|gossiper|slot_mover)" "client/(backup|command|dynamodb|import|migration)/"
+  "core/cluster/(changes|rebalancing|scaling)/" "core/redis/migration/"
+  "runtime/(config/|http/|startup/|[^/]*$)")
 
 # Each unit parses and instantiates the same library templates, so a release build has large ones.
 # A sanitizer build has the same ones, so that it finds no missing include that a release build hides.
@@ -244,32 +246,31 @@ if(NOT COVEY_FUZZ)
 endif()
 
 if(NOT COVEY_FUZZ AND NOT COVEY_CLIENT_ONLY)
-  file(GLOB sources CONFIGURE_DEPENDS actors/frontend/*.cpp)
-  covey_library(frontend ${sources} LINKS covey_messages)
+  file(GLOB sources CONFIGURE_DEPENDS actors/ports/*.cpp actors/node/clients/*.cpp)
+  covey_library(ports ${sources} LINKS covey_messages)
 
-  file(GLOB sources CONFIGURE_DEPENDS actors/redis/*.cpp)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS actors/redis/*.cpp)
   covey_library(redis ${sources}
-                LINKS covey_frontend covey_network ${LUA_CJSON_ARCHIVE}
+                LINKS covey_ports covey_network ${LUA_CJSON_ARCHIVE}
                       ${LUA_BITOP_ARCHIVE} ${LUA_ARCHIVE} ${CMAKE_DL_LIBS})
   target_link_options(covey_redis INTERFACE
     -Wl,--wrap=luaS_newlstr -Wl,--undefined=__wrap_luaS_newlstr)
   target_include_directories(covey_redis SYSTEM PRIVATE ${LUA_INCLUDE_DIR})
 
   file(GLOB sources CONFIGURE_DEPENDS actors/dynamodb/*.cpp)
-  covey_library(dynamodb_port ${sources} LINKS covey_frontend covey_dynamodb ZLIB::ZLIB)
+  covey_library(dynamodb_port ${sources} LINKS covey_ports covey_dynamodb ZLIB::ZLIB)
   target_include_directories(covey_dynamodb_port SYSTEM PRIVATE ${BOOST_INCLUDE_DIR})
   set_source_files_properties(actors/dynamodb/http_reader.cpp
     PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS actors/*.cpp)
-  list(FILTER sources EXCLUDE REGEX "/actors/(dynamodb|frontend|redis)/[^/]*$")
+  list(FILTER sources EXCLUDE REGEX "/actors/(dynamodb|node/clients|ports|redis|redis/lua)/[^/]*$")
   covey_plantable_library(actors ${sources}
-                          LINKS covey_frontend covey_storage spdlog::spdlog ${ZSTD})
+                          LINKS covey_ports covey_storage spdlog::spdlog ${ZSTD})
   target_link_libraries(covey_actors_planted INTERFACE covey_core_planted)
   target_include_directories(covey_actors SYSTEM PRIVATE ${ZSTD_INCLUDE_DIR})
 
-  file(GLOB sources CONFIGURE_DEPENDS runtime/*.cpp runtime/http/*.cpp runtime/ports/*.cpp
-       runtime/dynamodb/*.cpp runtime/memcached/*.cpp runtime/redis/*.cpp runtime/workers/*.cpp)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS runtime/*.cpp)
   list(REMOVE_ITEM sources ${PROJECT_SOURCE_DIR}/runtime/main.cpp)
   set(console_source ${PROJECT_BINARY_DIR}/generated/console_files.cpp)
   file(GLOB console_files CONFIGURE_DEPENDS runtime/http/console/*)
@@ -294,7 +295,7 @@ if(NOT COVEY_FUZZ AND NOT COVEY_CLIENT_ONLY)
   endif()
 
   file(GLOB sources CONFIGURE_DEPENDS client/command/*.cpp client/backup/*.cpp
-       client/migration/*.cpp)
+       client/import/*.cpp client/migration/*.cpp)
   list(REMOVE_ITEM sources ${PROJECT_SOURCE_DIR}/client/command/main.cpp)
   covey_library(command ${sources}
                 LINKS covey_client $<BUILD_INTERFACE:CLI11::CLI11>

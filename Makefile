@@ -2,6 +2,8 @@
 
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
+# The process tests import the package tests.harness.
+export PYTHONPATH := $(CURDIR)
 JOBS ?= $(shell nproc)
 SEEDS ?= 200
 SANITIZER_SEEDS ?= 20
@@ -67,9 +69,9 @@ test-long: everything ## Run the soak tests and seed sweeps that are too slow fo
 	build/release/tests/covey_simulate --linearizable --seeds 500
 	build/release/tests/covey_simulate --mergeable --seeds 300
 	build/release/tests/covey_simulate --mixed --seeds 300 --coverage 95
-	COVEY_BIN=build/release COVEY_LONG_TESTS=1 python3 -B tests/process/package_test.py
-	COVEY_BIN=build/release COVEY_LONG_TESTS=1 python3 -B tests/process/memory_limit_test.py
-	COVEY_BIN=build/release python3 -B tests/process/tls_soak.py
+	COVEY_BIN=build/release COVEY_LONG_TESTS=1 python3 -B tests/process/releases/package_test.py
+	COVEY_BIN=build/release COVEY_LONG_TESTS=1 python3 -B tests/process/runtime/memory_limit_test.py
+	COVEY_BIN=build/release python3 -B tests/process/runtime/tls_soak.py
 	$(MAKE) -j1 test-sanitizers test-threads test-upgrades histories chaos chaos-datacentres
 	$(MAKE) -j1 test-containers LONG=1
 
@@ -84,7 +86,7 @@ test-threads: setup-all build ## Run nodes with several workers under ThreadSani
 	@JOBS=$(JOBS) scripts/build-caf-tsan.sh
 	@cmake --preset tsan
 	@cmake --build --preset tsan -j $(JOBS)
-	@COVEY_BIN=build/release COVEY_TSAN_NODE=build/tsan/coveyd python3 -B tests/process/thread_sanitizer.py
+	@COVEY_BIN=build/release COVEY_TSAN_NODE=build/tsan/coveyd python3 -B tests/process/runtime/thread_sanitizer.py
 
 .PHONY: update-seeds
 update-seeds: setup-all configure ## Record a seed that finds each planted bug, which speeds up make test
@@ -97,23 +99,23 @@ test-debian13: ## Run the demo and the tests on the last commit in a Debian 13 c
 
 .PHONY: test-upgrades
 test-upgrades: setup-all build ## Test a rolling upgrade from every release
-	@COVEY_RELEASES=all tests/process/releases.py
-	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B tests/process/upgrade_test.py
-	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B tests/process/conversion_test.py
-	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B tests/process/upgrade_backup_test.py
+	@COVEY_RELEASES=all tests/harness/releases.py
+	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B tests/process/releases/upgrade_test.py
+	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B tests/process/client/conversion_test.py
+	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B tests/process/releases/upgrade_backup_test.py
 
 .PHONY: test-apps
 test-apps: build ## Test 17 Redis libraries, and four job queues during a failover [ONLY=sidekiq]
 	@scripts/setup-debian.sh apps
-	@COVEY_BIN=build/release COVEY_ALL_APPS=1 python3 -B tests/process/redis_apps_test.py -v $(if $(ONLY),-k $(ONLY))
-	@$(if $(ONLY),true,COVEY_BIN=build/release COVEY_ALL_APPS=1 python3 -B tests/process/redis_failover_test.py -v)
+	@COVEY_BIN=build/release COVEY_ALL_APPS=1 python3 -B tests/process/redis/redis_apps_test.py -v $(if $(ONLY),-k $(ONLY))
+	@$(if $(ONLY),true,COVEY_BIN=build/release COVEY_ALL_APPS=1 python3 -B tests/process/redis/redis_failover_test.py -v)
 
 .PHONY: test-dynamodb-apps
 test-dynamodb-apps: build ## Test four DynamoDB libraries and OpenTofu's state locking (needs micromamba) [ONLY=pynamodb]
 	@scripts/setup-debian.sh apps
 	@test -x build/dynamodb-tools/bin/tofu || micromamba create --quiet --yes --prefix "$(CURDIR)/build/dynamodb-tools" \
 	  --override-channels --channel conda-forge opentofu=1.11 pynamodb=6.0
-	@COVEY_BIN=build/release python3 -B tests/process/dynamodb_apps.py -v $(if $(ONLY),-k $(ONLY))
+	@COVEY_BIN=build/release python3 -B tests/process/dynamodb/dynamodb_apps.py -v $(if $(ONLY),-k $(ONLY))
 
 .PHONY: histories
 histories: setup-all build ## Check Redis and Memcached commands for anomalies under faults [SECONDS=60 per fault]
@@ -283,8 +285,9 @@ lint: setup-all ## Check C++ formatting, shell scripts and Python code
 	@clang-format --dry-run -Werror $(sources)
 	@shellcheck .ci/run $$(git ls-files '*.sh')
 	@flake8 $$(git ls-files '*.py')
-	@for folder in tests/process tests/apps tests/containers tests/chaos tests/histories tests/storage/faults tests/simulation tests/tidy bench; do \
-	  MYPYPATH=tests/process:tests/chaos mypy $$folder/*.py || exit 1; done
+	@MYPYPATH=.:tests/chaos mypy tests/harness tests/process
+	@for folder in tests/apps tests/containers tests/chaos tests/histories tests/storage/faults tests/simulation tests/tidy bench; do \
+	  MYPYPATH=.:$$folder:tests/chaos mypy $$folder/*.py || exit 1; done
 	@mypy --disallow-untyped-defs scripts/*.py tests/*.py
 
 .PHONY: tidy

@@ -1,6 +1,6 @@
 #include "covey/bench/executor.hpp"
 
-#include "covey/core/ring/slot.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
 
 #include <algorithm>
 #include <utility>

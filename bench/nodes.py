@@ -15,12 +15,10 @@ os.environ.setdefault("COVEY_BIN", str(ROOT / "build/release"))
 
 
 def process_tests(name: str) -> ModuleType:
-    """A module of tests/process; mypy would take it for one of this folder."""
-    folder = str(ROOT / "tests/process")
-    if folder not in sys.path:
-        # First, for this folder has a cluster.py, too.
-        sys.path.insert(0, folder)
-    return importlib.import_module(name)
+    """A module of tests/harness, which reads COVEY_BIN when it is imported."""
+    if str(ROOT) not in sys.path:
+        sys.path.insert(0, str(ROOT))
+    return importlib.import_module(f"tests.harness.{name}")
 
 
 _cluster = process_tests("cluster")

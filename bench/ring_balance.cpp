@@ -1,7 +1,7 @@
 // How evenly the ring spreads slots, how much moves, how long a table takes:
 // the figures of docs/internals/design/ring.md.
 
-#include "covey/core/ring/ring.hpp"
+#include "covey/core/cluster/ring/ring.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -1,5 +1,6 @@
 // Many clients with more to ask than a cluster can do: what comes back, as one
-// line of JSON. Driven by bench/storm.py and tests/process/overload_test.py.
+// line of JSON. Driven by bench/storm.py and
+// tests/process/runtime/overload_test.py.
 
 #include "covey/client.hpp"
 #include "covey/messages/errors.hpp"

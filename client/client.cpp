@@ -2,7 +2,7 @@
 #include "covey/client/connection/lasting_dialer.hpp"
 #include "covey/core/base/hash.hpp"
 #include "covey/core/base/printable.hpp"
-#include "covey/core/types/reply.hpp"
+#include "covey/core/values/reply.hpp"
 
 #include <caf/scoped_actor.hpp>
 #include <caf/send.hpp>

@@ -1,8 +1,8 @@
 // Scans: pages of keys in the order of the ring, snapshots and parts.
 
 #include "covey/client/client_impl.hpp"
-#include "covey/core/consensus/operation.hpp"
-#include "covey/core/ring/slot.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
+#include "covey/core/linearizable/operation.hpp"
 #include "covey/feed.hpp"
 #include "covey/scanner.hpp"
 

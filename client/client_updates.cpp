@@ -2,7 +2,7 @@
 
 #include "covey/client/client_impl.hpp"
 #include "covey/core/base/hash.hpp"
-#include "covey/core/types/reply.hpp"
+#include "covey/core/values/reply.hpp"
 #include "covey/mergeable.hpp"
 
 namespace covey::client {

@@ -2,8 +2,8 @@
 
 #include "covey/client/client_impl.hpp"
 #include "covey/core/base/text.hpp"
-#include "covey/core/types/collection.hpp"
-#include "covey/core/types/reply.hpp"
+#include "covey/core/values/collection.hpp"
+#include "covey/core/values/reply.hpp"
 
 namespace covey::client {
 

@@ -4,7 +4,7 @@
 
 #include "covey/client/data_centre_watch.hpp"
 #include "covey/client/node_events.hpp"
-#include "covey/core/ring/epoch.hpp"
+#include "covey/core/cluster/ring/epoch.hpp"
 #include "covey/messages/handles.hpp"
 
 #include <caf/actor_clock.hpp>

@@ -42,7 +42,7 @@ enum class frame_kind : uint8_t {
   epoch_word = 41,
   /// A core::host_frame.
   partitions = 44,
-  /// Between Redis gateways (core/pubsub/message_bus.hpp).
+  /// Between Redis gateways (core/redis/pubsub/message_bus.hpp).
   bus = 45,
   /// The frames of a whole burst, packed.
   packed = 48,

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/core/access/permissions.hpp"
+#include "covey/core/cluster/access/permissions.hpp"
 #include "covey/core/flow/lane_plan.hpp"
 
 #include <caf/actor_control_block.hpp>

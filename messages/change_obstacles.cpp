@@ -1,6 +1,6 @@
 #include "covey/messages/change_obstacles.hpp"
 
-#include "covey/core/ring/epoch.hpp"
+#include "covey/core/cluster/ring/epoch.hpp"
 
 #include <algorithm>
 

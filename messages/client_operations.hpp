@@ -4,13 +4,13 @@
 #pragma once
 
 #include "covey/core/base/inline_bytes.hpp"
+#include "covey/core/base/request_id.hpp"
 #include "covey/core/base/shared_bytes.hpp"
-#include "covey/core/consensus/transaction.hpp"
-#include "covey/core/feed/feed_record.hpp"
+#include "covey/core/cluster/ring/epoch.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
 #include "covey/core/flow/answer_budget.hpp"
-#include "covey/core/ring/epoch.hpp"
-#include "covey/core/ring/slot.hpp"
-#include "covey/core/versions/request_id.hpp"
+#include "covey/core/linearizable/feed/feed_record.hpp"
+#include "covey/core/linearizable/transaction.hpp"
 #include "covey/messages/errors.hpp"
 #include "covey/messages/operation_body.hpp"
 

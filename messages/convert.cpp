@@ -1,8 +1,8 @@
 #include "covey/messages/convert.hpp"
 
-#include "covey/core/consensus/operation.hpp"
-#include "covey/core/ring/slot.hpp"
-#include "covey/core/versions/record.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
+#include "covey/core/leaderless/records/record.hpp"
+#include "covey/core/linearizable/operation.hpp"
 
 #include <algorithm>
 

@@ -1,7 +1,7 @@
 #include "covey/messages/epoch_frames.hpp"
 
 #include "covey/core/base/name.hpp"
-#include "covey/core/ring/epoch_codec.hpp"
+#include "covey/core/cluster/ring/epoch_codec.hpp"
 #include "covey/messages/burst.hpp"
 #include "covey/messages/peer.pb.h"
 

@@ -3,9 +3,9 @@
 
 #pragma once
 
-#include "covey/core/changes/epoch_change.hpp"
-#include "covey/core/changes/paxos.hpp"
-#include "covey/core/ring/epoch_history.hpp"
+#include "covey/core/cluster/changes/epoch_change.hpp"
+#include "covey/core/cluster/changes/paxos.hpp"
+#include "covey/core/cluster/ring/epoch_history.hpp"
 #include "covey/messages/client.pb.h"
 #include "covey/messages/local.hpp"
 

@@ -1,6 +1,6 @@
 #include "covey/messages/exchange.hpp"
 
-#include "covey/core/ring/slot.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
 #include "covey/messages/burst.hpp"
 #include "covey/messages/peer.pb.h"
 

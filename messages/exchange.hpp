@@ -2,8 +2,8 @@
 
 #pragma once
 
-#include "covey/core/repair/exchange_messages.hpp"
-#include "covey/core/ring/epoch.hpp"
+#include "covey/core/cluster/ring/epoch.hpp"
+#include "covey/core/leaderless/repair/exchange_messages.hpp"
 #include "covey/messages/errors.hpp"
 
 #include <optional>

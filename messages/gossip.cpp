@@ -1,7 +1,7 @@
 #include "covey/messages/gossip.hpp"
 
 #include "covey/core/base/name.hpp"
-#include "covey/core/membership/watch_circle.hpp"
+#include "covey/core/cluster/gossip/watch_circle.hpp"
 #include "covey/messages/burst.hpp"
 
 namespace covey {

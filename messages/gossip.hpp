@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/core/membership/gossip.hpp"
+#include "covey/core/cluster/gossip/gossip.hpp"
 #include "covey/messages/peer.pb.h"
 
 #include <optional>

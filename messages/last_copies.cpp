@@ -1,6 +1,6 @@
 #include "covey/messages/last_copies.hpp"
 
-#include "covey/core/ring/epoch.hpp"
+#include "covey/core/cluster/ring/epoch.hpp"
 #include "covey/messages/change_obstacles.hpp"
 #include "covey/messages/partition_health.hpp"
 

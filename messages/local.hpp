@@ -2,15 +2,15 @@
 
 #pragma once
 
+#include "covey/core/base/request_id.hpp"
 #include "covey/core/base/uuid.hpp"
-#include "covey/core/changes/epoch_change.hpp"
+#include "covey/core/cluster/changes/epoch_change.hpp"
+#include "covey/core/cluster/gossip/liveness.hpp"
+#include "covey/core/cluster/ring/cluster_view.hpp"
+#include "covey/core/cluster/ring/epoch.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
 #include "covey/core/flow/answer_budget.hpp"
-#include "covey/core/membership/liveness.hpp"
-#include "covey/core/ring/cluster_view.hpp"
-#include "covey/core/ring/epoch.hpp"
-#include "covey/core/ring/slot.hpp"
-#include "covey/core/versions/context.hpp"
-#include "covey/core/versions/request_id.hpp"
+#include "covey/core/leaderless/records/context.hpp"
 #include "covey/messages/client_operations.hpp"
 #include "covey/messages/errors.hpp"
 #include "covey/messages/replica_operations.hpp"
@@ -67,7 +67,8 @@ struct replica_answer {
   /// digest: core::version_hash of the record.
   uint64_t digest = 0;
   // Background scans only: clients ask the node for something, and how often
-  // their requests have become slower there (core/changes/slowdown.hpp).
+  // their requests have become slower there
+  // (core/cluster/rebalancing/slowdown.hpp).
   bool asked = false;
   uint32_t slowed = 0;
 };
@@ -213,7 +214,7 @@ struct slot_removal {
   uint16_t slot = 0;
 };
 
-/// A watermark that was proven for a slot (core/repair/purge.hpp).
+/// A watermark that was proven for a slot (core/leaderless/repair/purge.hpp).
 struct slot_watermark {
   uint32_t group = 0;
   uint16_t slot = 0;

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/core/access/login_desk.hpp"
+#include "covey/core/cluster/access/login_desk.hpp"
 
 #include <string>
 

@@ -2,9 +2,9 @@
 
 #pragma once
 
-#include "covey/core/changes/data_loss.hpp"
-#include "covey/core/changes/epoch_change.hpp"
-#include "covey/core/changes/move_plan.hpp"
+#include "covey/core/cluster/changes/data_loss.hpp"
+#include "covey/core/cluster/changes/epoch_change.hpp"
+#include "covey/core/cluster/rebalancing/move_plan.hpp"
 #include "covey/messages/client.pb.h"
 
 #include <optional>

@@ -2,8 +2,8 @@
 
 #pragma once
 
-#include "covey/core/membership/liveness.hpp"
-#include "covey/core/ring/epoch.hpp"
+#include "covey/core/cluster/gossip/liveness.hpp"
+#include "covey/core/cluster/ring/epoch.hpp"
 #include "covey/messages/client.pb.h"
 
 namespace covey {

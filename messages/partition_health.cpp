@@ -1,6 +1,6 @@
 #include "covey/messages/partition_health.hpp"
 
-#include "covey/core/ring/slot.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
 
 #include <tuple>
 

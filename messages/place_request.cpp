@@ -1,7 +1,7 @@
 #include "covey/messages/place_request.hpp"
 
-#include "covey/core/membership/liveness.hpp"
-#include "covey/core/ring/epoch_codec.hpp"
+#include "covey/core/cluster/gossip/liveness.hpp"
+#include "covey/core/cluster/ring/epoch_codec.hpp"
 #include "covey/messages/errors.hpp"
 
 #include <algorithm>

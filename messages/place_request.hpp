@@ -4,7 +4,7 @@
 
 #pragma once
 
-#include "covey/core/ring/epoch.hpp"
+#include "covey/core/cluster/ring/epoch.hpp"
 #include "covey/messages/client.pb.h"
 
 #include <optional>

@@ -3,13 +3,13 @@
 #pragma once
 
 #include "covey/core/base/inline_bytes.hpp"
+#include "covey/core/base/request_id.hpp"
 #include "covey/core/base/shared_bytes.hpp"
 #include "covey/core/base/uuid.hpp"
-#include "covey/core/mergeable/merge_form.hpp"
-#include "covey/core/ring/epoch_id.hpp"
-#include "covey/core/versions/context.hpp"
-#include "covey/core/versions/record.hpp"
-#include "covey/core/versions/request_id.hpp"
+#include "covey/core/cluster/ring/epoch_id.hpp"
+#include "covey/core/leaderless/mergeable/merge_form.hpp"
+#include "covey/core/leaderless/records/context.hpp"
+#include "covey/core/leaderless/records/record.hpp"
 #include "covey/messages/operation_body.hpp"
 
 #include <cstdint>

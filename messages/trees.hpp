@@ -83,7 +83,8 @@ struct versions_page {
   std::vector<key_version> keys;
   /// Where the next page goes on; empty if there is none.
   std::string next;
-  /// Of the slot: below it records may be purged (core/repair/purge.hpp).
+  /// Of the slot: below it records may be purged
+  /// (core/leaderless/repair/purge.hpp).
   uint64_t watermark_ms = 0;
 };
 

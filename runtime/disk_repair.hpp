@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include "covey/runtime/settling.hpp"
+#include "covey/runtime/startup/settling.hpp"
 #include "covey/storage/failure_log.hpp"
 
 #include <memory>

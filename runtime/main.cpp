@@ -1,17 +1,17 @@
 // coveyd: one node of a cluster.
 
-#include "covey/core/ring/slot.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
 #include "covey/messages/fatal_signals.hpp"
 #include "covey/messages/network/socket.hpp"
 #include "covey/runtime/allocator_watch.hpp"
-#include "covey/runtime/config.hpp"
+#include "covey/runtime/config/config.hpp"
 #include "covey/runtime/disk_repair.hpp"
 #include "covey/runtime/logging.hpp"
 #include "covey/runtime/node.hpp"
-#include "covey/runtime/settling.hpp"
-#include "covey/runtime/store_check.hpp"
+#include "covey/runtime/startup/settling.hpp"
+#include "covey/runtime/startup/store_check.hpp"
+#include "covey/runtime/startup/welcome.hpp"
 #include "covey/runtime/systemd_watchdog.hpp"
-#include "covey/runtime/welcome.hpp"
 #include "covey/storage/failure.hpp"
 
 #include <spdlog/spdlog.h>

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/messages/handles.hpp"
-#include "covey/runtime/config.hpp"
+#include "covey/runtime/config/config.hpp"
 #include "covey/runtime/loop_monitor.hpp"
 #include "covey/storage/failure.hpp"
 #include "covey/storage/failure_log.hpp"

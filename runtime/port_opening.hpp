@@ -2,8 +2,8 @@
 
 #pragma once
 
-#include "covey/runtime/listening.hpp"
 #include "covey/runtime/ports/basic_port.hpp"
+#include "covey/runtime/startup/listening.hpp"
 
 #include <caf/io/network/default_multiplexer.hpp>
 

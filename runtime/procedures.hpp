@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/core/types/procedure_table.hpp"
+#include "covey/core/values/procedure_table.hpp"
 
 namespace covey::runtime {
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/messages/network/tls_context.hpp"
-#include "covey/runtime/config.hpp"
+#include "covey/runtime/config/config.hpp"
 
 namespace covey {
 struct node_context;

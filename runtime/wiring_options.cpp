@@ -1,7 +1,7 @@
 // What the configuration of a node means for its actors.
 
 #include "covey/actors/cache/node_cache.hpp"
-#include "covey/runtime/config.hpp"
+#include "covey/runtime/config/config.hpp"
 #include "covey/runtime/wiring.hpp"
 
 #include <algorithm>

@@ -2,8 +2,8 @@
 
 #include "covey/core/base/bytes.hpp"
 #include "covey/core/base/check.hpp"
-#include "covey/core/consensus/host_share.hpp"
-#include "covey/core/membership/run.hpp"
+#include "covey/core/cluster/gossip/run.hpp"
+#include "covey/core/linearizable/host_share.hpp"
 #include "covey/storage/directory_lock.hpp"
 #include "covey/storage/failure_log.hpp"
 #include "covey/storage/file_system.hpp"

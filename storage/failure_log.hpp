@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/core/space/failure_streak.hpp"
+#include "covey/core/base/failure_streak.hpp"
 
 #include <atomic>
 #include <cstdint>

@@ -2,7 +2,7 @@
 
 #include "covey/core/base/bytes.hpp"
 #include "covey/core/base/hash.hpp"
-#include "covey/core/ring/epoch_codec.hpp"
+#include "covey/core/cluster/ring/epoch_codec.hpp"
 #include "covey/storage/file_system.hpp"
 
 #include <unistd.h>

@@ -9,7 +9,7 @@
 #include "covey/actors/admin/partition_waiters.hpp"
 #include "covey/actors/admin/status_report.hpp"
 #include "covey/actors/admin/traffic_survey.hpp"
-#include "covey/core/changes/move_plan.hpp"
+#include "covey/core/cluster/rebalancing/move_plan.hpp"
 #include "covey/messages/handles.hpp"
 #include "covey/messages/loop_actor.hpp"
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/actors/node/node_context.hpp"
-#include "covey/core/membership/liveness.hpp"
+#include "covey/core/cluster/gossip/liveness.hpp"
 #include "covey/messages/local.hpp"
 
 #include <variant>

@@ -1,7 +1,7 @@
 #include "covey/actors/admin/event_recorder.hpp"
 
-#include "covey/core/access/access_change.hpp"
-#include "covey/core/changes/epoch_change.hpp"
+#include "covey/core/cluster/access/access_change.hpp"
+#include "covey/core/cluster/changes/epoch_change.hpp"
 
 #include <algorithm>
 #include <string>

@@ -1,7 +1,7 @@
 #include "covey/actors/admin/keyspace_changes.hpp"
 
-#include "covey/core/changes/change_moves.hpp"
-#include "covey/core/changes/partition_placement.hpp"
+#include "covey/core/cluster/changes/change_moves.hpp"
+#include "covey/core/cluster/changes/partition_placement.hpp"
 #include "covey/messages/epoch_frames.hpp"
 
 #include <algorithm>

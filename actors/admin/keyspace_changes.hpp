@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/actors/admin/cluster_snapshot.hpp"
-#include "covey/core/changes/move_plan.hpp"
+#include "covey/core/cluster/rebalancing/move_plan.hpp"
 #include "covey/messages/client.pb.h"
 
 #include <optional>

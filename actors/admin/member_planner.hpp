@@ -4,9 +4,9 @@
 
 #include "covey/actors/admin/cluster_snapshot.hpp"
 #include "covey/actors/node/planted_bug.hpp"
-#include "covey/core/changes/move_plan.hpp"
-#include "covey/core/changes/replacement_pace.hpp"
-#include "covey/core/changes/vacancies.hpp"
+#include "covey/core/cluster/changes/replacement_pace.hpp"
+#include "covey/core/cluster/changes/vacancies.hpp"
+#include "covey/core/cluster/rebalancing/move_plan.hpp"
 #include "covey/messages/client.pb.h"
 
 #include <optional>

@@ -1,7 +1,7 @@
 #include "covey/actors/admin/partition_waiters.hpp"
 
-#include "covey/core/changes/keyspace_change.hpp"
-#include "covey/core/consensus/settings_survey.hpp"
+#include "covey/core/cluster/changes/keyspace_change.hpp"
+#include "covey/core/linearizable/settings_survey.hpp"
 
 #include <utility>
 

@@ -1,7 +1,7 @@
 #include "covey/actors/admin/status_report.hpp"
 
 #include "covey/actors/admin/statistics.hpp"
-#include "covey/core/ring/partition_ranges.hpp"
+#include "covey/core/cluster/ring/partition_ranges.hpp"
 #include "covey/messages/member_changes.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "covey/actors/cache/cache_host.hpp"
 
-#include "covey/actors/frontend/keyspace_host.hpp"
+#include "covey/actors/ports/keyspace_host.hpp"
 
 namespace covey {
 

@@ -1,10 +1,10 @@
 #include "covey/actors/cache/cache_translation.hpp"
 
-#include "covey/actors/frontend/keyspace_host.hpp"
 #include "covey/actors/node/operation_slot.hpp"
+#include "covey/actors/ports/keyspace_host.hpp"
 #include "covey/core/base/spare_batches.hpp"
 #include "covey/core/cache/cache_request.hpp"
-#include "covey/core/updates/update_command.hpp"
+#include "covey/core/leaderless/caspaxos/update_command.hpp"
 
 namespace covey {
 

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/actors/frontend/guarded.hpp"
+#include "covey/actors/node/guarded.hpp"
 #include "covey/actors/node/node_context.hpp"
 #include "covey/core/cache/item_log.hpp"
 #include "covey/core/cache/slot_ownership.hpp"

@@ -4,7 +4,7 @@
 
 #include "covey/actors/node/timeouts.hpp"
 #include "covey/core/base/hash.hpp"
-#include "covey/core/ring/epoch_codec.hpp"
+#include "covey/core/cluster/ring/epoch_codec.hpp"
 #include "covey/messages/burst.hpp"
 
 #include <algorithm>

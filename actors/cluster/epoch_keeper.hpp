@@ -5,8 +5,8 @@
 
 #include "covey/actors/node/node_context.hpp"
 #include "covey/actors/node/planted_bug.hpp"
-#include "covey/core/changes/generation_claim.hpp"
-#include "covey/core/changes/paxos.hpp"
+#include "covey/core/cluster/changes/generation_claim.hpp"
+#include "covey/core/cluster/changes/paxos.hpp"
 #include "covey/messages/epoch_frames.hpp"
 #include "covey/messages/handles.hpp"
 
@@ -37,10 +37,10 @@ struct epoch_keeper_config {
   planted_bug planted = planted_bug::none;
 };
 
-/// Acceptor, proposer and learner of one node (core/changes/paxos.hpp), and
-/// what they need of disk, time and peers. States: loading, then ready; while a
-/// decided epoch is being saved it is neither told nor gone by. Generations are
-/// begun by claims (core/changes/generation_claim.hpp).
+/// Acceptor, proposer and learner of one node (core/cluster/changes/paxos.hpp),
+/// and what they need of disk, time and peers. States: loading, then ready;
+/// while a decided epoch is being saved it is neither told nor gone by.
+/// Generations are begun by claims (core/cluster/changes/generation_claim.hpp).
 struct epoch_keeper_state {
   using promise = caf::typed_response_promise<epoch_outcome>;
 

@@ -3,7 +3,7 @@
 
 #include "covey/actors/cluster/epoch_keeper.hpp"
 #include "covey/actors/node/timeouts.hpp"
-#include "covey/core/ring/epoch_codec.hpp"
+#include "covey/core/cluster/ring/epoch_codec.hpp"
 #include "covey/messages/burst.hpp"
 
 #include <algorithm>

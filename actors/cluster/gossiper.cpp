@@ -1,6 +1,6 @@
 #include "covey/actors/cluster/gossiper.hpp"
 
-#include "covey/core/versions/context_token.hpp"
+#include "covey/core/leaderless/records/context_token.hpp"
 #include "covey/messages/burst.hpp"
 #include "covey/messages/gossip.hpp"
 

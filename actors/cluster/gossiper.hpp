@@ -5,10 +5,10 @@
 #include "covey/actors/cluster/usage_exchange.hpp"
 #include "covey/actors/node/node_context.hpp"
 #include "covey/actors/node/planted_bug.hpp"
-#include "covey/core/membership/far_news.hpp"
-#include "covey/core/membership/membership.hpp"
-#include "covey/core/membership/owed_hints.hpp"
-#include "covey/core/membership/settled_epoch.hpp"
+#include "covey/core/cluster/gossip/far_news.hpp"
+#include "covey/core/cluster/gossip/membership.hpp"
+#include "covey/core/cluster/gossip/owed_hints.hpp"
+#include "covey/core/cluster/gossip/settled_epoch.hpp"
 #include "covey/messages/handles.hpp"
 
 #include <caf/stateful_actor.hpp>

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/actors/cluster/peer_channel.hpp"
-#include "covey/core/ring/member_address.hpp"
+#include "covey/core/cluster/ring/member_address.hpp"
 #include "covey/messages/loop_actor.hpp"
 
 #include <caf/typed_event_based_actor.hpp>

@@ -2,8 +2,8 @@
 
 #include "covey/actors/cluster/peer_link.hpp"
 #include "covey/actors/node/kinship.hpp"
-#include "covey/core/membership/run.hpp"
-#include "covey/core/ring/epoch_codec.hpp"
+#include "covey/core/cluster/gossip/run.hpp"
+#include "covey/core/cluster/ring/epoch_codec.hpp"
 #include "covey/messages/burst.hpp"
 #include "covey/messages/epoch_frames.hpp"
 

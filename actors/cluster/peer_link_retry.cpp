@@ -2,7 +2,7 @@
 // learnt from silence and refusals.
 
 #include "covey/actors/cluster/peer_link.hpp"
-#include "covey/core/ring/epoch_codec.hpp"
+#include "covey/core/cluster/ring/epoch_codec.hpp"
 #include "covey/messages/burst.hpp"
 #include "covey/messages/epoch_frames.hpp"
 

@@ -5,10 +5,10 @@
 
 #include "covey/actors/node/node_context.hpp"
 #include "covey/actors/node/planted_bug.hpp"
-#include "covey/core/changes/copy_pace.hpp"
-#include "covey/core/changes/join_gatherer.hpp"
-#include "covey/core/changes/move_plan.hpp"
-#include "covey/core/changes/slot_copier.hpp"
+#include "covey/core/cluster/changes/join_gatherer.hpp"
+#include "covey/core/cluster/rebalancing/copy_pace.hpp"
+#include "covey/core/cluster/rebalancing/move_plan.hpp"
+#include "covey/core/cluster/rebalancing/slot_copier.hpp"
 #include "covey/core/flow/foreground.hpp"
 #include "covey/core/flow/token_bucket.hpp"
 #include "covey/messages/handles.hpp"
@@ -123,7 +123,7 @@ private:
 
   // slot_mover_sources.cpp
   core::slot_sources sources_of(const group_slot& what) const;
-  /// The same without handovers (core/changes/handover.hpp).
+  /// The same without handovers (core/cluster/changes/handover.hpp).
   core::slot_sources copy_sources_of(const group_slot& what) const;
   core::slot_sources former_homes_of(const group_slot& what) const;
   std::vector<core::member_index>

@@ -2,9 +2,9 @@
 
 #include "covey/actors/cluster/slot_mover.hpp"
 #include "covey/actors/node/timeouts.hpp"
-#include "covey/core/changes/move_record.hpp"
-#include "covey/core/requests/scan_page.hpp"
-#include "covey/core/ring/slot.hpp"
+#include "covey/core/cluster/rebalancing/move_record.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
+#include "covey/core/leaderless/quorums/scan_page.hpp"
 
 #include <algorithm>
 

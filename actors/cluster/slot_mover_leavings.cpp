@@ -3,7 +3,7 @@
 
 #include "covey/actors/cluster/slot_mover.hpp"
 #include "covey/actors/node/timeouts.hpp"
-#include "covey/core/ring/slot.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
 namespace covey {
 
 namespace {

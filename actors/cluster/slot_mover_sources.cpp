@@ -1,7 +1,7 @@
 // Whom the slot mover reads a slot from that this node gains.
 
 #include "covey/actors/cluster/slot_mover.hpp"
-#include "covey/core/changes/replication_change.hpp"
+#include "covey/core/cluster/changes/replication_change.hpp"
 
 #include <algorithm>
 

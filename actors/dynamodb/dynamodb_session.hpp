@@ -4,7 +4,7 @@
 
 #include "covey/actors/dynamodb/http_reader.hpp"
 #include "covey/actors/dynamodb/http_writer.hpp"
-#include "covey/actors/frontend/basic_session.hpp"
+#include "covey/actors/ports/basic_session.hpp"
 #include "covey/core/dynamodb/api/service.hpp"
 
 namespace covey::dynamodb {

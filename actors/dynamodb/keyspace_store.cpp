@@ -10,7 +10,7 @@ using core::dynamodb::store_failure;
 using core::dynamodb::store_result;
 
 // These failures have no code of their own
-// (actors/consensus/client_translation.cpp).
+// (actors/linearizable/client_translation.cpp).
 constexpr std::string_view refusal_prefix = "dynamodb: ";
 constexpr std::string_view lock_prefix
   = "other transactions have kept the keys locked";

@@ -2,8 +2,8 @@
 
 #pragma once
 
-#include "covey/actors/frontend/keyspace_client.hpp"
-#include "covey/actors/frontend/port_host.hpp"
+#include "covey/actors/ports/keyspace_client.hpp"
+#include "covey/actors/ports/port_host.hpp"
 #include "covey/core/dynamodb/gateway/store.hpp"
 
 namespace covey::dynamodb {

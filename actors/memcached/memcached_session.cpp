@@ -1,7 +1,7 @@
 #include "covey/actors/memcached/memcached_session.hpp"
 
+#include "covey/core/linearizable/rows/database.hpp"
 #include "covey/core/memcached/item_procedure.hpp"
-#include "covey/core/types/database.hpp"
 
 #include <utility>
 

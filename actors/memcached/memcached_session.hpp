@@ -2,8 +2,8 @@
 
 #pragma once
 
-#include "covey/actors/frontend/basic_session.hpp"
-#include "covey/actors/frontend/rate_pause.hpp"
+#include "covey/actors/ports/basic_session.hpp"
+#include "covey/actors/ports/rate_pause.hpp"
 #include "covey/core/memcached/reply_writer.hpp"
 
 #include <functional>

@@ -9,7 +9,7 @@
 #include "covey/actors/node/partition_signals.hpp"
 #include "covey/actors/node/scaling_report.hpp"
 #include "covey/actors/node/shared_load.hpp"
-#include "covey/core/ring/epoch_history.hpp"
+#include "covey/core/cluster/ring/epoch_history.hpp"
 #include "covey/messages/caller_directory.hpp"
 
 #include <atomic>

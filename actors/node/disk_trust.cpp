@@ -1,6 +1,6 @@
 #include "covey/actors/node/disk_trust.hpp"
 
-#include "covey/core/repair/purge.hpp"
+#include "covey/core/leaderless/repair/purge.hpp"
 
 namespace covey {
 

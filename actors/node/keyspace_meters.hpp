@@ -2,8 +2,8 @@
 
 #pragma once
 
-#include "covey/actors/frontend/guarded.hpp"
-#include "covey/core/ring/epoch.hpp"
+#include "covey/actors/node/guarded.hpp"
+#include "covey/core/cluster/ring/epoch.hpp"
 #include "covey/core/usage/keyspace_usage.hpp"
 
 #include <atomic>

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "covey/actors/node/planted_bug.hpp"
+#include "covey/core/cluster/ring/epoch.hpp"
 #include "covey/core/flow/clock_limits.hpp"
-#include "covey/core/ring/epoch.hpp"
 
 #include <atomic>
 #include <cstddef>

@@ -9,7 +9,7 @@
 #include "covey/actors/node/process_time.hpp"
 #include "covey/actors/node/shared_node_state.hpp"
 #include "covey/core/base/check.hpp"
-#include "covey/core/ring/cluster_view.hpp"
+#include "covey/core/cluster/ring/cluster_view.hpp"
 
 #include <cstdint>
 #include <functional>

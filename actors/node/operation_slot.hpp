@@ -2,8 +2,8 @@
 
 #pragma once
 
-#include "covey/core/changes/partition_placement.hpp"
-#include "covey/core/consensus/host_share.hpp"
+#include "covey/core/cluster/changes/partition_placement.hpp"
+#include "covey/core/linearizable/host_share.hpp"
 #include "covey/messages/client_operations.hpp"
 
 namespace covey {

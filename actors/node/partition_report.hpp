@@ -2,8 +2,8 @@
 
 #pragma once
 
-#include "covey/core/consensus/transactions/transaction_step.hpp"
-#include "covey/core/ring/epoch.hpp"
+#include "covey/core/cluster/ring/epoch.hpp"
+#include "covey/core/linearizable/transactions/transaction_step.hpp"
 
 #include <optional>
 #include <vector>

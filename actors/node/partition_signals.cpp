@@ -1,10 +1,10 @@
 #include "covey/actors/node/partition_signals.hpp"
 
-#include "covey/actors/frontend/change_queue.hpp"
+#include "covey/actors/node/clients/change_queue.hpp"
 #include "covey/actors/node/operation_queue.hpp"
-#include "covey/core/consensus/host_share.hpp"
-#include "covey/core/consensus/replica_budget.hpp"
-#include "covey/core/consensus/settings_survey.hpp"
+#include "covey/core/linearizable/host_share.hpp"
+#include "covey/core/linearizable/replica_budget.hpp"
+#include "covey/core/linearizable/settings_survey.hpp"
 
 #include <algorithm>
 #include <tuple>

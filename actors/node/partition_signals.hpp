@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/actors/frontend/guarded.hpp"
+#include "covey/actors/node/guarded.hpp"
 #include "covey/actors/node/partition_report.hpp"
 
 #include <atomic>

@@ -1,7 +1,7 @@
 #include "covey/actors/node/quota_gate.hpp"
 
-#include "covey/actors/frontend/rate_pause.hpp"
 #include "covey/actors/node/keyspace_meters.hpp"
+#include "covey/actors/ports/rate_pause.hpp"
 #include "covey/core/usage/quota_rules.hpp"
 
 #include <algorithm>

@@ -2,8 +2,8 @@
 
 #pragma once
 
-#include "covey/actors/frontend/keyspace_host.hpp"
 #include "covey/actors/node/node_context.hpp"
+#include "covey/actors/ports/keyspace_host.hpp"
 
 #include <atomic>
 #include <functional>

@@ -5,7 +5,7 @@
 #include "covey/actors/node/cluster_signals.hpp"
 #include "covey/actors/node/disk_signals.hpp"
 #include "covey/actors/node/worker_state.hpp"
-#include "covey/core/ring/cluster_view.hpp"
+#include "covey/core/cluster/ring/cluster_view.hpp"
 
 #include <atomic>
 #include <cstdint>

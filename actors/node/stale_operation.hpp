@@ -2,8 +2,8 @@
 
 #pragma once
 
-#include "covey/core/ring/cluster_view.hpp"
-#include "covey/core/ring/slot.hpp"
+#include "covey/core/cluster/ring/cluster_view.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
 #include "covey/messages/replica_operations.hpp"
 
 #include <algorithm>

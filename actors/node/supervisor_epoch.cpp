@@ -3,7 +3,7 @@
 
 #include "covey/actors/node/kinship.hpp"
 #include "covey/actors/node/supervisor.hpp"
-#include "covey/core/ring/epoch_codec.hpp"
+#include "covey/core/cluster/ring/epoch_codec.hpp"
 #include "covey/messages/burst.hpp"
 #include "covey/messages/epoch_frames.hpp"
 

@@ -1,7 +1,7 @@
 // What a supervisor tells programs outside: its children, and their crashes.
 
 #include "covey/actors/node/supervisor.hpp"
-#include "covey/core/changes/epoch_change.hpp"
+#include "covey/core/cluster/changes/epoch_change.hpp"
 #include "covey/messages/client_rules.hpp"
 #include "covey/messages/errors.hpp"
 #include "covey/messages/worker_proxy.hpp"

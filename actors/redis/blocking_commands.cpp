@@ -1,8 +1,8 @@
 #include "covey/actors/redis/blocking_commands.hpp"
 
 #include "covey/actors/redis/pubsub_hub.hpp"
+#include "covey/core/linearizable/rows/row_format.hpp"
 #include "covey/core/redis/arguments.hpp"
-#include "covey/core/types/row_format.hpp"
 
 namespace covey::redis {
 

@@ -2,9 +2,9 @@
 
 #pragma once
 
-#include "covey/actors/frontend/change_queue.hpp"
+#include "covey/actors/node/clients/change_queue.hpp"
 #include "covey/actors/redis/redis_host.hpp"
-#include "covey/core/pubsub/change_exchange.hpp"
+#include "covey/core/redis/pubsub/change_exchange.hpp"
 
 namespace covey::redis {
 

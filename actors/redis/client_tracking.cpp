@@ -1,6 +1,6 @@
 #include "covey/actors/redis/client_tracking.hpp"
 
-#include "covey/actors/frontend/availability.hpp"
+#include "covey/actors/ports/availability.hpp"
 #include "covey/actors/redis/port_access.hpp"
 #include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/actors/redis/redis_session.hpp"

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "covey/actors/redis/redis_commands.hpp"
-#include "covey/core/pubsub/tracking_table.hpp"
-#include "covey/core/types/key_change.hpp"
+#include "covey/core/linearizable/rows/key_change.hpp"
+#include "covey/core/redis/pubsub/tracking_table.hpp"
 
 #include <deque>
 

@@ -1,7 +1,7 @@
 // What clients that know the slots of a Redis Cluster ask: they then send each
 // key to a home of it. Any other node answers it as well.
 
-#include "covey/actors/frontend/availability.hpp"
+#include "covey/actors/ports/availability.hpp"
 #include "covey/actors/redis/failover_watch.hpp"
 #include "covey/actors/redis/slot_map.hpp"
 #include "covey/core/redis/arguments.hpp"

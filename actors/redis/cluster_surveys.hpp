@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/actors/redis/redis_host.hpp"
-#include "covey/core/pubsub/message_bus.hpp"
+#include "covey/core/redis/pubsub/message_bus.hpp"
 
 #include <set>
 

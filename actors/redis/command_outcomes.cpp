@@ -1,7 +1,7 @@
 #include "covey/actors/redis/command_outcomes.hpp"
 
 #include "covey/actors/redis/port_monitor.hpp"
-#include "covey/core/types/database.hpp"
+#include "covey/core/linearizable/rows/database.hpp"
 
 #include <array>
 #include <string_view>

@@ -1,15 +1,15 @@
 // Commands that set up, test or end a connection.
 
-#include "covey/actors/frontend/availability.hpp"
+#include "covey/actors/ports/availability.hpp"
 #include "covey/actors/redis/client_command.hpp"
 #include "covey/actors/redis/failover_watch.hpp"
 #include "covey/actors/redis/port_access.hpp"
 #include "covey/actors/redis/port_monitor.hpp"
 #include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/actors/redis/redis_session.hpp"
+#include "covey/core/leaderless/quorums/consistency.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/subcommands.hpp"
-#include "covey/core/requests/consistency.hpp"
 
 namespace covey::redis {
 

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/actors/frontend/port_session.hpp"
+#include "covey/actors/ports/port_session.hpp"
 #include "covey/actors/redis/multi_queue.hpp"
 #include "covey/actors/redis/redis_commands.hpp"
 #include "covey/actors/redis/redis_transaction.hpp"

@@ -1,9 +1,9 @@
 // DUMP, RESTORE and MEMORY USAGE in leaderless keyspaces.
 
-#include "covey/core/redis/rows/dump_commands.hpp"
+#include "covey/core/redis/linearizable/dump_commands.hpp"
 
 #include "covey/actors/redis/redis_commands.hpp"
-#include "covey/core/rdb/payload.hpp"
+#include "covey/core/redis/rdb/payload.hpp"
 
 namespace covey::redis {
 

@@ -1,6 +1,6 @@
 #include "covey/actors/redis/failover_watch.hpp"
 
-#include "covey/actors/frontend/availability.hpp"
+#include "covey/actors/ports/availability.hpp"
 #include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/actors/redis/redis_session.hpp"
 #include "covey/actors/redis/shared_port_state.hpp"

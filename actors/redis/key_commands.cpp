@@ -1,10 +1,10 @@
 // Commands on several keys, and those with contexts and siblings.
 
-#include "covey/actors/frontend/availability.hpp"
+#include "covey/actors/ports/availability.hpp"
 #include "covey/actors/redis/redis_commands.hpp"
 #include "covey/core/redis/arguments.hpp"
+#include "covey/core/redis/linearizable/row_commands.hpp"
 #include "covey/core/redis/object_command.hpp"
-#include "covey/core/redis/rows/row_commands.hpp"
 
 #include <algorithm>
 #include <string_view>

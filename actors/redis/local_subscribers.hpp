@@ -5,7 +5,7 @@
 #include "covey/actors/redis/redis_host.hpp"
 #include "covey/core/flow/budget_share.hpp"
 #include "covey/core/flow/output_queue.hpp"
-#include "covey/core/pubsub/subscription_survey.hpp"
+#include "covey/core/redis/pubsub/subscription_survey.hpp"
 
 namespace covey::redis {
 

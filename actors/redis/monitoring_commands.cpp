@@ -1,6 +1,6 @@
 // INFO, CONFIG, SLOWLOG, LATENCY and MONITOR.
 
-#include "covey/actors/frontend/availability.hpp"
+#include "covey/actors/ports/availability.hpp"
 #include "covey/actors/redis/blocked_clients.hpp"
 #include "covey/actors/redis/failover_watch.hpp"
 #include "covey/actors/redis/port_monitor.hpp"

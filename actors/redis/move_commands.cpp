@@ -2,7 +2,7 @@
 
 #include "covey/actors/redis/redis_commands.hpp"
 #include "covey/core/redis/arguments.hpp"
-#include "covey/core/redis/rows/row_commands.hpp"
+#include "covey/core/redis/linearizable/row_commands.hpp"
 
 #include <memory>
 

@@ -1,8 +1,8 @@
 // MSETNX.
 
 #include "covey/actors/redis/redis_commands.hpp"
+#include "covey/core/redis/linearizable/row_commands.hpp"
 #include "covey/core/redis/replace_command.hpp"
-#include "covey/core/redis/rows/row_commands.hpp"
 
 #include <algorithm>
 #include <memory>

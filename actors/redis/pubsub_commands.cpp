@@ -2,9 +2,9 @@
 
 #include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/actors/redis/redis_session.hpp"
+#include "covey/core/linearizable/rows/database.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/subcommands.hpp"
-#include "covey/core/types/database.hpp"
 
 namespace covey::redis {
 

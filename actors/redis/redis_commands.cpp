@@ -1,14 +1,14 @@
 #include "covey/actors/redis/redis_commands.hpp"
 
-#include "covey/actors/frontend/availability.hpp"
+#include "covey/actors/ports/availability.hpp"
 #include "covey/actors/redis/blocked_clients.hpp"
 #include "covey/actors/redis/connection_state.hpp"
 #include "covey/actors/redis/scripts.hpp"
 #include "covey/actors/redis/spanning_commands.hpp"
 #include "covey/core/redis/arguments.hpp"
+#include "covey/core/redis/linearizable/row_commands.hpp"
 #include "covey/core/redis/merge_commands.hpp"
 #include "covey/core/redis/procedures.hpp"
-#include "covey/core/redis/rows/row_commands.hpp"
 
 #include <algorithm>
 #include <memory>

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/actors/frontend/keyspace_client.hpp"
+#include "covey/actors/ports/keyspace_client.hpp"
 #include "covey/actors/redis/redis_host.hpp"
 #include "covey/core/redis/command_table.hpp"
 

@@ -2,12 +2,12 @@
 
 #pragma once
 
-#include "covey/actors/frontend/keyspace_host.hpp"
+#include "covey/actors/ports/keyspace_host.hpp"
 #include "covey/core/flow/time_slicer.hpp"
 #include "covey/core/flow/user_accounts.hpp"
 #include "covey/core/redis/client_rights.hpp"
 #include "covey/core/redis/value_command.hpp"
-#include "covey/core/types/reply.hpp"
+#include "covey/core/values/reply.hpp"
 
 #include <cstdint>
 #include <functional>

@@ -1,6 +1,6 @@
 #include "covey/actors/redis/redis_session.hpp"
 
-#include "covey/actors/frontend/call_slots.hpp"
+#include "covey/actors/ports/call_slots.hpp"
 #include "covey/actors/redis/blocked_clients.hpp"
 #include "covey/actors/redis/command_outcomes.hpp"
 #include "covey/actors/redis/failover_watch.hpp"

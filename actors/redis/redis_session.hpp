@@ -2,8 +2,8 @@
 
 #pragma once
 
-#include "covey/actors/frontend/port_session.hpp"
-#include "covey/actors/frontend/rate_pause.hpp"
+#include "covey/actors/ports/port_session.hpp"
+#include "covey/actors/ports/rate_pause.hpp"
 #include "covey/actors/redis/command_order.hpp"
 #include "covey/actors/redis/command_slots.hpp"
 #include "covey/core/redis/resp_parser.hpp"

@@ -1,7 +1,7 @@
 // EVAL, EVALSHA and SCRIPT.
 
 #include "covey/actors/redis/known_scripts.hpp"
-#include "covey/actors/redis/lua_interpreter.hpp"
+#include "covey/actors/redis/lua/lua_interpreter.hpp"
 #include "covey/actors/redis/redis_commands.hpp"
 #include "covey/actors/redis/scripts.hpp"
 #include "covey/core/redis/arguments.hpp"

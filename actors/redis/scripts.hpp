@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/core/redis/value_command.hpp"
-#include "covey/core/types/procedure_table.hpp"
+#include "covey/core/values/procedure_table.hpp"
 
 #include <string>
 #include <vector>

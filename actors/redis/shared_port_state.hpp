@@ -2,11 +2,11 @@
 
 #pragma once
 
-#include "covey/actors/frontend/guarded.hpp"
-#include "covey/core/access/login_limiter.hpp"
+#include "covey/actors/node/guarded.hpp"
+#include "covey/core/cluster/access/login_limiter.hpp"
 #include "covey/core/flow/budget_share.hpp"
 #include "covey/core/flow/user_accounts.hpp"
-#include "covey/core/pubsub/subscription_quota.hpp"
+#include "covey/core/redis/pubsub/subscription_quota.hpp"
 #include "covey/core/redis/script_cache.hpp"
 
 #include <atomic>

@@ -1,7 +1,7 @@
 #include "covey/actors/redis/slot_map.hpp"
 
-#include "covey/actors/frontend/availability.hpp"
-#include "covey/core/changes/partition_placement.hpp"
+#include "covey/actors/ports/availability.hpp"
+#include "covey/core/cluster/changes/partition_placement.hpp"
 
 #include <algorithm>
 

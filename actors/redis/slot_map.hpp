@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/actors/frontend/keyspace_scope.hpp"
+#include "covey/actors/node/keyspace_scope.hpp"
 #include "covey/actors/redis/redis_host.hpp"
 
 namespace covey::redis {

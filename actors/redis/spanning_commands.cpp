@@ -1,6 +1,6 @@
 #include "covey/actors/redis/spanning_commands.hpp"
 
-#include "covey/core/consensus/watch_tokens.hpp"
+#include "covey/core/linearizable/watch_tokens.hpp"
 #include "covey/core/redis/arguments.hpp"
 
 namespace covey::redis {

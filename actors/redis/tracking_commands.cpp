@@ -1,6 +1,6 @@
 // The subcommands of CLIENT that control client-side caching.
 
-#include "covey/actors/frontend/availability.hpp"
+#include "covey/actors/ports/availability.hpp"
 #include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/actors/redis/redis_session.hpp"
 #include "covey/core/redis/arguments.hpp"

@@ -2,7 +2,7 @@
 
 #include "covey/actors/repair/anti_entropy.hpp"
 
-#include "covey/core/repair/same_replicas.hpp"
+#include "covey/core/leaderless/repair/same_replicas.hpp"
 #include "covey/messages/burst.hpp"
 
 #include <algorithm>

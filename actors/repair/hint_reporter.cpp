@@ -1,6 +1,6 @@
 #include "covey/actors/repair/hint_reporter.hpp"
 
-#include "covey/core/repair/hint_report.hpp"
+#include "covey/core/leaderless/repair/hint_report.hpp"
 
 #include <algorithm>
 #include <memory>

@@ -6,7 +6,7 @@
 #include "covey/core/flow/backoff.hpp"
 #include "covey/core/flow/foreground.hpp"
 #include "covey/core/flow/token_bucket.hpp"
-#include "covey/core/repair/hint_wait.hpp"
+#include "covey/core/leaderless/repair/hint_wait.hpp"
 #include "covey/messages/handles.hpp"
 #include "covey/messages/loop_actor.hpp"
 

@@ -4,7 +4,7 @@
 
 #include "covey/actors/node/node_context.hpp"
 #include "covey/actors/node/planted_bug.hpp"
-#include "covey/core/repair/watermark_prover.hpp"
+#include "covey/core/leaderless/repair/watermark_prover.hpp"
 #include "covey/messages/handles.hpp"
 
 #include <caf/typed_event_based_actor.hpp>

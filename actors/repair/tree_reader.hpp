@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/core/repair/exchange_messages.hpp"
+#include "covey/core/leaderless/repair/exchange_messages.hpp"
 #include "covey/messages/handles.hpp"
 
 #include <caf/typed_event_based_actor.hpp>

@@ -1,8 +1,8 @@
 #include "covey/actors/scaling/autoscaler.hpp"
 
 #include "covey/actors/scaling/utilisation.hpp"
-#include "covey/core/scaling/hot_worker.hpp"
-#include "covey/core/scaling/scaling_basis.hpp"
+#include "covey/core/cluster/scaling/hot_worker.hpp"
+#include "covey/core/cluster/scaling/scaling_basis.hpp"
 
 #include <algorithm>
 #include <cmath>

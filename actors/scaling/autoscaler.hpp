@@ -4,7 +4,7 @@
 #pragma once
 
 #include "covey/actors/node/node_context.hpp"
-#include "covey/core/scaling/scaler.hpp"
+#include "covey/core/cluster/scaling/scaler.hpp"
 #include "covey/messages/handles.hpp"
 
 #include <caf/stateful_actor.hpp>

@@ -1,10 +1,10 @@
 #include "covey/actors/storage/local_writer.hpp"
 
 #include "covey/actors/node/ttl_clock.hpp"
-#include "covey/core/mergeable/merge_write.hpp"
-#include "covey/core/repair/purge.hpp"
-#include "covey/core/versions/request_memory.hpp"
-#include "covey/core/versions/restored.hpp"
+#include "covey/core/leaderless/mergeable/merge_write.hpp"
+#include "covey/core/leaderless/records/request_memory.hpp"
+#include "covey/core/leaderless/records/restored.hpp"
+#include "covey/core/leaderless/repair/purge.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -5,8 +5,8 @@
 #include "covey/actors/storage/hint_keeper.hpp"
 #include "covey/actors/storage/record_store.hpp"
 #include "covey/actors/storage/shard_request.hpp"
-#include "covey/core/mergeable/record_editor.hpp"
-#include "covey/core/versions/hybrid_clock.hpp"
+#include "covey/core/leaderless/mergeable/record_editor.hpp"
+#include "covey/core/leaderless/records/hybrid_clock.hpp"
 
 #include <cstddef>
 #include <cstdint>

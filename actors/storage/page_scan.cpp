@@ -1,8 +1,8 @@
 #include "covey/actors/storage/page_scan.hpp"
 
-#include "covey/core/requests/scan_page.hpp"
-#include "covey/core/types/collection.hpp"
-#include "covey/core/versions/record.hpp"
+#include "covey/core/leaderless/quorums/scan_page.hpp"
+#include "covey/core/leaderless/records/record.hpp"
+#include "covey/core/values/collection.hpp"
 #include "covey/storage/layout.hpp"
 
 namespace covey {

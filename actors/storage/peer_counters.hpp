@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/core/versions/context.hpp"
+#include "covey/core/leaderless/records/context.hpp"
 #include "covey/messages/local.hpp"
 
 #include <cstddef>

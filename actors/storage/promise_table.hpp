@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/actors/storage/shard_transaction.hpp"
-#include "covey/core/updates/promise.hpp"
+#include "covey/core/leaderless/caspaxos/promise.hpp"
 #include "covey/storage/engine.hpp"
 
 #include <functional>

@@ -1,7 +1,7 @@
 #include "covey/actors/storage/read_queue.hpp"
 
 #include "covey/core/base/hash.hpp"
-#include "covey/core/ring/slot.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
 
 #include <utility>
 

@@ -1,6 +1,6 @@
 #include "covey/actors/storage/record_store.hpp"
 
-#include "covey/core/updates/promise.hpp"
+#include "covey/core/leaderless/caspaxos/promise.hpp"
 #include "covey/storage/layout.hpp"
 
 #include <algorithm>

@@ -5,7 +5,7 @@
 #include "covey/actors/storage/shard_context.hpp"
 #include "covey/actors/storage/shard_metadata.hpp"
 #include "covey/actors/storage/shard_transaction.hpp"
-#include "covey/core/versions/record.hpp"
+#include "covey/core/leaderless/records/record.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,7 +1,7 @@
 #include "covey/actors/storage/replica_writer.hpp"
 
-#include "covey/core/repair/purge.hpp"
-#include "covey/core/updates/promise.hpp"
+#include "covey/core/leaderless/caspaxos/promise.hpp"
+#include "covey/core/leaderless/repair/purge.hpp"
 #include "covey/storage/layout.hpp"
 
 #include <algorithm>

@@ -4,7 +4,7 @@
 
 #include "covey/actors/storage/shard_context.hpp"
 #include "covey/actors/storage/shard_transaction.hpp"
-#include "covey/core/versions/forgotten_requests.hpp"
+#include "covey/core/leaderless/records/forgotten_requests.hpp"
 
 namespace covey {
 

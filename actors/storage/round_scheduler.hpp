@@ -4,7 +4,7 @@
 
 #include "covey/actors/storage/shard_context.hpp"
 #include "covey/actors/storage/shard_request.hpp"
-#include "covey/core/updates/turn_queue.hpp"
+#include "covey/core/leaderless/caspaxos/turn_queue.hpp"
 
 #include <cstdint>
 #include <vector>

@@ -4,8 +4,8 @@
 
 #include "covey/actors/node/planted_bug.hpp"
 #include "covey/actors/storage/shard_transaction.hpp"
-#include "covey/core/versions/context.hpp"
-#include "covey/core/versions/shard_state.hpp"
+#include "covey/core/leaderless/records/context.hpp"
+#include "covey/core/leaderless/records/shard_state.hpp"
 #include "covey/storage/engine.hpp"
 
 #include <cstdint>

@@ -4,8 +4,8 @@
 
 #include "covey/actors/node/grouped.hpp"
 #include "covey/core/base/check.hpp"
-#include "covey/core/ring/cluster_view.hpp"
-#include "covey/core/ring/group_slot.hpp"
+#include "covey/core/cluster/ring/cluster_view.hpp"
+#include "covey/core/cluster/ring/group_slot.hpp"
 #include "covey/messages/handles.hpp"
 #include "covey/storage/engine.hpp"
 #include "covey/storage/layout.hpp"

@@ -3,7 +3,7 @@
 #include "covey/actors/storage/system_rows.hpp"
 #include "covey/core/base/bytes.hpp"
 #include "covey/core/base/check.hpp"
-#include "covey/core/ring/slot.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
 #include "covey/storage/layout.hpp"
 
 #include <algorithm>

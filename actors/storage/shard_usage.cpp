@@ -2,7 +2,7 @@
 
 #include "covey/actors/node/keyspace_meters.hpp"
 #include "covey/actors/storage/system_rows.hpp"
-#include "covey/core/ring/slot.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
 
 #include <utility>
 

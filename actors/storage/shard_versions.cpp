@@ -1,8 +1,8 @@
 #include "covey/actors/storage/shard_versions.hpp"
 
-#include "covey/core/repair/merkle_tree.hpp"
-#include "covey/core/ring/slot.hpp"
-#include "covey/core/versions/record.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
+#include "covey/core/leaderless/records/record.hpp"
+#include "covey/core/leaderless/repair/merkle_tree.hpp"
 #include "covey/storage/layout.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "covey/actors/storage/slot_remover.hpp"
 
-#include "covey/core/ring/slot.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
 #include "covey/storage/layout.hpp"
 
 #include <string>

@@ -2,9 +2,9 @@
 
 #include "covey/actors/storage/system_rows.hpp"
 #include "covey/core/base/bytes.hpp"
-#include "covey/core/mergeable/key_expiry.hpp"
-#include "covey/core/repair/purge.hpp"
-#include "covey/core/ring/slot.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
+#include "covey/core/leaderless/mergeable/key_expiry.hpp"
+#include "covey/core/leaderless/repair/purge.hpp"
 
 #include <algorithm>
 

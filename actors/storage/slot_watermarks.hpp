@@ -5,9 +5,9 @@
 
 #include "covey/actors/node/node_context.hpp"
 #include "covey/actors/storage/shard_transaction.hpp"
-#include "covey/core/repair/expiry_horizon.hpp"
-#include "covey/core/ring/group_slot.hpp"
-#include "covey/core/versions/record.hpp"
+#include "covey/core/cluster/ring/group_slot.hpp"
+#include "covey/core/leaderless/records/record.hpp"
+#include "covey/core/leaderless/repair/expiry_horizon.hpp"
 #include "covey/messages/local.hpp"
 #include "covey/storage/engine.hpp"
 

@@ -3,7 +3,7 @@
 #include "covey/actors/storage/batch_scheduler.hpp"
 #include "covey/actors/storage/shard_upkeep.hpp"
 #include "covey/actors/storage/shard_versions.hpp"
-#include "covey/core/ring/slot.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
 #include "covey/storage/caching_session.hpp"
 #include "covey/storage/layout.hpp"
 

@@ -1,7 +1,7 @@
 #include "covey/actors/storage/sweeper.hpp"
 
-#include "covey/core/mergeable/key_expiry.hpp"
-#include "covey/core/repair/purge.hpp"
+#include "covey/core/leaderless/mergeable/key_expiry.hpp"
+#include "covey/core/leaderless/repair/purge.hpp"
 #include "covey/storage/layout.hpp"
 
 #include <algorithm>

@@ -1,8 +1,8 @@
 #include "covey/actors/storage/table_reader.hpp"
 
 #include "covey/core/base/hash.hpp"
-#include "covey/core/repair/merkle_tree.hpp"
-#include "covey/core/versions/record.hpp"
+#include "covey/core/leaderless/records/record.hpp"
+#include "covey/core/leaderless/repair/merkle_tree.hpp"
 #include "covey/messages/trees.hpp"
 #include "covey/storage/layout.hpp"
 

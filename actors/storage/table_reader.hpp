@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/core/base/bloom_filter.hpp"
-#include "covey/core/ring/group_slot.hpp"
+#include "covey/core/cluster/ring/group_slot.hpp"
 #include "covey/storage/engine.hpp"
 
 #include <caf/allowed_unsafe_message_type.hpp>

@@ -1,6 +1,6 @@
 #include "covey/actors/storage/write_gate.hpp"
 
-#include "covey/core/repair/purge.hpp"
+#include "covey/core/leaderless/repair/purge.hpp"
 
 #include <optional>
 #include <utility>

@@ -5,7 +5,7 @@
 #include "covey/actors/storage/record_store.hpp"
 #include "covey/actors/storage/shard_context.hpp"
 #include "covey/actors/storage/shard_request.hpp"
-#include "covey/core/space/disk_reserve.hpp"
+#include "covey/core/leaderless/disk_reserve.hpp"
 
 #include <cstdint>
 #include <vector>

@@ -1,10 +1,10 @@
 #include "covey/actors/usage/usage_counter.hpp"
 
 #include "covey/actors/cache/node_cache.hpp"
-#include "covey/actors/consensus/table_rows.hpp"
+#include "covey/actors/linearizable/table_rows.hpp"
 #include "covey/actors/node/keyspace_meters.hpp"
-#include "covey/core/consensus/split/owned_range.hpp"
-#include "covey/core/ring/partition_ranges.hpp"
+#include "covey/core/cluster/ring/partition_ranges.hpp"
+#include "covey/core/linearizable/splits/owned_range.hpp"
 #include "covey/core/usage/partition_ledger.hpp"
 
 #include <algorithm>

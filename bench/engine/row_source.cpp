@@ -1,7 +1,7 @@
 #include "covey/bench/engine/row_source.hpp"
 
 #include "covey/bench/key_space.hpp"
-#include "covey/core/ring/slot.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
 #include "covey/storage/layout.hpp"
 
 #include <array>

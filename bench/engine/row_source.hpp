@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/bench/distributions.hpp"
-#include "covey/core/versions/record.hpp"
+#include "covey/core/leaderless/records/record.hpp"
 
 #include <cstdint>
 #include <string>

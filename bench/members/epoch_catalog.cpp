@@ -1,6 +1,6 @@
 #include "covey/bench/members/epoch_catalog.hpp"
 
-#include "covey/core/ring/epoch_codec.hpp"
+#include "covey/core/cluster/ring/epoch_codec.hpp"
 
 #include <stdexcept>
 #include <utility>

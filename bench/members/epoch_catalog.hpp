@@ -2,8 +2,8 @@
 
 #pragma once
 
-#include "covey/core/changes/move_plan.hpp"
-#include "covey/core/ring/cluster_view.hpp"
+#include "covey/core/cluster/rebalancing/move_plan.hpp"
+#include "covey/core/cluster/ring/cluster_view.hpp"
 
 #include <deque>
 #include <string>

@@ -1,6 +1,6 @@
 #include "covey/bench/members/epoch_voter.hpp"
 
-#include "covey/core/ring/epoch_codec.hpp"
+#include "covey/core/cluster/ring/epoch_codec.hpp"
 
 #include <utility>
 

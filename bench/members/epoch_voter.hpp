@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/bench/members/link_table.hpp"
-#include "covey/core/changes/epoch_change.hpp"
+#include "covey/core/cluster/changes/epoch_change.hpp"
 
 #include <deque>
 #include <optional>

@@ -4,8 +4,8 @@
 
 #include "covey/actors/cluster/peer_link_config.hpp"
 #include "covey/bench/members/network.hpp"
+#include "covey/core/cluster/gossip/liveness.hpp"
 #include "covey/core/flow/link_heartbeat.hpp"
-#include "covey/core/membership/liveness.hpp"
 
 #include <random>
 #include <vector>

@@ -2,7 +2,7 @@
 // time (docs/reference/sizing.md).
 
 #include "covey/bench/members/scenario.hpp"
-#include "covey/core/ring/epoch.hpp"
+#include "covey/core/cluster/ring/epoch.hpp"
 
 #include <CLI/CLI.hpp>
 #include <cstdio>

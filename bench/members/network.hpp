@@ -3,8 +3,8 @@
 #pragma once
 
 #include "covey/bench/members/epoch_catalog.hpp"
-#include "covey/core/changes/paxos.hpp"
-#include "covey/core/membership/gossip.hpp"
+#include "covey/core/cluster/changes/paxos.hpp"
+#include "covey/core/cluster/gossip/gossip.hpp"
 
 #include <array>
 #include <cstdint>

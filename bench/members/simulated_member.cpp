@@ -1,6 +1,6 @@
 #include "covey/bench/members/simulated_member.hpp"
 
-#include "covey/core/versions/context_token.hpp"
+#include "covey/core/leaderless/records/context_token.hpp"
 
 #include <utility>
 

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "covey/bench/members/epoch_voter.hpp"
-#include "covey/core/changes/join_gatherer.hpp"
-#include "covey/core/membership/membership.hpp"
+#include "covey/core/cluster/changes/join_gatherer.hpp"
+#include "covey/core/cluster/gossip/membership.hpp"
 
 namespace covey::bench {
 

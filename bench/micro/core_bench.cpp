@@ -2,9 +2,9 @@
 
 #include "covey/bench/key_space.hpp"
 #include "covey/core/base/bloom_filter.hpp"
-#include "covey/core/ring/slot.hpp"
-#include "covey/core/versions/context_token.hpp"
-#include "covey/core/versions/record.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
+#include "covey/core/leaderless/records/context_token.hpp"
+#include "covey/core/leaderless/records/record.hpp"
 
 #include <benchmark/benchmark.h>
 

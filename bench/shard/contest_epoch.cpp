@@ -1,6 +1,6 @@
 #include "covey/bench/shard/contest_epoch.hpp"
 
-#include "covey/core/ring/slot.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
 #include "covey/storage/layout.hpp"
 
 namespace covey::bench {

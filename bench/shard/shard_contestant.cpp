@@ -6,7 +6,7 @@
 #include "covey/bench/key_space.hpp"
 #include "covey/bench/shard/contest_epoch.hpp"
 #include "covey/core/base/check.hpp"
-#include "covey/core/ring/slot.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
 #include "covey/messages/registration.hpp"
 #include "covey/runtime/wiring.hpp"
 

@@ -4,9 +4,9 @@
 
 #include "covey/client/connection/address.hpp"
 #include "covey/client/connection/failover.hpp"
-#include "covey/core/ring/level.hpp"
-#include "covey/core/ring/slot.hpp"
-#include "covey/core/versions/request_id.hpp"
+#include "covey/core/base/request_id.hpp"
+#include "covey/core/cluster/ring/level.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
 #include "covey/messages/client.pb.h"
 #include "covey/messages/error_code.hpp"
 #include "covey/messages/network/login_secret.hpp"

@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include "covey/core/ring/level.hpp"
+#include "covey/core/cluster/ring/level.hpp"
 #include "covey/messages/errors.hpp"
 #include "covey/messages/registration.hpp"
 #include "covey/messages/wire_handles.hpp"

@@ -2,8 +2,8 @@
 
 #include "covey/client/backup/record_parts.hpp"
 #include "covey/core/base/hash.hpp"
-#include "covey/core/types/collection.hpp"
-#include "covey/core/versions/record.hpp"
+#include "covey/core/leaderless/records/record.hpp"
+#include "covey/core/values/collection.hpp"
 
 #include <algorithm>
 

@@ -1,9 +1,9 @@
 #include "covey/client/backup/manifest.hpp"
 
-#include "covey/client/command/json_lines.hpp"
+#include "covey/client/import/json_lines.hpp"
 #include "covey/core/base/hash.hpp"
-#include "covey/core/ring/epoch.hpp"
-#include "covey/core/ring/slot.hpp"
+#include "covey/core/cluster/ring/epoch.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
 
 #include <algorithm>
 #include <cerrno>

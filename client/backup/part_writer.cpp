@@ -1,6 +1,6 @@
 #include "covey/client/backup/part_writer.hpp"
 
-#include "covey/core/versions/record.hpp"
+#include "covey/core/leaderless/records/record.hpp"
 
 #include <algorithm>
 #include <optional>

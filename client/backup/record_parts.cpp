@@ -1,8 +1,8 @@
 #include "covey/client/backup/record_parts.hpp"
 
 #include "covey/core/base/check.hpp"
-#include "covey/core/mergeable/visible_entries.hpp"
-#include "covey/core/versions/record.hpp"
+#include "covey/core/leaderless/mergeable/visible_entries.hpp"
+#include "covey/core/leaderless/records/record.hpp"
 
 #include <algorithm>
 

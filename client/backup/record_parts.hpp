@@ -2,8 +2,8 @@
 
 #pragma once
 
-#include "covey/core/types/collection.hpp"
-#include "covey/core/versions/request_id.hpp"
+#include "covey/core/base/request_id.hpp"
+#include "covey/core/values/collection.hpp"
 
 namespace covey::client {
 

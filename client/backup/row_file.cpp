@@ -2,7 +2,7 @@
 
 #include "covey/core/base/bytes.hpp"
 #include "covey/core/base/hash.hpp"
-#include "covey/core/ring/slot.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
 
 #include <cerrno>
 #include <cstring>

@@ -2,14 +2,14 @@
 
 #include "covey/client/command/ask_members.hpp"
 #include "covey/client/command/commands.hpp"
-#include "covey/client/command/json_lines.hpp"
 #include "covey/client/command/report.hpp"
 #include "covey/client/command/table.hpp"
 #include "covey/client/command/watch_lines.hpp"
 #include "covey/client/command/worker_summary.hpp"
-#include "covey/core/scaling/hot_worker.hpp"
-#include "covey/core/scaling/scaler.hpp"
-#include "covey/core/scaling/scaling_basis.hpp"
+#include "covey/client/import/json_lines.hpp"
+#include "covey/core/cluster/scaling/hot_worker.hpp"
+#include "covey/core/cluster/scaling/scaler.hpp"
+#include "covey/core/cluster/scaling/scaling_basis.hpp"
 
 #include <algorithm>
 #include <nlohmann/json.hpp>

@@ -3,10 +3,10 @@
 #include "covey/client/backup/part_writer.hpp"
 #include "covey/client/command/commands.hpp"
 #include "covey/client/command/interrupt.hpp"
-#include "covey/client/command/json_lines.hpp"
 #include "covey/client/command/report.hpp"
 #include "covey/client/command/table.hpp"
-#include "covey/core/ring/slot.hpp"
+#include "covey/client/import/json_lines.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
 
 #include <array>
 #include <cerrno>

@@ -7,10 +7,10 @@
 #include "covey/client/command/commands.hpp"
 #include "covey/client/command/interrupt.hpp"
 #include "covey/client/command/keyspace_list.hpp"
-#include "covey/client/command/record_loader.hpp"
 #include "covey/client/command/report.hpp"
 #include "covey/client/command/warnings.hpp"
-#include "covey/core/versions/record.hpp"
+#include "covey/client/import/record_loader.hpp"
+#include "covey/core/leaderless/records/record.hpp"
 
 #include <algorithm>
 #include <cstdio>

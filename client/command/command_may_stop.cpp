@@ -1,11 +1,11 @@
 // covey may-stop: whether a node can be stopped without anybody noticing.
 
 #include "covey/client/command/commands.hpp"
-#include "covey/client/command/json_lines.hpp"
 #include "covey/client/command/partition_survey.hpp"
 #include "covey/client/command/report.hpp"
 #include "covey/client/command/stop_rules.hpp"
 #include "covey/client/connection/address.hpp"
+#include "covey/client/import/json_lines.hpp"
 #include "covey/messages/change_obstacles.hpp"
 
 #include <algorithm>

@@ -5,10 +5,10 @@
 #include "covey/client/command/change_progress.hpp"
 #include "covey/client/command/commands.hpp"
 #include "covey/client/command/data_centres.hpp"
-#include "covey/client/command/json_lines.hpp"
 #include "covey/client/command/partition_survey.hpp"
 #include "covey/client/command/report.hpp"
 #include "covey/client/command/table.hpp"
+#include "covey/client/import/json_lines.hpp"
 #include "covey/messages/member_words.hpp"
 
 #include <algorithm>

@@ -5,10 +5,10 @@
 #include "covey/client/command/commands.hpp"
 #include "covey/client/command/interrupt.hpp"
 #include "covey/client/command/keyspace_list.hpp"
-#include "covey/client/command/record_loader.hpp"
 #include "covey/client/command/report.hpp"
 #include "covey/client/command/warnings.hpp"
-#include "covey/core/ring/key_span.hpp"
+#include "covey/client/import/record_loader.hpp"
+#include "covey/core/cluster/ring/key_span.hpp"
 #include "covey/scanner.hpp"
 
 #include <algorithm>

@@ -1,9 +1,9 @@
 // covey transact.
 
 #include "covey/client/command/commands.hpp"
-#include "covey/client/command/line_reader.hpp"
 #include "covey/client/command/report.hpp"
 #include "covey/client/command/transaction_json.hpp"
+#include "covey/client/import/line_reader.hpp"
 #include "covey/client/router/call.hpp"
 
 #include <cerrno>

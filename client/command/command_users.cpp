@@ -2,10 +2,10 @@
 
 #include "covey/client/command/ask_members.hpp"
 #include "covey/client/command/commands.hpp"
-#include "covey/client/command/json_lines.hpp"
 #include "covey/client/command/password_input.hpp"
 #include "covey/client/command/report.hpp"
 #include "covey/client/command/table.hpp"
+#include "covey/client/import/json_lines.hpp"
 #include "covey/messages/epoch_frames.hpp"
 #include "covey/messages/network/password.hpp"
 

@@ -3,10 +3,10 @@
 #include "covey/client/backup/chain_reader.hpp"
 #include "covey/client/backup/record_parts.hpp"
 #include "covey/client/command/commands.hpp"
-#include "covey/client/command/json_lines.hpp"
 #include "covey/client/command/report.hpp"
 #include "covey/client/command/table.hpp"
-#include "covey/core/versions/record.hpp"
+#include "covey/client/import/json_lines.hpp"
+#include "covey/core/leaderless/records/record.hpp"
 
 #include <algorithm>
 #include <cstdio>

@@ -1,8 +1,8 @@
 #include "covey/client/command/keyspace_list.hpp"
 
 #include "covey/client/backup/manifest.hpp"
-#include "covey/client/command/json_lines.hpp"
 #include "covey/client/command/table.hpp"
+#include "covey/client/import/json_lines.hpp"
 #include "covey/messages/partition_health.hpp"
 
 #include <cstdio>

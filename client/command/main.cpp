@@ -3,7 +3,7 @@
 #include "covey/client/command/commands.hpp"
 #include "covey/client/command/report.hpp"
 #include "covey/client/dynamodb/table_import.hpp"
-#include "covey/core/ring/slot.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
 #include "covey/messages/fatal_signals.hpp"
 
 #include <csignal>

@@ -2,7 +2,7 @@
 
 #include "covey/client/command/option_groups.hpp"
 #include "covey/core/base/base64.hpp"
-#include "covey/core/ring/epoch.hpp"
+#include "covey/core/cluster/ring/epoch.hpp"
 
 #include <CLI/CLI.hpp>
 #include <iostream>

@@ -3,10 +3,10 @@
 #pragma once
 
 #include "covey/client/command/cluster_options.hpp"
-#include "covey/core/access/access_policy.hpp"
 #include "covey/core/base/build.hpp"
-#include "covey/core/ring/slot.hpp"
-#include "covey/core/scaling/scaling_advice.hpp"
+#include "covey/core/cluster/access/access_policy.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
+#include "covey/core/cluster/scaling/scaling_advice.hpp"
 
 #include <map>
 #include <optional>

@@ -1,8 +1,8 @@
 // Options of covey keyspace.
 
 #include "covey/client/command/option_groups.hpp"
-#include "covey/core/ring/epoch.hpp"
-#include "covey/core/ring/slot.hpp"
+#include "covey/core/cluster/ring/epoch.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
 
 namespace covey::client {
 

@@ -1,7 +1,7 @@
 // Options of the commands that change members, and of the slots that move then.
 
 #include "covey/client/command/option_groups.hpp"
-#include "covey/core/changes/copy_pace.hpp"
+#include "covey/core/cluster/rebalancing/copy_pace.hpp"
 
 #include <charconv>
 

@@ -1,7 +1,7 @@
 // Options of covey user.
 
 #include "covey/client/command/option_groups.hpp"
-#include "covey/core/access/access_policy.hpp"
+#include "covey/core/cluster/access/access_policy.hpp"
 
 namespace covey::client {
 

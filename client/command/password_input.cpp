@@ -1,7 +1,7 @@
 #include "covey/client/command/password_input.hpp"
 
-#include "covey/core/access/access_policy.hpp"
 #include "covey/core/base/utf8.hpp"
+#include "covey/core/cluster/access/access_policy.hpp"
 
 #include <string_view>
 #include <termios.h>

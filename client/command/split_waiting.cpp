@@ -5,7 +5,7 @@
 #include "covey/client/command/keyspace_list.hpp"
 #include "covey/client/command/partition_survey.hpp"
 #include "covey/client/command/report.hpp"
-#include "covey/core/ring/key_span.hpp"
+#include "covey/core/cluster/ring/key_span.hpp"
 
 #include <cstdio>
 #include <thread>

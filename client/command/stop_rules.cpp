@@ -1,7 +1,7 @@
 #include "covey/client/command/stop_rules.hpp"
 
-#include "covey/core/ring/epoch.hpp"
-#include "covey/core/ring/level.hpp"
+#include "covey/core/cluster/ring/epoch.hpp"
+#include "covey/core/cluster/ring/level.hpp"
 
 #include <algorithm>
 #include <map>

@@ -1,7 +1,7 @@
 #include "covey/client/command/warnings.hpp"
 
 #include "covey/client/command/report.hpp"
-#include "covey/core/changes/change_warnings.hpp"
+#include "covey/core/cluster/changes/change_warnings.hpp"
 
 #include <cstdio>
 

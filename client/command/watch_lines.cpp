@@ -1,7 +1,7 @@
 #include "covey/client/command/watch_lines.hpp"
 
-#include "covey/client/command/json_lines.hpp"
 #include "covey/client/command/table.hpp"
+#include "covey/client/import/json_lines.hpp"
 
 #include <cstdio>
 #include <ctime>

@@ -1,6 +1,6 @@
 #include "covey/client/command/worker_summary.hpp"
 
-#include "covey/core/scaling/scaling_advice.hpp"
+#include "covey/core/cluster/scaling/scaling_advice.hpp"
 
 namespace covey::client {
 

@@ -1,7 +1,7 @@
 #include "covey/client/dynamodb/export_files.hpp"
 
-#include "covey/client/command/line_reader.hpp"
-#include "covey/client/command/record_splitter.hpp"
+#include "covey/client/import/line_reader.hpp"
+#include "covey/client/import/record_splitter.hpp"
 #include "covey/core/dynamodb/client/import_format.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "covey/client/feed/feed_follower.hpp"
 
-#include "covey/core/feed/feed_record.hpp"
+#include "covey/core/linearizable/feed/feed_record.hpp"
 
 #include <algorithm>
 #include <utility>

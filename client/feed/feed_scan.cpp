@@ -1,7 +1,7 @@
 #include "covey/client/feed/feed_scan.hpp"
 
-#include "covey/core/ring/key_span.hpp"
-#include "covey/core/types/collection.hpp"
+#include "covey/core/cluster/ring/key_span.hpp"
+#include "covey/core/values/collection.hpp"
 
 #include <algorithm>
 

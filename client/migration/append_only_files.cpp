@@ -1,6 +1,6 @@
 #include "covey/client/migration/append_only_files.hpp"
 
-#include "covey/core/migration/aof_manifest.hpp"
+#include "covey/core/redis/migration/aof_manifest.hpp"
 
 #include <cstring>
 #include <fcntl.h>

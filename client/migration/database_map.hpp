@@ -4,7 +4,7 @@
 
 #include "covey/client/command/options.hpp"
 #include "covey/client/migration/import_report.hpp"
-#include "covey/core/migration/database_mapping.hpp"
+#include "covey/core/redis/migration/database_mapping.hpp"
 
 namespace covey::client {
 

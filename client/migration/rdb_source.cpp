@@ -1,7 +1,7 @@
 #include "covey/client/migration/rdb_source.hpp"
 
 #include "covey/client/command/interrupt.hpp"
-#include "covey/core/rdb/encoding.hpp"
+#include "covey/core/redis/rdb/encoding.hpp"
 
 #include <cerrno>
 #include <poll.h>

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "covey/client/migration/blocking_connection.hpp"
-#include "covey/core/migration/translation.hpp"
-#include "covey/core/types/reply.hpp"
+#include "covey/core/redis/migration/translation.hpp"
+#include "covey/core/values/reply.hpp"
 #include "covey/messages/network/login_secret.hpp"
 
 namespace covey::client {

@@ -2,8 +2,8 @@
 
 #include "covey/client/backup/manifest.hpp"
 #include "covey/client/backup/retries.hpp"
-#include "covey/client/command/importer.hpp"
 #include "covey/client/command/interrupt.hpp"
+#include "covey/client/import/importer.hpp"
 
 #include <algorithm>
 

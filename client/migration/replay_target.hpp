@@ -5,7 +5,7 @@
 
 #include "covey/client/migration/database_map.hpp"
 #include "covey/client/migration/target_port.hpp"
-#include "covey/core/migration/marker.hpp"
+#include "covey/core/redis/migration/marker.hpp"
 
 namespace covey::client {
 

@@ -2,9 +2,9 @@
 
 #pragma once
 
-#include "covey/client/command/value_loader.hpp"
+#include "covey/client/import/value_loader.hpp"
 #include "covey/client/migration/database_map.hpp"
-#include "covey/core/migration/slot_coverage.hpp"
+#include "covey/core/redis/migration/slot_coverage.hpp"
 
 #include <nlohmann/json_fwd.hpp>
 

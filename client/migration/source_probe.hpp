@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/client/migration/redis_connection.hpp"
-#include "covey/core/migration/source_status.hpp"
+#include "covey/core/redis/migration/source_status.hpp"
 
 namespace covey::client {
 

@@ -1,8 +1,8 @@
 #include "covey/client/migration/target_port.hpp"
 
 #include "covey/client/backup/retries.hpp"
-#include "covey/client/command/importer.hpp"
 #include "covey/client/command/interrupt.hpp"
+#include "covey/client/import/importer.hpp"
 
 #include <algorithm>
 

@@ -1,7 +1,7 @@
 #include "covey/client/migration/verification.hpp"
 
 #include "covey/core/base/text.hpp"
-#include "covey/core/migration/comparison.hpp"
+#include "covey/core/redis/migration/comparison.hpp"
 
 namespace covey::client {
 

@@ -2,8 +2,8 @@
 
 #pragma once
 
-#include "covey/core/ring/epoch.hpp"
-#include "covey/core/ring/ring.hpp"
+#include "covey/core/cluster/ring/epoch.hpp"
+#include "covey/core/cluster/ring/ring.hpp"
 
 #include <map>
 #include <string_view>

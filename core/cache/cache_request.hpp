@@ -3,8 +3,8 @@
 
 #pragma once
 
-#include "covey/core/types/item_access.hpp"
-#include "covey/core/types/procedure_table.hpp"
+#include "covey/core/values/item_access.hpp"
+#include "covey/core/values/procedure_table.hpp"
 
 #include <optional>
 #include <string>

@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include "covey/core/ring/epoch.hpp"
+#include "covey/core/cluster/ring/epoch.hpp"
 
 #include <cstdint>
 #include <map>

@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include "covey/core/types/item_access.hpp"
+#include "covey/core/values/item_access.hpp"
 
 #include <cstdlib>
 #include <functional>

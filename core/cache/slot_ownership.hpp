@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include "covey/core/ring/cluster_view.hpp"
+#include "covey/core/cluster/ring/cluster_view.hpp"
 
 #include <cstdint>
 #include <vector>

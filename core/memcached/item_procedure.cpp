@@ -1,7 +1,7 @@
 #include "covey/core/memcached/item_procedure.hpp"
 
 #include "covey/core/base/bytes.hpp"
-#include "covey/core/types/row_item.hpp"
+#include "covey/core/linearizable/rows/row_item.hpp"
 
 namespace covey::core::memcached {
 

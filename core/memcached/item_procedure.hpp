@@ -4,7 +4,7 @@
 #pragma once
 
 #include "covey/core/memcached/operation.hpp"
-#include "covey/core/types/procedure_table.hpp"
+#include "covey/core/values/procedure_table.hpp"
 
 namespace covey::core::memcached {
 

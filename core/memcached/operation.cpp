@@ -1,7 +1,7 @@
 #include "covey/core/memcached/operation.hpp"
 
 #include "covey/core/base/bytes.hpp"
-#include "covey/core/types/collection.hpp"
+#include "covey/core/values/collection.hpp"
 
 #include <algorithm>
 #include <charconv>

@@ -29,7 +29,7 @@ enum class planted_bug : uint8_t {
   only_voters_campaign,
   snapshot_after_noop,
   late_snapshot,
-  // Execution (core/consensus).
+  // Execution (core/linearizable).
   keep_overlay,
   read_uncommitted,
   forget_replies,

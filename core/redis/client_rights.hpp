@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/core/access/permissions.hpp"
+#include "covey/core/cluster/access/permissions.hpp"
 #include "covey/core/redis/command_rules.hpp"
 #include "covey/core/redis/users_file.hpp"
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/core/redis/value_command.hpp"
-#include "covey/core/types/collection_access.hpp"
+#include "covey/core/values/collection_access.hpp"
 
 namespace covey::core {
 

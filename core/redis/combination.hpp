@@ -2,8 +2,8 @@
 
 #pragma once
 
-#include "covey/core/types/collection.hpp"
-#include "covey/core/types/reply.hpp"
+#include "covey/core/values/collection.hpp"
+#include "covey/core/values/reply.hpp"
 
 #include <cstdint>
 #include <string>

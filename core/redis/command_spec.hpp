@@ -2,9 +2,9 @@
 
 #pragma once
 
-#include "covey/core/types/collection.hpp"
-#include "covey/core/types/reply.hpp"
-#include "covey/core/types/value_state.hpp"
+#include "covey/core/values/collection.hpp"
+#include "covey/core/values/reply.hpp"
+#include "covey/core/values/value_state.hpp"
 
 #include <cstddef>
 #include <cstdint>

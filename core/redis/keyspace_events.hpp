@@ -2,9 +2,9 @@
 
 #pragma once
 
+#include "covey/core/linearizable/rows/key_change.hpp"
+#include "covey/core/linearizable/rows/operation_events.hpp"
 #include "covey/core/redis/command_spec.hpp"
-#include "covey/core/types/key_change.hpp"
-#include "covey/core/types/operation_events.hpp"
 
 namespace covey::core {
 

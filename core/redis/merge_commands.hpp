@@ -2,9 +2,9 @@
 
 #pragma once
 
-#include "covey/core/mergeable/entry_writer.hpp"
+#include "covey/core/leaderless/mergeable/entry_writer.hpp"
 #include "covey/core/redis/command_spec.hpp"
-#include "covey/core/types/procedure_table.hpp"
+#include "covey/core/values/procedure_table.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,8 +1,8 @@
 #include "covey/core/redis/procedures.hpp"
 
+#include "covey/core/redis/linearizable/row_commands.hpp"
 #include "covey/core/redis/merge_commands.hpp"
 #include "covey/core/redis/pack_arguments.hpp"
-#include "covey/core/redis/rows/row_commands.hpp"
 #include "covey/core/redis/value_command.hpp"
 
 #include <algorithm>

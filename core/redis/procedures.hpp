@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/core/redis/command_spec.hpp"
-#include "covey/core/types/procedure_table.hpp"
+#include "covey/core/values/procedure_table.hpp"
 
 namespace covey::core {
 

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/core/types/reply.hpp"
+#include "covey/core/values/reply.hpp"
 
 #include <cstddef>
 #include <string>

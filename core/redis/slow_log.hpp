@@ -2,8 +2,8 @@
 
 #pragma once
 
-#include "covey/core/access/permissions.hpp"
-#include "covey/core/types/reply.hpp"
+#include "covey/core/cluster/access/permissions.hpp"
+#include "covey/core/values/reply.hpp"
 
 #include <list>
 

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "covey/core/redis/command_table.hpp"
-#include "covey/core/types/reply.hpp"
+#include "covey/core/values/reply.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,6 +1,6 @@
 #include "covey/core/usage/partition_ledger.hpp"
 
-#include "covey/core/types/row_format.hpp"
+#include "covey/core/linearizable/rows/row_format.hpp"
 
 #include <algorithm>
 #include <utility>

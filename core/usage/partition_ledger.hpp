@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/core/types/row_layer.hpp"
+#include "covey/core/linearizable/rows/row_layer.hpp"
 #include "covey/core/usage/keyspace_usage.hpp"
 #include "covey/core/usage/scan_pace.hpp"
 

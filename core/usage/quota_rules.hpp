@@ -2,8 +2,8 @@
 
 #pragma once
 
-#include "covey/core/types/procedure_table.hpp"
 #include "covey/core/usage/keyspace_usage.hpp"
+#include "covey/core/values/procedure_table.hpp"
 
 #include <cstdint>
 #include <optional>

@@ -1,9 +1,9 @@
 #include "covey/core/usage/record_tally.hpp"
 
-#include "covey/core/mergeable/entry.hpp"
-#include "covey/core/mergeable/key_expiry.hpp"
-#include "covey/core/repair/purge.hpp"
-#include "covey/core/ring/slot.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
+#include "covey/core/leaderless/mergeable/entry.hpp"
+#include "covey/core/leaderless/mergeable/key_expiry.hpp"
+#include "covey/core/leaderless/repair/purge.hpp"
 
 #include <algorithm>
 

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "covey/core/base/bytes.hpp"
+#include "covey/core/leaderless/records/record.hpp"
 #include "covey/core/usage/keyspace_usage.hpp"
-#include "covey/core/versions/record.hpp"
 
 #include <map>
 

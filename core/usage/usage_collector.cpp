@@ -1,6 +1,6 @@
 #include "covey/core/usage/usage_collector.hpp"
 
-#include "covey/core/ring/partition_ranges.hpp"
+#include "covey/core/cluster/ring/partition_ranges.hpp"
 #include "covey/core/usage/quota_rules.hpp"
 
 #include <algorithm>

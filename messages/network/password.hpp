@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/core/access/access_policy.hpp"
+#include "covey/core/cluster/access/access_policy.hpp"
 
 #include <string>
 

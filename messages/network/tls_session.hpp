@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/core/access/permissions.hpp"
+#include "covey/core/cluster/access/permissions.hpp"
 #include "covey/messages/network/openssl_ptr.hpp"
 
 #include <cstddef>

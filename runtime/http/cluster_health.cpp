@@ -1,6 +1,6 @@
 #include "covey/runtime/http/cluster_health.hpp"
 
-#include "covey/core/membership/liveness.hpp"
+#include "covey/core/cluster/gossip/liveness.hpp"
 #include "covey/messages/change_obstacles.hpp"
 #include "covey/messages/data_centres.hpp"
 #include "covey/messages/partition_health.hpp"

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/actors/requests/request_latencies.hpp"
+#include "covey/actors/node/request_latencies.hpp"
 #include "covey/messages/client.pb.h"
 
 #include <string>

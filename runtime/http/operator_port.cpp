@@ -1,6 +1,6 @@
 #include "covey/runtime/http/operator_port.hpp"
 
-#include "covey/actors/frontend/availability.hpp"
+#include "covey/actors/ports/availability.hpp"
 #include "covey/messages/client_rules.hpp"
 #include "covey/runtime/http/console_files.hpp"
 #include "covey/runtime/http/metrics.hpp"

@@ -3,9 +3,9 @@
 #pragma once
 
 #include "covey/actors/node/node_context.hpp"
-#include "covey/actors/requests/request_latencies.hpp"
+#include "covey/actors/node/request_latencies.hpp"
 #include "covey/messages/handles.hpp"
-#include "covey/runtime/config.hpp"
+#include "covey/runtime/config/config.hpp"
 #include "covey/runtime/http/actor_caller.hpp"
 #include "covey/runtime/http/console_json.hpp"
 #include "covey/runtime/http/history.hpp"

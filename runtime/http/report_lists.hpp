@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include "covey/core/access/permissions.hpp"
+#include "covey/core/cluster/access/permissions.hpp"
 #include "covey/messages/survey.hpp"
 
 #include <nlohmann/json_fwd.hpp>

@@ -1,6 +1,6 @@
 #include "covey/runtime/http/status_json.hpp"
 
-#include "covey/core/ring/epoch.hpp"
+#include "covey/core/cluster/ring/epoch.hpp"
 #include "covey/messages/member_words.hpp"
 
 #include <algorithm>

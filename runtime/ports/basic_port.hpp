@@ -4,9 +4,9 @@
 #pragma once
 
 #include "covey/actors/cache/cache_access.hpp"
-#include "covey/actors/frontend/basic_session.hpp"
 #include "covey/actors/node/quota_gate.hpp"
-#include "covey/actors/requests/request_latencies.hpp"
+#include "covey/actors/node/request_latencies.hpp"
+#include "covey/actors/ports/basic_session.hpp"
 #include "covey/runtime/ports/port_broker.hpp"
 
 #include <caf/stateful_actor.hpp>

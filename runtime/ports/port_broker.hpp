@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include "covey/actors/frontend/request_board.hpp"
+#include "covey/actors/ports/request_board.hpp"
 #include "covey/messages/handles.hpp"
 #include "covey/messages/loop_actor.hpp"
 #include "covey/messages/network/connection_factory.hpp"

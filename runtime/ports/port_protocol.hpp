@@ -3,9 +3,9 @@
 
 #pragma once
 
-#include "covey/actors/frontend/client_registry.hpp"
-#include "covey/actors/frontend/port_session.hpp"
-#include "covey/core/access/permissions.hpp"
+#include "covey/actors/node/clients/client_registry.hpp"
+#include "covey/actors/ports/port_session.hpp"
+#include "covey/core/cluster/access/permissions.hpp"
 #include "covey/messages/network/tls_context.hpp"
 
 #include <caf/detail/socket_guard.hpp>

@@ -4,9 +4,9 @@
 
 #include "covey/actors/node/node_context.hpp"
 #include "covey/actors/node/quota_gate.hpp"
+#include "covey/actors/node/request_latencies.hpp"
 #include "covey/actors/node/ttl_clock.hpp"
 #include "covey/actors/redis/failover_watch.hpp"
-#include "covey/actors/requests/request_latencies.hpp"
 #include "covey/core/redis/keyspace_events.hpp"
 #include "covey/core/redis/resp_parser.hpp"
 #include "covey/runtime/node_clocks.hpp"

@@ -1,6 +1,6 @@
 #include "covey/runtime/redis/redis_port.hpp"
 
-#include "covey/runtime/listening.hpp"
+#include "covey/runtime/startup/listening.hpp"
 
 #include <caf/io/network/default_multiplexer.hpp>
 

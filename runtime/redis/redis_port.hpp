@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/runtime/config.hpp"
+#include "covey/runtime/config/config.hpp"
 #include "covey/runtime/redis/redis_gateway.hpp"
 #include "covey/runtime/wiring.hpp"
 #include "covey/storage/failure.hpp"

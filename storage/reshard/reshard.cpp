@@ -1,7 +1,7 @@
 #include "covey/storage/reshard/reshard.hpp"
 
 #include "covey/core/base/bytes.hpp"
-#include "covey/core/ring/slot.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
 #include "covey/storage/directory_lock.hpp"
 #include "covey/storage/file_system.hpp"
 #include "covey/storage/layout.hpp"

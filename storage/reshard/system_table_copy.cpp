@@ -1,9 +1,9 @@
 #include "covey/storage/reshard/system_table_copy.hpp"
 
 #include "covey/core/base/bytes.hpp"
-#include "covey/core/repair/hint.hpp"
-#include "covey/core/repair/hint_ages.hpp"
-#include "covey/core/ring/slot.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
+#include "covey/core/leaderless/repair/hint.hpp"
+#include "covey/core/leaderless/repair/hint_ages.hpp"
 #include "covey/storage/layout.hpp"
 
 #include <algorithm>

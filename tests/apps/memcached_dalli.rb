@@ -1,4 +1,4 @@
-# Dalli: see tests/process/memcached_clients_test.py.
+# Dalli: see tests/process/memcached/memcached_clients_test.py.
 require "dalli"
 
 def expect(actual, wanted)

@@ -1,4 +1,4 @@
-"""pymemcache, pylibmc and Django's cache: see tests/process/memcached_clients_test.py."""
+"""pymemcache, pylibmc and Django's cache: see tests/process/memcached/memcached_clients_test.py."""
 
 import sys
 from typing import Any

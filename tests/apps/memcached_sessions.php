@@ -1,5 +1,5 @@
 <?php
-// PHP's sessions: see tests/process/memcached_clients_test.py. Each key is a session ID.
+// PHP's sessions: see tests/process/memcached/memcached_clients_test.py. Each key is a session ID.
 ini_set("session.save_handler", "memcached");
 ini_set("session.save_path", implode(",", array_slice($argv, 1)));
 // A command-line program has no cookies and headers.

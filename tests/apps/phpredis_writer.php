@@ -1,5 +1,5 @@
 <?php
-// phpredis appends numbers to a list. See tests/process/apps.py.
+// phpredis appends numbers to a list. See tests/harness/apps.py.
 
 // phpredis leaves it to the application to ask the sentinels in turn.
 function master_of(array $ports): array {

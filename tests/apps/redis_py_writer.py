@@ -1,4 +1,4 @@
-"""redis-py appends numbers to a list. See tests/process/apps.py."""
+"""redis-py appends numbers to a list. See tests/harness/apps.py."""
 
 import itertools
 import sys

@@ -1,4 +1,4 @@
-// ioredis and node-redis append numbers to a list. See tests/process/apps.py.
+// ioredis and node-redis append numbers to a list. See tests/harness/apps.py.
 import { writeSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 

@@ -26,7 +26,7 @@ from far_faults import KINDS, FarFault
 from faults import be_quick, wait_until
 from merge_load import MergeLoad
 
-import skips  # faults has added its folder to the path
+from tests.harness import skips  # faults has added its folder to the path
 
 # Nodes without their disks copy one after the other.
 RECOVERY_SECONDS = 1800

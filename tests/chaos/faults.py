@@ -10,9 +10,9 @@ import sys
 from random import Random
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "process"))
+sys.path.insert(0, str(HERE.parents[1]))
 
-from cluster import (  # noqa: E402,F401  the others take from here what they need
+from tests.harness.cluster import (  # noqa: E402,F401  the others take from here what they need
     BIN,
     COVEY,
     PORT_POOL,
@@ -24,7 +24,7 @@ from cluster import (  # noqa: E402,F401  the others take from here what they ne
     wait_until,
 )
 from links import Links  # noqa: E402
-from model_disk_node import POWER_LOSS, ModelDiskNode  # noqa: E402
+from tests.harness.model_disk_node import POWER_LOSS, ModelDiskNode  # noqa: E402
 
 LOAD = str(BIN / "tests/chaos/covey_chaos_load")
 HINDRANCE = BIN / "tests/chaos/libcovey_hindrance.so"

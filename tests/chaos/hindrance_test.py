@@ -5,7 +5,7 @@ import random
 import unittest
 
 from faults import CutOff, Deaf, FullDisk, Mute, PowerCutOfAll, Slow, StalledDisk, ChaosCluster
-from cluster import ProcessTest, wait_until
+from tests.harness.cluster import ProcessTest, wait_until
 
 REACTION_SECONDS = 60
 # No limit that a fault reaches by itself.

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 
 from far_cluster import CENTRES, REDIS_PORT, FarCluster, FarNode
 from merge_checks import Command, Contents, Element
-from redis_differential import Connection
+from tests.harness.redis_differential import Connection
 
 COMMANDS_PER_SECOND = 40
 COUNTERS = 4

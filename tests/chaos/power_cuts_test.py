@@ -7,8 +7,8 @@ import unittest
 from faults import PORT_POOL, wait_until
 
 # Importing faults has put tests/process on the path.
-from disk_model import TEARS
-from power_loss import WAIT_SECONDS, PowerLossCase
+from tests.harness.disk_model import TEARS
+from tests.harness.power_loss import WAIT_SECONDS, PowerLossCase
 
 # A call, the file that it is made on, and the most such calls before the cut.
 STEPS = [

@@ -7,7 +7,7 @@ from faults import HINDRANCE, PORT_POOL, Cluster, wait_until
 from links import Links
 
 # Importing faults has put tests/process on the path.
-from centres import spread
+from tests.harness.centres import spread
 
 NOTICE_SECONDS = 60
 

@@ -1,6 +1,6 @@
 #define CAF_SUITE client.ack_log
 
-#include "covey/client/command/ack_log.hpp"
+#include "covey/client/import/ack_log.hpp"
 
 #include <caf/test/unit_test.hpp>
 

@@ -2,7 +2,7 @@
 
 #include "covey/client.hpp"
 #include "covey/client/client_impl.hpp"
-#include "covey/client/command/importer.hpp"
+#include "covey/client/import/importer.hpp"
 #include "covey/scanner.hpp"
 #include "covey/tests/client/fake_node.hpp"
 

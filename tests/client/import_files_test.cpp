@@ -2,9 +2,9 @@
 
 #define CAF_SUITE client.import_files
 
-#include "covey/client/command/json_lines.hpp"
-#include "covey/client/command/record_splitter.hpp"
-#include "covey/client/command/text_decoder.hpp"
+#include "covey/client/import/json_lines.hpp"
+#include "covey/client/import/record_splitter.hpp"
+#include "covey/client/import/text_decoder.hpp"
 
 #include <caf/test/unit_test.hpp>
 

@@ -1,6 +1,6 @@
 #define CAF_SUITE client.line_reader
 
-#include "covey/client/command/line_reader.hpp"
+#include "covey/client/import/line_reader.hpp"
 
 #include <caf/test/unit_test.hpp>
 

@@ -1,7 +1,7 @@
 #define CAF_SUITE client.mergeable
 
-#include "covey/core/types/collection.hpp"
-#include "covey/core/types/reply.hpp"
+#include "covey/core/values/collection.hpp"
+#include "covey/core/values/reply.hpp"
 #include "covey/mergeable.hpp"
 #include "covey/tests/test.hpp"
 

@@ -8,8 +8,8 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "process"))
-import skips  # noqa: E402, F401  the tests take it from here
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
+from tests.harness import skips  # noqa: E402, F401  the tests take it from here
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 ARTIFACTS = pathlib.Path(os.environ.get("COVEY_ARTIFACTS", SOURCE / "build/artifacts")).resolve()

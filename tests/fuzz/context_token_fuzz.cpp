@@ -3,7 +3,7 @@
 
 #include "covey/core/base/bytes.hpp"
 #include "covey/core/base/hash.hpp"
-#include "covey/core/versions/context_token.hpp"
+#include "covey/core/leaderless/records/context_token.hpp"
 
 #include <cstdint>
 #include <cstdlib>

@@ -1,8 +1,8 @@
 // Decodes arbitrary bytes as an epoch and as an acceptor's state: what decodes
 // is sound, and there is one way to write it.
 
-#include "covey/core/changes/paxos.hpp"
-#include "covey/core/ring/epoch_codec.hpp"
+#include "covey/core/cluster/changes/paxos.hpp"
+#include "covey/core/cluster/ring/epoch_codec.hpp"
 
 #include <cstdint>
 #include <cstdlib>

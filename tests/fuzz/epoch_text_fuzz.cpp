@@ -1,7 +1,7 @@
 // Arbitrary text either is refused or survives its canonical form.
 
 #include "covey/core/base/check.hpp"
-#include "covey/core/ring/epoch.hpp"
+#include "covey/core/cluster/ring/epoch.hpp"
 
 using namespace covey::core;
 

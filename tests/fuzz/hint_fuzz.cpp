@@ -1,6 +1,6 @@
 // Decodes arbitrary bytes as a hint; there is one way to write each.
 
-#include "covey/core/repair/hint.hpp"
+#include "covey/core/leaderless/repair/hint.hpp"
 
 #include <cstdint>
 #include <cstdlib>

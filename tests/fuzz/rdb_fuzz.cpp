@@ -2,9 +2,9 @@
 // value that is accepted survives DUMP and RESTORE.
 
 #include "covey/core/base/check.hpp"
-#include "covey/core/rdb/encoding.hpp"
-#include "covey/core/rdb/file_reader.hpp"
-#include "covey/core/rdb/payload.hpp"
+#include "covey/core/redis/rdb/encoding.hpp"
+#include "covey/core/redis/rdb/file_reader.hpp"
+#include "covey/core/redis/rdb/payload.hpp"
 
 #include <utility>
 

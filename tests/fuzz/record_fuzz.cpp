@@ -1,7 +1,7 @@
 // Decodes arbitrary bytes as a record; what decodes must survive a round trip
 // and a merge with itself.
 
-#include "covey/core/versions/record.hpp"
+#include "covey/core/leaderless/records/record.hpp"
 
 #include <cstdint>
 #include <cstdlib>

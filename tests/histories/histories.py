@@ -29,7 +29,7 @@ from testbed import UNSHARE, Testbed, can_isolate
 from verdict import Verdict
 from workloads import WORKLOADS
 
-import skips  # testbed has added its folder to the path
+from tests.harness import skips  # testbed has added its folder to the path
 
 CLIENTS = 3
 MAX_TURNS = 10

@@ -15,9 +15,16 @@ from typing import Any
 from history import POLICIES, Error, Event, History
 from resp_client import Client, Endpoint
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "process"))
-from clocks_test import fake_clock  # noqa: E402
-from cluster import COVEY, KEYSPACES, PORT_POOL, PROMPT_STOP_SECONDS, Cluster, Node  # noqa: E402
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+from tests.process.cluster.clocks_test import fake_clock  # noqa: E402
+from tests.harness.cluster import (  # noqa: E402
+    COVEY,
+    KEYSPACES,
+    PORT_POOL,
+    PROMPT_STOP_SECONDS,
+    Cluster,
+    Node,
+)
 
 UNSHARE = ["unshare", "--net"] + ([] if os.geteuid() == 0 else ["--map-root-user"])
 # In the order of POLICIES. With several partitions, a fault on any node is likely to hit a leader.

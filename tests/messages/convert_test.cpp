@@ -2,8 +2,8 @@
 
 #define CAF_SUITE messages.convert
 
-#include "covey/core/ring/slot.hpp"
-#include "covey/core/versions/record.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
+#include "covey/core/leaderless/records/record.hpp"
 #include "covey/messages/convert.hpp"
 #include "covey/messages/inspect.hpp"
 

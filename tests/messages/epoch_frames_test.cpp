@@ -2,7 +2,7 @@
 
 #define CAF_SUITE messages.epoch_frames
 
-#include "covey/core/ring/epoch_codec.hpp"
+#include "covey/core/cluster/ring/epoch_codec.hpp"
 #include "covey/messages/epoch_frames.hpp"
 #include "covey/tests/test.hpp"
 

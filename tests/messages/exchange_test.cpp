@@ -2,7 +2,7 @@
 
 #define CAF_SUITE messages.exchange
 
-#include "covey/core/ring/slot.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
 #include "covey/messages/exchange.hpp"
 #include "covey/messages/peer.pb.h"
 

@@ -2,8 +2,8 @@
 
 #define CAF_SUITE messages.place_request
 
-#include "covey/core/membership/liveness.hpp"
-#include "covey/core/ring/epoch_codec.hpp"
+#include "covey/core/cluster/gossip/liveness.hpp"
+#include "covey/core/cluster/ring/epoch_codec.hpp"
 #include "covey/messages/errors.hpp"
 #include "covey/messages/place_request.hpp"
 #include "covey/tests/core/epochs.hpp"

@@ -11,7 +11,7 @@ function(covey_process_test label name python)
   add_test(NAME ${label}.${name} COMMAND ${python} -B ${ARGN})
   set_tests_properties(${label}.${name} PROPERTIES
     LABELS ${label} TIMEOUT 450
-    ENVIRONMENT "COVEY_BIN=$<TARGET_FILE_DIR:coveyd>")
+    ENVIRONMENT "COVEY_BIN=$<TARGET_FILE_DIR:coveyd>;PYTHONPATH=${PROJECT_SOURCE_DIR}")
   # These compare the replies to thousands of single writes, and would mostly wait for syncs.
   if(name MATCHES "_compare$" AND IS_DIRECTORY /dev/shm)
     set_property(TEST ${label}.${name} APPEND PROPERTY
@@ -22,7 +22,7 @@ endfunction()
 # The gate runs these against the sanitized coveyd, and `make test-slow` against the release build.
 set(port_tests dynamodb_http memcached_compare redis_compare redis_scripts)
 
-file(GLOB files CONFIGURE_DEPENDS *_test.py)
+file(GLOB_RECURSE files CONFIGURE_DEPENDS *_test.py)
 foreach(file IN LISTS files)
   get_filename_component(name ${file} NAME)
   string(REPLACE "_test.py" "" name ${name})
@@ -37,21 +37,19 @@ foreach(file IN LISTS files)
   else()
     covey_process_test(process ${name} ${python} ${file})
   endif()
-endforeach()
-if(COVEY_SANITIZE)
-  foreach(name IN LISTS port_tests)
-    covey_process_test(sanitized ${name} ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
+  if(COVEY_SANITIZE AND name IN_LIST port_tests)
+    covey_process_test(sanitized ${name} ${python} ${file})
     set_tests_properties(sanitized.${name} PROPERTIES TIMEOUT 900 COST 100)
     set_property(TEST sanitized.${name} APPEND PROPERTY
       ENVIRONMENT ${without_leak_check} COVEY_COMMANDS=1000)
-  endforeach()
-endif()
+  endif()
+endforeach()
 set_tests_properties(process.package process.moves PROPERTIES TIMEOUT 900)
 # Compiles in the background unless it is cached. Skipped if the history lacks the commit.
 add_test(NAME process.release_from_git_history
-  COMMAND ${low_priority} ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/releases.py)
+  COMMAND ${low_priority} ${Python3_EXECUTABLE} -B ${PROJECT_SOURCE_DIR}/tests/harness/releases.py)
 set_tests_properties(process.release_from_git_history PROPERTIES
-  LABELS process TIMEOUT 3000)
+  LABELS process TIMEOUT 3000 ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR})
 set_tests_properties(process.upgrade process.upgrade_backup process.conversion PROPERTIES
   DEPENDS process.release_from_git_history TIMEOUT 900)
 # It compares what is served in one phase with another one.

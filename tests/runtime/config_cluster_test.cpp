@@ -2,7 +2,7 @@
 
 #define CAF_SUITE runtime.config_cluster
 
-#include "covey/runtime/config_cluster.hpp"
+#include "covey/runtime/config/config_cluster.hpp"
 #include "covey/tests/runtime/config_files.hpp"
 
 #include <caf/test/unit_test.hpp>

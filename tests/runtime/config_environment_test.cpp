@@ -2,8 +2,8 @@
 
 #define CAF_SUITE runtime.config_environment
 
-#include "covey/runtime/config_environment.hpp"
-#include "covey/runtime/config_schema.hpp"
+#include "covey/runtime/config/config_environment.hpp"
+#include "covey/runtime/config/config_schema.hpp"
 #include "covey/tests/runtime/config_files.hpp"
 
 #include <caf/test/unit_test.hpp>

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/runtime/config.hpp"
+#include "covey/runtime/config/config.hpp"
 
 #include <algorithm>
 #include <filesystem>

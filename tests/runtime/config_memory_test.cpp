@@ -2,7 +2,7 @@
 
 #define CAF_SUITE runtime.config_memory
 
-#include "covey/runtime/config_memory.hpp"
+#include "covey/runtime/config/config_memory.hpp"
 
 #include <caf/test/unit_test.hpp>
 

@@ -2,9 +2,9 @@
 
 #define CAF_SUITE runtime.config_schema
 
-#include "covey/runtime/config_file.hpp"
-#include "covey/runtime/config_help.hpp"
-#include "covey/runtime/config_schema.hpp"
+#include "covey/runtime/config/config_file.hpp"
+#include "covey/runtime/config/config_help.hpp"
+#include "covey/runtime/config/config_schema.hpp"
 #include "covey/tests/runtime/config_files.hpp"
 
 #include <caf/test/unit_test.hpp>

@@ -2,7 +2,7 @@
 
 #define CAF_SUITE runtime.config
 
-#include "covey/runtime/config.hpp"
+#include "covey/runtime/config/config.hpp"
 #include "covey/tests/runtime/config_files.hpp"
 
 #include <caf/test/unit_test.hpp>

@@ -3,12 +3,12 @@
 #define CAF_SUITE runtime.stored_epoch
 
 #include "covey/actors/cluster/epoch_keeper.hpp"
-#include "covey/core/ring/epoch_codec.hpp"
-#include "covey/runtime/stored_epoch.hpp"
+#include "covey/core/cluster/ring/epoch_codec.hpp"
+#include "covey/runtime/startup/stored_epoch.hpp"
 #include "covey/storage/layout.hpp"
-#include "covey/storage/memory_engine.hpp"
 #include "covey/storage/set_aside.hpp"
 #include "covey/tests/core/epochs.hpp"
+#include "covey/tests/storage/memory_engine.hpp"
 #include "covey/tests/test.hpp"
 
 namespace stored_epoch_test {

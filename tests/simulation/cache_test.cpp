@@ -3,7 +3,7 @@
 
 #define CAF_SUITE simulation.cache
 
-#include "covey/actors/frontend/keyspace_scope.hpp"
+#include "covey/actors/node/keyspace_scope.hpp"
 #include "covey/messages/registration.hpp"
 #include "covey/tests/core/random_cases.hpp"
 #include "covey/tests/simulation/world/sim_cluster.hpp"

@@ -2,7 +2,7 @@
 
 #define CAF_SUITE simulation.keyspace_client
 
-#include "covey/actors/frontend/keyspace_client.hpp"
+#include "covey/actors/ports/keyspace_client.hpp"
 #include "covey/messages/registration.hpp"
 #include "covey/runtime/procedures.hpp"
 #include "covey/tests/core/random_cases.hpp"

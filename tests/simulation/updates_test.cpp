@@ -2,7 +2,7 @@
 
 #define CAF_SUITE simulation.updates
 
-#include "covey/core/types/reply.hpp"
+#include "covey/core/values/reply.hpp"
 #include "covey/messages/registration.hpp"
 #include "covey/tests/simulation/world/sim_client.hpp"
 #include "covey/tests/simulation/world/sim_cluster.hpp"

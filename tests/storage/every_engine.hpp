@@ -3,8 +3,8 @@
 #pragma once
 
 #include "covey/storage/engine.hpp"
-#include "covey/storage/memory_engine.hpp"
 #include "covey/storage/wiredtiger_engine.hpp"
+#include "covey/tests/storage/memory_engine.hpp"
 #include "covey/tests/storage/temporary_directory.hpp"
 
 #include <caf/test/unit_test.hpp>

@@ -1,6 +1,6 @@
 #define CAF_SUITE storage.memory_engine
 
-#include "covey/storage/memory_engine.hpp"
+#include "covey/tests/storage/memory_engine.hpp"
 
 #include <caf/test/unit_test.hpp>
 

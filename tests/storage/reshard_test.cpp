@@ -2,7 +2,7 @@
 
 #define CAF_SUITE storage.reshard
 
-#include "covey/core/versions/forgotten_requests.hpp"
+#include "covey/core/leaderless/records/forgotten_requests.hpp"
 #include "covey/storage/directory_lock.hpp"
 #include "covey/storage/file_system.hpp"
 #include "covey/storage/reshard/reshard.hpp"

@@ -4,8 +4,8 @@
 
 #include "covey/core/base/bytes.hpp"
 #include "covey/core/base/check.hpp"
-#include "covey/core/repair/hint.hpp"
-#include "covey/core/ring/slot.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
+#include "covey/core/leaderless/repair/hint.hpp"
 #include "covey/storage/data_directory.hpp"
 #include "covey/storage/layout.hpp"
 

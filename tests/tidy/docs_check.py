@@ -113,7 +113,9 @@ def statistic_names() -> list[str]:
 def test_names() -> Iterator[str]:
     """The names that ctest uses, derived without a build."""
     tests = ROOT / "tests"
-    for file in tests.glob("*/**/*_test.*"):
+    for file in tests.glob("*/**/*_test.cpp"):
+        yield from re.findall(r"#define CAF_SUITE (\S+)", file.read_text())
+    for file in tests.glob("*/**/*_test.py"):
         yield f"{file.relative_to(tests).parts[0]}.{file.stem.removesuffix('_test')}"
     yield from (f"tidy.{x.stem}" for x in tests.glob("tidy/*.py"))
     for file in tests.rglob("CMakeLists.txt"):

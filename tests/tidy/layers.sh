@@ -1,5 +1,12 @@
 #!/bin/sh
 # Fails when a folder includes what it may not. The rule table is the document.
+#
+# A folder of core/ includes only folders that are below it in this picture:
+#
+#   redis  dynamodb  memcached  usage     protocols and accounting
+#   leaderless  linearizable  cache       policies
+#   cluster  values                       what all policies share
+#   raft  runs  flow  base                building blocks
 set -eu
 
 allow() { # allow <folder> <extended regex of permitted folders> <banned angle headers>
@@ -14,85 +21,95 @@ bad=0
 ruled=
 no_caf='caf/|google/|wiredtiger|spdlog|thread|mutex|fstream|iostream|chrono'
 
-# The floors of core, from the ground up.
-allow core/base       'core/base/'                                  "$no_caf"
-allow core/flow       'core/(base|flow)/'                           "$no_caf"
-allow core/access     'core/(base|access)/'                         "$no_caf"
-allow core/runs       'core/(base|runs)/'                           "$no_caf"
-allow core/versions   'core/(base|versions)/'                       "$no_caf"
-allow core/ring       'core/(base|access|versions|ring)/'           "$no_caf"
-allow core/requests   'core/(base|versions|ring|requests)/'         "$no_caf"
-allow core/membership 'core/(base|ring|membership)/'                "$no_caf"
-allow core/repair     'core/(base|versions|ring|repair)/'           "$no_caf"
-allow core/raft       'core/(base|raft)/'                           "$no_caf"
-allow core/changes    'core/(base|access|flow|ring|raft|membership|changes)/' "$no_caf"
-allow core/scaling    'core/(base|ring|changes|scaling)/'          "$no_caf"
-allow core/types      'core/(base|ring|types)/'                     "$no_caf"
-allow core/feed       'core/(base|ring|types|feed)/'                "$no_caf"
+# core_rule <folder> <the other folders of core that it may include, besides base>
+core_rule() { allow "core/$1" "core/(base|$1|${2:-base})/" "$no_caf"; }
 
-# The executors know no protocol.
-allow core/cache      'core/(base|ring|types|cache)/'               "$no_caf"
-allow core/consensus  'core/(base|versions|ring|raft|types|feed|consensus)/' "$no_caf"
-allow core/split      'core/(ring|changes|consensus|split)/'        "$no_caf"
-allow core/transactions 'core/(ring|raft|consensus|transactions)/'   "$no_caf"
-allow core/mergeable  'core/(base|versions|types|mergeable)/'       "$no_caf"
-allow core/updates    'core/(base|versions|ring|requests|repair|types|updates)/' "$no_caf"
-allow core/space      'core/(base|versions|mergeable|space)/'       "$no_caf"
-allow core/usage      'core/(base|versions|ring|repair|types|mergeable|usage)/' "$no_caf"
+# Building blocks.
+core_rule base
+core_rule flow
+core_rule runs
+core_rule raft
 
-# The Redis protocol.
-allow core/rdb        'core/(base|types|rdb)/'                      "$no_caf"
-allow core/redis      'core/(base|access|types|mergeable|rdb|redis)/' "$no_caf"
-allow core/migration  'core/(base|ring|types|rdb|redis|migration)/' "$no_caf"
-allow core/pubsub     'core/(base|types|redis|pubsub)/'             "$no_caf"
+# What all policies share.
+core_rule values
+core_rule cluster             'flow|raft'
+core_rule cluster/access
+core_rule cluster/ring        'cluster/access'
+core_rule cluster/gossip      'cluster/ring'
+core_rule cluster/rebalancing 'flow|cluster/(ring|gossip|changes)'
+core_rule cluster/changes     'flow|raft|cluster/(access|ring|gossip|rebalancing)'
+core_rule cluster/scaling     'cluster/(ring|changes)'
 
-# The Memcached protocol.
-allow core/memcached  'core/(base|types|memcached)/'                "$no_caf"
+# The policies know no protocol, and do not know each other.
+core_rule cache                     'values|cluster/ring'
+core_rule leaderless                'values|cluster/ring'
+core_rule leaderless/records        'cluster/ring'
+core_rule leaderless/quorums        'cluster/ring|leaderless/records'
+core_rule leaderless/repair         'cluster/ring|leaderless/records'
+core_rule leaderless/mergeable      'values|leaderless/records'
+core_rule leaderless/caspaxos       'values|cluster/ring|leaderless/(records|quorums|repair)'
+core_rule linearizable              'raft|values|cluster/(ring|changes)'
+core_rule linearizable/rows         'values|cluster/ring'
+core_rule linearizable/feed         'values|cluster/ring|linearizable/rows'
 
-# The DynamoDB API. A partition's leader needs only the first three.
-allow core/dynamodb   'core/(base|ring|versions|types|access|dynamodb)/' "$no_caf"
-allow core/dynamodb/values      'core/(base|dynamodb/values)/' ''
-allow core/dynamodb/expressions 'core/(base|dynamodb/(values|expressions))/' ''
-allow core/dynamodb/rows        'core/(base|ring|types|dynamodb/(values|expressions|rows))/' ''
+# Protocols and accounting.
+core_rule usage           'values|cluster/ring|leaderless/(records|repair|mergeable)|linearizable/rows'
+core_rule memcached       'values|linearizable/rows'
+core_rule redis           'values|cluster/(access|ring)|leaderless/mergeable|linearizable/rows'
+core_rule redis/rdb       'values'
+allow core/redis/pubsub    'core/(base/|values/|redis/[^/]*"|redis/pubsub/)' ''
+allow core/redis/migration 'core/(base/|values/|cluster/ring/|redis/[^/]*"|redis/(rdb|migration)/)' ''
+
+# The DynamoDB API. A partition's leader needs only the three subfolders.
+core_rule dynamodb             'values|cluster/(access|ring)|linearizable/rows'
+core_rule dynamodb/values
+core_rule dynamodb/expressions 'dynamodb/values'
+core_rule dynamodb/rows        'values|cluster/ring|linearizable/rows|dynamodb/(values|expressions)'
 
 allow messages '(messages|core)/'         'wiredtiger|spdlog'
 allow storage  '(storage|core)/'          'caf/|google/|spdlog'
 
 # The actors: columns on one base. Only the shard's and Raft's touch the engine, and
 # none knows sockets.
-for column in node access admin requests storage consensus cache cluster repair scaling survey; do
+for column in node access admin gateway coordinator storage linearizable cache cluster repair scaling survey; do
   engine=
-  case $column in storage | consensus) engine='|storage/' ;; esac
-  allow actors/$column "(actors/(node|frontend|$column)/|messages/[^/]*\"|core/$engine)" \
-    'caf/io/|openssl|wiredtiger|fstream|iostream|thread|mutex'
+  # Only what the workers of a node share may have a lock.
+  locks='|mutex'
+  [ $column != node ] || locks=
+  case $column in storage | linearizable) engine='|storage/' ;; esac
+  allow actors/$column "(actors/(node|ports|$column)/|actors/coordinator/response_queue|messages/[^/]*\"|core/$engine)" \
+    "caf/io/|openssl|wiredtiger|fstream|iostream|thread$locks"
 done
 
+grep -rl '#include <mutex' actors/node | grep -vE '/(guarded[.]hpp|clients/)' && bad=1
+
 # It reads what the other columns store.
-allow actors/usage 'actors/(node|usage)/|actors/cache/node_cache|actors/consensus/table_rows|messages/[^/]*"|core/|storage/' \
+allow actors/usage 'actors/(node|usage)/|actors/cache/node_cache|actors/linearizable/table_rows|messages/[^/]*"|core/|storage/' \
   'caf/io/|openssl|wiredtiger|fstream|iostream|thread|mutex'
 
-# Protocol front ends share actors/frontend and never include each other.
+# The protocols share actors/ports and never include each other.
 no_io='caf/io/|openssl|wiredtiger|fstream|iostream|thread'
-allow actors/frontend 'actors/frontend/|messages/[^/]*"|core/' "$no_io"
-allow actors/redis    'actors/(frontend|redis)/|messages/([^/]*"|network/digest)|core/' "$no_io|caf/|mutex"
-allow actors/memcached 'actors/(frontend|memcached)/|core/' "$no_io|caf/|mutex"
-allow actors/dynamodb 'actors/(frontend|dynamodb)/|core/' "$no_io|caf/|mutex"
+ports='actors/(ports/|node/(clients/|guarded|keyspace_scope))'
+allow actors/ports    "$ports"'|messages/[^/]*"|core/' "$no_io"
+allow actors/redis    "$ports"'|actors/redis/|messages/([^/]*"|network/digest)|core/' "$no_io|caf/|mutex"
+allow actors/memcached "$ports"'|actors/memcached/|core/' "$no_io|caf/|mutex"
+allow actors/dynamodb "$ports"'|actors/dynamodb/|core/' "$no_io|caf/|mutex"
 
 allow runtime  '(runtime|actors|messages|storage|core)/' 'wiredtiger|openssl'
 
-allow runtime/ports 'runtime/(ports/|workers/|node_clocks)|actors/(frontend|node|cache)/|actors/requests/request_latencies|messages/|core/' ''
+allow runtime/ports 'runtime/(ports/|workers/|node_clocks)|actors/(ports|node|cache)/|messages/|core/' ''
 
 # Only a protocol's own folders, and the files that list all protocols, include it.
-grep -rnE '#include "covey/(core|actors)/(redis|rdb|pubsub)/' actors messages storage runtime \
-  | grep -vE '^(actors|runtime)/redis/|^runtime/(config|procedures)[.]cpp' && bad=1
+grep -rnE '#include "covey/(core|actors)/redis/' actors messages storage runtime \
+  | grep -vE '^(actors|runtime)/redis/|^runtime/(config/config|procedures)[.]cpp' && bad=1
 grep -rnE '#include "covey/(core|actors)/memcached/' actors messages storage runtime \
   | grep -vE '^(actors|runtime)/memcached/|^runtime/procedures[.]cpp' && bad=1
 grep -rnE '#include "covey/(core|actors)/dynamodb/' actors messages storage runtime \
   | grep -vE '^(actors|runtime)/dynamodb/|^runtime/procedures[.]cpp' && bad=1
 
 # A port reaches data only through keyspace_client, and rarely asks for the policy.
-grep -nE '\bclient_op\b|[.>]ask\(' actors/redis/* actors/memcached/* actors/dynamodb/* && bad=1
-policy_tests=$(cat actors/redis/* | grep -oE 'is_(linearizable|mergeable)\(|has_leader\(|conflict_policy' | wc -l)
+grep -rnE '\bclient_op\b|[.>]ask\(' actors/redis actors/memcached actors/dynamodb && bad=1
+policy_tests=$(grep -roE 'is_(linearizable|mergeable)\(|has_leader\(|conflict_policy' actors/redis | wc -l)
 [ "$policy_tests" -le 8 ] || {
   echo "actors/redis has $policy_tests policy tests, the limit is 8; let keyspace_client decide" && bad=1
 }
@@ -104,12 +121,16 @@ for folder in core/*/ actors/*/; do
   esac
 done
 
+find core actors runtime client storage messages bench tests -type f -not -path '*/node_modules/*' \
+  -not -name '*.pyc' -printf '%h\n' | sort | uniq -c \
+  | awk '$1 > 80 { print $2 " has " $1 " files, the limit is 80; add subfolders" }' | grep . && bad=1
+
 # The command is built on the client library, which knows nothing of it.
 api='(client|feed|mergeable|scanner|transaction|watcher|messages)\.hpp"'
 allow client            "(core|messages|client)/|$api"                'wiredtiger|spdlog|openssl'
 allow client/connection '(core|messages|client/connection)/'          'CLI|nlohmann'
 allow client/router     '(core|messages|client/(connection|router))/' 'CLI|nlohmann'
-grep -HnE '#include ("covey/client/command/|<CLI|<nlohmann)' client/*.?pp client/api/*.hpp && bad=1
+grep -HnE '#include ("covey/client/(command|import)/|<CLI|<nlohmann)' client/*.?pp client/api/*.hpp && bad=1
 
 # covey-bench is a client like any other; other benchmarks look inside.
 allow bench    '(bench|client|messages|core|storage|actors|runtime)/|'"$api" ''

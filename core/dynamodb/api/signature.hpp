@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/core/access/permissions.hpp"
+#include "covey/core/cluster/access/permissions.hpp"
 #include "covey/core/dynamodb/gateway/api_request.hpp"
 #include "covey/core/dynamodb/values/sha256.hpp"
 

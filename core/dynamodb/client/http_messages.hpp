@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/core/access/access_policy.hpp"
+#include "covey/core/cluster/access/access_policy.hpp"
 #include "covey/core/dynamodb/values/sha256.hpp"
 
 #include <optional>

@@ -1,6 +1,6 @@
 #include "covey/core/dynamodb/gateway/calls.hpp"
 
-#include "covey/core/types/database.hpp"
+#include "covey/core/linearizable/rows/database.hpp"
 namespace covey::core::dynamodb {
 
 store_call begin_call(call_kind kind, std::string key,

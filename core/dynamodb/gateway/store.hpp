@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/core/versions/request_id.hpp"
+#include "covey/core/base/request_id.hpp"
 
 #include <functional>
 #include <string>

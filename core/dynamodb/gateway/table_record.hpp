@@ -2,8 +2,8 @@
 
 #pragma once
 
+#include "covey/core/base/request_id.hpp"
 #include "covey/core/dynamodb/rows/table_schema.hpp"
-#include "covey/core/versions/request_id.hpp"
 
 #include <memory>
 

@@ -2,8 +2,8 @@
 
 #pragma once
 
+#include "covey/core/cluster/ring/key_span.hpp"
 #include "covey/core/dynamodb/rows/item_requests.hpp"
-#include "covey/core/ring/key_span.hpp"
 
 namespace covey::core::dynamodb {
 

@@ -1,6 +1,6 @@
 #include "covey/core/dynamodb/rows/leader_call.hpp"
 
-#include "covey/core/types/head_scan.hpp"
+#include "covey/core/linearizable/rows/head_scan.hpp"
 
 namespace covey::core::dynamodb {
 

@@ -4,7 +4,7 @@
 
 #include "covey/core/dynamodb/rows/call_format.hpp"
 #include "covey/core/dynamodb/rows/key_layout.hpp"
-#include "covey/core/types/database.hpp"
+#include "covey/core/linearizable/rows/database.hpp"
 
 #include <set>
 

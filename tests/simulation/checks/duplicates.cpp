@@ -1,6 +1,6 @@
 #include "covey/tests/simulation/checks/duplicates.hpp"
 
-#include "covey/core/consensus/batch.hpp"
+#include "covey/core/linearizable/batch.hpp"
 #include "covey/tests/simulation/checks/frames.hpp"
 
 #include <algorithm>

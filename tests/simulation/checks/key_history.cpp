@@ -1,7 +1,7 @@
 #include "covey/tests/simulation/checks/key_history.hpp"
 
 #include "covey/core/base/check.hpp"
-#include "covey/tests/core/redis_calls.hpp"
+#include "covey/tests/core/redis/redis_calls.hpp"
 
 #include <algorithm>
 #include <set>

@@ -1,9 +1,9 @@
 #include "covey/tests/simulation/checks/leftovers.hpp"
 
-#include "covey/core/consensus/replica_budget.hpp"
-#include "covey/core/repair/purge.hpp"
-#include "covey/core/types/row_format.hpp"
-#include "covey/core/versions/record.hpp"
+#include "covey/core/leaderless/records/record.hpp"
+#include "covey/core/leaderless/repair/purge.hpp"
+#include "covey/core/linearizable/replica_budget.hpp"
+#include "covey/core/linearizable/rows/row_format.hpp"
 #include "covey/storage/layout.hpp"
 
 #include <map>

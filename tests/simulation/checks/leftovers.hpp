@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/actors/node/node_context.hpp"
-#include "covey/storage/memory_engine.hpp"
+#include "covey/tests/storage/memory_engine.hpp"
 
 #include <string>
 

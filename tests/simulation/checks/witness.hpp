@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/core/versions/record.hpp"
+#include "covey/core/leaderless/records/record.hpp"
 #include "covey/storage/engine.hpp"
 #include "covey/tests/simulation/checks/history.hpp"
 

@@ -1,8 +1,8 @@
 #define CAF_SUITE simulation.witness
 
-#include "covey/storage/memory_engine.hpp"
 #include "covey/tests/simulation/checks/witness.hpp"
 #include "covey/tests/simulation/world/layout.hpp"
+#include "covey/tests/storage/memory_engine.hpp"
 
 #include <caf/test/unit_test.hpp>
 

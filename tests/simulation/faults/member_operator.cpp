@@ -1,6 +1,6 @@
 #include "covey/tests/simulation/faults/member_operator.hpp"
 
-#include "covey/core/changes/given_up.hpp"
+#include "covey/core/cluster/changes/given_up.hpp"
 
 #include <caf/all.hpp>
 

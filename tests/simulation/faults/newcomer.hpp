@@ -13,8 +13,8 @@
 namespace covey::simulation {
 
 /// Asks one node after the other for a place until it has one, as coveyd does
-/// before it is a node (runtime/settling). It has a network of its own, which
-/// only loses packets.
+/// before it is a node (runtime/startup/settling). It has a network of its own,
+/// which only loses packets.
 class newcomer {
 public:
   enum class outcome : uint8_t {

@@ -1,6 +1,6 @@
 #include "covey/tests/simulation/faults/split_emptying.hpp"
 
-#include "covey/core/changes/partition_placement.hpp"
+#include "covey/core/cluster/changes/partition_placement.hpp"
 #include "covey/tests/simulation/faults/recovery.hpp"
 
 #include <algorithm>

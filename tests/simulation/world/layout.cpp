@@ -1,7 +1,7 @@
 #include "covey/tests/simulation/world/layout.hpp"
 
 #include "covey/core/base/check.hpp"
-#include "covey/core/requests/consistency.hpp"
+#include "covey/core/leaderless/quorums/consistency.hpp"
 
 namespace covey::simulation {
 

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/core/ring/epoch.hpp"
+#include "covey/core/cluster/ring/epoch.hpp"
 #include "covey/runtime/wiring.hpp"
 
 #include <cstdint>

@@ -2,7 +2,7 @@
 
 #include "covey/core/base/check.hpp"
 #include "covey/core/redis/arguments.hpp"
-#include "covey/core/types/reply.hpp"
+#include "covey/core/values/reply.hpp"
 #include "covey/tests/simulation/checks/witness.hpp"
 #include "covey/tests/simulation/world/layout.hpp"
 

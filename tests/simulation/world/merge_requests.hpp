@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/core/types/collection.hpp"
+#include "covey/core/values/collection.hpp"
 #include "covey/messages/client.pb.h"
 #include "covey/tests/simulation/checks/merge_history.hpp"
 #include "covey/tests/simulation/world/layout.hpp"

@@ -1,6 +1,6 @@
 #include "covey/tests/simulation/world/sim_caller.hpp"
 
-#include "covey/core/types/reply.hpp"
+#include "covey/core/values/reply.hpp"
 
 #include <caf/all.hpp>
 

@@ -1,7 +1,7 @@
 #include "covey/tests/simulation/world/sim_client.hpp"
 
-#include "covey/core/types/reply.hpp"
-#include "covey/core/versions/context_token.hpp"
+#include "covey/core/leaderless/records/context_token.hpp"
+#include "covey/core/values/reply.hpp"
 
 #include <caf/all.hpp>
 

@@ -2,10 +2,10 @@
 
 #include "covey/core/base/bytes.hpp"
 #include "covey/core/base/check.hpp"
-#include "covey/core/ring/epoch_codec.hpp"
-#include "covey/core/versions/record.hpp"
-#include "covey/runtime/met_peers.hpp"
-#include "covey/runtime/stored_epoch.hpp"
+#include "covey/core/cluster/ring/epoch_codec.hpp"
+#include "covey/core/leaderless/records/record.hpp"
+#include "covey/runtime/startup/met_peers.hpp"
+#include "covey/runtime/startup/stored_epoch.hpp"
 #include "covey/storage/layout.hpp"
 
 #include <caf/all.hpp>

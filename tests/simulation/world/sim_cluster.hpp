@@ -4,10 +4,10 @@
 
 #include "covey/runtime/wiring.hpp"
 #include "covey/storage/layout.hpp"
-#include "covey/storage/memory_engine.hpp"
 #include "covey/tests/simulation/checks/witness.hpp"
 #include "covey/tests/simulation/world/layout.hpp"
 #include "covey/tests/simulation/world/sim_net.hpp"
+#include "covey/tests/storage/memory_engine.hpp"
 
 #include <memory>
 #include <string>

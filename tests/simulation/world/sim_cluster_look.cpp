@@ -1,8 +1,8 @@
 // What can be seen of a simulated cluster from outside.
 
 #include "covey/core/base/hash.hpp"
-#include "covey/core/repair/hint.hpp"
-#include "covey/core/versions/record.hpp"
+#include "covey/core/leaderless/records/record.hpp"
+#include "covey/core/leaderless/repair/hint.hpp"
 #include "covey/storage/layout.hpp"
 #include "covey/tests/simulation/world/sim_cluster.hpp"
 

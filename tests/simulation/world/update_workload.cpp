@@ -1,6 +1,6 @@
 #include "covey/tests/simulation/world/update_workload.hpp"
 
-#include "covey/core/types/reply.hpp"
+#include "covey/core/values/reply.hpp"
 
 #include <caf/all.hpp>
 

@@ -3,7 +3,7 @@ add_library(covey_power_loss MODULE disk_model.c crash_point.c)
 target_compile_options(covey_power_loss PRIVATE -fno-sanitize=all)
 target_link_options(covey_power_loss PRIVATE -fno-sanitize=all)
 target_link_libraries(covey_power_loss PRIVATE ${CMAKE_DL_LIBS} Threads::Threads)
-set(disk_model $<TARGET_FILE:covey_power_loss> ${PROJECT_SOURCE_DIR}/tests/process/disk_model.py)
+set(disk_model $<TARGET_FILE:covey_power_loss> ${PROJECT_SOURCE_DIR}/tests/harness/disk_model.py)
 
 add_library(covey_crash_parts OBJECT writer.cpp checker.cpp model_disk.cpp)
 target_link_libraries(covey_crash_parts PUBLIC covey_storage covey_options Threads::Threads)

@@ -1,7 +1,7 @@
 /* A disk with a volatile cache, for LD_PRELOAD.
 
    The process works on its real files, which play the page cache. The library
-   keeps a copy of what syncs have made durable, and tests/process/disk_model.py
+   keeps a copy of what syncs have made durable, and tests/harness/disk_model.py
    turns the two into a state that a power loss could leave. Whatever the disk
    holds when the first process starts is durable. Names that start with a dot
    are outside the model.

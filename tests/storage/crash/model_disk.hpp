@@ -14,7 +14,7 @@ namespace covey::storage::crash {
 struct model_programs {
   /// Built from disk_model.c.
   std::string library;
-  /// tests/process/disk_model.py.
+  /// tests/harness/disk_model.py.
   std::string script;
 };
 

@@ -17,8 +17,8 @@ import time
 import unittest
 from collections.abc import Callable
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "process"))
-import skips  # noqa: E402
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.harness import skips  # noqa: E402
 
 STORE = ""
 FAULT = ""

@@ -1,0 +1,80 @@
+// The services that the request paths of one coordinator share.
+
+#pragma once
+
+#include "covey/actors/coordinator/coordinator_config.hpp"
+#include "covey/actors/coordinator/quorum_planner.hpp"
+#include "covey/actors/coordinator/replica_router.hpp"
+#include "covey/actors/coordinator/response_queue.hpp"
+
+#include <utility>
+#include <vector>
+
+namespace covey {
+
+/// What the coordinator must do with a request after a path has worked on it.
+/// A path never removes the request that it was called with.
+enum class next_step : uint8_t {
+  wait,
+  /// Remove the request. Late responses are ignored.
+  finish,
+  /// Plan again when a replica connects, or is no longer expected to.
+  await_replicas,
+  /// Plan again when the epoch that a replica already knows arrives.
+  await_epoch,
+  /// Plan again now, under the newest view.
+  replan,
+  /// Pass the `early_put` to the forward path.
+  forward,
+  /// Pass the `early_put` to the write path, with this node as a fallback.
+  execute_as_fallback,
+};
+
+struct path_context {
+  path_context(node_context_ptr shared, coordinator_config settings,
+               std::vector<replica_actor> shards)
+    : node(std::move(shared)), config(settings), now_us(node->wall_us()),
+      router(node, std::move(shards), config.arrival_us),
+      planner(router, node->me().data_centre, config.planted),
+      responses(node, config.least_copied_per_s) {}
+  path_context(const path_context&) = delete;
+  path_context& operator=(const path_context&) = delete;
+
+  /// The member at `place` in the preference list of `r`.
+  const core::member& member(const pending_request& r, uint8_t place) const {
+    return router.view()->at(r.list[place]);
+  }
+  uint64_t elapsed_us(const pending_request& r) const {
+    return now_us > r.started_us ? now_us - r.started_us : 0;
+  }
+  /// Whether a write that may have been applied can be executed again. Entries
+  /// of a mergeable key carry no request id that would reveal the duplicate.
+  bool may_repeat(const pending_request& r, const client_op& write) const;
+  template <class Body>
+  void send(const pending_request& r, uint8_t place, op_purpose::type why,
+            Body body) {
+    router.enqueue(r.list[place], r.operation(place, why, std::move(body)));
+  }
+  void respond(const pending_request& r, client_answer&& response) {
+    responses.complete(r, std::move(response), now_us);
+  }
+  /// An error that says which of the needed replicas are missing.
+  client_answer quorum_error(const pending_request& r, errc code,
+                             const core::requirement& need,
+                             core::home_set responded) const {
+    auto result = error_response(code, planner.explain(r, need, responded));
+    result.answered = core::count(responded);
+    result.needed = need.needed();
+    return result;
+  }
+
+  const node_context_ptr node;
+  const coordinator_config config;
+  /// Read once per message.
+  uint64_t now_us;
+  replica_router router;
+  quorum_planner planner;
+  response_queue responses;
+};
+
+} // namespace covey

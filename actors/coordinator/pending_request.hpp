@@ -1,0 +1,247 @@
+// A request in flight: what each has, and what each kind can be in.
+
+#pragma once
+
+#include "covey/core/leaderless/quorums/get_core.hpp"
+#include "covey/core/leaderless/quorums/put_core.hpp"
+#include "covey/core/leaderless/quorums/scan_core.hpp"
+#include "covey/messages/handles.hpp"
+#include "covey/messages/request_table.hpp"
+
+#include <array>
+#include <cstddef>
+#include <map>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+namespace covey {
+
+/// True if fallback nodes do not count towards the level of `write`.
+inline bool is_strict(const client_write& write,
+                      const core::keyspace& keyspace) {
+  return write.quorum == core::quorum_kind::strict
+         || (write.quorum == core::quorum_kind::keyspace_default
+             && keyspace.strict_puts);
+}
+
+/// Why a replica operation was sent; stored in its ticket.
+struct op_purpose {
+  enum type : uint8_t {
+    /// The read, write or scan itself.
+    request = 0,
+    repair = 1,
+    /// A hint on a fallback node. The place is that of the fallback.
+    remote_hint = 2,
+    /// A hint on this node. The place is that of the missing replica.
+    local_hint = 3,
+    forward = 4,
+    /// A write that another replica relays.
+    relay = 5,
+    /// The read that precedes a write in a mergeable keyspace.
+    prior_read = 6,
+  };
+};
+
+/// A put that this node executes.
+struct pending_put {
+  /// The shard here is to give it a version. Until it has, nobody else has the
+  /// put, and nothing is written anywhere if the shard refuses.
+  struct executing {
+    client_op op;
+  };
+  /// It has a version, which others may have seen: it goes to all its homes.
+  struct replicating {
+    /// What was committed, until the client is answered.
+    core::shared_bytes record;
+  };
+
+  pending_put(const core::requirement& need, bool strict, uint8_t homes)
+    : progress(need, strict, homes) {}
+
+  bool committed() const {
+    return std::holds_alternative<replicating>(phase);
+  }
+
+  /// Empty before the commit and after the response to the client.
+  core::shared_bytes record() const {
+    return committed() ? std::get<replicating>(phase).record
+                       : core::shared_bytes{};
+  }
+
+  /// What its homes and their stand-ins have.
+  core::put_core progress;
+  std::variant<executing, replicating> phase;
+  /// This node is a fallback, since no home can be reached.
+  bool parked = false;
+  /// The write adds no data, so a full replica also stores the earlier writes
+  /// that the record brings with it.
+  bool uses_reserve = false;
+  /// Homes whose hints are part of the commit here.
+  core::home_set absent = 0;
+  /// Homes in other data centres that a neighbour of theirs hands it on to.
+  core::home_set handed_on = 0;
+  /// Until when a round may repeat the write if it is contested. After that,
+  /// another node may have a copy of the request. 0: never.
+  uint64_t reorder_by_us = 0;
+  /// What its answer lets the client claim.
+  core::context seen;
+  std::vector<core::executed_request> seen_requests;
+  uint64_t stamp = 0;
+  /// The encoded reply to a command in a mergeable keyspace.
+  std::string reply;
+};
+
+/// A write in a mergeable keyspace that waits for the records of other
+/// replicas.
+struct reading_put {
+  client_op op;
+  core::replica_poll progress;
+  core::home_set asked_first = 0;
+  std::vector<std::string> records;
+};
+
+/// A write that no path owns: it waits for an epoch or a replica, or is being
+/// passed from one path to another.
+struct early_put {
+  client_op op;
+};
+
+/// A put on its way to a home that coordinates it, or to a fallback if no home
+/// can be reached.
+struct forwarded_put {
+  client_op op;
+  /// A home has refused it by itself: there is one that can be reached.
+  bool home_spoke = false;
+  /// Places it was sent to, and those that have not failed it yet.
+  core::home_set sent = 0;
+  core::home_set awaited = 0;
+};
+
+/// A get that reads, and repairs what it finds.
+struct pending_get {
+  pending_get(const core::requirement& need, const core::home_order& order,
+              core::conflict_policy policy, core::get_core::memory reused = {})
+    : progress(need, order, policy, std::move(reused)) {}
+
+  /// `reading`, then repairing, `answered` before or after that, `settled`.
+  core::get_core progress;
+  /// Homes asked when it started, which tell how long homes take.
+  core::home_set asked_first = 0;
+  /// Those that wait for its reads.
+  std::vector<ticket> joined;
+};
+
+/// A get that is answered when `leader` is, whose reads are its own as well.
+struct joined_get {
+  ticket leader;
+};
+
+/// One page of a scan.
+struct pending_scan {
+  pending_scan(core::requirement need, const core::home_order& order,
+               const core::placed_keyspace& keyspace)
+    : progress(std::move(need), order, keyspace.policy, keyspace.hash_tags) {}
+
+  core::scan_core progress;
+  /// The last slot with the same homes.
+  uint16_t last_slot = 0;
+  /// Wanted.
+  uint32_t max_bytes = 0;
+  core::shared_bytes prefix;
+  /// Rows that were read again, each by a get of its own, and how many of these
+  /// have not ended.
+  std::map<size_t, scan_entry> read_again;
+  size_t awaited = 0;
+};
+
+/// Nothing while it is planned; it does not stay so.
+using request_kind
+  = std::variant<std::monostate, pending_put, reading_put, early_put,
+                 forwarded_put, pending_get, joined_get, pending_scan>;
+
+/// What every request has, and its kind.
+struct pending_request {
+  template <class Kind>
+  bool is() const {
+    return std::holds_alternative<Kind>(kind);
+  }
+  /// It has to be one.
+  template <class Kind>
+  Kind& as() {
+    return std::get<Kind>(kind);
+  }
+  template <class Kind>
+  const Kind& as() const {
+    return std::get<Kind>(kind);
+  }
+  uint8_t home_count() const {
+    return static_cast<uint8_t>(list.homes);
+  }
+  /// What an answer comes with that was asked of `place` for `purpose`.
+  ticket ticket_for(uint8_t place, uint8_t purpose) const {
+    return {own.index, own.generation, place, purpose, plan};
+  }
+  /// An operation on this request's key, for the member at `place`.
+  template <class Body>
+  replica_op operation(uint8_t place, op_purpose::type why, Body body) const {
+    return {{std::move(body)},
+            ticket_for(place, why).pack(),
+            view->id(),
+            deadline_us,
+            keyspace->id,
+            slot,
+            false,
+            key};
+  }
+  /// Responses to the operations sent so far are ignored from now on.
+  void next_plan() {
+    ++plan;
+    awaits_epoch = false;
+    failures.fill(errc::none);
+  }
+
+  ticket own;
+  client_verb verb = client_verb::get;
+  /// A replica has reported the value as contested (core::is_contested).
+  bool contested = false;
+  /// client_op::latest_only.
+  bool latest_only = false;
+  /// client_op::records.
+  bool records = false;
+  /// Who asked, and the number that it gave the request.
+  client_asker_actor from;
+  uint64_t id = 0;
+  uint64_t started_us = 0;
+  uint64_t deadline_us = 0;
+  core::consistency level;
+  /// client_op::local.
+  std::string local;
+  core::key_bytes key;
+  /// Of a scan the first.
+  uint16_t slot = 0;
+  /// The view that it was planned under, which the coordinator keeps.
+  const core::cluster_view* view = nullptr;
+  const core::placed_keyspace* keyspace = nullptr;
+  /// The homes, and the fallbacks after them.
+  core::preference_list list;
+  /// Counts up when it is planned anew; answers to earlier plans are told by
+  /// it.
+  uint8_t plan = 0;
+  /// A home knows an epoch in which the slot's homes are others, or one has to
+  /// be reached first: it is planned anew once this node knows or reaches it.
+  bool awaits_epoch = false;
+  /// Of a put: somebody who does not coordinate it any more may have executed
+  /// it.
+  bool maybe_written = false;
+  /// Times that patience ran out.
+  uint32_t impatient = 0;
+  /// Why each home did not do what it was asked; none if it did or is awaited.
+  std::array<errc, core::put_core::max_homes> failures{};
+  /// Records and pages collected.
+  core::answer_charge held;
+  request_kind kind;
+};
+
+} // namespace covey

@@ -1,0 +1,58 @@
+// Finds the replicas of a request and the responses that its level requires.
+
+#pragma once
+
+#include "covey/actors/coordinator/pending_request.hpp"
+#include "covey/actors/coordinator/replica_router.hpp"
+#include "covey/actors/node/planted_bug.hpp"
+
+#include <array>
+#include <map>
+#include <optional>
+#include <string>
+
+namespace covey {
+
+/// Whether the level counts replicas per data centre.
+bool counts_by_data_centre(const core::consistency& level);
+
+class quorum_planner {
+public:
+  /// `data_centre` is that of this node.
+  quorum_planner(const replica_router& router, std::string data_centre,
+                 planted_bug planted);
+
+  /// Sets view, keyspace, slot and replicas of `r` from the newest view. False
+  /// if the keyspace does not exist.
+  bool locate(pending_request& r, uint32_t keyspace) const;
+  /// Null if the replicas can never meet the level. Valid until the next call.
+  const core::requirement* requirement(const pending_request& r);
+  /// Locates `r` again and returns its new requirement, or null.
+  const core::requirement* relocate(pending_request& r) {
+    return locate(r, r.keyspace->id) ? requirement(r) : nullptr;
+  }
+  /// The data centre that LOCAL levels refer to.
+  const std::string& local_to(const pending_request& r) const {
+    return r.local.empty() ? data_centre_ : r.local;
+  }
+  /// Whether the replicas of `r` have changed since it was located.
+  bool is_outdated(const pending_request& r) const;
+  /// Tells a client why `replicas`, which are in `state`, do not meet `need`.
+  std::string explain(const pending_request& r, const core::requirement& need,
+                      core::home_set replicas,
+                      const char* state = "responded") const;
+
+private:
+  std::optional<core::requirement> compute(const pending_request& r,
+                                           core::home_set before,
+                                           core::home_set after) const;
+
+  const replica_router& router_;
+  std::string data_centre_;
+  planted_bug planted_;
+  /// By level and shape of the replica list, if there is one data centre.
+  std::map<std::array<uint32_t, 6>, std::optional<core::requirement>> cache_;
+  std::optional<core::requirement> uncached_;
+};
+
+} // namespace covey

@@ -1,0 +1,89 @@
+#include "covey/actors/coordinator/write_fanout.hpp"
+
+#include <optional>
+#include <utility>
+
+namespace covey {
+
+namespace {
+
+/// The members of `replicas` that share a remote data centre with `first`.
+core::home_set remote_group(const path_context& cx, const pending_request& r,
+                            core::home_set replicas, uint8_t first) {
+  const auto& data_centre = cx.member(r, first).data_centre;
+  if (cx.router.one_data_centre() || data_centre == cx.node->me().data_centre
+      || is_planted(cx.config.planted, planted_bug::two_copies_cross))
+    return 0;
+  core::home_set result = 0;
+  for (auto i = first; i < r.home_count(); ++i)
+    if (core::contains(replicas, i)
+        && cx.member(r, i).data_centre == data_centre)
+      result |= core::only(i);
+  return result;
+}
+
+std::optional<uint8_t> pick_relay(const replica_router& router,
+                                  const pending_request& r,
+                                  core::home_set group) {
+  if (core::count(group) < 2)
+    return std::nullopt;
+  for (uint8_t i = 0; i < r.home_count(); ++i)
+    // The first release does not relay.
+    if (core::contains(group, i) && router.takes_writes(r.list[i])
+        && router.liveness().epoch_format(r.list[i])
+             >= core::emptied_epoch_format)
+      return i;
+  return std::nullopt;
+}
+
+} // namespace
+
+void write_directly(path_context& cx, const pending_request& r,
+                    uint8_t replica) {
+  replica_write write;
+  write.record = r.as<pending_put>().record();
+  write.uses_reserve = r.as<pending_put>().uses_reserve;
+  cx.send(r, replica, op_purpose::request, std::move(write));
+}
+
+void write_to_replicas(path_context& cx, pending_request& r,
+                       core::home_set replicas) {
+  auto& put = r.as<pending_put>();
+  for (uint8_t i = 0; i < r.home_count(); ++i) {
+    if (!core::contains(replicas, i))
+      continue;
+    auto group = remote_group(cx, r, replicas, i);
+    auto relay = pick_relay(cx.router, r, group);
+    if (!relay) {
+      write_directly(cx, r, i);
+      continue;
+    }
+    replicas &= ~group;
+    replica_write write;
+    write.record = put.record();
+    write.uses_reserve = put.uses_reserve;
+    for (uint8_t j = 0; j < r.home_count(); ++j) {
+      if (!core::contains(group, j) || j == *relay)
+        continue;
+      put.handed_on |= core::only(j);
+      if (is_planted(cx.config.planted, planted_bug::trust_carrier))
+        put.progress.durable(j);
+      write.hand_on.emplace_back(cx.member(r, j).id,
+                                 r.ticket_for(j, op_purpose::relay).pack());
+    }
+    cx.send(r, *relay, op_purpose::request, std::move(write));
+  }
+}
+
+void bypass_slow_relays(path_context& cx, pending_request& r) {
+  auto& put = r.as<pending_put>();
+  if (put.handed_on == 0 || put.record().empty()
+      || cx.elapsed_us(r) < cx.config.put_patience_us / 2)
+    return;
+  auto waiting = std::exchange(put.handed_on, 0) & put.progress.unsettled();
+  for (uint8_t i = 0; i < r.home_count(); ++i)
+    if (core::contains(waiting, i) && cx.router.reachable(r.list[i]))
+      write_directly(cx, r, i);
+}
+
+} // namespace covey

@@ -1,0 +1,105 @@
+#include "covey/actors/gateway/request_decoder.hpp"
+
+#include "covey/actors/node/ttl_clock.hpp"
+#include "covey/messages/convert.hpp"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+namespace covey {
+
+namespace {
+
+/// TTLs are capped at 100 years so that expiry times cannot overflow.
+constexpr uint64_t max_ttl_ms = 100ull * 365 * 86'400 * 1000;
+/// An upper bound for the duration of a normal handshake.
+constexpr uint64_t client_handshake_us = 1'000'000;
+
+} // namespace
+
+uint64_t request_decoder::local_time(uint64_t client_us) const {
+  if (client_us == 0 || has_session)
+    return client_us;
+  return client_us - (node.date_us() - node.wall_us());
+}
+
+std::string request_decoder::remote_data_centre(std::string& name) const {
+  if (name.empty() || name == node.me().data_centre)
+    return {};
+  for (const auto& member : view.epoch().members)
+    if (core::holds_slots(member) && member.data_centre == name)
+      return std::move(name);
+  return {};
+}
+
+void request_decoder::decode(wire::PutRequest& in, client_op& out) const {
+  auto& write = from_wire(in, out);
+  out.local = remote_data_centre(*in.mutable_local());
+  out.deadline_us = local_time(in.deadline_us());
+  auto sent_by_us = in.asked_by_us();
+  write.asked_us = local_time(sent_by_us != 0 ? sent_by_us : in.asked_us());
+  // The clock of an older client lags by the duration of its handshake.
+  if (sent_by_us == 0 && !in.repeated()
+      && node.wall_us() < write.asked_us + client_handshake_us)
+    write.asked_us = 0;
+  write.begin_by_us = local_time(in.begin_by_us());
+  if (auto* put = out.find<client_put>();
+      put != nullptr && in.expires_at_ms() != 0) {
+    put->expires_at_ms = std::min<uint64_t>(in.expires_at_ms(), INT64_MAX);
+    put->has_absolute_expiry = true;
+  } else if (auto* value = out.find<value_write>();
+             value != nullptr && in.ttl_ms() > 0) {
+    value->expires_at_ms
+      = ttl_start_us(node) / 1000 + std::min<uint64_t>(in.ttl_ms(), max_ttl_ms);
+  }
+}
+
+template <class Request>
+void request_decoder::decode_read(Request& in, client_op& out) const {
+  out.local = remote_data_centre(*in.mutable_local());
+  out.deadline_us = local_time(in.deadline_us());
+  out.level.level
+    = static_cast<core::consistency_level>(std::min(in.level(), 0xffu));
+  out.level.count = in.level_count();
+}
+
+void request_decoder::decode(wire::GetRequest& in, client_op& out) const {
+  out.emplace<client_get>();
+  decode_read(in, out);
+  out.key.assign(in.key());
+}
+
+void request_decoder::decode(wire::ScanRequest& in, client_op& out) const {
+  auto& scan = out.emplace<client_scan>();
+  decode_read(in, out);
+  out.key.assign(in.after_key());
+  scan.slot = static_cast<uint16_t>(
+    std::min<uint32_t>(in.slot(), core::slot_count - 1));
+  if (in.end_slot() > scan.slot && in.end_slot() < core::slot_count)
+    scan.last_slot = static_cast<uint16_t>(in.end_slot() - 1);
+  scan.prefix = std::move(*in.mutable_prefix());
+  scan.max_bytes = std::clamp(in.max_bytes(), 1u, max_page_bytes);
+  scan.records = in.records();
+  scan.snapshot = in.snapshot();
+  scan.snapshot_action = in.snapshot_action();
+  scan.in_parts = in.in_parts();
+  scan.element_cursor = in.element_cursor();
+  if (in.has_range() && !in.has_feed()) {
+    const auto& range = in.range();
+    scan.slot = 0;
+    scan.last_slot = core::slot_count - 1;
+    scan.range = std::make_shared<const scan_range>(
+      scan_range{{range.start(), range.end()}, range.reverse(), range.limit()});
+  }
+  if (!in.has_feed())
+    return;
+  const auto& feed = in.feed();
+  out.key.assign(feed.key());
+  // Admission refuses an unknown kind.
+  scan.feed = static_cast<core::feed_request::kind>(
+    std::min(static_cast<uint32_t>(feed.kind()), 0xffU));
+  scan.feed_after = {feed.after().era(), feed.after().counter()};
+}
+
+} // namespace covey

@@ -1,0 +1,122 @@
+#include "covey/actors/linearizable/applied_rows.hpp"
+
+#include "covey/actors/linearizable/partition_keys.hpp"
+#include "covey/core/linearizable/rows/row_layer.hpp"
+
+#include <algorithm>
+
+namespace covey {
+
+namespace {
+
+storage::key_range rows_with_prefix(storage::table_id table,
+                                    const std::string& prefix) {
+  return {table, prefix, core::prefix_end(prefix)};
+}
+
+} // namespace
+
+applied_rows::applied_rows(const applied_rows_options& options)
+  : options_(options), buffer_(options.memtable_bytes, options.cache_bytes),
+    usage_(options.count_pace) {}
+
+bool applied_rows::apply(uint32_t space, std::string_view effects,
+                         std::string_view end) {
+  size_t rows = 0;
+  auto is_valid = core::for_each_effect(
+    effects, [&](std::string_view key, std::optional<std::string_view> value) {
+      ++rows;
+      if (end.empty() || key < end)
+        buffer_.write(
+          {partition_key::row(space, key, key_), value.value_or(""), !value});
+    });
+  pacer_.charge(rows, effects.size());
+  is_due_ = is_due_ || buffer_.is_full();
+  return is_valid;
+}
+
+bool applied_rows::may_write(uint64_t now_us) {
+  auto pace = buffer_.pace();
+  // The write-out does not wait for space, so a full disk is no exception.
+  pacer_.set_limit(pace.bytes_per_second, pace.stopped, false);
+  return pacer_.may_write(now_us);
+}
+
+void applied_rows::discard(uint32_t space) {
+  using namespace partition_key;
+  constexpr auto log = storage::partition_log_table;
+  ledger_.remove(space);
+  usage_.forget(space);
+  // The row that marks the space as garbage goes last.
+  garbage_.insert(
+    garbage_.end(),
+    {rows_with_prefix(log, tagged(entry_tag, space)),
+     rows_with_prefix(storage::partition_rows_table, row(space, {}, key_)),
+     rows_with_prefix(log, tagged(garbage_tag, space))});
+}
+
+void applied_rows::tick(uint64_t now_us, bool is_urgent, bool has_quota) {
+  constexpr uint64_t max_age_with_quota_us = 500'000;
+  auto max_age_us = std::min(options_.max_age_us,
+                             has_quota ? max_age_with_quota_us : UINT64_MAX);
+  ticked_us_ = now_us;
+  may_collect_ = true;
+  awaits_tick_ = false;
+  if (ledger_.has_news()) {
+    filling_since_us_ = filling_since_us_.value_or(now_us);
+    is_due_ = is_due_ || is_urgent || now_us >= *filling_since_us_ + max_age_us;
+  }
+  if (!trimmed_.empty() || deleting_ == &trimmed_)
+    return;
+  for (auto [space, first, last] : ledger_.take_trimmable())
+    trimmed_.push_back({storage::partition_log_table,
+                        partition_key::entry(space, first),
+                        partition_key::entry(space, last + 1)});
+}
+
+std::shared_ptr<storage::upkeep_step> applied_rows::next_step() {
+  if (has_step_ || awaits_tick_)
+    return nullptr;
+  if (awaits_write_out() && holds_.use_count() == 1) {
+    buffer_.freeze();
+    ledger_.freeze();
+    is_due_ = false;
+    filling_since_us_.reset();
+  }
+  if (!garbage_.empty() && std::exchange(may_collect_, false))
+    deleting_ = &garbage_;
+  else if (!trimmed_.empty())
+    deleting_ = &trimmed_;
+  else if (!buffer_.frozen() && !usage_.wants_step(ticked_us_))
+    return nullptr;
+  has_step_ = true;
+  auto step = std::make_shared<storage::upkeep_step>();
+  step->max_rows = options_.step_rows;
+  if (deleting_ != nullptr)
+    step->doomed.swap(*deleting_);
+  step->rows = buffer_.frozen();
+  step->cursor = cursor_;
+  step->cache = buffer_.cache();
+  // A row of a discarded space must not be written after its deletion.
+  step->is_wanted = [spaces = ledger_.spaces()](std::string_view key) {
+    return std::binary_search(spaces.begin(), spaces.end(),
+                              core::byte_reader{key}.u32());
+  };
+  usage_.join(*step, ticked_us_);
+  return step;
+}
+
+std::vector<uint32_t> applied_rows::finish(storage::upkeep_step& step) {
+  has_step_ = false;
+  usage_.finish(step.outcome, ticked_us_);
+  awaits_tick_ = step.outcome != storage::status::ok;
+  if (auto* ranges = std::exchange(deleting_, nullptr))
+    ranges->insert(ranges->begin(), step.doomed.begin(), step.doomed.end());
+  cursor_ = step.rows ? step.cursor : std::string{};
+  if (step.rows || !buffer_.frozen())
+    return {};
+  buffer_.release_frozen();
+  return ledger_.finish_write_out();
+}
+
+} // namespace covey

@@ -1,0 +1,481 @@
+#include "covey/actors/linearizable/client_translation.hpp"
+
+#include "covey/actors/node/operation_slot.hpp"
+#include "covey/core/base/spare_batches.hpp"
+#include "covey/core/leaderless/mergeable/visible_entries.hpp"
+#include "covey/core/values/procedure_table.hpp"
+
+namespace covey {
+
+namespace {
+
+using step_kind = core::key_step::kind;
+
+/// In the records of a backup, dots are versions: this plus the era, and the
+/// counter. DO NOT CHANGE: incremental backups compare records.
+constexpr core::incarnation first_era_incarnation = uint64_t{0x72616674} << 32;
+
+constexpr std::string_view unknown_outcome_text
+  = "; the write may or may not take effect";
+
+client_answer translation_error(errc code, std::string text) {
+  client_answer result;
+  result.code = code;
+  result.text = std::move(text);
+  return result;
+}
+
+/// The leader adds the time to live to its own clock.
+uint64_t ttl_of(const value_write& x, uint64_t date_ms) {
+  return x.expires_at_ms == 0
+           ? 0
+           : std::max(x.expires_at_ms, date_ms + 1) - date_ms;
+}
+
+std::variant<core::operation, client_answer>
+restore_operation(const client_op& op, uint64_t date_ms) {
+  auto record = core::decode_record(op.payload());
+  if (!record)
+    return translation_error(errc::bad_message, "the record is damaged");
+  core::value_state merged;
+  if (core::has_entries(*record)) {
+    merged = core::visible_value(*record, {date_ms, 0});
+    if (!merged.value)
+      return client_answer{};
+    record->siblings.assign(1, {record->siblings.front().id,
+                                0,
+                                merged.expires_at_ms,
+                                {},
+                                false,
+                                *merged.value});
+  }
+  std::optional<core::restore_request> result;
+  for (const auto& x : record->siblings) {
+    if (x.tombstone || (x.expires_at_ms != 0 && x.expires_at_ms <= date_ms))
+      continue;
+    if (result)
+      return translation_error(errc::too_many_siblings,
+                               "a linearizable keyspace holds one value per "
+                               "key; merge the key's siblings first");
+    result = {op.key.str(), std::string{x.value}, x.expires_at_ms,
+              op.as<client_restore>().is_part,
+              core::row_key::numbered(core::row_key::numbered({}, x.id.inc),
+                                      x.id.counter)};
+  }
+  // Without a live value, the restore succeeds and has nothing to do.
+  if (!result)
+    return client_answer{};
+  return std::move(*result);
+}
+
+/// A slot keeps its keys in order, so the keys of one hash tag have an order.
+bool has_order(const client_scan& x, const core::keyspace& ks) {
+  auto prefix = x.prefix.view();
+  auto open = prefix.find('{');
+  auto close = prefix.find('}', open);
+  return ks.layout.is_ordered
+         || (ks.hash_tags && close != std::string_view::npos
+             && close > open + 1);
+}
+
+std::variant<core::operation, client_answer>
+page_operation(const client_op& op, const core::keyspace& ks) {
+  const auto& scan = op.as<client_scan>();
+  core::page_request page{
+    scan.slot,         scan.last_slot, op.key.str(),
+    scan.prefix.str(), scan.max_bytes, op.latest_only,
+    scan.snapshot,     scan.in_parts,  scan.element_cursor};
+  if (!scan.range && !ks.layout.is_ordered)
+    return page;
+  if (!scan.range && scan.slot != 0) {
+    client_answer empty;
+    empty.next_slot = scan.last_slot + 1U;
+    return empty;
+  }
+  if (!has_order(scan, ks))
+    return translation_error(
+      errc::bad_message,
+      "keyspace " + ks.name + " is not ordered; "
+        + (ks.hash_tags
+             ? "give a prefix with a {tag}, whose keys have an order, or "
+             : "")
+        + "copy it with 'covey keyspace convert " + ks.name
+        + " NEW --ordered'");
+  core::range_request result{std::move(page), remaining_keys(op)};
+  result.page.slot = core::slot_in(ks, scan.prefix.view());
+  if (scan.range) {
+    result.page.last_slot = core::slot_count - 1;
+    result.is_reverse = scan.range->is_reverse;
+    result.limit = scan.range->limit;
+  }
+  return result;
+}
+
+bool is_for_all_pins(const client_scan& x) {
+  return !x.feed && x.snapshot != 0
+         && x.snapshot_action
+              >= static_cast<uint32_t>(core::snapshot_action::pin_all)
+         && x.snapshot_action
+              <= static_cast<uint32_t>(core::snapshot_action::keep_all);
+}
+
+std::variant<core::operation, client_answer>
+scan_operation(const client_op& op, const core::keyspace& ks) {
+  const auto& scan = op.as<client_scan>();
+  if (scan.feed)
+    return core::feed_request{*scan.feed,   scan.feed_after,   scan.snapshot,
+                              op.key.str(), scan.prefix.str(), scan.max_bytes};
+  if (scan.snapshot_action == 0)
+    return page_operation(op, ks);
+  if (is_for_all_pins(scan))
+    return translation_error(
+      errc::bad_message,
+      "only a keyspace that allows splits has snapshots of all partitions; pin "
+      "each partition, or run 'covey keyspace alter "
+        + ks.name + " --splits manual'");
+  if (scan.snapshot == 0
+      || scan.snapshot_action
+           > static_cast<uint32_t>(core::snapshot_action::release))
+    return translation_error(errc::bad_message,
+                             "the snapshot or its action is invalid");
+  return core::pin_request{
+    scan.snapshot, static_cast<core::snapshot_action>(scan.snapshot_action)};
+}
+
+std::variant<core::operation, client_answer>
+operation_of(client_op& op, const core::keyspace& ks, uint64_t date_ms,
+             const core::procedure_table& procedures, result_form& form) {
+  core::transaction steps;
+  form = result_form::write;
+  if (const auto* scan = op.find<client_scan>()) {
+    form = scan->feed      ? result_form::encoded
+           : scan->range   ? (scan->records ? result_form::range_of_records
+                                            : result_form::range)
+           : scan->records ? result_form::page_of_records
+                           : result_form::page;
+    return scan_operation(op, ks);
+  }
+  if (op.is<client_restore>())
+    return restore_operation(op, date_ms);
+  if (const auto* mutate = op.find<client_mutate>()) {
+    form = result_form::command;
+    auto line = core::decode_arguments(mutate->command.view());
+    const auto* called = line ? procedures.find(line->front()) : nullptr;
+    if (called == nullptr || !called->is_native)
+      return translation_error(errc::bad_message, "the command is malformed");
+    return core::command_list{core::command_mode::atomic,
+                              {},
+                              {std::move(*line)},
+                              0,
+                              ttl_of(*mutate, date_ms)};
+  }
+  if (auto* transact = op.find<client_transact>()) {
+    form = result_form::transaction;
+    steps = std::move(transact->body);
+  } else if (const auto* put = op.find<client_put>()) {
+    add_to_batch(steps.steps,
+                 {put->tombstone ? step_kind::remove : step_kind::put,
+                  op.key.str(), put->value.str(), ttl_of(*put, date_ms),
+                  put->has_absolute_expiry ? put->expires_at_ms : 0});
+  } else {
+    form = result_form::value;
+    add_to_batch(steps.steps, {step_kind::get, op.key.str()});
+  }
+  return steps;
+}
+
+template <class Test>
+bool has_key_that(const core::transaction& x, Test test) {
+  auto is_elsewhere = [&test](const auto& item) {
+    return test(item.key);
+  };
+  return std::any_of(x.conditions.begin(), x.conditions.end(), is_elsewhere)
+         || std::any_of(x.steps.begin(), x.steps.end(), is_elsewhere);
+}
+
+/// The same rule as for Redis commands: only one slot is guaranteed to stay in
+/// one partition, whatever their number.
+bool crosses_slots(const client_op& op, const core::keyspace& ks) {
+  auto slot = core::slot_in(ks, op.key);
+  return has_key_that(op.as<client_transact>().body, [&](std::string_view key) {
+    return ks.layout.is_ordered
+             ? core::group_of_key(key) != core::group_of_key(op.key)
+             : core::slot_of(key, true) != slot;
+  });
+}
+
+std::string record_of(const core::step_result& x) {
+  core::record record;
+  auto& value = record.siblings.emplace_back();
+  value.id = {first_era_incarnation + x.version.era, x.version.counter};
+  value.stamp = 1;
+  value.expires_at_ms = x.expires_at_ms;
+  value.value = *x.value;
+  record.seen.advance(value.id);
+  std::string bytes;
+  core::encode(record, bytes);
+  return bytes;
+}
+
+template <class Answer>
+void add_value(core::step_result& x, Answer& out) {
+  out.values.push_back(std::move(*x.value));
+  if (x.expires_at_ms != 0)
+    out.expires_at_ms.push_back(x.expires_at_ms);
+}
+
+bool read_page_answer(std::string_view bytes, bool records,
+                      client_answer& out) {
+  auto page = core::decode_page_result(bytes);
+  if (!page)
+    return false;
+  out.next_slot = page->next_slot;
+  out.next_after_key = std::move(page->next_after_key);
+  out.next_element_cursor = page->next_element_cursor;
+  for (auto& [key, state] : page->entries) {
+    if (!state.value)
+      return false;
+    auto& entry = out.entries.emplace_back();
+    entry.key = std::move(key);
+    if (records)
+      entry.record = record_of(state);
+    else
+      add_value(state, entry);
+  }
+  return true;
+}
+
+/// Returns false if the result is malformed.
+bool read_answer(core::shared_result& x, result_form form, client_answer& out) {
+  out.written = x.version;
+  switch (form) {
+    case result_form::value: {
+      auto result = core::decode_transaction_result(x.bytes.view());
+      if (!result || result->steps.size() != 1)
+        return false;
+      out.written = result->steps.front().version;
+      out.values = spare_batch<std::string>();
+      if (result->steps.front().value)
+        add_value(result->steps.front(), out);
+      out.outcome = std::move(result);
+      return true;
+    }
+    case result_form::command: {
+      auto replies = core::decode_reply(x.bytes.view());
+      if (!replies || replies->items.size() != 1)
+        return false;
+      out.reply = core::encode(replies->items.front());
+      return true;
+    }
+    case result_form::transaction:
+      out.outcome = core::decode_transaction_result(x.bytes.view());
+      return out.outcome.has_value();
+    case result_form::range:
+    case result_form::range_of_records:
+      out.is_in_order = true;
+      return read_page_answer(x.bytes.view(),
+                              form == result_form::range_of_records, out);
+    case result_form::page:
+    case result_form::page_of_records:
+      return read_page_answer(x.bytes.view(),
+                              form == result_form::page_of_records, out);
+    case result_form::encoded:
+      out.reply = std::move(x.bytes);
+      if (!x.events.empty())
+        out.values.push_back(std::move(x.events));
+      break;
+    case result_form::write:
+      break;
+  }
+  return true;
+}
+
+errc code_of_status(core::operation_status x) {
+  switch (x) {
+    case core::operation_status::key_too_large:
+      return errc::key_too_large;
+    case core::operation_status::too_large:
+      return errc::value_too_large;
+    case core::operation_status::disk_full:
+      return errc::disk_full;
+    case core::operation_status::over_quota:
+      return errc::over_quota;
+    case core::operation_status::read_only:
+      return errc::read_only;
+    case core::operation_status::cursor_lost:
+      return errc::cursor_lost;
+    case core::operation_status::deferred:
+      return errc::leased;
+    case core::operation_status::storage_failed:
+      return errc::storage_failed;
+    default:
+      return errc::bad_message;
+  }
+}
+
+client_answer lock_error() {
+  return translation_error(
+    errc::unavailable,
+    "other transactions have kept the keys locked until the deadline; retry, "
+    "and check that each partition has a majority if this continues");
+}
+
+client_answer routing_error(const core::routed_completion& x) {
+  using kind = core::routed_completion::kind;
+  auto result
+    = x.what == kind::locked ? lock_error()
+      : x.what == kind::no_leader
+        ? translation_error(errc::unavailable,
+                            "the partition has no leader that this node can "
+                            "reach; a majority of its replicas must be up and "
+                            "connected (see 'covey status')")
+      : x.what == kind::timed_out
+        ? translation_error(errc::timed_out, "the partition's leader did not "
+                                             "respond before the deadline")
+        : translation_error(errc::behind,
+                            "the keyspace has been emptied or removed");
+  result.maybe_written = x.maybe_written;
+  if (x.maybe_written) {
+    result.text += unknown_outcome_text;
+    result.code = errc::timed_out;
+  }
+  return result;
+}
+
+} // namespace
+
+std::variant<translated_op, client_answer>
+translate(client_op& op, const core::keyspace& ks, uint64_t date_ms,
+          const core::procedure_table& procedures) {
+  translated_op result;
+  const auto* write = op.find<client_write>();
+  result.request.writes = write != nullptr;
+  if (const auto* encoded = op.find<partition_operation>()) {
+    result.request.item.operation = encoded->operation;
+    if (write != nullptr)
+      result.request.item.request = write->request;
+    // The clients of ports have no deadline of their own.
+    result.request.is_patient = true;
+    return result;
+  }
+  const auto* scan = op.find<client_scan>();
+  if (const auto* transact = op.find<client_transact>()) {
+    if (ks.has_slot_rules() && !ks.layout.has_transactions
+        && crosses_slots(op, ks))
+      return translation_error(
+        errc::bad_message, "the keys of a transaction must be in one slot, "
+                           "because the keyspace has several partitions, or "
+                           "allows splits; give them the same {hash tag}, or "
+                           "run 'covey keyspace alter "
+                             + ks.name + " --transactions on'");
+    result.request.writes = transact->body.writes();
+  }
+  auto operation = operation_of(op, ks, date_ms, procedures, result.form);
+  if (auto* error = std::get_if<client_answer>(&operation))
+    return std::move(*error);
+  // Repeating a restore is harmless, so its id need not be remembered.
+  if (result.request.writes && !op.is<client_restore>())
+    result.request.item.request = write->request;
+  if (scan != nullptr && !scan->feed && scan->snapshot_action != 0) {
+    result.request.writes = true;
+    // A late copy must not pin a later instant under the same number.
+    result.request.item.request = {scan->snapshot, scan->snapshot_action};
+  }
+  result.request.item.operation
+    = core::encode_operation(std::get<core::operation>(operation));
+  if (auto* x
+      = std::get_if<core::transaction>(&std::get<core::operation>(operation)))
+    recycle(x->steps);
+  return result;
+}
+
+key_spread spread_of(const client_op& op, const core::keyspace& ks) {
+  if (const auto* scan = op.find<client_scan>())
+    return is_for_all_pins(*scan) ? key_spread::several_partitions
+                                  : key_spread::together;
+  const auto* transact = op.find<client_transact>();
+  const auto* calls = op.find<partition_operation>();
+  if (!ks.layout.has_transactions
+      || (transact != nullptr ? !crosses_slots(op, ks)
+                              : calls == nullptr || !calls->call_keys))
+    return key_spread::together;
+  auto is_elsewhere = [&ks, id = range_for(op, ks).id](std::string_view key) {
+    return core::partition_with_key(ks, key).id != id;
+  };
+  auto spans = transact != nullptr
+                 ? has_key_that(transact->body, is_elsewhere)
+                 : std::any_of(calls->call_keys->begin(),
+                               calls->call_keys->end(), [&](const auto& key) {
+                                 return key && is_elsewhere(*key);
+                               });
+  return spans ? key_spread::several_partitions : key_spread::one_partition;
+}
+
+core::spanning_request to_spanning_request(client_op& op, result_form& form) {
+  if (auto* transact = op.find<client_transact>()) {
+    form = result_form::transaction;
+    auto writes = transact->body.writes();
+    return {op.keyspace,
+            std::move(transact->body),
+            {},
+            writes ? transact->request : core::request_id{},
+            writes};
+  }
+  if (const auto* scan = op.find<client_scan>()) {
+    form = result_form::page;
+    auto action = static_cast<core::snapshot_action>(scan->snapshot_action);
+    // A late copy must not pin a later instant under the same number.
+    return {op.keyspace,
+            core::pin_request{scan->snapshot, action},
+            {},
+            action == core::snapshot_action::pin_all
+              ? core::request_id{scan->snapshot, scan->snapshot_action}
+              : core::request_id{},
+            true};
+  }
+  form = result_form::encoded;
+  const auto& calls = op.as<partition_operation>();
+  core::command_list list;
+  auto is_valid = core::decode_into(list, calls.operation.view());
+  COVEY_CHECK(is_valid);
+  auto keys = *calls.call_keys;
+  keys.resize(list.commands.size());
+  return {
+    op.keyspace, std::move(list), std::move(keys), {}, op.is<client_write>()};
+}
+
+client_answer to_answer(const core::step_failure& x) {
+  auto result = translation_error(static_cast<errc>(x.code), x.text);
+  result.maybe_written = x.may_have_run;
+  if (x.may_have_run)
+    result.code = errc::timed_out;
+  // The step that may have run was a prepare, which takes no effect by itself.
+  else if (auto at = x.text.find(unknown_outcome_text); at != std::string::npos)
+    result = translation_error(errc::unavailable,
+                               x.text.substr(0, at)
+                                 + "; the transaction was not applied");
+  return result;
+}
+
+client_answer to_answer(core::routed_completion x, result_form form) {
+  if (x.what != core::routed_completion::kind::done)
+    return routing_error(x);
+  if (x.result.status == core::operation_status::wrong_range)
+    return translation_error(errc::behind,
+                             "the partition has split, which this node has not "
+                             "learned yet; retry, or use another node");
+  if (x.result.status == core::operation_status::locked)
+    return lock_error();
+  if (x.result.status != core::operation_status::ok)
+    return translation_error(code_of_status(x.result.status),
+                             x.result.bytes.str());
+  client_answer result;
+  result.homes = true;
+  if (read_answer(x.result, form, result))
+    return result;
+  return translation_error(errc::bad_message,
+                           "the stored result does not fit the request; use a "
+                           "new request ID for each request");
+}
+
+} // namespace covey

@@ -1,0 +1,59 @@
+// Maps the gateway's operations to those of a partition, and results back.
+
+#pragma once
+
+#include "covey/core/linearizable/batch_router.hpp"
+#include "covey/core/linearizable/transactions/step_channel.hpp"
+#include "covey/core/linearizable/transactions/transaction_plan.hpp"
+#include "covey/core/values/procedure_table.hpp"
+#include "covey/messages/client_operations.hpp"
+
+namespace covey {
+
+/// How to read the result of a translated operation.
+enum class result_form : uint8_t {
+  value,
+  write,
+  command,
+  transaction,
+  page,
+  page_of_records,
+  /// A page that answers a `scan_range`.
+  range,
+  range_of_records,
+  /// Passed on as it is.
+  encoded,
+};
+
+struct translated_op {
+  result_form form = result_form::encoded;
+  /// Without its ticket and deadline.
+  core::routed_request request;
+};
+
+/// Returns the operation for `ks`, or the error response. `date_ms` is the time
+/// from which the gateway has computed expiry times.
+std::variant<translated_op, client_answer>
+translate(client_op& op, const core::keyspace& ks, uint64_t date_ms,
+          const core::procedure_table& procedures);
+
+/// How an operation's keys lie in a keyspace with transactions.
+enum class key_spread : uint8_t {
+  /// They are always in one partition.
+  together,
+  /// A split could separate them.
+  one_partition,
+  several_partitions,
+};
+
+key_spread spread_of(const client_op& op, const core::keyspace& ks);
+
+/// For an operation on several partitions. The result has no deadline yet.
+core::spanning_request to_spanning_request(client_op& op, result_form& form);
+
+/// Fills in everything but the id and the verb.
+client_answer to_answer(core::routed_completion x, result_form form);
+/// The failure of a transaction across partitions.
+client_answer to_answer(const core::step_failure& x);
+
+} // namespace covey

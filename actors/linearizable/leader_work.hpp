@@ -1,0 +1,65 @@
+// The execution of a leader's batches, on whichever thread is right for it.
+
+#pragma once
+
+#include "covey/actors/linearizable/replica_rows.hpp"
+#include "covey/core/linearizable/executor.hpp"
+
+namespace covey {
+
+/// A batch, and the member that it comes from.
+struct received_batch {
+  core::member_index member = 0;
+  core::uuid sender;
+  core::batch batch;
+};
+
+/// Lasts for one term, and depends on no replica. While a helper runs it, the
+/// host may only use `meter` and read `batches`.
+class leader_work {
+public:
+  struct task {
+    storage::row_view rows;
+    core::execution_context context;
+    /// No further batch starts after this time.
+    uint64_t end_us = UINT64_MAX;
+    /// Rows to delete besides those that the batches make up for; empty: none.
+    std::optional<size_t> chores;
+  };
+
+  /// The rows of `space` have all `last_index` entries of the log applied.
+  leader_work(core::executor_options options, uint32_t space, uint64_t term,
+              uint64_t last_index);
+  leader_work(const leader_work&) = delete;
+  leader_work& operator=(const leader_work&) = delete;
+
+  /// Runs the first of the `batches`, and adds one to `results` for each.
+  void run(storage::session& session, task x);
+
+  core::work_meter& meter() {
+    return meter_;
+  }
+  /// Null before the first run.
+  core::executor* executor() {
+    return executor_ ? &*executor_ : nullptr;
+  }
+  storage::status failure() const {
+    return rows_.failure();
+  }
+
+  std::vector<received_batch> batches;
+  /// Empty for a batch that its sender has moved on from.
+  std::vector<std::optional<std::string>> results;
+  /// Of the last run.
+  size_t deleted_rows = 0;
+
+private:
+  core::executor_options options_;
+  uint64_t term_;
+  uint64_t last_index_;
+  core::work_meter meter_;
+  replica_rows rows_;
+  std::optional<core::executor> executor_;
+};
+
+} // namespace covey

@@ -1,0 +1,281 @@
+#include "covey/actors/linearizable/partition_leader.hpp"
+
+#include "covey/core/base/spare_batches.hpp"
+
+#include <algorithm>
+
+namespace covey {
+
+namespace {
+
+using response_kind = core::batch_response::kind;
+
+/// No batch runs while this much is waiting for a majority.
+constexpr uint64_t max_unapplied_bytes = 8 << 20;
+constexpr uint64_t long_operation_memory_us = 1'000'000;
+
+// Storing, sending and applying a larger entry may stall a host for longer than
+// the election timeout, so the replicas are told first.
+constexpr size_t large_entry_bytes = 4 << 20;
+constexpr uint64_t announcement_us = 10'000;
+constexpr uint64_t min_stall_ms = 1'500;
+constexpr uint64_t stalled_bytes_per_ms = 25'000;
+
+} // namespace
+
+addressed_response response_to(const received_batch& x, response_kind what) {
+  return {x.member,
+          {x.batch.partition, x.batch.lane, x.batch.number, what, 0, {}, {}}};
+}
+
+partition_leader::partition_leader(const services& host, core::raft::node& raft,
+                                   core::partition_id id, uint32_t space)
+  : host_(host), raft_(raft), id_(id), settings_(host.store.settings(space)),
+    work_(std::make_shared<leader_work>(host.execution, space,
+                                        raft.group().term,
+                                        raft.group().entries.last_index())),
+    changes_(host.changes, host.keyspace_of(id)),
+    copied_rows_(host.jobs, space, host.execution.split_page_bytes) {}
+
+partition_leader::~partition_leader() {
+  work_->meter().cancel();
+}
+
+bool partition_leader::is_busy() const {
+  return needs_long_run_ || (*phase_ != phase::idle && may_run_long_);
+}
+
+bool partition_leader::has(const received_batch& x) const {
+  const auto& batches = work_->batches;
+  return std::any_of(batches.begin(), batches.end(), [&](const auto& other) {
+    return other.member == x.member && other.batch.lane == x.batch.lane
+           && other.batch.number == x.batch.number;
+  });
+}
+
+bool partition_leader::is_log_congested() const {
+  const auto& group = raft_.group();
+  return group.entries.bytes_between(group.applied, group.entries.last_index())
+         >= max_unapplied_bytes;
+}
+
+bool partition_leader::has_work(const std::vector<received_batch>& queue,
+                                const turn_budget& budget) const {
+  if (*phase_ != phase::idle)
+    return *phase_ == phase::done && announced_us_ == 0;
+  if (is_closed() || is_log_congested()
+      || (needs_long_run_ && budget.long_operations == 0)
+      || (awaited_memory_ && !awaited_memory_->is_admitted()))
+    return false;
+  return std::any_of(queue.begin(), queue.end(), [&](const auto& x) {
+    return budget.may_write || !x.batch.writes;
+  });
+}
+
+bool partition_leader::has_chores(uint64_t date_ms, bool may_expire) const {
+  if (*phase_ != phase::idle)
+    return *phase_ == phase::done;
+  const auto* executor = work_->executor();
+  return executor == nullptr
+         || executor->has_chores(date_ms, may_expire, settings_.feed,
+                                 settings_.split);
+}
+
+void partition_leader::lend(leader_work::task x, bool is_long) {
+  *phase_ = phase::lent;
+  x.end_us = UINT64_MAX;
+  auto run
+    = [work = work_, x = std::move(x)](storage::session& session) mutable {
+        work->run(session, std::move(x));
+      };
+  host_.jobs.add(
+    {0, false, std::move(run)},
+    [&host = host_, state = phase_, id = id_, is_long, memory = memory_] {
+      *state = phase::done;
+      host.on_returned(id, is_long);
+    });
+}
+
+void partition_leader::start(std::vector<received_batch>& queue,
+                             const core::execution_context& context,
+                             turn_budget& budget) {
+  auto& batches = work_->batches;
+  if (has_work(queue, budget)) {
+    size_t kept = 0;
+    for (auto& x : queue)
+      if (budget.may_write || !x.batch.writes)
+        batches.push_back(std::move(x));
+      else
+        std::swap(queue[kept++], x);
+    queue.resize(kept);
+  }
+  leader_work::task x{host_.store.rows().view(), context, budget.end_us, {}};
+  if (!is_log_congested())
+    x.chores = budget.may_write ? budget.chores : 0;
+  if (batches.empty()
+      && (x.chores.value_or(0) == 0
+          || !has_chores(context.now_ms, context.may_expire)))
+    return;
+  may_run_long_
+    = !batches.empty() && budget.long_operations > 0
+      && (needs_long_run_ || host_.execution.now_us() < expects_long_until_us_);
+  needs_long_run_ = needs_long_run_ && !may_run_long_;
+  if (may_run_long_)
+    memory_ = std::exchange(awaited_memory_, nullptr);
+  work_->meter().begin_series(may_run_long_, memory_ != nullptr);
+  budget.long_operations -= may_run_long_ ? 1 : 0;
+  if (may_run_long_ || !budget.rows_are_cached)
+    return lend(std::move(x), may_run_long_);
+  work_->run(host_.store.session(), std::move(x));
+  *phase_ = phase::done;
+}
+
+bool partition_leader::announce_large_entry() {
+  auto bytes = work_->executor()->backlog().entry_bytes;
+  if (bytes < large_entry_bytes)
+    return false;
+  auto now_us = host_.execution.now_us();
+  if (announced_us_ != 0)
+    return now_us < announced_us_ + announcement_us;
+  announced_us_ = now_us + 1;
+  host_.announce_stall(id_, min_stall_ms + bytes / stalled_bytes_per_ms);
+  return true;
+}
+
+void partition_leader::propose(std::vector<received_batch>& queue,
+                               turn_budget& budget) {
+  host_.store.check(work_->failure());
+  if (announce_large_entry())
+    return;
+  announced_us_ = 0;
+  *phase_ = phase::idle;
+  budget.chores -= std::min(budget.chores, work_->deleted_rows);
+  auto needs_memory = work_->meter().has_postponed_large_operation();
+  if (work_->meter().has_met_long_operation()) {
+    expects_long_until_us_
+      = host_.execution.now_us() + long_operation_memory_us;
+    needs_long_run_ = !may_run_long_ || needs_memory;
+    budget.finished_long_operations += needs_long_run_ ? 0 : 1;
+  }
+  auto& batches = work_->batches;
+  auto& results = work_->results;
+  const auto& group = raft_.group();
+  auto effects = work_->executor()->seal(group.entries.last_index() + 1);
+  changes_.proposed(group.entries.last_index() + 1,
+                    work_->executor()->take_changes());
+  feed_waiters_.merge(work_->executor()->take_feed_waiters());
+  lock_waiters_.merge(work_->executor()->take_lock_waiters());
+  splits_ = work_->executor()->report_splits();
+  if (!budget.rows_are_cached && settings_.split.split != 0)
+    copied_rows_.read(work_->executor()->next_copied_row(),
+                      host_.store.rows().view());
+  overdue_parts_ = work_->executor()->overdue_parts();
+  next_expiry_ms_ = work_->executor()->backlog().next_expiry_ms;
+  // A committed entry also proves that this replica led after the execution.
+  uint64_t round = 0;
+  if (!effects.empty())
+    raft_.as_leader()->propose(std::move(effects));
+  else if (!results.empty())
+    round = raft_.as_leader()->request_round();
+  auto reads_uncommitted
+    = round != 0
+      && is_planted(group.settings.planted,
+                    core::raft::planted_bug::read_uncommitted);
+  auto next = batches.begin();
+  for (auto& result : results) {
+    if (result) {
+      held_.push_back({reads_uncommitted ? 0 : group.entries.last_index(),
+                       round, response_to(*next, response_kind::executed),
+                       memory_});
+      held_.back().response.second.results = std::move(*result);
+    }
+    recycle((next++)->batch.items);
+  }
+  queue.insert(queue.begin(), std::make_move_iterator(next),
+               std::make_move_iterator(batches.end()));
+  batches.clear();
+  results.clear();
+  memory_.reset();
+  if (needs_memory && !queue.empty())
+    awaited_memory_ = std::make_shared<operation_queue::place>(
+      host_.large_queue, host_.max_large_operations);
+}
+
+void partition_leader::execute(std::vector<received_batch>& queue,
+                               const core::partition_settings& settings,
+                               core::execution_context context,
+                               turn_budget& budget) {
+  if (*phase_ == phase::done) {
+    propose(queue, budget);
+    // Another partition may be waiting to run a long operation.
+    if (may_run_long_)
+      return;
+  }
+  if (*phase_ != phase::idle)
+    return;
+  if (settings_.epoch < settings.epoch) {
+    settings_ = settings;
+    raft_.as_leader()->propose(core::effects_of(settings));
+  }
+  context.era = raft_.group().era();
+  context.disk_full = !raft_.as_leader()->may_grow();
+  context.records_changes = changes_.is_wanted();
+  context.read_only = settings_.is_read_only;
+  context.default_ttl_ms = settings_.default_ttl_s * 1000;
+  context.feed = settings_.feed;
+  context.split = settings_.split;
+  context.reads_ahead = copied_rows_.is_running();
+  needs_long_run_ = needs_long_run_ && !queue.empty();
+  // A leader that cannot run its operation must not hold up the others.
+  if (awaited_memory_
+      && (!needs_long_run_ || is_closed() || is_log_congested()))
+    awaited_memory_.reset();
+  start(queue, context, budget);
+  if (*phase_ == phase::done)
+    propose(queue, budget);
+}
+
+void partition_leader::release(std::vector<addressed_response>& out) {
+  const auto& group = raft_.group();
+  if (*phase_ != phase::lent && work_->executor() != nullptr)
+    work_->executor()->applied(group.applied);
+  changes_.applied(group.applied);
+  // A notice need not wait for the commit, because the request that follows
+  // does.
+  auto notify = [&](std::set<uint32_t>& members, std::string_view notice) {
+    for (auto member : members)
+      out.push_back({static_cast<core::member_index>(member),
+                     {id_,
+                      0,
+                      {},
+                      response_kind::leader_report,
+                      0,
+                      {},
+                      std::string{notice}}});
+    members.clear();
+  };
+  notify(feed_waiters_, core::notice::feed);
+  notify(lock_waiters_, core::notice::unlocked);
+  auto confirmed = held_.empty() ? 0 : raft_.as_leader()->confirmed_round();
+  for (auto i = held_.begin(); i != held_.end();) {
+    if (i->index > group.applied || i->round > confirmed) {
+      ++i;
+      continue;
+    }
+    add_to_batch(out, std::move(i->response));
+    i = held_.erase(i);
+  }
+}
+
+void partition_leader::abandon(std::vector<addressed_response>& out) {
+  for (auto& x : std::exchange(held_, {})) {
+    x.response.second.what = response_kind::abandoned;
+    x.response.second.results = {};
+    out.push_back(std::move(x.response));
+  }
+  // Their effects were not proposed.
+  for (const auto& x : work_->batches)
+    out.push_back(response_to(x, response_kind::refused));
+}
+
+} // namespace covey

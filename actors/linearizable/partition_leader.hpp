@@ -1,0 +1,148 @@
+// What a replica does while it leads: from queued batches to responses.
+
+#pragma once
+
+#include "covey/actors/linearizable/change_reporter.hpp"
+#include "covey/actors/linearizable/leader_work.hpp"
+#include "covey/actors/linearizable/partition_store.hpp"
+#include "covey/actors/linearizable/read_ahead.hpp"
+#include "covey/actors/node/operation_queue.hpp"
+
+#include <deque>
+
+namespace covey {
+
+using addressed_response = std::pair<core::member_index, core::batch_response>;
+
+/// What the leaders of one host share in a turn.
+struct turn_budget {
+  uint64_t end_us = 0;
+  /// Rows that sweepers may still delete in this tick.
+  size_t chores = 0;
+  /// Long operations that may still start.
+  size_t long_operations = 0;
+  uint64_t finished_long_operations = 0;
+  /// False while writes wait for the write-out.
+  bool may_write = true;
+  /// Reading a row does not wait for the disk.
+  bool rows_are_cached = true;
+};
+
+/// Lasts for one term. It runs batches on the event loop if that cannot take
+/// long, and otherwise lends its executor to a helper until that is done.
+class partition_leader {
+public:
+  struct services {
+    partition_store& store;
+    job_queue& jobs;
+    const core::executor_options& execution;
+    /// Called on the host after a helper's run, even if the leader is gone.
+    std::function<void(core::partition_id, bool was_long)> on_returned;
+    /// Tells the partition's replicas that they may stall for this long.
+    std::function<void(core::partition_id, uint64_t ms)> announce_stall;
+    std::shared_ptr<change_queue> changes;
+    /// The ID of the partition's keyspace.
+    std::function<uint32_t(core::partition_id)> keyspace_of;
+    std::shared_ptr<operation_queue> large_queue;
+    size_t max_large_operations = 0;
+  };
+
+  /// `host` and `raft` outlive the leader, which serves.
+  partition_leader(const services& host, core::raft::node& raft,
+                   core::partition_id id, uint32_t space);
+  ~partition_leader();
+  partition_leader(const partition_leader&) = delete;
+  partition_leader& operator=(const partition_leader&) = delete;
+
+  bool is_closed() const {
+    return settings_.is_closed;
+  }
+  /// As of the last entry.
+  const core::split_report& splits() const {
+    return splits_;
+  }
+  const std::vector<core::part_header>& overdue_parts() const {
+    return overdue_parts_;
+  }
+  /// How long the oldest expired key has been waiting for its deletion.
+  uint64_t expiry_lag_ms(uint64_t date_ms) const {
+    return next_expiry_ms_ != 0 && next_expiry_ms_ < date_ms
+             ? date_ms - next_expiry_ms_
+             : 0;
+  }
+  /// A long operation is running, or waits for its turn.
+  bool is_busy() const;
+  /// Whether this batch is being executed.
+  bool has(const received_batch& x) const;
+  /// Returns true if a script was running, and will be rolled back.
+  bool kill_script() {
+    return work_->meter().kill_script();
+  }
+  /// Whether `execute` would make progress on the queue or an open entry.
+  bool has_work(const std::vector<received_batch>& queue,
+                const turn_budget& budget) const;
+  bool has_chores(uint64_t date_ms, bool may_expire) const;
+
+  /// Proposes `settings` if their epoch is newer than that of the logged ones.
+  /// Then runs queued batches and chores, and proposes the effects as one
+  /// entry. Raft must be serving.
+  void execute(std::vector<received_batch>& queue,
+               const core::partition_settings& settings,
+               core::execution_context context, turn_budget& budget);
+  /// Appends the responses that may leave now.
+  void release(std::vector<addressed_response>& out);
+  /// Responds to all batches, because the term has ended.
+  void abandon(std::vector<addressed_response>& out);
+
+private:
+  /// `done`: the results of a run are not proposed yet.
+  enum class phase : uint8_t { idle, lent, done };
+  using queue_place = std::shared_ptr<operation_queue::place>;
+  /// Results that wait until `index` is applied and `round` is confirmed.
+  struct held_response {
+    uint64_t index = 0;
+    uint64_t round = 0;
+    addressed_response response;
+    queue_place memory;
+  };
+
+  bool is_log_congested() const;
+  void lend(leader_work::task x, bool is_long);
+  void start(std::vector<received_batch>& queue,
+             const core::execution_context& context, turn_budget& budget);
+  /// True while a large entry must wait for its announcement to leave.
+  bool announce_large_entry();
+  void propose(std::vector<received_batch>& queue, turn_budget& budget);
+
+  const services& host_;
+  core::raft::node& raft_;
+  core::partition_id id_;
+  core::partition_settings settings_;
+  std::shared_ptr<leader_work> work_;
+  /// Shared with the continuation of a helper's run.
+  std::shared_ptr<phase> phase_ = std::make_shared<phase>(phase::idle);
+  bool may_run_long_ = false;
+  /// An operation was postponed, and has not run again.
+  bool needs_long_run_ = false;
+  /// Of a postponed large operation, and of the current run if it may be large.
+  queue_place awaited_memory_;
+  queue_place memory_;
+  /// Until then batches go to a helper at once, so that no work is repeated.
+  uint64_t expects_long_until_us_ = 0;
+  uint64_t announced_us_ = 0;
+  core::split_report splits_;
+  std::vector<core::part_header> overdue_parts_;
+  uint64_t next_expiry_ms_ = 0;
+  std::deque<held_response> held_;
+  /// The members to tell that the change feed has new records.
+  std::set<uint32_t> feed_waiters_;
+  /// And those to tell that a lock has ended.
+  std::set<uint32_t> lock_waiters_;
+  change_reporter changes_;
+  read_ahead copied_rows_;
+};
+
+addressed_response response_to(const received_batch& x,
+                               core::batch_response::kind what);
+
+} // namespace covey

@@ -1,0 +1,267 @@
+#include "covey/actors/linearizable/partition_node.hpp"
+
+#include "covey/core/base/check.hpp"
+#include "covey/core/base/spare_batches.hpp"
+#include "covey/core/linearizable/shared_sources.hpp"
+
+namespace covey {
+
+namespace {
+
+constexpr uint64_t max_stall_ms = 10'000;
+
+template <class Item>
+bool are_all_in(const core::host_share& share, const std::vector<Item>& items) {
+  return std::all_of(items.begin(), items.end(), [&](const Item& x) {
+    return share.has(x.partition);
+  });
+}
+
+bool is_empty(const core::host_frame& x) {
+  return x.messages.empty() && x.batches.empty() && x.responses.empty();
+}
+
+} // namespace
+
+partition_node::partition_node(storage::engine& engine,
+                               const partition_node_options& options,
+                               replica_set::view_handle view,
+                               core::member_index self,
+                               std::function<core::batch_number()> next_number,
+                               uint64_t seed)
+  : engine_(engine), options_(options), view_(std::move(view)),
+    placement_(*view_), self_(self), random_(seed),
+    router_(
+      options.router,
+      [this](const core::partition_id& id) {
+        return holders(id);
+      },
+      std::move(next_number)),
+    monitor_(options.replicas.raft.heartbeat_ticks,
+             options.replicas.raft.election_ticks) {}
+
+std::vector<core::member_index>
+partition_node::holders(const core::partition_id& id) const {
+  for (const auto& ks : view_->keyspaces())
+    if (ks.instance == id.instance && core::has_partition(ks, id.index))
+      return placement_->holders(ks, id.index);
+  return {};
+}
+
+void partition_node::start_replicas() {
+  replicas_.emplace(engine_, jobs_, options_.replicas, view_, self_, random_());
+  life_ = random_() | 1;
+  requested_flush_ = replicas_->store().sequence();
+  peers_are_stale_ = true;
+}
+
+void partition_node::stop_replicas() {
+  if (!replicas_)
+    return;
+  jobs_.forget_all();
+  replicas_.reset();
+  life_ = 0;
+  router_.peer_lost(self_, {}, now_ms());
+  // Tells the peers at once, so that they need not wait for a timeout.
+  heartbeats_ = std::exchange(peers_, {});
+  for (auto& [peer, frame] : frames_)
+    frame.messages.clear();
+}
+
+void partition_node::adopt(replica_set::view_handle view) {
+  view_ = std::move(view);
+  placement_.emplace(*view_);
+  peers_are_stale_ = true;
+  router_.forget_instances([this](uint64_t instance) {
+    const auto& all = view_->keyspaces();
+    return std::any_of(all.begin(), all.end(), [&](const auto& ks) {
+      return ks.instance == instance;
+    });
+  });
+  if (replicas_ && !replicas_->store().failed())
+    replicas_->adopt(view_);
+}
+
+void partition_node::submit(const core::partition_id& partition,
+                            core::routed_request x) {
+  COVEY_CHECK(options_.replicas.share.has(partition));
+  router_.submit(partition, std::move(x), now_ms());
+}
+
+void partition_node::take_response(core::member_index from,
+                                   const core::batch_response& x) {
+  auto results = x.results.view();
+  if (x.what != core::batch_response::kind::leader_report || results.empty())
+    return router_.on_response(from, x, now_ms());
+  if (results == core::notice::feed)
+    return feed_notices_.push_back(x.partition);
+  if (results == core::notice::unlocked)
+    return router_.on_unlocked(x.partition);
+  if (results == core::notice::large_entry)
+    stall_until_ms_ = std::max(
+      stall_until_ms_, now_ms() + std::min(x.number.sequence, max_stall_ms));
+  if (results == core::notice::large_entry || results == core::notice::busy)
+    router_.on_busy(x.partition, now_ms());
+  else if (auto epoch = core::decode_logged_epoch(results))
+    options_.survey->note_logged(x.partition, *epoch);
+}
+
+void partition_node::send_batch(core::member_index to, core::batch x) {
+  if (to == self_)
+    return take_batch(self_, std::move(x));
+  if (is_upgraded_)
+    core::share_sources(x.items);
+  add_to_batch(frames_[to].batches, std::move(x));
+}
+
+void partition_node::query_settings() {
+  for (const auto& id :
+       options_.survey->open_partitions(options_.replicas.share, now_ms()))
+    for (auto member : holders(id))
+      send_batch(member, {id, 0, {}, true, {}});
+}
+
+void partition_node::respond(core::member_index to, core::batch_response x) {
+  if (to == self_)
+    take_response(self_, x);
+  else
+    add_to_batch(frames_[to].responses, std::move(x));
+}
+
+void partition_node::take_batch(core::member_index from, core::batch x) {
+  if (replicas_)
+    replicas_->submit(from, std::move(x));
+  else if (!x.items.empty())
+    respond(from, {x.partition,
+                   x.lane,
+                   x.number,
+                   core::batch_response::kind::refused,
+                   0,
+                   {},
+                   {}});
+}
+
+void partition_node::peer_lost(const core::peer_host& peer) {
+  router_.peer_lost(peer.member, peer.share, now_ms());
+  if (replicas_ && peer.member < view_->members())
+    replicas_->peer_changed(peer, true);
+}
+
+bool partition_node::receive(core::member_index from,
+                             const core::shared_bytes& frame) {
+  auto x = core::decode_host_frame(frame);
+  if (!x || from >= view_->members())
+    return x.has_value();
+  // A second replica of another host's partition would vote under the same ID.
+  const auto& share = options_.replicas.share;
+  if (!are_all_in(share, x->messages) || !are_all_in(share, x->batches)
+      || !are_all_in(share, x->responses))
+    return false;
+  core::peer_host sender{from, x->header.sender};
+  auto news = monitor_.heard(from, x->header);
+  if (news == core::host_monitor::news::lost)
+    peer_lost(sender);
+  else if (news == core::host_monitor::news::changed && replicas_)
+    replicas_->peer_changed(sender, false);
+  if (replicas_)
+    for (auto& message : x->messages)
+      replicas_->receive(from, std::move(message));
+  for (auto& batch : x->batches)
+    take_batch(from, std::move(batch));
+  for (const auto& response : x->responses)
+    take_response(from, response);
+  core::recycle_vectors(*x);
+  return true;
+}
+
+void partition_node::disconnected(core::member_index peer) {
+  monitor_.disconnected(peer);
+  peer_lost({peer, {}});
+}
+
+void partition_node::job_done(uint64_t id) {
+  jobs_.finish(id);
+  if (replicas_)
+    replicas_->resume();
+}
+
+void partition_node::tick(const node_conditions& now) {
+  auto excuses_silence = now_ms() < stall_until_ms_;
+  for (auto i = frames_.begin(); i != frames_.end();)
+    i = is_empty(i->second) ? frames_.erase(i) : std::next(i);
+  router_.tick(now_ms());
+  query_settings();
+  // A host that shares no group with this one may just have nothing to say.
+  for (const auto& peer : monitor_.tick(excuses_silence))
+    if (peers_.count(peer.member) != 0)
+      peer_lost(peer);
+  if (!replicas_)
+    return;
+  replicas_->tick(now, monitor_, excuses_silence);
+  if (!monitor_.is_heartbeat_due())
+    return;
+  if (std::exchange(peers_are_stale_, false))
+    peers_ = replicas_->peers();
+  heartbeats_ = peers_;
+}
+
+void partition_node::flushed(uint64_t sequence) {
+  if (replicas_)
+    replicas_->flushed(sequence);
+}
+
+void partition_node::run_replicas(const node_conditions& now, output& out) {
+  auto turn = replicas_->run_turn(now);
+  if (replicas_->store().failed())
+    return;
+  peers_are_stale_ = true;
+  out.exhausted = std::move(turn.exhausted);
+  for (auto& [to, message] : turn.messages)
+    add_to_batch(frames_[to].messages, std::move(message));
+  for (const auto& x : turn.leaders)
+    router_.on_leader(x.partition, x.leader, x.term, now_ms());
+  for (auto& [to, response] : turn.responses)
+    respond(to, std::move(response));
+  recycle(turn.messages);
+  recycle(turn.responses);
+  if (auto sequence = replicas_->store().sequence();
+      sequence > requested_flush_)
+    out.flush = requested_flush_ = sequence;
+}
+
+partition_node::output partition_node::run_turn(const node_conditions& now) {
+  output out;
+  is_upgraded_ = now.is_upgraded;
+  auto send_batches = [this] {
+    auto batches = router_.take_batches(now_ms());
+    for (auto& [to, batch] : batches)
+      send_batch(to, std::move(batch));
+    recycle(batches);
+  };
+  send_batches();
+  if (replicas_ && replicas_->has_work() && !replicas_->store().failed())
+    run_replicas(now, out);
+  if (replicas_ && replicas_->store().failed()) {
+    out.failure = replicas_->store().failure();
+    stop_replicas();
+  }
+  send_batches();
+  out.jobs = jobs_.take();
+  out.completions = router_.take_completions();
+  out.feed_notices.swap(feed_notices_);
+  core::frame_header header{life_, view_->id().number, options_.replicas.share};
+  for (auto to : std::exchange(heartbeats_, {}))
+    add_to_batch(out.frames,
+                 {to, core::encode(core::host_frame{header, {}, {}, {}})});
+  for (auto& [to, frame] : frames_) {
+    if (is_empty(frame))
+      continue;
+    frame.header = header;
+    core::append_encoded(frame, frame_buffer_);
+    add_to_batch(out.frames, {to, core::shared_bytes::take(frame_buffer_)});
+    core::recycle_vectors(frame);
+  }
+  return out;
+}
+
+} // namespace covey

@@ -1,0 +1,115 @@
+// One worker's part in linearizable keyspaces, without actors.
+
+#pragma once
+
+#include "covey/actors/linearizable/replica_set.hpp"
+#include "covey/core/linearizable/batch_router.hpp"
+#include "covey/core/linearizable/host_monitor.hpp"
+#include "covey/core/linearizable/settings_survey.hpp"
+
+namespace covey {
+
+struct partition_node_options {
+  replica_set_options replicas;
+  core::router_options router;
+  /// The hosts of a node share one.
+  std::shared_ptr<core::settings_survey> survey
+    = std::make_shared<core::settings_survey>();
+};
+
+/// Connects a host's router and replicas with each other and with the hosts
+/// of other nodes. It handles only the partitions of its share. The router
+/// works while the replicas are stopped.
+class partition_node {
+public:
+  struct output {
+    /// Encoded `core::host_frame`s.
+    std::vector<std::pair<core::member_index, core::shared_bytes>> frames;
+    std::vector<core::routed_completion> completions;
+    /// The partitions whose change feeds have records that a client waits for.
+    std::vector<core::partition_id> feed_notices;
+    /// Run each on another thread, and then call `job_done`.
+    std::vector<partition_job> jobs;
+    /// As in `turn_output`.
+    std::vector<core::partition_id> exhausted;
+    /// Not 0: call `flushed` with it once the engine has been synced.
+    uint64_t flush = 0;
+    /// Not `ok`: the replicas have stopped because of this.
+    storage::status failure = storage::status::ok;
+  };
+
+  /// `engine` outlives the node.
+  partition_node(storage::engine& engine, const partition_node_options& options,
+                 replica_set::view_handle view, core::member_index self,
+                 std::function<core::batch_number()> next_number,
+                 uint64_t seed);
+  partition_node(const partition_node&) = delete;
+  partition_node& operator=(const partition_node&) = delete;
+
+  /// Loads the replicas, under the voter id that the view lists.
+  void start_replicas();
+  void stop_replicas();
+  /// Null while they are stopped.
+  replica_set* replicas() {
+    return replicas_ ? &*replicas_ : nullptr;
+  }
+
+  /// The caller must stop the replicas first if the voter id changes.
+  void adopt(replica_set::view_handle view);
+  /// `partition` must be in the share.
+  void submit(const core::partition_id& partition, core::routed_request x);
+  /// Takes a result of `core::route_frame`. Returns false if the frame is
+  /// malformed or concerns a partition outside the share.
+  bool receive(core::member_index from, const core::shared_bytes& frame);
+  void disconnected(core::member_index peer);
+  void tick(const node_conditions& now);
+  void flushed(uint64_t sequence);
+  void job_done(uint64_t id);
+
+  output run_turn(const node_conditions& now);
+  /// If so, `run_turn` must be called again soon.
+  bool has_work() const {
+    return router_.has_batches() || (replicas_ && replicas_->has_work());
+  }
+
+private:
+  uint64_t now_ms() const {
+    return options_.replicas.execution.now_us() / 1000;
+  }
+  std::vector<core::member_index> holders(const core::partition_id& id) const;
+  void take_batch(core::member_index from, core::batch x);
+  void respond(core::member_index to, core::batch_response x);
+  void take_response(core::member_index from, const core::batch_response& x);
+  void send_batch(core::member_index to, core::batch x);
+  void query_settings();
+  void peer_lost(const core::peer_host& peer);
+  void run_replicas(const node_conditions& now, output& out);
+
+  storage::engine& engine_;
+  partition_node_options options_;
+  replica_set::view_handle view_;
+  std::optional<core::partition_placement> placement_;
+  core::member_index self_;
+  std::mt19937_64 random_;
+  core::batch_router router_;
+  core::host_monitor monitor_;
+  job_queue jobs_;
+  std::optional<replica_set> replicas_;
+  /// Until then, a large entry may stall this host and its peers.
+  uint64_t stall_until_ms_ = 0;
+  bool is_upgraded_ = false;
+  uint64_t life_ = 0;
+  uint64_t requested_flush_ = 0;
+  /// Who gets heartbeats, and whether that may be out of date.
+  std::set<core::member_index> peers_;
+  bool peers_are_stale_ = true;
+  /// Empty frames are removed on ticks, not in each turn.
+  std::map<core::member_index, core::host_frame> frames_;
+  std::string frame_buffer_;
+  std::vector<core::partition_id> feed_notices_;
+  /// Heartbeats are frames of their own, because the peer may have to pass them
+  /// to several hosts.
+  std::set<core::member_index> heartbeats_;
+};
+
+} // namespace covey

@@ -1,0 +1,84 @@
+// One replica of one partition: Raft, and execution while it leads.
+
+#pragma once
+
+#include "covey/actors/linearizable/partition_leader.hpp"
+
+namespace covey {
+
+/// The owner calls `execute`, `write` and `finish` in this order in each turn.
+/// It may call only `write` with an open transaction.
+class partition_replica {
+public:
+  /// `host` outlives the replica.
+  partition_replica(const partition_leader::services& host,
+                    partition_store::stored_replica stored,
+                    core::raft::voter_id self,
+                    const core::raft::options& options, uint64_t seed);
+
+  core::raft::node& raft() {
+    return raft_;
+  }
+  const core::raft::node& raft() const {
+    return raft_;
+  }
+  uint32_t space() const {
+    return space_;
+  }
+
+  /// Queues a batch, replacing an earlier one of the same sender and lane.
+  void submit(received_batch x);
+  bool has_batches() const {
+    return !queue_.empty();
+  }
+  /// Whether another turn would make progress.
+  bool has_work(const turn_budget& budget) const;
+  bool has_chores(uint64_t date_ms, bool may_expire) const {
+    return leader_ ? leader_->has_chores(date_ms, may_expire) : is_serving();
+  }
+  uint64_t expiry_lag_ms(uint64_t date_ms) const {
+    return leader_ ? leader_->expiry_lag_ms(date_ms) : 0;
+  }
+  core::split_report splits() const {
+    return leader_ ? leader_->splits() : core::split_report{};
+  }
+  std::vector<core::part_header> overdue_parts() const {
+    return leader_ ? leader_->overdue_parts()
+                   : std::vector<core::part_header>{};
+  }
+  /// This replica leads a closed partition, and refuses all batches.
+  bool is_closed() const {
+    return leader_ && leader_->is_closed();
+  }
+  bool is_busy() const {
+    return leader_ && leader_->is_busy();
+  }
+  bool kill_script() {
+    return leader_ && leader_->kill_script();
+  }
+
+  /// As `partition_leader::execute`, if this replica is a serving leader.
+  void execute(const core::partition_settings& settings,
+               const core::execution_context& context, turn_budget& budget);
+  void write(bool may_send_pages);
+  /// Appends the messages and responses that may leave now, except that
+  /// snapshot steps lack their pages. Returns the Raft write that waits for a
+  /// flush, or 0.
+  uint64_t finish(std::vector<core::group_message>& messages,
+                  std::vector<addressed_response>& responses);
+
+private:
+  bool is_serving() const;
+
+  const partition_leader::services& host_;
+  core::partition_id id_;
+  uint32_t space_;
+  core::raft::node raft_;
+  core::raft::output output_;
+  std::vector<received_batch> queue_;
+  /// Of the term `leader_term_`.
+  std::optional<partition_leader> leader_;
+  uint64_t leader_term_ = 0;
+};
+
+} // namespace covey

@@ -1,0 +1,70 @@
+#include "covey/actors/linearizable/replica_rows.hpp"
+
+#include "covey/actors/linearizable/partition_keys.hpp"
+
+namespace covey {
+
+namespace {
+
+constexpr size_t max_page_rows = 4096;
+
+} // namespace
+
+void replica_rows::open(storage::session& session, storage::row_view view) {
+  session_ = &session;
+  view_ = std::move(view);
+}
+
+void replica_rows::close() {
+  session_ = nullptr;
+  view_ = {};
+}
+
+std::optional<std::string_view> replica_rows::get(std::string_view key) {
+  std::string_view value;
+  auto result = view_.get(*session_, partition_key::row(space_, key, key_),
+                          value_, value);
+  if (result == storage::status::ok)
+    return value;
+  if (result != storage::status::not_found)
+    failure_ = result;
+  return std::nullopt;
+}
+
+void replica_rows::scan(std::string_view from, std::string_view to,
+                        const core::row_visitor& visit) {
+  if (!failed())
+    failure_ = view_.scan(*session_, partition_key::row(space_, from, key_),
+                          partition_key::row(space_, to, end_key_),
+                          [&](std::string_view key, std::string_view value) {
+                            return visit(key.substr(sizeof(space_)), value);
+                          });
+}
+
+void replica_rows::scan_backwards(std::string_view from, std::string_view to,
+                                  const core::row_visitor& visit) {
+  if (!failed())
+    failure_
+      = view_.scan_backwards(*session_, partition_key::row(space_, from, key_),
+                             partition_key::row(space_, to, end_key_),
+                             [&](std::string_view key, std::string_view value) {
+                               return visit(key.substr(sizeof(space_)), value);
+                             });
+}
+
+void replica_rows::fill_page(core::raft::snapshot_step& step,
+                             size_t max_bytes) {
+  std::string page;
+  size_t count = 0;
+  scan(step.cursor, "\xff", [&](std::string_view key, std::string_view value) {
+    if (page.size() >= max_bytes || ++count > max_page_rows) {
+      step.next_cursor = key;
+      return false;
+    }
+    core::append_effect(page, key, value);
+    return true;
+  });
+  step.page = std::move(page);
+}
+
+} // namespace covey

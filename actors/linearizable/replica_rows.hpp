@@ -1,0 +1,46 @@
+// Reads the applied rows of one replica.
+
+#pragma once
+
+#include "covey/core/linearizable/rows/row_layer.hpp"
+#include "covey/core/raft/message.hpp"
+#include "covey/storage/partitions/row_buffer.hpp"
+
+namespace covey {
+
+/// May move between threads while it is closed.
+class replica_rows final : public core::row_reader {
+public:
+  explicit replica_rows(uint32_t space) : space_(space) {}
+
+  /// Reads are allowed until `close`. The session has no open transaction.
+  void open(storage::session& session, storage::row_view view);
+  /// Releases the memtables.
+  void close();
+
+  std::optional<std::string_view> get(std::string_view key) override;
+  void scan(std::string_view from, std::string_view to,
+            const core::row_visitor& visit) override;
+  void scan_backwards(std::string_view from, std::string_view to,
+                      const core::row_visitor& visit) override;
+  bool failed() const override {
+    return failure_ != storage::status::ok;
+  }
+  storage::status failure() const {
+    return failure_;
+  }
+
+  /// Reads about `max_bytes` from the step's cursor on.
+  void fill_page(core::raft::snapshot_step& step, size_t max_bytes);
+
+private:
+  uint32_t space_;
+  storage::session* session_ = nullptr;
+  storage::row_view view_;
+  storage::status failure_ = storage::status::ok;
+  std::string key_;
+  std::string end_key_;
+  std::string value_;
+};
+
+} // namespace covey

@@ -1,0 +1,549 @@
+#include "covey/actors/linearizable/replica_set.hpp"
+
+#include "covey/actors/node/quota_gate.hpp"
+#include "covey/core/base/spare_batches.hpp"
+
+namespace covey {
+
+namespace {
+
+constexpr size_t chores_per_tick = 2000;
+/// Of all hosts together, unless there are more hosts.
+constexpr size_t max_pages_per_turn = 16;
+
+bool involves(const core::raft::group_state& group, core::raft::voter_id id) {
+  return group.entries.config().has_voter(id) || group.wanted.includes(id);
+}
+
+/// The first configuration of a partition's Raft group.
+core::raft::configuration founding_config(const core::keyspace& ks,
+                                          uint32_t id) {
+  const auto* added = core::find_added_partition(ks, id);
+  return added != nullptr
+           ? core::raft::configuration{added->era, 0, added->founders, {}}
+           : core::raft::configuration{ks.instance, 0, ks.founders, {}};
+}
+
+std::string interrupt_result(bool has_killed) {
+  auto replies = core::reply::array({core::reply::integer(has_killed ? 1 : 0)});
+  std::string result;
+  core::byte_writer out{result};
+  core::write_result(out,
+                     {core::operation_status::ok, {}, core::encode(replies)});
+  return result;
+}
+
+} // namespace
+
+replica_set::replica_set(storage::engine& engine, job_queue& jobs,
+                         const replica_set_options& options, view_handle view,
+                         core::member_index self, uint64_t seed)
+  : options_(options), self_(self), voter_(core::voter_of(view->at(self))),
+    random_(seed), store_(engine, options.share, options.rows),
+    services_{store_,
+              jobs,
+              options.execution,
+              [this](core::partition_id id, bool was_long) {
+                budget_.long_operations += was_long ? 1 : 0;
+                waiting_.insert(id);
+              },
+              [this](core::partition_id id, uint64_t ms) {
+                announce_stall(id, ms);
+              },
+              options.changes,
+              [this](core::partition_id id) {
+                return keyspace_of(id)->id;
+              },
+              options.large_queue,
+              options.large_operations},
+    retention_(*options.budget, options.retained_bytes),
+    reserve_(options.reserve_bytes / options.share.workers) {
+  budget_.long_operations = options.long_operations;
+  auto stored = store_.load();
+  if (store_.failed())
+    return;
+  store_.load_settings(jobs);
+  for (auto& x : stored)
+    add(std::move(x));
+  adopt(std::move(view));
+}
+
+const core::placed_keyspace*
+replica_set::keyspace_of(const core::partition_id& id) const {
+  auto i = instances_.find(id.instance);
+  return i != instances_.end() && core::has_partition(*i->second, id.index)
+           ? i->second
+           : nullptr;
+}
+
+std::optional<core::member_index>
+replica_set::member_of(core::raft::voter_id id) const {
+  auto i = members_.find(id);
+  return i != members_.end() ? std::optional{i->second} : std::nullopt;
+}
+
+replica_set::hosted& replica_set::add(partition_store::stored_replica stored) {
+  auto disk = reserve_.state_of(stored.id);
+  auto& x = replicas_[stored.id];
+  x.replica = std::make_unique<partition_replica>(
+    services_, std::move(stored), voter_, options_.raft, random_());
+  x.replica->raft().set_retained_bytes(retention_.per_replica());
+  x.replica->raft().set_disk(disk);
+  if (draining_)
+    x.replica->raft().drain();
+  return x;
+}
+
+replica_set::hosted& replica_set::create(const core::partition_id& id,
+                                         const core::placed_keyspace& ks) {
+  partition_store::stored_replica stored{id, store_.new_space(id), {}, {}};
+  if (auto config = founding_config(ks, id.index); config.has_voter(voter_)) {
+    stored.state.missing.reset();
+    stored.state.base.config = std::move(config);
+  }
+  auto& x = add(std::move(stored));
+  x.replica->raft().set_target(placement_->target(ks, id.index));
+  dirty_.insert(id);
+  return x;
+}
+
+void replica_set::adopt(view_handle view) {
+  view_ = std::move(view);
+  changed_ = true;
+  placement_.emplace(*view_);
+  members_.clear();
+  for (core::member_index m = 0; m < view_->members(); ++m)
+    if (view_->at(m).state != core::member_state::removed)
+      members_.emplace(core::voter_of(view_->at(m)), m);
+  instances_.clear();
+  for (const auto& ks : view_->keyspaces())
+    if (ks.instance != 0)
+      instances_.emplace(ks.instance, &ks);
+  for (auto i = replicas_.begin(); i != replicas_.end();) {
+    const auto& [id, x] = *i;
+    if (const auto* ks = keyspace_of(id)) {
+      x.replica->raft().set_target(placement_->target(*ks, id.index));
+      dirty_.insert(id);
+      ++i;
+    } else {
+      store_.remove(x.replica->space());
+      dirty_.erase(id);
+      i = replicas_.erase(i);
+    }
+  }
+  store_.commit();
+  for (auto [instance, ks] : instances_)
+    for (auto index : core::group_ids(*ks))
+      if (options_.share.has({instance, index})
+          && replicas_.count({instance, index}) == 0
+          && (founding_config(*ks, index).has_voter(voter_)
+              || placement_->target(*ks, index).includes(voter_)))
+        create({instance, index}, *ks);
+}
+
+void replica_set::receive(core::member_index from, core::group_message x) {
+  const auto* ks = keyspace_of(x.partition);
+  // A replaced voter id belongs to a disk that may have forgotten its votes.
+  if (ks == nullptr || x.body.to != voter_ || member_of(x.body.from) != from
+      || !reserve_.admits(x.partition, x.body))
+    return;
+  // The leader repeats the step. Other entries are slowed down by `resume`.
+  if (const auto* step = std::get_if<core::raft::snapshot_step>(&x.body.body))
+    if (!step->entries.empty() && store_.rows().is_stopped())
+      return;
+  auto i = replicas_.find(x.partition);
+  auto& to = i != replicas_.end() ? i->second : create(x.partition, *ks);
+  auto exhausted = reserve_.note_received(x.partition, x.body);
+  to.replica->raft().receive(std::move(x.body));
+  dirty_.insert(x.partition);
+  if (exhausted) {
+    report_disk(*exhausted);
+    newly_exhausted_.push_back(*exhausted);
+  }
+}
+
+void replica_set::report_disk(const core::partition_id& id) {
+  if (auto i = replicas_.find(id); i != replicas_.end()) {
+    i->second.replica->raft().set_disk(reserve_.state_of(id));
+    dirty_.insert(id);
+  }
+}
+
+void replica_set::submit(core::member_index from, core::batch x) {
+  using kind = core::batch_response::kind;
+  auto i = replicas_.find(x.partition);
+  auto* replica = i != replicas_.end() ? i->second.replica.get() : nullptr;
+  auto report = [&](kind what, std::string results) {
+    reports_.push_back(
+      {from, {x.partition, x.lane, x.number, what, 0, {}, std::move(results)}});
+  };
+  if (replica == nullptr) {
+    report(x.items.empty() ? kind::leader_report : kind::refused, {});
+  } else if (x.items.empty() && x.writes) {
+    // That is the query of a `settings_survey`.
+    report(kind::leader_report,
+           core::encode_logged_epoch(store_.settings(replica->space()).epoch));
+  } else if (x.items.empty()) {
+    report(kind::leader_report, {});
+    if (replica->is_busy())
+      report(kind::leader_report, std::string{core::notice::busy});
+  } else if (core::has_mode(x.items.front().operation.view(),
+                            core::command_mode::interrupt)
+             && replica->raft().as_leader() != nullptr) {
+    report(kind::executed, interrupt_result(replica->kill_script()));
+  } else {
+    dirty_.insert(x.partition);
+    replica->submit({from, view_->at(from).id, std::move(x)});
+  }
+}
+
+void replica_set::peer_changed(const core::peer_host& peer, bool is_lost) {
+  auto id = core::voter_of(view_->at(peer.member));
+  for (auto& [partition, x] : replicas_) {
+    auto& raft = x.replica->raft();
+    if (!peer.share.has(partition)
+        || (!involves(raft.group(), id) && raft.leader_id() != id))
+      continue;
+    if (is_lost)
+      raft.peer_lost(id);
+    else
+      raft.wake();
+  }
+}
+
+void replica_set::share_retained_bytes() {
+  uint64_t total = 0;
+  for (const auto& [id, x] : replicas_) {
+    const auto& group = x.replica->raft().group();
+    total += group.entries.bytes_between(0, group.applied);
+  }
+  retention_.report(total);
+  if (std::exchange(log_has_grown_, false) && retention_.adjust())
+    for (auto& [id, x] : replicas_)
+      x.replica->raft().set_retained_bytes(retention_.per_replica());
+}
+
+void replica_set::tick(const node_conditions& now,
+                       const core::host_monitor& hosts, bool excuses_silence) {
+  budget_.chores = chores_per_tick;
+  share_retained_bytes();
+  reserve_.set_low(now.reserve_is_low);
+  auto disk_has_changed = reserve_.set_full(now.disk_full);
+  for (auto& [id, x] : replicas_) {
+    if (disk_has_changed)
+      report_disk(id);
+    activity_.expiry_lag_ms = std::max(activity_.expiry_lag_ms,
+                                       x.replica->expiry_lag_ms(now.date_ms));
+    auto& raft = x.replica->raft();
+    if (!raft.is_asleep()) {
+      raft.tick(excuses_silence);
+      dirty_.insert(id);
+    } else if (raft.as_leader() != nullptr) {
+      if (x.replica->has_batches()
+          || x.replica->has_chores(now.date_ms, trusts_clock(x, now)))
+        dirty_.insert(id);
+    } else if (raft.leader_id() != 0) {
+      // The leader's voter id may have been replaced, or its member removed.
+      auto leader = member_of(raft.leader_id());
+      if (!leader || !hosts.is_alive(*leader, id))
+        raft.peer_lost(raft.leader_id());
+    }
+  }
+  // A full disk gets its space back only from the table.
+  store_.rows().tick(
+    options_.execution.now_us(), now.disk_full || draining_,
+    std::any_of(instances_.begin(), instances_.end(), [](const auto& x) {
+      return x.second->quota.max_mb != 0;
+    }));
+  resume();
+  activity_.slowed_ticks += budget_.may_write ? 0 : 1;
+}
+
+void replica_set::flushed(uint64_t sequence) {
+  for (; !unflushed_.empty() && unflushed_.front().sequence <= sequence;
+       unflushed_.pop_front()) {
+    const auto& done = unflushed_.front();
+    if (auto i = replicas_.find(done.partition); i != replicas_.end()) {
+      i->second.withheld_write = done.write;
+      waiting_.insert(done.partition);
+    }
+  }
+  resume();
+}
+
+void replica_set::resume() {
+  budget_.may_write = store_.rows().may_write(options_.execution.now_us());
+  for (const auto& id : waiting_)
+    if (replicas_.count(id) != 0)
+      dirty_.insert(id);
+  waiting_.clear();
+  for (const auto& id : dirty_) {
+    auto& x = replicas_.at(id);
+    auto& raft = x.replica->raft();
+    // Late acknowledgements slow the leader down. Votes must not wait.
+    auto follows = raft.leader_id() != 0 && raft.as_leader() == nullptr;
+    if (x.withheld_write != 0 && follows && !budget_.may_write)
+      waiting_.insert(id);
+    else if (x.withheld_write != 0)
+      raft.flushed(std::exchange(x.withheld_write, 0));
+  }
+  store_.schedule_upkeep(services_.jobs);
+}
+
+void replica_set::drain() {
+  draining_ = true;
+  for (auto& [id, x] : replicas_) {
+    x.replica->raft().drain();
+    dirty_.insert(id);
+  }
+}
+
+bool replica_set::trusts_clock(const hosted& x,
+                               const node_conditions& now) const {
+  auto vouches = [&](core::raft::voter_id voter) {
+    auto member = member_of(voter);
+    return member && now.vouches_for_clock && now.vouches_for_clock(*member);
+  };
+  return now.clock_is_trusted
+         || x.replica->raft().group().entries.config().has_quorum(vouches);
+}
+
+core::execution_context replica_set::context_for(const core::partition_id& id,
+                                                 const node_conditions& now) {
+  const auto& ks = *keyspace_of(id);
+  core::execution_context result;
+  result.now_ms = now.date_ms;
+  result.clock_doubt_ms = now.clock_doubt_ms;
+  result.logs_expiry = !is_planted(options_.raft.planted,
+                                   core::raft::planted_bug::expire_unlogged);
+  result.random = random_();
+  result.hash_tags = ks.hash_tags;
+  const auto* added = core::find_added_partition(ks, id.index);
+  result.first_slot = result.root_slot = core::first_slot_of_partition(
+    ks, added != nullptr ? core::initial_partition_of(ks, added->first_slot)
+                         : id.index);
+  result.end_slot = added != nullptr
+                      ? result.first_slot
+                      : core::first_slot_of_partition(ks, id.index + 1);
+  result.limits = options_.limits;
+  result.limits.key_bytes
+    = core::key_limit(result.limits.key_bytes, ks.layout.is_ordered);
+  if (now.quotas != nullptr) {
+    result.over_quota = now.quotas->size_rejections(ks);
+    result.is_far_over_quota
+      = result.over_quota != nullptr && now.quotas->is_far_over(ks);
+  }
+  result.may_defer = now.is_upgraded;
+  result.may_split_strings = options_.splits_strings && now.is_upgraded;
+  return result;
+}
+
+void replica_set::describe_leader(core::batch_response& x) const {
+  if (auto i = replicas_.find(x.partition); i != replicas_.end()) {
+    const auto& raft = i->second.replica->raft();
+    x.term = raft.group().term;
+    // Routers then keep their requests, instead of sending them again at once.
+    if (!i->second.replica->is_closed())
+      x.leader = member_of(raft.leader_id());
+  }
+}
+
+void replica_set::send_page(uint32_t space, core::member_index to,
+                            core::group_message x) {
+  auto page = std::make_shared<std::pair<replica_rows, core::group_message>>(
+    space, std::move(x));
+  auto read
+    = [page, view = store_.rows().view(), bytes = options_.snapshot_page_bytes](
+        storage::session& session) mutable {
+        auto& [rows, message] = *page;
+        rows.open(session, std::move(view));
+        rows.fill_page(std::get<core::raft::snapshot_step>(message.body.body),
+                       bytes);
+        rows.close();
+      };
+  auto send = [this, page, space, to, hold = store_.rows().hold_write_out()] {
+    auto& [rows, message] = *page;
+    store_.check(rows.failure());
+    // The rows of a discarded copy may have been deleted during the read.
+    auto i = replicas_.find(message.partition);
+    if (i == replicas_.end() || i->second.replica->space() != space)
+      return;
+    auto bytes
+      = std::get<core::raft::snapshot_step>(message.body.body).page.size();
+    options_.budget->note_snapshot_page(bytes, options_.snapshot_bytes_per_s,
+                                        options_.execution.now_us());
+    activity_.snapshot_bytes += bytes;
+    pages_.emplace_back(to, std::move(message));
+  };
+  if (!budget_.rows_are_cached)
+    return services_.jobs.add({0, false, std::move(read)}, std::move(send));
+  read(store_.session());
+  send();
+}
+
+void replica_set::announce_stall(const core::partition_id& id, uint64_t ms) {
+  core::batch_response x{id,
+                         0,
+                         {0, ms},
+                         core::batch_response::kind::leader_report,
+                         0,
+                         {},
+                         std::string{core::notice::large_entry}};
+  reports_.emplace_back(self_, x);
+  for (const auto& [voter, stream] :
+       replicas_.at(id).replica->raft().as_leader()->replicas())
+    if (auto member = member_of(voter))
+      reports_.emplace_back(*member, x);
+}
+
+void replica_set::finish(const core::partition_id& id, hosted& x,
+                         turn_output& out) {
+  std::vector<core::group_message> messages;
+  if (auto write = x.replica->finish(messages, out.responses); write != 0)
+    unflushed_.push_back({store_.sequence(), id, write});
+  for (auto& message : messages) {
+    auto to = member_of(message.body.to);
+    const auto* step
+      = std::get_if<core::raft::snapshot_step>(&message.body.body);
+    if (to && step != nullptr && step->has_page)
+      send_page(x.replica->space(), *to, std::move(message));
+    else if (to)
+      add_to_batch(out.messages, {*to, std::move(message)});
+  }
+  recycle(messages);
+  const auto& raft = x.replica->raft();
+  activity_.elections
+    += raft.elections() - std::exchange(x.elections, raft.elections());
+  std::pair now{raft.leader_id(), raft.group().term};
+  if (std::exchange(x.reported, now) != now)
+    if (auto leader = member_of(now.first))
+      out.leaders.push_back({id, *leader, now.second});
+}
+
+turn_output replica_set::run_turn(const node_conditions& now) {
+  turn_output out;
+  out.exhausted = std::exchange(newly_exhausted_, {});
+  std::vector<std::pair<core::partition_id, hosted*>> active;
+  for (const auto& id : dirty_)
+    add_to_batch(active, {id, &replicas_.at(id)});
+  dirty_.clear();
+  changed_ = true;
+  // No partition is always last when a turn runs out of time or chores.
+  std::shuffle(active.begin(), active.end(), random_);
+  auto start_us = options_.execution.now_us();
+  budget_.end_us = start_us + options_.turn_us;
+  budget_.may_write = store_.rows().may_write(start_us);
+  budget_.rows_are_cached = now.rows_are_cached;
+  for (auto [id, x] : active)
+    // An unchecked clock could end a time to live early, or start it early.
+    if (x->replica->raft().as_leader() != nullptr && trusts_clock(*x, now))
+      x->replica->execute(
+        core::settings_of(*keyspace_of(id), id.index, view_->id()),
+        context_for(id, now), budget_);
+  out.responses = std::exchange(reports_, {});
+  auto may_send_pages = options_.budget->may_send_snapshot_page(start_us)
+                        && !store_.rows().awaits_write_out();
+  // A page for each of many partitions at once would exceed the budget.
+  auto max_senders
+    = std::max<size_t>(1, max_pages_per_turn / options_.share.workers);
+  size_t senders = 0;
+  for (auto [id, x] : active) {
+    const auto& raft = x->replica->raft();
+    const auto* leader = raft.as_leader();
+    senders += leader != nullptr && leader->has_snapshot_step_due() ? 1 : 0;
+    auto applied = raft.group().applied;
+    x->replica->write(may_send_pages && senders <= max_senders);
+    log_has_grown_ = log_has_grown_ || raft.group().applied > applied;
+  }
+  store_.commit();
+  for (auto [id, x] : active) {
+    finish(id, *x, out);
+    if (x->replica->has_work(budget_) && trusts_clock(*x, now))
+      dirty_.insert(id);
+    else if (x->replica->has_batches())
+      waiting_.insert(id);
+  }
+  for (auto& page : std::exchange(pages_, {}))
+    add_to_batch(out.messages, std::move(page));
+  store_.schedule_upkeep(services_.jobs);
+  for (auto& [member, response] : out.responses)
+    describe_leader(response);
+  recycle(active);
+  return out;
+}
+
+bool replica_set::is_configured() const {
+  return std::all_of(replicas_.begin(), replicas_.end(), [this](const auto& x) {
+    const auto& group = x.second.replica->raft().group();
+    const auto& applied = group.entries.config_at(group.applied);
+    return !core::raft::contains(group.wanted.voters, voter_)
+           || (!applied.is_joint() && applied.epoch >= group.wanted.epoch);
+  });
+}
+
+bool replica_set::must_hand_over() const {
+  return std::any_of(replicas_.begin(), replicas_.end(), [](const auto& x) {
+    const auto* leader = x.second.replica->raft().as_leader();
+    return leader != nullptr && !leader->replicas().empty();
+  });
+}
+
+std::set<core::member_index> replica_set::peers() const {
+  std::set<core::member_index> result;
+  for (const auto& [id, x] : replicas_) {
+    const auto& raft = x.replica->raft();
+    const auto& group = raft.group();
+    const auto& config = group.entries.config();
+    if (raft.as_follower().missing() && !group.wanted.includes(voter_))
+      continue;
+    for (const auto* ids : {&config.voters, &config.outgoing,
+                            &group.wanted.voters, &group.wanted.learners})
+      for (auto voter : *ids)
+        if (auto member = member_of(voter); member && voter != voter_)
+          result.insert(*member);
+  }
+  return result;
+}
+
+std::vector<replica_report> replica_set::report() const {
+  std::vector<replica_report> result;
+  for (const auto& [id, x] : replicas_) {
+    const auto& raft = x.replica->raft();
+    const auto& group = raft.group();
+    const auto& config = group.entries.config();
+    auto has_copy = !raft.as_follower().missing();
+    if (!has_copy && !group.wanted.includes(voter_))
+      continue;
+    auto& row = result.emplace_back();
+    row.keyspace = keyspace_of(id)->id;
+    row.partition = id.index;
+    row.space = x.replica->space();
+    row.term = group.term;
+    row.applied = group.applied;
+    row.leader = member_of(raft.leader_id());
+    row.has_copy = has_copy;
+    row.splits = x.replica->splits();
+    row.overdue_parts = x.replica->overdue_parts();
+    row.is_reconfiguring
+      = config.is_joint() || config.epoch < group.wanted.epoch;
+    row.voter_count = static_cast<uint32_t>(config.voters.size());
+    for (auto voter : config.voters)
+      if (auto member = member_of(voter))
+        row.voters.push_back(*member);
+    if (const auto* leader = raft.as_leader())
+      for (const auto& [voter, stream] : leader->replicas())
+        if (auto member = member_of(voter))
+          row.followers.push_back(
+            {*member, group.commit - std::min(group.commit, stream.match()),
+             stream.is_responsive(group.settings), stream.sends_snapshot()});
+  }
+  return result;
+}
+
+partition_activity replica_set::take_activity() {
+  activity_.long_operations
+    = std::exchange(budget_.finished_long_operations, 0);
+  return std::exchange(activity_, {});
+}
+
+} // namespace covey

@@ -1,0 +1,71 @@
+#include "covey/actors/linearizable/step_sender.hpp"
+
+#include "covey/actors/node/keyspace_scope.hpp"
+#include "covey/actors/node/operation_slot.hpp"
+
+namespace covey {
+
+namespace {
+
+/// After its deadline. A host answers earlier, even while a leader is busy.
+constexpr uint64_t step_lost_after_ms = 60'000;
+
+} // namespace
+
+const core::keyspace* step_sender::find_keyspace(uint32_t id) const {
+  const auto* ks = view_->find_keyspace(id);
+  return ks != nullptr && ks->instance != 0 ? ks : nullptr;
+}
+
+void step_sender::send(uint32_t keyspace, const core::part_address& to,
+                       core::transaction_step x, uint64_t deadline_ms,
+                       std::function<void(core::step_outcome)> done) {
+  auto writes = x.writes();
+  auto op = keyspace_scope{keyspace, {}}.at_leader(
+    to.key,
+    {core::encode_operation(std::move(x)), static_cast<uint16_t>(to.slot)},
+    writes);
+  op.id = ++next_op_id_;
+  op.deadline_us
+    = node_->wall_us() + (deadline_ms - std::min(deadline_ms, now_ms())) * 1000;
+  open_.emplace_hint(
+    open_.end(), op.id,
+    open_step{std::move(done), deadline_ms + step_lost_after_ms});
+  const auto* ks = find_keyspace(keyspace);
+  auto worker = ks != nullptr ? core::worker_of(partition_of(op, *ks),
+                                                node_->worker.count())
+                              : node_->worker.index;
+  outgoing_[worker].push_back(std::move(op));
+}
+
+void step_sender::on_answer(const client_answer& x) {
+  auto step = open_.extract(x.id);
+  if (!step)
+    return;
+  auto& done = step.mapped().done;
+  if (x.code != errc::none)
+    return done(core::step_failure{static_cast<uint32_t>(x.code), x.text,
+                                   x.maybe_written});
+  if (auto reply = core::decode_step_reply(x.reply.view()))
+    return done(std::move(*reply));
+  done(core::step_failure{static_cast<uint32_t>(errc::unavailable),
+                          "a partition's reply was lost; retry", true});
+}
+
+void step_sender::tick() {
+  for (auto& f : std::exchange(later_, {}))
+    f();
+  while (!open_.empty() && open_.begin()->second.lost_at_ms <= now_ms())
+    open_.extract(open_.begin())
+      .mapped()
+      .done(core::step_failure{static_cast<uint32_t>(errc::timed_out),
+                               "a partition host has restarted", true});
+}
+
+void step_sender::resolve(const std::vector<replica_report>& replicas) {
+  for (const auto& x : replicas)
+    for (const auto& part : x.overdue_parts)
+      resolver_.resolve(x.keyspace, part);
+}
+
+} // namespace covey

@@ -1,0 +1,125 @@
+#include "covey/actors/node/request_latencies.hpp"
+
+#include "covey/core/values/reply.hpp"
+#include "covey/messages/client_operations.hpp"
+
+#include <algorithm>
+#include <map>
+#include <string_view>
+#include <utility>
+
+namespace covey {
+
+namespace {
+
+void add_to(std::atomic<uint64_t>& x, uint64_t n) {
+  x.store(x.load(std::memory_order_relaxed) + n, std::memory_order_relaxed);
+}
+
+} // namespace
+
+request_outcome outcome_of(errc code) {
+  switch (code) {
+    case errc::none:
+      return request_outcome::ok;
+    case errc::overloaded:
+    case errc::shutting_down:
+    case errc::over_quota:
+    case errc::throttled:
+      return request_outcome::refused;
+    case errc::timed_out:
+    case errc::deadline_expired:
+      return request_outcome::timed_out;
+    case errc::empty_key:
+    case errc::key_too_large:
+    case errc::value_too_large:
+    case errc::unknown_keyspace:
+    case errc::unknown_level:
+    case errc::bad_context:
+    case errc::too_many_siblings:
+    case errc::bad_message:
+      return request_outcome::invalid;
+    default:
+      return request_outcome::failed;
+  }
+}
+
+errc cause_of(const client_answer& x) {
+  auto is_error_reply
+    = !x.reply.empty()
+      && x.reply.view().front() == static_cast<char>(core::reply::kind::error);
+  return x.code == errc::none && is_error_reply ? errc::bad_message : x.code;
+}
+
+void latency_histogram::add(uint64_t us) {
+  auto bound = std::lower_bound(bounds_us.begin(), bounds_us.end(), us);
+  add_to(counts_[static_cast<size_t>(bound - bounds_us.begin())], 1);
+  add_to(sum_us_, us);
+}
+
+void latency_histogram::add(const latency_histogram& other) {
+  for (size_t i = 0; i < buckets; ++i)
+    add_to(counts_[i], other.count(i));
+  add_to(sum_us_, other.sum_us());
+}
+
+void keyspace_latencies::add(const keyspace_latencies& other) {
+  for (size_t verb = 0; verb < verbs; ++verb)
+    for (size_t outcome = 0; outcome < request_outcomes; ++outcome)
+      histograms_[verb][outcome].add(other.histograms_[verb][outcome]);
+}
+
+void count_request(keyspace_latencies& latencies, node_counters& counters,
+                   client_verb verb, errc code, uint64_t us) {
+  latencies.add(verb, code, us);
+  if (code != errc::none)
+    ++(outcome_of(code) == request_outcome::refused ? counters.refused
+                                                    : counters.failed);
+}
+
+void operation_latencies::add(std::string_view operation,
+                              std::string_view outcome, uint64_t us) {
+  auto n = size();
+  for (size_t i = 0; i < n; ++i)
+    if (auto& x = *rows_[i];
+        i == max_pairs || (x.operation == operation && x.outcome == outcome))
+      return x.histogram.add(us);
+  rows_[n] = std::make_unique<row>();
+  rows_[n]->operation = n < max_pairs ? operation : request_latencies::others;
+  rows_[n]->outcome = n < max_pairs ? outcome : request_latencies::others;
+  rows_[n]->histogram.add(us);
+  size_.store(n + 1, std::memory_order_release);
+}
+
+keyspace_latencies& request_latencies::of(uint32_t id,
+                                          const std::string& name) {
+  auto n = size();
+  for (size_t i = 0; i < std::min(n, max_keyspaces); ++i)
+    if (rows_[i]->id() == id)
+      return *rows_[i];
+  if (n <= max_keyspaces) {
+    rows_[n] = n < max_keyspaces
+                 ? std::make_unique<keyspace_latencies>(id, name)
+                 : std::make_unique<keyspace_latencies>(0, others);
+    size_.store(n + 1, std::memory_order_release);
+    return *rows_[n];
+  }
+  return *rows_[max_keyspaces];
+}
+
+std::deque<keyspace_latencies>
+merge_latencies(const worker_latencies& workers) {
+  std::deque<keyspace_latencies> result;
+  std::map<std::string_view, keyspace_latencies*> by_name;
+  for (const auto& worker : workers)
+    for (size_t i = 0; i < worker->size(); ++i) {
+      const auto& keyspace = worker->at(i);
+      auto& sum = by_name[keyspace.name()];
+      if (sum == nullptr)
+        sum = &result.emplace_back(keyspace.id(), keyspace.name());
+      sum->add(keyspace);
+    }
+  return result;
+}
+
+} // namespace covey

@@ -1,0 +1,70 @@
+#include "covey/actors/ports/key_order.hpp"
+
+#include "covey/core/base/hash.hpp"
+
+namespace covey {
+
+namespace {
+
+template <class F>
+void for_each_hash(const key_order::claim& x, F f) {
+  if (x.first)
+    f(*x.first);
+  for (auto hash : x.others)
+    f(hash);
+}
+
+} // namespace
+
+void key_order::claim::add(std::string_view key) {
+  if (how != rule::by_key && how != rule::batched)
+    return;
+  if (first)
+    others.push_back(core::hash64(key));
+  else
+    first = core::hash64(key);
+}
+
+bool key_order::may_start(const claim& x) const {
+  if (x.how == rule::none || running_ == 0)
+    return true;
+  if (has_lone_command_ || x.how == rule::alone)
+    return false;
+  auto result = true;
+  for_each_hash(x, [&](uint64_t hash) {
+    const auto* held = holds_.find(hash);
+    if (held != nullptr && (x.writes || held->writers > 0))
+      result = result && held->is_batched && x.how == rule::batched;
+  });
+  return result;
+}
+
+void key_order::begin(const claim& x) {
+  if (x.how == rule::none)
+    return;
+  COVEY_CHECK(!has_lone_command_);
+  ++running_;
+  has_lone_command_ = x.how == rule::alone;
+  for_each_hash(x, [&](uint64_t hash) {
+    auto& held = holds_[hash];
+    ++held.commands;
+    held.is_batched = x.how == rule::batched;
+    held.writers += x.writes ? 1 : 0;
+  });
+}
+
+void key_order::end(const claim& x) {
+  if (x.how == rule::none)
+    return;
+  COVEY_CHECK(running_ > 0);
+  --running_;
+  has_lone_command_ = false;
+  for_each_hash(x, [&](uint64_t hash) {
+    auto& held = holds_.at(hash);
+    held.writers -= x.writes ? 1 : 0;
+    if (--held.commands == 0)
+      holds_.erase(hash);
+  });
+}
+
+} // namespace covey

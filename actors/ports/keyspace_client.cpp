@@ -1,0 +1,532 @@
+#include "covey/actors/ports/keyspace_client.hpp"
+
+#include "covey/actors/ports/call_slots.hpp"
+#include "covey/core/cache/cache_request.hpp"
+#include "covey/core/cache/slot_ownership.hpp"
+#include "covey/core/cluster/changes/partition_placement.hpp"
+#include "covey/core/leaderless/caspaxos/update_command.hpp"
+#include "covey/core/linearizable/operation.hpp"
+
+namespace covey {
+
+namespace {
+
+using core::reply;
+
+void finish_plain_call(keyspace_host& host, const ticket& id,
+                       client_answer& a) {
+  auto& slots = host.calls();
+  auto& x = *slots.plain_calls.find(id);
+  if (a.code != errc::none) {
+    x.done(host.error_reply(a));
+  } else if (x.reader == nullptr) {
+    x.done(std::move(x.on_success));
+  } else {
+    auto state = state_of(a);
+    state.is_disposable = x.takes_value;
+    x.done(x.reader->on_value(
+      {x.arguments, state,
+       x.takes_value ? core::command_context{} : host.local_context()}));
+    slots.recycle_arguments(x.arguments);
+  }
+  slots.plain_calls.remove(id);
+}
+
+/// Runs the procedure in the port: after a plain read, or before a plain write.
+void call_in_port(keyspace_host& host, const keyspace_scope& scope,
+                  procedure_call& x, reply_to& done) {
+  auto& slots = host.calls();
+  ticket id;
+  auto* slot = slots.plain_calls.add(id);
+  if (slot == nullptr)
+    return done(host.memory_error());
+  slot->done.swap(done);
+  auto finish = [&host, packed = id.pack()](client_answer& a) {
+    finish_plain_call(host, ticket::unpack(packed), a);
+  };
+  if (x.access <= call_access::reads) {
+    slot->reader = &x.procedure;
+    slot->arguments = std::move(x.arguments);
+    slot->takes_value = x.access == call_access::gets;
+    return host.ask(scope.operation(x.keys.first(), client_get{}), finish);
+  }
+  core::value_state state;
+  auto is_set = x.access == call_access::sets;
+  slot->on_success
+    = is_set ? reply::ok()
+             : x.procedure.on_value({x.arguments, state, host.local_context()});
+  if (!is_set && !state.changed) {
+    client_answer nothing_to_write;
+    return finish(nothing_to_write);
+  }
+  std::optional<core::shared_bytes> value;
+  if (is_set || state.value)
+    value = core::shared_bytes::take(is_set ? x.arguments[2] : *state.value);
+  slots.recycle_arguments(x.arguments);
+  host.ask(scope.put(x.keys.first(), std::move(value), state.expires_at_ms),
+           finish);
+}
+
+/// Sends a request whose result is an encoded reply.
+void ask_for_reply(keyspace_host& host, client_op op, reply_to done) {
+  auto keyspace = op.keyspace;
+  auto at_leader = op.is<partition_operation>();
+  host.ask(std::move(op), [&host, keyspace, at_leader,
+                           done = std::move(done)](client_answer& a) mutable {
+    auto decoded = core::decode_reply(a.reply.view());
+    auto result = a.code == errc::none && decoded ? std::move(*decoded)
+                                                  : host.error_reply(a);
+    if (!at_leader)
+      return done(std::move(result));
+    host.deliver_events(
+      keyspace, take_events(a),
+      [done = std::move(done), result = std::move(result)]() mutable {
+        done(std::move(result));
+      });
+  });
+}
+
+reply malformed_reply(const keyspace_host& host) {
+  auto response = local_refusal(
+    errc::bad_message, "a replica sent a malformed reply; read the key");
+  response.maybe_written = true;
+  return host.error_reply(response);
+}
+
+/// Replaces an array that does not have `count` items with an error.
+reply_to with_items(const keyspace_host& host, size_t count, reply_to done) {
+  return [&host, count, done = std::move(done)](reply x) {
+    auto is_valid = x.what != reply::kind::array || x.items.size() == count;
+    done(is_valid ? std::move(x) : malformed_reply(host));
+  };
+}
+
+/// Replies OK, nil if the conditions of a transaction do not hold, or an error.
+answer_to reply_with_status(const keyspace_host& host, reply_to done) {
+  return [&host, done = std::move(done)](const client_answer& a) {
+    done(a.code != errc::none               ? host.error_reply(a)
+         : !a.outcome || a.outcome->applied ? reply::ok()
+                                            : reply{});
+  };
+}
+
+/// `body` has one step.
+client_op conditional_write(const keyspace_scope& scope,
+                            core::transaction body) {
+  auto key = body.steps.front().key;
+  auto bytes = key.size() + body.steps.front().value.size();
+  return scope.operation(key, client_transact{{}, std::move(body), bytes});
+}
+
+client_op leader_request(const keyspace_scope& scope, core::command_mode mode,
+                         atomic_calls x, uint64_t waiter = 0) {
+  COVEY_CHECK(!x.keys.is_scattered()
+              || (x.keys.may_span() && x.call_keys.size() == x.calls.size()));
+  core::command_list list{mode,   {}, std::move(x.calls),
+                          waiter, 0,  std::move(x.references)};
+  for (auto& [key, token] : x.watched.tokens)
+    list.watched.push_back({key, std::move(token)});
+  partition_operation body{core::encode_operation(std::move(list)),
+                           x.keys.slot()};
+  if (x.keys.is_scattered()) {
+    for (const auto& [key, token] : x.watched.tokens)
+      x.call_keys.emplace_back(key);
+    body.call_keys
+      = std::make_shared<const decltype(x.call_keys)>(std::move(x.call_keys));
+  }
+  auto op = scope.at_leader(x.keys.first(), std::move(body), x.writes);
+  if (x.writes)
+    op.as<client_execute>().request = x.request;
+  return op;
+}
+
+/// Sends a call with `on_item` to the owner of its key.
+void call_on_item(keyspace_host& host, const keyspace_scope& scope,
+                  procedure_call& x, reply_to& done) {
+  const auto* ks = host.view().find_keyspace(scope.keyspace);
+  if (ks == nullptr || !ks->is_cache())
+    return done(host.error_reply(
+      local_refusal(errc::unknown_keyspace, needs_item_keyspace)));
+  auto call = core::encode(x.arguments);
+  core::cache_request request{core::cache_request::kind::item_call, call};
+  request.is_read = x.access <= call_access::reads;
+  auto key = x.keys.first();
+  ask_for_reply(
+    host,
+    scope.at_leader(key, {encode(request), core::slot_of(key, ks->hash_tags)},
+                    !request.is_read),
+    std::move(done));
+}
+
+struct whole_keyspace_call {
+  keyspace_scope scope;
+  core::shared_bytes operation;
+  bool writes = false;
+  reply_to done;
+  reply result = reply::integer(0);
+  std::vector<core::partition_bounds> missing{};
+  /// A merge has joined two ranges, so the results may overlap.
+  bool must_restart = false;
+  uint32_t restarts = 0;
+};
+
+constexpr uint32_t max_whole_call_restarts = 8;
+
+/// Calls the first partition of each missing range. If that has split, the rest
+/// of the range is missing in the next round.
+void call_missing_ranges(keyspace_host& host,
+                         const std::shared_ptr<whole_keyspace_call>& call) {
+  if (std::exchange(call->must_restart, false) && !call->result.is_error()) {
+    call->missing = {{0, core::slot_count}};
+    call->result = reply::integer(0);
+    if (++call->restarts > max_whole_call_restarts) {
+      auto refusal = local_refusal(errc::unavailable,
+                                   "partitions are being merged; retry");
+      refusal.maybe_written = call->writes;
+      call->result = host.error_reply(refusal);
+    }
+  }
+  if (call->missing.empty() || call->result.is_error())
+    return call->done(std::move(call->result));
+  auto ranges = std::exchange(call->missing, {});
+  auto request = [call, ranges](size_t i) {
+    return call->scope.at_leader(
+      {}, {call->operation, static_cast<uint16_t>(ranges[i].first), true},
+      call->writes);
+  };
+  batch_handlers handlers;
+  handlers.consume = [call, ranges](size_t i, const client_answer& a) {
+    if (a.next_slot != ranges[i].end && a.next_slot >= core::slot_count)
+      call->must_restart = true;
+    else if (a.next_slot != ranges[i].end && a.next_slot != 0)
+      call->missing.push_back({a.next_slot, ranges[i].end});
+    auto replies = core::decode_reply(a.reply.view()).value_or(reply{});
+    for (auto& x : replies.items) {
+      if (call->result.is_error())
+        break;
+      x.number += x.is_error() ? 0 : call->result.number;
+      call->result = std::move(x);
+    }
+    return size_t{0};
+  };
+  handlers.on_success = [&host, call] {
+    call_missing_ranges(host, call);
+  };
+  handlers.on_error = call->done;
+  run_batch(host, ranges.size(), request, std::move(handlers));
+}
+
+} // namespace
+
+struct keyspace_client::connection {
+  key_order order;
+  std::shared_ptr<call_pipeline> pipeline;
+};
+
+keyspace_client keyspace_client::for_connection(keyspace_host& host) {
+  keyspace_client result{host, {}};
+  result.connection_ = std::make_shared<connection>(
+    connection{{}, std::make_shared<call_pipeline>(host)});
+  return result;
+}
+
+bool keyspace_client::is_linearizable() const {
+  const auto* ks = keyspace();
+  return ks != nullptr && ks->is_linearizable();
+}
+
+bool keyspace_client::is_mergeable() const {
+  const auto* ks = keyspace();
+  return ks != nullptr && ks->is_mergeable();
+}
+
+key_group keyspace_client::group_keys() const {
+  const auto* ks = keyspace();
+  if (ks == nullptr || !ks->is_linearizable())
+    return key_group{};
+  return key_group{*ks};
+}
+
+key_order::claim
+keyspace_client::claim(bool writes, std::optional<call_access> as_call) const {
+  using rule = key_order::rule;
+  if (is_linearizable())
+    return {as_call ? rule::by_leader : rule::alone, writes};
+  return {as_call == call_access::updates ? rule::batched : rule::by_key,
+          writes};
+}
+
+key_order& keyspace_client::order() const {
+  COVEY_CHECK(connection_ != nullptr);
+  return connection_->order;
+}
+
+void keyspace_client::flush() const {
+  if (connection_)
+    connection_->pipeline->flush();
+}
+
+void keyspace_client::read(std::string_view key, answer_to done,
+                           read_form form) const {
+  auto op
+    = scope_.operation(key, client_get{{form == read_form::latest_and_record}});
+  op.latest_only = form != read_form::siblings;
+  host_->ask(std::move(op), std::move(done));
+}
+
+void keyspace_client::write(std::string_view key,
+                            std::optional<core::shared_bytes> value,
+                            uint64_t expires_at_ms, answer_to done) const {
+  host_->ask(scope_.put(key, std::move(value), expires_at_ms), std::move(done));
+}
+
+void keyspace_client::write(std::string_view key, client_put body,
+                            answer_to done) const {
+  auto op = scope_.operation(key, std::move(body));
+  op.latest_only = false;
+  host_->ask(std::move(op), std::move(done));
+}
+
+void keyspace_client::store(const std::string& key,
+                            const core::value_state& next,
+                            const std::optional<core::value_state>& expected,
+                            reply_to done) const {
+  if (is_linearizable()) {
+    using kind = core::key_condition::kind;
+    core::transaction body{
+      {},
+      {{core::key_step::kind::put, key, *next.value, 0, next.expires_at_ms}}};
+    if (expected && expected->value)
+      body.conditions.push_back({kind::has_value, key, {}, *expected->value});
+    else if (expected)
+      body.conditions.push_back({kind::has_version, key});
+    return host_->ask(conditional_write(scope_, std::move(body)),
+                      reply_with_status(*host_, std::move(done)));
+  }
+  if (auto why = leaderless_refusal(next.kind()); !why.empty())
+    return done(host_->error_reply(
+      local_refusal(errc::bad_message, why + " as its destination")));
+  // Unlike a call, a put can carry a hash or set as large as a record.
+  if (!expected && is_mergeable())
+    return write(key, *next.value, next.expires_at_ms,
+                 reply_with_status(*host_, std::move(done)));
+  // The native API has the same form for its conditional writes.
+  core::argument_list set{"set", key, *next.value};
+  if (next.expires_at_ms != 0)
+    set.insert(set.end(), {"pxat", std::to_string(next.expires_at_ms)});
+  if (expected && expected->value)
+    set.insert(set.end(), {"ifeq", *expected->value});
+  else if (expected)
+    set.emplace_back("nx");
+  ask_for_reply(*host_, scope_.mutate(key, core::encode(set)), std::move(done));
+}
+
+void keyspace_client::remove_unchanged(const std::string& key,
+                                       const client_answer& seen,
+                                       reply_to done) const {
+  if (seen.written) {
+    core::transaction body{
+      {{core::key_condition::kind::has_version, key, seen.written}},
+      {{core::key_step::kind::remove, key}}};
+    return host_->ask(conditional_write(scope_, std::move(body)),
+                      reply_with_status(*host_, std::move(done)));
+  }
+  atomic_calls x{key_group{}, {{"del", key}}};
+  x.keys.add(key);
+  x.watched.versions[key] = seen.version;
+  call_atomically(std::move(x), std::move(done));
+}
+
+void keyspace_client::call(procedure_call&& x, reply_to done) const {
+  COVEY_CHECK(!x.keys.is_scattered());
+  auto writes = x.access > call_access::reads;
+  auto add_to = [&](call_pipeline& pipeline, const core::keyspace* ks) {
+    pipeline.add(scope_, ks, x.keys,
+                 {std::move(x.arguments), std::move(done), writes});
+  };
+  if (x.keys.has_leader()) {
+    const auto& ks = *keyspace();
+    // Refused here, so that it does not fail the reads that share its request.
+    if (ks.read_only && writes)
+      return done(host_->error_reply(local_refusal(
+        errc::read_only, "keyspace " + ks.name + " is read-only")));
+    if (connection_)
+      return add_to(*connection_->pipeline, &ks);
+    auto own = std::make_shared<call_pipeline>(*host_);
+    add_to(*own, &ks);
+    return own->flush();
+  }
+  if (x.procedure.on_item != nullptr)
+    return call_on_item(*host_, scope_, x, done);
+  if (x.procedure.pack != nullptr)
+    x.procedure.pack(x.arguments);
+  if (x.access <= call_access::overwrites)
+    call_in_port(*host_, scope_, x, done);
+  else if (x.access == call_access::updates && connection_)
+    add_to(*connection_->pipeline, keyspace());
+  else
+    ask_for_reply(*host_,
+                  scope_.mutate(x.keys.first(), core::encode(x.arguments)),
+                  std::move(done));
+}
+
+void keyspace_client::call_atomically(atomic_calls x, reply_to done) const {
+  COVEY_CHECK(!x.keys.is_scattered() || x.keys.may_span());
+  const auto& [versions, tokens] = x.watched;
+  // The keyspace was replaced by one with another policy after `watch`.
+  if (x.keys.has_leader() ? !versions.empty() : !tokens.empty())
+    return done({});
+  if (x.keys.has_leader()) {
+    auto checked = with_items(*host_, x.calls.size(), std::move(done));
+    return ask_for_reply(
+      *host_, leader_request(scope_, core::command_mode::atomic, std::move(x)),
+      std::move(checked));
+  }
+  auto body = std::make_shared<core::key_transaction>();
+  body->steps = std::move(x.calls);
+  // This step keeps the list from being empty, and tells a mergeable keyspace
+  // to undo all steps together at a limit.
+  body->steps.insert(
+    body->steps.begin(),
+    core::argument_list{"exists", std::string{x.keys.first()}});
+  body->max_reply_bytes = host_->max_transaction_reply_bytes();
+  if (!versions.empty())
+    body->expected_version = versions.begin()->second;
+  auto count = body->steps.size();
+  ask_for_reply(
+    *host_, scope_.mutate(x.keys.first(), {}, std::move(body)),
+    with_items(*host_, count, [done = std::move(done)](reply result) {
+      if (!result.items.empty())
+        result.items.erase(result.items.begin());
+      done(std::move(result));
+    }));
+}
+
+bool keyspace_client::can_watch(const std::vector<std::string>& keys) const {
+  auto group = group_keys();
+  for (const auto& key : keys)
+    group.add(key);
+  return !group.has_leader() || !group.is_scattered() || group.may_span();
+}
+
+void keyspace_client::watch(const std::vector<std::string>& keys,
+                            std::function<void(key_versions&)> then,
+                            reply_to on_error) const {
+  auto found = std::make_shared<key_versions>();
+  if (atomic_calls x{group_keys(), {}, false}; x.keys.has_leader()) {
+    for (const auto& key : keys) {
+      x.keys.add(key);
+      found->tokens[key];
+    }
+    x.watched = *found;
+    return ask_for_reply(
+      *host_, leader_request(scope_, core::command_mode::watch, std::move(x)),
+      [&host = *host_, found, then = std::move(then),
+       on_error = std::move(on_error)](reply&& result) {
+        if (result.is_error())
+          return on_error(std::move(result));
+        if (result.items.size() != found->tokens.size())
+          return on_error(malformed_reply(host));
+        size_t next = 0;
+        for (auto& [key, token] : found->tokens)
+          token = std::move(result.items[next++].text);
+        then(*found);
+      });
+  }
+  key_batch reads;
+  reads.keys = keys;
+  reads.consume = [found, keys](size_t i, const client_answer& a) {
+    found->versions.emplace(keys[i], a.version);
+    return keys[i].size();
+  };
+  reads.on_success = [found, then = std::move(then)] {
+    then(*found);
+  };
+  reads.on_error = std::move(on_error);
+  for_each_key(std::move(reads));
+}
+
+void keyspace_client::call_blocking(atomic_calls x, uint32_t ticket,
+                                    answer_to done) const {
+  // The client may have blocked before the keyspace allowed splits.
+  if (auto keys = group_keys(); keys.has_leader()) {
+    keys.add(x.keys.first());
+    x.keys = keys;
+  }
+  host_->ask(leader_request(scope_, core::command_mode::blocking, std::move(x),
+                            uint64_t{ticket} << 32 | host_->self()),
+             std::move(done));
+}
+
+void keyspace_client::call_partitions(const core::argument_list& arguments,
+                                      bool writes, reply_to done) const {
+  // Equal calls would share their place among those that wait for locks.
+  auto nonce = host_->random() >> 1;
+  send_to_partitions(core::encode_operation(core::command_list{
+                       core::command_mode::atomic, {}, {arguments}, nonce}),
+                     writes, std::move(done));
+}
+
+void keyspace_client::flush_cache(uint64_t at_ms, reply_to done) const {
+  const auto* ks = keyspace();
+  COVEY_CHECK(ks != nullptr && ks->is_cache());
+  core::shared_bytes flush = encode(core::cache_request{
+    core::cache_request::kind::flush, {}, at_ms, ks->placements});
+  auto slots = core::slot_of_each_owner(*ks);
+  batch_handlers handlers;
+  handlers.on_success = [done] {
+    done(reply::ok());
+  };
+  handlers.on_error = std::move(done);
+  run_batch(
+    *host_, slots.size(),
+    [scope = scope_, flush, slots](size_t i) {
+      return scope.at_leader({}, {flush, slots[i]}, true);
+    },
+    std::move(handlers));
+}
+
+void keyspace_client::kill_scripts(reply_to done) const {
+  if (!is_linearizable())
+    return done(reply::integer(0));
+  send_to_partitions(core::encode_operation(core::command_list{
+                       core::command_mode::interrupt, {}, {}}),
+                     false, std::move(done));
+}
+
+void keyspace_client::send_to_partitions(const core::shared_bytes& operation,
+                                         bool writes, reply_to done) const {
+  COVEY_CHECK(is_linearizable());
+  auto call = std::make_shared<whole_keyspace_call>(
+    whole_keyspace_call{scope_, operation, writes, std::move(done)});
+  for (const auto& x : core::partition_ranges(*keyspace()))
+    call->missing.push_back(x.slots);
+  call_missing_ranges(*host_, call);
+}
+
+void keyspace_client::scan(std::string_view after_key, client_scan page,
+                           answer_to done) const {
+  host_->ask(scope_.operation(after_key, std::move(page)), std::move(done));
+}
+
+void keyspace_client::for_each_key(key_batch batch) const {
+  using action = key_batch::action;
+  auto size = batch.keys.size();
+  COVEY_CHECK(batch.what != action::write || batch.values.size() == size);
+  auto request
+    = [scope = scope_, what = batch.what, keys = std::move(batch.keys),
+       values = std::move(batch.values),
+       procedure = std::string{batch.procedure}](size_t i) mutable {
+        if (what == action::read)
+          return scope.operation(keys[i], client_get{});
+        if (what == action::call)
+          return scope.mutate(
+            keys[i], core::encode(core::argument_list{procedure, keys[i]}));
+        return what == action::write ? scope.put(keys[i], std::move(values[i]))
+                                     : scope.put(keys[i], std::nullopt);
+      };
+  batch_handlers& handlers = batch;
+  run_batch(*host_, size, std::move(request), std::move(handlers));
+}
+
+} // namespace covey

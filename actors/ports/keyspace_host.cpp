@@ -1,0 +1,35 @@
+#include "covey/actors/ports/keyspace_host.hpp"
+
+#include "covey/actors/ports/call_slots.hpp"
+#include "covey/core/linearizable/operation.hpp"
+
+namespace covey {
+
+keyspace_host::keyspace_host() : calls_(std::make_unique<call_slots>()) {}
+
+keyspace_host::~keyspace_host() = default;
+
+client_answer local_refusal(errc code, std::string text) {
+  client_answer result;
+  result.code = code;
+  result.text = std::move(text);
+  return result;
+}
+
+core::value_state state_of(client_answer& a) {
+  core::value_state result;
+  if (!a.values.empty())
+    result.value = std::move(a.values.front());
+  if (!a.expires_at_ms.empty())
+    result.expires_at_ms = a.expires_at_ms.front();
+  return result;
+}
+
+core::operation_events take_events(client_answer& a) {
+  if (a.values.empty())
+    return {};
+  auto events = core::decode_events(std::exchange(a.values, {}).front());
+  return events ? std::move(*events) : core::operation_events{};
+}
+
+} // namespace covey

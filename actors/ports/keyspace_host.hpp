@@ -1,0 +1,108 @@
+// What keyspace clients need from their worker and their protocol.
+
+#pragma once
+
+#include "covey/actors/ports/request_board.hpp"
+#include "covey/core/cluster/ring/cluster_view.hpp"
+#include "covey/core/flow/client_memory.hpp"
+#include "covey/core/linearizable/rows/operation_events.hpp"
+#include "covey/core/values/procedure_table.hpp"
+
+#include <functional>
+#include <memory>
+#include <optional>
+
+namespace covey {
+
+struct call_slots;
+class rate_pause;
+
+/// Called once, or never if the client has disconnected.
+using reply_to = std::function<void(core::reply)>;
+
+using item_visitor = std::function<void(core::item_access&)>;
+
+/// One worker of a port. Only its own thread may call it.
+class keyspace_host {
+public:
+  keyspace_host();
+  virtual ~keyspace_host();
+  keyspace_host(const keyspace_host&) = delete;
+  keyspace_host& operator=(const keyspace_host&) = delete;
+
+  /// Sends a request to the node's gateway. It waits while the node is
+  /// overloaded.
+  virtual void ask(client_op&& op, answer_to done) = 0;
+  /// Counts writes to a leaderless keyspace that share the request of another,
+  /// which its coordinator counts.
+  virtual void count_shared_writes(size_t count) = 0;
+
+  /// Counts a client's command against the rate quota of its keyspace. Returns
+  /// the protocol's error if the command must not run. Without a `pause`, it
+  /// does so as soon as the rate is exceeded.
+  virtual std::optional<core::reply> charge_request(uint32_t /*keyspace*/,
+                                                    rate_pause* /*pause*/) {
+    return std::nullopt;
+  }
+
+  /// The protocol's error for the `code` and `maybe_written` of a response.
+  virtual core::reply error_reply(const client_answer& failure) const = 0;
+  /// The protocol's error for a request that `memory` has no room for.
+  virtual core::reply memory_error() const = 0;
+  /// Handles the events of a committed operation. `then` sends its reply.
+  virtual void deliver_events(uint32_t keyspace, core::operation_events events,
+                              std::function<void()> then)
+    = 0;
+
+  virtual const core::cluster_view& view() const = 0;
+  virtual core::member_index self() const = 0;
+  /// Whether this node is that member, or is connected to it.
+  virtual bool is_up(core::member_index m) const = 0;
+  virtual uint64_t date_ms() const = 0;
+  virtual uint64_t random() = 0;
+  virtual const core::client_memory& memory() const = 0;
+  /// The size limit of one reply.
+  virtual size_t most_answer_bytes() const {
+    return 32 << 20;
+  }
+
+  /// Calls `visit` now if the key is in a cache slot that this node can serve.
+  virtual bool visit_local_item(uint32_t /*keyspace*/, std::string_view /*key*/,
+                                bool /*writes*/,
+                                const item_visitor& /*visit*/) {
+    return false;
+  }
+
+  /// Of a transaction in a leaderless keyspace.
+  size_t max_transaction_reply_bytes() const {
+    return most_answer_bytes() / 8 * 7;
+  }
+  /// For procedures that run in the port.
+  core::command_context local_context() {
+    return {date_ms(), SIZE_MAX, random()};
+  }
+  call_slots& calls() {
+    return *calls_;
+  }
+
+private:
+  std::unique_ptr<call_slots> calls_;
+};
+
+/// A response for a request that was refused before it was sent.
+client_answer local_refusal(errc code, std::string text = {});
+
+/// Whether a failure means that the owner of a cache's key could not serve the
+/// request, so that a read counts as a miss.
+inline bool is_owner_unavailable(errc code) {
+  return code == errc::unavailable || code == errc::timed_out
+         || code == errc::deadline_expired || code == errc::connection_lost;
+}
+
+/// Takes the latest value out of the response to a read.
+core::value_state state_of(client_answer& a);
+
+/// Removes the events from the response of a partition's leader.
+core::operation_events take_events(client_answer& a);
+
+} // namespace covey

@@ -1,0 +1,173 @@
+#include "covey/actors/redis/lua/lua_api.hpp"
+
+#include "covey/actors/redis/lua/lua_values.hpp"
+#include "covey/actors/redis/port_access.hpp"
+#include "covey/core/redis/script_rights.hpp"
+#include "covey/messages/network/digest.hpp"
+
+#include <array>
+#include <utility>
+
+namespace covey::redis::lua_api {
+
+namespace {
+
+using core::reply;
+
+constexpr const char* wrong_arguments = "ERR wrong number or type of arguments";
+
+script_client& client_of(lua_State* lua) {
+  return *static_cast<script_client*>(lua_touserdata(lua, lua_upvalueindex(1)));
+}
+
+int raise(lua_State* lua, const char* text) {
+  push_field(lua, "err", text);
+  return lua_error(lua);
+}
+
+/// Copies the arguments as a client would send them. Returns an error or null.
+const char* read_line(lua_State* lua, std::vector<std::string>& out) {
+  auto count = lua_gettop(lua);
+  out.clear();
+  for (int i = 1; i <= count; ++i) {
+    auto type = lua_type(lua, i);
+    if (type != LUA_TNUMBER && type != LUA_TSTRING)
+      return "ERR Lua redis lib command arguments must be strings or integers";
+    // Lua would round a number to 14 digits.
+    out.push_back(type == LUA_TNUMBER ? reply::real(lua_tonumber(lua, i)).text
+                                      : text_at(lua, i));
+  }
+  return count > 0
+           ? nullptr
+           : "ERR Please specify at least one argument for this redis lib call";
+}
+
+/// redis.pcall.
+int try_command(lua_State* lua) {
+  auto& x = client_of(lua);
+  const auto* error = read_line(lua, x.line);
+  x.answer
+    = error != nullptr ? reply::error(error) : (*x.run)(x.line, x.reads_only);
+  lua_settop(lua, 0);
+  push(lua, x.answer, x.protocol);
+  return 1;
+}
+
+/// redis.call.
+int call_or_raise(lua_State* lua) {
+  try_command(lua);
+  return client_of(lua).answer.is_error() ? lua_error(lua) : 1;
+}
+
+int acl_check_cmd(lua_State* lua) {
+  auto& line = client_of(lua).line;
+  if (const auto* error = read_line(lua, line))
+    return raise(lua, error);
+  const auto* spec = redis_commands().find(line.front());
+  if (spec == nullptr)
+    return raise(lua, "ERR Invalid command passed to redis.acl_check_cmd()");
+  const auto* rule = redis_rules().find(*spec, line);
+  auto need = rule != nullptr ? rule->need : core::command_need::cluster_admin;
+  lua_pushboolean(lua, core::script_meets(client_of(lua).source, need) ? 1 : 0);
+  return 1;
+}
+
+int set_protocol(lua_State* lua) {
+  if (lua_gettop(lua) != 1)
+    return raise(lua, "ERR redis.setresp() requires one argument.");
+  auto protocol = lua_tointeger(lua, 1);
+  if (protocol != 2 && protocol != 3)
+    return raise(lua, "ERR RESP version must be 2 or 3.");
+  client_of(lua).protocol = static_cast<int>(protocol);
+  return 0;
+}
+
+bool has_one_string(lua_State* lua) {
+  return lua_gettop(lua) == 1 && lua_type(lua, 1) == LUA_TSTRING;
+}
+
+/// A text of one word gets the code ERR.
+int error_reply(lua_State* lua) {
+  std::string_view text
+    = has_one_string(lua) ? lua_tostring(lua, 1) : wrong_arguments;
+  if (!text.empty() && text.front() == '-')
+    text.remove_prefix(1);
+  text = text.substr(0, text.find_last_not_of("\r\n") + 1);
+  push(lua, text.find(' ') == std::string_view::npos ? "ERR " : "");
+  push(lua, text);
+  lua_concat(lua, 2);
+  push_field(lua, "err", string_argument(lua, -1));
+  return 1;
+}
+
+int status_reply(lua_State* lua) {
+  if (has_one_string(lua))
+    push_field(lua, "ok", string_argument(lua, 1));
+  else
+    push_field(lua, "err", wrong_arguments);
+  return 1;
+}
+
+int sha1hex(lua_State* lua) {
+  if (lua_gettop(lua) == 0)
+    return raise(lua, "ERR wrong number of arguments");
+  auto text = lua_isstring(lua, 1) != 0 ? string_argument(lua, 1) : "";
+  std::array<char, 40> hex{};
+  network::sha1(std::string{text}).copy(hex.data(), hex.size());
+  lua_pushlstring(lua, hex.data(), hex.size());
+  return 1;
+}
+
+template <int Value>
+int return_boolean(lua_State* lua) {
+  lua_pushboolean(lua, Value);
+  return 1;
+}
+
+int do_nothing(lua_State*) {
+  return 0;
+}
+
+constexpr luaL_Reg functions[] = {{"call", call_or_raise},
+                                  {"pcall", try_command},
+                                  {"acl_check_cmd", acl_check_cmd},
+                                  {"setresp", set_protocol},
+                                  {"error_reply", error_reply},
+                                  {"status_reply", status_reply},
+                                  {"sha1hex", sha1hex},
+                                  {"replicate_commands", return_boolean<1>},
+                                  {"breakpoint", return_boolean<0>},
+                                  {"debug", do_nothing},
+                                  {"log", do_nothing},
+                                  {"set_repl", do_nothing}};
+
+constexpr std::pair<const char*, int> constants[]
+  = {{"LOG_DEBUG", 0},  {"LOG_VERBOSE", 1},
+     {"LOG_NOTICE", 2}, {"LOG_WARNING", 3},
+     {"REPL_NONE", 0},  {"REPL_AOF", 1},
+     {"REPL_SLAVE", 2}, {"REPL_REPLICA", 2},
+     {"REPL_ALL", 3},   {"REDIS_VERSION_NUM", 0x07'00'0f}};
+
+} // namespace
+
+} // namespace covey::redis::lua_api
+
+namespace covey::redis {
+
+void open_redis_api(lua_State* lua, script_client& client) {
+  lua_newtable(lua);
+  for (const auto& x : lua_api::functions) {
+    lua_pushlightuserdata(lua, &client);
+    lua_pushcclosure(lua, x.func, 1);
+    lua_setfield(lua, -2, x.name);
+  }
+  for (const auto& [name, value] : lua_api::constants) {
+    lua_pushinteger(lua, value);
+    lua_setfield(lua, -2, name);
+  }
+  lua_pushliteral(lua, "7.0.15");
+  lua_setfield(lua, -2, "REDIS_VERSION");
+  lua_setglobal(lua, "redis");
+}
+
+} // namespace covey::redis

@@ -1,0 +1,35 @@
+// The library `redis`, through which scripts run commands.
+
+#pragma once
+
+#include "covey/core/values/reply.hpp"
+
+#include <functional>
+#include <lua.hpp>
+#include <string>
+#include <vector>
+
+namespace covey::redis {
+
+/// Runs a command line of a script, which it may change. `reads_only` forbids
+/// write commands.
+using script_command_runner
+  = std::function<core::reply(std::vector<std::string>& line, bool reads_only)>;
+
+/// The running script's connection to the data.
+struct script_client {
+  const script_command_runner* run = nullptr;
+  bool reads_only = false;
+  std::string_view source{};
+  /// Set by redis.setresp.
+  int protocol = 2;
+  /// Of the current redis.call. A Lua error would skip the destructors of local
+  /// variables.
+  std::vector<std::string> line{};
+  core::reply answer{};
+};
+
+/// Sets the global `redis`. `client` outlives `lua`. May raise a Lua error.
+void open_redis_api(lua_State* lua, script_client& client);
+
+} // namespace covey::redis

@@ -1,0 +1,55 @@
+// Compiles, caches and runs Lua scripts.
+
+#pragma once
+
+#include "covey/actors/redis/lua/lua_api.hpp"
+#include "covey/actors/redis/lua/lua_values.hpp"
+#include "covey/core/linearizable/rows/work_meter.hpp"
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace covey::redis {
+
+struct script_limits {
+  /// What the script may add to Lua's heap, including uncollected garbage.
+  size_t bytes = 64 << 20;
+  uint64_t cpu_us = 0;
+  /// Not null: it limits the time instead. Its verdict explains the outcome.
+  core::work_meter* meter = nullptr;
+};
+
+struct script_request {
+  /// The command name, the source, a valid number of keys, the keys and the
+  /// arguments.
+  const std::vector<std::string>& line;
+  /// EVAL_RO.
+  bool reads_only;
+  script_limits limits;
+  /// Seeds math.random.
+  uint64_t random;
+  script_command_runner run;
+  /// Read after the script has run, so `run` may change them.
+  const reply_limits& of_reply;
+};
+
+struct script_outcome {
+  core::reply answer;
+  /// The script's writes must be undone. One that fails by itself keeps them,
+  /// as in Redis.
+  bool exceeded_limit = false;
+  /// That limit is the size of its reply.
+  bool reply_is_too_large = false;
+};
+
+// Each thread keeps one Lua state with the scripts that it has compiled. The
+// state is replaced when it has grown large or a script has exceeded a limit.
+// No script can observe an earlier one.
+
+script_outcome run_lua(const script_request& request);
+
+/// The error for a script that does not compile; empty if it does.
+std::string compile_error(const std::string& source);
+
+} // namespace covey::redis

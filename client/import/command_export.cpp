@@ -1,0 +1,119 @@
+// covey export: every key of a keyspace as lines that import reads.
+
+#include "covey/client/command/commands.hpp"
+#include "covey/client/command/report.hpp"
+#include "covey/client/import/json_lines.hpp"
+#include "covey/client/import/rdb_export.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
+#include "covey/scanner.hpp"
+
+#include <chrono>
+#include <cstdio>
+#include <cstring>
+#include <unistd.h>
+
+namespace covey::client {
+
+namespace {
+
+constexpr uint32_t page_bytes = 512 << 10;
+
+class export_run {
+public:
+  export_run(const options& opts, client& kv)
+    : pages_(kv, selected_keys(opts)), limit_(opts.limit.value_or(UINT64_MAX)) {
+  }
+
+  int run();
+
+private:
+  using clock = std::chrono::steady_clock;
+
+  bool print(const scan_page& page);
+  void show_progress();
+  int output_failed() const;
+
+  static scan_options selected_keys(const options& opts) {
+    scan_options result;
+    result.request = opts.request;
+    result.page_bytes = page_bytes;
+    result.prefix = opts.prefix;
+    result.range = opts.range;
+    if (result.range)
+      result.range->limit = opts.limit.value_or(0);
+    return result;
+  }
+
+  scanner pages_;
+  uint64_t limit_;
+  uint64_t keys_ = 0;
+  uint64_t lines_ = 0;
+  clock::time_point next_second_ = clock::now() + std::chrono::seconds{1};
+};
+
+bool export_run::print(const scan_page& page) {
+  std::string lines;
+  for (const auto& entry : page.entries) {
+    if (keys_ == limit_)
+      break;
+    ++keys_;
+    for (size_t i = 0; i < entry.values.size(); ++i) {
+      ++lines_;
+      auto expires
+        = i < entry.expires_at_ms.size() ? entry.expires_at_ms[i] : 0;
+      lines += record_line({entry.key, entry.values[i], expires, i > 0, {}});
+      lines += '\n';
+    }
+  }
+  return covey::client::print(lines);
+}
+
+void export_run::show_progress() {
+  auto now = clock::now();
+  if (now < next_second_ || ::isatty(STDERR_FILENO) != 1)
+    return;
+  next_second_ = now + std::chrono::seconds{1};
+  std::fprintf(stderr, "\r\033[K%llu keys, %.0f%%",
+               static_cast<unsigned long long>(keys_),
+               100.0 * pages_.cursor().slot / core::slot_count);
+  std::fflush(stderr);
+}
+
+int export_run::output_failed() const {
+  std::fprintf(stderr,
+               "covey: export: cannot write to stdout: %s. The export is "
+               "incomplete: check the output file or pipe, then retry.\n",
+               std::strerror(output_error()));
+  return exits::unavailable;
+}
+
+int export_run::run() {
+  scan_page page;
+  while (keys_ < limit_ && pages_.next(page)) {
+    if (!page.ok()) {
+      return report("export", {page.code,
+                               page.text + " (incomplete: stopped in slot "
+                                 + std::to_string(page.next.slot) + " after "
+                                 + std::to_string(keys_) + " keys)",
+                               false, false});
+    }
+    if (!print(page))
+      return output_failed();
+    show_progress();
+  }
+  if (::isatty(STDERR_FILENO) == 1)
+    std::fprintf(stderr, "\r\033[K%llu keys, %llu values\n",
+                 static_cast<unsigned long long>(keys_),
+                 static_cast<unsigned long long>(lines_));
+  return exits::done;
+}
+
+} // namespace
+
+int run_export(const options& opts, client& kv) {
+  if (!opts.file.empty())
+    return export_rdb(opts, kv);
+  return export_run{opts, kv}.run();
+}
+
+} // namespace covey::client

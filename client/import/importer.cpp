@@ -1,0 +1,388 @@
+#include "covey/client/import/importer.hpp"
+
+#include "covey/client/backup/record_parts.hpp"
+#include "covey/client/command/report.hpp"
+#include "covey/client/connection/retry_pause.hpp"
+#include "covey/core/base/bytes.hpp"
+#include "covey/core/base/hash.hpp"
+#include "covey/core/leaderless/mergeable/visible_entries.hpp"
+#include "covey/core/leaderless/records/record.hpp"
+
+#include <algorithm>
+#include <atomic>
+
+namespace covey::client {
+
+namespace {
+
+/// Nodes take a larger value that a key has already for another one.
+constexpr size_t compared_by_nodes = 64 << 10;
+
+constexpr auto back_off_least = std::chrono::milliseconds{10};
+constexpr auto back_off_most = std::chrono::milliseconds{1000};
+
+/// How far this machine's clock is ahead of the cluster's.
+std::atomic<uint64_t> clock_lead_ms{0};
+
+uint64_t machine_clock_ms() {
+  return static_cast<uint64_t>(
+    std::chrono::duration_cast<std::chrono::milliseconds>(
+      std::chrono::system_clock::now().time_since_epoch())
+      .count());
+}
+
+} // namespace
+
+uint64_t import_counts::failures() const {
+  uint64_t sum = 0;
+  for (auto& [code, count] : failed)
+    sum += count;
+  return sum;
+}
+
+void import_counts::add(const import_counts& other) {
+  acknowledged += other.acknowledged;
+  for (const auto& [code, count] : other.failed)
+    failed[code] += count;
+}
+
+request_options with_long_timeout(request_options how) {
+  how.timeout = std::max(how.timeout, std::chrono::milliseconds{30'000});
+  return how;
+}
+
+uint64_t mark_of(const record_fields& x) {
+  std::string rest;
+  core::byte_writer out{rest};
+  out.u64(x.expires_at_ms);
+  out.u8(x.sibling ? 1 : 0);
+  return core::hash64(x.value, core::hash64(rest));
+}
+
+void note_cluster_clock(const wire::StatusReply& status) {
+  // A smaller difference may be the age of the status.
+  constexpr uint64_t tolerance_ms = 1000;
+  auto ours_ms = machine_clock_ms();
+  auto theirs_ms = status.clock_us() / 1000;
+  if (theirs_ms != 0 && ours_ms > theirs_ms + tolerance_ms)
+    clock_lead_ms = ours_ms - theirs_ms;
+}
+
+uint64_t wall_clock_ms() {
+  return machine_clock_ms() - clock_lead_ms;
+}
+
+std::string default_ttl_warning(const wire::KeyspaceStatus& keyspace) {
+  if (keyspace.default_ttl_s() == 0)
+    return {};
+  return "covey: import: warning: keys without an expiry time get the default "
+         "TTL of keyspace "
+         + keyspace.name() + ", " + std::to_string(keyspace.default_ttl_s())
+         + " s. To keep them, import into a keyspace without one.";
+}
+
+bool has_expired(uint64_t expires_at_ms) {
+  return expires_at_ms != 0 && expires_at_ms <= wall_clock_ms();
+}
+
+bool has_expired(const std::string& record) {
+  auto r = core::decode_record(record);
+  if (r && core::has_entries(*r))
+    return core::visible_entries{*r, {wall_clock_ms(), 0}}.elements.empty();
+  return r
+         && std::all_of(r->siblings.begin(), r->siblings.end(),
+                        [](const core::sibling& s) {
+                          return s.tombstone || has_expired(s.expires_at_ms);
+                        });
+}
+
+std::string refusal_line(const std::string& key, const result& answer) {
+  return for_terminal("covey: key '" + key + "' was not stored: "
+                      + to_string(answer.code) + ": " + answer.text + '.');
+}
+
+importer::importer(client& kv, request_options options, import_mode mode,
+                   size_t in_flight, ack_log& log)
+  : kv_(kv), options_(std::move(options)), mode_(mode), limit_(in_flight),
+    log_(log), rng_(kv.new_request_id().high) {}
+
+bool importer::wait_for_room(int timeout_ms) {
+  std::unique_lock<std::mutex> guard{mutex_};
+  auto has_room = [this] {
+    return in_flight_ + repeats_.size() < limit_;
+  };
+  return changed_.wait_until(guard, latest(timeout_ms), has_room);
+}
+
+void importer::wait_for_change(int timeout_ms) {
+  std::unique_lock<std::mutex> guard{mutex_};
+  if (in_flight_ > 0 || !repeats_.empty())
+    changed_.wait_until(guard, latest(timeout_ms));
+}
+
+importer::clock::time_point importer::latest(int timeout_ms) const {
+  auto result = clock::now() + std::chrono::milliseconds{timeout_ms};
+  return repeats_.empty() ? result : std::min(result, repeats_.top()->due);
+}
+
+void importer::put(record_fields what, uint64_t line) {
+  auto r = std::make_shared<record>();
+  r->what = std::move(what);
+  r->line = line;
+  r->request = kv_.new_request_id();
+  {
+    std::lock_guard<std::mutex> guard{mutex_};
+    ++in_flight_;
+    auto [key, is_first] = keys_.try_emplace(r->what.key);
+    if (!is_first) {
+      key->second.push_back(std::move(r));
+      return;
+    }
+  }
+  begin(std::move(r));
+}
+
+void importer::begin(record_ptr r) {
+  r->deadline = clock::now() + options_.timeout;
+  send(std::move(r));
+}
+
+bool importer::is_settled(const record& r, const result& found) const {
+  const auto& values = found.values;
+  if (fills_gaps())
+    return !values.empty();
+  auto same = std::find(values.begin(), values.end(), r.what.value);
+  if (same == values.end())
+    return false;
+  auto place = static_cast<size_t>(same - values.begin());
+  auto expires
+    = place < found.expires_at_ms.size() ? found.expires_at_ms[place] : 0;
+  if (mode_ != import_mode::overwrite)
+    return true;
+  return values.size() == 1 && expires == r.what.expires_at_ms;
+}
+
+void importer::look(record_ptr r) {
+  auto how = options_;
+  how.timeout = std::chrono::duration_cast<std::chrono::milliseconds>(
+    r->deadline - clock::now());
+  auto key = r->what.key;
+  kv_.get(std::move(key), how, [this, r = std::move(r)](result&& answer) {
+    if (!answer.ok() || is_settled(*r, answer)) {
+      answered(r, std::move(answer));
+      return;
+    }
+    r->looked = true;
+    r->deleted = mode_ == import_mode::complete && !answer.context.empty();
+    if (mode_ == import_mode::overwrite && !r->what.sibling)
+      r->context = std::move(answer.context);
+    send(r);
+  });
+}
+
+void importer::look_again(record_ptr r) {
+  auto how = options_;
+  how.timeout = std::chrono::duration_cast<std::chrono::milliseconds>(
+    r->deadline - clock::now());
+  auto key = r->what.key;
+  kv_.get(std::move(key), how, [this, r = std::move(r)](result&& answer) {
+    r->deleted = answer.values.empty();
+    // Without a context there is no deletion, only a replica that lags.
+    if (r->deleted && revives())
+      r->deleted = !answer.context.empty() && !has_expired(r->what.value);
+    answered(r, std::move(answer));
+  });
+}
+
+bool importer::is_merged_key(const record& r, const result& answer) const {
+  return accepts_merged_keys_
+         && (answer.code == errc::too_many_siblings
+               ? r.what.sibling
+               : answer.code == errc::value_too_large
+                   && core::kind_of(r.what.value) != core::value_kind::string);
+}
+
+void importer::restore_merged_key(record_ptr r, result&& refusal) {
+  auto key = r->what.key;
+  auto restore = [this, r = std::move(r),
+                  refusal = std::move(refusal)](result&& found) mutable {
+    const auto& what = r->what;
+    const auto& values = found.values;
+    if (!found.ok() || std::count(values.begin(), values.end(), what.value) > 0)
+      return answered(r, std::move(found));
+    // A restore does not replace a value.
+    if (!values.empty() && refusal.code != errc::too_many_siblings) {
+      refusal.text += "; it can be imported only if the key does not exist";
+      return answered(r, std::move(refusal));
+    }
+    kv_.restore(what.key,
+                part_record(what.value, what.expires_at_ms, r->request), true,
+                options_, [this, r](result&& answer) {
+                  answered(r, std::move(answer));
+                });
+  };
+  kv_.get(std::move(key), options_, std::move(restore));
+}
+
+void importer::send(record_ptr r) {
+  // A sibling replaces nothing: the line before it has.
+  auto looks = mode_ == import_mode::resume || fills_gaps()
+               || (mode_ == import_mode::overwrite && !r->what.sibling)
+               || r->what.value.size() > compared_by_nodes;
+  if (looks && !r->looked && mode_ != import_mode::restore
+      && mode_ != import_mode::insert) {
+    look(std::move(r));
+    return;
+  }
+  auto how = options_;
+  how.context = r->context;
+  how.request = r->request;
+  how.timeout = std::chrono::duration_cast<std::chrono::milliseconds>(
+    r->deadline - clock::now());
+  how.expires_at_ms = r->what.expires_at_ms;
+  // For nodes that do not know `expires_at_ms`.
+  if (r->what.expires_at_ms != 0) {
+    auto left = std::chrono::milliseconds{r->what.expires_at_ms}
+                - std::chrono::milliseconds{wall_clock_ms()};
+    // Less than nothing is left of what has expired; zero would mean for ever.
+    how.time_to_live = left.count() != 0 ? left : -std::chrono::milliseconds{1};
+  }
+  auto key = r->what.key;
+  auto value = r->what.value;
+  auto done = [this, r = std::move(r)](result&& answer) {
+    if (answer.ok() && (r->deleted || revives()))
+      look_again(r);
+    else if (is_merged_key(*r, answer))
+      restore_merged_key(r, std::move(answer));
+    else
+      answered(r, std::move(answer));
+  };
+  if (restores())
+    kv_.restore(std::move(key), std::move(value), revives(), how,
+                std::move(done));
+  else
+    kv_.put(std::move(key), std::move(value), how, std::move(done));
+}
+
+bool importer::may_pass(errc code) const {
+  if (asks_to_back_off(code))
+    return true;
+  // It is safe to repeat, and the keyspace may have just been made.
+  return restores()
+         && (code == errc::unknown_keyspace || code == errc::unavailable
+             || code == errc::timed_out || code == errc::connection_lost
+             || code == errc::quorum_not_met || code == errc::shutting_down);
+}
+
+void importer::refused(record& r, const result& answer) {
+  auto count = ++counts_.failed[answer.code];
+  if (names_keys_) {
+    news_.push_back(refusal_line(r.what.key, answer));
+  } else if (restores()
+             && (answer.code == errc::too_many_siblings
+                 || answer.code == errc::value_too_large)) {
+    if (count <= max_named_keys)
+      news_.push_back(refusal_line(r.what.key, answer));
+  } else if (count == 1) {
+    auto where = r.line != 0 ? "line " + std::to_string(r.line) + ": " : "";
+    news_.push_back(error_line(
+      "import", {answer.code, where + answer.text, true, r.maybe_written}));
+  }
+  if (r.maybe_written)
+    ++counts_.maybe_written;
+  if (log_.is_open())
+    failed_.insert(r.what.key);
+  if (keeps_refused_)
+    refused_.push_back(r.what);
+}
+
+importer::record_ptr importer::next_after(const record& r, result& answer) {
+  auto waiting = keys_.find(r.what.key);
+  if (waiting->second.empty()) {
+    keys_.erase(waiting);
+    return nullptr;
+  }
+  auto next = std::move(waiting->second.front());
+  waiting->second.pop_front();
+  // It replaces what the line before has written; of several siblings that line
+  // knows only one.
+  if (mode_ == import_mode::overwrite && answer.ok() && !r.what.sibling
+      && !next->what.sibling) {
+    next->looked = true;
+    next->context = std::move(answer.context);
+  }
+  return next;
+}
+
+void importer::answered(record_ptr r, result&& answer) {
+  record_ptr next;
+  {
+    std::lock_guard<std::mutex> guard{mutex_};
+    --in_flight_;
+    r->maybe_written = r->maybe_written || answer.maybe_written;
+    auto now = clock::now();
+    auto pause = answer.ok() ? clock::duration::zero()
+                             : retry_pause(r->tries++, back_off_least,
+                                           back_off_most, rng_);
+    if (may_pass(answer.code) && now + pause < r->deadline) {
+      r->due = now + pause;
+      repeats_.push(std::move(r));
+    } else {
+      if (!answer.ok())
+        refused(*r, answer);
+      else if (r->deleted)
+        ++(revives() ? counts_.hidden : counts_.deleted);
+      else if (++counts_.acknowledged;
+               log_.is_open() && failed_.count(r->what.key) == 0)
+        acked_.emplace_back(r->what.key, mark_of(r->what));
+      next = next_after(*r, answer);
+    }
+    changed_.notify_one();
+  }
+  if (next != nullptr)
+    begin(std::move(next));
+}
+
+bool importer::idle() {
+  std::lock_guard<std::mutex> guard{mutex_};
+  return in_flight_ == 0 && repeats_.empty();
+}
+
+bool importer::work() {
+  std::vector<record_ptr> due;
+  std::vector<std::pair<std::string, uint64_t>> acked;
+  {
+    std::lock_guard<std::mutex> guard{mutex_};
+    auto now = clock::now();
+    while (!repeats_.empty() && repeats_.top()->due <= now) {
+      due.push_back(repeats_.top());
+      repeats_.pop();
+      ++in_flight_;
+    }
+    acked.swap(acked_);
+  }
+  for (auto& r : due)
+    send(std::move(r));
+  auto ok = true;
+  for (const auto& [key, mark] : acked)
+    ok = log_.append(key, mark) && ok;
+  return ok;
+}
+
+import_counts importer::counts() {
+  std::lock_guard<std::mutex> guard{mutex_};
+  return counts_;
+}
+
+std::vector<record_fields> importer::take_refused() {
+  std::lock_guard<std::mutex> guard{mutex_};
+  keeps_refused_ = true;
+  return std::exchange(refused_, {});
+}
+
+std::vector<std::string> importer::take_news() {
+  std::lock_guard<std::mutex> guard{mutex_};
+  return std::exchange(news_, {});
+}
+
+} // namespace covey::client

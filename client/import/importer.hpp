@@ -1,0 +1,208 @@
+// Many puts in flight, with their bookkeeping: the engine of covey import.
+
+#pragma once
+
+#include "covey/client.hpp"
+#include "covey/client/import/ack_log.hpp"
+#include "covey/client/import/json_lines.hpp"
+
+#include <condition_variable>
+#include <deque>
+#include <map>
+#include <mutex>
+#include <queue>
+#include <random>
+#include <string>
+#include <unordered_map>
+#include <unordered_set>
+#include <vector>
+
+namespace covey::client {
+
+struct import_counts {
+  uint64_t acknowledged = 0;
+  /// By error, of writes that were not acknowledged.
+  std::map<errc, uint64_t> failed;
+  /// `complete` only: keys that had been deleted, and stay so.
+  uint64_t deleted = 0;
+  /// Restored keys that read back as deleted: the replica that executed the
+  /// write had missed the deletion.
+  uint64_t hidden = 0;
+  /// Of the failed writes, how many may have been written.
+  uint64_t maybe_written = 0;
+
+  uint64_t failures() const;
+  /// Adds the acknowledged and the failed writes of `other`.
+  void add(const import_counts& other);
+};
+
+/// What the log of acknowledgements tells records of one key apart by: the same
+/// in every version.
+uint64_t mark_of(const record_fields& x);
+
+/// Makes `wall_clock_ms` go by the clock in `status` if this machine's is ahead
+/// of it, so that no key is left out before its time.
+void note_cluster_clock(const wire::StatusReply& status);
+/// Milliseconds since 1970.
+uint64_t wall_clock_ms();
+/// By `wall_clock_ms`; zero means no expiry.
+bool has_expired(uint64_t expires_at_ms);
+/// Whether an encoded record has no readable value left.
+bool has_expired(const std::string& record);
+
+/// For an import of keys without an expiry time. Empty if the keyspace has no
+/// default TTL.
+std::string default_ttl_warning(const wire::KeyspaceStatus& keyspace);
+
+/// The line about a key that a restore or conversion could not store.
+std::string refusal_line(const std::string& key, const result& answer);
+/// How many keys are named for each kind of error in their own data.
+inline constexpr uint64_t max_named_keys = 10;
+
+/// A new keyspace takes a moment to be known everywhere, and nodes may be
+/// restarted.
+request_options with_long_timeout(request_options how);
+
+/// The highest `limits.value-bytes`. Nodes apply their own limit to the rest.
+inline constexpr size_t highest_value_limit = 16 << 20;
+inline constexpr const char* too_large_for_leaderless
+  = "only a linearizable keyspace can hold a hash or set of this size";
+
+/// What to do about values that a key has already.
+enum class import_mode : uint8_t {
+  /// Nothing: the record becomes their sibling.
+  plain,
+  /// An earlier import was interrupted: a record that it wrote without hearing
+  /// of it is not written again.
+  resume,
+  /// The record replaces them.
+  overwrite,
+  /// The value of the record is one of a backup, and says it itself.
+  restore,
+  /// The same, where the key has none and was not deleted.
+  complete,
+  /// The same, where the key has none, deleted or not.
+  revive,
+  /// The same in a linearizable keyspace, whose leader checks that itself.
+  insert,
+};
+
+/// Puts records, at most `in_flight` at once, those of one key one after the
+/// other, and repeats overloaded ones with the same request id until their
+/// deadline. One thread uses it; answers come on the client's thread.
+class importer {
+public:
+  importer(client& kv, request_options options, import_mode mode,
+           size_t in_flight, ack_log& log);
+
+  /// Waits up to `timeout_ms` for room for another record.
+  bool wait_for_room(int timeout_ms);
+  /// Waits up to `timeout_ms` for an answer or for a repetition to be due.
+  void wait_for_change(int timeout_ms);
+  /// Needs room. `line`, unless it is 0, is named in errors.
+  void put(record_fields what, uint64_t line = 0);
+  void put(std::string key, std::string value) {
+    put({std::move(key), std::move(value), 0, false, {}});
+  }
+  /// True if no record waits or is in flight.
+  bool idle();
+  /// Sends what is due again, and writes the acknowledged keys to the log;
+  /// false if that failed.
+  bool work();
+  import_counts counts();
+  /// Makes `take_news` name every key that is not stored. Call it before `put`.
+  void name_all_refused_keys() {
+    names_keys_ = true;
+  }
+  /// Merging and restoring can store more under a key than a put may. This
+  /// makes the importer restore an exported sibling or collection that a put
+  /// cannot store. Call it before `put`.
+  void accept_merged_keys() {
+    accepts_merged_keys_ = true;
+  }
+  /// Lines about errors of a kind that had not happened before.
+  std::vector<std::string> take_news();
+  /// Records that were not acknowledged, from the first call on.
+  std::vector<record_fields> take_refused();
+
+private:
+  using clock = std::chrono::steady_clock;
+
+  struct record {
+    record_fields what;
+    uint64_t line = 0;
+    core::request_id request;
+    clock::time_point deadline;
+    clock::time_point due;
+    uint32_t tries = 0;
+    /// An attempt may have happened.
+    bool maybe_written = false;
+    /// The key's values have been read, and this is their context.
+    bool looked = false;
+    /// The key has no value, but had one.
+    bool deleted = false;
+    std::string context;
+  };
+  using record_ptr = std::shared_ptr<record>;
+
+  struct later {
+    bool operator()(const record_ptr& x, const record_ptr& y) const {
+      return x->due > y->due;
+    }
+  };
+
+  /// When to wake up; needs the mutex.
+  clock::time_point latest(int timeout_ms) const;
+  void begin(record_ptr r);
+  void send(record_ptr r);
+  bool restores() const {
+    return mode_ == import_mode::restore || mode_ == import_mode::insert
+           || fills_gaps();
+  }
+  bool revives() const {
+    return mode_ == import_mode::restore || mode_ == import_mode::revive;
+  }
+  bool fills_gaps() const {
+    return mode_ == import_mode::complete || mode_ == import_mode::revive;
+  }
+  /// Whether it makes sense to send it again after that.
+  bool may_pass(errc code) const;
+  void look(record_ptr r);
+  bool is_merged_key(const record& r, const result& answer) const;
+  void restore_merged_key(record_ptr r, result&& refusal);
+  /// Tells whether `r`, which was restored, is there.
+  void look_again(record_ptr r);
+  /// Whether the key has what `r` would write, and nothing else that matters.
+  bool is_settled(const record& r, const result& found) const;
+  void answered(record_ptr r, result&& answer);
+  /// Needs the mutex.
+  void refused(record& r, const result& answer);
+  /// The record of the same key that waits for `r`, if any; needs the mutex.
+  record_ptr next_after(const record& r, result& answer);
+
+  client& kv_;
+  request_options options_;
+  import_mode mode_;
+  size_t limit_;
+  ack_log& log_;
+
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  std::mt19937_64 rng_;
+  size_t in_flight_ = 0;
+  std::priority_queue<record_ptr, std::vector<record_ptr>, later> repeats_;
+  /// Keys with a record under way, and those that wait for it.
+  std::unordered_map<std::string, std::deque<record_ptr>> keys_;
+  /// Keys of which a record failed. What comes after it is not logged, so that
+  /// a resumed import begins again there.
+  std::unordered_set<std::string> failed_;
+  bool keeps_refused_ = false;
+  bool names_keys_ = false;
+  bool accepts_merged_keys_ = false;
+  std::vector<record_fields> refused_;
+  std::vector<std::pair<std::string, uint64_t>> acked_;
+  import_counts counts_;
+  std::vector<std::string> news_;
+};
+
+} // namespace covey::client

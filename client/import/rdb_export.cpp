@@ -1,0 +1,256 @@
+#include "covey/client/import/rdb_export.hpp"
+
+#include "covey/client/backup/manifest.hpp"
+#include "covey/client/backup/record_scan.hpp"
+#include "covey/client/command/interrupt.hpp"
+#include "covey/client/command/report.hpp"
+#include "covey/client/import/importer.hpp"
+#include "covey/core/leaderless/mergeable/visible_entries.hpp"
+#include "covey/core/redis/rdb/encoding.hpp"
+#include "covey/core/redis/rdb/parts.hpp"
+#include "covey/core/redis/rdb/payload.hpp"
+
+#include <atomic>
+#include <cstring>
+#include <fcntl.h>
+#include <filesystem>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <thread>
+#include <unistd.h>
+
+namespace covey::client {
+
+namespace {
+
+using rdb_stream = std::unique_ptr<std::FILE, int (*)(std::FILE*)>;
+
+bool write_text(std::FILE* to, std::string_view bytes) {
+  return std::fwrite(bytes.data(), 1, bytes.size(), to) == bytes.size();
+}
+
+/// Turns the rows of a scan into the records of an RDB file.
+class rdb_row_encoder {
+public:
+  /// Empty until the key is complete, and if it has no value. Nothing if the
+  /// row is invalid.
+  std::optional<std::string> add(const backup_row& row) {
+    auto record = core::decode_record(row.record);
+    if (!record)
+      return std::nullopt;
+    // Redis drops what has expired, but a leaderless keyspace must choose among
+    // the values that have not.
+    auto state
+      = core::visible_value(*record, {row.part == 0 ? wall_clock_ms() : 0, 0});
+    if (!state.value)
+      return std::string{};
+    if (row.part == 0)
+      return core::rdb::key_record(row.key, *state.value, state.expires_at_ms);
+    if (row.begins_key())
+      joined_ = {};
+    auto kind = core::kind_of(*state.value);
+    auto items = core::decode_items(*state.value, kind);
+    if (!items)
+      return std::nullopt;
+    if (items->empty())
+      return joined_.items() == 0
+               ? std::string{}
+               : core::rdb::key_record(row.key, joined_.take_packed_value(),
+                                       state.expires_at_ms);
+    core::rdb::value_part part{kind, {}, std::move(*items)};
+    joined_.add(part);
+    return std::string{};
+  }
+
+private:
+  core::rdb::part_joiner joined_;
+};
+
+class rdb_export {
+public:
+  rdb_export(const options& opts, client& kv,
+             const wire::KeyspaceStatus& keyspace)
+    : opts_(opts), kv_(kv), keyspace_(keyspace), folder_(opts.file + ".parts"),
+      ranges_(std::max(min_ranges, keyspace.partitions())) {}
+
+  int run();
+
+private:
+  static constexpr uint32_t min_ranges = 64;
+  static constexpr size_t workers = 4;
+
+  /// It names the keyspace, so that no export resumes another.
+  std::string path_of(uint32_t range) const {
+    return folder_ + '/' + keyspace_.name() + '.' + std::to_string(range)
+           + "-of-" + std::to_string(ranges_);
+  }
+  void read_ranges();
+  void write_range(uint32_t range, partition_snapshots* snapshots);
+  void join_ranges();
+  /// Makes the file at `from` durable, and renames it.
+  void publish(std::FILE* file, const std::string& from, const std::string& to);
+  void fail(std::string why, int code = exits::unavailable);
+  void fail_on(const char* verb, const std::string& path) {
+    auto error = errno;
+    fail(std::string{"cannot "} + verb + " '" + path
+         + "': " + std::strerror(error));
+  }
+  bool is_stopped() {
+    if (was_interrupted())
+      fail("interrupted");
+    return code_ != exits::done;
+  }
+
+  const options& opts_;
+  client& kv_;
+  const wire::KeyspaceStatus& keyspace_;
+  std::string folder_;
+  uint32_t ranges_;
+  std::atomic<uint32_t> ranges_done_{0};
+  std::atomic<int> code_{exits::done};
+  /// Written by the thread that has set `code_`.
+  std::string error_;
+};
+
+void rdb_export::fail(std::string why, int code) {
+  if (auto none = exits::done; code_.compare_exchange_strong(none, code))
+    error_ = std::move(why);
+}
+
+void rdb_export::publish(std::FILE* file, const std::string& from,
+                         const std::string& to) {
+  if (!is_stopped()
+      && (std::fflush(file) != 0 || ::fsync(::fileno(file)) != 0
+          || std::rename(from.c_str(), to.c_str()) != 0))
+    fail_on("write", to);
+}
+
+void rdb_export::write_range(uint32_t range, partition_snapshots* snapshots) {
+  auto path = path_of(range) + ".tmp";
+  rdb_stream file{std::fopen(path.c_str(), "we"), std::fclose};
+  if (file == nullptr)
+    return fail_on("create", path);
+  auto slots = static_cast<uint32_t>(core::slot_count) / ranges_;
+  record_scan pages{kv_,
+                    {opts_.request, slot_rule_of(keyspace_), range * slots,
+                     (range + 1) * slots, snapshots},
+                    [this] {
+                      return is_stopped();
+                    }};
+  rdb_row_encoder encoder;
+  for (std::vector<backup_row> rows; !is_stopped() && pages.next(rows);)
+    for (const auto& row : rows) {
+      auto bytes = encoder.add(row);
+      if (!bytes)
+        return fail("a node sent an invalid record for key '" + row.key + "'");
+      if (!write_text(file.get(), *bytes))
+        return fail_on("write", path);
+    }
+  if (!pages.error().ok())
+    return fail("cannot read the keyspace: " + pages.error().text,
+                exit_code(pages.error().code));
+  publish(file.get(), path, path_of(range));
+}
+
+void rdb_export::read_ranges() {
+  std::vector<uint32_t> missing;
+  for (uint32_t i = 0; i < ranges_; ++i)
+    if (::access(path_of(i).c_str(), F_OK) != 0)
+      missing.push_back(i);
+  ranges_done_ = ranges_ - static_cast<uint32_t>(missing.size());
+  if (ranges_done_ > 0)
+    std::fprintf(stderr, "covey: export: resuming with %u of %u ranges done.\n",
+                 ranges_done_.load(), ranges_);
+  std::optional<partition_snapshots> snapshots;
+  if (is_linearizable(keyspace_))
+    snapshots.emplace(kv_, opts_.request, keyspace_);
+  auto is_terminal = ::isatty(STDERR_FILENO) == 1;
+  std::atomic<size_t> next{0};
+  std::vector<std::thread> threads(workers);
+  for (auto& thread : threads)
+    thread = std::thread{[&] {
+      for (auto i = next++; i < missing.size() && !is_stopped(); i = next++) {
+        write_range(missing[i], snapshots ? &*snapshots : nullptr);
+        if (is_terminal)
+          std::fprintf(stderr, "\r\033[K%u%%", 100 * ++ranges_done_ / ranges_);
+      }
+    }};
+  for (auto& thread : threads)
+    thread.join();
+  if (is_terminal)
+    std::fputs("\r\033[K", stderr);
+}
+
+void rdb_export::join_ranges() {
+  auto path = folder_ + "/joined.tmp";
+  rdb_stream file{std::fopen(path.c_str(), "we"), std::fclose};
+  if (file == nullptr)
+    return fail_on("create", path);
+  uint64_t checksum = 0;
+  auto append = [&](std::string_view bytes) {
+    checksum = core::rdb::crc64(checksum, bytes);
+    if (!write_text(file.get(), bytes))
+      fail_on("write", path);
+  };
+  append(core::rdb::file_header() + core::rdb::database_record(0));
+  std::string chunk(64 << 10, '\0');
+  for (uint32_t i = 0; i < ranges_ && !is_stopped(); ++i) {
+    rdb_stream range{std::fopen(path_of(i).c_str(), "re"), std::fclose};
+    if (range == nullptr)
+      return fail_on("open", path_of(i));
+    while (auto size = std::fread(chunk.data(), 1, chunk.size(), range.get()))
+      append({chunk.data(), size});
+    if (std::ferror(range.get()) != 0)
+      return fail_on("read", path_of(i));
+  }
+  append(core::rdb::file_footer(checksum));
+  publish(file.get(), path, opts_.file);
+}
+
+int rdb_export::run() {
+  ::mkdir(folder_.c_str(), S_IRWXU);
+  auto lock = ::open(folder_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (lock < 0)
+    fail_on("create", folder_);
+  else if (::flock(lock, LOCK_EX | LOCK_NB) != 0)
+    fail("another export is writing '" + opts_.file + "'");
+  if (!is_stopped())
+    read_ranges();
+  if (!is_stopped())
+    join_ranges();
+  if (code_ == exits::done) {
+    for (uint32_t i = 0; i < ranges_; ++i)
+      ::unlink(path_of(i).c_str());
+    ::rmdir(folder_.c_str());
+  }
+  if (lock >= 0)
+    ::close(lock);
+  auto line
+    = code_ == exits::done
+        ? "wrote keyspace " + keyspace_.name() + " to '" + opts_.file + "'"
+        : "stopped: " + error_ + ". Repeat the command to resume";
+  std::fprintf(stderr, "covey: export: %s.\n", for_terminal(line).c_str());
+  return code_;
+}
+
+} // namespace
+
+int export_rdb(const options& opts, client& kv) {
+  std::error_code ignored;
+  if (auto found = std::filesystem::symlink_status(opts.file, ignored);
+      opts.file == "-" || (exists(found) && !is_regular_file(found)))
+    return report_not_written(
+      "export", "--rdb needs the path of a regular file", exits::usage);
+  auto status = kv.describe(opts.request);
+  if (auto code = static_cast<errc>(status.code()); code != errc::none)
+    return report("export", {code, status.text(), false, false});
+  const auto* keyspace = find_keyspace(status, opts.request.keyspace);
+  if (keyspace == nullptr)
+    return report(
+      "export", {errc::unknown_keyspace, opts.request.keyspace, false, false});
+  note_cluster_clock(status);
+  catch_interrupt();
+  return rdb_export{opts, kv, *keyspace}.run();
+}
+
+} // namespace covey::client

@@ -1,0 +1,156 @@
+#include "covey/client/import/record_loader.hpp"
+
+#include "covey/client/backup/record_parts.hpp"
+#include "covey/client/backup/retries.hpp"
+#include "covey/client/command/interrupt.hpp"
+
+#include <algorithm>
+#include <cstdio>
+#include <utility>
+
+namespace covey::client {
+
+namespace {
+
+constexpr int loader_poll_ms = 200;
+constexpr size_t max_elements_per_part = 4096;
+/// A part ends with the element that reaches this size.
+constexpr size_t max_bytes_per_part = 4 << 20;
+
+} // namespace
+
+record_loader::record_loader(client& kv, request_options how, import_mode mode,
+                             size_t in_flight)
+  : kv_(kv), how_(with_long_timeout(std::move(how))),
+    takes_parts_(mode == import_mode::insert),
+    importer_(kv, how_, mode, in_flight, no_log_) {}
+
+void record_loader::add(backup_row row) {
+  if (has_expired(row.record)) {
+    expired_ += row.part == 0 || is_last_part(row.record) ? 1 : 0;
+    open_ = {};
+  } else if (row.part == 0) {
+    add_whole(std::move(row.key), std::move(row.record));
+  } else {
+    add_part(std::move(row));
+  }
+}
+
+void record_loader::put(std::string key, std::string record) {
+  while (!importer_.wait_for_room(loader_poll_ms))
+    importer_.work();
+  importer_.work();
+  importer_.put(std::move(key), std::move(record));
+}
+
+void record_loader::add_whole(std::string key, std::string record) {
+  // A set or map may have grown too large for one operation.
+  if (takes_parts_)
+    record = without_entries(std::move(record), wall_clock_ms());
+  auto elements = elements_of(record);
+  if (elements && !takes_parts_
+      && !leaderless_refusal(elements->kind).empty()) {
+    open_ = {std::move(key)};
+    return close_key(record);
+  }
+  if (!elements || !takes_parts_
+      || (elements->items.size() <= max_elements_per_part
+          && record.size() <= max_bytes_per_part))
+    return put(std::move(key), std::move(record));
+  open_ = {std::move(key)};
+  core::collection_items part;
+  size_t bytes = 0;
+  for (const auto& item : elements->items) {
+    part.push_back(item);
+    bytes += item.first.size() + item.second.size();
+    if (part.size() == max_elements_per_part || bytes >= max_bytes_per_part
+        || &item == &elements->items.back()) {
+      take_part(with_elements(record, std::exchange(part, {})));
+      bytes = 0;
+    }
+  }
+  close_key(with_elements(record, {}));
+}
+
+void record_loader::add_part(backup_row row) {
+  if (row.key != open_.key)
+    open_ = {std::move(row.key)};
+  auto elements = elements_of(row.record);
+  if (row.part != ++open_.parts || !elements) {
+    open_.outcome.code = errc::bad_message;
+    open_.outcome.text = "some of its elements are missing from the backup";
+  }
+  if (elements && elements->items.empty())
+    close_key(row.record);
+  else
+    take_part(std::move(row.record));
+}
+
+void record_loader::take_part(std::string record) {
+  if (!open_.outcome.ok())
+    return;
+  if (takes_parts_) {
+    importer_.work();
+    open_.outcome = with_retries(
+      [&] {
+        return kv_.restore_part(open_.key, record, how_);
+      },
+      [](errc code) {
+        return (is_transient(code) || code == errc::unknown_keyspace)
+               && !was_interrupted();
+      });
+    return;
+  }
+  auto why
+    = leaderless_refusal(elements_of(record).value_or(record_elements{}).kind);
+  open_.bytes += record.size();
+  open_.records.push_back(std::move(record));
+  if (!why.empty()) {
+    open_.outcome.code = errc::bad_message;
+    open_.outcome.text = std::move(why);
+  } else if (open_.bytes > highest_value_limit) {
+    open_.outcome.code = errc::value_too_large;
+    open_.outcome.text = too_large_for_leaderless;
+  }
+}
+
+std::string record_loader::joined_parts() const {
+  core::collection_items all;
+  for (const auto& record : open_.records)
+    if (auto part = elements_of(record))
+      all.insert(all.end(), part->items.begin(), part->items.end());
+  std::sort(all.begin(), all.end());
+  return with_elements(open_.records.back(), all);
+}
+
+void record_loader::close_key(const std::string& last_record) {
+  take_part(last_record);
+  if (!open_.outcome.ok()) {
+    if (++own_counts_.failed[open_.outcome.code] <= max_named_keys)
+      refusals_.push_back(refusal_line(open_.key, open_.outcome));
+  } else if (takes_parts_) {
+    ++own_counts_.acknowledged;
+  } else {
+    put(open_.key, joined_parts());
+  }
+  open_ = {};
+}
+
+void record_loader::finish() {
+  while (!importer_.idle()) {
+    importer_.wait_for_change(loader_poll_ms);
+    importer_.work();
+  }
+  for (const auto& lines :
+       {importer_.take_news(), std::exchange(refusals_, {})})
+    for (const auto& line : lines)
+      std::fprintf(stderr, "%s\n", line.c_str());
+}
+
+import_counts record_loader::counts() {
+  auto result = importer_.counts();
+  result.add(own_counts_);
+  return result;
+}
+
+} // namespace covey::client

@@ -1,0 +1,59 @@
+// Writes the rows of a backup or a conversion to a keyspace.
+
+#pragma once
+
+#include "covey/client/backup/row_file.hpp"
+#include "covey/client/import/importer.hpp"
+
+namespace covey::client {
+
+/// A linearizable keyspace takes a large collection in parts, and the other
+/// policies take a hash or set as one value. This class splits and joins
+/// records to suit the target, and passes whole ones to an importer.
+class record_loader {
+public:
+  /// `how` names the keyspace. `mode` is `insert` if that is linearizable.
+  record_loader(client& kv, request_options how, import_mode mode,
+                size_t in_flight);
+
+  /// Rows come in the order of a scan. Blocks while too many are in flight.
+  void add(backup_row row);
+  /// Waits for the rows in flight, and reports refused keys on stderr.
+  void finish();
+  /// Of keys, not of parts.
+  import_counts counts();
+  uint64_t expired() const {
+    return expired_;
+  }
+
+private:
+  /// The key whose parts are arriving.
+  struct open_key {
+    std::string key;
+    uint32_t parts = 0;
+    result outcome{};
+    /// Unless the target is linearizable: the parts so far, and their size.
+    std::vector<std::string> records{};
+    size_t bytes = 0;
+  };
+
+  void add_whole(std::string key, std::string record);
+  void add_part(backup_row row);
+  void take_part(std::string record);
+  void close_key(const std::string& last_record);
+  std::string joined_parts() const;
+  void put(std::string key, std::string record);
+
+  client& kv_;
+  request_options how_;
+  bool takes_parts_;
+  ack_log no_log_;
+  importer importer_;
+  open_key open_;
+  /// Of the keys that did not go through the importer.
+  import_counts own_counts_;
+  std::vector<std::string> refusals_;
+  uint64_t expired_ = 0;
+};
+
+} // namespace covey::client

@@ -1,0 +1,314 @@
+#include "covey/core/cluster/changes/keyspace_change.hpp"
+
+#include "covey/core/base/hash.hpp"
+#include "covey/core/cluster/ring/partition_ranges.hpp"
+
+#include <algorithm>
+
+namespace covey::core {
+
+namespace {
+
+bool same(const consistency& x, const consistency& y) {
+  return x.level == y.level && x.count == y.count;
+}
+
+keyspace* find(std::vector<keyspace>& all, const std::string& name) {
+  for (auto& k : all)
+    if (k.name == name)
+      return &k;
+  return nullptr;
+}
+
+bool is_changed(const epoch& x, uint32_t group) {
+  return std::any_of(x.changes.begin(), x.changes.end(),
+                     [&](const member_change& c) {
+                       return c.kind == change_kind::replication
+                              && c.member == id_of_group(group);
+                     });
+}
+
+/// The group of a new keyspace: the usual one, unless that has, or is to have,
+/// another replication by now.
+uint32_t own_group_for(const epoch& x, const replication_spec& wanted) {
+  auto taken = [&](uint32_t group) {
+    return is_changed(x, group)
+           || std::any_of(
+             x.keyspaces.begin(), x.keyspaces.end(), [&](const keyspace& k) {
+               return group_of(k) == group && k.replication != wanted;
+             });
+  };
+  auto usual = group_id(wanted);
+  auto result = usual;
+  for (uint32_t i = 2; result == 0 || taken(result); ++i)
+    result = static_cast<uint32_t>(
+      hash64(to_string(wanted) + "#" + std::to_string(i)));
+  return result == usual ? 0 : result;
+}
+
+/// Adds the change that gives `k`, and all that are stored with it, another
+/// replication.
+std::string change_replication(epoch& next, const keyspace& k,
+                               const alter_keyspace& x) {
+  auto label = "keyspace " + k.name + ": ";
+  auto group = group_of(k);
+  if (is_changed(next, group))
+    return label
+           + "a replication change is already in progress; wait for it to "
+             "finish, or run 'covey keyspace cancel "
+           + k.name + "'";
+  std::string others;
+  for (const auto& other : next.keyspaces)
+    if (!other.removed && other.name != k.name && group_of(other) == group)
+      others += (others.empty() ? "" : ", ") + other.name;
+  if (!others.empty() && !x.together)
+    return label + "its data is stored together with " + others
+           + ", whose replication would also change; add --together to confirm";
+  // What removed ones ask for must not stand in the way.
+  for (auto& other : next.keyspaces)
+    if (other.removed && group_of(other) == group)
+      other.default_read = other.default_write = {consistency_level::quorum, 0};
+  next.changes.push_back({change_kind::replication,
+                          id_of_group(group),
+                          {},
+                          0,
+                          next.id,
+                          *x.replication});
+  return {};
+}
+
+std::string still_closing(const keyspace& k) {
+  return describe_closing(k)
+         + "; wait for that to finish, or run 'covey keyspace cancel " + k.name
+         + "'";
+}
+
+/// While a cutoff is in the future, each write of a key gets a timestamp one
+/// microsecond further beyond it. The next cutoff must cover those writes.
+uint64_t next_cutoff(uint64_t previous_us, uint64_t wanted_us) {
+  constexpr uint64_t min_step_us = 1'000;
+  constexpr uint64_t max_step_us = 1'000'000;
+  // Repeated flushes must not move the cutoff faster than the clock.
+  constexpr uint64_t lead_divisor = 128;
+  if (previous_us == 0)
+    return std::max<uint64_t>(wanted_us, 1);
+  auto lead_us = previous_us - std::min(previous_us, wanted_us);
+  auto step_us = std::min(min_step_us + lead_us / lead_divisor, max_step_us);
+  return std::max(previous_us + step_us, wanted_us);
+}
+
+void discard_data(keyspace& k, uint64_t emptied_us, bool remove) {
+  k.read_only = false;
+  k.emptied_us = next_cutoff(k.emptied_us, emptied_us);
+  k.removed = remove;
+  if (remove) {
+    k.feed = {};
+    k.quota = {};
+  }
+  // A removed cache must not keep the last node of its data centre from
+  // leaving.
+  if (remove && k.is_cache())
+    k.replication = {1, {}};
+  // A linearizable keyspace starts again with new Raft groups.
+  k.instance = k.recovery_era = 0;
+  k.founders.clear();
+  k.layout = remove ? partition_layout{}
+                    : partition_layout{
+                      k.layout.may_split,  k.layout.limits,          {}, {}, 0,
+                      k.layout.is_ordered, k.layout.has_transactions};
+  k.closing_since = {};
+  k.closes_for_good = false;
+}
+
+/// The members that own cache slots in `x`, and their weights.
+std::map<uuid, uint32_t> cache_owners(const epoch& x) {
+  std::map<uuid, uint32_t> result;
+  for (const auto& m : members_after_change(x))
+    if (holds_slots(m))
+      result.emplace(m.id, m.weight);
+  return result;
+}
+
+} // namespace
+
+void count_cache_placement(const epoch& from, epoch& next) {
+  if (format_of(from) < cache_epoch_format)
+    return;
+  auto has_other_members = cache_owners(from) != cache_owners(next);
+  for (auto& k : next.keyspaces)
+    if (const auto* old = from.find_keyspace(k.name);
+        k.is_cache() && old != nullptr
+        && (has_other_members || old->replication != k.replication))
+      ++k.placements;
+}
+
+std::string describe_closing(const keyspace& x) {
+  return "keyspace " + x.name
+         + (x.closes_for_good ? " is being removed" : " is being emptied");
+}
+
+std::string change(epoch& next, const add_keyspace& x) {
+  auto& all = next.keyspaces;
+  if (auto* k = find(all, x.what.name)) {
+    if (k->closes_for_good)
+      return still_closing(*k);
+    if (x.replaces && !k->is_linearizable() && !k->is_cache())
+      discard_data(*k, x.what.emptied_us, true);
+    if (!k->removed)
+      return "keyspace " + x.what.name + " already exists; use another name";
+    if (x.what.is_cache() != k->is_cache())
+      return "keyspace " + x.what.name + " was removed with the policy "
+             + to_string(k->policy)
+             + ", and a cache cannot share its name with a stored keyspace; "
+               "use another name";
+    // Its records may still lie on disks, and have to go.
+    if (!k->is_cache() && x.what.replication != k->replication)
+      return "keyspace " + x.what.name + " was removed with replication "
+             + to_string(k->replication)
+             + "; recreate it with the same replication, or use another name";
+    if (x.what.hash_tags != k->hash_tags)
+      return "keyspace " + x.what.name
+             + " was removed with a different setting for "
+             + "hash tags; recreate it with the same setting, or use another "
+               "name";
+    if (is_changed(next, group_of(*k)))
+      return "keyspace " + x.what.name
+             + " was removed and its storage is being rebalanced; wait for "
+               "rebalancing to finish, or use another name";
+    // Who had not heard of the removal may have written since.
+    auto emptied_us = next_cutoff(k->emptied_us, x.what.emptied_us);
+    auto own_group = k->own_group;
+    auto placements = k->placements;
+    *k = x.what;
+    k->placements = placements;
+    k->emptied_us = emptied_us;
+    k->own_group = own_group;
+    return {};
+  }
+  auto own_group
+    = x.what.is_cache() ? 0 : own_group_for(next, x.what.replication);
+  auto at = std::lower_bound(all.begin(), all.end(), x.what,
+                             [](const keyspace& a, const keyspace& b) {
+                               return a.name < b.name;
+                             });
+  auto& added = *all.insert(at, x.what);
+  added.emptied_us = 0;
+  added.own_group = own_group;
+  return {};
+}
+
+std::string change(epoch& next, const alter_keyspace& x) {
+  auto* found = find(next.keyspaces, x.name);
+  if (found == nullptr || found->removed)
+    return "there is no keyspace named " + x.name + "; add it first";
+  auto& k = *found;
+  if (k.is_closing())
+    return still_closing(k);
+  auto label = "keyspace " + x.name + ": ";
+  if (x.policy && *x.policy != k.policy)
+    return label
+           + "the conflict policy cannot be changed, because existing data was "
+             "merged under it; create a new keyspace and copy the data";
+  if (x.hash_tags && *x.hash_tags != k.hash_tags)
+    return label
+           + "the hash-tag setting cannot be changed, because keys would map "
+             "to different slots; create a new keyspace and copy the data";
+  if (x.partitions && *x.partitions != k.partitions)
+    return label
+           + "the number of partitions cannot be changed; create a new "
+             "keyspace and copy the data";
+  if (x.is_ordered && *x.is_ordered != k.layout.is_ordered)
+    return label
+           + "the order of its keys cannot be changed; copy the data with "
+             "'covey keyspace convert'";
+  // With one partition, no transaction can be half done.
+  if (k.layout.has_transactions && !x.splits.transactions.value_or(true)
+      && (k.layout.is_ordered || group_ids(k).size() > 1))
+    return label
+           + "transactions across partitions cannot be turned off in a "
+             "keyspace that is ordered or has several partitions; convert the "
+             "keyspace with --transactions off";
+  // The layout must remember which partition IDs have been used.
+  if (x.splits.what == splits_change::mode::off
+      && k.layout.targets_founded != 0)
+    return label
+           + "splits cannot be turned off once a split has begun, even if it "
+             "was cancelled; use manual, or convert the keyspace with --splits "
+             "off";
+  auto before = k;
+  x.splits.apply_to(k.layout);
+  k.cache_mb = x.cache_mb.value_or(k.cache_mb);
+  k.feed = x.feed.applied_to(k.feed);
+  k.quota = {x.max_mb.value_or(k.quota.max_mb),
+             x.max_rate.value_or(k.quota.max_rate)};
+  k.default_read = x.default_read.value_or(k.default_read);
+  k.default_write = x.default_write.value_or(k.default_write);
+  k.strict_puts = x.strict_puts.value_or(k.strict_puts);
+  k.read_only = x.read_only.value_or(k.read_only);
+  k.default_ttl_s = x.default_ttl_s.value_or(k.default_ttl_s);
+  // A cache has no data to move.
+  if (k.is_cache())
+    k.replication = x.replication.value_or(k.replication);
+  if (x.replication
+      && (*x.replication != k.replication || is_changed(next, group_of(k))))
+    return change_replication(next, k, x);
+  if (same(before.default_read, k.default_read)
+      && same(before.default_write, k.default_write)
+      && before.strict_puts == k.strict_puts && before.read_only == k.read_only
+      && before.default_ttl_s == k.default_ttl_s
+      && before.layout.may_split == k.layout.may_split
+      && before.layout.has_transactions == k.layout.has_transactions
+      && before.layout.limits == k.layout.limits && before.feed == k.feed
+      && before.quota == k.quota && before.cache_mb == k.cache_mb
+      && before.replication == k.replication)
+    return label + settings_already_apply;
+  return {};
+}
+
+std::string change(epoch& next, const empty_keyspace& x) {
+  auto& all = next.keyspaces;
+  auto* k = find(all, x.name);
+  if (k == nullptr || k->removed)
+    return "there is no keyspace named " + x.name;
+  auto others
+    = std::count_if(all.begin(), all.end(), [&](const keyspace& other) {
+        return &other != k && !other.removed && !other.closes_for_good;
+      });
+  if (k->closes_for_good && !x.remove)
+    return still_closing(*k);
+  if (x.remove && others == 0)
+    return "cannot remove the only keyspace; add another first, or use 'covey "
+           "keyspace empty'";
+  if (k->read_only && !x.remove)
+    return "keyspace " + x.name + " is read-only; run 'covey keyspace alter "
+           + x.name + " --read-only off' first";
+  if (k->instance == 0 || x.force) {
+    discard_data(*k, x.emptied_us, x.remove);
+    return {};
+  }
+  if (!k->is_closing())
+    k->closing_since = next.id;
+  k->closes_for_good = x.remove;
+  k->layout.pending.reset();
+  k->layout.merge.reset();
+  return {};
+}
+
+std::string change(epoch& next, const finish_closing& x) {
+  auto* k = find(next.keyspaces, x.name);
+  if (k == nullptr || !k->is_closing() || k->closing_since != x.since)
+    return "keyspace " + x.name + " is no longer being emptied or removed";
+  discard_data(*k, x.emptied_us, k->closes_for_good);
+  return {};
+}
+
+std::string change(epoch& next, const cancel_closing& x) {
+  auto* k = find(next.keyspaces, x.name);
+  if (k == nullptr || !k->is_closing())
+    return "keyspace " + x.name + " is no longer being emptied or removed";
+  k->closing_since = {};
+  k->closes_for_good = false;
+  return {};
+}
+
+} // namespace covey::core

@@ -1,0 +1,30 @@
+// Changes of an epoch's keyspaces.
+
+#pragma once
+
+#include "covey/core/cluster/changes/epoch_change.hpp"
+
+#include <string>
+
+namespace covey::core {
+
+/// Each changes the keyspaces of `next`, and returns what is wrong, or nothing.
+/// Another replication begins to hold when the change that is added ends.
+std::string change(epoch& next, const add_keyspace& x);
+std::string change(epoch& next, const alter_keyspace& x);
+std::string change(epoch& next, const empty_keyspace& x);
+std::string change(epoch& next, const finish_closing& x);
+std::string change(epoch& next, const cancel_closing& x);
+
+/// Part of the error for an `alter_keyspace` that would change nothing.
+inline constexpr const char* settings_already_apply
+  = "these settings already apply";
+
+/// "keyspace carts is being emptied", for a keyspace that is closing.
+std::string describe_closing(const keyspace& x);
+
+/// Increments `placements` of each cache keyspace if `next`, which follows
+/// `from`, may give any slot another owner.
+void count_cache_placement(const epoch& from, epoch& next);
+
+} // namespace covey::core

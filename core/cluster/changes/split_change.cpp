@@ -1,0 +1,299 @@
+#include "covey/core/cluster/changes/split_change.hpp"
+
+#include "covey/core/cluster/ring/partition_ranges.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace covey::core {
+
+namespace {
+
+keyspace* keyspace_to_split(epoch& x, const std::string& name) {
+  for (auto& ks : x.keyspaces)
+    if (ks.name == name && !ks.removed)
+      return &ks;
+  return nullptr;
+}
+
+/// `found_partitions` places the target, and avoids the founders that it has.
+added_partition new_split_target(keyspace& ks, uint32_t slot, std::string key,
+                                 const epoch_id& founding) {
+  auto id = ks.partitions + ks.layout.targets_founded++;
+  return {id, ks.layout.is_ordered ? id : slot,
+          0,  founding.number,
+          {}, std::move(key)};
+}
+
+std::string why_ranges_cannot_change(const keyspace& ks) {
+  auto label = "keyspace " + ks.name;
+  if (!ks.is_linearizable())
+    return label + " has no partitions, because it is not linearizable";
+  if (!ks.layout.may_split)
+    return label + " does not allow splits; run 'covey keyspace alter "
+           + ks.name + " --splits manual' first";
+  if (ks.instance == 0 || ks.is_closing())
+    return label + " is being created, emptied or removed; try again later";
+  if (ks.layout.pending)
+    return label + " is already splitting partition "
+           + std::to_string(ks.layout.pending->source)
+           + "; wait for that, or run 'covey keyspace cancel " + ks.name + "'";
+  if (ks.layout.merge)
+    return label + " is merging partition "
+           + std::to_string(ks.layout.merge->source)
+           + "; wait for that, or run 'covey keyspace cancel " + ks.name + "'";
+  return {};
+}
+
+/// A label must be below the number of slots, also after all restarts.
+bool has_used_all_labels(const keyspace& ks) {
+  return ks.layout.is_ordered
+         && ks.layout.targets_founded + max_split_restarts + 2 >= slot_count;
+}
+
+std::string why_not_splittable(const keyspace& ks) {
+  auto label = "keyspace " + ks.name;
+  if (auto why = why_ranges_cannot_change(ks); !why.empty())
+    return why;
+  if (has_used_all_labels(ks))
+    return label
+           + " has used all its partition IDs; copy it with 'covey keyspace "
+             "convert --ordered'";
+  if (ks.partitions + ks.layout.added.size() >= max_partitions)
+    return label + " already has the maximum of "
+           + std::to_string(max_partitions) + " partitions";
+  return {};
+}
+
+uint32_t widest_partition(const keyspace& ks) {
+  auto all = partition_ranges(ks);
+  return std::max_element(all.begin(), all.end(),
+                          [&ks](const auto& x, const auto& y) {
+                            return slots_of_partition(ks, x.id).size()
+                                   < slots_of_partition(ks, y.id).size();
+                          })
+    ->id;
+}
+
+/// Whether both sides of the boundary would be in the partition.
+bool divides(const keyspace& ks, uint32_t partition,
+             const std::string& boundary) {
+  auto keys = keys_of_partition(ks, partition);
+  return boundary.size() > 1 && keys.has(boundary) && keys.first != boundary;
+}
+
+std::string begin_ordered_split(keyspace& ks, const begin_split& x,
+                                const epoch_id& founding) {
+  if (!x.after_key || x.after_key->empty() || x.slot)
+    return "keyspace " + ks.name
+           + " is ordered, so it splits between keys; name the last key of the "
+             "lower partition with --after";
+  auto boundary = boundary_after(*x.after_key);
+  auto source = partition_with_key(ks, boundary).id;
+  if (x.source && *x.source != source)
+    return "the key is in partition " + std::to_string(source) + " of keyspace "
+           + ks.name + "; omit --partition";
+  if (!divides(ks, source, boundary))
+    return "keyspace " + ks.name + " is already split after that key";
+  ks.layout.pending
+    = {source, new_split_target(ks, 0, std::move(boundary), founding)};
+  return {};
+}
+
+std::string end_merge(keyspace& ks, pending_merge& merge,
+                      end_split::outcome what) {
+  auto& layout = ks.layout;
+  if (merge.retired.has_value() != (what == end_split::outcome::retire))
+    return "the merge in keyspace " + ks.name
+           + (merge.retired ? " is already published" : " is not published");
+  if (what != end_split::outcome::publish) {
+    layout.merge.reset();
+    return {};
+  }
+  auto source = std::find_if(layout.added.begin(), layout.added.end(),
+                             [&merge](const auto& x) {
+                               return x.id == merge.source;
+                             });
+  merge.retired = std::move(*source);
+  merge.retired->first_key.clear();
+  layout.added.erase(source);
+  ++layout.merges;
+  return {};
+}
+
+std::string merge_difference(const keyspace& from, const keyspace& to) {
+  const auto& before = from.layout.merge;
+  const auto& now = to.layout.merge;
+  if (!before && !now)
+    return {};
+  const auto& merge = now ? *now : *before;
+  auto label
+    = "partition " + std::to_string(merge.source) + " of keyspace " + to.name;
+  auto where = " into partition " + std::to_string(merge.target);
+  if (!before)
+    return label + " begins to merge" + where;
+  if (now)
+    return now->retired && !before->retired ? label + " is merged" + where : "";
+  return before->retired ? "the merged " + label + " is deleted"
+                         : "the merge of " + label + " is cancelled";
+}
+
+} // namespace
+
+std::string change(epoch& next, const begin_split& x) {
+  auto* ks = keyspace_to_split(next, x.name);
+  if (ks == nullptr)
+    return "there is no keyspace named " + x.name;
+  if (auto why = why_not_splittable(*ks); !why.empty())
+    return why;
+  if (ks->layout.is_ordered)
+    return begin_ordered_split(*ks, x, next.id);
+  if (x.after_key)
+    return "keyspace " + x.name
+           + " is not ordered, so it splits between slots; use --slot instead "
+             "of --after";
+  auto source = x.source ? *x.source
+                : x.slot ? partition_of(*ks, std::min(*x.slot, slot_count - 1))
+                         : widest_partition(*ks);
+  auto range = slots_of_partition(*ks, source);
+  auto label = "partition " + std::to_string(source) + " of keyspace " + x.name;
+  if (range.size() == 0)
+    return label + " does not exist; 'covey keyspace list --json' lists them";
+  if (range.size() == 1)
+    return label + " has only one slot, and a slot cannot be split";
+  auto slot = x.slot.value_or((range.first + range.end) / 2);
+  if (slot == range.first || !range.has(slot))
+    return label + " can be split only at a slot from "
+           + std::to_string(range.first + 1) + " to "
+           + std::to_string(range.end - 1);
+  ks->layout.pending = {source, new_split_target(*ks, slot, {}, next.id)};
+  return {};
+}
+
+std::string change(epoch& next, const begin_merge& x) {
+  auto* ks = keyspace_to_split(next, x.name);
+  if (ks == nullptr)
+    return "there is no keyspace named " + x.name;
+  if (auto why = why_ranges_cannot_change(*ks); !why.empty())
+    return why;
+  auto label
+    = "partition " + std::to_string(x.source) + " of keyspace " + x.name;
+  auto range = range_of_partition(*ks, x.source);
+  if (range.empty())
+    return label + " does not exist; 'covey keyspace list --json' lists them";
+  if (x.source < ks->partitions)
+    return label
+           + " is one of its initial partitions; only a partition that a split "
+             "has added can be merged into the one before it";
+  for (const auto& other : partition_ranges(*ks))
+    if (other.slots.end == range.first)
+      ks->layout.merge = {x.source, other.id, next.id.number};
+  return {};
+}
+
+std::string change(epoch& next, const end_split& x) {
+  auto* ks = keyspace_to_split(next, x.name);
+  if (ks != nullptr && ks->layout.merge && ks->layout.merge->era == x.split)
+    return end_merge(*ks, *ks->layout.merge, x.what);
+  auto is_meant = [&x](const pending_split& pending) {
+    return pending.target.era == x.split
+           || (x.includes_restarts && pending.restarts > 0);
+  };
+  if (ks == nullptr || !ks->layout.pending || !is_meant(*ks->layout.pending))
+    return "the split or merge in keyspace " + x.name + " has already ended";
+  auto& layout = ks->layout;
+  auto& pending = *layout.pending;
+  auto slot = pending.target.first_slot;
+  auto relocates = x.what == end_split::outcome::relocate;
+  if ((relocates || x.what == end_split::outcome::restart)
+      && pending.restarts++ < max_split_restarts) {
+    auto failed = std::exchange(
+      pending.target,
+      new_split_target(*ks, slot, pending.target.first_key, next.id));
+    if (relocates)
+      pending.target.founders = x.avoided.empty() ? failed.founders : x.avoided;
+    return {};
+  }
+  if (x.what == end_split::outcome::publish) {
+    auto after
+      = std::find_if(layout.added.begin(), layout.added.end(),
+                     [&](const added_partition& other) {
+                       return layout.is_ordered
+                                ? other.first_key > pending.target.first_key
+                                : other.first_slot > slot;
+                     });
+    layout.added.insert(after, std::move(pending.target));
+  }
+  layout.pending.reset();
+  return {};
+}
+
+std::optional<begin_split> automatic_split(const epoch& now, const keyspace& ks,
+                                           uint32_t partition,
+                                           const split_advice& advice,
+                                           uint32_t workers) {
+  auto range = range_of_partition(ks, partition);
+  auto members
+    = std::count_if(now.members.begin(), now.members.end(), holds_slots);
+  auto has_idle_workers = ks.partitions + ks.layout.added.size()
+                          < static_cast<size_t>(members) * workers;
+  auto is_inside = ks.layout.is_ordered
+                     ? !range.empty() && divides(ks, partition, advice.key)
+                     : advice.slot > range.first && advice.slot < range.end;
+  if (!ks.layout.limits.is_automatic || !is_inside
+      || (advice.is_for_load && !has_idle_workers) || !now.changes.empty()
+      || !why_not_splittable(ks).empty())
+    return std::nullopt;
+  if (ks.layout.is_ordered)
+    return begin_split{
+      ks.name, partition, {}, std::string{key_before(advice.key)}};
+  return begin_split{ks.name, partition, advice.slot};
+}
+
+std::optional<begin_merge> automatic_merge(const epoch& now, const keyspace& ks,
+                                           uint32_t partition) {
+  if (!ks.layout.limits.is_automatic || partition < ks.partitions
+      || range_of_partition(ks, partition).empty() || !now.changes.empty()
+      || !why_ranges_cannot_change(ks).empty())
+    return std::nullopt;
+  return begin_merge{ks.name, partition};
+}
+
+std::string split_difference(const keyspace& from, const keyspace& to) {
+  const auto& before = from.layout.pending;
+  const auto& now = to.layout.pending;
+  if (to.layout.has_transactions != from.layout.has_transactions)
+    return "keyspace " + to.name
+           + (to.layout.has_transactions ? " has" : " has no")
+           + " transactions across partitions";
+  if (from.layout.may_split != to.layout.may_split
+      || from.layout.limits != to.layout.limits)
+    return "keyspace " + to.name
+           + (!to.layout.may_split ? " allows no splits"
+              : to.layout.limits.is_automatic
+                ? " splits partitions at "
+                    + std::to_string(to.layout.limits.max_mb) + " MB or "
+                    + std::to_string(to.layout.limits.max_ops)
+                    + " commands per second"
+                : " allows manual splits");
+  if (!before && !now)
+    return merge_difference(from, to);
+  const auto& split = now ? *now : *before;
+  auto label
+    = "partition " + std::to_string(split.source) + " of keyspace " + to.name;
+  auto where = to.layout.is_ordered
+                 ? ""
+                 : " at slot " + std::to_string(split.target.first_slot);
+  if (!before)
+    return label + " begins to split" + where;
+  if (now)
+    return now->target.id != before->target.id
+             ? "the split of " + label + " starts again"
+             : "";
+  return has_partition(to, split.target.id)
+           ? label + " is split" + where + " into partition "
+               + std::to_string(split.target.id)
+           : "the split of " + label + " is cancelled";
+}
+
+} // namespace covey::core

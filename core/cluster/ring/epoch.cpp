@@ -1,0 +1,435 @@
+#include "covey/core/cluster/ring/epoch.hpp"
+
+#include "covey/core/base/bytes.hpp"
+#include "covey/core/base/hash.hpp"
+
+#include <algorithm>
+#include <functional>
+#include <set>
+
+namespace covey::core {
+
+namespace {
+
+uint32_t id_of(std::string_view text) {
+  return static_cast<uint32_t>(hash64(text));
+}
+
+void mix(byte_writer& out, const member& x) {
+  out.u64(x.id.high);
+  out.u64(x.id.low);
+  out.bytes(x.name);
+  out.bytes(x.host);
+  out.u16(x.port);
+  out.bytes(x.rack);
+  out.bytes(x.data_centre);
+  out.u32(x.weight);
+  if (x.voter != 0)
+    out.u64(x.voter);
+}
+
+void mix(byte_writer& out, const consistency& x) {
+  out.u8(static_cast<uint8_t>(x.level));
+  out.u32(x.count);
+}
+
+void mix(byte_writer& out, const keyspace& x) {
+  out.bytes(x.name);
+  out.u32(x.replication.total);
+  out.varint(x.replication.per_data_centre.size());
+  for (auto& [name, replicas] : x.replication.per_data_centre) {
+    out.bytes(name);
+    out.u32(replicas);
+  }
+  out.u8(static_cast<uint8_t>(x.policy));
+  mix(out, x.default_read);
+  mix(out, x.default_write);
+  out.u64(x.default_ttl_s);
+  out.u8(x.hash_tags ? 1 : 0);
+  out.u8(x.strict_puts ? 1 : 0);
+  // As ever, as long as nobody has emptied it.
+  if (x.emptied_us != 0) {
+    out.u64(x.emptied_us);
+    out.u8(x.removed ? 1 : 0);
+  }
+  if (x.own_group != 0)
+    out.u32(x.own_group);
+  if (x.read_only)
+    out.u8(1);
+  if (x.is_cache()) {
+    out.u32(x.cache_mb);
+    out.u64(x.placements);
+  }
+  if (x.feed.is_on())
+    write_feed_settings(out, x.feed);
+  if (x.layout.may_split)
+    write_layout(out, x.layout);
+  if (x.quota.is_set()) {
+    out.u32(x.quota.max_mb);
+    out.u32(x.quota.max_rate);
+  }
+  if (!x.is_linearizable())
+    return;
+  out.u32(x.partitions);
+  out.u64(x.instance);
+  out.u64(x.recovery_era);
+  for (auto voter : x.founders)
+    out.u64(voter);
+  if (!x.is_closing())
+    return;
+  out.u64(x.closing_since.generation);
+  out.u64(x.closing_since.number);
+  out.u8(x.closes_for_good ? 1 : 0);
+}
+
+void mix(byte_writer& out, const member_change& x) {
+  out.u8(static_cast<uint8_t>(x.kind));
+  out.u64(x.member.high);
+  out.u64(x.member.low);
+  out.u64(x.other.high);
+  out.u64(x.other.low);
+  out.u32(x.weight);
+  out.u64(x.since.generation);
+  out.u64(x.since.number);
+  if (x.kind == change_kind::replication)
+    out.bytes(to_string(x.replication));
+}
+
+void mix(byte_writer& out, const uuid& x) {
+  out.u64(x.high);
+  out.u64(x.low);
+}
+
+void mix(byte_writer& out, const scaling_duty& x) {
+  mix(out, x.who);
+  out.u8(x.paused ? 1 : 0);
+  out.u8(x.failed ? 1 : 0);
+  const auto& order = x.order;
+  out.u8(static_cast<uint8_t>(order.what));
+  out.u64(order.since.generation);
+  out.u64(order.since.number);
+  out.bytes(order.data_centre);
+  out.bytes(order.rack);
+  out.u32(order.members);
+  out.u32(order.weight);
+  out.u64(order.ticket);
+  mix(out, order.member);
+}
+
+} // namespace
+
+uint32_t replication_spec::replicas() const {
+  if (per_data_centre.empty())
+    return total;
+  uint32_t result = 0;
+  for (auto& entry : per_data_centre)
+    result += entry.second;
+  return result;
+}
+
+uint32_t group_id(const replication_spec& x) {
+  return id_of(to_string(x));
+}
+
+uint32_t group_of(const keyspace& x) {
+  if (x.is_cache())
+    return id_of("cache " + to_string(x.replication));
+  return x.own_group != 0 ? x.own_group : group_id(x.replication);
+}
+
+uint32_t format_of(const epoch& x) {
+  for (const auto& ks : x.keyspaces)
+    if (ks.quota.is_set())
+      return quota_epoch_format;
+  if (std::any_of(x.access.users.begin(), x.access.users.end(),
+                  std::mem_fn(&user::has_keys_or_table_grants)))
+    return dynamodb_epoch_format;
+  for (const auto& ks : x.keyspaces)
+    if (ks.layout.has_transactions || ks.layout.merge || ks.layout.merges != 0)
+      return transaction_epoch_format;
+  for (const auto& ks : x.keyspaces)
+    if (ks.layout.may_split)
+      return split_epoch_format;
+  for (const auto& ks : x.keyspaces)
+    if (ks.feed.is_on())
+      return feed_epoch_format;
+  if (std::any_of(x.keyspaces.begin(), x.keyspaces.end(),
+                  std::mem_fn(&keyspace::is_cache)))
+    return cache_epoch_format;
+  if (std::any_of(x.keyspaces.begin(), x.keyspaces.end(),
+                  std::mem_fn(&keyspace::is_closing)))
+    return closing_epoch_format;
+  if (std::any_of(x.keyspaces.begin(), x.keyspaces.end(),
+                  std::mem_fn(&keyspace::is_mergeable)))
+    return mergeable_epoch_format;
+  if (!x.access.empty())
+    return access_epoch_format;
+  if (uses_batches(x))
+    return batch_epoch_format;
+  if (std::any_of(x.keyspaces.begin(), x.keyspaces.end(),
+                  [](const keyspace& ks) {
+                    return ks.is_linearizable() || ks.read_only;
+                  })
+      || std::any_of(x.members.begin(), x.members.end(),
+                     std::mem_fn(&member::voter)))
+    return linearizable_epoch_format;
+  if (x.scales.who)
+    return scaling_epoch_format;
+  uint32_t result = 1;
+  for (const auto& ks : x.keyspaces)
+    if (ks.own_group != 0)
+      return replication_epoch_format;
+    else if (ks.emptied_us != 0)
+      result = emptied_epoch_format;
+  for (const auto& c : x.changes)
+    if (c.kind == change_kind::replication)
+      return replication_epoch_format;
+  return result;
+}
+
+uint32_t keyspace_id(std::string_view name) {
+  return id_of(name);
+}
+
+const keyspace* epoch::find_keyspace(std::string_view name) const {
+  auto i = std::lower_bound(keyspaces.begin(), keyspaces.end(), name,
+                            [](const keyspace& x, std::string_view y) {
+                              return x.name < y;
+                            });
+  return i != keyspaces.end() && i->name == name ? &*i : nullptr;
+}
+
+const keyspace* epoch::find_keyspace(uint32_t keyspace) const {
+  for (auto& x : keyspaces)
+    if (keyspace_id(x.name) == keyspace)
+      return &x;
+  return nullptr;
+}
+
+std::optional<member_index> epoch::find_member(std::string_view name) const {
+  std::optional<member_index> result;
+  for (size_t i = 0; i < members.size(); ++i) {
+    const auto& m = members[i];
+    if (m.name != name || m.state == member_state::removed)
+      continue;
+    // There are two while one replaces the other.
+    if (!result || m.state != member_state::leaving)
+      result = static_cast<member_index>(i);
+  }
+  return result;
+}
+
+std::optional<member_index> epoch::find_member(const uuid& member) const {
+  for (size_t i = 0; i < members.size(); ++i)
+    if (members[i].id == member)
+      return static_cast<member_index>(i);
+  return std::nullopt;
+}
+
+uint64_t epoch_hash(const epoch& x) {
+  std::string text;
+  byte_writer out{text};
+  out.bytes(x.cluster);
+  out.u64(x.id.generation);
+  out.u64(x.id.number);
+  out.varint(x.members.size());
+  for (auto& m : x.members)
+    mix(out, m);
+  out.varint(x.keyspaces.size());
+  for (auto& k : x.keyspaces)
+    mix(out, k);
+  auto settled
+    = x.changes.empty()
+      && std::all_of(x.members.begin(), x.members.end(), [](const member& m) {
+           return m.state == member_state::up;
+         });
+  if (!settled) {
+    for (auto& m : x.members)
+      out.u8(static_cast<uint8_t>(m.state));
+    for (auto& c : x.changes)
+      mix(out, c);
+    for (auto& id : x.lost)
+      mix(out, id);
+  }
+  if (x.scales.who)
+    mix(out, x.scales);
+  if (!x.access.empty())
+    write_policy(out, x.access);
+  if (x.holds_joins)
+    out.u8(1);
+  return hash64(text);
+}
+
+bool continues(const epoch& from, const epoch& to) {
+  if (!(from.id < to.id) || from.cluster != to.cluster
+      || from.members.size() > to.members.size())
+    return false;
+  for (size_t i = 0; i < from.members.size(); ++i) {
+    const auto& old = from.members[i];
+    const auto& now = to.members[i];
+    auto removed = old.state == member_state::removed;
+    if (old.id == now.id ? removed && now.state != member_state::removed
+                         : !removed || from.find_member(now.id))
+      return false;
+  }
+  return true;
+}
+
+std::optional<member_index> given_up(const epoch& x, const member_change& c) {
+  if (c.kind == change_kind::remove)
+    return x.find_member(c.member);
+  if (c.kind == change_kind::replace)
+    return x.find_member(c.other);
+  return std::nullopt;
+}
+
+namespace {
+
+bool changes_replication(const member_change& c, const keyspace& ks) {
+  return c.kind == change_kind::replication
+         && c.member == id_of_group(group_of(ks));
+}
+
+/// Its records stay where they are stored.
+void set_replication(keyspace& ks, const replication_spec& x) {
+  auto group = group_of(ks);
+  ks.replication = x;
+  ks.own_group = group == group_id(x) ? 0 : group;
+}
+
+} // namespace
+
+const replication_spec& replication_after_change(const epoch& x,
+                                                 const keyspace& ks) {
+  return !x.changes.empty() && changes_replication(x.changes.front(), ks)
+           ? x.changes.front().replication
+           : ks.replication;
+}
+
+std::vector<std::string> keyspaces_of(const epoch& x, const member_change& c) {
+  std::vector<std::string> result;
+  for (const auto& ks : x.keyspaces)
+    if (!ks.removed && changes_replication(c, ks))
+      result.push_back(ks.name);
+  return result;
+}
+
+std::vector<keyspace> keyspaces_after_change(const epoch& x) {
+  auto result = x.keyspaces;
+  for (auto& ks : result)
+    if (!x.changes.empty() && changes_replication(x.changes.front(), ks))
+      set_replication(ks, x.changes.front().replication);
+  return result;
+}
+
+bool in_one_batch(const member_change& x, const member_change& y) {
+  auto stands_alone = [](const member_change& c) {
+    return c.kind == change_kind::weight || c.kind == change_kind::replication;
+  };
+  return x.since == y.since && !stands_alone(x) && !stands_alone(y);
+}
+
+size_t end_of_batch(const epoch& x, size_t first) {
+  auto end = std::min(first + 1, x.changes.size());
+  while (end < x.changes.size()
+         && in_one_batch(x.changes[end - 1], x.changes[end]))
+    ++end;
+  return end;
+}
+
+std::vector<member_change> active_batch(const epoch& x) {
+  return {x.changes.begin(),
+          x.changes.begin() + static_cast<ptrdiff_t>(end_of_batch(x))};
+}
+
+size_t count_changes(const epoch& x) {
+  size_t result = 0;
+  for (size_t i = 0; i < x.changes.size(); i = end_of_batch(x, i))
+    ++result;
+  return result;
+}
+
+std::vector<member_index> waiting_members(const epoch& x) {
+  std::set<uuid> named;
+  for (const auto& c : x.changes)
+    named.insert(c.member);
+  std::vector<member_index> result;
+  for (size_t i = 0; i < x.members.size(); ++i)
+    if (x.members[i].state == member_state::joining
+        && named.count(x.members[i].id) == 0)
+      result.push_back(static_cast<member_index>(i));
+  return result;
+}
+
+bool uses_batches(const epoch& x) {
+  return x.holds_joins || count_changes(x) != x.changes.size()
+         || !waiting_members(x).empty();
+}
+
+std::vector<member> members_after_change(const epoch& x) {
+  std::map<uuid, member_change> entries;
+  for (const auto& c : active_batch(x)) {
+    entries.emplace(c.member, c);
+    if (c.kind == change_kind::replace)
+      entries.emplace(c.other, c);
+  }
+  auto result = x.members;
+  for (auto& m : result) {
+    auto i = entries.find(m.id);
+    if (i == entries.end() || i->second.kind == change_kind::replication)
+      continue;
+    if (i->second.kind == change_kind::weight)
+      m.weight = i->second.weight;
+    else if (m.state == member_state::joining)
+      m.state = member_state::up;
+    else
+      m.state = member_state::removed;
+  }
+  return result;
+}
+
+void apply_first_change(epoch& x) {
+  x.members = members_after_change(x);
+  x.keyspaces = keyspaces_after_change(x);
+  x.changes.erase(x.changes.begin(),
+                  x.changes.begin() + static_cast<ptrdiff_t>(end_of_batch(x)));
+  x.lost.clear();
+}
+
+std::vector<member> members_before_change(const epoch& x) {
+  auto result = x.members;
+  for (auto& id : x.lost)
+    result[x.find_member(id).value()].state = member_state::leaving;
+  return result;
+}
+
+std::vector<bool> lost_members(const epoch& x) {
+  std::vector<bool> result(x.members.size());
+  for (auto& id : x.lost)
+    result[x.find_member(id).value()] = true;
+  return result;
+}
+
+epoch target_of(const epoch& x) {
+  auto result = x;
+  for (auto& m : result.members) {
+    if (m.state == member_state::joining)
+      m.state = member_state::up;
+    else if (m.state == member_state::leaving)
+      m.state = member_state::removed;
+  }
+  for (auto& c : x.changes)
+    if (c.kind == change_kind::weight)
+      if (auto i = x.find_member(c.member))
+        result.members[*i].weight = c.weight;
+  for (const auto& c : x.changes)
+    for (auto& ks : result.keyspaces)
+      if (changes_replication(c, ks))
+        set_replication(ks, c.replication);
+  result.changes.clear();
+  result.lost.clear();
+  result.holds_joins = false;
+  return result;
+}
+
+} // namespace covey::core

@@ -1,0 +1,192 @@
+#include "covey/core/linearizable/batch.hpp"
+
+#include "covey/core/base/spare_batches.hpp"
+
+#include <algorithm>
+
+namespace covey::core {
+
+namespace {
+
+// DO NOT CHANGE: the flags of a batch travel.
+constexpr unsigned batch_flag_writes = 1;
+constexpr unsigned batch_flag_slots = 2;
+
+void write_partition(byte_writer& out, const partition_id& x) {
+  out.varint(x.instance);
+  out.varint(x.index);
+}
+
+partition_id read_partition(byte_reader& in) {
+  return {in.varint(), static_cast<uint32_t>(in.varint())};
+}
+
+/// The fields that a batch and its response share.
+template <class Batch>
+void write_address(byte_writer& out, const Batch& x) {
+  write_partition(out, x.partition);
+  out.u8(x.lane);
+  out.varint(x.number.run);
+  out.varint(x.number.sequence);
+}
+
+template <class Batch>
+void read_address(byte_reader& in, Batch& x) {
+  x.partition = read_partition(in);
+  x.lane = in.u8();
+  x.number = {in.varint(), in.varint()};
+}
+
+void write_batch(byte_writer& out, const batch& x) {
+  write_address(out, x);
+  auto has_slots
+    = std::any_of(x.items.begin(), x.items.end(), [](const batch_item& item) {
+        return item.slot != batch_item::no_slot;
+      });
+  out.u8(static_cast<uint8_t>((x.writes ? batch_flag_writes : 0)
+                              | (has_slots ? batch_flag_slots : 0)));
+  out.varint(x.items.size());
+  for (const auto& item : x.items) {
+    out.varint(item.request.high);
+    out.varint(item.request.low);
+    out.bytes(item.operation.view());
+    if (has_slots) {
+      out.u16(item.slot);
+      out.varint(item.end_slot);
+    }
+  }
+}
+
+void read_batch(byte_reader& in, const shared_bytes& buffer, batch& x) {
+  read_address(in, x);
+  unsigned flags = in.u8();
+  x.writes = (flags & batch_flag_writes) != 0;
+  auto n = in.varint();
+  x.items = spare_batch<batch_item>();
+  // An item takes at least three bytes.
+  x.items.reserve(std::min<uint64_t>({n, in.remaining() / 3, 1024}));
+  for (; n > 0 && in.ok(); --n) {
+    x.items.push_back({{in.varint(), in.varint()}, buffer.slice(in.bytes())});
+    if ((flags & batch_flag_slots) != 0) {
+      x.items.back().slot = in.u16();
+      x.items.back().end_slot = static_cast<uint16_t>(in.varint());
+    }
+  }
+}
+
+void write_response(byte_writer& out, const batch_response& x) {
+  write_address(out, x);
+  out.u8(static_cast<uint8_t>(x.what));
+  out.varint(x.term);
+  out.varint(x.leader ? *x.leader + 1U : 0);
+  out.bytes(x.results.view());
+}
+
+void read_response(byte_reader& in, const shared_bytes& buffer,
+                   batch_response& x) {
+  read_address(in, x);
+  x.what = static_cast<batch_response::kind>(in.u8());
+  x.term = in.varint();
+  if (auto leader = in.varint(); leader != 0 && leader <= max_members)
+    x.leader = static_cast<member_index>(leader - 1);
+  x.results = buffer.slice(in.bytes());
+}
+
+std::optional<frame_header> read_frame_header(byte_reader& in) {
+  auto life = in.u64();
+  auto epoch = in.varint();
+  auto worker = in.varint();
+  auto workers = in.varint();
+  if (!in.ok() || worker >= workers || workers > max_partition_hosts)
+    return std::nullopt;
+  return frame_header{
+    life,
+    epoch,
+    {static_cast<uint32_t>(worker), static_cast<uint32_t>(workers)}};
+}
+
+/// Nearly always enough for the encoding, so that its buffer need not grow.
+size_t usual_frame_size(const host_frame& x) {
+  constexpr size_t header_bytes = 48;
+  constexpr size_t item_bytes = 12;
+  auto result
+    = header_bytes
+      * (1 + x.messages.size() + x.batches.size() + x.responses.size());
+  for (const auto& item : x.messages)
+    if (const auto* append = std::get_if<raft::append_request>(&item.body.body))
+      for (const auto& entry : append->entries)
+        result += item_bytes + entry.effects.size();
+  for (const auto& sent : x.batches)
+    for (const auto& item : sent.items)
+      result += item_bytes + item.operation.size();
+  for (const auto& response : x.responses)
+    result += response.results.size();
+  return result;
+}
+
+} // namespace
+
+std::string encode(const host_frame& x) {
+  std::string result;
+  append_encoded(x, result);
+  return result;
+}
+
+void recycle_vectors(host_frame& x) {
+  for (auto& message : x.messages)
+    if (auto* append = std::get_if<raft::append_request>(&message.body.body))
+      recycle(append->entries);
+  for (auto& sent : x.batches)
+    recycle(sent.items);
+  recycle(x.messages);
+  recycle(x.batches);
+  recycle(x.responses);
+}
+
+void append_encoded(const host_frame& x, std::string& result) {
+  result.reserve(result.size() + usual_frame_size(x));
+  byte_writer out{result};
+  out.u64(x.header.life);
+  out.varint(x.header.epoch);
+  out.varint(x.header.sender.worker);
+  out.varint(x.header.sender.workers);
+  out.varint(x.messages.size());
+  for (const auto& item : x.messages) {
+    write_partition(out, item.partition);
+    raft::write_message(out, item.body);
+  }
+  out.varint(x.batches.size());
+  for (const auto& item : x.batches)
+    write_batch(out, item);
+  out.varint(x.responses.size());
+  for (const auto& item : x.responses)
+    write_response(out, item);
+}
+
+std::optional<frame_header> decode_frame_header(std::string_view bytes) {
+  byte_reader in{bytes};
+  return read_frame_header(in);
+}
+
+std::optional<host_frame> decode_host_frame(const shared_bytes& bytes) {
+  byte_reader in{bytes.view()};
+  auto header = read_frame_header(in);
+  if (!header)
+    return std::nullopt;
+  host_frame result;
+  result.header = *header;
+  for (auto n = in.varint(); n > 0; --n) {
+    auto partition = read_partition(in);
+    auto body = raft::read_message(in, bytes);
+    if (!body)
+      return std::nullopt;
+    add_to_batch(result.messages, {partition, std::move(*body)});
+  }
+  for (auto n = in.varint(); n > 0 && in.ok(); --n)
+    read_batch(in, bytes, add_to_batch(result.batches, {}));
+  for (auto n = in.varint(); n > 0 && in.ok(); --n)
+    read_response(in, bytes, add_to_batch(result.responses, {}));
+  return in.done() ? std::optional{std::move(result)} : std::nullopt;
+}
+
+} // namespace covey::core

@@ -1,0 +1,148 @@
+// Takes a host's operations to the leaders of their partitions.
+
+#pragma once
+
+#include "covey/core/base/flat_set.hpp"
+#include "covey/core/linearizable/batch.hpp"
+#include "covey/core/linearizable/operation.hpp"
+
+#include <deque>
+#include <map>
+#include <set>
+#include <utility>
+
+namespace covey::core {
+
+struct routed_request {
+  /// Chosen by the caller, and returned with the completion.
+  uint64_t ticket = 0;
+  bool writes = false;
+  uint64_t deadline_ms = 0;
+  batch_item item;
+  /// The deadline is suspended while the leader runs a long operation.
+  bool is_patient = false;
+  /// The router sets it once the leader has answered `locked`.
+  bool has_met_lock = false;
+};
+
+struct routed_completion {
+  enum class kind : uint8_t {
+    done,
+    no_leader,
+    timed_out,
+    keyspace_replaced,
+    locked
+  };
+
+  uint64_t ticket = 0;
+  kind what = kind::done;
+  /// Unless done: the operation takes effect once or not at all.
+  bool maybe_written = false;
+  shared_result result{};
+};
+
+struct router_options {
+  /// Batches in flight per partition, for writes and again for reads.
+  uint8_t lanes = 2;
+  size_t batch_items = 1024;
+  size_t batch_bytes = 1 << 20;
+  /// After this wait for a response, all replicas are asked who leads.
+  uint64_t probe_after_ms = 150;
+  /// A batch is sent again after this wait, and a silent leader is forgotten.
+  uint64_t resend_ms = 1000;
+  /// Requests fail once the partition has had no leader for this long.
+  uint64_t leaderless_ms = 2000;
+  /// A patient request waits this long after the leader was last busy, which
+  /// leaves time for the commit, but at most `max_overdue_ms` past its
+  /// deadline.
+  uint64_t after_busy_ms = 8000;
+  uint64_t max_overdue_ms = 45'000;
+};
+
+/// Operations that wait for the same partition share a batch. A batch is sent
+/// again, with the same number, until a leader responds.
+class batch_router {
+public:
+  /// Returns the members that may lead a partition.
+  using replica_finder
+    = std::function<std::vector<member_index>(const partition_id&)>;
+
+  /// `next_number` returns ever greater numbers, also across restarts.
+  batch_router(const router_options& options, replica_finder replicas,
+               std::function<batch_number()> next_number)
+    : options_(options), replicas_(std::move(replicas)),
+      next_number_(std::move(next_number)) {}
+
+  void submit(const partition_id& partition, routed_request x, uint64_t now_ms);
+  void on_response(member_index from, const batch_response& x, uint64_t now_ms);
+  /// `leader` itself has claimed to lead in `term`.
+  void on_leader(const partition_id& partition, member_index leader,
+                 uint64_t term, uint64_t now_ms);
+  /// The leader has reported that it runs a long operation.
+  void on_busy(const partition_id& partition, uint64_t now_ms);
+  /// The operations that have met a lock are sent again, as with each tick.
+  void on_unlocked(const partition_id& partition);
+  /// `peer` no longer leads the partitions of `share`.
+  void peer_lost(member_index peer, const host_share& share, uint64_t now_ms);
+  /// Fails the requests of every keyspace instance for which `exists` is false.
+  void forget_instances(const std::function<bool(uint64_t)>& exists);
+  void tick(uint64_t now_ms);
+
+  std::vector<std::pair<member_index, batch>> take_batches(uint64_t now_ms);
+  std::vector<routed_completion> take_completions() {
+    return std::exchange(completions_, {});
+  }
+  bool has_batches() const {
+    return !ready_.empty() || !outgoing_.empty();
+  }
+
+private:
+  struct lane {
+    batch_number number;
+    /// Empty: the lane is free. A request without an operation has completed.
+    std::vector<routed_request> requests;
+    /// Copies that were sent and not refused, and so may be executed.
+    uint32_t open_copies = 0;
+    /// 0: the batch must be sent again as soon as there is a leader.
+    uint64_t sent_ms = 0;
+    /// The notice of an ended lock has overtaken the response.
+    bool has_missed_unlock = false;
+  };
+  struct route {
+    std::optional<member_index> leader;
+    uint64_t term = 0;
+    /// With a leader: its last sign of life. Without: when the search began.
+    uint64_t since_ms = 0;
+    uint64_t last_request_ms = 0;
+    uint64_t patient_until_ms = 0;
+    /// Reads, writes and interrupts.
+    std::deque<routed_request> queues[3];
+    /// Those that have met a lock. They hold no lane meanwhile.
+    std::vector<routed_request> parked;
+    /// Even lanes carry reads and odd lanes writes. The last has interrupts.
+    std::vector<lane> lanes;
+  };
+
+  void lose_leader(const partition_id& partition, route& r, uint64_t now_ms);
+  void probe(const partition_id& partition);
+  void finish(route& r, lane& l, const shared_bytes& results);
+  void unpark(route& r);
+  static void requeue(route& r, lane& l, size_t first);
+  /// Fails the requests whose deadline is before `before_ms`.
+  void fail(route& r, routed_completion::kind why, uint64_t before_ms);
+  /// Returns false if the route needs no more ticks.
+  bool supervise(const partition_id& partition, route& r, uint64_t now_ms);
+  void fill(lane& l, std::deque<routed_request>& queue);
+
+  router_options options_;
+  replica_finder replicas_;
+  std::function<batch_number()> next_number_;
+  std::map<partition_id, route> routes_;
+  /// Routes that need ticks, and routes that may have something to send.
+  std::set<partition_id> active_;
+  flat_set<partition_id> ready_;
+  std::vector<std::pair<member_index, batch>> outgoing_;
+  std::vector<routed_completion> completions_;
+};
+
+} // namespace covey::core

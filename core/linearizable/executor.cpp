@@ -1,0 +1,547 @@
+#include "covey/core/linearizable/executor.hpp"
+
+#include "covey/core/linearizable/feed_operations.hpp"
+#include "covey/core/linearizable/native_operations.hpp"
+#include "covey/core/linearizable/page_reader.hpp"
+#include "covey/core/linearizable/pin_operations.hpp"
+#include "covey/core/linearizable/shared_sources.hpp"
+#include "covey/core/linearizable/watch_tokens.hpp"
+
+#include <algorithm>
+
+namespace covey::core {
+
+namespace {
+
+/// Of the rows that one entry deletes to make up for writes.
+constexpr size_t max_owed_chores_per_entry = 16'384;
+
+constexpr size_t min_restored_value_bytes = 2 << 20;
+
+/// Of the operations and results whose memory an executor keeps.
+constexpr size_t max_reused_bytes = 4 << 10;
+constexpr size_t max_decoded_bytes = 256 << 10;
+
+size_t written_bytes(database& db) {
+  size_t result = 0;
+  for (const auto& [key, change] : db.changes().changes())
+    result += key.size() + (change.value ? change.value->size() : 0);
+  return result;
+}
+
+/// What a retry gets in place of a reply that would double its log entry.
+operation_result without_reply(operation_result x) {
+  x.bytes = encode(
+    reply::error("UNKNOWN the operation was applied, but its reply was lost "
+                 "and too large to keep; read the keys"));
+  return x;
+}
+
+waiter_order::waiter waiter_of(const command_list& x) {
+  return {static_cast<uint32_t>(x.waiter),
+          static_cast<uint32_t>(x.waiter >> 32)};
+}
+
+void join_lines(database& db, const command_list& x) {
+  const auto& request = db.events().blocks.front();
+  std::vector<waiter_order::line_id> lines;
+  for (const auto& key : request.keys) {
+    db.notes().awaited.add(key, waiter_of(x).member);
+    lines.push_back(waiter_order::line_of(key, request.queue));
+  }
+  if (request.queue.empty() || !db.context().may_defer)
+    return;
+  db.notes().waiters.note_boot(waiter_of(x).member, db.context().sender_boot);
+  db.notes().waiters.join(waiter_of(x), std::move(lines));
+}
+
+/// Moves the events of a successful operation of `x` to `out`. Returns the size
+/// of its messages.
+size_t take_events(database& db, const command_list& x, operation_events& out) {
+  auto& events = db.events();
+  auto& awaited = db.notes().awaited;
+  // An attempt that finds nothing wakes no one, or two would wake each other.
+  if (x.mode == command_mode::blocking && !events.blocks.empty()) {
+    join_lines(db, x);
+    out.blocks = std::move(events.blocks);
+    return 0;
+  }
+  if (x.mode == command_mode::blocking)
+    db.notes().waiters.leave(waiter_of(x));
+  for (const auto& change : events.wakes)
+    for (auto member : awaited.take(change.key))
+      out.wakes.push_back({member, change.key});
+  size_t bytes = 0;
+  for (auto& message : events.messages) {
+    bytes += message.channel.size() + message.payload.size();
+    out.messages.push_back(std::move(message));
+  }
+  return bytes;
+}
+
+std::string encode_if_any(const operation_events& x) {
+  return x.empty() ? std::string{} : encode(x);
+}
+
+/// The pin that the operation uses, or 0.
+uint64_t snapshot_of(const operation& x) {
+  if (const auto* page = std::get_if<page_request>(&x))
+    return page->snapshot;
+  if (const auto* range = std::get_if<range_request>(&x))
+    return range->page.snapshot;
+  if (const auto* feed = std::get_if<feed_request>(&x))
+    return feed->snapshot;
+  const auto* pin = std::get_if<pin_request>(&x);
+  return pin != nullptr ? pin->snapshot : 0;
+}
+
+bool has_empty_command(const command_list& x) {
+  return std::any_of(x.commands.begin(), x.commands.end(),
+                     std::mem_fn(&std::vector<std::string>::empty));
+}
+
+} // namespace
+
+executor::executor(row_reader& stored, const executor_options& options,
+                   uint64_t term, uint64_t last_index)
+  : options_(options), term_(term), rows_(stored, now_ms()),
+    retries_(rows_, options.request_retention_ms, now_ms(), last_index),
+    sweeper_(rows_), splits_(rows_, retries_,
+                             {options.now_us, options.split_page_bytes,
+                              options.merge_idle_ms, options.planted},
+                             term),
+    transactions_(
+      rows_, retries_,
+      [this](auto& body, auto& context, const auto& on_success) {
+        return run_part(body, context, on_success);
+      },
+      term, now_ms(), options.planted) {}
+
+void executor::limit_result(database& db, size_t bytes) const {
+  const auto& limits = db.context().limits;
+  // A script that moves the backlog of a queue may also return it.
+  if (bytes > limits.bytes_returned && bytes > written_bytes(db)
+      && !is_planted(options_.planted,
+                     raft::planted_bug::keep_effects_at_limit))
+    db.fail(operation_status::too_large, reply_too_large_text(limits));
+}
+
+void executor::defer_if_overtaking(database& db, const command_list& x) const {
+  auto& notes = db.notes();
+  for (auto [line, remaining] : notes.takes)
+    if (db.context().may_defer
+        && !notes.waiters.admits(waiter_of(x), line, remaining, now_ms()))
+      db.fail(operation_status::deferred, {});
+  notes.takes.clear();
+}
+
+/// `run` returns the encoded result. `on_success` is called after all limits
+/// have been checked, and only if the changes are kept.
+template <class Run, class Then>
+operation_result executor::run_atomically(execution_context& context, Run run,
+                                          Then on_success) {
+  operation_result result;
+  context.random = hash64({}, context.random);
+
+  rows_.atomically(context, [&](database& db) {
+    auto counter = db.totals().counter;
+    if (context.meter != nullptr)
+      context.meter->begin_operation();
+    result.bytes = run(db);
+    if (context.meter != nullptr)
+      obey(context.meter->end_operation(), db);
+    limit_result(db, result.bytes.size());
+    result.status = db.status();
+    if (result.status != operation_status::ok) {
+      result.bytes = db.error();
+      return;
+    }
+    if (db.totals().counter != counter)
+      result.version = {context.era, db.totals().counter};
+    on_success(db);
+  });
+  if (context.split.limits.is_automatic)
+    splits_.note_command();
+  if (is_planted(options_.planted, raft::planted_bug::keep_effects_at_limit)
+      && result.status == operation_status::ok
+      && result.bytes.size() > context.limits.bytes_returned)
+    return {
+      operation_status::too_large, {}, reply_too_large_text(context.limits)};
+  return result;
+}
+
+template <class Run>
+operation_result executor::run_atomically(execution_context& context, Run run) {
+  return run_atomically(context, std::move(run), [](const database&) {});
+}
+
+void executor::call(database& db, command_list& x, size_t index,
+                    std::string& replies) const {
+  auto& line = x.commands[index];
+  if (x.references.empty() || x.references[index] == 0)
+    return options_.procedures->call_on_rows(db, line, replies);
+  auto& shared = x.commands[x.references[index] - 1][1];
+  line[1].swap(shared);
+  // The argument has not counted in the size of the request.
+  if (auto* meter = db.context().meter)
+    obey(meter->count(line[1].size()), db);
+  options_.procedures->call_on_rows(db, line, replies);
+  line[1].swap(shared);
+}
+
+std::string executor::run_atomic(database& db, command_list& x) const {
+  std::string replies;
+  size_t count = 0;
+  auto count_reply = [&] {
+    ++count;
+    // An early check bounds the memory.
+    limit_result(db, replies.size());
+    if (auto* meter = db.context().meter)
+      obey(meter->hold(replies.size()), db);
+  };
+  for (const auto& watched : x.watched) {
+    if (x.mode == command_mode::watch) {
+      append_bulk(watch_token(db, term_, watched.key), replies);
+      count_reply();
+    } else if (!is_unchanged(db, term_, watched)) {
+      return encode(reply{});
+    }
+  }
+  for (size_t i = 0;
+       i < x.commands.size() && db.status() == operation_status::ok; ++i) {
+    call(db, x, i, replies);
+    count_reply();
+  }
+  defer_if_overtaking(db, x);
+  return encode_array(count, replies);
+}
+
+bool executor::must_stop(size_t result_bytes) const {
+  return result_bytes >= options_.batch_bytes || is_entry_full()
+         || options_.now_us() >= batch_end_us_;
+}
+
+operation_result executor::run_pipeline(command_list& x,
+                                        execution_context& context) {
+  auto replies = std::exchange(result_buffer_, {});
+  replies.clear();
+  append_array_header(x.commands.size(), replies);
+  auto header_bytes = replies.size();
+  operation_events events;
+  size_t event_bytes = 0;
+  size_t count = 0;
+  for (; count < x.commands.size()
+         && (count == 0 || !must_stop(replies.size() + event_bytes));
+       ++count) {
+    auto start = replies.size();
+    auto& has_left_range = rows_.notes().has_left_range;
+    has_left_range = false;
+    auto result = run_atomically(
+      context,
+      [&](database& db) {
+        call(db, x, count, replies);
+        limit_result(db, replies.size() - start);
+        defer_if_overtaking(db, x);
+        return std::string{};
+      },
+      [&](database& db) {
+        event_bytes += take_events(db, x, events);
+      });
+    if (result.status == operation_status::ok)
+      continue;
+    replies.resize(start);
+    auto runs_later = result.status == operation_status::postponed
+                      || result.status == operation_status::deferred
+                      || result.status == operation_status::locked;
+    if (runs_later && count == 0)
+      return result;
+    // The request was routed by its first command, so the next request will be
+    // routed by this one.
+    if ((runs_later || (has_left_range && count > 0 && context.split.may_split))
+        && !is_planted(options_.planted,
+                       raft::planted_bug::overtake_refused_command))
+      break;
+    append_encoded(error_reply(result.status, result.bytes), replies);
+  }
+  if (count < x.commands.size())
+    replies
+      = encode_array(count, std::string_view{replies}.substr(header_bytes));
+  return {operation_status::ok, {}, std::move(replies), encode_if_any(events)};
+}
+
+operation_result executor::run_page(const operation& x,
+                                    execution_context context) {
+  // Keys that a node with a higher limit has stored must be read, too.
+  context.limits.key_bytes = SIZE_MAX;
+  // A page has its own size, and whatever is stored must fit into one.
+  context.limits.bytes_returned = SIZE_MAX;
+  auto read = [&x](database& db) {
+    const auto* range = std::get_if<range_request>(&x);
+    return encode(range != nullptr ? read_range(db, *range)
+                                   : read_page(db, std::get<page_request>(x)));
+  };
+  auto snapshot = snapshot_of(x);
+  context.obeys_locks
+    = snapshot == 0
+      && !is_planted(options_.planted, raft::planted_bug::scan_past_locks);
+  if (snapshot == 0)
+    return run_atomically(context, read);
+  auto totals = rows_.pins().use(snapshot, now_ms());
+  if (!totals)
+    return missing_pin();
+  context.may_expire = false;
+  if (context.meter != nullptr)
+    context.meter->begin_operation();
+  pinned_rows rows{rows_.reader(), snapshot};
+  database db{rows, *totals, context, rows_.notes()};
+  auto page = read(db);
+  if (context.meter != nullptr)
+    obey(context.meter->end_operation(), db);
+  if (db.status() != operation_status::ok)
+    return {db.status(), {}, db.error()};
+  return {operation_status::ok, {}, std::move(page)};
+}
+
+operation_result executor::run_feed(const feed_request& x,
+                                    execution_context context) {
+  // Whatever is recorded must fit into a page.
+  context.limits.bytes_returned = SIZE_MAX;
+  return run_atomically(context, [&](database& db) {
+    return encode(run_feed_request(db, rows_, x, now_ms()));
+  });
+}
+
+operation_result
+executor::run_part(operation& x, execution_context& context,
+                   const std::function<void(database&)>& on_success) {
+  auto* list = std::get_if<command_list>(&x);
+  auto* steps = std::get_if<transaction>(&x);
+  if (list != nullptr ? has_empty_command(*list) : steps == nullptr)
+    return {operation_status::invalid, {}, "malformed operation"};
+  operation_events events;
+  auto result = run_atomically(
+    context,
+    [&](database& db) {
+      return list != nullptr ? run_atomic(db, *list)
+                             : encode(run_transaction(db, std::move(*steps)));
+    },
+    [&](database& db) {
+      if (list != nullptr)
+        take_events(db, *list, events);
+      // The transaction may still be aborted, and its wake-ups with it.
+      for (const auto& wake : events.wakes)
+        db.notes().awaited.add(wake.key, wake.member);
+      on_success(db);
+    });
+  result.events = encode_if_any(events);
+  return result;
+}
+
+operation_result executor::run_commands(command_list& x,
+                                        execution_context& context) {
+  if (x.mode == command_mode::pipeline)
+    return run_pipeline(x, context);
+  operation_events events;
+  auto keyspace_ttl_ms = context.default_ttl_ms;
+  if (x.default_ttl_ms != 0)
+    context.default_ttl_ms = x.default_ttl_ms;
+  auto result = run_atomically(
+    context,
+    [&](database& db) {
+      return run_atomic(db, x);
+    },
+    [&](database& db) {
+      take_events(db, x, events);
+    });
+  context.default_ttl_ms = keyspace_ttl_ms;
+  result.events = encode_if_any(events);
+  return result;
+}
+
+std::optional<operation_result>
+executor::run_encoded(std::string_view bytes, execution_context& context) {
+  decoded_bytes_ += bytes.size();
+  if (decoded_bytes_ > max_decoded_bytes) {
+    commands_ = {};
+    decoded_bytes_ = 0;
+  }
+
+  command_list large;
+  auto& list = bytes.size() <= max_reused_bytes ? commands_ : large;
+  if (decode_into(list, bytes)) {
+    if (has_empty_command(list))
+      return std::nullopt;
+    return run_commands(list, context);
+  }
+  auto x = decode_operation(bytes);
+  return x ? std::optional{run_operation(std::move(*x), context)}
+           : std::nullopt;
+}
+
+operation_result executor::run_operation(operation x,
+                                         execution_context& context) {
+  // The pin of a backup is taken when its lock on the partition ends.
+  if (snapshot_of(x) != 0 && !rows_.notes().locks.admits_any())
+    return {operation_status::locked, {}, {}};
+  if (std::holds_alternative<page_request>(x)
+      || std::holds_alternative<range_request>(x))
+    return run_page(x, context);
+  if (auto* step = std::get_if<transaction_step>(&x))
+    return transactions_.run(std::move(*step), context, now_ms());
+  if (const auto* feed = std::get_if<feed_request>(&x))
+    return run_feed(*feed, context);
+  if (const auto* request = std::get_if<export_request>(&x))
+    return splits_.run_export(*request, context);
+  if (const auto* request = std::get_if<import_request>(&x))
+    return splits_.run_import(*request, context);
+  context.random = hash64({}, context.random);
+  auto own = context;
+  // A record of a DynamoDB stream has two items, and must be restorable.
+  if (std::holds_alternative<restore_request>(x) && context.split.is_ordered)
+    own.limits.value_bytes
+      = std::max(own.limits.value_bytes, min_restored_value_bytes);
+  return run_atomically(own, [&](database& db) {
+    if (auto* steps = std::get_if<transaction>(&x))
+      return encode(run_transaction(db, std::move(*steps)));
+    if (const auto* pin = std::get_if<pin_request>(&x))
+      return run_pin_request(db, rows_, *pin, now_ms());
+    restore_key(db, std::get<restore_request>(std::move(x)));
+    return std::string{};
+  });
+}
+
+bool executor::run_item(const batch& x, const batch_item& item,
+                        execution_context& context, std::string& results) {
+  auto is_remembered
+    = item.request
+      && !is_planted(options_.planted, raft::planted_bug::forget_request_ids);
+  if (is_remembered)
+    if (auto known = retries_.find_request(item.request)) {
+      results += *known;
+      return true;
+    }
+  auto first = results.size();
+  byte_writer out{results};
+  std::string expanded;
+  auto outcome = splits_.refusal(x, item, context);
+  if (!outcome) {
+    auto bytes = expand_sources(x.items, item, expanded);
+    auto& locks = rows_.notes().locks;
+    if (locks.is_in_use())
+      locks.begin_operation(hash64(bytes, context.sender), context.sender,
+                            x.writes, now_ms());
+    outcome = run_encoded(bytes, context);
+    if (locks.is_in_use() && outcome
+        && outcome->status != operation_status::locked
+        && outcome->status != operation_status::postponed)
+      locks.end_operation();
+  }
+  if (!outcome) {
+    write_result(out, {operation_status::invalid, {}, "malformed operation"});
+    return true;
+  }
+  auto& result = *outcome;
+  if (result.status == operation_status::postponed)
+    return false;
+  write_result(out, result);
+  if (x.writes && !item.request
+      && result.bytes.size()
+           > context.limits.bytes_returned + options_.batch_bytes) {
+    kept_results_ = results.substr(0, first);
+    byte_writer kept{kept_results_};
+    write_result(kept, without_reply(std::move(result)));
+    return true;
+  }
+  if (result.bytes.capacity() <= max_reused_bytes)
+    result_buffer_ = std::move(result.bytes);
+  if (is_planted(options_.planted, raft::planted_bug::forget_failed_cas)
+      && !result.version)
+    return true;
+  // A refusal is not stored, so that a retry can succeed later.
+  if (is_remembered && !lacks_room(result.status)
+      && result.status != operation_status::deferred
+      && result.status != operation_status::locked
+      && result.status != operation_status::refused
+
+      && result.status != operation_status::wrong_range)
+    retries_.remember_request(item.request, results.substr(first));
+  return true;
+}
+
+std::optional<std::string> executor::run(const uuid& sender, const batch& x,
+                                         execution_context context) {
+  auto is_remembered
+    = x.writes
+      && !is_planted(options_.planted, raft::planted_bug::forget_replies);
+  if (is_remembered) {
+    auto last = retries_.last_batch(sender, x);
+    if (x.number < last.number)
+      return std::nullopt;
+    if (x.number == last.number)
+      return std::move(last.results);
+  }
+  context.sender_boot = x.number.run;
+  splits_.follow(context);
+  if (is_planted(options_.planted, raft::planted_bug::serve_frozen_range))
+    context.end_slot += std::exchange(context.frozen_slots, 0);
+
+  batch_end_us_ = options_.now_us() + options_.batch_us;
+  std::string results;
+  kept_results_.clear();
+  for (const auto& item : x.items) {
+    if (!results.empty() && must_stop(results.size()))
+      break;
+    if (!run_item(x, item, context, results))
+      break;
+
+    // The other results are probably of the same size.
+    if (&item == &x.items.front() && x.items.size() > 1)
+      results.reserve(
+        std::min((results.size() + 1) * x.items.size(), options_.batch_bytes));
+  }
+  rows_.notes().locks.end_batch();
+  if (is_remembered && !results.empty())
+    retries_.remember_batch(sender, x,
+                            kept_results_.empty() ? results : kept_results_);
+  return results;
+}
+
+bool executor::has_chores(uint64_t date_ms, bool may_expire,
+                          const feed_settings& feed,
+                          const split_settings& split) const {
+  return (splits_.may_sweep() && sweeper_.has_work(date_ms, may_expire))
+         || splits_.has_chores(split) || retries_.has_chores(now_ms())
+         || rows_.pins().find_idle(now_ms())
+         || transactions_.intents().has_overdue(now_ms())
+         || rows_.feed().has_chores(feed, date_ms, may_expire);
+}
+
+size_t executor::do_chores(execution_context context, size_t budget) {
+  splits_.follow(context);
+  if (!has_chores(context.now_ms, context.may_expire, context.feed,
+                  context.split)) {
+    owed_chores_ = 0;
+    return 0;
+  }
+  owed_chores_ += rows_.open_rows();
+  auto share = std::min(owed_chores_, max_owed_chores_per_entry);
+  owed_chores_ -= share;
+  budget += share;
+  if (budget == 0)
+    return 0;
+  if (auto id = rows_.pins().find_idle(now_ms()))
+    rows_.pins().release(*id);
+  transactions_.intents().expire(context, now_ms());
+  auto swept = splits_.may_sweep() ? sweeper_.sweep(context, budget) : 0;
+  swept += splits_.do_chores(context, budget);
+  return swept + retries_.do_chores(now_ms(), budget)
+         + rows_.feed().trim(context, budget);
+}
+
+std::string executor::seal(uint64_t index) {
+  retries_.close_entry(index, now_ms());
+  splits_.close_entry();
+  return rows_.seal(index);
+}
+
+} // namespace covey::core

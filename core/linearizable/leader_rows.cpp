@@ -1,0 +1,150 @@
+#include "covey/core/linearizable/leader_rows.hpp"
+
+#include "covey/core/base/spare_batches.hpp"
+#include "covey/core/linearizable/feed/feed_recorder.hpp"
+
+#include <utility>
+
+namespace covey::core {
+
+namespace {
+
+/// The entry of a row that has changed since the last `seal`.
+constexpr uint64_t open_entry = UINT64_MAX;
+constexpr size_t max_new_garbage = 10'000;
+
+} // namespace
+
+leader_rows::leader_rows(row_reader& stored, uint64_t now_ms)
+  : overlay_(stored),
+    pins_(
+      overlay_,
+      [this](std::string_view key, std::optional<std::string> value) {
+        put(key, std::move(value));
+      },
+      notes_, now_ms),
+    feed_(overlay_,
+          [this](std::string_view key, std::optional<std::string> value) {
+            if (key.front() == row_key::garbage.front())
+              note_garbage(key.substr(1));
+            put(key, std::move(value));
+          }) {
+  if (auto bytes = stored.get(row_key::totals)) {
+    auto totals = decode_totals(*bytes);
+    damaged_ = !totals;
+    totals_ = totals.value_or(totals_);
+  }
+  damaged_ = damaged_ || feed_.is_damaged();
+}
+
+void leader_rows::mark_open(row x) {
+  open_bytes_
+    += x->first.size() + (x->second.value ? x->second.value->size() : 0);
+  if (std::exchange(x->second.entry, open_entry) != open_entry)
+    add_to_batch(open_, x);
+}
+
+void leader_rows::put(std::string_view key, std::optional<std::string> value) {
+  if (observer_)
+    observer_(key, value);
+  auto x = overlay_.find_or_add(key).first;
+  x->second.value = std::move(value);
+  mark_open(x);
+}
+
+void leader_rows::add_garbage(std::string_view prefix) {
+  put(std::string{row_key::garbage}.append(prefix), "");
+  note_garbage(prefix);
+}
+
+void leader_rows::preserve_for_pins(database& db, size_t limit) {
+  size_t own_bytes = 0;
+  for (const auto& [key, change] : db.changes().changes()) {
+    own_bytes += change.value ? change.value->size() : 0;
+    pins_.preserve(key);
+    // The entry must stay small enough to replicate, and the write must not
+    // fail because of a backup.
+    if (open_bytes_ + own_bytes > limit)
+      return pins_.release_all();
+  }
+}
+
+void leader_rows::note_garbage(std::string_view prefix) {
+  if (new_garbage_.size() < max_new_garbage)
+    new_garbage_.emplace_back(prefix);
+  else
+    notes_.has_garbage = true;
+}
+
+void leader_rows::finish(database& db) {
+  if (db.status() == operation_status::ok)
+    keep(db);
+  notes_.takes.clear();
+  notes_.command.clear();
+  if (!notes_.commands.empty())
+    notes_.commands.clear();
+  if (db.context().records_changes)
+    notes_.changes = change_list{};
+}
+
+void leader_rows::keep(database& db) {
+  auto& changes = db.changes().changes();
+  if (changes.empty())
+    return;
+  auto limit = open_bytes_ + db.context().limits.bytes_written;
+  if (feed_.follow_settings(db.context()))
+    record_changes(db, overlay_, totals_, feed_);
+  if (!pins_.empty())
+    preserve_for_pins(db, limit);
+  for (auto& x : notes_.changes.items())
+    kept_changes_.add(std::move(x));
+  totals_ = db.totals();
+  totals_changed_ = true;
+  while (!changes.empty()) {
+    if (observer_)
+      observer_(changes.begin()->first, changes.begin()->second.value);
+    auto moved = overlay_.changes().insert(changes.extract(changes.begin()));
+    if (!moved.inserted) {
+      moved.position->second.value.swap(moved.node.mapped().value);
+      row_layer::recycle(std::move(moved.node));
+    }
+    mark_open(moved.position);
+    if (std::string_view key = moved.position->first;
+        key.front() == row_key::garbage.front())
+      note_garbage(key.substr(1));
+  }
+}
+
+std::string leader_rows::seal(uint64_t index) {
+  feed_.flush();
+  if (std::exchange(totals_changed_, false))
+    put(row_key::totals, encode(totals_));
+  std::string effects;
+  if (open_.empty())
+    return effects;
+  constexpr size_t max_length_bytes = 5;
+  size_t size = 0;
+  for (auto x : open_)
+    size += x->first.size() + (x->second.value ? x->second.value->size() : 0)
+            + max_length_bytes;
+  effects.reserve(size);
+  for (auto x : open_) {
+    x->second.entry = index;
+    append_effect(effects, x->first, x->second.value);
+  }
+  open_bytes_ = 0;
+  sealed_.emplace_back(index, std::exchange(open_, {}));
+  return effects;
+}
+
+void leader_rows::applied(uint64_t index) {
+  for (; !sealed_.empty() && sealed_.front().first <= index;
+       sealed_.pop_front()) {
+    for (auto x : sealed_.front().second)
+      if (x->second.entry == sealed_.front().first)
+        row_layer::recycle(overlay_.changes().extract(x));
+    recycle(sealed_.front().second);
+  }
+}
+
+} // namespace covey::core

@@ -1,0 +1,131 @@
+#include "covey/core/linearizable/row_sweeper.hpp"
+
+#include <utility>
+
+namespace covey::core {
+
+namespace {
+
+/// Reading a key's row reads its value, too.
+constexpr size_t max_swept_bytes = 8 << 20;
+constexpr size_t max_listed_prefixes = 1000;
+
+} // namespace
+
+bool row_sweeper::has_garbage() const {
+  return rows_.notes().has_garbage || !rows_.new_garbage().empty()
+         || !list_cursor_.empty() || !listed_.empty() || !prefix_.empty();
+}
+
+bool row_sweeper::has_work(uint64_t now_ms, bool may_expire) const {
+  return has_garbage()
+         || (may_expire && rows_.notes().next_expiry_ms <= now_ms);
+}
+
+size_t row_sweeper::expire(database& db, size_t budget) {
+  auto generation = db.totals().generation;
+  std::vector<std::pair<uint64_t, std::string>> due;
+  auto next_ms = UINT64_MAX;
+  db.scan_rows(row_key::expiry(generation, db.notes().next_expiry_ms, {}),
+               row_key::expiry(generation, UINT64_MAX, {}),
+               [&](std::string_view row, std::string_view) {
+                 byte_reader in{row.substr(row_key::kind_prefix_bytes)};
+                 auto at_ms = in.u64();
+                 if (at_ms > db.context().now_ms || due.size() >= budget)
+                   next_ms = at_ms;
+                 else
+                   due.emplace_back(at_ms, in.raw(in.remaining()));
+                 return next_ms == UINT64_MAX;
+               });
+  size_t count = 0;
+  std::string_view value;
+  const auto& locks = db.notes().locks;
+  for (; count < due.size() && db.reads().bytes < max_swept_bytes; ++count) {
+    const auto& [at_ms, key] = due[count];
+    auto slot = db.context().slot_for(key);
+    if (locks.is_in_use() && locks.is_locked(row_key::place(slot, key)))
+      next_ms = std::min(next_ms, at_ms);
+    else if (db.context().serves(slot, key))
+      db.find(key, value);
+    else // A split has moved the key.
+      db.put_row(row_key::expiry(generation, at_ms, key), {});
+  }
+  if (db.status() == operation_status::ok)
+    db.notes().next_expiry_ms
+      = count < due.size() ? std::min(due[count].first, next_ms) : next_ms;
+  return count;
+}
+
+void row_sweeper::read_list() {
+  const std::string list{row_key::garbage};
+  if (list_cursor_.empty()) {
+    rows_.notes().has_garbage = false;
+    list_cursor_ = list;
+  }
+  if (!rows_.pins().empty())
+    list_cursor_ = std::max(list_cursor_, list + std::string{row_key::undo});
+  rows_.reader().scan(std::exchange(list_cursor_, {}), prefix_end(list),
+                      [&](std::string_view key, std::string_view) {
+                        if (listed_.size() >= max_listed_prefixes)
+                          list_cursor_ = key;
+                        else
+                          listed_.emplace_back(key.substr(list.size()));
+                        return list_cursor_.empty();
+                      });
+}
+
+void row_sweeper::take_prefix() {
+  if (listed_.empty() && (!list_cursor_.empty() || rows_.notes().has_garbage))
+    return read_list();
+  auto& candidates = listed_.empty() ? rows_.new_garbage() : listed_;
+  auto next = std::move(candidates.front());
+  candidates.pop_front();
+  // A pin may still read the data that became garbage after it was taken. Its
+  // release starts another pass over the list.
+  auto is_pinned = !rows_.pins().empty() && next.rfind(row_key::undo, 0) != 0;
+  if (!is_pinned && rows_.reader().get(std::string{row_key::garbage} + next))
+    prefix_ = cursor_ = std::move(next);
+}
+
+size_t row_sweeper::collect(size_t budget) {
+  if (prefix_.empty())
+    take_prefix();
+  if (prefix_.empty())
+    return 0;
+  auto& reader = rows_.reader();
+  std::vector<std::string> doomed;
+  reader.scan(cursor_, prefix_end(prefix_),
+              [&](std::string_view key, std::string_view) {
+                doomed.emplace_back(key);
+                return doomed.size() < budget;
+              });
+  if (doomed.size() < budget)
+    doomed.push_back(std::string{row_key::garbage}
+                     + std::exchange(prefix_, {}));
+  else
+    cursor_ = doomed.back();
+  for (auto& key : doomed)
+    rows_.put(key, std::nullopt);
+  return doomed.size();
+}
+
+size_t row_sweeper::sweep(const execution_context& context, size_t budget) {
+  size_t count = 0;
+  if (context.may_expire && rows_.notes().next_expiry_ms <= context.now_ms) {
+    // Keys that a node with a higher limit has stored must expire, too.
+    auto unlimited = context;
+    unlimited.limits.key_bytes = SIZE_MAX;
+    unlimited.meter = nullptr;
+    unlimited.obeys_locks = false;
+    rows_.atomically(unlimited, [&](database& db) {
+      count = expire(db, budget);
+    });
+  }
+  // Garbage gets a share even while many keys expire.
+  auto limit = std::max(budget, count + budget / 4);
+  while (count < limit && has_garbage())
+    count += collect(limit - count);
+  return count;
+}
+
+} // namespace covey::core

@@ -1,0 +1,206 @@
+#include "covey/core/linearizable/rows/key_locks.hpp"
+
+#include "covey/core/base/check.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace covey::core {
+
+namespace {
+
+/// An operation that has not come again for this long loses its seniority.
+constexpr uint64_t waiter_memory_ms = 2000;
+/// Further waiters reserve nothing.
+constexpr size_t max_reserving_waiters = 10'000;
+/// An operation that meets more locks than this might never find all its keys
+/// free, so it reserves the whole partition against new locks.
+constexpr size_t max_reserved_places = 3;
+
+} // namespace
+
+void key_locks::begin_operation(uint64_t id, uint32_t member, bool writes,
+                                uint64_t now_ms) {
+  current_ = {id, member, writes};
+  now_ms_ = now_ms;
+  if (now_ms < next_purge_ms_)
+    return;
+  next_purge_ms_ = now_ms + waiter_memory_ms / 4;
+  for (const auto& [other, x] : waiters_)
+    if (other != id && x.seen_ms + waiter_memory_ms <= now_ms)
+      served_.push_back(other);
+}
+
+void key_locks::end_operation() {
+  current_.takes_locks = false;
+  if (auto own = waiters_.find(current_.id); own != waiters_.end()) {
+    own->second.is_served = true;
+    served_.push_back(current_.id);
+  }
+}
+
+void key_locks::end_batch() {
+  if (served_.empty())
+    return;
+  for (auto id : std::exchange(served_, {}))
+    forget(id);
+  woken_.merge(std::exchange(refused_members_, {}));
+}
+
+void key_locks::forget(uint64_t id) {
+  auto gone = waiters_.extract(id);
+  if (!gone)
+    return;
+  for (const auto& place : gone.mapped().places) {
+    auto queue = queues_.find(place);
+    queue->second.erase(gone.mapped().seniority);
+    if (queue->second.empty())
+      queues_.erase(queue);
+  }
+}
+
+key_locks::rank key_locks::seniority() const {
+  auto own = waiters_.find(current_.id);
+  return own != waiters_.end()
+           ? own->second.seniority
+           : rank{static_cast<int64_t>(now_ms_ - current_.age_ms),
+                  sequence_ + 1};
+}
+
+key_locks::waiter& key_locks::wait() {
+  refused_members_.insert(current_.member);
+  auto& x
+    = waiters_.try_emplace(current_.id, waiter{seniority()}).first->second;
+  sequence_ = std::max(sequence_, x.seniority.second);
+  x.seen_ms = now_ms_;
+  return x;
+}
+
+void key_locks::reserve(waiter& x, std::string_view place) {
+  if (waiters_.size() > max_reserving_waiters
+      || std::count(x.places.begin(), x.places.end(), place) != 0)
+    return;
+  if (x.places.size() >= max_reserved_places)
+    place = whole;
+  if (queues_[std::string{place}].emplace(x.seniority, current_.id).second)
+    x.places.emplace_back(place);
+}
+
+bool key_locks::is_stuck(uint64_t holder) const {
+  return holders_.at(holder) + stuck_ms <= now_ms_;
+}
+
+bool key_locks::is_reserved(std::string_view place) const {
+  auto queue = queues_.find(place);
+  if (queue == queues_.end())
+    return false;
+  auto own = seniority();
+  for (auto i = queue->second.begin();
+       i != queue->second.end() && i->first < own; ++i)
+    if (const auto& x = waiters_.at(i->second);
+        !x.is_served && x.seen_ms + reservation_ms > now_ms_
+        && (!x.stuck_at || *x.stuck_at == place))
+      return true;
+  return false;
+}
+
+bool key_locks::collect(std::set<std::string>* to) {
+  touched_ = to;
+  return std::exchange(touched_bytes_, 0) <= max_collected_bytes;
+}
+
+bool key_locks::admits(std::string_view place) {
+  if (touched_ != nullptr && touched_bytes_ <= max_collected_bytes
+      && touched_->emplace(place).second)
+    touched_bytes_ += touched_->size() > max_collected_keys
+                        ? max_collected_bytes
+                        : place.size();
+  // A backup needs only that nothing changes.
+  if (current_.writes && !admits_any())
+    return false;
+  auto lock = held_.find(place);
+  if (lock == held_.end() && !(current_.takes_locks && is_reserved(place)))
+    return true;
+  auto& x = wait();
+  x.stuck_at.reset();
+  if (lock != held_.end() && is_stuck(lock->second))
+    x.stuck_at = place;
+  reserve(x, place);
+  return false;
+}
+
+bool key_locks::admits_new_locks() {
+  current_.takes_locks = true;
+  if (!is_reserved(whole))
+    return true;
+  wait();
+  return false;
+}
+
+bool key_locks::admits_any() {
+  if (!is_locked(whole))
+    return true;
+  wait();
+  return false;
+}
+
+bool key_locks::admits_count() {
+  if (holders_.empty())
+    return true;
+  if (seniority().second < holders_.begin()->first)
+    return true;
+  wait();
+  return false;
+}
+
+bool key_locks::drain() {
+  drains_until_ms_ = holders_.empty() || is_stuck(holders_.begin()->first)
+                       ? 0
+                       : now_ms_ + reservation_ms;
+  if (holders_.empty())
+    return true;
+  wait();
+  return false;
+}
+
+bool key_locks::admits_prepare() {
+  if (!is_in_use() || now_ms_ >= drains_until_ms_)
+    return admits_any();
+  wait();
+  return false;
+}
+
+uint64_t key_locks::hold(const std::vector<std::string>& places,
+                         uint64_t now_ms) {
+  holders_.emplace(++sequence_, now_ms);
+  for (const auto& place : places) {
+    auto is_new = held_.emplace(place, sequence_).second;
+    COVEY_CHECK(is_new);
+  }
+  return sequence_;
+}
+
+void key_locks::unlock(const std::vector<std::string>& places) {
+  for (const auto& place : places)
+    held_.erase(place);
+  woken_.merge(std::exchange(refused_members_, {}));
+}
+
+void key_locks::remove_holder(uint64_t holder) {
+  holders_.erase(holder);
+}
+
+std::optional<std::string_view> key_locks::find_lock(std::string_view from,
+                                                     std::string_view to,
+                                                     bool greatest) const {
+  auto first = held_.lower_bound(from);
+  if (first == held_.end() || first->first >= to)
+    return std::nullopt;
+  return (greatest ? std::prev(held_.lower_bound(to)) : first)->first;
+}
+
+std::set<uint32_t> key_locks::take_woken() {
+  return std::exchange(woken_, {});
+}
+
+} // namespace covey::core

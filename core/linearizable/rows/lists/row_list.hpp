@@ -1,0 +1,67 @@
+// A list with one row per element (docs/internals/format/partitions.md).
+
+#pragma once
+
+#include "covey/core/linearizable/rows/database.hpp"
+
+#include <functional>
+#include <vector>
+
+namespace covey::core::lists {
+
+enum class side : uint8_t { left, right };
+
+/// Elements have consecutive positions, so an index names its row. Indexes
+/// count from 0 and must be within the list. After the database has failed,
+/// elements read as empty and all loops stop.
+class row_list {
+public:
+  /// `head` is a list, or nothing for a new one.
+  row_list(database& db, const std::optional<key_head>& head);
+
+  uint64_t size() const {
+    return head_.size;
+  }
+  /// Valid until the next use of the database.
+  std::string_view at(uint64_t index);
+  /// Visits `count` elements from `first` on, until `visit` returns false.
+  /// `visit` must not use the database.
+  void read(uint64_t first, uint64_t count,
+            const std::function<bool(uint64_t, std::string_view)>& visit);
+  /// The indexes of up to `wanted` elements that equal `value`, among the
+  /// `searched` elements nearest to `from`, in the order found.
+  std::vector<uint64_t> find(std::string_view value, side from, uint64_t wanted,
+                             uint64_t searched = UINT64_MAX);
+
+  void set(uint64_t index, std::string_view value);
+  void push(side to, std::string_view value);
+  std::string pop(side from);
+  /// `index` may be the size. Moves the elements on its shorter side.
+  void insert(uint64_t index, std::string_view value);
+  /// `indexes` ascend. Moves all elements but the longest run between them.
+  void erase(const std::vector<uint64_t>& indexes);
+  /// Keeps `count` elements from `first` on.
+  void trim(uint64_t first, uint64_t count);
+
+  key_head head() const;
+  /// Stores the list, or removes the key if the list is empty. `old` is the
+  /// key's current head, of any type.
+  void save(std::string_view key, const std::optional<key_head>& old);
+
+private:
+  std::string row_at(uint64_t index) const;
+  std::string_view element_in(std::string_view row);
+  void move(uint64_t from, uint64_t to);
+  void drop(side from, uint64_t count);
+  bool is_cheaper_to_copy(uint64_t first, uint64_t count);
+  bool ok() {
+    return db_.status() == operation_status::ok;
+  }
+
+  database& db_;
+  key_head head_;
+  /// The position of index 0. A new list can grow 2^63 times to either side.
+  uint64_t first_ = uint64_t{1} << 63;
+};
+
+} // namespace covey::core::lists

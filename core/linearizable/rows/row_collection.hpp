@@ -1,0 +1,63 @@
+// A hash or set with one row per element.
+
+#pragma once
+
+#include "covey/core/linearizable/rows/collection_parts.hpp"
+
+#include <forward_list>
+
+namespace covey::core {
+
+/// An element's row is named by a 63-bit hash of its field, so that row keys
+/// are short, the hash is a stable scan cursor, and a random element is one
+/// seek away. Fields with the same hash share the row.
+class row_collection final : public collection_access {
+public:
+  /// `head` is the key's collection of this kind, or nothing for a new one.
+  row_collection(database& db, value_kind kind,
+                 const std::optional<key_head>& head);
+
+  size_t size() const override {
+    return head_.size;
+  }
+  std::optional<std::string_view> find(std::string_view field) override;
+  bool put(std::string_view field, std::string_view value) override;
+  bool erase(std::string_view field) override;
+  collection_items all() override;
+  collection_items sample(size_t count, uint64_t random) override;
+  uint64_t page(uint64_t cursor, size_t count, collection_items& out) override;
+  /// See `core::read_part`.
+  uint64_t read_part(uint64_t cursor, collection_part& out);
+
+  bool changed() const {
+    return changed_;
+  }
+  /// The head to store; without elements the key must be removed instead.
+  const key_head& head() const {
+    return head_;
+  }
+
+private:
+  std::string key_of(uint64_t bucket) const;
+  /// Returns `last_items_`.
+  collection_items& read_bucket(std::string_view field);
+  /// Writes `last_items_` back.
+  void write_bucket();
+  void decode_bucket(std::string_view bytes, collection_items& out);
+  /// Reads buckets in [first, end) until `out` has `count` elements. Returns
+  /// the first unread bucket, or 0 if there is none.
+  uint64_t read_range(uint64_t first, uint64_t end, size_t count,
+                      collection_items& out);
+
+  database& db_;
+  key_head head_;
+  bool changed_ = false;
+  /// The bucket that was read last, unless there has been a write since. A
+  /// change usually follows a lookup of the same field.
+  std::optional<uint64_t> last_bucket_;
+  collection_items last_items_;
+  /// Owns the rows that returned views point into.
+  std::forward_list<std::string> rows_;
+};
+
+} // namespace covey::core

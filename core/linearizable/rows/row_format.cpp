@@ -1,0 +1,163 @@
+#include "covey/core/linearizable/rows/row_format.hpp"
+
+#include "covey/core/base/bytes.hpp"
+
+namespace covey::core {
+
+namespace {
+
+// DO NOT CHANGE: stored in place of the `value_kind` of a string in pieces.
+constexpr uint8_t string_in_pieces = 0x80;
+
+} // namespace
+
+std::string encode(const key_head& x) {
+  std::string result;
+  encode(x, x.value, result);
+  return result;
+}
+
+void encode(const key_head& x, std::string_view value, std::string& result) {
+  result.clear();
+  result.reserve(value.size() + 15);
+  byte_writer out{result};
+  out.u8(x.has_pieces() ? string_in_pieces : static_cast<uint8_t>(x.kind));
+  out.varint(x.version.era);
+  out.varint(x.version.counter);
+  out.varint(x.expires_at_ms);
+  if (x.kind != value_kind::string || x.has_pieces()) {
+    out.varint(x.collection);
+    out.varint(x.size);
+  }
+  out.raw(value);
+}
+
+std::optional<key_head> decode_head(std::string_view bytes) {
+  std::string_view value;
+  auto result = decode_head(bytes, value);
+  if (result)
+    result->value = value;
+  return result;
+}
+
+std::optional<key_head> decode_head(std::string_view bytes,
+                                    std::string_view& value) {
+  byte_reader in{bytes};
+  key_head result;
+  auto type = in.u8();
+  result.kind = type == string_in_pieces ? value_kind::string
+                                         : static_cast<value_kind>(type);
+  result.version = {in.varint(), in.varint()};
+  result.expires_at_ms = in.varint();
+  if (result.kind != value_kind::string || type == string_in_pieces) {
+    result.collection = in.varint();
+    result.size = in.varint();
+  }
+  value = in.raw(in.remaining());
+  if (!in.done() || result.kind > value_kind::stream)
+    return std::nullopt;
+  return result;
+}
+
+std::string encode(const partition_totals& x) {
+  std::string result;
+  byte_writer out{result};
+  out.varint(x.counter);
+  out.varint(x.generation);
+  out.varint(x.last_collection);
+  out.varint(x.keys);
+  return result;
+}
+
+std::optional<partition_totals> decode_totals(std::string_view bytes) {
+  byte_reader in{bytes};
+  partition_totals result{in.varint(), static_cast<uint32_t>(in.varint()),
+                          in.varint(), in.varint()};
+  return in.done() ? std::optional{result} : std::nullopt;
+}
+
+bool is_valid_row(std::string_view key, std::string_view value) {
+  if (key == row_key::totals)
+    return decode_totals(value).has_value();
+  if (key.size() <= row_key::kind_prefix_bytes || key.front() != 'd')
+    return !key.empty();
+  auto kind = key[row_key::kind_prefix_bytes - 1];
+  if (kind == 'h')
+    return decode_head(value).has_value();
+  byte_reader name{key.substr(row_key::kind_prefix_bytes)};
+  name.u64();
+  if (kind != 'e' || name.u8() >= 0x80)
+    return true;
+  byte_reader in{value};
+  do {
+    in.bytes();
+    in.bytes();
+  } while (in.ok() && in.remaining() > 0);
+  return in.ok();
+}
+
+namespace row_key {
+
+std::string data(uint32_t generation) {
+  std::string result = "d";
+  byte_writer{result}.u32(generation);
+  return result;
+}
+
+std::string head(uint32_t generation, uint32_t slot, std::string_view key) {
+  std::string result;
+  assign_head(result, generation, slot, key);
+  return result;
+}
+
+std::string place(uint32_t slot, std::string_view key) {
+  std::string result;
+  byte_writer{result}.u16(static_cast<uint16_t>(slot));
+  return result.append(key);
+}
+
+std::string head_at(uint32_t generation, std::string_view place) {
+  return (data(generation) + 'h').append(place);
+}
+
+void assign_head(std::string& result, uint32_t generation, uint32_t slot,
+                 std::string_view key) {
+  result.assign(data(generation));
+  result.reserve(kind_prefix_bytes + 2 + key.size());
+  byte_writer out{result};
+  out.u8('h');
+  out.u16(static_cast<uint16_t>(slot));
+  out.raw(key);
+}
+
+std::string elements(uint32_t generation, uint64_t collection) {
+  return numbered(data(generation) + 'e', collection);
+}
+
+std::string expiry(uint32_t generation, uint64_t at_ms, std::string_view key) {
+  return numbered(data(generation) + 'x', at_ms).append(key);
+}
+
+bool is_head(std::string_view key) {
+  return key.size() > kind_prefix_bytes && key.front() == 'd'
+         && key[kind_prefix_bytes - 1] == 'h';
+}
+
+bool is_expiry(std::string_view key) {
+  return key.size() > kind_prefix_bytes && key.front() == 'd'
+         && key[kind_prefix_bytes - 1] == 'x';
+}
+
+uint32_t slot_of_head(std::string_view key) {
+  return byte_reader{key.substr(kind_prefix_bytes)}.u16();
+}
+
+std::string numbered(std::string_view prefix, uint64_t number) {
+  std::string result{prefix};
+  byte_writer{result}.u64(number);
+  return result;
+}
+
+} // namespace row_key
+
+} // namespace covey::core

@@ -1,0 +1,11 @@
+// Sorted sets as items (core/linearizable/rows/collection_parts.hpp).
+
+#pragma once
+
+#include "covey/core/linearizable/rows/collection_parts.hpp"
+
+namespace covey::core::sorted_sets {
+
+void add_items(database& db, key_head& head, const collection_items& items);
+
+} // namespace covey::core::sorted_sets

@@ -1,0 +1,64 @@
+// The slot or key at which a partition's size or load is halved.
+
+#pragma once
+
+#include "covey/core/cluster/ring/key_span.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+namespace covey::core {
+
+/// Slots in ascending order, each once, with their weights.
+using slot_weights = std::vector<std::pair<uint32_t, uint64_t>>;
+
+/// Returns the first slot of the upper side, or 0 if the smaller side would
+/// have less than `min_percent` of the weight. A partition is therefore not
+/// split again and again around one large or busy slot.
+inline uint32_t halving_slot(const slot_weights& weights,
+                             uint64_t min_percent) {
+  uint64_t total = 0;
+  for (const auto& [slot, weight] : weights)
+    total += weight;
+  uint32_t result = 0;
+  uint64_t best = 0;
+  uint64_t below = 0;
+  for (const auto& [slot, weight] : weights) {
+    if (auto smaller = std::min(below, total - below); smaller > best) {
+      best = smaller;
+      result = slot;
+    }
+    below += weight;
+  }
+  return best * 100 >= total * min_percent ? result : 0;
+}
+
+/// Keys in ascending order, each with the weight of the keys up to it.
+using key_weights = std::vector<std::pair<std::string, uint64_t>>;
+
+/// As `halving_slot`, but returns a `boundary_after`, or an empty string.
+inline std::string halving_key(key_weights weights, uint64_t min_percent) {
+  uint64_t total = 0;
+  for (auto& [key, weight] : weights)
+    weight = total += weight;
+  std::string result;
+  uint64_t best = 0;
+  for (const auto& [key, sum] : weights) {
+    auto boundary = boundary_after(key);
+    auto upper = std::partition_point(weights.begin(), weights.end(),
+                                      [&boundary](const auto& x) {
+                                        return x.first < boundary;
+                                      });
+    auto below = upper == weights.begin() ? 0 : std::prev(upper)->second;
+    if (auto smaller = std::min(below, total - below);
+        smaller > best && !key.empty()) {
+      best = smaller;
+      result = std::move(boundary);
+    }
+  }
+  return best * 100 >= total * min_percent ? result : std::string{};
+}
+
+} // namespace covey::core

@@ -1,0 +1,159 @@
+#include "covey/core/linearizable/transactions/intent_table.hpp"
+
+#include "covey/core/linearizable/feed_operations.hpp"
+
+#include <algorithm>
+
+namespace covey::core {
+
+namespace {
+
+constexpr size_t max_reported_parts = 256;
+
+std::string intent_row(const part_id& id) {
+  std::string result{row_key::intents};
+  byte_writer out{result};
+  out.u64(id.attempt.high);
+  out.u64(id.attempt.low);
+  out.u32(id.index);
+  return result;
+}
+
+} // namespace
+
+intent_table::intent_table(leader_rows& rows, uint64_t now_ms) : rows_(rows) {
+  rows_.reader().scan(row_key::intents,
+                      prefix_end(std::string{row_key::intents}),
+                      [&](std::string_view, std::string_view value) {
+                        if (auto x = decode_intent(value))
+                          hold(std::move(*x), value.size(), now_ms);
+                        else
+                          rows_.note_damage();
+                        return true;
+                      });
+}
+
+const intent* intent_table::find(const part_id& id) const {
+  auto i = all_.find(id);
+  return i != all_.end() ? &i->second.stored : nullptr;
+}
+
+void intent_table::hold(intent x, size_t bytes, uint64_t now_ms) {
+  auto holder = rows_.notes().locks.hold(x.places, now_ms);
+  auto id = x.header.id;
+  all_.emplace(id, entry{std::move(x), holder, now_ms, bytes});
+  bytes_ += bytes;
+}
+
+void intent_table::add(intent x, uint64_t now_ms) {
+  auto row = encode(x);
+  auto bytes = row.size();
+  rows_.put(intent_row(x.header.id), std::move(row));
+  hold(std::move(x), bytes, now_ms);
+}
+
+void intent_table::remove(const part_id& id) {
+  auto gone = all_.extract(id);
+  if (!gone)
+    return;
+  rows_.notes().locks.unlock(gone.mapped().stored.places);
+  rows_.notes().locks.remove_holder(gone.mapped().holder);
+  bytes_ -= gone.mapped().bytes;
+  rows_.put(intent_row(gone.key()), std::nullopt);
+}
+
+void intent_table::apply_effects(const intent& x, execution_context context) {
+  context.read_only = false;
+  context.meter = nullptr;
+  context.now_ms = x.date_ms;
+  auto totals = rows_.totals();
+  // The feed records get the version that the effects have.
+  auto newest = std::exchange(totals.counter, x.counter);
+  totals.keys += static_cast<uint64_t>(x.added_keys);
+  rows_.set_totals(totals);
+  rows_.atomically(context, [&](database& db) {
+    auto& notes = db.notes();
+    for_each_effect(x.effects, [&](std::string_view key, auto value) {
+      db.changes().put(std::string{key}, value
+                                           ? std::optional<std::string>{*value}
+                                           : std::nullopt);
+      if (value && row_key::is_expiry(key))
+        notes.next_expiry_ms
+          = std::min(notes.next_expiry_ms,
+                     byte_reader{key.substr(row_key::kind_prefix_bytes)}.u64());
+    });
+    notes.written_bytes
+      = std::min(x.effects.size(), context.limits.bytes_written);
+    notes.commands.insert(x.commands.begin(), x.commands.end());
+    for (const auto& encoded : x.changes)
+      if (context.records_changes)
+        for (auto& change : decode_changes(encoded))
+          notes.changes.add(std::move(change));
+  });
+  totals.counter = newest;
+  rows_.set_totals(totals);
+}
+
+void intent_table::commit(const part_id& id, std::vector<part_address> others,
+                          const execution_context& context, uint64_t now_ms) {
+  auto& x = all_.at(id);
+  auto& stored = x.stored;
+  if (!stored.effects.empty())
+    apply_effects(stored, context);
+  if (stored.snapshot != 0 && !rows_.pins().use(stored.snapshot, now_ms)
+      && rows_.pins().take(stored.snapshot, rows_.totals(), now_ms))
+    save_feed_position(context, rows_, stored.snapshot);
+  if (others.empty())
+    return remove(id);
+  rows_.notes().locks.unlock(stored.places);
+  stored = {{id, stored.header.own, {}, std::move(others)}};
+  auto row = encode(stored);
+  bytes_ += row.size();
+  bytes_ -= std::exchange(x.bytes, row.size());
+  x.since_ms = now_ms;
+  rows_.put(intent_row(id), std::move(row));
+}
+
+bool intent_table::has_overdue(uint64_t now_ms) const {
+  return std::any_of(all_.begin(), all_.end(), [now_ms](const auto& x) {
+    return x.second.since_ms + overdue_ms <= now_ms;
+  });
+}
+
+void intent_table::expire(const execution_context& context, uint64_t now_ms) {
+  // The context then does not have the range.
+  if (rows_.is_damaged())
+    return;
+  std::vector<part_id> doomed;
+  for (const auto& [id, x] : all_) {
+    const auto& own = x.stored.header.own;
+    auto is_pending = id.index == 0 && !x.stored.is_committed();
+    auto age_ms = now_ms - x.since_ms;
+    // A backup fails if it lacks a pin, so its lock need not wait for the home.
+    if ((is_pending && age_ms >= x.stored.patience_ms)
+        || (x.stored.snapshot != 0 && age_ms >= 2 * x.stored.patience_ms)
+        || !context.serves(own.slot, own.key))
+      doomed.push_back(id);
+  }
+  for (const auto& id : doomed)
+    remove(id);
+}
+
+std::vector<part_header> intent_table::overdue(uint64_t now_ms) const {
+  std::vector<part_header> result;
+  size_t seen = 0;
+  for (const auto& [id, x] : all_) {
+    if (x.since_ms + overdue_ms > now_ms
+        || (id.index == 0 && !x.stored.is_committed()))
+      continue;
+    // A random sample, so that parts that cannot finish do not hide the others.
+    if (++seen <= max_reported_parts)
+      result.push_back(x.stored.header);
+    else if (auto i = hash64({}, now_ms ^ id.attempt.low) % seen;
+             i < max_reported_parts)
+      result[i] = x.stored.header;
+  }
+  return result;
+}
+
+} // namespace covey::core

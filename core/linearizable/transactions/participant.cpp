@@ -1,0 +1,277 @@
+#include "covey/core/linearizable/transactions/participant.hpp"
+
+#include "covey/core/linearizable/pin_operations.hpp"
+#include "covey/core/linearizable/watch_tokens.hpp"
+
+#include <algorithm>
+
+namespace covey::core {
+
+namespace {
+
+using step_type = transaction_step::kind;
+using verdict_type = step_reply::kind;
+
+step_reply reply_with_status(operation_status status, std::string text = {}) {
+  return {verdict_type::done, {status, {}, std::move(text)}};
+}
+
+/// The step has had no effect, and its sender repeats it or gives up.
+bool refuses_step(operation_status x) {
+  return x == operation_status::locked || x == operation_status::deferred
+         || x == operation_status::postponed
+         || x == operation_status::storage_failed;
+}
+
+/// What a native transaction returns if a condition of another part fails.
+std::optional<operation> gets_of(const operation& body) {
+  const auto* x = std::get_if<transaction>(&body);
+  if (x == nullptr || !x->writes())
+    return std::nullopt;
+  transaction result;
+  std::copy_if(x->steps.begin(), x->steps.end(),
+               std::back_inserter(result.steps), [](const key_step& step) {
+                 return step.what == key_step::kind::get;
+               });
+  return result.steps.empty() ? std::nullopt
+                              : std::optional<operation>{std::move(result)};
+}
+
+/// Moves the changes of `db` into `out`, so that they are not kept.
+void take_effects(database& db, const partition_totals& before, intent& out) {
+  for (const auto& [key, change] : db.changes().changes())
+    append_effect(out.effects, key, change.value);
+  db.changes().changes().clear();
+  out.date_ms = db.context().now_ms;
+  out.counter = db.totals().counter;
+  out.added_keys = static_cast<int64_t>(db.totals().keys - before.keys);
+  out.changes = db.notes().changes.take_encoded();
+  out.commands.assign(db.notes().commands.begin(), db.notes().commands.end());
+}
+
+} // namespace
+
+participant::participant(leader_rows& rows, retry_memory& retries,
+                         body_runner run_body, uint64_t term, uint64_t now_ms,
+                         raft::planted_bug planted)
+  : rows_(rows), retries_(retries), run_body_(std::move(run_body)), term_(term),
+    planted_(planted), intents_(rows, now_ms) {}
+
+step_reply
+participant::evaluate(const transaction_step& x, operation& body,
+                      execution_context& context,
+                      std::set<std::string>& touched,
+                      const std::function<void(database&)>& on_success) {
+  auto& notes = rows_.notes();
+  step_reply reply;
+  notes.locks.collect(&touched);
+  notes.has_left_range = false;
+  // This is kept, so that a key that was seen to have expired stays deleted.
+  rows_.atomically(context, [&](database& db) {
+    std::string_view unused;
+    if (context.meter != nullptr)
+      context.meter->begin_operation();
+    for (const auto& key : x.keys)
+      db.find(key, unused);
+    if (context.meter != nullptr)
+      obey(context.meter->end_operation(), db);
+    reply = reply_with_status(db.status(), db.error());
+  });
+  if (notes.has_left_range)
+    reply = {verdict_type::conflict};
+  auto goes_on = [&reply] {
+    return reply.what == verdict_type::done
+           && reply.result.status == operation_status::ok;
+  };
+  if (auto gets = goes_on() ? gets_of(body) : std::nullopt) {
+    reply.result = run_body_(*gets, context, [](const database&) {});
+    if (goes_on())
+      reply.gets = std::move(reply.result.bytes);
+  }
+  if (goes_on())
+    reply.result = run_body_(body, context, on_success);
+  if (!notes.locks.collect(nullptr) && goes_on())
+    return reply_with_status(
+      operation_status::too_large,
+      "a transaction across partitions can use at most "
+        + std::to_string(key_locks::max_collected_keys) + " keys, or "
+        + std::to_string(key_locks::max_collected_bytes >> 20)
+        + " MB of keys, in one partition, so this one was not applied; split "
+          "it");
+  return reply;
+}
+
+step_reply participant::read(const transaction_step& x, operation& body,
+                             execution_context& context) {
+  std::set<std::string> touched;
+  auto reply = evaluate(x, body, context, touched, [](const database&) {});
+  if (x.what != step_type::read || reply.what != verdict_type::done
+      || reply.result.status != operation_status::ok)
+    return reply;
+  context.meter = nullptr;
+  rows_.atomically(context, [&](database& db) {
+    for (const auto& place : touched) {
+      auto key = row_key::key_at(place);
+      reply.tokens.push_back({std::string{key}, watch_token(db, term_, key)});
+    }
+    if (db.status() != operation_status::ok)
+      reply = reply_with_status(db.status(), db.error());
+  });
+  return reply;
+}
+
+step_reply participant::prepare_body(const transaction_step& x, operation& body,
+                                     execution_context& context, intent& out) {
+  auto& limits = context.limits;
+  limits.bytes_written = std::min(limits.bytes_written, max_effect_bytes);
+  limits.rows_written = std::min(limits.rows_written, max_effect_rows);
+  std::set<std::string> touched;
+  std::optional<partition_totals> after;
+  auto reply = evaluate(x, body, context, touched, [&](database& db) {
+    after = db.totals();
+    take_effects(db, rows_.totals(), out);
+  });
+  if (after && after->generation != rows_.totals().generation)
+    return reply_with_status(
+      operation_status::invalid,
+      "a transaction across partitions cannot flush a partition");
+  // The part takes its version and its collection IDs now.
+  if (after && !out.effects.empty()) {
+    after->keys = rows_.totals().keys;
+    rows_.set_totals(*after);
+  }
+  for (const auto& place : touched)
+    if (!is_planted(planted_, raft::planted_bug::skip_absent_locks)
+        || rows_.reader().get(
+          row_key::head_at(rows_.totals().generation, place)))
+      out.places.push_back(place);
+  return reply;
+}
+
+step_reply participant::prepare_pin(const pin_request& x, intent& out,
+                                    uint64_t now_ms) {
+  if (is_planted(planted_, raft::planted_bug::pin_without_lock)) {
+    rows_.pins().take(x.snapshot, rows_.totals(), now_ms);
+    return {};
+  }
+  if (!rows_.notes().locks.drain())
+    return reply_with_status(operation_status::locked);
+  out.places.emplace_back(key_locks::whole);
+  out.snapshot = x.snapshot;
+  return {verdict_type::done, rows_.pins().can_take(x.snapshot)
+                                ? operation_result{}
+                                : too_many_pins()};
+}
+
+step_reply participant::prepare(transaction_step& x, operation& body,
+                                execution_context& context, uint64_t now_ms) {
+  if (auto known
+      = x.request ? retries_.find_request(x.request) : std::nullopt) {
+    byte_reader in{*known};
+    return {verdict_type::known, read_result(in)};
+  }
+  if (intents_.is_full() || intents_.find(x.part.id) != nullptr)
+    return {verdict_type::conflict};
+  const auto* pin = std::get_if<pin_request>(&body);
+  // A backup locks the partitions in no order, so only a part that holds
+  // nothing may wait for it.
+  if (pin == nullptr && !rows_.notes().locks.admits_prepare())
+    return x.part.id.index == 0 ? reply_with_status(operation_status::locked)
+                                : step_reply{verdict_type::conflict};
+  if (pin == nullptr && !rows_.notes().locks.admits_new_locks())
+    return x.may_wait ? reply_with_status(operation_status::locked)
+                      : step_reply{verdict_type::conflict};
+  intent prepared{std::move(x.part), x.patience_ms};
+  auto reply = pin != nullptr ? prepare_pin(*pin, prepared, now_ms)
+                              : prepare_body(x, body, context, prepared);
+  if (reply.result.status == operation_status::locked && !x.may_wait)
+    return {verdict_type::conflict};
+  if (reply.what == verdict_type::done && !refuses_step(reply.result.status)
+      && !(std::holds_alternative<command_list>(body) && reply.fails_watch()))
+    intents_.add(std::move(prepared), now_ms);
+  return reply;
+}
+
+step_reply participant::use_pin(const pin_request& x, uint64_t now_ms) {
+  if (!rows_.notes().locks.admits_any())
+    return reply_with_status(operation_status::locked);
+  if (x.action == snapshot_action::release_all)
+    rows_.pins().release(x.snapshot);
+  else if (!rows_.pins().use(x.snapshot, now_ms))
+    return {verdict_type::done, missing_pin()};
+  return {};
+}
+
+step_reply participant::decide(transaction_step& x,
+                               const execution_context& context,
+                               uint64_t now_ms) {
+  const auto* record = intents_.find(x.part.id);
+  if (record == nullptr || record->is_committed())
+    return {record == nullptr ? verdict_type::aborted
+                              : verdict_type::committed};
+  if (x.request)
+    retries_.remember_request(x.request, std::move(x.body));
+  if (is_planted(planted_, raft::planted_bug::forget_commit_early))
+    x.part.others.clear();
+  if (x.commits)
+    intents_.commit(x.part.id, std::move(x.part.others), context, now_ms);
+  else
+    intents_.remove(x.part.id);
+  return {verdict_type::committed};
+}
+
+step_reply participant::run_step(transaction_step& x,
+                                 execution_context& context, uint64_t now_ms) {
+  const auto* found = intents_.find(x.part.id);
+  auto is_committed = found != nullptr && found->is_committed();
+  switch (x.what) {
+    case step_type::decide:
+      return decide(x, context, now_ms);
+    case step_type::inquire:
+      return {found == nullptr ? verdict_type::aborted
+              : is_committed   ? verdict_type::committed
+                               : verdict_type::pending};
+    case step_type::finish:
+      if (found != nullptr && !is_committed && x.commits)
+        intents_.commit(x.part.id, {}, context, now_ms);
+      else if (!is_committed)
+        intents_.remove(x.part.id);
+      return {};
+    case step_type::forget:
+      if (is_committed)
+        intents_.remove(x.part.id);
+      return {};
+    default:
+      break;
+  }
+  auto body = decode_operation(std::exchange(x.body, {}));
+  const auto* pin = body ? std::get_if<pin_request>(&*body) : nullptr;
+  if (pin != nullptr
+      && (x.range != partition_bounds{context.first_slot, context.end_slot}
+          || context.is_changing_range()))
+    return {verdict_type::conflict};
+  context.limits.bytes_returned
+    = std::min<size_t>(context.limits.bytes_returned, x.max_result_bytes);
+  if (body && x.what == step_type::prepare)
+    return prepare(x, *body, context, now_ms);
+  if (pin != nullptr)
+    return x.what == step_type::use_pin ? use_pin(*pin, now_ms) : step_reply{};
+  return body ? read(x, *body, context)
+              : reply_with_status(operation_status::invalid,
+                                  "malformed operation");
+}
+
+operation_result participant::run(transaction_step x, execution_context context,
+                                  uint64_t now_ms) {
+  // An intent that was not loaded must not count as aborted or as applied.
+  if (rows_.is_damaged() || rows_.reader().failed())
+    return {
+      operation_status::storage_failed, {}, std::string{damaged_rows_text}};
+  rows_.notes().locks.set_age(x.age_ms);
+  auto reply = run_step(x, context, now_ms);
+  if (refuses_step(reply.result.status))
+    return std::move(reply.result);
+  return {operation_status::ok, {}, encode(reply)};
+}
+
+} // namespace covey::core

@@ -1,0 +1,294 @@
+#include "covey/core/linearizable/transactions/transaction_driver.hpp"
+
+#include "covey/core/linearizable/transactions/part_resolver.hpp"
+
+#include <algorithm>
+#include <memory>
+
+namespace covey::core {
+
+namespace {
+
+/// A read takes locks after this many rounds have met a change.
+constexpr uint32_t max_unlocked_reads = 2;
+/// How long the home waits for the decision of a first attempt. It doubles for
+/// each attempt that was too slow.
+constexpr uint64_t first_patience_ms = 1000;
+constexpr uint64_t max_patience_ms = 8000;
+/// Leaves time to say that nothing was written.
+constexpr uint64_t decision_margin_ms = 200;
+/// Of the results of one part, and of all parts together.
+constexpr uint64_t max_part_result_bytes = 16 << 20;
+constexpr uint64_t max_gathered_bytes = 256 << 20;
+/// What the results of all parts may have that the combined reply lacks.
+constexpr uint64_t max_part_header_bytes = 1 << 20;
+
+class transaction_driver
+  : public std::enable_shared_from_this<transaction_driver> {
+public:
+  transaction_driver(step_channel& channel, spanning_request x,
+                     std::function<void(transaction_outcome)> done,
+                     raft::planted_bug planted)
+    : channel_(channel), request_(std::move(x)), done_(std::move(done)),
+      planted_(planted), began_ms_(channel.now_ms()) {
+    auto left_ms
+      = request_.deadline_ms - std::min(request_.deadline_ms, channel.now_ms());
+    give_up_ms_
+      = request_.deadline_ms - std::min(decision_margin_ms, left_ms / 4);
+  }
+
+  void begin_attempt() {
+    const auto* ks = channel_.find_keyspace(request_.keyspace);
+    if (ks == nullptr)
+      return done_(
+        operation_result{operation_status::invalid,
+                         {},
+                         "the keyspace has been emptied or removed; retry"});
+    if (attempt_ && channel_.now_ms() >= give_up_ms_)
+      return done_(operation_result{operation_status::locked, {}, {}});
+    parts_ = divide(request_, *ks);
+    replies_.assign(parts_.size(), {});
+    if (!attempt_ || !is_planted(planted_, raft::planted_bug::reuse_attempt_id))
+      attempt_ = channel_.new_attempt_id();
+    const auto* pin = std::get_if<pin_request>(&request_.body);
+    const auto* list = std::get_if<command_list>(&request_.body);
+    if (pin != nullptr && pin->action != snapshot_action::pin_all)
+      send_round(kind::use_pin, 0, parts_.size(),
+                 &transaction_driver::end_reads);
+    // A backup locks nothing while a partition does not respond.
+    else if (pin != nullptr && !std::exchange(has_probed_, true))
+      send_round(kind::check, 0, parts_.size(),
+                 &transaction_driver::begin_attempt);
+    else if (list != nullptr && list->mode == command_mode::watch)
+      send_round(kind::check, 0, parts_.size(), &transaction_driver::end_reads);
+    else if (list != nullptr && request_.writes && !list->watched.empty()
+             && !std::exchange(has_probed_, true))
+      probe_watches(*list, *ks);
+    else if (!request_.writes && unlocked_reads_++ < max_unlocked_reads)
+      send_round(kind::read, 0, parts_.size(),
+                 &transaction_driver::check_reads);
+    else
+      send_round(kind::prepare, 0, 1, &transaction_driver::continue_prepare);
+  }
+
+private:
+  using kind = transaction_step::kind;
+  using continuation = void (transaction_driver::*)();
+
+  transaction_step step_for(kind what, size_t i) const {
+    transaction_step step{
+      what, {{attempt_, static_cast<uint32_t>(i)}, parts_[i].address}};
+    if (what == kind::prepare)
+      step.part.home = parts_.front().address;
+    return step;
+  }
+
+  /// Sends the bodies of the parts from `first` to `end`. `then` is called once
+  /// all have an outcome, unless the attempt has ended.
+  void send_round(kind what, size_t first, size_t end, continuation then) {
+    open_steps_ = end - first;
+    gathered_bytes_ = first == 0 ? 0 : gathered_bytes_;
+    prepared_end_ = what == kind::prepare ? end : 0;
+    // The parts wait for a backup's locks, but not the other way round.
+    is_round_parallel_ = open_steps_ > 1 && what == kind::prepare
+                         && !std::holds_alternative<pin_request>(request_.body);
+    for (auto i = first; i < end; ++i) {
+      auto step = step_for(what, i);
+      step.may_wait = !is_round_parallel_;
+      step.patience_ms = patience_ms_;
+      step.age_ms = channel_.now_ms() - began_ms_;
+      step.request = i == 0 ? request_.request : request_id{};
+      step.keys = std::move(parts_[i].keys);
+      step.range = parts_[i].range;
+      step.max_result_bytes = std::min(
+        max_part_result_bytes,
+        std::max<uint64_t>(max_gathered_bytes / parts_.size(), 1 << 20));
+      step.body = std::move(parts_[i].body);
+      channel_.send(request_.keyspace, parts_[i].address, std::move(step),
+                    give_up_ms_,
+                    [self = shared_from_this(), i, then](step_outcome x) {
+                      self->take(i, std::move(x), then);
+                    });
+    }
+  }
+
+  /// Drops the results beyond the limit of the whole reply as they arrive.
+  step_reply within_limit(step_reply x) {
+    const operation_limits limits;
+    gathered_bytes_ += x.result.bytes.size();
+    if (x.what != step_reply::kind::done || x.fails_watch()
+        || gathered_bytes_ <= limits.bytes_returned + max_part_header_bytes)
+      return x;
+    return {x.what,
+            {operation_status::too_large, {}, reply_too_large_text(limits)}};
+  }
+
+  void take(size_t i, step_outcome x, continuation then) {
+    if (auto* received = std::get_if<step_reply>(&x))
+      replies_[i] = within_limit(std::move(*received));
+    else
+      failure_ = std::get<step_failure>(std::move(x));
+    if (--open_steps_ > 0)
+      return;
+    if (failure_) {
+      abort_parts(0);
+      failure_->may_have_run = false;
+      return done_(std::move(*failure_));
+    }
+    if (replies_.front().what == step_reply::kind::known)
+      return done_(std::move(replies_.front().result));
+    // The check after a read has its own tokens, which are not the client's.
+    if (std::holds_alternative<command_list>(request_.body)
+        && then != &transaction_driver::end_check
+        && std::any_of(replies_.begin(), replies_.end(),
+                       std::mem_fn(&step_reply::fails_watch))) {
+      abort_parts(0);
+      return done_(operation_result{operation_status::ok, {}, encode(reply{})});
+    }
+    if (std::all_of(replies_.begin(), replies_.end(), [](const auto& y) {
+          return y.what == step_reply::kind::done;
+        }))
+      return (this->*then)();
+    abort_parts(0);
+    // From now on, each part can wait for its locks.
+    if (is_round_parallel_ && !std::exchange(is_sequential_, true))
+      return begin_attempt();
+    channel_.later([self = shared_from_this()] {
+      self->begin_attempt();
+    });
+  }
+
+  void abort_parts(size_t first) {
+    for (auto i = first; i < prepared_end_; ++i)
+      finish_part(channel_, request_.keyspace, step_for(kind::finish, i).part,
+                  false, {});
+  }
+
+  /// Under contention most watches fail, and must not hold locks meanwhile.
+  void probe_watches(const command_list& x, const keyspace& ks) {
+    parts_
+      = divide({request_.keyspace, command_list{x.mode, x.watched, {}}}, ks);
+    replies_.assign(parts_.size(), {});
+    send_round(kind::check, 0, parts_.size(),
+               &transaction_driver::begin_attempt);
+  }
+
+  void end_reads() {
+    done_(combine(request_, parts_, replies_).result);
+  }
+
+  /// If no key has changed since its read, all were as read in between.
+  void check_reads() {
+    auto has_failed
+      = std::any_of(replies_.begin(), replies_.end(), [](const auto& x) {
+          return x.result.status != operation_status::ok;
+        });
+    result_ = combine(request_, parts_, replies_);
+    if (has_failed || is_planted(planted_, raft::planted_bug::skip_read_check))
+      return done_(std::move(result_.result));
+    for (size_t i = 0; i < parts_.size(); ++i) {
+      parts_[i].keys.clear();
+      for (const auto& x : replies_[i].tokens)
+        parts_[i].keys.push_back(x.key);
+      parts_[i].body = encode_operation(
+        command_list{command_mode::atomic, std::move(replies_[i].tokens), {}});
+    }
+    send_round(kind::check, 0, parts_.size(), &transaction_driver::end_check);
+  }
+
+  void end_check() {
+    auto unchanged = encode(reply::array());
+    if (std::all_of(replies_.begin(), replies_.end(), [&](const auto& x) {
+          return x.result.status == operation_status::ok
+                 && x.result.bytes == unchanged;
+        }))
+      return done_(std::move(result_.result));
+    begin_attempt();
+  }
+
+  void continue_prepare() {
+    if (prepared_end_ < parts_.size())
+      return send_round(kind::prepare, prepared_end_,
+                        is_sequential_ ? prepared_end_ + 1 : parts_.size(),
+                        &transaction_driver::continue_prepare);
+    result_ = combine(request_, parts_, replies_);
+    replies_.clear();
+    auto step = step_for(kind::decide, 0);
+    step.commits = result_.commits && request_.writes;
+    for (size_t i = 1; step.commits && i < parts_.size(); ++i)
+      step.part.others.push_back(parts_[i].address);
+    // A retry can succeed once there is room, or another backup has ended.
+    auto may_retry = lacks_room(result_.result.status)
+                     || (!result_.commits
+                         && std::holds_alternative<pin_request>(request_.body));
+    if (request_.request && !may_retry) {
+      step.request = request_.request;
+      byte_writer out{step.body};
+      write_result(out, result_.result);
+    }
+    auto record = step.part;
+    // It is sent once: a missing record could also mean that all parts are
+    // done.
+    channel_.send(request_.keyspace, record.own, std::move(step),
+                  request_.deadline_ms,
+                  [self = shared_from_this(), record](step_outcome x) {
+                    self->end_attempt(record, std::move(x));
+                  });
+  }
+
+  void end_attempt(const part_header& record, step_outcome x) {
+    auto* failure = std::get_if<step_failure>(&x);
+    if (failure != nullptr) {
+      failure->may_have_run = failure->may_have_run && request_.writes;
+      if (!failure->may_have_run)
+        abort_parts(0);
+      return done_(std::move(*failure));
+    }
+    auto is_decided
+      = std::get<step_reply>(x).what == step_reply::kind::committed;
+    if (is_decided && !record.others.empty())
+      commit_parts(channel_, request_.keyspace, record, {});
+    else
+      abort_parts(1);
+    if (is_decided)
+      return done_(std::move(result_.result));
+    patience_ms_ = std::min(2 * patience_ms_, max_patience_ms);
+    begin_attempt();
+  }
+
+  step_channel& channel_;
+  spanning_request request_;
+  std::function<void(transaction_outcome)> done_;
+  raft::planted_bug planted_;
+  uint64_t began_ms_;
+  uint64_t give_up_ms_ = 0;
+  uint64_t patience_ms_ = first_patience_ms;
+  uint32_t unlocked_reads_ = 0;
+  bool is_sequential_ = false;
+  bool has_probed_ = false;
+  // These belong to the current attempt.
+  request_id attempt_;
+  std::vector<transaction_part> parts_;
+  std::vector<step_reply> replies_;
+  /// The parts before this one were asked to prepare.
+  size_t prepared_end_ = 0;
+  size_t open_steps_ = 0;
+  uint64_t gathered_bytes_ = 0;
+  bool is_round_parallel_ = false;
+  std::optional<step_failure> failure_;
+  combined_result result_;
+};
+
+} // namespace
+
+void run_across_partitions(step_channel& channel, spanning_request x,
+                           std::function<void(transaction_outcome)> done,
+                           raft::planted_bug planted) {
+  if (auto error = check_and_expand(x))
+    return done(std::move(*error));
+  std::make_shared<transaction_driver>(channel, std::move(x), std::move(done),
+                                       planted)
+    ->begin_attempt();
+}
+
+} // namespace covey::core

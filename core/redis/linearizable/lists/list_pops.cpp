@@ -1,0 +1,187 @@
+// List commands that pop or move elements, and their blocking forms.
+
+#include "covey/core/linearizable/rows/lists/row_list.hpp"
+#include "covey/core/redis/arguments.hpp"
+#include "covey/core/redis/linearizable/linearizable_commands.hpp"
+#include "covey/core/redis/linearizable/multi_pop.hpp"
+
+namespace covey::core::lists {
+
+namespace {
+
+using on_rows::command_line;
+
+/// All clients that wait for a list compete for its elements.
+constexpr const char* wait_queue = "list";
+/// Elements would be lost if their reply were too large to be delivered.
+constexpr size_t max_popped_bytes = 16 << 20;
+
+std::optional<side> to_side(std::string_view text) {
+  auto name = lower(text);
+  if (name != "left" && name != "right")
+    return std::nullopt;
+  return name == "left" ? side::left : side::right;
+}
+
+/// Returns an array of up to `count` elements, or an error, or a null array if
+/// the key does not exist.
+reply pop_some(database& db, const std::string& key, side from,
+               uint64_t count) {
+  auto head = db.find(key);
+  if (!head)
+    return reply::null_array();
+  if (head->kind != value_kind::list)
+    return reply::error(wrong_kind);
+  row_list list{db, head};
+  auto result = reply::array();
+  size_t bytes = 0;
+  while (result.items.size() < count && list.size() > 0
+         && db.status() == operation_status::ok) {
+    result.items.push_back(reply::bulk(list.pop(from)));
+    bytes += result.items.back().text.size();
+    if (bytes > max_popped_bytes && result.items.size() > 1)
+      db.fail(operation_status::too_large,
+              "the command pops more than "
+                + std::to_string(max_popped_bytes >> 20)
+                + " MB and was not applied; use a smaller count");
+  }
+  if (count == 0)
+    return result;
+  note_take(db, key, wait_queue, list.size());
+  list.save(key, head);
+  return result;
+}
+
+/// Returns the element, or an error, or nil.
+reply pop_one(database& db, const std::string& key, side from) {
+  auto result = pop_some(db, key, from, 1);
+  if (result.is_error())
+    return result;
+  return result.items.empty() ? reply{} : std::move(result.items.front());
+}
+
+reply with_key(const std::string& key, reply popped) {
+  if (popped.is_error())
+    return popped;
+  auto result = reply::array({reply::bulk(key)});
+  result.items.push_back(std::move(popped));
+  return result;
+}
+
+template <side From>
+reply pop(database& db, const command_line& line) {
+  if (line.size() == 2)
+    return pop_one(db, line[1], From);
+  if (line.size() > 3)
+    return wrong_arity(line[0]);
+  auto count = to_integer(line[2]).value_or(-1);
+  if (count < 0)
+    return reply::error("ERR value is out of range, must be positive");
+  return pop_some(db, line[1], From, static_cast<uint64_t>(count));
+}
+
+template <side From>
+reply blocking_pop(database& db, const command_line& line) {
+  uint64_t timeout_ms = 0;
+  if (auto error = on_rows::parse_timeout(line.back(), timeout_ms);
+      error.is_error())
+    return error;
+  for (size_t i = 1; i + 1 < line.size(); ++i)
+    if (auto x = pop_one(db, line[i], From); x.what != reply::kind::nil)
+      return with_key(line[i], std::move(x));
+  db.block({{line.begin() + 1, line.end() - 1}, timeout_ms, wait_queue});
+  return reply::null_array();
+}
+
+template <bool Blocks>
+reply pop_from_first(database& db, const command_line& line) {
+  on_rows::multi_pop how;
+  uint64_t timeout_ms = 0;
+  auto error
+    = on_rows::parse_multi_pop(line, Blocks ? 2 : 1, {"left", "right"}, how);
+  if (Blocks && !error.is_error())
+    error = on_rows::parse_timeout(line[1], timeout_ms);
+  if (error.is_error())
+    return error;
+  auto from = how.from_front ? side::left : side::right;
+  for (const auto& key : how.keys)
+    if (auto x = pop_some(db, key, from, how.count); x.what != reply::kind::nil)
+      return with_key(key, std::move(x));
+  if (Blocks)
+    db.block({std::move(how.keys), timeout_ms, wait_queue});
+  return reply::null_array();
+}
+
+/// Adds no data, so consumers can drain a queue even if the disk is full.
+reply move_element(database& db, const command_line& line, side from, side to) {
+  auto source = db.find(line[1]);
+  if (!source)
+    return {};
+  auto target = db.find(line[2]);
+  if (source->kind != value_kind::list
+      || (target && target->kind != value_kind::list))
+    return reply::error(wrong_kind);
+  row_list list{db, source};
+  auto element = list.pop(from);
+  note_take(db, line[1], wait_queue, list.size());
+  if (line[1] == line[2]) {
+    list.push(to, element);
+  } else {
+    row_list other{db, target};
+    other.push(to, element);
+    other.save(line[2], target);
+  }
+  list.save(line[1], source);
+  return reply::bulk(std::move(element));
+}
+
+reply move_or_block(database& db, const command_line& line, side from,
+                    side to) {
+  uint64_t timeout_ms = 0;
+  if (auto error = on_rows::parse_timeout(line.back(), timeout_ms);
+      error.is_error())
+    return error;
+  auto result = move_element(db, line, from, to);
+  if (result.what == reply::kind::nil)
+    db.block({{line[1]}, timeout_ms, wait_queue});
+  return result;
+}
+
+using move_function = reply(database&, const command_line&, side, side);
+
+template <move_function* Move>
+reply lmove(database& db, const command_line& line) {
+  auto from = to_side(line[3]);
+  auto to = to_side(line[4]);
+  return from && to ? Move(db, line, *from, *to) : reply::error(syntax_error);
+}
+
+template <move_function* Move>
+reply rpoplpush(database& db, const command_line& line) {
+  return Move(db, line, side::right, side::left);
+}
+
+} // namespace
+
+void add_list_pops(std::vector<command_spec>& out) {
+  namespace flag = command_flag;
+  constexpr uint32_t moves = flag::write | flag::blocking;
+  constexpr uint32_t pops = moves | flag::outwaits_type;
+  constexpr key_positions two_keys{1, 2, 1};
+  constexpr key_positions before_timeout{1, -2, 1};
+  out.insert(
+    out.end(),
+    {{"lpop", -2, flag::write, pop<side::left>},
+     {"rpop", -2, flag::write, pop<side::right>},
+     {"lmpop", -4, flag::write, pop_from_first<false>, on_rows::counted_keys},
+     {"lmove", 5, flag::write, lmove<move_element>, two_keys},
+     {"rpoplpush", 3, flag::write, rpoplpush<move_element>, two_keys},
+     {"blpop", -3, pops, blocking_pop<side::left>, before_timeout},
+     {"brpop", -3, pops, blocking_pop<side::right>, before_timeout},
+     {"blmpop", -5, pops, pop_from_first<true>,
+      on_rows::counted_keys_after_one},
+     {"blmove", 6, moves, lmove<move_or_block>, two_keys},
+     {"brpoplpush", 4, moves, rpoplpush<move_or_block>, two_keys}});
+}
+
+} // namespace covey::core::lists

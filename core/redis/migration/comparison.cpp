@@ -1,0 +1,76 @@
+#include "covey/core/redis/migration/comparison.hpp"
+
+#include "covey/core/base/bytes.hpp"
+#include "covey/core/redis/hyperloglog.hpp"
+#include "covey/core/redis/migration/translation.hpp"
+#include "covey/core/redis/rdb/payload.hpp"
+#include "covey/core/values/collection.hpp"
+
+#include <algorithm>
+
+namespace covey::core::migration {
+
+namespace {
+
+/// The items are those of docs/internals/format/collections.md.
+std::string comparable_stream(const std::string& packed) {
+  constexpr size_t id_bytes = 16;
+  collection_items kept;
+  for (auto [field, value] :
+       decode_items(packed, value_kind::stream).value_or(collection_items{})) {
+    if (field.front() == 'a' || field.front() == 'g')
+      value = value.substr(0, id_bytes);
+    if (field.front() == 'p') {
+      byte_reader in{value};
+      // The time and the number of deliveries.
+      in.varint();
+      in.varint();
+      value = in.raw(in.remaining());
+    }
+    if (field.front() != 'h')
+      kept.emplace_back(field, value);
+  }
+  return encode_items(kept, value_kind::stream);
+}
+
+std::optional<std::string> comparable_value(const std::string& payload) {
+  auto value = rdb::decode_payload(payload, SIZE_MAX);
+  if (value.status != rdb::payload_status::ok
+      && value.status != rdb::payload_status::has_field_expiry)
+    return std::nullopt;
+  auto& packed = value.packed_value;
+  if (kind_of(packed) == value_kind::stream)
+    return comparable_stream(packed);
+  if (hyperloglog::has_header(packed)) {
+    // A dense sketch stays dense, so merging one gives a single encoding.
+    constexpr size_t dense_bytes = 16 + hyperloglog::register_count * 6 / 8;
+    std::string dense = "HYLL";
+    dense.resize(dense_bytes);
+    if (hyperloglog sketch; sketch.merge(dense) && sketch.merge(packed))
+      return sketch.encode();
+  }
+  return std::move(packed);
+}
+
+} // namespace
+
+std::string difference(const dumped_key& source, const dumped_key& copy,
+                       uint64_t now_ms) {
+  auto expiry = released_expiry(copy.expires_at_ms);
+  if (!source.payload) {
+    // The source hides an expired key before it sends the deletion.
+    auto is_due = expiry != 0 && expiry <= now_ms + expiry_tolerance_ms;
+    return copy.payload && !is_due ? "it exists only in covey" : "";
+  }
+  if (!copy.payload)
+    return "it is missing in covey";
+  auto value = comparable_value(*source.payload);
+  if (!value || value != comparable_value(*copy.payload))
+    return "the values differ";
+  auto wanted = released_expiry(held_expiry(source.expires_at_ms));
+  if (std::max(wanted, expiry) - std::min(wanted, expiry) > expiry_tolerance_ms)
+    return "the expiry times differ";
+  return {};
+}
+
+} // namespace covey::core::migration

@@ -1,0 +1,140 @@
+#include "covey/core/values/reply.hpp"
+
+#include "covey/core/base/bytes.hpp"
+
+#include <array>
+#include <charconv>
+
+namespace covey::core {
+
+namespace {
+
+/// Of scripts: what is deeper is none of theirs.
+/// A transaction adds one level.
+constexpr int max_depth = 17;
+
+bool has_number(const reply& x) {
+  return x.what == reply::kind::integer || x.what == reply::kind::boolean;
+}
+
+void append(const reply& x, byte_writer& out) {
+  out.u8(static_cast<uint8_t>(x.what));
+  if (has_number(x)) {
+    out.u64(static_cast<uint64_t>(x.number));
+  } else if (x.what == reply::kind::nil) {
+    // A null array has one byte of text, which releases ignore.
+    out.bytes(x.number != 0 ? "*" : "");
+  } else if (x.has_items()) {
+    out.varint(x.items.size());
+    for (const auto& item : x.items)
+      append(item, out);
+  } else {
+    out.bytes(x.text);
+  }
+}
+
+bool read(byte_reader& in, reply& out, int depth) {
+  out.what = static_cast<reply::kind>(in.u8());
+  if (out.what > reply::kind::boolean || depth > max_depth)
+    return false;
+  if (has_number(out)) {
+    out.number = static_cast<int64_t>(in.u64());
+  } else if (out.what == reply::kind::nil) {
+    out.number = in.bytes().empty() ? 0 : 1;
+  } else if (out.has_items()) {
+    for (auto n = in.varint(); n > 0 && in.ok(); --n)
+      if (!read(in, out.items.emplace_back(), depth + 1))
+        return false;
+  } else {
+    out.text = in.bytes();
+  }
+  return in.ok();
+}
+
+} // namespace
+
+reply reply::real(double x) {
+  std::array<char, 32> text{};
+  auto* end = std::to_chars(text.data(), text.data() + text.size(), x,
+                            std::chars_format::general, 17)
+                .ptr;
+  return {kind::real, 0, {text.data(), end}, {}};
+}
+
+size_t approximate_size(const reply& x) {
+  auto result = x.text.size() + 16;
+  for (const auto& item : x.items)
+    result += approximate_size(item);
+  return result;
+}
+
+std::string encode(const reply& x) {
+  std::string result;
+  byte_writer out{result};
+  append(x, out);
+  return result;
+}
+
+void append_encoded(const reply& x, std::string& out) {
+  byte_writer writer{out};
+  append(x, writer);
+}
+
+void append_bulk(std::string_view text, std::string& out) {
+  byte_writer writer{out};
+  writer.u8(static_cast<uint8_t>(reply::kind::bulk));
+  writer.bytes(text);
+}
+
+void append_array_header(size_t count, std::string& out) {
+  byte_writer writer{out};
+  writer.u8(static_cast<uint8_t>(reply::kind::array));
+  writer.varint(count);
+}
+
+std::string encode_array(size_t count, std::string_view items) {
+  std::string result;
+  append_array_header(count, result);
+  result.append(items);
+  return result;
+}
+
+void decode_items(std::string_view bytes, std::vector<reply>& out) {
+  byte_reader in{bytes};
+  reply all;
+  all.items.swap(out);
+  auto size = all.items.size();
+  if (!read(in, all, 0) || !in.done())
+    all.items.resize(size);
+  all.items.swap(out);
+}
+
+std::optional<reply> decode_reply(std::string_view bytes) {
+  byte_reader in{bytes};
+  reply result;
+  if (!read(in, result, 0) || !in.done())
+    return std::nullopt;
+  return result;
+}
+
+std::string encode(const std::vector<std::string>& arguments) {
+  std::string result;
+  byte_writer out{result};
+  out.varint(arguments.size());
+  for (const auto& x : arguments)
+    out.bytes(x);
+  return result;
+}
+
+std::optional<std::vector<std::string>>
+decode_arguments(std::string_view bytes) {
+  byte_reader in{bytes};
+  std::vector<std::string> result;
+  for (auto n = in.varint(); n > 0 && in.ok(); --n)
+    result.emplace_back(in.bytes());
+  if (!in.done() || result.size() < 2)
+    return std::nullopt;
+  return result;
+}
+
+} // namespace covey::core

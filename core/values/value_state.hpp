@@ -1,0 +1,74 @@
+// The input and output of a command on one value.
+
+#pragma once
+
+#include "covey/core/values/collection_access.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace covey::core {
+
+/// What a key has, and what a command makes of it.
+struct value_state {
+  std::optional<std::string> value;
+  /// Milliseconds since 1970; 0: never.
+  uint64_t expires_at_ms = 0;
+  /// It has that expiry, or none, because it had it before, or was told so: a
+  /// keyspace's own is for other values.
+  bool keeps_expiry = false;
+  bool changed = false;
+  /// The command has reached a limit that also undoes its transaction.
+  bool exceeded_limit = false;
+  /// Set if the store records types: the value is a string, whatever it begins
+  /// with.
+  bool is_string = false;
+  /// Set if the store has one row per element. Hash and set commands then use
+  /// it instead of `value`.
+  collection_access* elements = nullptr;
+  /// The caller drops `value` unless it has changed, so a read may take it.
+  bool is_disposable = false;
+
+  /// There must be a value.
+  value_kind kind() const {
+    return is_string ? value_kind::string : kind_of(*value);
+  }
+  void set(std::string next, uint64_t expires_ms) {
+    value = std::move(next);
+    expires_at_ms = expires_ms;
+    changed = true;
+  }
+  /// With the expiry that it has.
+  void keep(std::string next) {
+    keeps_expiry = value.has_value();
+    value = std::move(next);
+    changed = true;
+  }
+  void remove() {
+    changed = changed || value.has_value();
+    value.reset();
+    expires_at_ms = 0;
+  }
+};
+
+struct command_context {
+  uint64_t now_ms = 0;
+  size_t max_value_bytes = 1 << 20;
+  /// Another one for each call.
+  uint64_t random = 0;
+  /// The true time may be this much earlier than `now_ms`.
+  uint64_t clock_doubt_ms = 0;
+};
+
+struct command_call {
+  /// The name, the key, and what follows.
+  const std::vector<std::string>& arguments;
+  value_state& state;
+  const command_context& context;
+};
+
+} // namespace covey::core

@@ -1,0 +1,18 @@
+// Keyspace settings of the configuration that the cluster's epoch overrides.
+
+#pragma once
+
+#include "covey/core/cluster/ring/epoch.hpp"
+
+#include <string>
+#include <vector>
+
+namespace covey::runtime {
+
+/// One warning, with the remedy, for each keyspace or setting of `configured`
+/// that is not in effect in `current`.
+std::vector<std::string>
+ignored_settings(const std::vector<core::keyspace>& configured,
+                 const core::epoch& current);
+
+} // namespace covey::runtime

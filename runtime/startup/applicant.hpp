@@ -1,0 +1,44 @@
+// A process that asks the nodes of a cluster to become a member of it.
+
+#pragma once
+
+#include "covey/messages/place_request.hpp"
+#include "covey/runtime/config/config.hpp"
+#include "covey/runtime/startup/inquiry.hpp"
+#include "covey/storage/member_file.hpp"
+
+#include <vector>
+
+namespace covey::runtime {
+
+core::uuid random_member_id();
+
+/// Records on disk that the node of `mark` is a member of `epoch`.
+bool store_admission(const node_config& config, storage::member_mark& mark,
+                     const core::epoch& epoch, uint64_t seed_hash,
+                     storage::failure& error);
+
+/// Whether the others know of an earlier life of the member that `config` is,
+/// and are enough to take it in anew. `elsewhere`: where they know one of this
+/// name, if not here.
+bool was_met_before(const node_config& config, std::string& elsewhere);
+
+/// Asks on behalf of `mark.id`.
+class applicant {
+public:
+  applicant(const node_config& config, const storage::member_mark& mark);
+
+  /// Whom to ask: what the configuration and the mark know, without this node.
+  const std::vector<node_address>& nodes() const {
+    return nodes_;
+  }
+  /// The text also tells who says it.
+  place_answer ask(const node_address& node) const;
+
+private:
+  place_seeker seeker_;
+  std::vector<node_address> nodes_;
+  inquiry ask_;
+};
+
+} // namespace covey::runtime

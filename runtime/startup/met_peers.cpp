@@ -1,0 +1,89 @@
+#include "covey/runtime/startup/met_peers.hpp"
+
+#include "covey/core/base/bytes.hpp"
+#include "covey/storage/layout.hpp"
+
+#include <initializer_list>
+#include <optional>
+#include <vector>
+
+namespace covey::runtime {
+
+namespace {
+
+constexpr const char* format_row = "token-format";
+
+std::string written_row(const core::uuid& peer) {
+  return "written/" + core::to_string(peer);
+}
+
+std::string epoch_format_row(const core::uuid& peer) {
+  return "reads-epochs/" + core::to_string(peer);
+}
+
+/// Of a row that has exactly `count`.
+std::optional<std::vector<uint64_t>>
+read_integers(storage::session& from, const std::string& name, size_t count) {
+  std::string_view bytes;
+  if (from.get(storage::system_table, storage::kept_row(name), bytes)
+        != storage::status::ok
+      || bytes.size() != count * 8)
+    return std::nullopt;
+  core::byte_reader in{bytes};
+  std::vector<uint64_t> result(count);
+  for (auto& x : result)
+    x = in.u64();
+  return result;
+}
+
+kept_rows row_of(const std::string& name,
+                 std::initializer_list<uint64_t> integers) {
+  std::string bytes;
+  core::byte_writer out{bytes};
+  for (auto x : integers)
+    out.u64(x);
+  return {{{name, bytes}}};
+}
+
+} // namespace
+
+void load_met_peers(storage::engine& engine, const node_context& node) {
+  auto session = engine.open_session();
+  auto view = node.newest_view();
+  for (core::member_index m = 0; m < view->members(); ++m) {
+    const auto& id = view->at(m).id;
+    if (auto run = read_integers(*session, storage::met_name(id), 1))
+      node.cluster.peers[m].run = run->front();
+    if (auto format = read_integers(*session, epoch_format_row(id), 1))
+      node.cluster.peers[m].epoch_format
+        = static_cast<uint32_t>(format->front());
+    if (auto written = read_integers(*session, written_row(id), 2)) {
+      node.cluster.peers[m].written_run = written->front();
+      node.cluster.peers[m].written = written->back();
+    }
+  }
+}
+
+kept_rows met_run(const core::uuid& peer, uint64_t run) {
+  return row_of(storage::met_name(peer), {run});
+}
+
+kept_rows met_written(const core::uuid& peer, uint64_t run, uint64_t written) {
+  return row_of(written_row(peer), {run, written});
+}
+
+kept_rows met_epoch_format(const core::uuid& peer, uint32_t format) {
+  return row_of(epoch_format_row(peer), {format});
+}
+
+void load_token_format(storage::engine& engine, const node_context& node) {
+  auto session = engine.open_session();
+  if (auto format = read_integers(*session, format_row, 1))
+    node.cluster.token_format = static_cast<uint32_t>(format->front());
+}
+
+kept_rows kept_token_format(uint32_t format) {
+  return row_of(format_row, {format});
+}
+
+} // namespace covey::runtime

@@ -1,0 +1,91 @@
+#include "covey/runtime/startup/stored_epoch.hpp"
+
+#include "covey/actors/cluster/epoch_keeper.hpp"
+#include "covey/core/cluster/ring/epoch_codec.hpp"
+#include "covey/storage/layout.hpp"
+#include "covey/storage/member_file.hpp"
+
+#include <spdlog/spdlog.h>
+
+namespace covey::runtime {
+
+epoch_ptr stored_epoch(storage::engine& engine, const node_config& config,
+                       storage::failure& error, bool* was_removed) {
+  auto session = engine.open_session();
+  std::string_view bytes;
+  auto row = storage::kept_row(epoch_keeper_state::epoch_name);
+  auto found = session->get(storage::system_table, row, bytes);
+  if (found == storage::status::not_found)
+    return std::make_shared<const core::epoch>(config.epoch);
+  if (found != storage::status::ok) {
+    error = storage::unreadable_row(row);
+    return nullptr;
+  }
+  auto stored = core::decode_epoch(bytes);
+  if (!stored) {
+    error = storage::unknown_row(row);
+    return nullptr;
+  }
+  const auto& me = config.epoch.members[config.self];
+  if (stored->cluster != config.epoch.cluster) {
+    error = "the data directory belongs to cluster " + stored->cluster
+            + ", but this node is configured for cluster "
+            + config.epoch.cluster
+            + ": check cluster.name and node.data-directory";
+    return nullptr;
+  }
+  auto index = stored->find_member(me.id);
+  if (!index || stored->members[*index].state == core::member_state::removed) {
+    if (is_replaced(*stored, me)) {
+      error = {storage::failure_kind::damage,
+               "member " + me.name
+                 + " has been replaced under a new ID, and the data directory "
+                   "belongs to the old ID"};
+      return nullptr;
+    }
+    if (was_removed != nullptr)
+      *was_removed = true;
+    error = "member " + me.name
+            + " was removed from the cluster: to rejoin, use an empty data "
+              "directory and set cluster.join";
+    return nullptr;
+  }
+  return std::make_shared<const core::epoch>(std::move(*stored));
+}
+
+core::epoch_history stored_history(storage::engine& engine, uint64_t seed_hash,
+                                   const core::epoch& newest) {
+  auto session = engine.open_session();
+  std::string_view bytes;
+  std::optional<core::epoch_history> stored;
+  if (session->get(storage::system_table,
+                   storage::kept_row(epoch_keeper_state::history_name), bytes)
+      == storage::status::ok)
+    stored = core::decode_epoch_history(bytes);
+  // A version that notes no history may have gone on since.
+  auto whole = core::is_configured(newest.id);
+  auto result = stored.value_or(core::epoch_history{seed_hash, whole, {}});
+  result.add(newest);
+  return result;
+}
+
+void note_epoch(const node_config& config, uint64_t seed_hash,
+                const core::epoch& epoch) {
+  if (epoch.id == config.epoch.id)
+    return;
+  auto me = config.epoch.members[config.self].id;
+  storage::failure error;
+  if (!storage::write_member(config.node.data_directory, {me, seed_hash, epoch},
+                             error))
+    spdlog::warn("node: continuing without updating the member file: {}",
+                 error.text);
+}
+
+bool is_replaced(const core::epoch& epoch, const core::member& me) {
+  auto heir = epoch.find_member(me.name);
+  return heir && epoch.members[*heir].id != me.id
+         && epoch.members[*heir].host == me.host
+         && epoch.members[*heir].port == me.port;
+}
+
+} // namespace covey::runtime

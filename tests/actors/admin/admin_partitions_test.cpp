@@ -1,0 +1,104 @@
+// Replies to changes of a linearizable keyspace wait for its partitions.
+
+#define CAF_SUITE actors.admin_partitions
+
+#include "covey/actors/admin/partition_waiters.hpp"
+#include "covey/core/linearizable/settings_survey.hpp"
+#include "covey/tests/actors/fixture.hpp"
+
+namespace admin_partitions_test {
+
+using namespace covey;
+
+namespace {
+
+struct fixture : test::node_fixture {
+  fixture() {
+    auto ks = make_keyspace("locks", 3);
+    ks.policy = core::conflict_policy::linearizable;
+    ks.partitions = 2;
+    ks.hash_tags = true;
+    commit(core::add_keyspace{ks});
+  }
+
+  epoch_outcome commit(const core::epoch_change& change) {
+    epoch_outcome result;
+    result.made = std::make_shared<const core::epoch>(
+      core::make_next(view->epoch(), change).next.value());
+    result.id = result.made->id;
+    view = std::make_shared<const core::cluster_view>(*view, result.made);
+    return result;
+  }
+  void request_change(const core::epoch_change& change) {
+    waiters.add(commit(change), "locks", node->wall_us() + 1'000'000,
+                [this](const epoch_outcome& x) {
+                  reply = x;
+                });
+  }
+  void make_read_only() {
+    core::alter_keyspace change;
+    change.name = "locks";
+    change.read_only = true;
+    request_change(change);
+  }
+  void confirm(uint32_t partition, const core::epoch_id& epoch) {
+    node->cluster.partition_hosts.survey->note_logged(
+      {keyspace("locks").instance, partition}, epoch);
+  }
+  bool has_reply() {
+    core::liveness_view liveness;
+    waiters.poll({*node, *view, liveness}, 0);
+    return reply.has_value();
+  }
+
+  partition_waiters waiters;
+  std::optional<epoch_outcome> reply;
+};
+
+} // namespace
+
+CAF_TEST_FIXTURE_SCOPE(admin_partitions_tests, fixture)
+
+CAF_TEST(a setting succeeds once every partition has logged its epoch) {
+  auto before = view->id();
+  make_read_only();
+  CAF_CHECK(!has_reply());
+  confirm(0, view->id());
+  confirm(1, before);
+  CAF_CHECK(!has_reply());
+  confirm(1, view->id());
+  CAF_REQUIRE(has_reply());
+  CAF_CHECK(reply->code == errc::none);
+}
+
+CAF_TEST(emptying succeeds only with the epoch that ends the instance) {
+  request_change(core::empty_keyspace{"locks", 1, false});
+  CAF_CHECK(!has_reply());
+  confirm(0, view->id());
+  confirm(1, view->id());
+  CAF_CHECK(!has_reply());
+  commit(core::finish_closing{"locks", view->id(), 1});
+  CAF_REQUIRE(has_reply());
+  CAF_CHECK(reply->code == errc::none && reply->id == view->id());
+}
+
+CAF_TEST(a cancelled emptying is reported as refused) {
+  request_change(core::empty_keyspace{"locks", 1, false});
+  commit(core::cancel_closing{"locks"});
+  CAF_REQUIRE(has_reply());
+  CAF_CHECK(reply->code == errc::change_refused);
+}
+
+CAF_TEST(the reply at the deadline says what is missing) {
+  request_change(core::empty_keyspace{"locks", 1, true});
+  CAF_CHECK(!has_reply());
+  confirm(0, view->id());
+  now_us += 1'000'000;
+  CAF_REQUIRE(has_reply());
+  CAF_CHECK(reply->code == errc::timed_out);
+  CAF_CHECK(reply->text.find("1 of its 2 partitions") != std::string::npos);
+}
+
+CAF_TEST_FIXTURE_SCOPE_END()
+
+} // namespace admin_partitions_test

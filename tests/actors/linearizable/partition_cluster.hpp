@@ -1,0 +1,416 @@
+// Partition nodes on a simulated network, disks and clock.
+
+#pragma once
+
+#include "covey/actors/linearizable/partition_node.hpp"
+#include "covey/core/cluster/changes/epoch_change.hpp"
+#include "covey/core/linearizable/frame_routing.hpp"
+#include "covey/core/linearizable/splits/split_driver.hpp"
+#include "covey/core/redis/procedures.hpp"
+#include "covey/tests/actors/linearizable/simulated_gateway.hpp"
+#include "covey/tests/core/epochs.hpp"
+#include "covey/tests/storage/memory_engine.hpp"
+
+namespace covey::test {
+
+/// Epochs are decided at once, and reach each node after a random delay. Each
+/// link delivers frames in order.
+class partition_cluster {
+public:
+  using index = core::member_index;
+  static constexpr uint64_t step_ms = 5;
+
+  struct worker {
+    std::unique_ptr<partition_node> host;
+    std::deque<std::pair<index, core::shared_bytes>> mailbox;
+    /// What the host's helpers have not run yet, and what they have not
+    /// reported.
+    std::vector<partition_job> jobs;
+    std::vector<uint64_t> finished_jobs;
+    uint64_t unflushed = 0;
+    uint64_t paused_until_ms = 0;
+    uint64_t next_tick_ms = 0;
+  };
+
+  struct node {
+    std::shared_ptr<storage::memory_disk> disk
+      = std::make_shared<storage::memory_disk>();
+    std::unique_ptr<storage::memory_engine> engine;
+    std::shared_ptr<core::settings_survey> survey;
+    /// Empty while the node is down.
+    std::deque<worker> workers;
+    std::unique_ptr<simulated_gateway> gateway;
+    /// Takes effect at the next start.
+    uint32_t worker_count = 1;
+    /// Among `views`.
+    size_t view = 0;
+    uint64_t run = 0;
+    uint64_t batches = 0;
+    uint64_t paused_until_ms = 0;
+    uint64_t clock_ahead_ms = 0;
+    /// The side of the network partition.
+    int side = 0;
+    bool disk_full = false;
+    bool hears_epochs = true;
+    bool rows_are_cached = true;
+    /// The chance that a job runs in a step, in percent.
+    uint64_t upkeep_speed = 50;
+    uint64_t helper_speed = 50;
+    /// While the node leads the source of the split or merge with this era.
+    std::shared_ptr<core::split_driver> driver;
+    uint64_t split = 0;
+  };
+
+  partition_cluster(uint64_t seed, size_t members, uint32_t replicas,
+                    uint32_t partitions, partition_node_options options,
+                    const core::partition_layout& layout = {})
+    : random(seed), options_(std::move(options)) {
+    if (options_.replicas.execution.procedures == nullptr)
+      options_.replicas.execution.procedures = &core::redis_data_procedures();
+    options_.replicas.execution.now_us = [this] {
+      return now_ms * 1000;
+    };
+    options_.replicas.execution.work.cpu_us = [this] {
+      return cpu_us_ += cpu_us_per_check;
+    };
+    auto& rows = options_.replicas.rows;
+    rows.memtable_bytes = std::min<uint64_t>(rows.memtable_bytes, 256 << 10);
+    rows.cache_bytes = 2000;
+    rows.max_age_us = std::min<uint64_t>(rows.max_age_us, 200'000);
+    core::epoch first;
+    first.id = {1, 1};
+    first.cluster = "test";
+    for (size_t i = 0; i < members; ++i)
+      first.members.push_back(core::test::make_member("n" + std::to_string(i)));
+    auto& ks = first.keyspaces.emplace_back();
+    ks.name = "default";
+    ks.replication.total = replicas;
+    ks.policy = core::conflict_policy::linearizable;
+    ks.partitions = partitions;
+    ks.hash_tags = true;
+    ks.layout = layout;
+    views.push_back(std::make_shared<const core::cluster_view>(
+      std::make_shared<const core::epoch>(
+        *core::make_next(first, core::found_keyspace{}).next)));
+    nodes.resize(members);
+    for (index i = 0; i < members; ++i)
+      start(i);
+  }
+
+  const core::cluster_view& newest() const {
+    return *views.back();
+  }
+  bool is_up(index i) const {
+    return !nodes[i].workers.empty();
+  }
+  bool is_member(index i) const {
+    return newest().at(i).state != core::member_state::removed;
+  }
+  core::partition_id partition_of(std::string_view key) const {
+    const auto& ks = newest().keyspaces().front();
+    return {ks.instance, core::partition_with_key(ks, key).id};
+  }
+  /// The worker of a running node that has the key's partition.
+  worker& worker_of(index i, std::string_view key) {
+    return host_of(i, partition_of(key));
+  }
+  std::optional<index> leader_of(std::string_view key) {
+    for (index i = 0; i < nodes.size(); ++i)
+      if (auto* replicas
+          = is_up(i) ? worker_of(i, key).host->replicas() : nullptr)
+        for (const auto& x : replicas->report())
+          if (x.partition == partition_of(key).index && x.leader == i)
+            return i;
+    return std::nullopt;
+  }
+
+  void start(index i) {
+    auto& x = nodes[i];
+    x.engine = std::make_unique<storage::memory_engine>(x.disk);
+    x.paused_until_ms = x.batches = 0;
+    ++x.run;
+    x.gateway = make_gateway(i);
+    auto options = options_;
+    options.replicas.budget = std::make_shared<core::replica_budget>();
+    options.replicas.large_queue = std::make_shared<operation_queue>();
+    options.survey = x.survey = std::make_shared<core::settings_survey>();
+    for (uint32_t w = 0; w < x.worker_count; ++w) {
+      options.replicas.share = {w, x.worker_count};
+      x.workers.emplace_back().host = std::make_unique<partition_node>(
+        *x.engine, options, views[x.view], i,
+        [&x] {
+          return core::batch_number{x.run, ++x.batches};
+        },
+        random());
+      x.workers.back().host->start_replicas();
+    }
+  }
+  /// Loses everything that is not flushed.
+  void crash(index i) {
+    nodes[i].workers.clear();
+    nodes[i].engine.reset();
+    nodes[i].driver.reset();
+    nodes[i].gateway.reset();
+    for (index other = 0; other < nodes.size(); ++other)
+      disconnect(i, other);
+  }
+  /// Drops the frames in flight, as the end of a link's session does.
+  void disconnect(index x, index y) {
+    for (auto [from, to] : {std::pair{x, y}, std::pair{y, x}}) {
+      links_.erase({from, to});
+      if (from != to)
+        for (auto& w : nodes[from].workers)
+          w.host->disconnected(to);
+    }
+  }
+  /// Returns false if the change is not valid now.
+  bool decide(const core::epoch_change& change) {
+    auto made = core::make_next(newest().epoch(), change);
+    if (!made.next)
+      return false;
+    views.push_back(std::make_shared<const core::cluster_view>(
+      newest(), std::make_shared<const core::epoch>(std::move(*made.next))));
+    while (nodes.size() < newest().members()) {
+      nodes.emplace_back().view = views.size() - 1;
+      start(static_cast<index>(nodes.size() - 1));
+    }
+    return true;
+  }
+  bool is_configured() {
+    return core::partition_placement{newest()}.all_partitions_have(
+      [&](index i) {
+        auto& all = nodes[i].workers;
+        return nodes[i].view + 1 == views.size() && is_up(i)
+               && std::all_of(all.begin(), all.end(), [](worker& w) {
+                    auto* replicas = w.host->replicas();
+                    return replicas != nullptr && replicas->is_configured();
+                  });
+      });
+  }
+
+  /// Whether a running node has heard that all partitions have logged `epoch`.
+  bool is_logged(index i, const core::epoch_id& epoch) {
+    return nodes[i].survey->count_missing(newest().keyspaces().front(), epoch,
+                                          now_ms)
+           == 0;
+  }
+
+  using callback = simulated_gateway::callback;
+  /// `done` is never called if the node crashes.
+  void submit(index i, std::string_view key, const core::operation& operation,
+              bool writes, core::request_id id, const callback& done) {
+    submit(i, core::slot_of(key, true), operation, writes, id, done);
+  }
+  void submit(index i, uint16_t slot, const core::operation& operation,
+              bool writes, core::request_id id, const callback& done) {
+    core::routed_request x{
+      0, writes, now_ms + 3000, {id, encode_operation(operation)}, is_patient};
+    const auto& ks = newest().keyspaces().front();
+    if (ks.layout.may_split)
+      nodes[i].gateway->route({{slot}}, x, done);
+    else
+      nodes[i].gateway->submit({ks.instance, core::partition_of(ks, slot)},
+                               std::move(x), done);
+  }
+
+  void step() {
+    now_ms += step_ms;
+    for (index i = 0; i < nodes.size(); ++i)
+      if (is_up(i) && nodes[i].paused_until_ms <= now_ms)
+        run_node(i);
+    const auto* change = newest().change();
+    if (change != nullptr && now_ms % 100 == 0
+        && (finishes_early || is_configured()))
+      decide(core::finish_change{change->member, change->since});
+    const auto& ks = newest().keyspaces().front();
+    if (ks.is_closing() && is_up(0) && is_logged(0, ks.closing_since))
+      decide(core::finish_closing{ks.name, ks.closing_since, now_ms * 1000});
+    // Often earlier than on a real node, so that more requests meet it.
+    if (const auto& merge = ks.layout.merge;
+        merge && merge->retired && now_ms % 100 == 0 && chance(10))
+      decide(
+        core::end_split{ks.name, merge->era, core::end_split::outcome::retire});
+  }
+  void run(uint64_t ms) {
+    for (auto end = now_ms + ms; now_ms < end;)
+      step();
+  }
+  bool chance(uint64_t percent) {
+    return random() % 100 < percent;
+  }
+
+  std::mt19937_64 random;
+  uint64_t now_ms = 1'000'000;
+  std::deque<node> nodes;
+  std::vector<replica_set::view_handle> views;
+  uint64_t loss_percent = 0;
+  uint64_t bytes_sent = 0;
+  uint64_t cpu_us_per_check = 0;
+  /// Of the requests that are submitted.
+  bool is_patient = false;
+  /// A planted bug: membership changes do not wait for the partitions.
+  bool finishes_early = false;
+
+private:
+  worker& host_of(index i, const core::partition_id& partition) {
+    auto& all = nodes[i].workers;
+    return all[core::worker_of(partition, static_cast<uint32_t>(all.size()))];
+  }
+
+  std::unique_ptr<simulated_gateway> make_gateway(index i) {
+    simulated_gateway::node_hooks hooks;
+    hooks.keyspace = [this, i]() -> const core::keyspace& {
+      return views[nodes[i].view]->keyspaces().front();
+    };
+    hooks.now_ms = [this] {
+      return now_ms;
+    };
+    hooks.random = std::ref(random);
+    hooks.submit
+      = [this, i](const core::partition_id& partition, core::routed_request x) {
+          host_of(i, partition).host->submit(partition, std::move(x));
+        };
+    return std::make_unique<simulated_gateway>(
+      std::move(hooks), options_.replicas.execution.planted);
+  }
+
+  bool leads(index i, const core::partition_id& partition) {
+    if (auto* replicas = host_of(i, partition).host->replicas())
+      for (const auto& x : replicas->report())
+        if (x.partition == partition.index && x.leader == i)
+          return true;
+    return false;
+  }
+
+  /// The source and era of the split or merge; the era is 0 if there is none.
+  static std::pair<uint32_t, uint64_t>
+  undecided_change(const core::partition_layout& x) {
+    if (x.pending)
+      return {x.pending->source, x.pending->target.era};
+    if (x.merge && !x.merge->retired)
+      return {x.merge->source, x.merge->era};
+    return {};
+  }
+
+  /// As a real host, it reads a report only after a change.
+  static void resolve_parts(node& x, worker& w) {
+    auto* replicas = w.host->replicas();
+    if (replicas != nullptr && replicas->take_changed())
+      for (const auto& report : replicas->report())
+        for (const auto& part : report.overdue_parts)
+          x.gateway->resolve(part);
+  }
+
+  void drive_split(index i) {
+    auto& x = nodes[i];
+    const auto& ks = views[x.view]->keyspaces().front();
+    auto [source, era] = undecided_change(ks.layout);
+    if (era == 0 || !leads(i, {ks.instance, source}))
+      return x.driver.reset();
+    if (std::exchange(x.split, era) != era || !x.driver)
+      x.driver = std::make_shared<core::split_driver>(ks);
+    if (const auto& decision = x.driver->decision(); decision && chance(20))
+      decide(*decision);
+    if (auto next = x.driver->next_request(now_ms))
+      x.gateway->submit(
+        {ks.instance, next->partition},
+        {0, next->writes, now_ms + 3000, {{}, std::move(next->operation)}},
+        [this, driver = x.driver](const core::routed_completion& outcome) {
+          if (outcome.what == core::routed_completion::kind::done
+              && outcome.result.status == core::operation_status::ok)
+            driver->on_result(outcome.result.bytes.view(), now_ms, 0);
+          else
+            driver->on_failure(false, now_ms);
+        });
+  }
+
+  void adopt_next_view(index i) {
+    auto& x = nodes[i];
+    const auto& next = views[++x.view];
+    for (auto& w : x.workers) {
+      if (next->at(i).voter != views[x.view - 1]->at(i).voter)
+        w.host->stop_replicas();
+      w.host->adopt(next);
+    }
+  }
+
+  void run_node(index i) {
+    auto& x = nodes[i];
+    if (x.view + 1 < views.size() && chance(5) && x.hears_epochs)
+      adopt_next_view(i);
+    if (views[x.view]->at(i).state == core::member_state::removed) {
+      crash(i);
+      return;
+    }
+    for (index from = 0; from < nodes.size(); ++from)
+      for (auto& queue = links_[{from, i}]; !queue.empty() && chance(80);
+           queue.pop_front())
+        for (auto& part :
+             core::route_frame(std::move(queue.front()),
+                               static_cast<uint32_t>(x.workers.size())))
+          x.workers.at(part.worker)
+            .mailbox.emplace_back(from, std::move(part.bytes));
+    drive_split(i);
+    if (now_ms % 50 == 0)
+      x.gateway->tick();
+    for (auto& w : x.workers)
+      if (w.paused_until_ms <= now_ms)
+        run_worker(i, w);
+  }
+
+  void run_jobs(node& x, worker& w) {
+    if (!w.finished_jobs.empty() && chance(70))
+      for (auto id : std::exchange(w.finished_jobs, {}))
+        w.host->job_done(id);
+    for (auto& job : std::exchange(w.jobs, {})) {
+      if (!chance(job.is_upkeep ? x.upkeep_speed : x.helper_speed)) {
+        w.jobs.push_back(std::move(job));
+        continue;
+      }
+      job.run(*x.engine->open_session());
+      w.finished_jobs.push_back(job.id);
+    }
+  }
+
+  void run_worker(index i, worker& w) {
+    auto& x = nodes[i];
+    node_conditions conditions{now_ms + x.clock_ahead_ms, true, x.disk_full};
+    conditions.rows_are_cached = x.rows_are_cached;
+    run_jobs(x, w);
+    for (; !w.mailbox.empty(); w.mailbox.pop_front()) {
+      auto& [from, frame] = w.mailbox.front();
+      COVEY_CHECK(w.host->receive(from, frame));
+    }
+    if (w.unflushed != 0 && chance(50)) {
+      x.engine->sync();
+      w.host->flushed(std::exchange(w.unflushed, 0));
+    }
+    if (now_ms >= w.next_tick_ms) {
+      w.next_tick_ms = now_ms + 50;
+      if (w.host->replicas() == nullptr && chance(20)) {
+        w.host->start_replicas();
+        w.unflushed = 0;
+      }
+      w.host->tick(conditions);
+      if (views[x.view]->keyspaces().front().layout.has_transactions)
+        resolve_parts(x, w);
+    }
+    auto out = w.host->run_turn(conditions);
+    w.unflushed = std::max(w.unflushed, out.flush);
+    for (auto& job : out.jobs)
+      w.jobs.push_back(std::move(job));
+    for (auto& [to, frame] : out.frames) {
+      bytes_sent += frame.size();
+      if (is_up(to) && nodes[to].side == x.side && !chance(loss_percent))
+        links_[{i, to}].push_back(std::move(frame));
+    }
+    for (auto& done : out.completions)
+      x.gateway->complete(std::move(done));
+  }
+
+  partition_node_options options_;
+  std::map<std::pair<index, index>, std::deque<core::shared_bytes>> links_;
+  uint64_t cpu_us_ = 0;
+};
+
+} // namespace covey::test

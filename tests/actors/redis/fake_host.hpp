@@ -1,0 +1,336 @@
+// An in-memory node for testing Redis sessions without sockets or actors.
+
+#pragma once
+
+#include "covey/actors/redis/blocked_clients.hpp"
+#include "covey/actors/redis/command_slots.hpp"
+#include "covey/actors/redis/failover_watch.hpp"
+#include "covey/actors/redis/known_scripts.hpp"
+#include "covey/actors/redis/port_access.hpp"
+#include "covey/actors/redis/pubsub_hub.hpp"
+#include "covey/actors/redis/redis_session.hpp"
+#include "covey/actors/redis/scripts.hpp"
+#include "covey/core/leaderless/caspaxos/update_command.hpp"
+#include "covey/messages/network/digest.hpp"
+#include "covey/tests/core/epochs.hpp"
+
+#include <deque>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace covey::test {
+
+/// Requests stay in `pending` until the test responds to them. The databases
+/// share their values, and a scan returns all keys in one page.
+class fake_host : public redis::redis_host {
+public:
+  struct request {
+    client_op op;
+    answer_to done;
+  };
+
+  /// One of several workers; the test carries their tasks.
+  fake_host(std::shared_ptr<redis::shared_port_state> node, uint32_t worker)
+    : shared_(std::move(node)),
+      workers_(*this, worker, shared_->client_buffers->workers) {}
+  fake_host() : fake_host(make_node(1), 0) {}
+
+  static std::shared_ptr<redis::shared_port_state> make_node(uint32_t workers) {
+    return std::make_shared<redis::shared_port_state>(workers, 256 << 20,
+                                                      48 << 20, 10'000);
+  }
+
+  /// Returns the number of deliveries, or -1 while the message is waiting.
+  int64_t publish(const std::string& channel, const std::string& payload) {
+    auto result = std::make_shared<int64_t>(-1);
+    pubsub_.publish({0, {channel, payload}}, [result](int64_t count) {
+      *result = count;
+    });
+    return *result;
+  }
+  void respond(size_t index = 0) {
+    auto next = std::move(pending.at(index));
+    pending.erase(pending.begin() + static_cast<ptrdiff_t>(index));
+    auto answer = execute(next.op);
+    next.done(answer);
+  }
+  void respond_to_all() {
+    while (!pending.empty())
+      respond();
+  }
+
+  /// Gives each of these users the password "secret", in redis.users-file.
+  void set_file_users(const std::vector<std::string>& names) {
+    auto file = std::make_shared<core::users_file>();
+    for (const auto& name : names)
+      file->parse(name + " " + network::sha256("secret"));
+    auto policy = access_.policy();
+    policy.file = file;
+    access_.adopt(policy);
+  }
+  void set_policy(const core::access_policy& x) {
+    auto policy = access_.policy();
+    policy.cluster = std::make_shared<core::access_policy>(x);
+    access_.adopt(policy);
+  }
+  /// The password of a cluster user is its salt.
+  void check_passwords() {
+    while (!logins.empty()) {
+      auto [x, done] = std::move(logins.front());
+      logins.pop_front();
+      const auto* user = access_.policy().cluster->find(x.user);
+      done(user != nullptr && user->has_password(x.password)
+             ? core::login_result{core::login_outcome::accepted,
+                                  {x.user, x.password}}
+             : core::login_result{});
+    }
+  }
+
+  redis::port_workers& workers() override {
+    return workers_;
+  }
+  redis::shared_port_state& shared() override {
+    return *shared_;
+  }
+  redis::port_access& access() override {
+    return access_;
+  }
+  void ask(client_op&& op, answer_to done) override {
+    pending.push_back({std::move(op), std::move(done)});
+  }
+  redis::command_slots& slots() override {
+    return slots_;
+  }
+  void count_command(size_t, client_verb verb, errc outcome,
+                     uint64_t) override {
+    ++counted[{verb, outcome}];
+  }
+  void count_shared_writes(size_t count) override {
+    shared_writes += count;
+  }
+  size_t most_answer_bytes() const override {
+    return reply_limit;
+  }
+  void empty_keyspace(const std::string& name, reply_to done) override {
+    if (failures.count(name) > 0)
+      return done(core::reply::error("ERR not applied"));
+    values_.clear();
+    done(core::reply::ok());
+  }
+  redis::blocked_clients& blocked() override {
+    return blocked_;
+  }
+  redis::pubsub_hub& pubsub() override {
+    return pubsub_;
+  }
+  redis::failover_watch& failover() override {
+    return failover_;
+  }
+  redis::port_monitor& monitor() override {
+    return monitor_;
+  }
+  std::unordered_map<uint64_t, redis::redis_session*>& sessions() override {
+    return sessions_;
+  }
+  const core::cluster_view& view() const override {
+    static const core::cluster_view result{
+      std::make_shared<core::epoch>(core::test::make_epoch())};
+    return result;
+  }
+  core::member_index self() const override {
+    return 0;
+  }
+  bool is_up(core::member_index) const override {
+    return true;
+  }
+  uint16_t redis_port(core::member_index) const override {
+    return 6379;
+  }
+  uint64_t date_ms() const override {
+    return 5'000;
+  }
+  uint64_t now_us() const override {
+    return clock_us;
+  }
+  uint64_t random() override {
+    return 0;
+  }
+  const std::vector<std::string>& databases() const override {
+    return *databases_;
+  }
+  redis::known_scripts& scripts() override {
+    return scripts_;
+  }
+  std::map<std::string, std::string> figures() const override {
+    return {};
+  }
+  const core::client_memory& memory() const override {
+    return memory_;
+  }
+  core::time_slicer& slicer() override {
+    return slicer_;
+  }
+
+  std::deque<request> pending;
+  /// Requests for these keys, and flushes of these keyspaces, fail.
+  std::map<std::string, errc> failures;
+  std::deque<std::pair<login_attempt, redis::port_access::login_handler>>
+    logins;
+  std::vector<std::string> log;
+  std::map<std::pair<client_verb, errc>, size_t> counted;
+  size_t shared_writes = 0;
+  size_t reply_limit = 32 << 20;
+  size_t failed_logins = 0;
+  size_t refusals = 0;
+  uint64_t clock_us = 0;
+  uint64_t last_client = 0;
+  bool is_fan_out_busy = false;
+  /// How far the slicer's clock advances each time it is read.
+  uint64_t slicer_step_us = 0;
+
+private:
+  redis::command_slots slots_;
+
+  redis::port_access::services access_services() {
+    auto note = [this](const std::string& line) {
+      log.push_back(line);
+    };
+    return {[this](const login_attempt& x, const auto& done) {
+              logins.emplace_back(x, done);
+            },
+            [this] {
+              ++failed_logins;
+            },
+            [this] {
+              ++refusals;
+            },
+            note, note};
+  }
+
+  client_answer execute(const client_op& op) {
+    client_answer answer;
+    answer.verb = op.verb();
+    auto& state = values_[op.key.str()];
+    if (failures.count(op.key.str()) > 0) {
+      answer.code = failures[op.key.str()];
+    } else if (const auto* put = op.find<client_put>()) {
+      state.set(std::string{op.payload()}, put->expires_at_ms);
+      if (put->tombstone)
+        state.remove();
+    } else if (op.is<client_mutate>()) {
+      answer.reply = core::encode(mutate(op, state));
+    } else if (op.is<client_scan>()) {
+      for (const auto& [key, stored] : values_)
+        if (stored.value)
+          answer.entries.push_back({key, {*stored.value}, {}, {}});
+      answer.next_slot = core::slot_count;
+    } else if (state.value) {
+      answer.values = {*state.value};
+      answer.expires_at_ms = {state.expires_at_ms};
+    }
+    if (std::exchange(state.changed, false))
+      ++versions_[op.key.str()];
+    answer.version = versions_[op.key.str()];
+    return answer;
+  }
+
+  static const core::procedure_table& procedures() {
+    static const auto result = [] {
+      core::procedure_table table;
+      redis::register_procedures(table);
+      core::procedure of_another_port;
+      of_another_port.name = "foreign";
+      of_another_port.on_value = [](const core::command_call&) {
+        return core::reply::ok();
+      };
+      table.add(of_another_port);
+      return table;
+    }();
+    return result;
+  }
+
+  core::reply mutate(const client_op& op, core::value_state& state) {
+    auto run = [&](const std::vector<std::string>& step) {
+      return procedures().call_on_value({step, state, {date_ms()}});
+    };
+    const auto& transaction = op.as<client_mutate>().transaction;
+    if (!transaction)
+      return run(core::decode_arguments(op.payload()).value());
+    auto version = versions_[op.key.str()];
+    if (transaction->expected_version.value_or(version) != version)
+      return {};
+    auto result = core::reply::array();
+    for (const auto& step : transaction->steps)
+      result.items.push_back(run(step));
+    return result;
+  }
+
+  std::shared_ptr<redis::shared_port_state> shared_;
+  redis::port_workers workers_;
+  std::map<std::string, core::value_state> values_;
+  std::map<std::string, uint64_t> versions_;
+  std::shared_ptr<std::vector<std::string>> databases_
+    = std::make_shared<std::vector<std::string>>(
+      std::vector<std::string>{"carts", "users"});
+  redis::port_access access_{
+    *this,
+    {std::make_shared<core::access_policy>(), nullptr, databases_},
+    access_services()};
+  redis::known_scripts scripts_{*shared_};
+  redis::blocked_clients blocked_{*this, [] {
+                                    return uint64_t{0};
+                                  }};
+  std::unordered_map<uint64_t, redis::redis_session*> sessions_;
+  redis::pubsub_hub pubsub_{*this, *shared_, workers_.index(), [this] {
+                              return is_fan_out_busy;
+                            }};
+  redis::port_monitor monitor_{*this};
+  redis::failover_watch failover_{*this};
+  core::client_memory memory_{shared_->client_buffers, 16 << 20};
+  uint64_t slicer_clock_us_ = 0;
+  core::time_slicer slicer_{[this] {
+                              return slicer_clock_us_ += slicer_step_us;
+                            },
+                            [] {}};
+};
+
+struct session_fixture {
+  std::shared_ptr<redis::redis_session>
+  connect(const core::transport_identity& transport = {}) {
+    redis::redis_client client;
+    client.id = ++host.last_client;
+    client.rights = host.access().rights_of(transport);
+    return std::make_shared<redis::redis_session>(
+      host, client, core::resp_parser::limits{}, [] {});
+  }
+  /// Completes all requests. Returns the replies with spaces between lines.
+  std::string replies() {
+    host.check_passwords();
+    host.respond_to_all();
+    session->unsent().prepare(SIZE_MAX);
+    std::string result;
+    for (auto c : session->output())
+      if (c != '\r')
+        result += c == '\n' ? ' ' : c;
+    session->sent(session->output().size());
+    return result.substr(0, result.size() - 1);
+  }
+  /// Sends inline commands as one pipeline.
+  template <class... Lines>
+  void send(const Lines&... lines) {
+    (session->feed(std::string{lines} + "\r\n"), ...);
+  }
+  template <class... Lines>
+  std::string run(const Lines&... lines) {
+    send(lines...);
+    return replies();
+  }
+
+  fake_host host;
+  std::shared_ptr<redis::redis_session> session = connect();
+};
+
+} // namespace covey::test

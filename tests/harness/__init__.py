@@ -1,0 +1,1 @@
+"""Clusters, clients and loads that the tests and benchmarks with real processes share."""

@@ -1,0 +1,134 @@
+"""Three nodes that can be cut off from each other, HAProxy, and clients that keep writing."""
+
+import contextlib
+import os
+import subprocess
+import sys
+import time
+import urllib.error
+import urllib.request
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any
+
+from tests.harness.apps import App
+from tests.harness.cluster import BIN, PORT_POOL, TESTS, Cluster, wait_until
+from tests.process.redis.redis_test import with_redis
+
+sys.path.append(str(TESTS / "chaos"))
+from links import Links  # noqa: E402
+
+Action = Callable[[], object]
+
+HAPROXY = "/usr/sbin/haproxy"
+WAIT_SECONDS = 120
+WRITERS = {
+    "redis-py": ("redis_py_writer.py", "write"),
+    "ioredis": ("writer.js", "ioredis"),
+    "node-redis": ("writer.js", "nodeRedis"),
+    "phpredis": ("phpredis_writer.php", "write"),
+}
+QUEUES = {"sidekiq": "sidekiq_app.rb", "bullmq": "bullmq.js"}
+
+
+class FailoverCluster(Cluster):
+    """One linearizable database. Clients can still reach a node that is cut off."""
+
+    def __init__(self) -> None:
+        super().__init__(3, {"default": {"policy": "linearizable"}})
+        self.ports = with_redis(self)
+        self.links = Links({x.name: x.port for x in self}, PORT_POOL.take)
+        for node in self:
+            self.links.listen(node.name, True)
+            node.knobs["http.port"] = PORT_POOL.take()
+            node.environment = {
+                "LD_PRELOAD": str(BIN / "tests/chaos/libcovey_hindrance.so"),
+                "COVEY_CHAOS_LINKS": self.links.redirections(node.name),
+                "ASAN_OPTIONS": "verify_asan_link_order=0:detect_leaks=0",
+            }
+
+    def leader_first(self) -> list[Any]:
+        """The nodes, once the database has three current replicas."""
+
+        def healthy_leader() -> Any:
+            partitions = (self.status("n1") or {}).get("partitions", [])
+            return next((x["leader"] for x in partitions if x["state"] == "healthy"), None)
+
+        leader = wait_until(healthy_leader, WAIT_SECONDS, "the database is healthy")
+        return sorted(self, key=lambda node: node.name != leader)
+
+    def health(self, node: Any, path: str) -> int:
+        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        address = f"http://127.0.0.1:{node.knobs['http.port']}/health/{path}"
+        try:
+            with direct.open(address, timeout=WAIT_SECONDS) as response:
+                return int(response.status)
+        except urllib.error.HTTPError as error:
+            return error.code
+
+    def fault(self, kind: str, node: Any) -> tuple[Action, Action]:
+        """How to cause a fault, and how to repair it."""
+        pairs = [pair for pair in self.links.flows if node.name in pair]
+
+        def end(how: Action) -> None:
+            how()
+            self.links.listen(node.name, False)
+
+        def start() -> None:
+            self.links.listen(node.name, True)
+            node.start()
+
+        return {
+            "kill": (lambda: end(node.kill), start),
+            "stop": (lambda: end(node.terminate), start),
+            "pause": (node.freeze, node.thaw),
+            "cut": (lambda: self.links.cut(*pairs), lambda: self.links.heal(*pairs)),
+        }[kind]
+
+    @contextlib.contextmanager
+    def proxy(self, nodes: list[Any]) -> Iterator[int]:
+        """Runs configs/haproxy.cfg, which prefers the first node, and yields its port."""
+        port = PORT_POOL.take()
+        settings = {"COVEY_PROXY_ADDRESS": f"127.0.0.1:{port}"}
+        for i, node in enumerate(nodes, 1):
+            settings[f"COVEY_REDIS_{i}"] = f"127.0.0.1:{self.ports[node.name]}"
+            settings[f"COVEY_HTTP_PORT_{i}"] = str(node.knobs["http.port"])
+        command = [HAPROXY, "-db", "-q", "-f", str(TESTS.parent / "configs/haproxy.cfg")]
+        process = subprocess.Popen(
+            ["setpriv", "--pdeathsig", "KILL", *command], env=os.environ | settings
+        )
+        try:
+            yield port
+        finally:
+            process.kill()
+            process.wait()
+
+    def close(self) -> None:
+        try:
+            super().close()
+        finally:
+            self.links.close()
+
+
+def longest_pauses(apps: dict[str, App], action: Action) -> dict[str, float]:
+    """Runs `action`, waits until each application has done 20 more writes or jobs, and
+    returns the longest time that each went without one."""
+    counts = {name: len(app.jobs()) for name, app in apps.items()}
+    goals: dict[str, int] = {}
+    start = time.monotonic()
+    latest, pauses = dict.fromkeys(apps, start), dict.fromkeys(apps, 0.0)
+    with ThreadPoolExecutor() as pool:
+        running = pool.submit(action)
+        while behind := [x for x in apps if not goals or counts[x] < goals[x]]:
+            time.sleep(0.05)
+            now = time.monotonic()
+            if now - start > WAIT_SECONDS:
+                raise AssertionError("\n".join(str(apps[x].failure("is stuck")) for x in behind))
+            for name, app in apps.items():
+                pauses[name] = max(pauses[name], now - latest[name])
+                if len(app.jobs()) > counts[name]:
+                    counts[name], latest[name] = len(app.jobs()), now
+            if not goals and running.done():
+                running.result()
+                goals = {name: count + 20 for name, count in counts.items()}
+    return pauses

@@ -1,0 +1,93 @@
+#!/usr/bin/env python3
+"""The programs of released versions, built from git history and cached.
+
+COVEY_RELEASES          commits separated by commas, or "all"; default: the newest
+COVEY_RELEASE_PROGRAMS  a folder with COMMIT/coveyd and COMMIT/covey, plain or .xz, to use instead
+
+Run as a program, it fills the cache.
+"""
+
+import lzma
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+from tests.harness import skips
+
+ROOT = Path(__file__).resolve().parents[2]
+CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "covey/releases"
+# Oldest first.
+RELEASES = ["6568954", "056316c", "71a5e4d", "19a2068"]
+PROGRAMS = "coveyd", "covey"
+
+
+class NotInHistory(Exception):
+    """A shallow clone, or a source archive."""
+
+
+def selected() -> list[str]:
+    wanted = os.environ.get("COVEY_RELEASES") or RELEASES[-1]
+    return RELEASES if wanted == "all" else wanted.split(",")
+
+
+def extract(commit: str, source: Path) -> None:
+    archive = subprocess.run(["git", "-C", ROOT, "archive", commit], capture_output=True)
+    if archive.returncode != 0:
+        raise NotInHistory(
+            f"release {commit} is not in the git history of {ROOT}: use a full clone "
+            "(git fetch --unshallow), or set COVEY_RELEASE_PROGRAMS to a folder with "
+            f"{commit}/coveyd and {commit}/covey"
+        )
+    subprocess.run(["tar", "-x", "-C", source], input=archive.stdout, check=True)
+    # The first two releases log an atomic, which does not compile with the fmt of Debian 13.
+    for file in source.glob("actors/**/supervisor.cpp"):
+        text = file.read_text()
+        file.write_text(text.replace("counters.inflight);", "counters.inflight.load());"))
+
+
+def build(commit: str) -> Path:
+    """Unoptimized, because compiling takes far longer than the test."""
+    folder = CACHE / commit
+    if folder.exists():
+        return folder
+    CACHE.mkdir(parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory(dir=CACHE) as temporary:
+        source = Path(temporary)
+        extract(commit, source)
+        options = ["-DCMAKE_BUILD_TYPE=None", "-DCMAKE_CXX_FLAGS=-O0 -w", "-DBUILD_TESTING=OFF"]
+        options += [f"-DCMAKE_RUNTIME_OUTPUT_DIRECTORY={source}/bin", "-DCMAKE_EXE_LINKER_FLAGS=-s"]
+        subprocess.run(["cmake", "-GNinja", "-Bbuild", *options], cwd=source, check=True)
+        jobs = f"-j{len(os.sched_getaffinity(0))}"
+        subprocess.run(["ninja", "-Cbuild", jobs, *PROGRAMS], cwd=source, check=True)
+        (source / "bin").rename(folder)
+    return folder
+
+
+def locate(commit: str) -> Path:
+    given = os.environ.get("COVEY_RELEASE_PROGRAMS")
+    return Path(given) / commit if given else build(commit)
+
+
+def install(commit: str, target: Path) -> None:
+    """Puts the programs of a release into a new folder."""
+    folder = locate(commit)
+    target.mkdir()
+    for name in PROGRAMS:
+        packed = folder / f"{name}.xz"
+        if packed.exists():
+            (target / name).write_bytes(lzma.decompress(packed.read_bytes()))
+        else:
+            shutil.copyfile(folder / name, target / name)
+        (target / name).chmod(0o755)
+
+
+if __name__ == "__main__":
+    try:
+        for release in selected():
+            print(f"release {release}: {locate(release)}")
+    except NotInHistory as missing:
+        print(missing, file=sys.stderr)
+        sys.exit(skips.exit_code_of_skip())

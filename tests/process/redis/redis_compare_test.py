@@ -1,0 +1,63 @@
+"""The Redis port replies to random commands as Redis 7.0 does.
+
+COVEY_COMMANDS sets the commands per generator, COVEY_SEED the seed, and COVEY_GENERATOR selects one
+of the modules redis_commands_*.py by the rest of its name.
+"""
+
+import importlib
+import os
+import pathlib
+import subprocess
+import unittest
+from typing import Any
+
+from tests.harness import redis_commands_basic
+from tests.harness import skips
+from tests.harness.redis_differential import SERVER, Author, DifferentialCase, draw_lines
+
+DEFAULT_COMMANDS = 4_000
+COMMANDS = int(os.environ.get("COVEY_COMMANDS", DEFAULT_COMMANDS))
+SEED = int(os.environ.get("COVEY_SEED", 0))
+
+
+def generators() -> list[Any]:
+    pattern = f"redis_commands_{os.environ.get('COVEY_GENERATOR', '*')}.py"
+    files = sorted(pathlib.Path(skips.__file__).parent.glob(pattern))
+    return [importlib.import_module(f"tests.harness.{file.stem}") for file in files]
+
+
+def has_redis_7_0() -> bool:
+    """Later versions differ in the format of scores and in the order of some checks."""
+    command = ["redis-server", "--version"]
+    return SERVER is not None and b" v=7.0." in subprocess.check_output(command, executable=SERVER)
+
+
+@unittest.skipUnless(has_redis_7_0(), "redis-tools 7.0 is not installed")
+class RedisCompareTest(DifferentialCase):
+    def test_a_leaderless_keyspace(self) -> None:
+        basic = redis_commands_basic
+        self.compare(basic.single_command, basic.normalize, COMMANDS, "siblings", SEED)
+
+    def test_a_linearizable_keyspace(self) -> None:
+        for generator in generators():
+            with self.subTest(generator.__name__):
+                normalize = getattr(generator, "normalize", lambda words, reply: reply)
+                self.compare(generator.command, normalize, COMMANDS, seed=SEED)
+                self.doCleanups()
+
+    def test_the_generators_send_every_command_that_redis_has_too(self) -> None:
+        _, ports = self.start_redis(1)
+        ours, theirs = (
+            {name.decode() for name in self.connect(port).run(["COMMAND", "LIST"])}
+            for port in (ports["n1"], self.start_server())
+        )
+        # QUIT ends each comparison. Other tests check the commands that describe the server.
+        sent = {"quit", "monitor", "role"}
+        for generator in generators():
+            lines = draw_lines(generator.command, Author(2), DEFAULT_COMMANDS // 2)
+            sent |= {words[0].lower() for group in lines for words in group}
+        self.assertEqual(ours & theirs - sent, set())
+
+
+if __name__ == "__main__":
+    skips.main()

@@ -1,0 +1,126 @@
+"""The stores and backups of every release read the same with the current version."""
+
+import contextlib
+import hashlib
+import json
+import lzma
+import unittest
+from collections.abc import Iterator
+
+from tests.harness import dynamodb
+from tests.harness import memcached
+from tests.harness import releases
+from tests.harness.programs import START_SECONDS, json_lines, run_program, wait_until
+from tests.harness.release_case import DYNAMODB_PORT, MEMCACHED_PORT, NEW, REDIS_PORT, ReleaseCase
+
+Record = tuple[str, str]
+
+
+def records(lines: bytes) -> set[Record]:
+    """Key and value of each line; later versions may add fields."""
+    rows = [json.loads(line) for line in lines.splitlines()]
+    return {(r.get("key", r.get("key64")), r.get("value", r.get("value64"))) for r in rows}
+
+
+def redis_cli(*arguments: str, stdin: bytes = b"") -> bytes:
+    return bytes(run_program(["redis-cli", "-p", str(REDIS_PORT), *arguments], stdin).out)
+
+
+class ReleasedDataTest(ReleaseCase):
+    def expected(self, keyspace: str) -> set[Record]:
+        return records(lzma.decompress((self.store / f"expected.{keyspace}.jsonl.xz").read_bytes()))
+
+    def check_redis_replies(self, name: str) -> None:
+        commands = (self.store / f"{name}.commands").read_bytes()
+        expected = (self.store / f"{name}.expected").read_bytes()
+
+        def replies() -> bytes:
+            return redis_cli(stdin=commands)
+
+        # The commands only read, and fail until the partitions have elected leaders.
+        with contextlib.suppress(AssertionError):
+            wait_until(lambda: replies() == expected, START_SECONDS, "the replies match")
+        self.assertEqual(replies(), expected)
+
+    def pairs(self, keyspace: str, *command: str) -> list[str]:
+        return [f"{x['key']} {x.get('value')}" for x in json_lines(self.covey(keyspace, *command))]
+
+    def probe_partitions(self) -> Iterator[str]:
+        """A split keyspace with a feed, an ordered keyspace, and a string in pieces."""
+        for name in "orders", "events":
+            self.covey(name, "restore", str(self.home / "backups"), "--as", f"{name}-restored")
+        for name in "orders", "orders-restored":
+            text = "".join(f"{line}\n" for line in sorted(self.pairs(name, "export")))
+            yield hashlib.md5(text.encode()).hexdigest()
+        for name in "events", "events-restored":
+            keys = self.covey(name, "keys", "--from", "day:047", "--to", "day:053", "--reverse")
+            yield from keys.decode().splitlines()
+        yield from self.pairs("orders", "changes", "--key", "order:7")
+        commands = b"select 1\nstrlen large\ngetrange large 99998 100006\nbitcount large\n"
+        yield from redis_cli(stdin=commands).decode().replace("\0", ".").splitlines()
+
+    def probe_ports(self) -> Iterator[str]:
+        with contextlib.closing(memcached.Connection(MEMCACHED_PORT)) as connection:
+            yield from connection.text("get item").splitlines()
+        with contextlib.closing(dynamodb.Connection(DYNAMODB_PORT)) as port:
+
+            def query(attribute: str, value: str, **options: object) -> dict[str, object]:
+                condition = {
+                    "KeyConditionExpression": f"{attribute} = :v",
+                    "ExpressionAttributeValues": {":v": {"S": value}},
+                }
+                return dict(port.call("Query", TableName="Orders", **condition, **options))
+
+            table = port.call("DescribeTable", TableName="Orders")["Table"]
+            expiry = port.call("DescribeTimeToLive", TableName="Orders")["TimeToLiveDescription"]
+            results = [
+                query("customer", "c1", ConsistentRead=True)["Items"],
+                query("stage", "open", IndexName="byState")["Count"],
+                query("customer", "c2", IndexName="byPrice", Limit=2)["Items"],
+                table["StreamSpecification"]["StreamViewType"],
+                expiry["AttributeName"],
+            ]
+        yield from (json.dumps(x, sort_keys=True) for x in results)
+
+    def check_probes(self) -> None:
+        *expected, access_key, grant = (self.store / "probe.expected").read_text().splitlines()
+        self.assertEqual([*self.probe_partitions(), *self.probe_ports()], expected)
+        users = self.covey("default", "user", "list").decode()
+        self.assertIn(access_key, users)
+        self.assertIn(grant, users)
+
+    def test_a_store_of_the_release_reads_the_same(self) -> None:
+        for number in 1, 2, 3:
+            self.start(number, NEW)
+        self.wait_until_whole()
+        for keyspace in "default", "lww", "photos":
+            with self.subTest(keyspace):
+                self.assertEqual(records(self.covey(keyspace, "export")), self.expected(keyspace))
+        if (self.home / "backups").exists():
+            self.covey("lww", "restore", str(self.home / "backups"), "--as", "restored")
+            self.assertEqual(records(self.covey("restored", "export")), self.expected("lww"))
+        if (self.store / "redis.commands").exists():
+            self.check_redis_replies("redis")
+        if (restored := self.store / "restored.keyspaces").exists():
+            for name in restored.read_text().split():
+                self.covey(name, "restore", str(self.home / "backups"), "--as", f"{name}-restored")
+            self.check_redis_replies("restored")
+            for password, reply in ("released-password", b"OK"), ("wrong", b"WRONGPASS"):
+                self.assertEqual(redis_cli("auth", "shop", password).split()[0], reply)
+        if (self.store / "probe.expected").exists():
+            self.check_probes()
+
+    def test_a_store_of_the_release_reads_the_same_with_more_shards(self) -> None:
+        self.flags = ["--storage.shards=5"]
+        self.test_a_store_of_the_release_reads_the_same()
+        for log in self.home.glob("n?.log"):
+            self.assertIn("rewrote the store with 5 shards", log.read_text())
+
+
+def load_tests(loader: unittest.TestLoader, *_: object) -> unittest.TestSuite:
+    names = loader.getTestCaseNames(ReleasedDataTest)
+    return unittest.TestSuite(ReleasedDataTest(x, y) for x in names for y in releases.RELEASES)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
