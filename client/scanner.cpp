@@ -10,8 +10,8 @@ namespace covey::client {
 
 namespace {
 
-constexpr auto back_off_least = std::chrono::milliseconds{20};
-constexpr auto back_off_most = std::chrono::milliseconds{1000};
+constexpr auto min_scan_backoff = std::chrono::milliseconds{20};
+constexpr auto max_scan_backoff = std::chrono::milliseconds{1000};
 
 } // namespace
 
@@ -36,7 +36,7 @@ bool scanner::next(scan_page& page) {
     how.request.timeout = std::chrono::duration_cast<std::chrono::milliseconds>(
       deadline - clock::now());
     page = kv_.scan(cursor_, how);
-    auto pause = retry_pause(attempt, back_off_least, back_off_most, rng_);
+    auto pause = retry_pause(attempt, min_scan_backoff, max_scan_backoff, rng_);
     if (!asks_to_back_off(page.code) || clock::now() + pause >= deadline)
       break;
     std::this_thread::sleep_for(pause);

@@ -10,7 +10,7 @@ namespace {
 constexpr size_t swept_buckets_per_tick = 8192;
 
 /// A lease that has ended is probably renewed within this time, if at all.
-constexpr uint64_t renewal_us = 1'000'000;
+constexpr uint64_t lease_renewal_us = 1'000'000;
 
 } // namespace
 
@@ -40,8 +40,8 @@ cache_access::slot_state cache_access::state_of(const cache_keyspace& ks,
   if (x.owner != node_->self)
     return slot_state::remote;
   if (now_us_ >= lease_end_us_)
-    return now_us_ < lease_end_us_ + renewal_us ? slot_state::renewing
-                                                : slot_state::unconfirmed;
+    return now_us_ < lease_end_us_ + lease_renewal_us ? slot_state::renewing
+                                                      : slot_state::unconfirmed;
   return x.is_released(now_us_, cache_->adopted[x.previous])
            ? slot_state::ready
            : slot_state::taking_over;

@@ -21,7 +21,7 @@ namespace {
 using core::percent;
 using nlohmann::ordered_json;
 
-constexpr auto patience = std::chrono::milliseconds{2000};
+constexpr auto status_timeout = std::chrono::milliseconds{2000};
 
 struct cluster_load {
   /// As far as the number of nodes depends on it.
@@ -144,7 +144,7 @@ std::vector<wire::StatusReply> ask_all(const options& opts,
     const auto& m = x.epoch.members[n.who];
     addresses.push_back({m.host, m.port});
   }
-  return ask_members(addresses, opts, patience);
+  return ask_members(addresses, opts, status_timeout);
 }
 
 std::string hot_text(const std::vector<wire::StatusReply>& all) {
@@ -295,7 +295,7 @@ scaler_state ask_scaler(const options& opts, const wire::StatusReply& s,
   for (const auto& m : s.members())
     if (auto where = parse_node_address(m.address());
         where && m.name() == x.member())
-      for (const auto& told : ask_members({*where}, opts, patience))
+      for (const auto& told : ask_members({*where}, opts, status_timeout))
         if (told.code() == 0 && told.has_scaling()) {
           result = told.scaling().why() == core::no_scaling_program
                      ? scaler_state::has_no_program

@@ -9,7 +9,7 @@ namespace covey::client {
 namespace {
 
 /// Packed bytes may be a thousand times as much text.
-constexpr size_t chunk_bytes = 64 << 10;
+constexpr size_t line_chunk_bytes = 64 << 10;
 
 } // namespace
 
@@ -33,8 +33,8 @@ line_reader::event line_reader::fill(int timeout_ms) {
   auto ready = ::poll(&waiting, 1, timeout_ms);
   if (ready <= 0)
     return ready == 0 || errno == EINTR ? event::nothing : event::failed;
-  char chunk[chunk_bytes];
-  auto n = ::read(fd_, chunk, chunk_bytes);
+  char chunk[line_chunk_bytes];
+  auto n = ::read(fd_, chunk, line_chunk_bytes);
   if (n < 0)
     return errno == EINTR || errno == EAGAIN ? event::nothing : event::failed;
   bytes_read_ += static_cast<uint64_t>(n);

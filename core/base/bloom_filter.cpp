@@ -13,7 +13,7 @@ namespace {
 constexpr size_t min_capacity = 1024;
 constexpr size_t max_capacity = size_t{1} << 36;
 constexpr size_t max_layers = 32;
-constexpr std::string_view magic = "CVBF";
+constexpr std::string_view bloom_magic = "CVBF";
 constexpr uint8_t format = 1;
 
 // Layer i has a false positive rate of 0.002 * 0.8^i, so that all of them
@@ -127,7 +127,7 @@ std::string bloom_filter::encode() const {
   std::string result;
   result.reserve(memory_bytes() + 64);
   byte_writer out{result};
-  out.raw(magic);
+  out.raw(bloom_magic);
   out.u8(format);
   out.varint(layers_.front().capacity);
   out.varint(layers_.size());
@@ -149,7 +149,7 @@ std::optional<bloom_filter> bloom_filter::decode(std::string_view bytes) {
   if (checksum.u64() != hash64(body))
     return std::nullopt;
   byte_reader in{body};
-  if (in.raw(magic.size()) != magic || in.u8() != format)
+  if (in.raw(bloom_magic.size()) != bloom_magic || in.u8() != format)
     return std::nullopt;
   auto capacity = static_cast<size_t>(in.varint());
   auto layers = in.varint();

@@ -10,7 +10,7 @@ namespace covey::core {
 namespace {
 
 /// The weights cover about as many requests as one worker's samples do.
-constexpr double remembered_requests
+constexpr double merged_request_limit
   = 0.5 * hot_keys::memory * hot_keys::one_in;
 /// Fewer requests yield too few samples.
 constexpr double required_requests = 200.0 * hot_keys::one_in;
@@ -31,11 +31,11 @@ double hot_key_merger::update_weights(const std::vector<key_list>& by_worker) {
     }
     total += worker.weight;
   }
-  if (total <= remembered_requests)
+  if (total <= merged_request_limit)
     return total;
   for (auto& worker : sources_)
-    worker.weight *= remembered_requests / total;
-  return remembered_requests;
+    worker.weight *= merged_request_limit / total;
+  return merged_request_limit;
 }
 
 hot_key_merger::key_list

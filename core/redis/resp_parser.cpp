@@ -13,7 +13,7 @@ namespace {
 constexpr size_t max_line = 64 << 10;
 constexpr size_t max_number = 32;
 
-int digit(char c) {
+int hex_digit_of(char c) {
   return c >= '0' && c <= '9'   ? c - '0'
          : c >= 'a' && c <= 'f' ? c - 'a' + 10
          : c >= 'A' && c <= 'F' ? c - 'A' + 10
@@ -51,9 +51,10 @@ bool read_quoted(std::string_view text, size_t& i, char quote,
       if (text[i + 1] == quote)
         ++i;
       out += text[i];
-    } else if (text[i + 1] == 'x' && left >= 4 && digit(text[i + 2]) >= 0
-               && digit(text[i + 3]) >= 0) {
-      out += static_cast<char>(digit(text[i + 2]) * 16 + digit(text[i + 3]));
+    } else if (text[i + 1] == 'x' && left >= 4 && hex_digit_of(text[i + 2]) >= 0
+               && hex_digit_of(text[i + 3]) >= 0) {
+      out += static_cast<char>(hex_digit_of(text[i + 2]) * 16
+                               + hex_digit_of(text[i + 3]));
       i += 3;
     } else {
       out += escaped(text[++i]);

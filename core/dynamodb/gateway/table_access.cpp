@@ -60,7 +60,7 @@ void read_next_slice(api_exchange& x, const std::shared_ptr<page_read>& read) {
     read->on_error);
 }
 
-struct single_write {
+struct write_in_flight {
   table_ptr table;
   store_call call;
   uint64_t position = 0;
@@ -70,7 +70,7 @@ struct single_write {
 };
 
 void finish_single_write(api_exchange& x,
-                         const std::shared_ptr<single_write>& write) {
+                         const std::shared_ptr<write_in_flight>& write) {
   const auto& schema = write->table->schema;
   // The first attempt of a retry may have met another schema.
   if (!write->outcome.has_deliveries
@@ -85,7 +85,7 @@ void finish_single_write(api_exchange& x,
 }
 
 /// `call` is 0, or from `identify_call`.
-void send_write(api_exchange& x, const std::shared_ptr<single_write>& write,
+void send_write(api_exchange& x, const std::shared_ptr<write_in_flight>& write,
                 uint64_t call) {
   auto on_reply = [&x, write, call](std::string_view reply) {
     byte_reader in{reply};
@@ -133,7 +133,7 @@ void write_item(api_exchange& x, const table_ptr& table,
     stamp);
   send_write(
     x,
-    std::make_shared<single_write>(single_write{
+    std::make_shared<write_in_flight>(write_in_flight{
       table, std::move(call), position, std::move(done), std::move(on_error)}),
     0);
 }

@@ -147,8 +147,8 @@ void create_index(table_schema& table, const index_request& index,
   check_projections(table);
 }
 
-void add_throughput(table_settings& settings, const index_request& index,
-                    uint64_t now_ms) {
+void add_new_index_throughput(table_settings& settings,
+                              const index_request& index, uint64_t now_ms) {
   if (settings.index_throughput.size() >= max_global_indexes)
     throw api_error{limit_error,
                     "Subscriber limit exceeded: Number of global secondary "
@@ -220,7 +220,7 @@ void apply_table_update(table_record& table, const table_update& update,
   update_indexes(table, settings, update, now_ms);
   for (const auto& index : update.created) {
     create_index(table.schema, index, update.definitions);
-    add_throughput(settings, index, now_ms);
+    add_new_index_throughput(settings, index, now_ms);
   }
   auto bytes = encode(settings);
   if (update.options.stream)
