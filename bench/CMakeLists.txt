@@ -22,15 +22,9 @@ file(GLOB sources CONFIGURE_DEPENDS peer_load/*.cpp)
 add_executable(covey_peer_load ${sources} cpu.cpp histogram.cpp)
 target_link_libraries(covey_peer_load PRIVATE covey_dynamodb covey_options)
 
-# More clients than a cluster can serve.
+# More clients than a cluster can serve, for the test process.overload.
 add_executable(covey_storm storm.cpp)
 target_link_libraries(covey_storm PRIVATE covey_client CLI11::CLI11 covey_options)
-
-# The storage shard against a plain loop over WiredTiger.
-file(GLOB sources CONFIGURE_DEPENDS shard/*.cpp)
-add_executable(covey_shard_ratio ${sources})
-target_include_directories(covey_shard_ratio SYSTEM PRIVATE ${WIREDTIGER_INCLUDE_DIR})
-target_link_libraries(covey_shard_ratio PRIVATE covey_load covey_runtime covey_options)
 
 # For bench/costs.py. The compiler must not turn its functions into calls of themselves.
 add_library(covey_cost_counter MODULE cost_counter.c)
@@ -38,11 +32,6 @@ target_compile_options(covey_cost_counter PRIVATE -fno-builtin -fno-sanitize=all
 target_link_options(covey_cost_counter PRIVATE -fno-sanitize=all)
 target_link_libraries(covey_cost_counter PRIVATE ${CMAKE_DL_LIBS})
 set_target_properties(covey_cost_counter PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
-
-# Layouts of the store on data far larger than memory.
-file(GLOB sources CONFIGURE_DEPENDS engine/*.cpp)
-add_executable(covey_engine_settings ${sources} distributions.cpp histogram.cpp key_space.cpp)
-target_link_libraries(covey_engine_settings PRIVATE covey_storage CLI11::CLI11 covey_options)
 
 # Micro-benchmarks of core and storage (docs/internals/adr/0003-dependencies.md).
 find_package(benchmark QUIET)

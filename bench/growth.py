@@ -66,7 +66,7 @@ def arguments() -> argparse.Namespace:
 
 
 def limit_page_cache(node: Any, megabytes: int, done: threading.Event) -> None:
-    """Like bench/engine/page_cache, this needs no control group and so no privileges."""
+    """This needs no control group, and so no privileges."""
     evicted_at = 0
     while not done.wait(0.05):
         try:

@@ -1,6 +1,5 @@
 // Many clients with more to ask than a cluster can do: what comes back, as one
-// line of JSON. Driven by bench/storm.py and
-// tests/process/runtime/overload_test.py.
+// line of JSON. Driven by tests/process/runtime/overload_test.py.
 
 #include "covey/client.hpp"
 #include "covey/messages/errors.hpp"
@@ -29,7 +28,6 @@ struct options {
   uint32_t clients = 1;
   uint32_t window = 1;
   uint32_t rate = 0;
-  uint32_t loud = 0;
   double seconds = 5;
   uint32_t reads = 50;
   uint32_t keys = 10'000;
@@ -37,7 +35,6 @@ struct options {
   uint32_t timeout_ms = 5'000;
   std::string keyspace = "default";
   bool fill = false;
-  bool hold_back = false;
 };
 
 /// What came back, counted by code.
@@ -111,7 +108,7 @@ public:
          static_cast<uint16_t>(std::stoul(text.substr(colon + 1)))});
     }
     settings.retries = 0;
-    settings.hold_back = o.hold_back;
+    settings.hold_back = false;
     // What these nodes do is measured, not what the client makes of it.
     settings.by_slot = false;
     how_.keyspace = o.keyspace;
@@ -190,18 +187,10 @@ private:
         std::chrono::duration<double>(steady::now() - begin).count()
         * options_.rate);
       for (; sent < due; ++sent)
-        ask(*clients_[whose(sent)], false);
+        ask(*clients_[sent % clients_.size()], false);
       std::this_thread::sleep_for(std::chrono::milliseconds{1});
     }
     settle();
-  }
-
-  /// Who sends request `i`: each in turn, or one in twenty the quiet ones.
-  size_t whose(uint64_t i) const {
-    auto quiet = clients_.size() - options_.loud;
-    if (options_.loud == 0 || quiet == 0)
-      return i % clients_.size();
-    return i % 20 == 0 ? options_.loud + i / 20 % quiet : i % options_.loud;
   }
 
   void settle() {
@@ -252,21 +241,14 @@ int main(int argc, char** argv) try {
   app.add_option(
     "--rate", o.rate,
     "total requests per second; 0 runs a closed loop limited by --window");
-  app.add_option("--loud", o.loud,
-                 "with --rate, the number of clients that send 95% of "
-                 "requests; 0 spreads the load evenly");
   app.add_option("--seconds", o.seconds, "duration of the run");
   app.add_option("--reads", o.reads, "percentage of requests that are gets");
   app.add_option("--keys", o.keys, "number of keys");
   app.add_option("--value-bytes", o.value_bytes, "value size in bytes");
   app.add_option("--timeout-ms", o.timeout_ms, "request timeout");
   app.add_option("--keyspace", o.keyspace, "keyspace to use");
-  app.add_flag(
-    "--hold-back", o.hold_back,
-    "enable client-side load shedding, as the client library does by default");
   app.add_flag("--fill", o.fill, "write every key once and exit");
   CLI11_PARSE(app, argc, argv);
-  o.loud = std::min(o.loud, o.clients);
   storm s{o};
   if (o.fill)
     return s.fill() ? 0 : 1;

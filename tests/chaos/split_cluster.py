@@ -1,4 +1,4 @@
-"""Two data centres on loopback, with links between them that can be cut or delayed."""
+"""Two data centres on loopback, with links between them that can be cut."""
 
 import itertools
 from typing import Any
@@ -37,9 +37,6 @@ class SplitCluster(Cluster):
                 ),
                 "ASAN_OPTIONS": "verify_asan_link_order=0:detect_leaks=0",
             }
-
-    def set_round_trip(self, milliseconds: float) -> None:
-        self.links.slow(milliseconds / 2000, *self.far_pairs)
 
     def cut(self) -> None:
         self.links.cut(*self.far_pairs)

@@ -25,14 +25,14 @@ def served(cluster, names):
     )
 
 
-def run_through_kill(cluster, victim, rate, seconds, kill_after_s, *options, held=0, then=0):
+def run_through_kill(cluster, victim, rate, seconds, kill_after_s, *options, held, then):
     """Kills `victim` in the middle of a load through the client library.
 
     Returns the report of covey-bench, and when the node was killed, in seconds of the
     load. The load is open: requests begin at their times whatever comes back. The victim
     is stopped before, until the others have taken `held` requests: what was sent to it
-    meanwhile is under way when it dies. With `then`, the load ends early, once the others
-    have taken that many requests after the kill.
+    meanwhile is under way when it dies. The load ends once the others have taken `then`
+    requests after the kill.
     """
     bench = [BENCH, "--json", "--node", cluster.addresses(), *WORKLOAD]
     subprocess.run(
@@ -58,10 +58,9 @@ def run_through_kill(cluster, victim, rate, seconds, kill_after_s, *options, hel
         killed_at = time.monotonic() - began
         if run.poll() is not None:
             raise AssertionError("the load was over before the node was killed")
-        if then:
-            enough = served(cluster, others) + then
-            wait_until(lambda: served(cluster, others) >= enough, START_SECONDS, "load after it")
-            run.send_signal(signal.SIGINT)
+        enough = served(cluster, others) + then
+        wait_until(lambda: served(cluster, others) >= enough, START_SECONDS, "load after it")
+        run.send_signal(signal.SIGINT)
         out, _ = run.communicate(timeout=seconds + START_SECONDS)
     finally:
         if run.poll() is None:
