@@ -4,7 +4,7 @@
 usage: bench/compare.py [--peers redis,redis-wait,dynomite,etcd,kvrocks] [--over redis]
                         [--connections 64] [--rounds 3] [--seconds 1]
                         [--policy linearizable] [--bin build/release]
-                        [--baseline DIR] [--targets]
+                        [--baseline DIR]
 
 Starts three covey nodes with default settings and each of the following stores. If a
 store is not installed, prints the package that provides it.
@@ -38,10 +38,6 @@ With `--over redis`, peer_load also drives covey, through the Redis ports of all
 nodes. Each client has its own connection unless `--connections` is set. This removes
 the first two differences, and adds a comparison with Redis for INCR on one key and
 for pipelined puts.
-
-With `--over redis --targets`, the run adds variants of covey (both policies, one and two
-workers, a single node), and ends with a table of the project's speed targets. It omits the
-workloads that no target needs.
 """
 
 import argparse
@@ -88,11 +84,9 @@ class Cell:
 
 
 PUTS, GETS, MIXED = Cell(64, 0), Cell(64, 100), Cell(64, 50)
-BUSY_CELLS = [PUTS, GETS, MIXED]
-CELLS = [*BUSY_CELLS, Cell(1, 0), Cell(1, 100)]
+CELLS = [PUTS, GETS, MIXED, Cell(1, 0), Cell(1, 100)]
 COUNTER_CELL = Cell(64, 0, counter=True)
 PIPELINED_PUTS = Cell(48 * 16, 0, pipelined=16)
-PIPELINED_GETS = Cell(48 * 16, 100, pipelined=16)
 WORKLOADS = {0: "W", 50: "A", 100: "C"}
 
 
@@ -101,49 +95,16 @@ class Variant:
     """A covey cluster that takes part as a store of its own."""
 
     baseline: bool = False
-    # None keeps --policy, or the node's default number of workers.
+    # None keeps --policy.
     policy: str | None = None
-    workers: int | None = None
-    nodes: int = NODES
 
     @property
     def name(self) -> str:
-        parts = [
-            "baseline" if self.baseline else "covey",
-            "single" if self.nodes == 1 else None,
-            self.policy,
-            f"{self.workers}w" if self.workers else None,
-        ]
-        return "-".join(filter(None, parts))
+        return "-".join(filter(None, ["baseline" if self.baseline else "covey", self.policy]))
 
 
 COVEY, BASELINE = Variant(), Variant(baseline=True)
 Store = Variant | type[peers.Peer]
-
-
-@dataclasses.dataclass(frozen=True)
-class Target:
-    """A bound on ours / theirs: a minimum for throughput, a maximum for server CPU."""
-
-    cell: Cell
-    ours: Variant
-    theirs: Store
-    bound: float
-    cpu: bool = False
-
-
-def speed_targets() -> Iterator[Target]:
-    for cell, bound in (PUTS, 1.3), (GETS, 1.7), (MIXED, 1.3):
-        yield Target(cell, COVEY, peers.Dynomite, bound)
-    one_worker = [Variant(policy=x, workers=1) for x in POLICIES]
-    for cell, bound in (PUTS, 0.55), (GETS, 0.55), (PIPELINED_GETS, 0.35):
-        for one in one_worker:
-            yield Target(cell, one, dataclasses.replace(one, baseline=True), bound, cpu=True)
-    yield Target(PIPELINED_GETS, COVEY, BASELINE, 0.35, cpu=True)
-    for one in one_worker:
-        yield Target(PUTS, dataclasses.replace(one, workers=2), one, 1.25, cpu=True)
-    for workers in None, 1:
-        yield Target(PIPELINED_GETS, Variant(workers=workers, nodes=1), peers.Kvrocks, 1.0)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -169,9 +130,8 @@ class Contestant(Protocol):
 
 def covey_cluster(asked: argparse.Namespace, nodes: Any, variant: Variant) -> Any:
     policy = variant.policy or asked.policy
-    keyspace = {"policy": policy} | ({} if policy == "cache" else {"replication": variant.nodes})
-    settings = {"runtime.workers": variant.workers} if variant.workers else {}
-    cluster = nodes.Cluster(variant.nodes, {"default": keyspace}, settings)
+    keyspace = {"policy": policy} | ({} if policy == "cache" else {"replication": NODES})
+    cluster = nodes.Cluster(NODES, {"default": keyspace})
     if variant.baseline:
         program = asked.baseline.resolve() / "coveyd"
         for node in cluster:
@@ -239,8 +199,7 @@ class CoveyOverRedis(peers.Peer):
         self, home: pathlib.Path, ports: Iterator[int], variant: Variant, cluster: Any
     ) -> None:
         self.name = variant.name
-        copies = peers.Redis.promise if variant.nodes == 1 else Covey.promise
-        self.promise = f"{copies}; accessed through its Redis ports"
+        self.promise = f"{Covey.promise}; accessed through its Redis ports"
         super().__init__(home, ports)
         self.cluster = cluster
 
@@ -347,29 +306,6 @@ def print_ratios(title: str, results: Results, field: str, digits: int) -> None:
         print(f"| {' | '.join(row)} |")
 
 
-def evaluate(target: Target, results: Results) -> tuple[str, str]:
-    """Returns the measured ratio, and whether its median meets the target."""
-    measured = results.get(target.cell, {})
-    ours, theirs = measured.get(target.ours.name, []), measured.get(target.theirs.name, [])
-    ratios = ratios_by_round(ours, theirs, "servers_us" if target.cpu else "per_s")
-    if any(x.errors or not x.per_s for x in ours + theirs):
-        return spread(ratios), "invalid: requests failed or stalled"
-    if not ratios:
-        return "-", "not measured"
-    median = statistics.median(ratios)
-    met = median <= target.bound if target.cpu else median >= target.bound
-    return spread(ratios), "met" if met else "missed"
-
-
-def print_targets(results: Results) -> None:
-    print("\n| Workload | Stores | Target | Ratio | Result |")
-    print("| --- " * 5 + "|")
-    for x in speed_targets():
-        goal = f"CPU per request <= {x.bound}" if x.cpu else f"operations/s >= {x.bound}"
-        row = [str(x.cell), f"{x.ours.name} / {x.theirs.name}", goal, *evaluate(x, results)]
-        print(f"| {' | '.join(row)} |")
-
-
 def compare(contestants: dict[str, Contestant], plan: Plan, rounds: int) -> Results:
     results: Results = {}
     for cell, names in plan.items():
@@ -393,14 +329,6 @@ def chosen_peers(names: str) -> Iterator[type[peers.Peer]]:
             yield known[name]
 
 
-def measurable_targets(stores: list[Store]) -> Iterator[Target]:
-    """Omits the targets that need an absent peer or baseline."""
-    for x in speed_targets():
-        needed = Variant(x.theirs.baseline) if isinstance(x.theirs, Variant) else x.theirs
-        if needed in stores:
-            yield x
-
-
 def arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
@@ -417,7 +345,6 @@ def arguments() -> argparse.Namespace:
     parser.add_argument(
         "--baseline", type=pathlib.Path, metavar="DIR", help="folder of another build's coveyd"
     )
-    parser.add_argument("--targets", action="store_true", help="report the speed targets")
     parser.add_argument("--keys", type=int, default=100_000)
     parser.add_argument("--value-size", type=int, default=100, help="bytes")
     parser.add_argument(
@@ -437,8 +364,6 @@ def arguments() -> argparse.Namespace:
         parser.error("numbers must be positive")
     if asked.baseline and not (asked.baseline / "coveyd").is_file():
         parser.error(f"--baseline: no coveyd in {asked.baseline}")
-    if asked.targets and (asked.over, asked.policy, asked.connections) != ("redis", "lww", 64):
-        parser.error("--targets needs --over redis, with the default --policy and --connections")
     return asked
 
 
@@ -482,26 +407,6 @@ def start_stores(
     return contestants
 
 
-def measure_targets(asked: argparse.Namespace, stores: list[Store], home: pathlib.Path) -> Results:
-    """`stores` run all BUSY_CELLS; variants run only the workloads of their targets."""
-    results: Results = {}
-    # Idle clusters use CPU too, so only stores that are compared run at the same time.
-    for policy in None, *POLICIES:
-        runs = [] if policy else [(cell, x) for cell in BUSY_CELLS for x in stores]
-        for x in measurable_targets(stores):
-            if x.ours.policy == policy:
-                runs += [(x.cell, x.ours), (x.cell, x.theirs)]
-        plan: Plan = {}
-        for cell, store in dict.fromkeys(runs):
-            plan.setdefault(cell, []).append(store.name)
-        with contextlib.ExitStack() as ending:
-            contestants = start_stores(asked, [store for _, store in runs], home, ending)
-            for cell, measured in compare(contestants, plan, asked.rounds).items():
-                results.setdefault(cell, {}).update(measured)
-        print()
-    return results
-
-
 def print_summary(asked: argparse.Namespace, results: Results) -> None:
     how = ", over Redis" if asked.over == "redis" else ""
     print_ratios(f"operations/s{how}", results, "per_s", 0)
@@ -514,11 +419,6 @@ def run(asked: argparse.Namespace, ending: contextlib.ExitStack) -> None:
     stores: list[Store] = [COVEY, BASELINE] if asked.baseline else [COVEY]
     stores += chosen_peers(asked.peers)
     names = [x.name for x in stores]
-    if asked.targets:
-        results = measure_targets(asked, stores, home)
-        print_summary(asked, {x: {name: results[x][name] for name in names} for x in BUSY_CELLS})
-        print_targets(results)
-        return
     over_redis = asked.over == "redis"
     contestants = start_stores(asked, stores, home, ending)
     # The library with fewer clients than connections is what it was with one connection.
