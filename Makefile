@@ -2,8 +2,6 @@
 
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-# The process tests import the package tests.harness.
-export PYTHONPATH := $(CURDIR)
 JOBS ?= $(shell nproc)
 SEEDS ?= 200
 SANITIZER_SEEDS ?= 20
@@ -69,9 +67,9 @@ test-long: everything ## Run the soak tests and seed sweeps that are too slow fo
 	build/release/tests/covey_simulate --linearizable --seeds 500
 	build/release/tests/covey_simulate --mergeable --seeds 300
 	build/release/tests/covey_simulate --mixed --seeds 300 --coverage 95
-	COVEY_BIN=build/release COVEY_LONG_TESTS=1 python3 -B tests/process/releases/package_test.py
-	COVEY_BIN=build/release COVEY_LONG_TESTS=1 python3 -B tests/process/runtime/memory_limit_test.py
-	COVEY_BIN=build/release python3 -B tests/process/runtime/tls_soak.py
+	COVEY_BIN=build/release COVEY_LONG_TESTS=1 python3 -B -m tests.process.releases.package_test
+	COVEY_BIN=build/release COVEY_LONG_TESTS=1 python3 -B -m tests.process.runtime.memory_limit_test
+	COVEY_BIN=build/release python3 -B -m tests.process.runtime.tls_soak
 	$(MAKE) -j1 test-sanitizers test-threads test-upgrades histories chaos chaos-datacentres
 	$(MAKE) -j1 test-containers LONG=1
 
@@ -86,7 +84,7 @@ test-threads: setup-all build ## Run nodes with several workers under ThreadSani
 	@JOBS=$(JOBS) scripts/build-caf-tsan.sh
 	@cmake --preset tsan
 	@cmake --build --preset tsan -j $(JOBS)
-	@COVEY_BIN=build/release COVEY_TSAN_NODE=build/tsan/coveyd python3 -B tests/process/runtime/thread_sanitizer.py
+	@COVEY_BIN=build/release COVEY_TSAN_NODE=build/tsan/coveyd python3 -B -m tests.process.runtime.thread_sanitizer
 
 .PHONY: update-seeds
 update-seeds: setup-all configure ## Record a seed that finds each planted bug, which speeds up make test
@@ -99,23 +97,23 @@ test-debian13: ## Run the demo and the tests on the last commit in a Debian 13 c
 
 .PHONY: test-upgrades
 test-upgrades: setup-all build ## Test a rolling upgrade from every release
-	@COVEY_RELEASES=all tests/harness/releases.py
-	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B tests/process/releases/upgrade_test.py
-	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B tests/process/client/conversion_test.py
-	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B tests/process/releases/upgrade_backup_test.py
+	@COVEY_RELEASES=all python3 -B -m tests.harness.releases
+	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B -m tests.process.releases.upgrade_test
+	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B -m tests.process.client.conversion_test
+	@COVEY_RELEASES=all COVEY_BIN=build/release python3 -B -m tests.process.releases.upgrade_backup_test
 
 .PHONY: test-apps
 test-apps: build ## Test 17 Redis libraries, and four job queues during a failover [ONLY=sidekiq]
 	@scripts/setup-debian.sh apps
-	@COVEY_BIN=build/release COVEY_ALL_APPS=1 python3 -B tests/process/redis/redis_apps_test.py -v $(if $(ONLY),-k $(ONLY))
-	@$(if $(ONLY),true,COVEY_BIN=build/release COVEY_ALL_APPS=1 python3 -B tests/process/redis/redis_failover_test.py -v)
+	@COVEY_BIN=build/release COVEY_ALL_APPS=1 python3 -B -m tests.process.redis.redis_apps_test -v $(if $(ONLY),-k $(ONLY))
+	@$(if $(ONLY),true,COVEY_BIN=build/release COVEY_ALL_APPS=1 python3 -B -m tests.process.redis.redis_failover_test -v)
 
 .PHONY: test-dynamodb-apps
 test-dynamodb-apps: build ## Test four DynamoDB libraries and OpenTofu's state locking (needs micromamba) [ONLY=pynamodb]
 	@scripts/setup-debian.sh apps
 	@test -x build/dynamodb-tools/bin/tofu || micromamba create --quiet --yes --prefix "$(CURDIR)/build/dynamodb-tools" \
 	  --override-channels --channel conda-forge opentofu=1.11 pynamodb=6.0
-	@COVEY_BIN=build/release python3 -B tests/process/dynamodb/dynamodb_apps.py -v $(if $(ONLY),-k $(ONLY))
+	@COVEY_BIN=build/release python3 -B -m tests.process.dynamodb.dynamodb_apps -v $(if $(ONLY),-k $(ONLY))
 
 .PHONY: histories
 histories: setup-all build ## Check Redis and Memcached commands for anomalies under faults [SECONDS=60 per fault]

@@ -1,10 +1,9 @@
-#!/usr/bin/env python3
 """The programs of released versions, built from git history and cached.
 
 COVEY_RELEASES          commits separated by commas, or "all"; default: the newest
 COVEY_RELEASE_PROGRAMS  a folder with COMMIT/coveyd and COMMIT/covey, plain or .xz, to use instead
 
-Run as a program, it fills the cache.
+`python3 -m tests.harness.releases` fills the cache.
 """
 
 import lzma

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Runs mixed load on nodes with several workers, and fails on any ThreadSanitizer report.
 
 `make test-threads` builds the instrumented coveyd and names it in COVEY_TSAN_NODE. The other

@@ -1,7 +1,6 @@
-#!/usr/bin/env python3
 """Full-duplex load over TLS for minutes; fails if it spins, hangs or loses a request.
 
-usage: COVEY_BIN=build/release tests/process/runtime/tls_soak.py [--seconds 600]
+usage: python3 -m tests.process.runtime.tls_soak [--seconds 600]
 
 Two commands import values of up to 200 KB and two export them, over and over,
 through all nodes of three. Prints a line every 15 seconds. At the end the

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Nodes with several workers, with different numbers of them, and with changed numbers."""
 
 import json
