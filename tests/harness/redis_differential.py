@@ -1,9 +1,4 @@
-"""Compares covey's replies with those of a Redis server, for seeded random commands.
-
-Each module redis_commands_*.py defines `command(author)`, which returns one command line, or a list
-of lines that run in order. It may define `normalize(words, reply)`, for replies in which Redis may
-choose the order or the elements, or which depend on the time.
-"""
+"""Compares covey's replies with those of a Redis server, for seeded random commands."""
 
 import json
 import random

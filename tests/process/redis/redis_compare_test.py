@@ -1,18 +1,18 @@
 """The Redis port replies to random commands as Redis 7.0 does.
 
 COVEY_COMMANDS sets the commands per generator, COVEY_SEED the seed, and COVEY_GENERATOR selects one
-of the modules redis_commands_*.py by the rest of its name.
+module of tests/harness/redis_commands by its name.
 """
 
 import importlib
 import os
-import pathlib
 import subprocess
 import unittest
+from pkgutil import iter_modules
 from typing import Any
 
-from tests.harness import redis_commands_basic
-from tests.harness import skips
+from tests.harness import redis_commands, skips
+from tests.harness.redis_commands import basic
 from tests.harness.redis_differential import SERVER, Author, DifferentialCase, draw_lines
 
 DEFAULT_COMMANDS = 4_000
@@ -21,9 +21,9 @@ SEED = int(os.environ.get("COVEY_SEED", 0))
 
 
 def generators() -> list[Any]:
-    pattern = f"redis_commands_{os.environ.get('COVEY_GENERATOR', '*')}.py"
-    files = sorted(pathlib.Path(skips.__file__).parent.glob(pattern))
-    return [importlib.import_module(f"tests.harness.{file.stem}") for file in files]
+    selected = os.environ.get("COVEY_GENERATOR")
+    names = [selected] if selected else [x.name for x in iter_modules(redis_commands.__path__)]
+    return [importlib.import_module(f"{redis_commands.__name__}.{name}") for name in names]
 
 
 def has_redis_7_0() -> bool:
@@ -35,7 +35,6 @@ def has_redis_7_0() -> bool:
 @unittest.skipUnless(has_redis_7_0(), "redis-tools 7.0 is not installed")
 class RedisCompareTest(DifferentialCase):
     def test_a_leaderless_keyspace(self) -> None:
-        basic = redis_commands_basic
         self.compare(basic.single_command, basic.normalize, COMMANDS, "siblings", SEED)
 
     def test_a_linearizable_keyspace(self) -> None:
