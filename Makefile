@@ -283,9 +283,9 @@ lint: setup-all ## Check C++ formatting, shell scripts and Python code
 	@clang-format --dry-run -Werror $(sources)
 	@shellcheck .ci/run $$(git ls-files '*.sh')
 	@flake8 $$(git ls-files '*.py')
-	@MYPYPATH=.:tests/chaos mypy tests/harness tests/process
+	@mypy tests/harness tests/process
 	@for folder in tests/apps tests/containers tests/chaos tests/histories tests/storage/faults tests/simulation tests/tidy bench; do \
-	  MYPYPATH=.:$$folder:tests/chaos mypy $$folder/*.py || exit 1; done
+	  MYPYPATH=$$folder mypy $$folder/*.py || exit 1; done
 	@mypy --disallow-untyped-defs scripts/*.py tests/*.py
 
 .PHONY: tidy

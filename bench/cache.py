@@ -17,10 +17,10 @@ import subprocess
 import tempfile
 from collections.abc import Iterator
 
-from nodes import Cluster, process_tests
+import checkout  # noqa: F401
 from tables import Table
-
-client = process_tests("memcached")
+from tests.harness import memcached
+from tests.harness.cluster import Cluster
 
 # The share of sets, and the keys in one get.
 LOADS = {"get": (0.0, 1), "set": (1.0, 1), "get of 20 keys": (0.0, 20)}
@@ -32,14 +32,14 @@ BATCH = 100
 def covey_port(threads: int, memory_mb: int) -> Iterator[int]:
     keyspaces = {"default": {"policy": "cache", "cache-mb": memory_mb}}
     with contextlib.closing(Cluster(1, keyspaces, {"runtime.workers": threads})) as cluster:
-        client.add_ports(cluster)
+        memcached.add_ports(cluster)
         cluster.start()
-        yield client.port_of(cluster["n1"])
+        yield memcached.port_of(cluster["n1"])
 
 
 @contextlib.contextmanager
 def memcached_port(threads: int, memory_mb: int) -> Iterator[int]:
-    with client.reference_server("-t", str(threads), "-m", str(memory_mb)) as port:
+    with memcached.reference_server("-t", str(threads), "-m", str(memory_mb)) as port:
         yield port
 
 
@@ -66,15 +66,15 @@ def throughput(options: argparse.Namespace) -> Table:
                 for _ in range(options.runs)
             ]
             covey = statistics.median(x[0] for x in runs)
-            memcached = statistics.median(x[1] for x in runs)
-            rates = f"{covey:,.0f}", f"{memcached:,.0f}"
-            table.add(name, *rates, f"{covey / memcached:.2f}", samples=runs)
+            reference = statistics.median(x[1] for x in runs)
+            rates = f"{covey:,.0f}", f"{reference:,.0f}"
+            table.add(name, *rates, f"{covey / reference:.2f}", samples=runs)
     return table
 
 
 def hit_rate(port: int, requests: list[int], largest: int) -> float:
     """Of the second half of the requests. Each key has a size of its own."""
-    connection, hits = client.Connection(port), 0
+    connection, hits = memcached.Connection(port), 0
     for start in range(0, len(requests), BATCH):
         keys = {f"key:{x}": x * 7919 % largest for x in requests[start : start + BATCH]}
         found = set(

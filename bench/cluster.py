@@ -20,7 +20,8 @@ import sys
 import tempfile
 from typing import Any
 
-from nodes import BIN, start_cluster
+import checkout  # noqa: F401
+from tests.harness.cluster import BIN, start_cluster
 
 KEYSPACES = {"default": {"policy": "lww"}, "siblings": {"policy": "siblings"}}
 

@@ -55,6 +55,7 @@ import tempfile
 from collections.abc import Iterator
 from typing import Any, NoReturn, Protocol
 
+import checkout  # noqa: F401
 import peers
 from tables import spread
 
@@ -375,8 +376,8 @@ def end_by_signal(number: int, _: object) -> NoReturn:
 def start_stores(
     asked: argparse.Namespace, stores: list[Store], home: pathlib.Path, ending: contextlib.ExitStack
 ) -> dict[str, Contestant]:
-    # Reads COVEY_BIN.
-    import nodes
+    # The module reads COVEY_BIN, which --bin sets.
+    from tests.harness import cluster as nodes
 
     over_redis = asked.over == "redis"
     needed = "coveyd" if over_redis else "covey-bench"

@@ -17,8 +17,9 @@ import sys
 import time
 from typing import NamedTuple
 
+import checkout  # noqa: F401
 from lockstep import PIPELINE, SMALL, LockstepCluster
-from nodes import BIN
+from tests.harness.cluster import BIN
 
 LARGE = 10_000
 ROUNDS = 32

@@ -31,10 +31,10 @@ import time
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from nodes import BIN, PORT_POOL, Certificates, process_tests, wait_until
+import checkout  # noqa: F401
 from partitions import WAIT_SECONDS, partitions, wait_until_healthy
-
-dynamodb_tests = process_tests("dynamodb")
+from tests.harness import dynamodb
+from tests.harness.cluster import BIN, PORT_POOL, Certificates, wait_until
 
 QUERY_ITEMS = 100
 USER, PASSWORD = "bench", "bench-password"
@@ -103,8 +103,8 @@ def create_table(port: int, has_sort_key: bool = False) -> None:
         "Authorization: AWS4-HMAC-SHA256 Credential=none, SignedHeaders=host, Signature=none",
         "X-Amz-Date: 20200101T000000Z",
     )
-    with contextlib.closing(dynamodb_tests.Connection(port)) as connection:
-        response = connection.send(dynamodb_tests.request("CreateTable", table, *headers))
+    with contextlib.closing(dynamodb.Connection(port)) as connection:
+        response = connection.send(dynamodb.request("CreateTable", table, *headers))
     if response.status != 200:
         raise SystemExit(f"dynamodb: CreateTable has failed: {response.body!r}")
 
@@ -119,19 +119,19 @@ def manage_users(cluster: Any, *arguments: str, stdin: bytes = b"") -> Any:
 @contextlib.contextmanager
 def covey_cluster(size: int, keys: int, has_sort_key: bool = False) -> Iterator[tuple[Any, Target]]:
     """A cluster with an empty table and access control, and its DynamoDB ports."""
-    settings = dynamodb_tests.TABLES["dynamodb"]
+    settings = dynamodb.TABLES["dynamodb"]
     keyspaces = {"default": settings, "dynamodb": settings}
     with contextlib.ExitStack() as cleanup:
         certificates = cleanup.enter_context(contextlib.closing(Certificates(only_good=True)))
         knobs = {"security.tls": "preferred"}
-        cluster = dynamodb_tests.dynamodb_cluster(size, keyspaces, knobs, certificates)
+        cluster = dynamodb.dynamodb_cluster(size, keyspaces, knobs, certificates)
         cleanup.callback(cluster.close)
         cleanup.callback(cluster.kill_all)
         for node in cluster:
             node.knobs |= {"redis.port": PORT_POOL.take()}
-        dynamodb_tests.start_serving(cluster)
+        dynamodb.start_serving(cluster)
         wait_until_healthy(cluster, len(keyspaces))
-        ports = [dynamodb_tests.port_of(x) for x in cluster]
+        ports = [dynamodb.port_of(x) for x in cluster]
         create_table(ports[0], has_sort_key)
         manage_users(cluster, "add", "client", "--certificate", "--role", "admin")
         grants = "--grant", "default=write", "--grant", "dynamodb/bench=write"
@@ -146,8 +146,8 @@ def covey_cluster(size: int, keys: int, has_sort_key: bool = False) -> Iterator[
 
 
 def needs_signature(port: int) -> bool:
-    with contextlib.closing(dynamodb_tests.Connection(port)) as connection:
-        return bool(connection.send(dynamodb_tests.request("ListTables", {})).status == 400)
+    with contextlib.closing(dynamodb.Connection(port)) as connection:
+        return bool(connection.send(dynamodb.request("ListTables", {})).status == 400)
 
 
 @contextlib.contextmanager

@@ -16,6 +16,7 @@ from collections.abc import Callable
 from typing import Any
 
 import cache
+import checkout  # noqa: F401
 import compare
 import dynamodb_port as dynamodb
 import feed
@@ -26,8 +27,9 @@ import redis_types
 import transactions
 import workers
 from compare import COUNTER_CELL, GETS, PIPELINED_PUTS, PUTS, Cell, Variant
-from nodes import BIN, ROOT
 from tables import Table, spread
+from tests.harness.cluster import BIN
+from tests.harness.programs import ROOT
 
 DYNALITE = ROOT / "build/dynalite/node_modules/.bin/dynalite"
 KEYS = 100_000

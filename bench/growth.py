@@ -25,7 +25,8 @@ import threading
 import time
 from typing import Any
 
-from nodes import BIN, start_cluster, wait_until
+import checkout  # noqa: F401
+from tests.harness.cluster import BIN, start_cluster, wait_until
 
 KEYSPACES = {"default": {"policy": "lww"}}
 RECORD_FILES = ["data.*", "run.*", "log.*"]

@@ -17,10 +17,11 @@ import tempfile
 import time
 from typing import Any, Callable
 
-from nodes import PORT_POOL, process_tests
-
-large = process_tests("large_cluster")
-programs = process_tests("programs")
+import checkout  # noqa: F401
+from tests.harness.cluster import PORT_POOL
+from tests.harness.large_cluster import SMALL_NODE, LargeCluster
+from tests.harness.programs import COVEY, run_program
+from tests.harness.resources import usage_of
 
 RACKS = 5
 # Nodes that start at once. More would starve the running ones of CPU.
@@ -44,9 +45,9 @@ class Scenario:
         self.options = options
         is_crowded = options.nodes > CROWDED_NODES_PER_CORE * len(os.sched_getaffinity(0))
         is_long = options.timeouts == "long" or (options.timeouts == "auto" and is_crowded)
-        settings = large.SMALL_NODE | (LONG_TIMEOUTS if is_long else {})
+        settings = SMALL_NODE | (LONG_TIMEOUTS if is_long else {})
         print("settings:", *(f"{name}={value}" for name, value in settings.items()), flush=True)
-        self.cluster = large.LargeCluster(options.nodes, settings, racks=RACKS)
+        self.cluster = LargeCluster(options.nodes, settings, racks=RACKS)
         self.reader = next(x for x in self.cluster if self.cluster.rack_of(x) != "r0")
         self.reader.knobs["redis.port"] = PORT_POOL.take()
         self.start = time.monotonic()
@@ -63,7 +64,7 @@ class Scenario:
         for node in self.cluster:
             if node.ended_by_itself():
                 raise AssertionError(f"{node.name} exited with {node.process.returncode}")
-        rss_mb = sum(large.usage_of(x).rss_mb for x in self.cluster.running())
+        rss_mb = sum(usage_of(x).rss_mb for x in self.cluster.running())
         self.peak_mb = max(self.peak_mb, rss_mb)
         if self.peak_mb > 1000 * self.options.memory_gb:
             raise AssertionError(f"the nodes use {self.peak_mb:.0f} MB; see --memory-gb")
@@ -85,9 +86,9 @@ class Scenario:
     def covey(self, name: str, *arguments: str, stdin: bytes = b"") -> bytes:
         """The output of a command that is safe to repeat. Each failure is printed."""
         seeds = ",".join(x.address for x in self.cluster.running()[:3])
-        command = [programs.COVEY, "--node", seeds, "--timeout-ms", "60000", name, *arguments]
+        command = [COVEY, "--node", seeds, "--timeout-ms", "60000", name, *arguments]
         for _ in range(MAX_ATTEMPTS):
-            result = programs.run_program(command, stdin, seconds=max(1, self.seconds_left()))
+            result = run_program(command, stdin, seconds=max(1, self.seconds_left()))
             self.check_limits(f"covey {name}")
             if result.code == 0:
                 return bytes(result.out)
@@ -211,7 +212,7 @@ class Scenario:
         self.add_nodes()
         self.wait_for_hints()
         self.verify()
-        threads = max(large.usage_of(x).threads for x in self.cluster.running())
+        threads = max(usage_of(x).threads for x in self.cluster.running())
         self.say(f"passed: at most {threads} threads per node, {self.peak_mb:.0f} MB for all nodes")
 
     def keep_logs(self) -> str:

@@ -17,9 +17,10 @@ import subprocess
 import sys
 import time
 
-from nodes import process_tests, wait_until
-
-large = process_tests("large_cluster")
+import checkout  # noqa: F401
+from tests.harness.cluster import wait_until
+from tests.harness.large_cluster import LargeCluster
+from tests.harness.resources import usage_of
 
 
 def enter_network_namespace() -> None:
@@ -36,10 +37,10 @@ def loopback_bytes() -> int:
 
 
 def measure(nodes: list, seconds: float) -> None:
-    cpu_before = sum(large.usage_of(x).cpu_seconds for x in nodes)
+    cpu_before = sum(usage_of(x).cpu_seconds for x in nodes)
     bytes_before, start = loopback_bytes(), time.monotonic()
     time.sleep(seconds)
-    usage = [large.usage_of(x) for x in nodes]
+    usage = [usage_of(x) for x in nodes]
     node_seconds = len(nodes) * (time.monotonic() - start)
     cpu_seconds = sum(x.cpu_seconds for x in usage) - cpu_before
     print(f"threads      {statistics.mean(x.threads for x in usage):.0f}")
@@ -58,7 +59,7 @@ def main() -> None:
     parser.add_argument("--seconds", type=float, default=20, help="seconds measured (default: 20)")
     options = parser.parse_args()
     enter_network_namespace()
-    cluster = large.LargeCluster(options.nodes, {"runtime.idle-poll-us": 0}, absent=options.absent)
+    cluster = LargeCluster(options.nodes, {"runtime.idle-poll-us": 0}, absent=options.absent)
     try:
         start = time.monotonic()
         for node in cluster:

@@ -18,9 +18,10 @@ import time
 from collections.abc import Iterator
 from typing import Any
 
-from nodes import PORT_POOL, Cluster
+import checkout  # noqa: F401
 from partitions import wait_until_healthy
 from redis_types import VALUE, connect, encode, exchange, print_header, print_row
+from tests.harness.cluster import PORT_POOL, Cluster
 
 CACHED_KEYS = 100_000
 # redis-benchmark replaces each placeholder with a number of 12 digits.

@@ -9,9 +9,10 @@ import threading
 from collections.abc import Iterator
 from typing import Any
 
-from nodes import BIN, start_cluster
+import checkout  # noqa: F401
 from redis_types import disk_mb
 from tables import Table
+from tests.harness.cluster import BIN, start_cluster
 
 
 class Loaded:

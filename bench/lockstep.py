@@ -17,7 +17,8 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from nodes import BIN, PORT_POOL, Cluster
+import checkout  # noqa: F401
+from tests.harness.cluster import BIN, PORT_POOL, Cluster
 
 CONNECTIONS = 48
 PIPELINE = 16

@@ -22,8 +22,9 @@ import time
 from collections.abc import Iterator
 from typing import Any
 
-from nodes import PORT_POOL, Cluster, wait_until
+import checkout  # noqa: F401
 from tables import Table
+from tests.harness.cluster import PORT_POOL, Cluster, wait_until
 
 FAULTS = {
     "Killed with SIGKILL": signal.SIGKILL,

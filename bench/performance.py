@@ -21,9 +21,11 @@ import tempfile
 import time
 from collections.abc import Iterable
 
+import checkout  # noqa: F401
 from figures import FULL, MEASUREMENTS, SMOKE, Measurement, Tables, missing_programs
-from nodes import BIN, ROOT
 from tables import Table, block_names, replace_blocks
+from tests.harness.cluster import BIN
+from tests.harness.programs import ROOT
 
 PAGES = "docs/reference/performance.md", "README.md"
 PROGRAMS = "coveyd", "covey", "covey-bench"

@@ -17,8 +17,9 @@ import tempfile
 import time
 from typing import Any
 
-from nodes import BIN, PORT_POOL, Cluster
+import checkout  # noqa: F401
 from partitions import WAIT_SECONDS, wait_until_healthy
+from tests.harness.cluster import BIN, PORT_POOL, Cluster
 
 RANGE_KEYS = 100
 BATCH_KEYS = 1000

@@ -27,12 +27,12 @@ from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
+import checkout  # noqa: F401
 import peers
-from nodes import PORT_POOL, process_tests
 from partitions import cpu_seconds, linearizable_cluster, memory_mb
 from tables import Table
-
-apps = process_tests("apps")
+from tests.harness import apps
+from tests.harness.cluster import PORT_POOL
 
 CONNECTIONS = 17, 17, 16
 TIMEOUT_SECONDS = 120

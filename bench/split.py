@@ -18,8 +18,9 @@ import threading
 import time
 from typing import Any
 
-from nodes import PORT_POOL, Cluster
+import checkout  # noqa: F401
 from partitions import WAIT_SECONDS, linearizable_cluster, partitions, wait_until_healthy
+from tests.harness.cluster import PORT_POOL, Cluster
 
 PHASES = "before", "during", "after"
 QUIET_SECONDS = 10

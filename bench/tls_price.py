@@ -21,7 +21,8 @@ import tempfile
 import time
 from typing import Any
 
-from nodes import BIN, Certificates, start_cluster
+import checkout  # noqa: F401
+from tests.harness.cluster import BIN, Certificates, start_cluster
 
 
 def cpu_seconds(nodes: Any) -> float:

@@ -24,11 +24,12 @@ import time
 from collections.abc import Awaitable, Callable
 from typing import Any
 
-from nodes import PORT_POOL
+import checkout  # noqa: F401
 from partitions import WAIT_SECONDS, linearizable_cluster
 from peers import Etcd
 from redis_types import redis_ports
 from tables import Table
+from tests.harness.cluster import PORT_POOL
 
 KEYSPACE = {"partitions": 4, "transactions": True}
 # Slots 3300 and 3168 are in the first partition, and 15495 is in the last.

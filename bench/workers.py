@@ -21,8 +21,9 @@ import subprocess
 import time
 from typing import Any
 
-from nodes import PORT_POOL, Certificates, Cluster
+import checkout  # noqa: F401
 from tables import Table, spread
+from tests.harness.cluster import PORT_POOL, Certificates, Cluster
 
 # Command, connections and pipeline depth.
 LOADS = {

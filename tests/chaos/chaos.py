@@ -18,8 +18,10 @@ import subprocess
 import sys
 import time
 
+import checkout  # noqa: F401
 from clients import Load
-from faults import KINDS, LOAD, SHORT, ChaosCluster, be_quick, wait_until
+from faults import KINDS, LOAD, SHORT, ChaosCluster
+from tests.harness.cluster import be_quick, wait_until
 
 NODES = 5
 RECOVERY_SECONDS = 60

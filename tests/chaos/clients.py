@@ -7,7 +7,8 @@ import subprocess
 import threading
 from typing import Any
 
-from faults import wait_until
+import checkout  # noqa: F401
+from tests.harness.cluster import wait_until
 
 # Beside the patience of the reads at the end.
 END_SECONDS = 180

@@ -17,16 +17,16 @@ import signal
 import sys
 import time
 
+import checkout  # noqa: F401
 import far_report
 import merge_checks
 import wide_area
 from clients import Load
 from far_cluster import CENTRES, FarCluster
 from far_faults import KINDS, FarFault
-from faults import be_quick, wait_until
 from merge_load import MergeLoad
-
-from tests.harness import skips  # faults has added its folder to the path
+from tests.harness import skips
+from tests.harness.cluster import be_quick, wait_until
 
 # Nodes without their disks copy one after the other.
 RECOVERY_SECONDS = 1800

@@ -7,7 +7,17 @@ import subprocess
 import tempfile
 from typing import Any
 
-from faults import COVEY, HERE, LOAD, Certificates, Cluster, Node, run_program
+import checkout  # noqa: F401
+from faults import LOAD
+from tests.harness.cluster import (
+    COVEY,
+    PROMPT_STOP_SECONDS,
+    TESTS,
+    Certificates,
+    Cluster,
+    run_program,
+)
+from tests.harness.node import Node
 from wide_area import Place, WideArea
 
 PORT = 7101
@@ -20,12 +30,14 @@ CENTRES = "dc1", "dc2", "dc3"
 class OwnCertificates(Certificates):
     def __init__(self, names: list[str]) -> None:
         self.home = pathlib.Path(tempfile.mkdtemp(prefix="covey-certs-"))
-        script = HERE.parents[1] / "scripts/make-certs.sh"
+        script = TESTS.parent / "scripts/make-certs.sh"
         subprocess.run([script, self.home, *names], stdout=subprocess.DEVNULL, check=True)
 
 
 class FarNode(Node):
     """A node of a data centre."""
+
+    stop_seconds = PROMPT_STOP_SECONDS
 
     place: Place
 

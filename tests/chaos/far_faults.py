@@ -5,10 +5,11 @@ import shutil
 import signal
 from typing import Any
 
+import checkout  # noqa: F401
 from clients import Load
-from faults import wait_until
 from far_cluster import CENTRES, FarCluster
 from merge_load import MergeLoad
+from tests.harness.cluster import wait_until
 
 # Until the others have what a data centre has acknowledged.
 COPY_SECONDS = 60

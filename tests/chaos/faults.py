@@ -3,31 +3,16 @@
 import errno
 import itertools
 import os
-import pathlib
 import signal
 import subprocess
-import sys
 from random import Random
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parents[1]))
-
-from tests.harness.cluster import (  # noqa: E402,F401  the others take from here what they need
-    BIN,
-    COVEY,
-    PORT_POOL,
-    Certificates,
-    Cluster,
-    Node,
-    be_quick,
-    run_program,
-    wait_until,
-)
-from links import Links  # noqa: E402
-from tests.harness.model_disk_node import POWER_LOSS, ModelDiskNode  # noqa: E402
+import checkout  # noqa: F401
+from tests.harness.cluster import BIN, PORT_POOL, Cluster, wait_until
+from tests.harness.links import HINDRANCE, Links
+from tests.harness.model_disk_node import POWER_LOSS, ModelDiskNode
 
 LOAD = str(BIN / "tests/chaos/covey_chaos_load")
-HINDRANCE = BIN / "tests/chaos/libcovey_hindrance.so"
 
 # With room for removed log files, which the disk model keeps until their directory is synced.
 SMALL_DISK_MB = 550

@@ -4,7 +4,8 @@
 import random
 import unittest
 
-from faults import CutOff, Deaf, FullDisk, Mute, PowerCutOfAll, Slow, StalledDisk, ChaosCluster
+import checkout  # noqa: F401
+from faults import ChaosCluster, CutOff, Deaf, FullDisk, Mute, PowerCutOfAll, Slow, StalledDisk
 from tests.harness.cluster import ProcessTest, wait_until
 
 REACTION_SECONDS = 60

@@ -2,8 +2,14 @@
 
 import unittest
 
-from merge_checks import Command, Period, contested_elements, differences, failures
-from merge_checks import value_violations
+from merge_checks import (
+    Command,
+    Period,
+    contested_elements,
+    differences,
+    failures,
+    value_violations,
+)
 
 ELEMENT = "key", "x"
 CUT = [Period("dc1", 10, 20)]

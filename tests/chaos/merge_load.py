@@ -8,9 +8,10 @@ import threading
 import time
 from collections.abc import Iterator
 
+import checkout  # noqa: F401
 from far_cluster import CENTRES, REDIS_PORT, FarCluster, FarNode
 from merge_checks import Command, Contents, Element
-from tests.harness.redis_differential import Connection
+from tests.harness.resp import Connection
 
 COMMANDS_PER_SECOND = 40
 COUNTERS = 4

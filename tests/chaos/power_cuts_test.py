@@ -4,9 +4,8 @@
 import json
 import unittest
 
-from faults import PORT_POOL, wait_until
-
-# Importing faults has put tests/process on the path.
+import checkout  # noqa: F401
+from tests.harness.cluster import PORT_POOL, wait_until
 from tests.harness.disk_model import TEARS
 from tests.harness.power_loss import WAIT_SECONDS, PowerLossCase
 

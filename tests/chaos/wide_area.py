@@ -16,7 +16,8 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from faults import wait_until
+import checkout  # noqa: F401
+from tests.harness.cluster import wait_until
 
 TUN = pathlib.Path("/dev/net/tun")
 REACTION_SECONDS = 20

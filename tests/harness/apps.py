@@ -21,6 +21,7 @@ import shutil
 import signal
 import subprocess
 import tempfile
+import unittest
 from pathlib import Path
 
 from tests.harness.programs import BIN
@@ -135,3 +136,12 @@ def start_producers(
     bounds = [jobs.start + len(jobs) * i // len(urls) for i in range(len(urls) + 1)]
     shares = zip(urls, bounds, bounds[1:])
     return [stack.enter_context(App(file, "enqueue", *share)) for share in shares]
+
+
+def require_node_packages() -> None:
+    if not shutil.which("npm"):
+        raise unittest.SkipTest("npm is not installed")
+    try:
+        node_home()
+    except subprocess.SubprocessError as error:
+        raise unittest.SkipTest(f"npm does not reach its registry: {error}") from error

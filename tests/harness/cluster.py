@@ -30,6 +30,14 @@ KEYSPACES = {"default": {"policy": "siblings"}, "lww": {"policy": "lww"}}
 PROMPT_STOP_SECONDS = 20
 
 TLS_OPTIONS = "--tls-cert", "--tls-key", "--tls-ca"
+# With these limits, nodes purge a deleted key within seconds.
+QUICK_PURGE = {
+    "limits.default-timeout-ms": 1000,
+    "limits.max-timeout-ms": 1000,
+    "limits.clock-drift-ms": 10,
+    "repair.record-timeout-ms": 150,
+    "repair.interval-s": 1,
+}
 
 
 class Certificates:

@@ -3,7 +3,6 @@
 import contextlib
 import os
 import subprocess
-import sys
 import time
 import urllib.error
 import urllib.request
@@ -13,10 +12,8 @@ from typing import Any
 
 from tests.harness.apps import App
 from tests.harness.cluster import BIN, PORT_POOL, TESTS, Cluster, wait_until
-from tests.process.redis.redis_test import with_redis
-
-sys.path.append(str(TESTS / "chaos"))
-from links import Links  # noqa: E402
+from tests.harness.links import Links
+from tests.harness.redis_case import with_redis
 
 Action = Callable[[], object]
 

@@ -1,29 +1,11 @@
-"""Clusters with many members, and what their nodes cost."""
+"""Clusters with many members."""
 
 import json
-import os
-import pathlib
-from typing import NamedTuple
 
 from tests.harness.cluster import PORT_POOL, Cluster, use_small_log_files
 
 # With these, a hundred nodes fit on a small machine.
 SMALL_NODE = {"runtime.workers": 1, "runtime.idle-poll-us": 0, "storage.cache-mb": 16}
-
-
-class Usage(NamedTuple):
-    threads: int
-    rss_mb: float
-    cpu_seconds: float
-
-
-def usage_of(node) -> Usage:
-    fields = pathlib.Path(f"/proc/{node.process.pid}/stat").read_text().rpartition(")")[2].split()
-    return Usage(
-        threads=int(fields[17]),
-        rss_mb=int(fields[21]) * os.sysconf("SC_PAGE_SIZE") / 1e6,
-        cpu_seconds=(int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK"),
-    )
 
 
 class LargeCluster(Cluster):

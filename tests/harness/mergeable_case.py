@@ -1,14 +1,11 @@
 """What the process tests of mergeable keyspaces share: Redis clients and split clusters."""
 
-import sys
 from typing import Any
 
-from tests.harness.cluster import TESTS, ProcessTest, wait_until
+from tests.harness.cluster import ProcessTest, wait_until
 from tests.harness.node import Node
-from tests.harness.redis_differential import Connection
-
-sys.path.append(str(TESTS / "chaos"))
-from split_cluster import SplitCluster  # noqa: E402
+from tests.harness.resp import Connection
+from tests.harness.split_cluster import SplitCluster
 
 MERGEABLE = {"default": {"policy": "mergeable"}}
 WAIT_SECONDS = 120

@@ -11,8 +11,8 @@ from typing import Any, NamedTuple
 
 from tests.harness.cluster import Cluster, ProcessTest, wait_until
 from tests.harness.model_disk_node import ModelDiskNode
-from tests.harness.redis_differential import Connection
-from tests.process.redis.redis_test import with_redis
+from tests.harness.redis_case import with_redis
+from tests.harness.resp import Connection
 
 KEYSPACES: dict[str, dict[str, Any]] = {
     "default": {"policy": "siblings"},

@@ -9,7 +9,8 @@ import pathlib
 import subprocess
 import time
 
-BIN = pathlib.Path(os.environ.get("COVEY_BIN", "build/release")).resolve()
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+BIN = pathlib.Path(os.environ.get("COVEY_BIN", ROOT / "build/release")).resolve()
 COVEYD = str(BIN / "coveyd")
 COVEY = str(BIN / "covey")
 
@@ -23,6 +24,8 @@ for name in "COVEY_TLS_CERT", "COVEY_TLS_KEY", "COVEY_TLS_CA":
     os.environ.pop(name, None)
 
 Outcome = collections.namedtuple("Outcome", "code out err")
+# Exit codes of covey.
+NOT_HELD, USAGE, UNAVAILABLE, REJECTED = 1, 2, 3, 5
 
 
 @functools.cache

@@ -1,8 +1,8 @@
 """Compares covey's replies with those of a Redis server, for seeded random commands."""
 
 import json
+import os
 import random
-import shutil
 import socket
 import subprocess
 import tempfile
@@ -10,57 +10,19 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 from tests.harness.cluster import PORT_POOL, wait_until
-from tests.process.redis.redis_test import RedisCase
+from tests.harness.redis_case import RedisCase
+from tests.harness.redis_servers import SERVER
+from tests.harness.resp import Connection
 
-# The server itself, as redis-tools has it: the program's name selects what it does.
-SERVER = shutil.which("redis-check-rdb")
 NUMBERS = ["0", "1", "-1", "2", "5", "7", "8", "15", "16", "63", "64", "-3", "-8", "255", "256"]
 NUMBERS += ["-129", "1099511627776", "-9223372036854775808", "9223372036854775807", "", "1.5", "x"]
 
 Line = list[str]
 Generator = Callable[["Author"], Any]
 Normalizer = Callable[[Line, Any], Any]
-
-
-class Connection:
-    """Sends one command at a time.
-
-    A bulk string is read as bytes, and an aggregate as a flat list. Anything else is a string that
-    begins with its type: "+OK", ":1", ",1.5", "$-1", "*-1" or "_".
-    """
-
-    def __init__(self, port: int) -> None:
-        self.socket = socket.create_connection(("127.0.0.1", port), 20)
-        self.replies = self.socket.makefile("rb")
-        # The types of the aggregates in the last reply.
-        self.shape = b""
-
-    def close(self) -> None:
-        self.replies.close()
-        self.socket.close()
-
-    def send(self, words: Line) -> None:
-        parts = [word.encode("latin1") for word in words]
-        text = b"".join(b"$%d\r\n%s\r\n" % (len(part), part) for part in parts)
-        self.socket.sendall(b"*%d\r\n" % len(parts) + text)
-
-    def run(self, words: Line) -> Any:
-        self.send(words)
-        self.shape = b""
-        return self.read()
-
-    def read(self) -> Any:
-        line = self.replies.readline()
-        kind, rest = line[:1], line[1:-2]
-        if kind in (b"+", b"-", b":", b",", b"#", b"(", b"_") or rest == b"-1":
-            # The position of an error in a script is worded differently.
-            return (kind + rest).decode("latin1").split(" script: ")[0]
-        if kind in (b"$", b"="):
-            return self.replies.read(int(rest) + 2)[:-2]
-        if kind in (b"*", b"~", b"%", b">"):
-            self.shape += kind
-            return [self.read() for _ in range(int(rest) * (2 if kind == b"%" else 1))]
-        raise AssertionError(f"no reply: {line!r}")
+DEFAULT_COMMANDS = 4_000
+COMMANDS = int(os.environ.get("COVEY_COMMANDS", DEFAULT_COMMANDS))
+SEED = int(os.environ.get("COVEY_SEED", 0))
 
 
 class Author:

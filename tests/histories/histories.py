@@ -21,15 +21,15 @@ from collections import Counter
 from pathlib import Path
 from time import monotonic
 
+import checkout  # noqa: F401
 from history import POLICIES, SPANNING, History
 from nemesis import FAULTS, inject
 from reshaper import Reshaper
 from resp_client import Client
 from testbed import UNSHARE, Testbed, can_isolate
+from tests.harness import skips
 from verdict import Verdict
 from workloads import WORKLOADS
-
-from tests.harness import skips  # testbed has added its folder to the path
 
 CLIENTS = 3
 MAX_TURNS = 10

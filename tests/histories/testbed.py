@@ -7,23 +7,22 @@ import json
 import os
 import random
 import subprocess
-import sys
 from pathlib import Path
 from time import monotonic
 from typing import Any
 
+import checkout  # noqa: F401
 from history import POLICIES, Error, Event, History
 from resp_client import Client, Endpoint
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
-from tests.process.cluster.clocks_test import fake_clock  # noqa: E402
-from tests.harness.cluster import (  # noqa: E402
+from tests.harness.clocks import fake_clock
+from tests.harness.cluster import (
     COVEY,
     KEYSPACES,
     PORT_POOL,
     PROMPT_STOP_SECONDS,
     Cluster,
     Node,
+    use_small_log_files,
 )
 
 UNSHARE = ["unshare", "--net"] + ([] if os.geteuid() == 0 else ["--map-root-user"])
@@ -127,6 +126,7 @@ class IsolatedNode(RedisNode):
 class Testbed(Cluster):
     def __init__(self, size: int, isolated: bool, keyspaces: Any = DATABASES) -> None:
         """`isolated`: this process runs under UNSHARE."""
+        use_small_log_files()
         if isolated:
             ip("link add name hub address 02:00:00:00:00:fe type bridge")
             ip("addr add 192.0.2.254/24 dev hub", "link set hub up", "link set lo up")

@@ -9,7 +9,7 @@ from tests.harness import skips
 from tests.harness.cluster import PORT_POOL, wait_until
 from tests.harness.memcached import SPREAD_KEYS, WAIT_SECONDS, MemcachedCase, wait_until_writable
 from tests.harness.programs import is_sanitized
-from tests.harness.redis_differential import Connection as RedisConnection
+from tests.harness.resp import Connection as RedisConnection
 
 
 def resident_bytes(node: Any) -> int:

@@ -3,37 +3,16 @@ converts it, and the conversion is online and survives kill -9."""
 
 import errno
 import json
-from typing import Any
 
-from tests.harness import releases
-from tests.harness import skips
-from tests.harness.cluster import (
-    BIN,
-    COVEYD,
-    START_SECONDS,
-    Cluster,
-    ProcessTest,
-    json_lines,
-    wait_until,
-)
-from tests.harness.node import Node
+from tests.harness import releases, skips
+from tests.harness.any_version import ClusterOfAnyVersion
+from tests.harness.cluster import BIN, COVEYD, START_SECONDS, ProcessTest, json_lines, wait_until
 
 LAST_WITHOUT_RUNS = "056316c"
 # The same release as in the upgrade test, so that only one has to be built.
 RELEASE = LAST_WITHOUT_RUNS if LAST_WITHOUT_RUNS in releases.selected() else releases.RELEASES[-1]
 FAULT_LIBRARY = BIN / "tests/storage/faults/libcovey_fault.so"
 KEYS = 3000
-
-
-class NodeOfAnyVersion(Node):
-    program = COVEYD
-
-    def command(self, **replaced: Any) -> list[str]:
-        return [self.program, *super().command(**replaced)[1:]]
-
-
-class ClusterOfAnyVersion(Cluster):
-    node_type = NodeOfAnyVersion
 
 
 class ConversionTest(ProcessTest):

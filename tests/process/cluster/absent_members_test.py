@@ -3,7 +3,8 @@
 import unittest
 
 from tests.harness.cluster import START_SECONDS, ProcessTest, wait_until
-from tests.harness.large_cluster import LargeCluster, usage_of
+from tests.harness.large_cluster import LargeCluster
+from tests.harness.resources import usage_of
 
 ABSENT = 999
 

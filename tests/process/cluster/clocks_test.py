@@ -1,29 +1,15 @@
 """One machine's clock is wrong for a while: nobody but its operator notices."""
 
 import json
-import pathlib
 import subprocess
 import time
 import unittest
 
+from tests.harness.clocks import fake_clock
 from tests.harness.cluster import COVEY, PORT_POOL, Cluster, ProcessTest, wait_until
 from tests.harness.mergeable_case import MergeableCase
 
 NOTICED_SECONDS = 30
-
-
-def fake_clock(file):
-    """What makes a process take its time of day from `file`, such as "+1h"."""
-    libraries = list(pathlib.Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"))
-    if not libraries:
-        raise AssertionError("needs the Debian package faketime: make setup-all")
-    return {
-        "LD_PRELOAD": str(libraries[0]),
-        "FAKETIME_TIMESTAMP_FILE": str(file),
-        "FAKETIME_NO_CACHE": "1",
-        "FAKETIME_DONT_FAKE_MONOTONIC": "1",
-        "DONT_FAKE_MONOTONIC": "1",
-    }
 
 
 class ClocksTest(ProcessTest):

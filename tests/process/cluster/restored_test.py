@@ -3,11 +3,10 @@
 import shutil
 import unittest
 
-from tests.harness.cluster import Cluster, wait_until
-from tests.process.linearizable.linearizable_recovery_test import copy_data, restore_data
+from tests.harness.cluster import QUICK_PURGE, Cluster, wait_until
+from tests.harness.data_copies import copy_data, restore_data
 from tests.harness.mergeable_case import MERGEABLE, WAIT_SECONDS, MergeableCase
-from tests.process.leaderless.purge_test import QUICK
-from tests.process.redis.redis_test import with_redis
+from tests.harness.redis_case import with_redis
 
 
 class RestoredTest(MergeableCase):
@@ -50,7 +49,7 @@ class RestoredTest(MergeableCase):
         self.wait_for_replicas(cluster, {"visits": "1020", "reset": "5", "admins": {"mallory"}})
 
     def test_a_full_peer_does_not_end_the_doubt_and_bring_back_a_purged_key(self) -> None:
-        cluster = Cluster(2, {"default": {"policy": "lww", "replication": 2}}, QUICK)
+        cluster = Cluster(2, {"default": {"policy": "lww", "replication": 2}}, QUICK_PURGE)
         self.own(cluster)
         with_redis(cluster)
         cluster.start()

@@ -13,9 +13,7 @@ from tests.harness.cluster import (
     ProcessTest,
     wait_until,
 )
-from tests.harness.programs import run_program
-
-REJECTED = 5
+from tests.harness.programs import REJECTED, run_program
 
 
 class UsersTest(ProcessTest):

@@ -12,8 +12,8 @@ from botocore.exceptions import ClientError
 from tests.harness.cluster import START_SECONDS, Certificates, ProcessTest, wait_until
 from tests.harness.dynamodb import TABLES, dynamodb_cluster, endpoint_of
 from tests.harness.loopback import isolate
+from tests.harness.programs import REJECTED
 
-REJECTED = 5
 DENIED = "AccessDeniedException"
 ITEM = {"id": {"S": "1"}}
 UNKNOWN_KEY = "unknown", "secret"

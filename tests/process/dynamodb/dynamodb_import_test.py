@@ -33,9 +33,8 @@ from tests.harness.dynamodb import (
     request,
     start_serving,
 )
-from tests.harness.programs import Outcome
+from tests.harness.programs import REJECTED, UNAVAILABLE, USAGE, Outcome
 
-USAGE, UNAVAILABLE, REJECTED = 2, 3, 5
 BOM = b"\xef\xbb\xbf"
 KEYS = {
     "KeySchema": [

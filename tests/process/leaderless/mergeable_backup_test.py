@@ -8,7 +8,7 @@ import unittest
 
 from tests.harness import skips
 from tests.harness.cluster import Cluster, ProcessTest, json_lines, to_base64, wait_until
-from tests.process.redis.redis_test import redis, with_redis
+from tests.harness.redis_case import redis, with_redis
 
 MERGEABLE = {"policy": "mergeable", "replication": 2}
 # In the order of their database numbers.

@@ -9,7 +9,7 @@ from typing import Any
 
 from tests.harness.cluster import PORT_POOL, Cluster, wait_until
 from tests.harness.mergeable_case import MERGEABLE, WAIT_SECONDS, Client, MergeableCase
-from tests.process.redis.redis_test import with_redis
+from tests.harness.redis_case import with_redis
 
 NO_SCHEDULED_REPAIR = {"repair.interval-s": 86400}
 COUNTERS = [f"counter{i}" for i in range(40)]

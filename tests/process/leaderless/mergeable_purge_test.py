@@ -2,9 +2,8 @@
 
 import unittest
 
-from tests.harness.cluster import wait_until
+from tests.harness.cluster import QUICK_PURGE, wait_until
 from tests.harness.mergeable_case import WAIT_SECONDS, MergeableCase
-from tests.process.leaderless.purge_test import QUICK
 
 TTL_MS = 3000
 KEPT = {"kept": "7", "extended": {"a", "b"}, "persisted": "5"}
@@ -14,7 +13,7 @@ GONE = dict.fromkeys([*EXPIRING, "deleted", "emptied", "last"])
 
 class MergeablePurgeTest(MergeableCase):
     def test_keys_are_purged_for_good_but_an_extension_in_a_partition_survives(self) -> None:
-        cluster = self.start_split(1, {"default": "mergeable"}, **QUICK)
+        cluster = self.start_split(1, {"default": "mergeable"}, **QUICK_PURGE)
 
         def records(name: str) -> int:
             return int(cluster.statistic(name, "trees.records"))

@@ -9,10 +9,10 @@ from typing import Any
 from tests.harness import skips
 from tests.harness.cluster import Cluster, wait_until
 from tests.harness.mergeable_case import WAIT_SECONDS, Client, MergeableCase
-from tests.harness.redis_commands_basic import KEYS, LATER, TEXTS, normalize
-from tests.process.redis.redis_compare_test import COMMANDS, SEED, has_redis_7_0
-from tests.harness.redis_differential import NUMBERS, Author, DifferentialCase, Line
-from tests.process.redis.redis_test import with_redis
+from tests.harness.redis_case import with_redis
+from tests.harness.redis_commands.basic import KEYS, LATER, TEXTS, normalize
+from tests.harness.redis_differential import COMMANDS, NUMBERS, SEED, Author, DifferentialCase, Line
+from tests.harness.redis_servers import has_redis_7_0
 
 ELEMENT_LIMIT = 1000
 VALUE_LIMIT = 1 << 20

@@ -4,7 +4,7 @@ import unittest
 
 from tests.harness.cluster import START_SECONDS, Cluster, json_lines, wait_until
 from tests.harness.mergeable_case import MergeableCase
-from tests.process.redis.redis_test import with_redis
+from tests.harness.redis_case import with_redis
 
 LIMITS = {"limits.value-bytes": 50_000, "limits.record-bytes": 200_000}
 # Each node stores this many values while the other is down.

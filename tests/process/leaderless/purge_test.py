@@ -3,20 +3,12 @@
 import json
 import unittest
 
-from tests.harness.cluster import ProcessTest, wait_until
+from tests.harness.cluster import QUICK_PURGE, ProcessTest, wait_until
 
 KEPT = 200
 EXPIRING = 200
 DELETED = 20
 
-# Requests, repairs and clocks that take no longer: then all happens in seconds.
-QUICK = {
-    "limits.default-timeout-ms": 1000,
-    "limits.max-timeout-ms": 1000,
-    "limits.clock-drift-ms": 10,
-    "repair.record-timeout-ms": 150,
-    "repair.interval-s": 1,
-}
 # Several times what a proof takes with them.
 PURGE_SECONDS = 120
 
@@ -49,7 +41,7 @@ class PurgeTest(ProcessTest):
 
     def start(self):
         keyspaces = {"default": {}, "fleeting": {"ttl-s": 1}}
-        cluster = self.start_cluster(3, keyspaces=keyspaces, knobs=QUICK)
+        cluster = self.start_cluster(3, keyspaces=keyspaces, knobs=QUICK_PURGE)
         self.put_all(cluster, "default", KEPT)
         return cluster, [f"key-{i:03}" for i in range(KEPT)]
 

@@ -2,53 +2,13 @@
 
 import json
 import signal
-import subprocess
 import threading
-import unittest
 from typing import Any
 
 from tests.harness import skips
-from tests.harness.cluster import COVEY, Cluster, ProcessTest, wait_until
-from tests.process.redis.redis_test import redis, with_redis
-
-WAIT_SECONDS = 120
-LINEARIZABLE = {"policy": "linearizable"}
-
-
-@unittest.skipIf(redis is None, "python3-redis is not installed")
-class FeedCase(ProcessTest):
-    def start(self, size, **settings):
-        self.cluster = Cluster(size, {"default": LINEARIZABLE | settings, "plain": {}})
-        self.own(self.cluster)
-        self.ports = with_redis(self.cluster)
-        self.cluster.start()
-        self.cursor = self.cluster.home / "cursor.txt"
-        wait_until(lambda: self.cluster.covey("count").code == 0, WAIT_SECONDS, "leaders")
-
-    def connect(self, node="n1"):
-        client = redis.Redis("127.0.0.1", self.ports[node], socket_timeout=WAIT_SECONDS)
-        self.addCleanup(client.close)
-        return client
-
-    def alter(self, *options):
-        self.done(self.cluster.covey("keyspace", "alter", "default", *options))
-
-    def changes(self, *options):
-        lines = self.done(self.cluster.covey("changes", *options)).splitlines()
-        return [json.loads(x) for x in lines]
-
-    def resume(self, *options):
-        return self.changes("--cursor-file", self.cursor, *options)
-
-    def follow(self, name, *options):
-        """Returns the process, and a function that returns its records so far."""
-        output = self.cluster.home / f"{name}.jsonl"
-        command = [COVEY, "--node", self.cluster.addresses(), "changes", "--follow", *options]
-        with open(output, "wb") as out:
-            process = subprocess.Popen(command, stdout=out)
-        self.addCleanup(process.wait)
-        self.addCleanup(process.kill)
-        return process, lambda: [json.loads(x) for x in output.read_bytes().split(b"\n")[:-1]]
+from tests.harness.cluster import wait_until
+from tests.harness.partition_cases import WAIT_SECONDS, FeedCase
+from tests.harness.redis_case import redis
 
 
 def brief(records):

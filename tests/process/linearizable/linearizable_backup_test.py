@@ -13,7 +13,7 @@ from typing import Any
 
 from tests.harness import skips
 from tests.harness.cluster import Cluster, ProcessTest, run_program, wait_until
-from tests.process.redis.redis_test import redis, with_redis
+from tests.harness.redis_case import redis, with_redis
 
 LINEARIZABLE = {"policy": "linearizable"}
 # In the order of their database numbers.

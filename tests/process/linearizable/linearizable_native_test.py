@@ -14,6 +14,8 @@ from tests.harness.cluster import (
     to_base64,
     wait_until,
 )
+from tests.harness.partition_cases import ordered, step
+from tests.harness.programs import NOT_HELD, REJECTED, UNAVAILABLE, USAGE
 
 KEYSPACES = {
     "default": {"policy": "linearizable"},
@@ -21,15 +23,6 @@ KEYSPACES = {
     "carts": {"policy": "siblings"},
 }
 WAIT_SECONDS = 60
-NOT_HELD, USAGE, UNAVAILABLE, REJECTED = 1, 2, 3, 5
-
-
-def step(op, key, **fields):
-    return {"op": op, "key": key, **fields}
-
-
-def ordered(version):
-    return tuple(map(int, version.split(".")))
 
 
 class NativeCase(ProcessTest):

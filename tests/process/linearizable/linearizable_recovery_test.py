@@ -1,29 +1,11 @@
 """Linearizable keyspaces survive stops, crashes, lost disks and old disks."""
 
-import re
 import shutil
-import time
 import unittest
 
-from tests.harness.cluster import run_program, wait_until
-from tests.harness.counter_load import NOTICE_SECONDS, CounterTest
-from tests.harness.node import Node
-
-
-def copy_data(node: Node) -> None:
-    shutil.copytree(node.data, node.data.with_suffix(".copy"))
-
-
-def wait_for_new_boot_generation(node: Node) -> None:
-    """Two copies of a disk that start within one second get the same boot generation."""
-    last = max(map(int, re.findall(r" is ready at .*, run (\d+)", node.log_text())))
-    wait_until(lambda: time.time() >= last + 1, NOTICE_SECONDS, "the next second")
-
-
-def restore_data(node: Node) -> None:
-    wait_for_new_boot_generation(node)
-    shutil.rmtree(node.data)
-    node.data.with_suffix(".copy").rename(node.data)
+from tests.harness.cluster import run_program
+from tests.harness.counter_load import CounterTest
+from tests.harness.data_copies import copy_data, restore_data, wait_for_new_boot_generation
 
 
 class RecoveryTest(CounterTest):

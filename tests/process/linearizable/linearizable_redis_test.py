@@ -1,80 +1,26 @@
 """The Redis port on linearizable keyspaces: atomic operations, limits, partitions and failures."""
 
-import json
 import random
-import unittest
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from tests.harness import skips
-from tests.harness.cluster import Cluster, ProcessTest, wait_until
-from tests.process.redis.redis_test import redis, with_redis
+from tests.harness.cluster import wait_until
+from tests.harness.linearizable_case import (
+    DEFAULT,
+    ENDLESS_SCRIPT,
+    KEYSPACES,
+    LWW,
+    SHARDED,
+    SIBLINGS,
+    WAIT_SECONDS,
+    LinearizableCase,
+    wait_until_served,
+)
+from tests.harness.redis_case import redis, reply_or_error
 
-# In the order of their database numbers. Cluster clients use database 0.
-KEYSPACES = {
-    "sharded": {"policy": "linearizable", "partitions": 8},
-    "default": {"policy": "linearizable"},
-    "lww": {"policy": "lww"},
-    "siblings": {"policy": "siblings"},
-}
-SHARDED, DEFAULT, LWW, SIBLINGS = range(4)
-WAIT_SECONDS = 60
 ROUNDS = 60
-ENDLESS_SCRIPT = "redis.call('incr', 'a'); redis.call('sadd', 's', 'x'); while true do end"
-
-
-def reply_or_error(client: Any, *command: Any) -> Any:
-    try:
-        return client.execute_command(*command)
-    except redis.ResponseError as error:
-        return error
-
-
-def connect(port: int, database: int) -> Any:
-    return redis.Redis("127.0.0.1", port, database, socket_timeout=60, decode_responses=True)
-
-
-def wait_until_served(port: int) -> None:
-    """DBSIZE needs the leader of every partition."""
-    for database in SHARDED, DEFAULT:
-        with connect(port, database) as client:
-            wait_until(
-                lambda: isinstance(reply_or_error(client, "DBSIZE"), int), WAIT_SECONDS, "leaders"
-            )
-
-
-@unittest.skipIf(redis is None, "python3-redis is not installed")
-class LinearizableCase(ProcessTest):
-    """Shares a cluster with three replicas of each keyspace."""
-
-    size = 3
-    knobs: dict[str, Any] = {}
-    cluster: Any
-    ports: dict[str, int]
-
-    @classmethod
-    def setUpClass(cls) -> None:
-        cls.cluster = Cluster(cls.size, KEYSPACES)
-        cls.addClassCleanup(cls.cluster.close)
-        cls.shared = [cls.cluster]
-        databases = {"redis.databases": json.dumps([*KEYSPACES])}
-        cls.ports = with_redis(cls.cluster, **databases, **cls.knobs)
-        cls.cluster.start()
-        for port in cls.ports.values():
-            wait_until_served(port)
-
-    def client(self, node: str = "n1", database: int = DEFAULT) -> Any:
-        client = connect(self.ports[node], database)
-        self.addCleanup(client.close)
-        return client
-
-    def fails(self, text: str) -> Any:
-        return self.assertRaisesRegex(redis.ResponseError, text)
-
-    def partitions(self, keyspace: str) -> list[Any]:
-        """As `covey status` reports them."""
-        return [x for x in self.cluster.status("n1")["partitions"] if x["keyspace"] == keyspace]
 
 
 class CommandsTest(LinearizableCase):

@@ -8,14 +8,14 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from tests.harness.cluster import wait_until
-from tests.process.linearizable.linearizable_redis_test import (
+from tests.harness.linearizable_case import (
     DEFAULT,
     ENDLESS_SCRIPT,
     SHARDED,
     WAIT_SECONDS,
     LinearizableCase,
-    reply_or_error,
 )
+from tests.harness.redis_case import reply_or_error
 
 BACKLOG = 100_000
 # The steps with which a queue moves all its delayed jobs at once.

@@ -1,56 +1,11 @@
 """Partitions that merge while they serve, through covey keyspace merge."""
 
-import itertools
 import json
 import unittest
 
 from tests.harness.cluster import wait_until
-from tests.process.linearizable.feed_test import WAIT_SECONDS
-from tests.process.linearizable.linearizable_native_test import REJECTED, USAGE, ordered
-from tests.process.linearizable.transactions_test import KEYS, TransactionCase
-
-
-class MergeCase(TransactionCase):
-    def merge(self, partition, *options):
-        return self.cluster.covey("keyspace", "merge", "default", "--partition", partition,
-                                  *options)
-
-    def partitions(self):
-        return [x["partition"] for x in self.keyspace()["ranges"]]
-
-    def check_feed_across_merges(self, *split_options):
-        """The split moves the key "d", and keeps "b". The retention must be a few seconds."""
-        client = self.connect()
-        selections = {"bd": [], "d": ["--key", "d"], "b": ["--prefix", "b"]}
-        followers, saved = {}, {}
-        counts = itertools.count(1)
-
-        def resume(keys):
-            cursor = self.cluster.home / f"{keys}.txt"
-            saved[keys] += self.changes("--cursor-file", cursor, *selections[keys])
-
-        def write_and_check():
-            count = next(counts)
-            client.mset({"b": count, "d": count})
-            for keys in selections:
-                resume(keys)
-            for keys, followed in followers.items():
-                wait_until(lambda: len(followed()) >= count * len(keys), WAIT_SECONDS, "records")
-                for records in followed(), saved[keys]:
-                    by_key = sorted(records, key=lambda x: x["key"])
-                    self.assertEqual([(x["key"], int(x["value"])) for x in by_key],
-                                     [*itertools.product(keys, range(1, count + 1))])
-
-        for keys, options in selections.items():
-            followers[keys], saved[keys] = self.follow(keys, *options)[1], []
-            resume(keys)
-        write_and_check()
-        for _ in range(2):
-            self.done(self.split(*split_options))
-            write_and_check()
-            source = self.partitions()[-1]
-            wait_until(lambda: self.merge(source).code == 0, WAIT_SECONDS, "the feed is silent")
-            write_and_check()
+from tests.harness.partition_cases import KEYS, WAIT_SECONDS, MergeCase, ordered
+from tests.harness.programs import REJECTED, USAGE
 
 
 class SingleNodeTest(MergeCase):

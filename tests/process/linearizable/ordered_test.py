@@ -5,10 +5,9 @@ import random
 import unittest
 
 from tests.harness.cluster import json_lines, record_bytes, wait_until
-from tests.process.linearizable.feed_test import WAIT_SECONDS
-from tests.process.linearizable.linearizable_native_test import REJECTED, USAGE
-from tests.process.linearizable.merge_test import MergeCase
-from tests.process.redis.redis_test import redis
+from tests.harness.partition_cases import WAIT_SECONDS, MergeCase
+from tests.harness.programs import REJECTED, USAGE
+from tests.harness.redis_case import redis
 
 SEED = int(os.environ.get("SEED", random.randrange(1 << 32)))
 

@@ -7,56 +7,8 @@ import unittest
 from typing import Any
 
 from tests.harness.cluster import PORT_POOL, wait_until
-from tests.process.linearizable.feed_test import WAIT_SECONDS, FeedCase
-from tests.process.redis.redis_test import redis
-
-
-class SplitCase(FeedCase):
-    via = "n1"
-
-    def keyspace(self, name="default"):
-        listed = self.cluster.covey("keyspace", "list", "--json", via=self.via)
-        listed = json.loads(self.done(listed))
-        return next(x for x in listed["keyspaces"] if x["name"] == name)
-
-    def split(self, *options):
-        return self.cluster.covey("keyspace", "split", "default", *options)
-
-    def first_slots(self):
-        return [x["first_slot"] for x in self.keyspace()["ranges"]]
-
-    def wait_for_split(self):
-        wait_until(lambda: self.keyspace()["split"] is None, WAIT_SECONDS, "the split ends")
-
-    def fill(self, client, megabytes):
-        with client.pipeline(transaction=False) as pipe:
-            for i in range(megabytes * 100):
-                pipe.set(f"filler{i}", bytes(10_000))
-            pipe.execute()
-
-    def in_background(self, work):
-        """Repeats `work`. Returns a function that ends that, and raises what `work` has."""
-        stop = threading.Event()
-        errors = []
-
-        def repeat():
-            try:
-                while not stop.is_set():
-                    work()
-            except Exception as error:
-                errors.append(error)
-
-        thread = threading.Thread(target=repeat)
-        thread.start()
-
-        def end():
-            stop.set()
-            thread.join()
-            if errors:
-                raise errors.pop()
-
-        self.addCleanup(end)
-        return end
+from tests.harness.partition_cases import WAIT_SECONDS, SplitCase
+from tests.harness.redis_case import redis
 
 
 class SingleNodeTest(SplitCase):

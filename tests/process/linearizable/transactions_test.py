@@ -1,80 +1,25 @@
 """Transactions across partitions, through the covey command and the Redis port."""
 
-import contextlib
 import json
-import random
 import select
 import socket
 import threading
 import unittest
 
 from tests.harness.cluster import COVEY, PORT_POOL, Certificates, Cluster, run_program, wait_until
-from tests.process.linearizable.feed_test import LINEARIZABLE, WAIT_SECONDS
-from tests.process.linearizable.linearizable_native_test import NOT_HELD, REJECTED, step
-from tests.harness.redis_differential import Connection
-from tests.process.redis.redis_test import redis, with_redis
-from tests.process.linearizable.split_test import SplitCase
+from tests.harness.partition_cases import (
+    ACCOUNTS,
+    KEYS,
+    LINEARIZABLE,
+    WAIT_SECONDS,
+    TransactionCase,
+    step,
+    transaction,
+)
+from tests.harness.programs import NOT_HELD, REJECTED
+from tests.harness.redis_case import redis, with_redis
 
-# With four partitions, each has one of these. Their slots are 15495, 3300, 7365 and 11298.
-KEYS = "a", "b", "c", "d"
-ACCOUNTS = [*KEYS, *(f"account{i}" for i in range(6))]
 SPANNING = {"partitions": 4, "transactions": True}
-
-
-def transaction(steps, conditions=()):
-    return json.dumps({"conditions": conditions, "steps": steps}).encode()
-
-
-class TransactionCase(SplitCase):
-    def transact(self, steps, conditions=(), keyspace="default"):
-        options = "--keyspace", keyspace, "--timeout-ms", 30_000
-        return self.cluster.covey(*options, "transact", "-", stdin=transaction(steps, conditions))
-
-    def values(self, keys=KEYS, keyspace="default"):
-        """Reads them in one native transaction."""
-        read = self.done(self.transact([step("get", x) for x in keys], keyspace=keyspace))
-        return [x.get("value") for x in json.loads(read)["steps"]]
-
-    def open(self, node="n1"):
-        connection = Connection(self.ports[node])
-        self.addCleanup(connection.close)
-        return connection
-
-    def replies(self, commands, connection=None):
-        """Sends commands, which semicolons separate, before it reads any reply."""
-        connection = connection or self.open()
-        lines = [x.split() for x in commands.split(";")]
-        for line in lines:
-            connection.send(line)
-        return [connection.read() for _ in lines]
-
-    def wait_for(self, items, more=50):
-        goal = len(items) + more
-        wait_until(lambda: len(items) >= goal, WAIT_SECONDS, "the writers make progress")
-
-    def start_transfers(self, node, tolerated=()):
-        """The balances add up to 0. Returns the transfers that have succeeded, and the end."""
-        client = self.connect(node)
-        made = []
-
-        def transfer():
-            payer, payee = random.sample(ACCOUNTS, 2)
-            with contextlib.suppress(*tolerated):
-                client.pipeline().decrby(payer, 7).incrby(payee, 7).execute()
-                made.append((payer, payee))
-                self.assert_balanced(client.mget(ACCOUNTS))
-
-        return made, self.in_background(transfer)
-
-    def assert_balanced(self, balances):
-        self.assertEqual(sum(int(x or 0) for x in balances), 0, balances)
-
-    def assert_applied_once(self, transfers):
-        balances = dict.fromkeys(ACCOUNTS, 0)
-        for payer, payee in transfers:
-            balances[payer] -= 7
-            balances[payee] += 7
-        self.assertEqual([int(x or 0) for x in self.values(ACCOUNTS)], [*balances.values()])
 
 
 class SettingsTest(TransactionCase):

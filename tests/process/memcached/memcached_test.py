@@ -22,7 +22,7 @@ from tests.harness.memcached import (
     packet,
     wait_until_writable,
 )
-from tests.harness.redis_differential import Connection as RedisConnection
+from tests.harness.resp import Connection as RedisConnection
 
 PASSWORD = "a long password"
 SASL_LIST, SASL_AUTH, AUTH_ERROR = 0x20, 0x21, 0x20

@@ -10,7 +10,7 @@ from typing import Any
 
 from tests.harness import skips
 from tests.harness.cluster import PORT_POOL, Certificates, Cluster, wait_until
-from tests.process.redis.redis_test import RedisCase, redis, with_redis
+from tests.harness.redis_case import RedisCase, redis, with_redis
 
 KEYSPACES = {"jobs": {"policy": "linearizable", "partitions": 1}, "cache": {"policy": "lww"}}
 JOBS, CACHE = 0, 1

@@ -9,8 +9,8 @@ from typing import Any
 
 from tests.harness import skips
 from tests.harness.cluster import Cluster, wait_until
-from tests.process.runtime.http_test import PATIENCE, HttpTest
-from tests.process.redis.redis_test import redis, with_redis
+from tests.harness.http_case import PATIENCE, HttpTest
+from tests.harness.redis_case import redis, with_redis
 
 POLICIES = ["linearizable", "lww", "mergeable"]
 SAMPLE = re.compile(

@@ -6,7 +6,7 @@ import tempfile
 from pathlib import Path
 
 from tests.harness import skips
-from tests.process.redis.redis_test import RedisCase
+from tests.harness.redis_case import RedisCase
 
 SOURCE = Path(__file__).resolve().parents[2] / "clients/hiredis.c"
 

@@ -11,19 +11,12 @@ import time
 from typing import Any
 
 from tests.harness import skips
-from tests.harness.apps import App, url
+from tests.harness.apps import App, require_node_packages, url
 from tests.harness.cluster import PORT_POOL, wait_until
+from tests.harness.migration_case import EXPIRY_S, MigrationCase, contents, fill_basic_types
 from tests.harness.programs import BIN
-from tests.process.redis.rdb_files_test import REDIS_8, VALKEY
-from tests.process.redis.redis_clients_test import require_node_packages
-from tests.harness.redis_differential import SERVER
-from tests.process.redis.redis_migration_test import (
-    EXPIRY_S,
-    MigrationCase,
-    contents,
-    fill_basic_types,
-)
-from tests.process.redis.redis_test import redis
+from tests.harness.redis_case import redis
+from tests.harness.redis_servers import REDIS_8, SERVER, VALKEY
 
 
 def port_of(client: Any) -> int:

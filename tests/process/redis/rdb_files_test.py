@@ -11,18 +11,16 @@ import subprocess
 import time
 
 from tests.harness import skips
-from tests.harness.programs import BIN
-from tests.process.redis.redis_migration_test import (
+from tests.harness.migration_case import (
     EXPIRY_S,
     MigrationCase,
     contents,
     fill_all_types,
     fill_basic_types,
 )
+from tests.harness.programs import BIN
+from tests.harness.redis_servers import REDIS_8, VALKEY
 
-SERVERS = pathlib.Path(__file__).resolve().parents[3] / "build" / "redis-servers"
-REDIS_8 = SERVERS / "redis" / "bin" / "redis-server"
-VALKEY = SERVERS / "valkey" / "bin" / "valkey-server"
 NO_CHECKSUM = b"\xff" + bytes(8)
 
 

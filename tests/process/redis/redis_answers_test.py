@@ -9,7 +9,7 @@ from typing import Any
 
 from tests.harness import skips
 from tests.harness.cluster import PORT_POOL, Cluster, wait_until
-from tests.process.redis.redis_test import RedisCase, redis
+from tests.harness.redis_case import RedisCase, redis
 
 LARGE = b"x" * 1_000_000
 

@@ -13,11 +13,9 @@ from collections.abc import Callable
 from typing import Any
 
 from tests.harness import skips
-from tests.harness.apps import App, jobs_of, start_producers, url
+from tests.harness.apps import App, jobs_of, require_node_packages, start_producers, url
 from tests.harness.cluster import Cluster, ProcessTest, wait_until
-from tests.process.linearizable.linearizable_redis_test import connect, reply_or_error
-from tests.process.redis.redis_clients_test import require_node_packages
-from tests.process.redis.redis_test import redis, with_redis
+from tests.harness.redis_case import connect, redis, reply_or_error, with_redis
 
 ALL_APPS = bool(os.environ.get("COVEY_ALL_APPS"))
 DEFAULT_APPS = "sidekiq_app.rb", "bullmq.js", "socket_io.js"

@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from tests.harness import skips
 from tests.harness.cluster import Cluster, wait_until
-from tests.process.redis.redis_test import RedisCase, redis, with_redis
+from tests.harness.redis_case import RedisCase, redis, with_redis
 
 KEYS = [f"k{i}" for i in range(40)]
 

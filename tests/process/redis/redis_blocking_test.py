@@ -5,38 +5,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from tests.harness.cluster import wait_until
-from tests.process.linearizable.linearizable_redis_test import (
-    DEFAULT,
-    LWW,
-    SHARDED,
-    WAIT_SECONDS,
-    LinearizableCase,
-)
-from tests.harness.redis_differential import Connection
-
-
-class BlockingCase(LinearizableCase):
-    def wait_for_blocked(self, node: str, count: int) -> None:
-        client = self.client(node)
-        wait_until(
-            lambda: client.info("clients")["blocked_clients"] == count,
-            WAIT_SECONDS,
-            f"{count} clients are blocked on {node}",
-        )
-
-    def block(self, node: str, command: str) -> Connection:
-        """Returns once the command has found nothing."""
-        client = self.client(node)
-        before = client.info("clients")["blocked_clients"]
-        connection = Connection(self.ports[node])
-        self.addCleanup(connection.close)
-        connection.run(["SELECT", str(DEFAULT)])
-        connection.send(command.split())
-        self.wait_for_blocked(node, before + 1)
-        # A node's writes can overtake one batch, but this one waits for both.
-        for _ in range(2):
-            client.delete("barrier")
-        return connection
+from tests.harness.linearizable_case import LWW, SHARDED, WAIT_SECONDS, BlockingCase
 
 
 class BlockingTest(BlockingCase):

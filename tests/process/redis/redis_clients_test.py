@@ -1,22 +1,9 @@
 """The Redis port: clients and frameworks of Node.js do their jobs while a node is killed."""
 
-import shutil
-import subprocess
-import unittest
-
 from tests.harness import skips
-from tests.harness.apps import App, node_home, url
+from tests.harness.apps import App, require_node_packages, url
 from tests.harness.cluster import wait_until
-from tests.process.redis.redis_test import RedisCase
-
-
-def require_node_packages() -> None:
-    if not shutil.which("npm"):
-        raise unittest.SkipTest("npm is not installed")
-    try:
-        node_home()
-    except subprocess.SubprocessError as error:
-        raise unittest.SkipTest(f"npm does not reach its registry: {error}") from error
+from tests.harness.redis_case import RedisCase
 
 
 class RedisClientsTest(RedisCase):

@@ -6,30 +6,27 @@ module of tests/harness/redis_commands by its name.
 
 import importlib
 import os
-import subprocess
 import unittest
 from pkgutil import iter_modules
 from typing import Any
 
 from tests.harness import redis_commands, skips
 from tests.harness.redis_commands import basic
-from tests.harness.redis_differential import SERVER, Author, DifferentialCase, draw_lines
-
-DEFAULT_COMMANDS = 4_000
-COMMANDS = int(os.environ.get("COVEY_COMMANDS", DEFAULT_COMMANDS))
-SEED = int(os.environ.get("COVEY_SEED", 0))
+from tests.harness.redis_differential import (
+    COMMANDS,
+    DEFAULT_COMMANDS,
+    SEED,
+    Author,
+    DifferentialCase,
+    draw_lines,
+)
+from tests.harness.redis_servers import has_redis_7_0
 
 
 def generators() -> list[Any]:
     selected = os.environ.get("COVEY_GENERATOR")
     names = [selected] if selected else [x.name for x in iter_modules(redis_commands.__path__)]
     return [importlib.import_module(f"{redis_commands.__name__}.{name}") for name in names]
-
-
-def has_redis_7_0() -> bool:
-    """Later versions differ in the format of scores and in the order of some checks."""
-    command = ["redis-server", "--version"]
-    return SERVER is not None and b" v=7.0." in subprocess.check_output(command, executable=SERVER)
 
 
 @unittest.skipUnless(has_redis_7_0(), "redis-tools 7.0 is not installed")

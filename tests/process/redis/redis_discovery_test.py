@@ -7,8 +7,7 @@ from typing import Any
 from tests.harness import skips
 from tests.harness.cluster import Cluster, ProcessTest, run_program, wait_until
 from tests.harness.failover import WAIT_SECONDS, FailoverCluster
-from tests.process.linearizable.linearizable_redis_test import connect, reply_or_error
-from tests.process.redis.redis_test import redis, with_redis
+from tests.harness.redis_case import connect, redis, reply_or_error, with_redis
 
 
 @unittest.skipIf(redis is None, "python3-redis is not installed")

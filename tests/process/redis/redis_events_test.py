@@ -5,16 +5,11 @@ from typing import Any
 
 from tests.harness import skips
 from tests.harness.cluster import wait_until
-from tests.process.linearizable.linearizable_redis_test import (
-    DEFAULT,
-    LWW,
-    SHARDED,
-    WAIT_SECONDS,
-    LinearizableCase,
-)
-from tests.process.linearizable.linearizable_redis_test import reply_or_error
-from tests.process.redis.redis_compare_test import has_redis_7_0
-from tests.harness.redis_differential import Connection, DifferentialCase
+from tests.harness.linearizable_case import DEFAULT, LWW, SHARDED, WAIT_SECONDS, LinearizableCase
+from tests.harness.redis_case import reply_or_error
+from tests.harness.redis_differential import DifferentialCase
+from tests.harness.redis_servers import has_redis_7_0
+from tests.harness.resp import Connection
 
 WRITES = """
 SET s 1; SET s 2 EX 100; SET s 3 NX; INCR s; DECRBY s 2; INCRBYFLOAT s 1.5; APPEND s x; GETSET s a;

@@ -9,7 +9,7 @@ import shutil
 import unittest
 
 from tests.harness import skips
-from tests.harness.apps import App
+from tests.harness.apps import App, require_node_packages
 from tests.harness.cluster import ProcessTest, run_program, wait_until
 from tests.harness.failover import (
     HAPROXY,
@@ -19,9 +19,7 @@ from tests.harness.failover import (
     FailoverCluster,
     longest_pauses,
 )
-from tests.process.linearizable.linearizable_redis_test import connect
-from tests.process.redis.redis_clients_test import require_node_packages
-from tests.process.redis.redis_test import redis
+from tests.harness.redis_case import connect, redis
 
 ALL_APPS = bool(os.environ.get("COVEY_ALL_APPS"))
 MODES = "sentinel", "cluster", "proxy"

@@ -10,7 +10,7 @@ from typing import Any
 from tests.harness import skips
 from tests.harness.cluster import wait_until
 from tests.harness.programs import is_sanitized
-from tests.process.redis.redis_test import RedisCase, redis
+from tests.harness.redis_case import RedisCase, redis
 
 LARGE = b"x" * 1_000_000
 LARGE_REPLY = b"$1000000\r\n" + LARGE + b"\r\n"

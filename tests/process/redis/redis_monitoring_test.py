@@ -8,15 +8,9 @@ from typing import Any
 
 from tests.harness import skips
 from tests.harness.cluster import PORT_POOL, wait_until
-from tests.process.linearizable.linearizable_redis_test import (
-    DEFAULT,
-    LWW,
-    WAIT_SECONDS,
-    LinearizableCase,
-    reply_or_error,
-)
-from tests.harness.redis_differential import Connection
-from tests.process.redis.redis_test import redis
+from tests.harness.linearizable_case import DEFAULT, LWW, WAIT_SECONDS, LinearizableCase
+from tests.harness.redis_case import redis, reply_or_error
+from tests.harness.resp import Connection
 
 EXPORTER = shutil.which("prometheus-redis-exporter")
 

@@ -7,18 +7,17 @@ from typing import Any
 
 from tests.harness import skips
 from tests.harness.cluster import wait_until
-from tests.process.linearizable.linearizable_redis_test import (
+from tests.harness.linearizable_case import (
     DEFAULT,
     ENDLESS_SCRIPT,
     LWW,
     SHARDED,
     WAIT_SECONDS,
     LinearizableCase,
-    reply_or_error,
     wait_until_served,
 )
-from tests.harness.redis_differential import Connection
-from tests.process.redis.redis_test import RedisCase, redis
+from tests.harness.redis_case import RedisCase, redis, reply_or_error
+from tests.harness.resp import Connection
 
 
 class PubSubCase(LinearizableCase):

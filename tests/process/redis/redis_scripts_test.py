@@ -7,15 +7,10 @@ from typing import Any
 
 from tests.harness import skips
 from tests.harness.cluster import wait_until
-from tests.process.linearizable.linearizable_redis_test import (
-    DEFAULT,
-    LWW,
-    WAIT_SECONDS,
-    LinearizableCase,
-    reply_or_error,
-)
+from tests.harness.linearizable_case import DEFAULT, LWW, WAIT_SECONDS, LinearizableCase
 from tests.harness.programs import is_sanitized
-from tests.harness.redis_differential import Connection
+from tests.harness.redis_case import reply_or_error
+from tests.harness.resp import Connection
 
 LIMIT = "ran for too long|too much memory"
 # One script may use 200 MB. The allocator keeps freed memory for an unknown time, so the tests

@@ -3,7 +3,7 @@
 import unittest
 from typing import Any
 
-from tests.process.redis.redis_blocking_test import BlockingCase
+from tests.harness.linearizable_case import BlockingCase
 
 
 def entries(key: str, *ids: str) -> list[Any]:

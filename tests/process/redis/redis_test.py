@@ -5,53 +5,13 @@ import json
 import shutil
 import socket
 import subprocess
-import sys
 import threading
 import unittest
 from typing import Any
 
 from tests.harness import skips
-from tests.harness.cluster import PORT_POOL, Cluster, ProcessTest, wait_until
-
-# Debian's, whichever Python runs this.
-sys.path.append("/usr/lib/python3/dist-packages")
-try:
-    import redis  # type: ignore[import]
-except ImportError:
-    redis = None
-
-KEYSPACES = {"default": {}, "lww": {"policy": "lww"}}
-
-
-def with_redis(cluster: Any, **knobs: Any) -> dict[str, int]:
-    """Gives each node a Redis port before it starts."""
-    ports = {}
-    for node in cluster:
-        ports[node.name] = int(PORT_POOL.take())
-        node.knobs = node.knobs | {"redis.port": ports[node.name]} | knobs
-    return ports
-
-
-class RedisCase(ProcessTest):
-    def start_redis(
-        self, size: int = 3, keyspaces: Any = KEYSPACES, **knobs: Any
-    ) -> tuple[Any, dict[str, int]]:
-        cluster = Cluster(size, keyspaces)
-        self.own(cluster)
-        ports = with_redis(cluster, **knobs)
-        cluster.start()
-        return cluster, ports
-
-    def talk(self, port: int, *commands: str) -> str:
-        """What redis-cli prints for these lines."""
-        done = subprocess.run(
-            ["redis-cli", "-p", str(port)],
-            input="\n".join(commands).encode(),
-            capture_output=True,
-            timeout=60,
-            check=False,
-        )
-        return done.stdout.decode(errors="replace")
+from tests.harness.cluster import PORT_POOL, Cluster, wait_until
+from tests.harness.redis_case import KEYSPACES, RedisCase, redis, with_redis
 
 
 @unittest.skipUnless(shutil.which("redis-cli"), "redis-tools is not installed")

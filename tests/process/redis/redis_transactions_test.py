@@ -5,7 +5,7 @@ import unittest
 from typing import Any
 
 from tests.harness import skips
-from tests.process.redis.redis_test import RedisCase, redis
+from tests.harness.redis_case import RedisCase, redis
 
 
 def in_parallel(runs: list[Any]) -> None:

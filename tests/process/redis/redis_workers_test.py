@@ -8,15 +8,9 @@ from typing import Any
 
 from tests.harness import skips
 from tests.harness.cluster import Cluster, ProcessTest, wait_until
-from tests.process.linearizable.linearizable_redis_test import (
-    DEFAULT,
-    KEYSPACES,
-    LWW,
-    WAIT_SECONDS,
-    wait_until_served,
-)
-from tests.harness.redis_differential import Connection
-from tests.process.redis.redis_test import redis, with_redis
+from tests.harness.linearizable_case import DEFAULT, KEYSPACES, LWW, WAIT_SECONDS, wait_until_served
+from tests.harness.redis_case import redis, with_redis
+from tests.harness.resp import Connection
 
 WORKERS = 4
 # A new connection goes to the worker with the fewest, so this many reach every worker.

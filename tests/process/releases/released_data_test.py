@@ -7,9 +7,7 @@ import lzma
 import unittest
 from collections.abc import Iterator
 
-from tests.harness import dynamodb
-from tests.harness import memcached
-from tests.harness import releases
+from tests.harness import dynamodb, memcached, releases
 from tests.harness.programs import START_SECONDS, json_lines, run_program, wait_until
 from tests.harness.release_case import DYNAMODB_PORT, MEMCACHED_PORT, NEW, REDIS_PORT, ReleaseCase
 

@@ -2,10 +2,9 @@
 
 import json
 
-from tests.harness import releases
-from tests.harness import skips
+from tests.harness import releases, skips
+from tests.harness.any_version import ClusterOfAnyVersion
 from tests.harness.cluster import START_SECONDS, Certificates, ProcessTest, wait_until
-from tests.process.client.conversion_test import ClusterOfAnyVersion
 
 FIRST_WITH_USERS = "71a5e4d"
 # The same release as in the upgrade test, so that only one has to be built.

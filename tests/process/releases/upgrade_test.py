@@ -9,10 +9,7 @@ import threading
 import unittest
 import uuid
 
-from tests.harness import dynamodb
-from tests.harness import memcached
-from tests.harness import releases
-from tests.harness import skips
+from tests.harness import dynamodb, memcached, releases, skips
 from tests.harness.programs import START_SECONDS, run_program, wait_until
 from tests.harness.release_case import DYNAMODB_PORT, MEMCACHED_PORT, NEW, NODES, ReleaseCase
 

@@ -11,7 +11,7 @@ from tests.harness import skips
 from tests.harness.browser import CHROMIUM, Browser
 from tests.harness.cluster import PORT_POOL, Certificates, Cluster, ProcessTest, wait_until
 from tests.harness.loopback import isolate
-from tests.process.redis.redis_test import redis, with_redis
+from tests.harness.redis_case import redis, with_redis
 
 KEYSPACES = {"jobs": {"policy": "linearizable", "partitions": 8}, "shop": {"policy": "lww"}}
 JOBS, SHOP = 0, 1

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 
 from tests.harness import skips
 from tests.harness.cluster import Cluster, wait_until
-from tests.process.runtime.http_test import HttpTest
+from tests.harness.http_case import HttpTest
 
 PTRACE_DETACH, PTRACE_SEIZE, PTRACE_INTERRUPT = 17, 0x4206, 0x4207
 WAIT_FOR_THREADS = 0x40000000

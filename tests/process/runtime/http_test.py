@@ -1,7 +1,6 @@
 """What operators and their programs get from a node by HTTP."""
 
 import contextlib
-import http.client
 import json
 import re
 import shutil
@@ -11,57 +10,15 @@ import subprocess
 import unittest
 
 from tests.harness import skips
-from tests.harness.cluster import (
-    COMMAND_SECONDS,
-    KEYSPACES,
-    PORT_POOL,
-    Cluster,
-    ProcessTest,
-    wait_until,
-)
+from tests.harness.cluster import COMMAND_SECONDS, KEYSPACES, PORT_POOL, Cluster, wait_until
+from tests.harness.http_case import PATIENCE, HttpTest
 from tests.harness.node import Node
 
-PATIENCE = 30
 # More than the port takes at once.
 CROWD = 40
 # Less than the time that each connection has.
 CUT_OFF_SECONDS = 5
 SAMPLE = re.compile(r'(\w+)(?:\{(\w+="(?:[^"\\]|\\.)*",?)+\})? (\S+)')
-
-
-class HttpTest(ProcessTest):
-    """A test of nodes with a port for operators."""
-
-    @staticmethod
-    def open_ports(cluster: Cluster) -> None:
-        for node in cluster:
-            node.knobs["http.port"] = PORT_POOL.take()
-
-    def started(self, size: int) -> Cluster:
-        cluster = Cluster(size)
-        self.own(cluster)
-        self.open_ports(cluster)
-        cluster.start()
-        return cluster
-
-    @staticmethod
-    def ask(node, path: str, method: str = "GET", body: bytes | None = None):
-        """Status, headers and text of the answer."""
-        port = node.knobs["http.port"]
-        connection = http.client.HTTPConnection("127.0.0.1", port, timeout=PATIENCE)
-        with contextlib.closing(connection):
-            connection.request(method, path, body)
-            answer = connection.getresponse()
-            return answer.status, answer.headers, answer.read().decode()
-
-    @staticmethod
-    def ask_raw(node, request: bytes) -> bytes:
-        """The whole answer to whatever is sent."""
-        address = "127.0.0.1", node.knobs["http.port"]
-        with socket.create_connection(address, PATIENCE) as connection:
-            connection.sendall(request)
-            with connection.makefile("rb") as answer:
-                return answer.read()
 
 
 class AnswersTest(HttpTest):

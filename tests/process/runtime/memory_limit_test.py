@@ -12,13 +12,10 @@ import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from tests.harness import dynamodb
-from tests.harness import memcached
-from tests.harness import mixed_load
-from tests.harness import skips
+from tests.harness import dynamodb, memcached, mixed_load, skips
 from tests.harness.cluster import COVEYD, PORT_POOL, Cluster, ProcessTest, run_program, wait_until
-from tests.process.runtime.overload_test import memory_mb
-from tests.process.redis.redis_test import redis
+from tests.harness.redis_case import redis
+from tests.harness.resources import memory_mb
 
 WAIT_SECONDS = 120
 MB = 1 << 20

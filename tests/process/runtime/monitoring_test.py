@@ -11,12 +11,10 @@ import unittest
 import urllib.parse
 from typing import Any
 
-from tests.harness import dynamodb
-from tests.harness import memcached
-from tests.harness import skips
+from tests.harness import dynamodb, memcached, skips
 from tests.harness.cluster import COMMAND_SECONDS, PORT_POOL, TESTS, ProcessTest, wait_until
-from tests.harness.redis_differential import Connection as RedisConnection
-from tests.process.redis.redis_test import with_redis
+from tests.harness.redis_case import with_redis
+from tests.harness.resp import Connection as RedisConnection
 
 MONITORING = TESTS.parent / "configs/monitoring"
 ALERTS = MONITORING / "alerts.yml"

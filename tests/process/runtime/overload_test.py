@@ -6,6 +6,7 @@ import subprocess
 import unittest
 
 from tests.harness.cluster import BIN, ProcessTest, wait_until
+from tests.harness.resources import memory_mb
 
 STORM = str(BIN / "covey_storm")
 RECOVERY_SECONDS = 30
@@ -16,15 +17,6 @@ LIMITS = {"limits.answers-mb": 64, "limits.client-answer-mb": 8, "storage.cache-
 # way to clients, two links (64 MB each), and as much again for copies on their way
 # through the actor runtime and what the allocator keeps.
 BOUND_MB = 2 * (64 + 64 + 64 + 2 * 64)
-
-
-def memory_mb(node, field="VmHWM"):
-    """The most memory that a running node has had; VmRSS: has now."""
-    with open(f"/proc/{node.process.pid}/status", encoding="ascii") as status:
-        for line in status:
-            if line.startswith(field):
-                return int(line.split()[1]) // 1024
-    raise AssertionError(f"{node.name} has ended")
 
 
 class Load:

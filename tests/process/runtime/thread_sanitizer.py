@@ -14,8 +14,7 @@ import unittest
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
-from tests.harness import dynamodb
-from tests.harness import memcached
+from tests.harness import dynamodb, memcached
 from tests.harness.cluster import PORT_POOL, Certificates, Cluster, ProcessTest, wait_until
 from tests.harness.node import Node
 

@@ -8,8 +8,8 @@ import unittest
 from typing import Any
 
 from tests.harness.cluster import Cluster, wait_until
-from tests.process.runtime.http_test import PATIENCE, HttpTest
-from tests.process.redis.redis_test import KEYSPACES, with_redis
+from tests.harness.http_case import PATIENCE, HttpTest
+from tests.harness.redis_case import KEYSPACES, with_redis
 
 WORKERS = 3
 # Connection i writes KEYS different keys, then reads the key "hot-i" (i + 1) * READS times.

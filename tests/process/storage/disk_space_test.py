@@ -6,7 +6,7 @@ from typing import Any
 
 from tests.harness import skips
 from tests.harness.cluster import START_SECONDS, Cluster, wait_until
-from tests.process.redis.redis_test import RedisCase, redis
+from tests.harness.redis_case import RedisCase, redis
 
 MB = 1 << 20
 

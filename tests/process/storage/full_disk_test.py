@@ -5,9 +5,8 @@ import shutil
 import unittest
 from typing import Any
 
-from tests.harness.cluster import PORT_POOL, Cluster, wait_until
+from tests.harness.cluster import PORT_POOL, QUICK_PURGE, Cluster, wait_until
 from tests.harness.mergeable_case import MERGEABLE, WAIT_SECONDS, MergeableCase
-from tests.process.leaderless.purge_test import QUICK
 
 
 class FullDiskTest(MergeableCase):
@@ -110,7 +109,7 @@ class FullDiskTest(MergeableCase):
 
     def test_expired_keys_are_freed_although_the_full_node_misses_writes(self) -> None:
         keyspaces = {"default": {"policy": "mergeable", "hash-tags": True}}
-        cluster = self.start_three(keyspaces, **QUICK)
+        cluster = self.start_three(keyspaces, **QUICK_PURGE)
         tags = range(10)
         self.write(self.client(cluster["n2"], "ALL"), *(f"SET {{{i}}}cart a" for i in tags))
         self.fill_disks(cluster, "n1")

@@ -4,8 +4,8 @@ import shutil
 import unittest
 
 from tests.harness.cluster import wait_until
-from tests.process.linearizable.linearizable_recovery_test import copy_data, restore_data
-from tests.process.usage.quotas_test import KEYS, OOM, STORED, VALUE, WAIT_SECONDS, QuotaCase
+from tests.harness.data_copies import copy_data, restore_data
+from tests.harness.quota_case import KEYS, OOM, STORED, VALUE, WAIT_SECONDS, QuotaCase
 
 
 class QuotaFaultsTest(QuotaCase):

@@ -3,11 +3,9 @@
 import itertools
 from typing import Any
 
-from faults import HINDRANCE, PORT_POOL, Cluster, wait_until
-from links import Links
-
-# Importing faults has put tests/process on the path.
 from tests.harness.centres import spread
+from tests.harness.cluster import PORT_POOL, Cluster, wait_until
+from tests.harness.links import HINDRANCE, Links
 
 NOTICE_SECONDS = 60
 

@@ -1,4 +1,4 @@
-"""The network between the nodes of a chaos run: a proxy for each dialling direction.
+"""The network between the nodes of a cluster: a proxy for each dialling direction.
 
 Each node reaches each peer through a port of its own (tests/chaos/hindrance.c sends
 its connections there), so that what flows from one node to another can be cut or
@@ -16,6 +16,9 @@ import struct
 import threading
 import time
 
+from tests.harness.programs import BIN
+
+HINDRANCE = BIN / "tests/chaos/libcovey_hindrance.so"
 READ, WRITE = selectors.EVENT_READ, selectors.EVENT_WRITE
 CHUNK = 64 << 10
 # Of one direction of a connection; a slow link holds what is under way.

@@ -1,0 +1,17 @@
+"""Wrong clocks for nodes, through libfaketime."""
+
+import pathlib
+
+
+def fake_clock(file):
+    """What makes a process take its time of day from `file`, such as "+1h"."""
+    libraries = list(pathlib.Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"))
+    if not libraries:
+        raise AssertionError("needs the Debian package faketime: make setup-all")
+    return {
+        "LD_PRELOAD": str(libraries[0]),
+        "FAKETIME_TIMESTAMP_FILE": str(file),
+        "FAKETIME_NO_CACHE": "1",
+        "FAKETIME_DONT_FAKE_MONOTONIC": "1",
+        "DONT_FAKE_MONOTONIC": "1",
+    }
