@@ -11,14 +11,15 @@ starts to wait. The delay runs from sending a write until its line has been read
 
 import argparse
 import json
-import socket
 import statistics
 import subprocess
 import time
 from typing import Any
 
+import checkout  # noqa: F401
 from partitions import WAIT_SECONDS, linearizable_cluster, partitions
 from tables import Table
+from tests.harness.resp import Connection
 
 SETTINGS = {
     "off": ["--feed", "off"],
@@ -66,16 +67,15 @@ def delay(cluster: Any, samples: int) -> Table:
     alter(cluster, "--feed", "new")
     follower = cluster.start_covey("changes", "--follow")
     delays = []
-    address = "127.0.0.1", leader_port(cluster)
-    with socket.create_connection(address, WAIT_SECONDS) as link, link.makefile("rb") as replies:
+    with Connection(leader_port(cluster), WAIT_SECONDS) as connection:
         try:
             for i in range(samples + 1):
                 start = time.monotonic()
-                link.sendall(b"SET key %d\r\n" % i)
+                connection.send(["SET", "key", i])
                 if json.loads(follower.stdout.readline())["value"] != str(i):
                     raise SystemExit("feed: the follower has printed another change")
                 delays.append(1000 * (time.monotonic() - start))
-                replies.readline()
+                connection.read()
                 time.sleep(PAUSE_SECONDS)
         finally:
             follower.kill()

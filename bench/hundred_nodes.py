@@ -11,7 +11,6 @@ import json
 import os
 import shutil
 import signal
-import socket
 import sys
 import tempfile
 import time
@@ -22,6 +21,7 @@ from tests.harness.cluster import PORT_POOL
 from tests.harness.large_cluster import SMALL_NODE, LargeCluster
 from tests.harness.programs import COVEY, run_program
 from tests.harness.resources import usage_of
+from tests.harness.resp import NULLS, Connection
 
 RACKS = 5
 # Nodes that start at once. More would starve the running ones of CPU.
@@ -167,17 +167,10 @@ class Scenario:
 
     def read(self, keys: list[str]) -> dict[str, str]:
         """Pipelined QUORUM reads. An export would visit the 16,384 slots one after another."""
-        found = {}
-        address = "127.0.0.1", self.reader.knobs["redis.port"]
-        with socket.create_connection(address, 120) as link, link.makefile("rb") as replies:
-            link.sendall("".join(f"GET {key}\r\n" for key in keys).encode())
-            for key in keys:
-                line = replies.readline()
-                if line.startswith(b"$") and not line.startswith(b"$-1"):
-                    found[key] = replies.read(int(line[1:]) + 2)[:-2].decode()
-                elif line.startswith(b"$"):
-                    found[key] = ""
-        return found
+        with Connection(self.reader.knobs["redis.port"], seconds=120) as connection:
+            replies = connection.run_pipeline([["GET", key] for key in keys])
+        values = zip(keys, (b"" if x in NULLS else x for x in replies))
+        return {key: x.decode() for key, x in values if isinstance(x, bytes)}
 
     def verify(self) -> None:
         found: dict[str, str] = {}

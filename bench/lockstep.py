@@ -19,6 +19,7 @@ from typing import Any
 
 import checkout  # noqa: F401
 from tests.harness.cluster import BIN, PORT_POOL, Cluster
+from tests.harness.resp import Connection, encode
 
 CONNECTIONS = 48
 PIPELINE = 16
@@ -37,10 +38,6 @@ SETTINGS = {
     "storage.count-rows-per-s": 0,
     "redis.cluster": "false",
 }
-
-
-def encode(*words: bytes) -> bytes:
-    return b"*%d\r\n" % len(words) + b"".join(b"$%d\r\n%s\r\n" % (len(x), x) for x in words)
 
 
 def is_busy(pid: int) -> bool:
@@ -90,16 +87,15 @@ class LockstepCluster:
     def connect(self) -> None:
         ports = [node.knobs["redis.port"] for node in self.cluster]
         for i in range(CONNECTIONS):
-            x = self.stack.enter_context(socket.create_connection(("127.0.0.1", ports[i % 3]), 60))
-            x.sendall(encode(b"CONFIG", b"SET", b"slowlog-log-slower-than", b"-1"))
-            x.recv(999)
+            x = self.stack.enter_context(Connection(ports[i % 3], 60))
+            x.run(["CONFIG", "SET", "slowlog-log-slower-than", -1])
             # A linearizable keyspace may still be electing its leader.
             deadline = time.monotonic() + MAX_LOAD_SECONDS
-            while x.send(encode(b"SET", b"ready", b"1")) and x.recv(999) != b"+OK\r\n":
+            while x.run(["SET", "ready", 1]) != "+OK":
                 if time.monotonic() > deadline:
                     sys.exit("the cluster accepts no writes")
-            x.setblocking(False)
-            self.sockets.append(x)
+            x.socket.setblocking(False)
+            self.sockets.append(x.socket)
 
     def pause_nodes(self, stack: contextlib.ExitStack) -> list[subprocess.Popen[bytes]]:
         for node in self.cluster:
@@ -127,7 +123,7 @@ class LockstepCluster:
         prefix = b"key" if command in ("SET", "GET") else command.encode()
         for i, x in enumerate(self.sockets):
             keys = (b"%s:%d:%09d" % (prefix, size, (n * CONNECTIONS + i) % KEYS) for n in numbers)
-            x.sendall(b"".join(encode(command.encode(), key, *value) for key in keys))
+            x.sendall(b"".join(encode(command, key, *value) for key in keys))
         lines = dict.fromkeys(self.sockets, len(numbers) * (2 if command == "GET" else 1))
 
         def has_all_replies() -> bool:

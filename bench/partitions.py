@@ -15,7 +15,6 @@ import json
 import os
 import pathlib
 import signal
-import socket
 import statistics
 import threading
 import time
@@ -25,6 +24,7 @@ from typing import Any
 import checkout  # noqa: F401
 from tables import Table
 from tests.harness.cluster import PORT_POOL, Cluster, wait_until
+from tests.harness.resp import Connection
 
 FAULTS = {
     "Killed with SIGKILL": signal.SIGKILL,
@@ -68,13 +68,11 @@ def fail_over(cluster: Any, fault: signal.Signals) -> tuple[float, int]:
     leader = cluster[partitions(cluster)[0]["leader"]]
     follower = next(x for x in cluster if x is not leader)
     longest, failures = 0.0, 0
-    address = "127.0.0.1", follower.knobs["redis.port"]
-    with socket.create_connection(address, WAIT_SECONDS) as link, link.makefile("rb") as lines:
+    with Connection(follower.knobs["redis.port"], WAIT_SECONDS) as connection:
         threading.Timer(1, leader.signal, [fault]).start()
         start = last = time.monotonic()
         while last < start + LOAD_SECONDS and time.monotonic() < start + WAIT_SECONDS:
-            link.sendall(b"INCR counter\r\n")
-            if lines.readline().startswith(b":"):
+            if connection.run(["INCR", "counter"]).startswith(":"):
                 longest = max(longest, time.monotonic() - last)
                 last = time.monotonic()
             else:

@@ -8,10 +8,12 @@ import http.client
 import json
 import pathlib
 import shutil
-import socket
 import subprocess
 import time
 from collections.abc import Callable, Iterator
+
+import checkout  # noqa: F401
+from tests.harness.resp import Connection
 
 START_SECONDS = 30
 STOP_SECONDS = 10
@@ -32,14 +34,13 @@ def redis_program() -> str:
 
 
 def ask_redis(port: int, *words: str) -> str:
-    """The start of the answer to a command; empty while nobody answers."""
-    parts = [f"${len(word)}\r\n{word}\r\n" for word in words]
+    """The reply to a command as text; empty while the server does not respond."""
     try:
-        with socket.create_connection(("127.0.0.1", port), timeout=1) as connection:
-            connection.sendall(f"*{len(words)}\r\n{''.join(parts)}".encode())
-            return connection.recv(65536).decode(errors="replace")
+        with Connection(port, seconds=1) as connection:
+            reply = connection.run(words)
     except OSError:
         return ""
+    return reply.decode(errors="replace") if isinstance(reply, bytes) else str(reply)
 
 
 def redis_version_line() -> str:

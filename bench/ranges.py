@@ -20,6 +20,7 @@ from typing import Any
 import checkout  # noqa: F401
 from partitions import WAIT_SECONDS, wait_until_healthy
 from tests.harness.cluster import BIN, PORT_POOL, Cluster
+from tests.harness.resp import Connection
 
 RANGE_KEYS = 100
 BATCH_KEYS = 1000
@@ -31,19 +32,17 @@ def key_at(number: int) -> str:
 
 
 def fill(port: int, database: int, keys: int, value_bytes: int) -> None:
-    with socket.create_connection(("127.0.0.1", port), WAIT_SECONDS) as link:
-        with link.makefile("rb") as replies:
-            def call(*words: bytes) -> None:
-                parts = (b"$%d\r\n%s\r\n" % (len(x), x) for x in words)
-                link.sendall(b"*%d\r\n" % len(words) + b"".join(parts))
-                if (reply := replies.readline()) != b"+OK\r\n":
-                    raise SystemExit(f"ranges: {words[0].decode()} failed with {reply!r}")
+    with Connection(port, WAIT_SECONDS) as connection:
 
-            call(b"SELECT", b"%d" % database)
-            for first in range(0, keys, BATCH_KEYS):
-                pairs = ((key_at(i).encode(), random.randbytes(value_bytes))
-                         for i in range(first, min(first + BATCH_KEYS, keys)))
-                call(b"MSET", *itertools.chain.from_iterable(pairs))
+        def call(*words: object) -> None:
+            if (reply := connection.run(words)) != "+OK":
+                raise SystemExit(f"ranges: {words[0]} failed with {reply!r}")
+
+        call("SELECT", database)
+        for first in range(0, keys, BATCH_KEYS):
+            pairs = ((key_at(i), random.randbytes(value_bytes))
+                     for i in range(first, min(first + BATCH_KEYS, keys)))
+            call("MSET", *itertools.chain.from_iterable(pairs))
 
 
 def relay(client: socket.socket, node: socket.socket) -> float:

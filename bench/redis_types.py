@@ -31,7 +31,7 @@ import checkout  # noqa: F401
 import peers
 from partitions import cpu_seconds, linearizable_cluster, memory_mb
 from tables import Table
-from tests.harness import apps
+from tests.harness import apps, resp
 from tests.harness.cluster import PORT_POOL
 
 CONNECTIONS = 17, 17, 16
@@ -78,10 +78,7 @@ Servers = tuple[list[int], list[int]]
 
 def encode(commands: Iterable[str]) -> bytes:
     """A pipeline that ends with PING, so that its replies need no parsing."""
-    lines = []
-    for words in map(str.split, [*commands, "PING"]):
-        lines += [f"*{len(words)}\r\n", *(f"${len(x)}\r\n{x}\r\n" for x in words)]
-    return "".join(lines).encode()
+    return resp.encode_all(map(str.split, [*commands, "PING"]))
 
 
 def connect(port: int) -> socket.socket:

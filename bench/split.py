@@ -11,7 +11,6 @@ report compares its throughput with that of a keyspace that was created with two
 """
 
 import argparse
-import socket
 import statistics
 import subprocess
 import threading
@@ -21,11 +20,12 @@ from typing import Any
 import checkout  # noqa: F401
 from partitions import WAIT_SECONDS, linearizable_cluster, partitions, wait_until_healthy
 from tests.harness.cluster import PORT_POOL, Cluster
+from tests.harness.resp import Connection
 
 PHASES = "before", "during", "after"
 QUIET_SECONDS = 10
 # Their slots are 15495 and 3300.
-KEYS = {"moves": b"a", "stays": b"b"}
+KEYS = {"moves": "a", "stays": "b"}
 
 
 def run(cluster: Any, *arguments: str) -> None:
@@ -47,7 +47,7 @@ class Writers:
         self.waits: dict[tuple[str, str], list[float]] = {
             (phase, key): [] for phase in PHASES for key in KEYS
         }
-        self.failures: list[bytes] = []
+        self.failures: list[str] = []
         self.stop = threading.Event()
         self.threads = [
             threading.Thread(target=self.write, args=(node.knobs["redis.port"], key), daemon=True)
@@ -58,12 +58,10 @@ class Writers:
             thread.start()
 
     def write(self, port: int, key: str) -> None:
-        address = "127.0.0.1", port
-        with socket.create_connection(address, WAIT_SECONDS) as link, link.makefile("rb") as lines:
+        with Connection(port, WAIT_SECONDS) as connection:
             while not self.stop.wait(0.001):
                 phase, start = self.phase, time.monotonic()
-                link.sendall(b"INCR %s\r\n" % KEYS[key])
-                if not (reply := lines.readline()).startswith(b":"):
+                if not (reply := connection.run(["INCR", KEYS[key]])).startswith(":"):
                     self.failures.append(reply)
                 self.waits[phase, key].append(time.monotonic() - start)
 

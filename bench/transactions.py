@@ -30,34 +30,29 @@ from peers import Etcd
 from redis_types import redis_ports
 from tables import Table
 from tests.harness.cluster import PORT_POOL
+from tests.harness.resp import NULLS, AsyncConnection
 
 KEYSPACE = {"partitions": 4, "transactions": True}
 # Slots 3300 and 3168 are in the first partition, and 15495 is in the last.
 PAIRS = {"one": ("b", "f"), "two": ("b", "a")}
 
 
-class Link:
+class Link(AsyncConnection):
     """A connection to a Redis port of covey, or to the JSON gateway of etcd."""
 
-    def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        self.reader, self.writer = reader, writer
-        self.errors = 0
+    errors = 0
 
-    async def redis_reply(self) -> Any:
-        line = await self.reader.readuntil(b"\r\n")
-        if line[1:3] == b"-1" and line[:1] in b"$*":
-            return None
-        if line.startswith(b"*"):
-            return [await self.redis_reply() for _ in range(int(line[1:]))]
-        if line.startswith(b"$"):
-            return int(await self.reader.readline())
-        self.errors += line.startswith(b"-")
-        return None if line.startswith(b"-") else line
+    def value_of(self, reply: Any) -> Any:
+        if isinstance(reply, list):
+            return [self.value_of(x) for x in reply]
+        if isinstance(reply, bytes):
+            return int(reply)
+        self.errors += reply.startswith("-")
+        return None if reply.startswith("-") or reply in NULLS else reply
 
     async def redis(self, *commands: str) -> list[Any]:
         """An error is counted, and returned as None."""
-        self.writer.write("".join(x + "\r\n" for x in commands).encode())
-        return [await self.redis_reply() for _ in commands]
+        return [self.value_of(x) for x in await self.run_pipeline([x.split() for x in commands])]
 
     async def etcd(self, **transaction: Any) -> Any:
         body = json.dumps(transaction).encode()

@@ -1,6 +1,5 @@
 """Redis clients in every data centre that write the same counters, sets and maps."""
 
-import contextlib
 import itertools
 import random
 import ssl
@@ -143,7 +142,7 @@ class MergeLoad:
         """All keys through one node, or None if a read fails."""
         keys = sorted({x.element[0] for x in self.commands})
         try:
-            with contextlib.closing(FarConnection(self.cluster, node, level)) as connection:
+            with FarConnection(self.cluster, node, level) as connection:
                 return dict(x for key in keys for x in read_key(connection, key))
         except (OSError, AssertionError):
             return None

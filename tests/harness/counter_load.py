@@ -3,13 +3,13 @@
 import collections
 import itertools
 import json
-import socket
 import threading
 from collections.abc import Callable
 from typing import Any
 
 from tests.harness.cluster import COMMAND_SECONDS, PORT_POOL, Cluster, ProcessTest, wait_until
 from tests.harness.node import Node
+from tests.harness.resp import Connection
 
 NOTICE_SECONDS = 60
 # Redis databases 0 and 1.
@@ -18,7 +18,7 @@ KEYSPACES: dict[str, dict[str, Any]] = {
     "wide": {"policy": "linearizable", "partitions": 8},
 }
 COUNTERS = [("default", "counter")] + [("wide", f"counter{i}") for i in range(12)]
-NOT_APPLIED = b"-CLUSTERDOWN", b"-TRYAGAIN"
+NOT_APPLIED = "-CLUSTERDOWN", "-TRYAGAIN"
 PAUSE_SECONDS = 0.02
 
 Counter = tuple[str, str]
@@ -36,31 +36,27 @@ class Incrementer(threading.Thread):
         self.errors: list[str] = []
 
     def run(self) -> None:
-        address = "127.0.0.1", self.node.knobs["redis.port"]
         while not self.stopping.wait(PAUSE_SECONDS):
             try:
-                with socket.create_connection(address, COMMAND_SECONDS) as link:
-                    self.increment_until_error(link)
+                with Connection(self.node.knobs["redis.port"], COMMAND_SECONDS) as connection:
+                    self.increment_until_error(connection)
             except OSError as error:
                 self.errors.append(repr(error))
 
-    def increment_until_error(self, link: socket.socket) -> None:
-        with link.makefile("rb") as lines:
-            for counter in itertools.cycle(COUNTERS):
-                if self.stopping.wait(PAUSE_SECONDS):
-                    return
-                keyspace, key = counter
-                link.sendall(f"SELECT {list(KEYSPACES).index(keyspace)}\r\n".encode())
-                if (reply := lines.readline()) != b"+OK\r\n":
-                    raise ConnectionError(reply)
-                self.unknown[counter] += 1
-                link.sendall(f"INCR {key}\r\n".encode())
-                reply = lines.readline()
-                if reply.startswith((b":", *NOT_APPLIED)):
-                    self.unknown[counter] -= 1
-                if not reply.startswith(b":"):
-                    raise ConnectionError(reply)
-                self.replies[counter].append(int(reply[1:]))
+    def increment_until_error(self, connection: Connection) -> None:
+        for counter in itertools.cycle(COUNTERS):
+            if self.stopping.wait(PAUSE_SECONDS):
+                return
+            keyspace, key = counter
+            if (reply := connection.run(["SELECT", list(KEYSPACES).index(keyspace)])) != "+OK":
+                raise ConnectionError(reply)
+            self.unknown[counter] += 1
+            reply = connection.run(["INCR", key])
+            if reply.startswith((":", *NOT_APPLIED)):
+                self.unknown[counter] -= 1
+            if not reply.startswith(":"):
+                raise ConnectionError(reply)
+            self.replies[counter].append(int(reply[1:]))
 
 
 class CounterTest(ProcessTest):

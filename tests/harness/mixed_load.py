@@ -12,6 +12,7 @@ from typing import Any, NamedTuple
 
 from tests.harness import dynamodb
 from tests.harness.cluster import BIN
+from tests.harness.resp import encode
 
 KEYSPACES = {
     "default": {"policy": "linearizable", "partitions": 4},
@@ -45,25 +46,21 @@ class Kind(NamedTuple):
     first: bytes = b""
 
 
-def resp(*words: Any) -> bytes:
-    parts = [x if isinstance(x, bytes) else str(x).encode() for x in words]
-    return b"*%d\r\n" % len(parts) + b"".join(b"$%d\r\n%s\r\n" % (len(x), x) for x in parts)
-
-
 def redis_kinds(name: str, database: int) -> dict[str, Kind]:
     def kind(connections: int, commands: list[bytes], success: bytes | None) -> Kind:
-        select = resp("SELECT", database)
+        select = encode("SELECT", database)
         return Kind("redis.port", connections, b"".join(commands), success, select)
 
-    reads = [resp("GET", f"large{i}") for i in range(16)]
+    small_writes = [encode("SET", i, "v" * 100) for i in range(50_000)]
+    reads = [encode("GET", f"large{i}") for i in range(16)]
     stored = b"+OK\r\n+OK"
     return {
-        f"{name} pipelines": kind(8, [resp("SET", i, "v" * 100) for i in range(50_000)], stored),
-        f"{name} 10 KB": kind(8, [resp("SET", f"m{i}", MEDIUM) for i in range(5_000)], stored),
-        f"{name} 1 MB": kind(16, [resp("SET", f"large{i}", LARGE) for i in range(16)], b"+OK"),
+        f"{name} pipelines": kind(8, small_writes, stored),
+        f"{name} 10 KB": kind(8, [encode("SET", f"m{i}", MEDIUM) for i in range(5_000)], stored),
+        f"{name} 1 MB": kind(16, [encode("SET", f"large{i}", LARGE) for i in range(16)], b"+OK"),
         f"{name} reads": kind(8, reads, b"vvvv"),
         f"{name} slow readers": kind(16, reads * 100, None),
-        f"{name} scans": kind(2, [resp("SCAN", 0, "COUNT", 1000)], b"*2"),
+        f"{name} scans": kind(2, [encode("SCAN", 0, "COUNT", 1000)], b"*2"),
     }
 
 
@@ -76,14 +73,14 @@ def all_kinds() -> dict[str, Kind]:
     batch = dynamodb.request("BatchWriteItem", {"RequestItems": writes})
     scan = dynamodb.request("Scan", {"TableName": "items"})
     # What a node has read still runs after the load has ended. The padding keeps that short.
-    greedy = b"".join(resp("EVAL", GREEDY_SCRIPT, 1, f"s{i}", MEDIUM * 5) for i in range(8))
-    script = resp("EVAL", WRITING_SCRIPT, 1, "{s}", MEDIUM * 5)
-    transaction = resp("MULTI") + resp("SET", "queued", LARGE) * 8 + resp("EXEC")
+    greedy = b"".join(encode("EVAL", GREEDY_SCRIPT, 1, f"s{i}", MEDIUM * 5) for i in range(8))
+    script = encode("EVAL", WRITING_SCRIPT, 1, "{s}", MEDIUM * 5)
+    transaction = encode("MULTI") + encode("SET", "queued", LARGE) * 8 + encode("EXEC")
     return redis_kinds("linearizable", 0) | redis_kinds("lww", 1) | {
         "transactions": Kind("redis.port", 8, transaction, b"+QUEUED"),
-        "publishers": Kind("redis.port", 4, resp("PUBLISH", "news", MEDIUM * 10), b":"),
-        "subscribers": Kind("redis.port", 2, b"", b"vvvv", resp("SUBSCRIBE", "news")),
-        "slow subscribers": Kind("redis.port", 16, b"", None, resp("SUBSCRIBE", "news")),
+        "publishers": Kind("redis.port", 4, encode("PUBLISH", "news", MEDIUM * 10), b":"),
+        "subscribers": Kind("redis.port", 2, b"", b"vvvv", encode("SUBSCRIBE", "news")),
+        "slow subscribers": Kind("redis.port", 16, b"", None, encode("SUBSCRIBE", "news")),
         "scripts": Kind("redis.port", 2, script, b"written"),
         "greedy scripts": Kind("redis.port", 4, greedy, b"-"),
         "memcached writes": Kind("memcached.port", 16, sets, b"STORED"),

@@ -74,8 +74,7 @@ class Writer:
         """Returns an error for each command whose reply does not arrive."""
         replies: list[Any] = []
         try:
-            connection = Connection(port)
-            try:
+            with Connection(port) as connection:
                 database = str(list(KEYSPACES).index(self.keyspace))
                 if (reply := connection.run(["SELECT", database])) != "+OK":
                     raise ConnectionError(reply)
@@ -83,8 +82,6 @@ class Writer:
                     connection.send(command)
                 for _ in commands:
                     replies.append(connection.read())
-            finally:
-                connection.close()
         except (OSError, AssertionError) as error:
             replies += [f"-{error!r}"] * (len(commands) - len(replies))
         self.last_error = next(filter(is_error, replies), self.last_error)

@@ -24,8 +24,8 @@ from time import monotonic
 import checkout  # noqa: F401
 from history import POLICIES, SPANNING, History
 from nemesis import FAULTS, inject
+from recording_client import Client
 from reshaper import Reshaper
-from resp_client import Client
 from testbed import UNSHARE, Testbed, can_isolate
 from tests.harness import skips
 from verdict import Verdict

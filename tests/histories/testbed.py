@@ -13,7 +13,7 @@ from typing import Any
 
 import checkout  # noqa: F401
 from history import POLICIES, Error, Event, History
-from resp_client import Client, Endpoint
+from recording_client import Client, Endpoint
 from tests.harness.clocks import fake_clock
 from tests.harness.cluster import (
     COVEY,

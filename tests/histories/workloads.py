@@ -6,7 +6,7 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 
 from history import SPANNING, Command, Op, Outcome
-from resp_client import Client
+from recording_client import Client
 
 LOCK_TTL_MS = 3000
 # Nodes round expiries, and correct their clocks by measured offsets.

@@ -10,6 +10,7 @@ from typing import Any
 from tests.harness import skips
 from tests.harness.cluster import PORT_POOL, Cluster, wait_until
 from tests.harness.redis_case import RedisCase, redis
+from tests.harness.resp import Connection
 
 LARGE = b"x" * 1_000_000
 
@@ -52,14 +53,9 @@ class RedisAnswersTest(RedisCase):
 
     def test_answers_wait_for_clients_that_send_all_first(self) -> None:
         _, ports = self.start_redis(1)
-        size, n = 100_000, 300
-        echo = b"*2\r\n$4\r\nECHO\r\n$%d\r\n%s\r\n" % (size, b"x" * size)
-        with socket.create_connection(("127.0.0.1", ports["n1"]), 20) as connection:
-            connection.sendall(echo * n)
-            answers = connection.makefile("rb")
-            for _ in range(n):
-                self.assertEqual(answers.readline(), b"$%d\r\n" % size)
-                self.assertEqual(len(answers.read(size + 2)), size + 2)
+        value, n = b"x" * 100_000, 300
+        with Connection(ports["n1"]) as connection:
+            self.assertEqual(connection.run_pipeline([["ECHO", value]] * n).count(value), n)
 
     def test_renaming_a_key_loses_nothing(self) -> None:
         _, ports = self.start_redis(1)

@@ -4,11 +4,12 @@ import asyncio
 import json
 from collections import defaultdict
 from collections.abc import Awaitable, Callable
-from dataclasses import dataclass
 from time import monotonic
 from typing import Any
 
+import checkout  # noqa: F401
 from history import POLICIES, Command, Error, History, Op, Outcome, outcome_of
+from tests.harness.resp import NULLS, AsyncConnection
 
 # Above the server's own 5 s, so that its error is seen.
 TIMEOUT_S = 8
@@ -110,29 +111,19 @@ def on_the_wire(keys: tuple[str, str], command: Command) -> list[tuple[Any, ...]
     return on_collection(keys, command)
 
 
-@dataclass
-class Connection:
-    reader: asyncio.StreamReader
-    writer: asyncio.StreamWriter
+def typed(reply: Any) -> Any:
+    """In terms of text, numbers, lists, None and Error."""
+    if isinstance(reply, list):
+        return [typed(x) for x in reply]
+    if isinstance(reply, bytes):
+        return reply.decode()
+    return None if reply in NULLS else {"+": str, "-": Error, ":": int}[reply[0]](reply[1:])
 
+
+class Connection(AsyncConnection):
     async def call(self, *commands: tuple[Any, ...]) -> Any:
         """Sends the commands in one write and returns the last reply."""
-        lines = []
-        for words in commands:
-            lines += [f"*{len(words)}\r\n", *(f"${len(str(x))}\r\n{x}\r\n" for x in words)]
-        self.writer.write("".join(lines).encode())
-        return [await self.reply() for _ in commands][-1]
-
-    async def reply(self) -> Any:
-        line = (await self.reader.readuntil(b"\r\n")).decode()
-        kind, text = line[0], line[1:-2]
-        if kind in "+-:":
-            return {"+": str, "-": Error, ":": int}[kind](text)
-        if text == "-1":
-            return None
-        if kind == "$":
-            return (await self.reader.readexactly(int(text) + 2))[:-2].decode()
-        return [await self.reply() for _ in range(int(text))]
+        return typed((await self.run_pipeline(commands))[-1])
 
     async def execute(self, keys: tuple[str, str], command: Command) -> Any:
         return in_model_terms(command[0], await self.call(*on_the_wire(keys, command)))
