@@ -23,7 +23,6 @@ import json
 import math
 import pathlib
 import random
-import socket
 import statistics
 import subprocess
 import tempfile
@@ -35,6 +34,7 @@ import checkout  # noqa: F401
 from partitions import WAIT_SECONDS, partitions, wait_until_healthy
 from tests.harness import dynamodb
 from tests.harness.cluster import BIN, PORT_POOL, Certificates, wait_until
+from tests.harness.node import is_listening
 
 QUERY_ITEMS = 100
 USER, PASSWORD = "bench", "bench-password"
@@ -154,16 +154,12 @@ def needs_signature(port: int) -> bool:
 def dynalite(asked: argparse.Namespace, is_on_disk: bool) -> Iterator[Target]:
     port = PORT_POOL.take()
 
-    def is_listening() -> bool:
-        with socket.socket() as probe:
-            return probe.connect_ex(("127.0.0.1", port)) == 0
-
     with tempfile.TemporaryDirectory(prefix="covey-dynalite-") as home:
         command = [asked.dynalite, "--host", "127.0.0.1", "--port", str(port)]
         command += ["--createTableMs", "0", *(["--path", home] if is_on_disk else [])]
         with subprocess.Popen(command, stdout=subprocess.DEVNULL) as process:
             try:
-                wait_until(is_listening, WAIT_SECONDS, "dynalite listens")
+                wait_until(lambda: is_listening(port), WAIT_SECONDS, "dynalite listens")
                 create_table(port)
                 # The table becomes active after the response.
                 time.sleep(0.5)

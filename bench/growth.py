@@ -27,6 +27,7 @@ from typing import Any
 
 import checkout  # noqa: F401
 from tests.harness.cluster import BIN, start_cluster, wait_until
+from tests.harness.resources import memory_mb
 
 KEYSPACES = {"default": {"policy": "lww"}}
 RECORD_FILES = ["data.*", "run.*", "log.*"]
@@ -91,12 +92,6 @@ def bench(node: Any, keys: int, size: int, *options: str) -> Any:
         stdout=subprocess.PIPE, check=False,
     )
     return json.loads(done.stdout)
-
-
-def memory_mb(node: Any) -> float:
-    with open(f"/proc/{node.process.pid}/status") as status:
-        lines = dict(line.split(":", 1) for line in status)
-    return int(lines["VmHWM"].split()[0]) / 1024
 
 
 def seconds_until_ready(node: Any) -> float:

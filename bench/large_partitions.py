@@ -22,6 +22,7 @@ import checkout  # noqa: F401
 from partitions import wait_until_healthy
 from redis_types import VALUE, connect, encode, exchange, print_header, print_row
 from tests.harness.cluster import PORT_POOL, Cluster
+from tests.harness.resources import memory_mb
 
 CACHED_KEYS = 100_000
 # redis-benchmark replaces each placeholder with a number of 12 digits.
@@ -107,10 +108,8 @@ def main() -> None:
         measure("GET in a small keyspace, alone", neighbour)
         with cold_reads(node, port, large):
             measure("The same during cold reads", neighbour)
-        status = pathlib.Path(f"/proc/{node.process.pid}/status").read_text()
-        peak_mb = int(status.split("VmHWM:")[1].split()[0]) >> 10
         file_mb = (node.data / "rows.wt").stat().st_size >> 20
-        print(f"\nPeak memory: {peak_mb:,} MB. File of the rows: {file_mb:,} MB.")
+        print(f"\nPeak memory: {memory_mb(node):,} MB. File of the rows: {file_mb:,} MB.")
     finally:
         cluster.kill_all()
         cluster.close()

@@ -2,7 +2,6 @@
 
 import contextlib
 import json
-import pathlib
 import statistics
 import subprocess
 import threading
@@ -13,6 +12,7 @@ import checkout  # noqa: F401
 from redis_types import disk_mb
 from tables import Table
 from tests.harness.cluster import BIN, start_cluster
+from tests.harness.resources import memory_mb
 
 
 class Loaded:
@@ -35,8 +35,7 @@ class Loaded:
 
     def memory_mb(self) -> int:
         """The highest peak resident memory of a node."""
-        files = [pathlib.Path(f"/proc/{x.process.pid}/status") for x in self.cluster]
-        return max(int(x.read_text().split("VmHWM:")[1].split()[0]) for x in files) // 1024
+        return max(map(memory_mb, self.cluster))
 
 
 @contextlib.contextmanager

@@ -12,8 +12,6 @@ many partitions is added and has elected its leaders.
 import argparse
 import contextlib
 import json
-import os
-import pathlib
 import signal
 import statistics
 import threading
@@ -24,6 +22,7 @@ from typing import Any
 import checkout  # noqa: F401
 from tables import Table
 from tests.harness.cluster import PORT_POOL, Cluster, wait_until
+from tests.harness.resources import cpu_seconds, memory_mb
 from tests.harness.resp import Connection
 
 FAULTS = {
@@ -97,17 +96,8 @@ def failovers(cluster: Any, rounds: int) -> Table:
     return table
 
 
-def process_fields(node: Any) -> list[str]:
-    """The fields of /proc/PID/stat that follow the program's name."""
-    return pathlib.Path(f"/proc/{node.process.pid}/stat").read_text().rsplit(")", 1)[1].split()
-
-
-def cpu_seconds(node: Any) -> float:
-    return sum(map(int, process_fields(node)[11:13])) / os.sysconf("SC_CLK_TCK")
-
-
-def memory_mb(node: Any) -> int:
-    return int(process_fields(node)[21]) * os.sysconf("SC_PAGE_SIZE") >> 20
+def resident_mb(node: Any) -> int:
+    return memory_mb(node, "VmRSS")
 
 
 def print_idle_cost(cluster: Any, count: int, seconds: int) -> None:
@@ -116,7 +106,7 @@ def print_idle_cost(cluster: Any, count: int, seconds: int) -> None:
     before = [cpu_seconds(x) for x in cluster]
     time.sleep(seconds)
     used = max(cpu_seconds(x) - start for x, start in zip(cluster, before))
-    memory = max(map(memory_mb, cluster))
+    memory = max(map(resident_mb, cluster))
     print(f"| {count:,} | {100 * used / seconds:.2f} | {memory} |", flush=True)
 
 

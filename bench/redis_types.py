@@ -29,10 +29,11 @@ from typing import Any
 
 import checkout  # noqa: F401
 import peers
-from partitions import cpu_seconds, linearizable_cluster, memory_mb
+from partitions import linearizable_cluster, resident_mb
 from tables import Table
 from tests.harness import apps, resp
 from tests.harness.cluster import PORT_POOL
+from tests.harness.resources import cpu_seconds
 
 CONNECTIONS = 17, 17, 16
 TIMEOUT_SECONDS = 120
@@ -266,7 +267,7 @@ def measure_endurance(cluster: Any, jobs: int) -> None:
                 exchange(link, pipeline)
 
     def footprint() -> list[int]:
-        return [max(map(measure, cluster)) for measure in (memory_mb, disk_mb)]
+        return [max(map(measure, cluster)) for measure in (resident_mb, disk_mb)]
 
     print_header("Jobs", "Jobs/s", "Jobs per CPU second", "Memory, MB", "Disk, MB")
     print_row("0", "", "", *map(str, footprint()))

@@ -9,15 +9,9 @@ from typing import Any
 
 import checkout  # noqa: F401
 from faults import LOAD
-from tests.harness.cluster import (
-    COVEY,
-    PROMPT_STOP_SECONDS,
-    TESTS,
-    Certificates,
-    Cluster,
-    run_program,
-)
+from tests.harness.cluster import COVEY, PROMPT_STOP_SECONDS, Certificates, Cluster, run_program
 from tests.harness.node import Node
+from tests.harness.programs import ROOT
 from wide_area import Place, WideArea
 
 PORT = 7101
@@ -30,7 +24,7 @@ CENTRES = "dc1", "dc2", "dc3"
 class OwnCertificates(Certificates):
     def __init__(self, names: list[str]) -> None:
         self.home = pathlib.Path(tempfile.mkdtemp(prefix="covey-certs-"))
-        script = TESTS.parent / "scripts/make-certs.sh"
+        script = ROOT / "scripts/make-certs.sh"
         subprocess.run([script, self.home, *names], stdout=subprocess.DEVNULL, check=True)
 
 

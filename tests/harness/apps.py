@@ -24,9 +24,9 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from tests.harness.programs import BIN
+from tests.harness.programs import BIN, ROOT
 
-SOURCES = Path(__file__).resolve().parent.parent / "apps"
+SOURCES = ROOT / "tests/apps"
 INSTALL_SECONDS = 300
 # Debian's interpreters, which find Debian's packages.
 INTERPRETERS = {

@@ -16,6 +16,7 @@ from tests.harness.programs import (  # noqa: F401  tests take from here what th
     COMMAND_SECONDS,
     COVEY,
     COVEYD,
+    ROOT,
     START_SECONDS,
     json_lines,
     record_bytes,
@@ -24,7 +25,6 @@ from tests.harness.programs import (  # noqa: F401  tests take from here what th
     wait_until,
 )
 
-TESTS = pathlib.Path(__file__).resolve().parent.parent
 KEYSPACES = {"default": {"policy": "siblings"}, "lww": {"policy": "lww"}}
 # Twice the default of limits.drain-timeout-ms, and half of the node's own alarm.
 PROMPT_STOP_SECONDS = 20
@@ -45,7 +45,7 @@ class Certificates:
 
     def __init__(self, only_good: bool = False):
         self.home = pathlib.Path(tempfile.mkdtemp(prefix="covey-certs-"))
-        script = TESTS.parent / "scripts/make-certs.sh" if only_good else TESTS / "certificates.sh"
+        script = ROOT / ("scripts/make-certs.sh" if only_good else "tests/certificates.sh")
         subprocess.run([script, self.home], stdout=subprocess.DEVNULL, check=True)
 
     def path(self, name):

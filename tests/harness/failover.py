@@ -11,8 +11,9 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from tests.harness.apps import App
-from tests.harness.cluster import BIN, PORT_POOL, TESTS, Cluster, wait_until
+from tests.harness.cluster import BIN, PORT_POOL, Cluster, wait_until
 from tests.harness.links import Links
+from tests.harness.programs import ROOT
 from tests.harness.redis_case import with_redis
 
 Action = Callable[[], object]
@@ -90,7 +91,7 @@ class FailoverCluster(Cluster):
         for i, node in enumerate(nodes, 1):
             settings[f"COVEY_REDIS_{i}"] = f"127.0.0.1:{self.ports[node.name]}"
             settings[f"COVEY_HTTP_PORT_{i}"] = str(node.knobs["http.port"])
-        command = [HAPROXY, "-db", "-q", "-f", str(TESTS.parent / "configs/haproxy.cfg")]
+        command = [HAPROXY, "-db", "-q", "-f", str(ROOT / "configs/haproxy.cfg")]
         process = subprocess.Popen(
             ["setpriv", "--pdeathsig", "KILL", *command], env=os.environ | settings
         )

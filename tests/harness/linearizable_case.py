@@ -54,12 +54,26 @@ class LinearizableCase(ProcessTest):
         self.addCleanup(client.close)
         return client
 
+    def connection(self, node: str, *commands: str) -> Connection:
+        """A RESP connection to database 0 that has run these commands."""
+        connection = Connection(self.ports[node])
+        self.addCleanup(connection.close)
+        for command in commands:
+            connection.run(command.split())
+        return connection
+
     def fails(self, text: str) -> Any:
         return self.assertRaisesRegex(redis.ResponseError, text)
 
     def partitions(self, keyspace: str) -> list[Any]:
         """As `covey status` reports them."""
         return [x for x in self.cluster.status("n1")["partitions"] if x["keyspace"] == keyspace]
+
+    def leader(self) -> str:
+        """Of the keyspace with one partition."""
+        return wait_until(
+            lambda: self.partitions("default")[0]["leader"], WAIT_SECONDS, "there is a leader"
+        )
 
 
 class BlockingCase(LinearizableCase):
@@ -75,9 +89,7 @@ class BlockingCase(LinearizableCase):
         """Returns once the command has found nothing."""
         client = self.client(node)
         before = client.info("clients")["blocked_clients"]
-        connection = Connection(self.ports[node])
-        self.addCleanup(connection.close)
-        connection.run(["SELECT", str(DEFAULT)])
+        connection = self.connection(node, f"SELECT {DEFAULT}")
         connection.send(command.split())
         self.wait_for_blocked(node, before + 1)
         # A node's writes can overtake one batch, but this one waits for both.

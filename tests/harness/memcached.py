@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from typing import Any, NamedTuple
 
 from tests.harness.cluster import PORT_POOL, Cluster, ProcessTest, wait_until
+from tests.harness.node import is_listening
 
 WAIT_SECONDS = 60
 CACHE = {"default": {"policy": "cache"}}
@@ -110,13 +111,9 @@ def reference_server(*options: str) -> Iterator[int]:
     port = PORT_POOL.take()
     where = ["-l", "127.0.0.1", "-p", str(port), "-U", "0", "-u", getpass.getuser()]
 
-    def listens() -> bool:
-        with socket.socket() as probe:
-            return probe.connect_ex(("127.0.0.1", port)) == 0
-
     with subprocess.Popen(["memcached", *where, *options]) as server:
         try:
-            wait_until(listens, WAIT_SECONDS, "memcached listens")
+            wait_until(lambda: is_listening(port), WAIT_SECONDS, "memcached listens")
             yield port
         finally:
             server.kill()

@@ -37,6 +37,11 @@ class PortPool:
 PORT_POOL = PortPool()
 
 
+def is_listening(port: int) -> bool:
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", port)) == 0
+
+
 class Node:
     """One coveyd, which may be started more than once."""
 

@@ -3,13 +3,13 @@
 import json
 import os
 import random
-import socket
 import subprocess
 import tempfile
 from collections.abc import Callable, Iterator
 from typing import Any
 
 from tests.harness.cluster import PORT_POOL, wait_until
+from tests.harness.node import is_listening
 from tests.harness.redis_case import RedisCase
 from tests.harness.redis_servers import SERVER
 from tests.harness.resp import Connection
@@ -87,12 +87,7 @@ class DifferentialCase(RedisCase):
         )
         self.addCleanup(process.wait, 20)
         self.addCleanup(process.terminate)
-
-        def listens() -> bool:
-            with socket.socket() as probe:
-                return probe.connect_ex(("127.0.0.1", port)) == 0
-
-        wait_until(listens, 20, "redis-server listens")
+        wait_until(lambda: is_listening(port), 20, "redis-server listens")
         return port
 
     def connect(self, port: int) -> Connection:

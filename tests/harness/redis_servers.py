@@ -1,12 +1,13 @@
 """The Redis and Valkey servers that tests compare covey with, or import from."""
 
-import pathlib
 import shutil
 import subprocess
 
+from tests.harness.programs import ROOT
+
 # The server itself, as redis-tools has it: the program's name selects what it does.
 SERVER = shutil.which("redis-check-rdb")
-SERVERS = pathlib.Path(__file__).resolve().parents[2] / "build" / "redis-servers"
+SERVERS = ROOT / "build" / "redis-servers"
 REDIS_8 = SERVERS / "redis" / "bin" / "redis-server"
 VALKEY = SERVERS / "valkey" / "bin" / "valkey-server"
 

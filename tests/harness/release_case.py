@@ -11,11 +11,10 @@ import subprocess
 import tempfile
 import unittest
 
-from tests.harness import releases
 from tests.harness.cluster import PROMPT_STOP_SECONDS
-from tests.harness.programs import BIN, START_SECONDS, run_program, wait_until
+from tests.harness.programs import BIN, ROOT, START_SECONDS, run_program, wait_until
 
-STORES = releases.ROOT / "tests/released"
+STORES = ROOT / "tests/released"
 # The store's epoch has these addresses.
 NODES = ["127.0.0.1:27101", "127.0.0.1:27102", "127.0.0.1:27103"]
 # The ports of n1.

@@ -15,8 +15,8 @@ import tempfile
 from pathlib import Path
 
 from tests.harness import skips
+from tests.harness.programs import ROOT
 
-ROOT = Path(__file__).resolve().parents[2]
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "covey/releases"
 # Oldest first.
 RELEASES = ["6568954", "056316c", "71a5e4d", "19a2068"]

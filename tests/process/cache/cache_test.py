@@ -1,7 +1,6 @@
 """Cache keyspaces: the command, the Redis port, memory, statistics and changes of members."""
 
 import json
-import pathlib
 import random
 from typing import Any
 
@@ -9,12 +8,12 @@ from tests.harness import skips
 from tests.harness.cluster import PORT_POOL, wait_until
 from tests.harness.memcached import SPREAD_KEYS, WAIT_SECONDS, MemcachedCase, wait_until_writable
 from tests.harness.programs import is_sanitized
+from tests.harness.resources import memory_kb
 from tests.harness.resp import Connection as RedisConnection
 
 
 def resident_bytes(node: Any) -> int:
-    status = pathlib.Path(f"/proc/{node.process.pid}/status").read_text()
-    return int(status.split("VmRSS:")[1].split()[0]) << 10
+    return memory_kb(node, "VmRSS") << 10
 
 
 class CacheTest(MemcachedCase):

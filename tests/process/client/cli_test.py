@@ -1,7 +1,6 @@
 """The commands covey and coveyd as people and scripts meet them."""
 
 import json
-import pathlib
 import re
 import unittest
 
@@ -14,8 +13,9 @@ from tests.harness.cluster import (
     run_program,
     wait_until,
 )
+from tests.harness.programs import ROOT
 
-ANNOTATED = pathlib.Path(__file__).resolve().parents[3] / "configs" / "annotated.conf"
+ANNOTATED = ROOT / "configs" / "annotated.conf"
 SLOTS = 16384
 
 GLOBAL_OPTIONS = ["--node", "--keyspace", "--consistency", "--timeout-ms", "--json", "--version"]

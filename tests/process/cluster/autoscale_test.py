@@ -10,8 +10,9 @@ import unittest
 from typing import Any
 
 from tests.harness.cluster import BIN, KEYSPACES, PORT_POOL, ProcessTest, wait_until
+from tests.harness.programs import ROOT
 
-PROGRAM = pathlib.Path(__file__).resolve().parents[3] / "configs/scaling/local.sh"
+PROGRAM = ROOT / "configs/scaling/local.sh"
 PATIENCE = 90
 # The load is that of a machine whose processors others use, too.
 KNOBS = {

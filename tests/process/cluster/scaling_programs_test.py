@@ -6,7 +6,9 @@ import subprocess
 import tempfile
 import unittest
 
-SCALING = pathlib.Path(__file__).resolve().parents[3] / "configs/scaling"
+from tests.harness.programs import ROOT
+
+SCALING = ROOT / "configs/scaling"
 ADD = {
     "COVEY_SCALING": "add",
     "COVEY_SCALING_ID": "shop-1.7-4",

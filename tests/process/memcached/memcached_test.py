@@ -1,7 +1,6 @@
 """The Memcached port: order, expiry, flushes, failures, limits, TLS and users."""
 
 import os
-import pathlib
 import random
 import ssl
 import struct
@@ -22,15 +21,11 @@ from tests.harness.memcached import (
     packet,
     wait_until_writable,
 )
+from tests.harness.resources import memory_mb
 from tests.harness.resp import Connection as RedisConnection
 
 PASSWORD = "a long password"
 SASL_LIST, SASL_AUTH, AUTH_ERROR = 0x20, 0x21, 0x20
-
-
-def peak_mb(node: Any) -> int:
-    status = pathlib.Path(f"/proc/{node.process.pid}/status").read_text()
-    return int(status.split("VmHWM:")[1].split()[0]) >> 10
 
 
 def freeze(node: Any) -> None:
@@ -152,7 +147,7 @@ class LimitsTest(MemcachedCase):
         node = self.start_memcached(1, knobs={"memcached.clients": 8})["n1"]
         witness = self.connect(node)
         witness.set("large", "x" * 1_000_000)
-        before_mb = peak_mb(node)
+        before_mb = memory_mb(node)
 
         huge = 300 << 20
         for header in f"set k 0 0 {huge - 2}\r\n".encode(), HEADER.pack(
@@ -184,7 +179,7 @@ class LimitsTest(MemcachedCase):
             self.assertEqual(client.line(), b"VALUE large 0 1000000\r\n")
             client.input.read(1_000_002)
         client.close()
-        self.assertLess(peak_mb(node) - before_mb, 250)
+        self.assertLess(memory_mb(node) - before_mb, 250)
 
         draw = random.Random(1)
         for _ in range(200):

@@ -6,9 +6,10 @@ import tempfile
 from pathlib import Path
 
 from tests.harness import skips
+from tests.harness.programs import ROOT
 from tests.harness.redis_case import RedisCase
 
-SOURCE = Path(__file__).resolve().parents[2] / "clients/hiredis.c"
+SOURCE = ROOT / "tests/clients/hiredis.c"
 
 
 def why_not() -> str:

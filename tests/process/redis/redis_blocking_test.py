@@ -117,10 +117,7 @@ class BlockingTest(BlockingCase):
 
 class FailoverTest(BlockingCase):
     def test_a_waiter_outlasts_a_pause_of_the_leader(self) -> None:
-        def reported() -> Any:
-            return self.partitions("default")[0]["leader"]
-
-        leader = wait_until(reported, WAIT_SECONDS, "the status names a leader")
+        leader = self.leader()
         near, far = (x for x in self.ports if x != leader)
         waiter = self.block(near, "BLPOP queue 0")
         self.cluster[leader].freeze()

@@ -63,8 +63,7 @@ class EventsCase(LinearizableCase):
     size = 4
 
     def open(self, node: str, *commands: str, database: int = DEFAULT) -> Connection:
-        connection = Connection(self.ports[node])
-        self.addCleanup(connection.close)
+        connection = self.connection(node)
         for command in f"SELECT {database}", *commands:
             self.assertNotRegex(str(connection.run(command.split())), "^-")
         return connection
@@ -192,10 +191,7 @@ class TrackingTest(EventsCase):
 
 class TrackingFailoverTest(EventsCase):
     def test_no_value_stays_cached_after_the_leader_is_lost(self) -> None:
-        def leader() -> Any:
-            return self.partitions("default")[0]["leader"]
-
-        lost = wait_until(leader, WAIT_SECONDS, "the status names a leader")
+        lost = self.leader()
         readers = [self.tracker(x) for x in self.ports if x != lost]
         for reader in readers:
             self.fetch(reader, "kept")

@@ -11,6 +11,7 @@ from tests.harness import skips
 from tests.harness.cluster import wait_until
 from tests.harness.programs import is_sanitized
 from tests.harness.redis_case import RedisCase, redis
+from tests.harness.resources import memory_mb
 
 LARGE = b"x" * 1_000_000
 LARGE_REPLY = b"$1000000\r\n" + LARGE + b"\r\n"
@@ -53,10 +54,9 @@ class RedisLimitsTest(RedisCase):
             self.assertTrue(replies.read(len(expected)) == expected)
 
     def peak_mb(self) -> int:
-        process = pathlib.Path(f"/proc/{self.node.process.pid}")
         if is_sanitized():
             self.skipTest("runs in the release build: AddressSanitizer keeps freed memory")
-        return int((process / "status").read_text().split("VmHWM:")[1].split()[0]) // 1024
+        return memory_mb(self.node)
 
     def test_runaway_scripts_and_patterns_fail(self) -> None:
         client = self.start_node()

@@ -26,13 +26,6 @@ class PubSubCase(LinearizableCase):
             wait_until_served(port)
         self.cluster.wait_until_whole()
 
-    def connection(self, node: str, *commands: str) -> Connection:
-        connection = Connection(self.ports[node])
-        self.addCleanup(connection.close)
-        for command in commands:
-            connection.run(command.split())
-        return connection
-
     def read_until_end(self, subscriber: Connection) -> list[bytes]:
         return list(iter(lambda: subscriber.read()[-1], b"end"))
 

@@ -1,8 +1,6 @@
 """Lua scripts: limits, isolation, and what the comparison with Redis cannot check."""
 
 import hashlib
-import os
-import pathlib
 from typing import Any
 
 from tests.harness import skips
@@ -10,6 +8,7 @@ from tests.harness.cluster import wait_until
 from tests.harness.linearizable_case import DEFAULT, LWW, WAIT_SECONDS, LinearizableCase
 from tests.harness.programs import is_sanitized
 from tests.harness.redis_case import reply_or_error
+from tests.harness.resources import cpu_seconds, memory_mb
 from tests.harness.resp import Connection
 
 LIMIT = "ran for too long|too much memory"
@@ -85,29 +84,21 @@ class ScriptsTest(LinearizableCase):
     # Twenty scripts run until they reach this limit.
     knobs = {"limits.operation-cpu-ms": 250}
 
-    def setUp(self) -> None:
-        self.process = pathlib.Path(f"/proc/{self.cluster['n1'].process.pid}")
-
-    def cpu_seconds(self) -> float:
-        fields = (self.process / "stat").read_text().rpartition(")")[2].split()
-        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
-
-    def memory_mb(self, field: str) -> int:
+    def peak_mb(self) -> int:
         """0 under AddressSanitizer, which keeps freed memory."""
-        status = (self.process / "status").read_text()
-        return 0 if is_sanitized() else int(status.split(field + ":")[1].split()[0]) >> 10
+        return 0 if is_sanitized() else memory_mb(self.cluster["n1"])
 
     def test_library_calls_stop_at_a_limit_and_the_script_is_rolled_back(self) -> None:
         for database in DEFAULT, LWW:
             client = self.client(database=database)
             for script in RUNAWAY_SCRIPTS:
                 with self.subTest(script, database=database):
-                    before = self.cpu_seconds()
+                    before = cpu_seconds(self.cluster["n1"])
                     with self.fails(LIMIT):
                         client.eval("redis.call('set', KEYS[1], 1); " + script, 1, "undone")
-                    self.assertLess(self.cpu_seconds() - before, 5)
+                    self.assertLess(cpu_seconds(self.cluster["n1"]) - before, 5)
                     self.assertIsNone(client.get("undone"))
-        self.assertLess(self.memory_mb("VmHWM"), MAX_PEAK_MB)
+        self.assertLess(self.peak_mb(), MAX_PEAK_MB)
 
     def test_libraries_refuse_extreme_arguments(self) -> None:
         client = self.client()
@@ -129,13 +120,13 @@ class ScriptsTest(LinearizableCase):
         for _ in range(600):
             with self.fails("type not supported"):
                 client.eval(encode, 0)
-        self.assertLess(self.memory_mb("VmHWM"), MAX_PEAK_MB)
+        self.assertLess(self.peak_mb(), MAX_PEAK_MB)
 
     def test_distinct_scripts_do_not_accumulate(self) -> None:
         client = self.client()
         for i in range(300):
             self.assertEqual(client.eval(f"return #'{i:01000000}'", 0), 1_000_000)
-        self.assertLess(self.memory_mb("VmHWM"), MAX_PEAK_MB)
+        self.assertLess(self.peak_mb(), MAX_PEAK_MB)
 
     def test_scripts_cannot_affect_each_other(self) -> None:
         client = self.client()

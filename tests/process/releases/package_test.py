@@ -7,8 +7,8 @@ import unittest
 
 from tests.harness import skips
 from tests.harness.cluster import BIN, run_program
+from tests.harness.programs import ROOT
 
-ROOT = pathlib.Path(__file__).resolve().parents[3]
 PROJECT = ROOT / "tests" / "package"
 # What the client library is made of: nobody else's folders are touched.
 LIBRARY = ["CMakeLists.txt", "core", "messages", "client"]

@@ -6,9 +6,10 @@ import tempfile
 import unittest
 
 from tests.harness import skips
-from tests.harness.cluster import BIN, TESTS, run_program
+from tests.harness.cluster import BIN, run_program
+from tests.harness.programs import ROOT
 
-TABLE = TESTS.parent / "client/released_headers.txt"
+TABLE = ROOT / "client/released_headers.txt"
 
 
 def released_paths() -> list[str]:

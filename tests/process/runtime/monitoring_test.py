@@ -12,11 +12,12 @@ import urllib.parse
 from typing import Any
 
 from tests.harness import dynamodb, memcached, skips
-from tests.harness.cluster import COMMAND_SECONDS, PORT_POOL, TESTS, ProcessTest, wait_until
+from tests.harness.cluster import COMMAND_SECONDS, PORT_POOL, ProcessTest, wait_until
+from tests.harness.programs import ROOT
 from tests.harness.redis_case import with_redis
 from tests.harness.resp import Connection as RedisConnection
 
-MONITORING = TESTS.parent / "configs/monitoring"
+MONITORING = ROOT / "configs/monitoring"
 ALERTS = MONITORING / "alerts.yml"
 PANELS = json.loads((MONITORING / "grafana.json").read_text())["panels"]
 TARGETS = {f"{x['title']} {y['refId']}": y for x in PANELS for y in x.get("targets", [])}
@@ -35,7 +36,7 @@ def query_of(target: dict[str, str]) -> str:
 class FilesTest(unittest.TestCase):
     @unittest.skipUnless(shutil.which("promtool"), "promtool is not installed")
     def test_alerts_fire_when_they_should(self) -> None:
-        cases = TESTS / "process/runtime/alert_cases.yml"
+        cases = ROOT / "tests/process/runtime/alert_cases.yml"
         for arguments in ("check", "rules", ALERTS), ("test", "rules", cases):
             check = subprocess.run(
                 ["promtool", *map(str, arguments)],

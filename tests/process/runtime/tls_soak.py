@@ -16,6 +16,7 @@ import threading
 import time
 
 from tests.harness.cluster import Certificates, start_cluster
+from tests.harness.resources import cpu_seconds
 
 # CPU seconds that an idle node may use in ten.
 IDLE_CPU = 1.0
@@ -64,11 +65,6 @@ class Load:
         while any(thread.is_alive() for thread in self.threads):
             time.sleep(min(15, max(1, self.end - time.monotonic())))
             print(f"{self.done}, failed {self.failed}, longest {self.longest:.1f} s")
-
-
-def cpu_seconds(node):
-    with open(f"/proc/{node.process.pid}/stat", encoding="ascii") as stat:
-        return sum(map(int, stat.read().split()[13:15])) / 100
 
 
 def main():

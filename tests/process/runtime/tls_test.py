@@ -18,6 +18,7 @@ from tests.harness.cluster import (
     run_program,
     wait_until,
 )
+from tests.harness.resources import cpu_seconds, memory_kb
 
 PATIENCE = 30
 # A client that is refused tries again until then.
@@ -256,15 +257,6 @@ class HostileTest(ProcessTest):
     # A node with an empty store takes about 30 MB.
     MOST_GROWTH_KB = 48 << 10
 
-    def memory_kb(self, node):
-        """The most that the node ever had resident."""
-        with open(f"/proc/{node.process.pid}/status", encoding="ascii") as status:
-            return next(int(x.split()[1]) for x in status if x.startswith("VmHWM"))
-
-    def cpu_seconds(self, node):
-        with open(f"/proc/{node.process.pid}/stat", encoding="ascii") as stat:
-            return sum(map(int, stat.read().split()[13:15])) / 100
-
     @contextlib.contextmanager
     def thrown_at(self, node, missiles, wrap=lambda x: x):
         """Throws each over a connection of its own, and leaves them open."""
@@ -279,13 +271,13 @@ class HostileTest(ProcessTest):
     def within_bounds(self, cluster, missiles, **how):
         """Throws, and has the node serve meanwhile and afterwards."""
         node = cluster["n1"]
-        before = self.memory_kb(node)
+        before = memory_kb(node)
         lww = "--keyspace", "lww"
         with self.thrown_at(node, missiles, **how):
             self.done(cluster.covey(*lww, "put", "key", "value"))
             self.assertEqual(self.done(cluster.covey(*lww, "get", "key")), b"value")
         self.assertEqual(cluster.members_up("n1"), {"n1", "n2"})
-        self.assertLess(self.memory_kb(node) - before, self.MOST_GROWTH_KB)
+        self.assertLess(memory_kb(node) - before, self.MOST_GROWTH_KB)
 
     def test_strangers_cost_a_tls_node_little(self):
         cluster = self.start_cluster(2, certificates=CERTIFICATES)
@@ -311,11 +303,11 @@ class HostileTest(ProcessTest):
         cluster = self.start_cluster(2, certificates=CERTIFICATES)
         node = cluster["n1"]
         with self.thrown_at(node, [b""] * 50):
-            started, used = time.monotonic(), self.cpu_seconds(node)
+            started, used = time.monotonic(), cpu_seconds(node)
             for _ in range(60):
                 self.done(cluster.covey("status"))
             elapsed = time.monotonic() - started
-            self.assertLess(self.cpu_seconds(node) - used, elapsed / 4)
+            self.assertLess(cpu_seconds(node) - used, elapsed / 4)
 
     def test_announced_lengths_cost_no_memory(self):
         # Where anybody gets in, and where a friend with a certificate does.

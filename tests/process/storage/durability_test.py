@@ -3,7 +3,6 @@
 import base64
 import itertools
 import json
-import pathlib
 import random
 import shutil
 import signal
@@ -12,8 +11,9 @@ import sys
 import unittest
 
 from tests.harness.cluster import Cluster, ProcessTest, json_lines, record_bytes, wait_until
+from tests.harness.programs import ROOT
 
-SCRIPTS = pathlib.Path(__file__).resolve().parents[3] / "scripts"
+SCRIPTS = ROOT / "scripts"
 LEAST_PACKAGES = 2000
 MOST_RECORDS = 20000
 SAMPLE = 5

@@ -7,9 +7,7 @@ import tempfile
 import unittest
 
 from tests.harness import skips
-from tests.harness.programs import run_program
-
-ROOT = pathlib.Path(__file__).resolve().parents[3]
+from tests.harness.programs import ROOT, run_program
 
 
 class BuildScriptsTest(unittest.TestCase):

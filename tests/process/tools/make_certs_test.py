@@ -4,9 +4,9 @@ import pathlib
 import tempfile
 import unittest
 
-from tests.harness.programs import run_program
+from tests.harness.programs import ROOT, run_program
 
-SCRIPT = pathlib.Path(__file__).resolve().parents[3] / "scripts/make-certs.sh"
+SCRIPT = ROOT / "scripts/make-certs.sh"
 
 
 class MakeCertsTest(unittest.TestCase):

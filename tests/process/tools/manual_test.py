@@ -16,9 +16,8 @@ from pathlib import Path
 
 from tests.harness.cluster import Certificates, ProcessTest
 from tests.harness.node import PORT_POOL
-from tests.harness.programs import BIN, COVEYD, run_program
+from tests.harness.programs import BIN, COVEYD, ROOT, run_program
 
-ROOT = Path(__file__).resolve().parents[3]
 DOCUMENTED_PORTS = "7101", "7102", "7103", "7201", "7202", "7203"
 MAKE_REDIS_PORTS = "7111", "7112", "7113", "7379", "7380", "7381"
 SESSION_SECONDS = 120

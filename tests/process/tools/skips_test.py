@@ -1,14 +1,12 @@
 """A file with a skipped test does not exit like one that passed."""
 
-import pathlib
 import re
 import sys
 import unittest
 
 from tests.harness import skips
-from tests.harness.programs import run_program
+from tests.harness.programs import ROOT, run_program
 
-ROOT = pathlib.Path(__file__).resolve().parents[3]
 PASSES, FAILS = "pass", "self.fail()"
 LACKS_A_TOOL = "self.skipTest('memcached is not installed')"
 RUNS_ELSEWHERE = "self.skipTest('runs in make test-long')"
