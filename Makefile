@@ -286,7 +286,7 @@ lint: setup-all ## Check C++ formatting, shell scripts and Python code
 	@mypy tests/harness tests/process
 	@for folder in tests/apps tests/containers tests/chaos tests/histories tests/storage/faults tests/simulation tests/tidy bench; do \
 	  MYPYPATH=$$folder mypy $$folder/*.py || exit 1; done
-	@mypy --disallow-untyped-defs scripts/*.py tests/*.py
+	@MYPYPATH=scripts mypy --disallow-untyped-defs scripts/*.py tests/*.py
 
 .PHONY: tidy
 tidy: setup-all configure ## Run clang-tidy on new and changed files [ALL=1 for every file, PATHS="core client"]

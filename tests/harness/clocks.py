@@ -3,7 +3,7 @@
 import pathlib
 
 
-def fake_clock(file):
+def fake_clock(file: pathlib.Path) -> dict[str, str]:
     """What makes a process take its time of day from `file`, such as "+1h"."""
     libraries = list(pathlib.Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"))
     if not libraries:

@@ -3,8 +3,10 @@
 import contextlib
 import http.client
 import socket
+from typing import Any
 
 from tests.harness.cluster import PORT_POOL, Cluster, ProcessTest
+from tests.harness.node import Node
 
 PATIENCE = 30
 
@@ -25,7 +27,7 @@ class HttpTest(ProcessTest):
         return cluster
 
     @staticmethod
-    def ask(node, path: str, method: str = "GET", body: bytes | None = None):
+    def ask(node: Node, path: str, method: str = "GET", body: bytes | None = None) -> Any:
         """Status, headers and text of the answer."""
         port = node.knobs["http.port"]
         connection = http.client.HTTPConnection("127.0.0.1", port, timeout=PATIENCE)
@@ -35,7 +37,7 @@ class HttpTest(ProcessTest):
             return answer.status, answer.headers, answer.read().decode()
 
     @staticmethod
-    def ask_raw(node, request: bytes) -> bytes:
+    def ask_raw(node: Node, request: bytes) -> bytes:
         """The whole answer to whatever is sent."""
         address = "127.0.0.1", node.knobs["http.port"]
         with socket.create_connection(address, PATIENCE) as connection:
