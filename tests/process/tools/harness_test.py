@@ -1,8 +1,11 @@
-"""The harness fails a test whose node does not stop cleanly."""
+"""The harness fails a test whose node does not stop cleanly, and has all that tests share."""
 
+import ast
+import re
 import unittest
 
 from tests.harness.cluster import START_SECONDS, Cluster, wait_until
+from tests.harness.programs import ROOT
 
 
 class StopTest(unittest.TestCase):
@@ -31,6 +34,33 @@ class StopTest(unittest.TestCase):
         with self.assertRaisesRegex(AssertionError, "does not stop"):
             cluster.close()
         self.assertFalse(cluster.home.exists())
+
+
+def imported_tests(source: str) -> list[str]:
+    """Also finds an import by the bare name of a file in the same folder."""
+    names = []
+    for node in ast.walk(ast.parse(source)):
+        if isinstance(node, (ast.Import, ast.ImportFrom)):
+            package = f"{node.module}." if isinstance(node, ast.ImportFrom) else ""
+            names += [package + x.name for x in node.names]
+    return [x for x in names if re.search(r"^tests\.process\b|_test(\.|$)", x)]
+
+
+class ImportsTest(unittest.TestCase):
+    def test_every_form_of_import_is_noticed(self) -> None:
+        for line in (
+            "import a_test",
+            "from a_test import Case",
+            "from . import a_test",
+            "def f(): from tests.process.runtime import tls_soak",
+        ):
+            self.assertTrue(imported_tests(line), line)
+
+    def test_no_file_imports_a_test(self) -> None:
+        files = [*ROOT.glob("tests/**/*.py"), *ROOT.glob("bench/*.py")]
+        self.assertIn(ROOT / "tests/harness/cluster.py", files)
+        found = {str(x): names for x in files if (names := imported_tests(x.read_text()))}
+        self.assertEqual(found, {}, "move what they share to a module of tests/harness")
 
 
 if __name__ == "__main__":
