@@ -4,8 +4,8 @@ import concurrent.futures
 import json
 import random
 import time
-import unittest
 
+from tests.harness import skips
 from tests.harness.cluster import (
     COMMAND_SECONDS,
     Cluster,
@@ -322,4 +322,4 @@ class ThreeNodesTest(NativeCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

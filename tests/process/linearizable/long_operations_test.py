@@ -3,10 +3,10 @@
 import json
 import pathlib
 import time
-import unittest
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
+from tests.harness import skips
 from tests.harness.cluster import wait_until
 from tests.harness.linearizable_case import (
     DEFAULT,
@@ -166,4 +166,4 @@ class CrashTest(LongCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

@@ -1,8 +1,8 @@
 """Partitions that merge while they serve, through covey keyspace merge."""
 
 import json
-import unittest
 
+from tests.harness import skips
 from tests.harness.cluster import wait_until
 from tests.harness.partition_cases import KEYS, WAIT_SECONDS, MergeCase, ordered
 from tests.harness.programs import REJECTED, USAGE
@@ -120,4 +120,4 @@ class ClusterTest(MergeCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

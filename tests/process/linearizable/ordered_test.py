@@ -2,8 +2,8 @@
 
 import os
 import random
-import unittest
 
+from tests.harness import skips
 from tests.harness.cluster import json_lines, record_bytes, wait_until
 from tests.harness.partition_cases import WAIT_SECONDS, MergeCase
 from tests.harness.programs import REJECTED, USAGE
@@ -194,4 +194,4 @@ class ClusterTest(OrderedCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

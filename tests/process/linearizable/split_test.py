@@ -3,9 +3,9 @@
 import json
 import shutil
 import threading
-import unittest
 from typing import Any
 
+from tests.harness import skips
 from tests.harness.cluster import PORT_POOL, wait_until
 from tests.harness.partition_cases import WAIT_SECONDS, SplitCase
 from tests.harness.redis_case import redis
@@ -242,4 +242,4 @@ class DiskSpaceTest(SplitCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

@@ -4,8 +4,8 @@ import json
 import select
 import socket
 import threading
-import unittest
 
+from tests.harness import skips
 from tests.harness.cluster import COVEY, PORT_POOL, Certificates, Cluster, run_program, wait_until
 from tests.harness.partition_cases import (
     ACCOUNTS,
@@ -346,4 +346,4 @@ class ClusterTest(TransactionCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

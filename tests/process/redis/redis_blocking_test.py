@@ -1,9 +1,9 @@
 """Blocking commands: order, timeouts, clients that leave, other nodes and failover."""
 
-import unittest
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
+from tests.harness import skips
 from tests.harness.cluster import wait_until
 from tests.harness.linearizable_case import LWW, SHARDED, WAIT_SECONDS, BlockingCase
 
@@ -141,4 +141,4 @@ class LostWaiterTest(BlockingCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

@@ -1,8 +1,8 @@
 """Blocking XREAD and XREADGROUP on one node."""
 
-import unittest
 from typing import Any
 
+from tests.harness import skips
 from tests.harness.linearizable_case import BlockingCase
 
 
@@ -71,4 +71,4 @@ class BlockingStreamsTest(BlockingCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()

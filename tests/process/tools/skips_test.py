@@ -32,7 +32,9 @@ class SkipsTest(unittest.TestCase):
         self.assertEqual(exit_codes(RUNS_ELSEWHERE), (77, 1))
 
     def test_every_file_that_can_skip_uses_the_shared_main_function(self) -> None:
-        can_skip = re.compile(r"unittest\.skip|[sS]kipTest|require_node_packages")
+        # A test also inherits the skips of the base classes in these modules.
+        cases = r"harness\.(linearizable_case|migration_case|partition_cases)"
+        can_skip = re.compile(rf"unittest\.skip|[sS]kipTest|require_node_packages|{cases}")
         for file in (ROOT / "tests").rglob("*_test.py"):
             text = file.read_text()
             if can_skip.search(text):
