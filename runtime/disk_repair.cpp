@@ -47,7 +47,8 @@ std::string find_rebuild_obstacle(const node_config& config, copy_state state) {
   if (storage::count_set_aside(config.node.data_directory)
       >= max_copies_set_aside)
     return "its data was moved aside " + std::to_string(max_copies_set_aside)
-           + " times before: replace the disk, or delete those copies";
+           + " times before: replace the disk, or move those copies to "
+             "another disk; they may hold writes that no other replica has";
   auto ask = [&config](const std::vector<node_address>& nodes) {
     auto replies = inquiry{config}.status(nodes);
     auto is_useless = [&config](const wire::StatusReply& x) {

@@ -259,7 +259,8 @@ bool come_back(const node_config& config, const std::string& why,
     return false;
   spdlog::error("node {} has lost data and is rejoining as a new member, to be "
                 "rebuilt from the other replicas: {}; the old data was moved "
-                "to {}: delete it once the cluster is healthy",
+                "to {}: keep it until you have checked your data, because it "
+                "may hold writes that no other replica has",
                 config.node.name, why, kept);
   return true;
 }
