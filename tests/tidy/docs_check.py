@@ -5,6 +5,8 @@
 - Repository paths, settings, statistics and tests in backticks exist.
 - Every page is reachable from README.md through index pages (README.md files).
 - Pages that sources and configurations mention exist.
+
+It also limits the length of the manual, and keeps commits other than releases out of how-to pages.
 """
 
 import os
@@ -28,6 +30,10 @@ PATH = re.compile(rf"((?:{'|'.join(SOURCE_FOLDERS)}|docs)/[\w./*-]*?)[.,;]?(?::(
 DOTTED_NAME = re.compile(r"(?:--)?([a-z]+(?:\.[\w-]+)+)(?:=.*)?")
 FILE_NAME = re.compile(r".*\.([ch]pp|py|sh|md|proto|conf|crt|log|json|svg|wt)")
 PAGE_MENTION = re.compile(r"\bdocs/[\w./-]+\.md(?:#[\w-]+)?")
+# An abbreviated or full hash. Words such as "defaced" have no digit.
+COMMIT = re.compile(r"(?<![\w.-])(?=[a-f]*\d)(?:[0-9a-f]{7}|[0-9a-f]{40})(?![\w-])")
+# Of README.md and docs/, counted as by wc -w.
+MAX_WORDS = 136_000
 
 
 def prose(page: Path) -> Iterator[tuple[int, str]]:
@@ -176,6 +182,22 @@ def source_problems() -> Iterator[str]:
                     yield f"{file.relative_to(ROOT)}:{number}: {reason}"
 
 
+def commit_problems() -> Iterator[str]:
+    """Each release has a folder of stored data that is named after its commit."""
+    releases = {x.name for x in (ROOT / "tests/released").iterdir()}
+    for page in sorted((ROOT / "docs/how-to").glob("*.md")):
+        for number, line in prose(page):
+            for commit in sorted(set(COMMIT.findall(line)) - releases):
+                yield f"{page.relative_to(ROOT)}:{number}: {commit} is not a release; name one"
+
+
+def length_problems() -> Iterator[str]:
+    pages = [ROOT / "README.md", *(ROOT / "docs").rglob("*.md")]
+    words = sum(len(page.read_text().split()) for page in pages)
+    if words > MAX_WORDS:
+        yield f"the manual has {words} words, the limit is {MAX_WORDS}; cut history and repetition"
+
+
 def main() -> int:
     """Prints one line per problem, and returns 1 if there are any."""
     pages = [ROOT / x for x in ("README.md", "CHANGELOG.md", "bench/README.md")]
@@ -185,7 +207,7 @@ def main() -> int:
         f"{page.relative_to(ROOT)}:1: no index links to this page; add it to a README.md"
         for page in sorted(set(pages) - indexed_pages())
     ]
-    problems += source_problems()
+    problems += [*source_problems(), *commit_problems(), *length_problems()]
     print("\n".join(problems) or f"checked {len(pages)} pages")
     return 1 if problems else 0
 
