@@ -2,7 +2,7 @@
 """Measures the cost and the delay of a change feed on three local nodes.
 
 Throughput: redis-benchmark writes to one partition. The feed's settings take turns within
-each round, and the report has the median of each setting's ratio to the feed being off.
+each round, and the report has each setting's median, and its ratio to the feed being off.
 With a size limit of 1 MB, the feed is trimmed as fast as it is written.
 
 Delay: a client writes one key at a time, with pauses in which `covey changes --follow`
@@ -57,7 +57,7 @@ def throughput(cluster: Any, asked: argparse.Namespace) -> Table:
             rates[name].append(writes_per_second(cluster, asked))
     table = Table(["Feed", "Writes/s", "Ratio to off"])
     for name, values in rates.items():
-        ratio = statistics.median(x / off for x, off in zip(values, rates["off"]))
+        ratio = statistics.median(values) / statistics.median(rates["off"])
         table.add(name, f"{statistics.median(values):,.0f}", f"{ratio:.2f}", samples=values)
     return table
 

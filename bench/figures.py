@@ -27,7 +27,7 @@ import redis_types
 import transactions
 import workers
 from compare import COUNTER_CELL, GETS, PIPELINED_PUTS, PUTS, Cell, Variant
-from tables import Table, spread
+from tables import Table, ratio_of_medians
 from tests.harness.cluster import BIN
 from tests.harness.programs import ROOT
 
@@ -95,7 +95,7 @@ def median(rounds: Rounds, field: str) -> float:
 
 
 def ratio(ours: Rounds, theirs: Rounds) -> str:
-    return spread([x["per_s"] / y["per_s"] for x, y in zip(ours, theirs)])
+    return ratio_of_medians([x["per_s"] for x in ours], [x["per_s"] for x in theirs])
 
 
 def throughput_row(scale: Scale, protocol: str, policy: str, runs: list[Rounds]) -> Table:

@@ -39,6 +39,13 @@ def spread(ratios: list[float]) -> str:
     return f"{statistics.median(ratios):.2f} ({min(ratios):.2f}-{max(ratios):.2f})"
 
 
+def ratio_of_medians(ours: list[float], theirs: list[float]) -> str:
+    """Agrees with the medians in its row, unlike `spread`. The range is that of the rounds."""
+    rounds = [x / y for x, y in zip(ours, theirs)]
+    ratio = statistics.median(ours) / statistics.median(theirs)
+    return f"{ratio:.2f} ({min(rounds):.2f}-{max(rounds):.2f})"
+
+
 def block_names(page: str) -> list[str]:
     return BEGIN.findall(page)
 

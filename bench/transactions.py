@@ -158,12 +158,12 @@ def contention(cluster: Any, asked: argparse.Namespace) -> Table:
     totals = {name: [sum(count for count, _ in x[name]) for x in rounds] for name in stores}
     table = Table(["Transfers", "Per second", "Ratio to etcd", "Least share", "Greatest share",
                    "Errors"])
+    reference = statistics.median(totals.get("etcd", [0]))
     for name, own in totals.items():
-        ratios = [x / y for x, y in zip(own, totals.get("etcd", [])) if y]
         shares = [sum(x[name][i][0] for x in rounds) * asked.clients / max(sum(own), 1)
                   for i in range(asked.clients)]
         table.add(name, f"{statistics.median(own) / asked.seconds:,.0f}",
-                  f"{statistics.median(ratios):.2f}" if ratios else "not measured",
+                  f"{statistics.median(own) / reference:.2f}" if reference else "not measured",
                   f"{min(shares):.2f}", f"{max(shares):.2f}",
                   f"{sum(errors for x in rounds for _, errors in x[name])}",
                   samples=[x[name] for x in rounds])

@@ -22,7 +22,7 @@ import time
 from typing import Any
 
 import checkout  # noqa: F401
-from tables import Table, spread
+from tables import Table, ratio_of_medians
 from tests.harness.cluster import PORT_POOL, Certificates, Cluster
 
 # Command, connections and pipeline depth.
@@ -109,9 +109,9 @@ def speedup(given: argparse.Namespace) -> Table:
                 costs[name, setup].append(cost)
     table = Table(["Load", "Servers", "Requests/s", "CPU time, µs", "Ratio to 1 worker"])
     for case in itertools.product(LOADS, setups):
-        ratios = [x / y for x, y in zip(rates[case], rates[case[0], "1 worker"])]
+        ratio = ratio_of_medians(rates[case], rates[case[0], "1 worker"])
         medians = f"{statistics.median(rates[case]):,.0f}", f"{statistics.median(costs[case]):.1f}"
-        table.add(*case, *medians, spread(ratios), samples=[rates[case], costs[case]])
+        table.add(*case, *medians, ratio, samples=[rates[case], costs[case]])
     return table
 
 

@@ -12,7 +12,7 @@ import unittest
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "bench"))
 
 import performance  # noqa: E402
-from tables import Table, block_names, replace_blocks  # noqa: E402
+from tables import Table, block_names, ratio_of_medians, replace_blocks  # noqa: E402
 
 COLUMNS = ["Protocol", "Policy", "Writes/s", "Write p99, ms"]
 
@@ -152,6 +152,9 @@ class PublishTest(unittest.TestCase):
 
 
 class PagesTest(unittest.TestCase):
+    def test_a_ratio_is_that_of_the_medians_and_not_the_median_of_the_rounds(self):
+        self.assertEqual(ratio_of_medians([2, 4, 9], [4, 1, 3]), "1.33 (0.50-4.00)")
+
     def test_every_table_of_the_performance_page_is_in_a_block(self):
         page = (performance.ROOT / performance.PAGES[0]).read_text()
         self.assertNotIn("\n|", replace_blocks(page, dict.fromkeys(block_names(page), "")))
