@@ -34,6 +34,7 @@ from tests.harness.programs import ROOT
 DYNALITE = ROOT / "build/dynalite/node_modules/.bin/dynalite"
 KEYS = 100_000
 VALUE_BYTES = 100
+HEADLINE_SECONDS = 10
 ONE_PUT, ONE_GET = Cell(1, 0), Cell(1, 100)
 CELLS = [PUTS, GETS, ONE_PUT, ONE_GET]
 WORKLOADS = {
@@ -51,6 +52,8 @@ class Scale:
     rounds: int
     # Divides every number of keys, requests and seconds.
     divisor: int
+    # Of each run for a row of throughput and latency.
+    seconds: int = 1
 
     def of(self, full: int) -> int:
         return max(1, full // self.divisor)
@@ -103,7 +106,7 @@ def throughput_row(scale: Scale, protocol: str, policy: str, runs: list[Rounds])
     table = Table(
         ["Protocol", "Policy", "Writes/s", "Reads/s", "Write p99, ms", "Read p99, ms"]
         + ["Single write, ms", "Single read, ms"],
-        caption=scale.medians("1 s"),
+        caption=scale.medians(f"{scale.seconds} s"),
     )
     busy, single = runs[:2], runs[2:]
     table.add(
@@ -121,8 +124,8 @@ def load_in_turn(
     scale: Scale, over: str, stores: list[compare.Store], plan: compare.Plan
 ) -> dict[str, dict[Cell, Rounds]]:
     """Returns the reports by the name of the store."""
-    asked = Namespace(over=over, keys=scale.of(KEYS), value_size=VALUE_BYTES, seconds=1)
-    asked.connections = 64 if over == "redis" else 1
+    asked = Namespace(over=over, keys=scale.of(KEYS), value_size=VALUE_BYTES)
+    asked.seconds, asked.connections = scale.seconds, 64 if over == "redis" else 1
     with tempfile.TemporaryDirectory() as home, contextlib.ExitStack() as ending:
         contestants = compare.start_stores(asked, stores, pathlib.Path(home), ending)
         results = compare.compare(contestants, plan, scale.rounds)
@@ -160,7 +163,7 @@ def redis_and_etcd(scale: Scale) -> Tables:
     ratios = Table(
         ["Workload", "Redis, requests/s", "`lww` / Redis", "`linearizable` / Redis"]
         + ["etcd, requests/s", "`linearizable` / etcd"],
-        caption=f"{redis_version()} and {version('etcd')}. {scale.medians('1 s')}",
+        caption=f"{redis_version()} and {version('etcd')}. {scale.medians(f'{scale.seconds} s')}",
     )
     for name, cell in WORKLOADS.items():
         cells = [f"{median(redis[cell], 'per_s'):,.0f}"]
@@ -192,12 +195,27 @@ def dynamodb_throughput(targets: list[dynamodb.Target], asked: Namespace) -> lis
 
 
 def dynamodb_cluster(scale: Scale) -> Tables:
-    asked = dynamodb_options(scale, 1)
+    asked = dynamodb_options(scale, scale.seconds)
     with dynamodb.covey_cluster(3, asked.keys) as (_, port):
         runs = dynamodb_throughput([port], asked)
         runs += [dynamodb.compare_latency([port], asked, x) for x in (dynamodb.PUTS, dynamodb.GETS)]
     dynamodb.exit_if_failed()
     return {"throughput": throughput_row(scale, "DynamoDB", "linearizable", [x[0] for x in runs])}
+
+
+def headlines(scale: Scale) -> Tables:
+    """The README's rows. Their runs are long enough to include background work."""
+    scale = dataclasses.replace(scale, rounds=1, seconds=scale.of(HEADLINE_SECONDS))
+    measured = [
+        one_policy("Redis", "linearizable", scale)["throughput"],
+        dynamodb_cluster(scale)["throughput"],
+        one_policy("Native", "lww", scale)["throughput"],
+    ]
+    kept = [i for i, name in enumerate(measured[0].columns) if "p99" not in name]
+    table = Table([measured[0].columns[i] for i in kept], caption=f"Runs of {scale.seconds} s.")
+    for x in measured:
+        table.add(*(x.rows[0][i] for i in kept), samples=x.samples[0])
+    return {"headlines": table}
 
 
 def dynalite(scale: Scale) -> Tables:
@@ -277,6 +295,7 @@ def second_worker(scale: Scale) -> Tables:
 
 # The rows of a joined table are in this order.
 MEASUREMENTS: dict[str, Measurement] = {
+    "headlines": headlines,
     "redis-and-etcd": redis_and_etcd,
     "redis-mergeable": functools.partial(one_policy, "Redis", "mergeable"),
     "redis-siblings": functools.partial(one_policy, "Redis", "siblings"),

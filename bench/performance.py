@@ -19,7 +19,7 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 
 import checkout  # noqa: F401
 from figures import FULL, MEASUREMENTS, SMOKE, Measurement, Tables, missing_programs
@@ -29,8 +29,6 @@ from tests.harness.programs import ROOT
 
 PAGES = "docs/reference/performance.md", "README.md"
 PROGRAMS = "coveyd", "covey", "covey-bench"
-# The rows of the throughput table that the README repeats.
-HEADLINES = ["Redis", "`linearizable`"], ["DynamoDB", "`linearizable`"], ["Native", "`lww`"]
 
 
 def output(*command: object) -> str:
@@ -88,25 +86,20 @@ def join(results: Iterable[Tables]) -> Tables:
     return joined
 
 
-def headlines(throughput: Table) -> Table:
-    kept = [i for i, name in enumerate(throughput.columns) if "p99" not in name]
-    rows = [[x[i] for i in kept] for x in throughput.rows if x[:2] in HEADLINES]
-    return Table([throughput.columns[i] for i in kept], rows)
-
-
-def filled_pages(root: pathlib.Path, tables: Tables, origin: str) -> dict[pathlib.Path, str]:
+def filled_pages(root: pathlib.Path, tables: Tables, origin: str,
+                 names: Sequence[str] = PAGES) -> dict[pathlib.Path, str]:
     """Raises ValueError unless every block has a table, and every table a block."""
     blocks = {name: str(x) for name, x in tables.items()}
     blocks["origin"] = origin
-    blocks["headlines"] = f"{headlines(tables['throughput'])}\n\n{origin}"
-    pages = {root / x: (root / x).read_text() for x in PAGES}
-    if unused := set(blocks).difference(*map(block_names, pages.values())):
+    blocks["headlines"] = f"{tables['headlines']}\n\n{origin}"
+    pages = {root / x: (root / x).read_text() for x in names}
+    if unused := set(tables).difference(*map(block_names, pages.values())):
         raise ValueError(f"add markers for these blocks to {PAGES[0]}: {', '.join(sorted(unused))}")
     return {file: replace_blocks(text, blocks) for file, text in pages.items()}
 
 
 def publish(root: pathlib.Path, programs: pathlib.Path,
-            measurements: dict[str, Measurement]) -> None:
+            measurements: dict[str, Measurement], pages: Sequence[str] = PAGES) -> None:
     commit = clean_commit(root)
     check_programs(programs, commit)
     folder = root / "build/performance" / commit
@@ -119,9 +112,9 @@ def publish(root: pathlib.Path, programs: pathlib.Path,
         print(f"{minutes:2}:{seconds:02} [{number}/{len(measurements)}] {name}", flush=True)
         results.append(measure_or_resume(folder / f"{name}.json", machine, programs, measure))
     origin = f"Measured at commit {commit} on {machine}."
-    for file, text in filled_pages(root, join(results), origin).items():
+    for file, text in filled_pages(root, join(results), origin, pages).items():
         file.write_text(text)
-    print(f"Wrote {' and '.join(PAGES)} after {(time.monotonic() - start) / 60:.1f} minutes.")
+    print(f"Wrote {' and '.join(pages)} after {(time.monotonic() - start) / 60:.1f} minutes.")
 
 
 def smoke(names: list[str]) -> None:
@@ -144,9 +137,14 @@ def main() -> None:
         "--smoke", nargs="*", choices=MEASUREMENTS, metavar="NAME",
         help="only check that these measurements, or all, work with any build: %(choices)s",
     )
+    parser.add_argument(
+        "--headlines", action="store_true",
+        help="measure and write only the README's figures, which need no other store",
+    )
     asked = parser.parse_args()
-    if missing := missing_programs():
+    if not asked.headlines and (missing := missing_programs()):
         sys.exit(f"performance: {', '.join(missing)} not found; run make performance")
+    measurements = {"headlines": MEASUREMENTS["headlines"]} if asked.headlines else MEASUREMENTS
     for number in signal.SIGTERM, signal.SIGHUP:
         signal.signal(number, signal.default_int_handler)
     # /tmp may be in memory, where a sync costs nothing.
@@ -154,10 +152,10 @@ def main() -> None:
     with tempfile.TemporaryDirectory(prefix="performance-", dir=ROOT / "build") as data:
         tempfile.tempdir = data
         try:
-            if asked.smoke is None:
-                publish(ROOT, BIN, MEASUREMENTS)
+            if asked.smoke is not None:
+                smoke(asked.smoke or list(measurements))
             else:
-                smoke(asked.smoke or list(MEASUREMENTS))
+                publish(ROOT, BIN, measurements, ["README.md"] if asked.headlines else PAGES)
         except KeyboardInterrupt:
             sys.exit("performance: interrupted; run it again to continue")
         except (AssertionError, OSError, RuntimeError, ValueError,

@@ -15,6 +15,7 @@ import performance  # noqa: E402
 from tables import Table, block_names, ratio_of_medians, replace_blocks  # noqa: E402
 
 COLUMNS = ["Protocol", "Policy", "Writes/s", "Write p99, ms"]
+HEADLINES = {"headlines": lambda _: {"headlines": Table(["Writes/s"], [["900"]], [None])}}
 
 
 def block(name, text="old"):
@@ -57,6 +58,7 @@ class PublishTest(unittest.TestCase):
 
     def publish(self, second=None):
         measurements = {
+            **HEADLINES,
             "first": lambda _: self.row("linearizable"),
             "second": second or (lambda _: self.row("lww")),
         }
@@ -78,7 +80,7 @@ class PublishTest(unittest.TestCase):
             self.publish(second)
         self.assertEqual((self.page.read_text(), self.readme.read_text()), before)
 
-    def test_only_the_blocks_change_and_the_readme_repeats_the_headlines(self):
+    def test_only_the_blocks_change(self):
         self.publish()
         origin = f"Measured at commit {self.hash} on {performance.describe_machine(self.root)}."
         table = (
@@ -90,11 +92,16 @@ class PublishTest(unittest.TestCase):
             self.page.read_text(),
             f"before\n{block('origin', origin)}between\n{block('throughput', table)}after\n",
         )
-        headline = "| Protocol | Policy | Writes/s |\n| --- | --- | --- |\n"
-        headline += f"| Redis | `linearizable` | 1,000 |\n\n{origin}"
+        headline = f"| Writes/s |\n| --- |\n| 900 |\n\n{origin}"
         self.assertEqual(self.readme.read_text(), block("headlines", headline))
         kept = json.loads(self.result("first").read_text())
         self.assertEqual(kept["tables"]["throughput"]["samples"], [[999, 1000, 1001]])
+
+    def test_the_headlines_can_be_published_alone(self):
+        before = self.page.read_text()
+        performance.publish(self.root, self.root, HEADLINES, ["README.md"])
+        self.assertIn("| 900 |", self.readme.read_text())
+        self.assertEqual(self.page.read_text(), before)
 
     def test_an_interrupted_run_changes_no_page_and_resumes(self):
         self.interrupt()
