@@ -202,14 +202,14 @@ set_source_files_properties(${commit_source} PROPERTIES SKIP_UNITY_BUILD_INCLUSI
 
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS core/*.cpp)
 list(FILTER sources EXCLUDE REGEX "/core/dynamodb/")
-covey_plantable_library(core ${sources} ${commit_source} LINKS Threads::Threads)
+covey_plantable_library(core ${sources} ${commit_source} LINKS Threads::Threads OpenSSL::Crypto)
 add_dependencies(covey_core covey_commit)
 target_include_directories(covey_core SYSTEM PRIVATE ${XXHASH_INCLUDE_DIR})
 
 if(NOT COVEY_CLIENT_ONLY)
   # A library of its own, so that clients do not need simdjson.
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS core/dynamodb/*.cpp)
-  covey_library(dynamodb ${sources} LINKS covey_core OpenSSL::Crypto ${SIMDJSON})
+  covey_library(dynamodb ${sources} LINKS covey_core ${SIMDJSON})
 
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS storage/*.cpp)
   covey_library(storage ${sources} LINKS covey_core ${WIREDTIGER})

@@ -1,9 +1,9 @@
 #include "covey/core/dynamodb/api/service.hpp"
 
+#include "covey/core/base/sha256.hpp"
 #include "covey/core/dynamodb/api/operations.hpp"
 #include "covey/core/dynamodb/api/tables/table_tags.hpp"
 #include "covey/core/dynamodb/gateway/poller.hpp"
-#include "covey/core/dynamodb/values/sha256.hpp"
 
 #include <charconv>
 

@@ -2,9 +2,9 @@
 
 #pragma once
 
+#include "covey/core/base/sha256.hpp"
 #include "covey/core/cluster/access/permissions.hpp"
 #include "covey/core/dynamodb/gateway/api_request.hpp"
-#include "covey/core/dynamodb/values/sha256.hpp"
 
 #include <memory>
 #include <utility>

@@ -2,8 +2,8 @@
 
 #pragma once
 
+#include "covey/core/base/sha256.hpp"
 #include "covey/core/cluster/access/access_policy.hpp"
-#include "covey/core/dynamodb/values/sha256.hpp"
 
 #include <optional>
 

@@ -1,8 +1,8 @@
 #include "covey/core/base/hash.hpp"
+#include "covey/core/base/sha256.hpp"
 #include "covey/core/dynamodb/gateway/exchange_calls.hpp"
 #include "covey/core/dynamodb/gateway/retries.hpp"
 #include "covey/core/dynamodb/gateway/table_calls.hpp"
-#include "covey/core/dynamodb/values/sha256.hpp"
 
 #include <algorithm>
 

@@ -1,7 +1,7 @@
 #include "covey/core/dynamodb/rows/key_layout.hpp"
 
+#include "covey/core/base/sha256.hpp"
 #include "covey/core/dynamodb/values/api_error.hpp"
-#include "covey/core/dynamodb/values/sha256.hpp"
 
 #include <algorithm>
 

@@ -2,10 +2,10 @@
 
 #include "covey/core/dynamodb/api/tables/table_description.hpp"
 
+#include "covey/core/base/sha256.hpp"
 #include "covey/core/dynamodb/api/tables/key_definitions.hpp"
 #include "covey/core/dynamodb/api/tables/resource_names.hpp"
 #include "covey/core/dynamodb/api/tables/table_parameters.hpp"
-#include "covey/core/dynamodb/values/sha256.hpp"
 
 #include <algorithm>
 

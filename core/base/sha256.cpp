@@ -1,4 +1,4 @@
-#include "covey/core/dynamodb/values/sha256.hpp"
+#include "covey/core/base/sha256.hpp"
 
 #include <algorithm>
 
@@ -7,7 +7,7 @@
 #define OPENSSL_SUPPRESS_DEPRECATED
 #include <openssl/sha.h>
 
-namespace covey::core::dynamodb {
+namespace covey::core {
 
 sha256_digest sha256(std::initializer_list<std::string_view> parts) {
   SHA256_CTX context;
@@ -35,4 +35,4 @@ sha256_digest hmac_sha256(std::string_view key, std::string_view message) {
   return hash_with(0x5c, view_of(hash_with(0x36, message)));
 }
 
-} // namespace covey::core::dynamodb
+} // namespace covey::core

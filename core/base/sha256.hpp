@@ -6,7 +6,7 @@
 #include <initializer_list>
 #include <string_view>
 
-namespace covey::core::dynamodb {
+namespace covey::core {
 
 using sha256_digest = std::array<char, 32>;
 
@@ -18,4 +18,4 @@ inline std::string_view view_of(const sha256_digest& x) {
 sha256_digest sha256(std::initializer_list<std::string_view> parts);
 sha256_digest hmac_sha256(std::string_view key, std::string_view message);
 
-} // namespace covey::core::dynamodb
+} // namespace covey::core
