@@ -1,6 +1,6 @@
 #include "covey/runtime/security.hpp"
 
-#include "covey/messages/network/digest.hpp"
+#include "covey/core/base/sha256.hpp"
 #include "covey/messages/network/password.hpp"
 #include "covey/runtime/wiring.hpp"
 
@@ -36,7 +36,7 @@ void wire_security(const network::tls_context_ptr& tls,
     byte = static_cast<char>(entropy());
   options.logins.matches = network::is_password;
   options.logins.fingerprint = [secret](const std::string& text) {
-    return network::sha256(secret + text);
+    return core::sha256_hex(secret + text);
   };
   if (!tls)
     return;

@@ -5,6 +5,7 @@
 #include "covey/actors/redis/port_monitor.hpp"
 #include "covey/actors/redis/redis_session.hpp"
 #include "covey/actors/redis/shared_port_state.hpp"
+#include "covey/core/base/sha256.hpp"
 #include "covey/messages/network/digest.hpp"
 
 namespace covey::redis {
@@ -138,7 +139,7 @@ port_access::file_check port_access::check_file(const login_attempt& x) {
     = file != nullptr ? file->hashes_of(x.user) : std::vector<std::string>{};
   // Unknown names share one key, so that they cannot fill the limiter.
   auto key = hashes.empty() ? x.address : x.address + ' ' + x.user;
-  auto given = network::sha256(x.password);
+  auto given = core::sha256_hex(x.password);
   auto limits = host_.shared().logins.lock();
   if (!limits->file_guesses.allows(key, now_ms()))
     return {login_outcome::rate_limited, {}, {}};

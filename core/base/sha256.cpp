@@ -35,4 +35,20 @@ sha256_digest hmac_sha256(std::string_view key, std::string_view message) {
   return hash_with(0x5c, view_of(hash_with(0x36, message)));
 }
 
+hex_sha256 hex_of_sha256(const sha256_digest& x) {
+  constexpr std::string_view digits = "0123456789abcdef";
+  hex_sha256 result;
+  for (size_t i = 0; i < x.size(); ++i) {
+    auto byte = static_cast<uint8_t>(x[i]);
+    result[2 * i] = digits[byte / 16];
+    result[2 * i + 1] = digits[byte % 16];
+  }
+  return result;
+}
+
+std::string sha256_hex(std::string_view text) {
+  auto hex = hex_of_sha256(sha256({text}));
+  return {hex.data(), hex.size()};
+}
+
 } // namespace covey::core

@@ -4,18 +4,24 @@
 
 #include <array>
 #include <initializer_list>
+#include <string>
 #include <string_view>
 
 namespace covey::core {
 
 using sha256_digest = std::array<char, 32>;
+using hex_sha256 = std::array<char, 2 * sizeof(sha256_digest)>;
 
 inline std::string_view view_of(const sha256_digest& x) {
   return {x.data(), x.size()};
 }
 
-/// Of the concatenation.
+/// Hashes the concatenation of `parts`.
 sha256_digest sha256(std::initializer_list<std::string_view> parts);
 sha256_digest hmac_sha256(std::string_view key, std::string_view message);
+
+/// Both return lowercase hexadecimal digits.
+hex_sha256 hex_of_sha256(const sha256_digest& x);
+std::string sha256_hex(std::string_view text);
 
 } // namespace covey::core

@@ -1,4 +1,4 @@
-// Hashes of texts from outside, in hexadecimal digits.
+// SHA-1 for the names of scripts, and the comparison of secrets.
 
 #pragma once
 
@@ -6,10 +6,10 @@
 
 namespace covey::network {
 
+/// Returns lowercase hexadecimal digits.
 std::string sha1(const std::string& text);
-std::string sha256(const std::string& text);
 
-/// Takes as long whatever differs.
+/// Takes the same time wherever the strings differ.
 bool is_same_secret(const std::string& x, const std::string& y);
 
 } // namespace covey::network

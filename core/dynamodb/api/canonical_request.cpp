@@ -124,17 +124,6 @@ void append_canonical_header(const signed_request& request,
 
 } // namespace
 
-hex_sha256 hex_of_sha256(const sha256_digest& x) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  hex_sha256 result;
-  for (size_t i = 0; i < x.size(); ++i) {
-    auto byte = static_cast<uint8_t>(x[i]);
-    result[2 * i] = digits[byte / 16];
-    result[2 * i + 1] = digits[byte % 16];
-  }
-  return result;
-}
-
 std::string_view take_field(std::string_view& rest, char separator) {
   auto field = rest.substr(0, rest.find(separator));
   rest.remove_prefix(std::min(rest.size(), field.size() + 1));

@@ -8,10 +8,6 @@
 
 namespace covey::core::dynamodb {
 
-using hex_sha256 = std::array<char, 2 * sizeof(sha256_digest)>;
-
-hex_sha256 hex_of_sha256(const sha256_digest& x);
-
 /// Removes the text up to the first separator, and the separator, from `rest`.
 /// Returns that text without the blanks around it.
 std::string_view take_field(std::string_view& rest, char separator);

@@ -10,8 +10,8 @@
 #include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/actors/redis/redis_session.hpp"
 #include "covey/actors/redis/scripts.hpp"
+#include "covey/core/base/sha256.hpp"
 #include "covey/core/leaderless/caspaxos/update_command.hpp"
-#include "covey/messages/network/digest.hpp"
 #include "covey/tests/core/epochs.hpp"
 
 #include <deque>
@@ -66,7 +66,7 @@ public:
   void set_file_users(const std::vector<std::string>& names) {
     auto file = std::make_shared<core::users_file>();
     for (const auto& name : names)
-      file->parse(name + " " + network::sha256("secret"));
+      file->parse(name + " " + core::sha256_hex("secret"));
     auto policy = access_.policy();
     policy.file = file;
     access_.adopt(policy);

@@ -202,14 +202,7 @@ void write_key_schema(json_writer& out, const key_schema& keys) {
 }
 
 std::string hex_id(std::string_view text) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  auto digest = sha256({text});
-  std::string result;
-  for (auto c : view_of(digest).substr(0, 16)) {
-    result += digits[static_cast<uint8_t>(c) / 16U];
-    result += digits[static_cast<uint8_t>(c) % 16U];
-  }
-  return result;
+  return sha256_hex(text).substr(0, 32);
 }
 
 } // namespace covey::core::dynamodb
