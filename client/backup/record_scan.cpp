@@ -62,9 +62,7 @@ bool record_scan::next(std::vector<backup_row>& rows) {
     [this] {
       return read_page();
     },
-    [this](errc code) {
-      return is_transient(code) && !is_stopped_();
-    });
+    is_transient, is_stopped_);
   if (!page.ok())
     return fail(page.code, std::move(page.text));
   auto continues = cursor_.element_cursor != 0;

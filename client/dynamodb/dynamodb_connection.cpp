@@ -1,17 +1,11 @@
 #include "covey/client/dynamodb/dynamodb_connection.hpp"
 
-#include "covey/client/command/interrupt.hpp"
-#include "covey/client/connection/retry_pause.hpp"
-
 #include <ctime>
 #include <nlohmann/json.hpp>
-#include <thread>
 
 namespace covey::client {
 
 namespace {
-
-using namespace std::chrono_literals;
 
 constexpr size_t max_error_text_bytes = 1000;
 
@@ -33,9 +27,9 @@ dynamodb_response response_of(const core::dynamodb::client_response& x) {
   };
   auto type = member("__type");
   type.erase(0, type.find('#') + 1);
-  auto is_transient = x.status >= 500 || type == "ThrottlingException"
-                      || type == "TransactionConflictException";
-  return {is_transient ? kind::transient : kind::refused,
+  auto may_retry = x.status >= 500 || type == "ThrottlingException"
+                   || type == "TransactionConflictException";
+  return {may_retry ? kind::transient : kind::refused,
           type.empty() ? "HTTP status " + std::to_string(x.status)
                        : member("message") + member("Message"),
           type};
@@ -43,22 +37,25 @@ dynamodb_response response_of(const core::dynamodb::client_response& x) {
 
 } // namespace
 
-bool retry_schedule::pause() {
-  if (was_interrupted() || clock::now() >= deadline_)
-    return false;
-  std::mt19937_64 random{random_bits()};
-  std::this_thread::sleep_for(retry_pause(attempt_++, 20ms, 1s, random));
-  return true;
-}
-
-core::dynamodb::client_request new_request(std::string_view operation,
-                                           std::string_view body) {
-  return {operation, body, {random_bits(), random_bits()}};
-}
-
 dynamodb_connection::dynamodb_connection(const dynamodb_endpoint& to)
   : to_(to), link_(std::chrono::ceil<std::chrono::seconds>(to.timeout)),
     signer_(to_string(to.address), to.key) {}
+
+dynamodb_response dynamodb_connection::call(std::string_view operation,
+                                            std::string_view body,
+                                            retry_schedule& retries,
+                                            bool is_confirmed) {
+  using kind = dynamodb_response::kind;
+  core::dynamodb::client_request request{
+    operation, body, {random_bits(), random_bits()}};
+  for (;; ++request.attempt) {
+    auto x = send(request);
+    auto may_retry
+      = x.what == kind::transient || (x.what == kind::lost && is_confirmed);
+    if (!may_retry || !retries.pause())
+      return x;
+  }
+}
 
 dynamodb_response
 dynamodb_connection::send(const core::dynamodb::client_request& request) {

@@ -1,7 +1,8 @@
-// A blocking client of the DynamoDB port, with the retries of a bulk operation.
+// A blocking client of the DynamoDB port.
 
 #pragma once
 
+#include "covey/client/backup/retries.hpp"
 #include "covey/client/migration/blocking_connection.hpp"
 #include "covey/core/dynamodb/client/http_messages.hpp"
 
@@ -14,6 +15,11 @@ struct dynamodb_endpoint {
   core::access_key key{};
   /// Bounds each wait for the port.
   std::chrono::milliseconds timeout{};
+
+  /// A minute with the default timeout, which outlasts the restart of a node.
+  retry_schedule retries() const {
+    return retry_schedule{12 * timeout};
+  }
 };
 
 struct dynamodb_response {
@@ -34,37 +40,19 @@ struct dynamodb_response {
   std::string error_type{};
 };
 
-/// Growing pauses between the attempts of one request.
-class retry_schedule {
-public:
-  /// A minute with the default timeout, which outlasts the restart of a node.
-  static constexpr int max_timeouts = 12;
-
-  explicit retry_schedule(std::chrono::milliseconds timeout)
-    : deadline_(clock::now() + max_timeouts * timeout) {}
-
-  /// Sleeps before the next attempt. False at the deadline or an interrupt.
-  bool pause();
-
-private:
-  using clock = std::chrono::steady_clock;
-
-  clock::time_point deadline_;
-  uint32_t attempt_ = 0;
-};
-
-/// All attempts with the result apply once.
-core::dynamodb::client_request new_request(std::string_view operation,
-                                           std::string_view body);
-
 class dynamodb_connection {
 public:
   explicit dynamodb_connection(const dynamodb_endpoint& to);
 
+  /// Retries transient errors. Retries after a lost response only if the port
+  /// `is_confirmed`, because the URL may be wrong. All attempts apply once.
+  dynamodb_response call(std::string_view operation, std::string_view body,
+                         retry_schedule& retries, bool is_confirmed);
+
+private:
   /// Makes one attempt, and connects first if necessary.
   dynamodb_response send(const core::dynamodb::client_request& request);
 
-private:
   dynamodb_endpoint to_;
   blocking_connection link_;
   core::dynamodb::request_signer signer_;

@@ -28,66 +28,44 @@ std::string batch_request(const std::string& table, const item_batch& items) {
   return out.end_array().end_object().end_object().take();
 }
 
-/// Brings one batch to its outcome.
-class batch_sender {
-public:
-  batch_sender(const target_table& table, dynamodb_connection& connection)
-    : table_(table), connection_(connection) {}
+/// Counts and removes the written items. False if the response is malformed.
+bool keep_unprocessed(const target_table& table, std::string_view response,
+                      item_batch& items, batch_outcome& outcome) {
+  auto keys = core::dynamodb::parse_unprocessed_keys(table.schema, response);
+  if (!keys)
+    return false;
+  auto is_unprocessed = [&left = *keys](const imported_item& x) {
+    return std::find(left.begin(), left.end(), x.content.key) != left.end();
+  };
+  auto end = std::partition(items.begin(), items.end(), is_unprocessed);
+  outcome.written += static_cast<uint64_t>(items.end() - end);
+  items.erase(end, items.end());
+  return true;
+}
 
-  void write(item_batch items) {
-    retry_schedule retries{table_.endpoint.timeout};
-    while (!items.empty() && !outcome.failure) {
-      auto response = call(batch_request(table_.name, items), retries);
-      if (response.error_type == "ValidationException")
-        return find_refused(std::move(items), response.text);
-      if (response.what != response_kind::success)
-        outcome.failure = std::move(response);
-      else if (!keep_unprocessed(items, response.text))
-        outcome.failure = {response_kind::refused, "a response is malformed"};
-      else if (!items.empty() && !retries.pause())
-        outcome.failure = {response_kind::transient, "items stay unprocessed"};
+void write_items(const target_table& table, dynamodb_connection& connection,
+                 item_batch items, batch_outcome& outcome) {
+  auto retries = table.endpoint.retries();
+  while (!items.empty() && !outcome.failure) {
+    auto response = connection.call(
+      "BatchWriteItem", batch_request(table.name, items), retries, true);
+    if (response.error_type == "ValidationException") {
+      // One invalid item fails its whole batch, and the error does not name it.
+      if (items.size() == 1)
+        outcome.refused.emplace_back(std::move(items.front()), response.text);
+      else
+        for (auto& x : items)
+          write_items(table, connection, {std::move(x)}, outcome);
+      return;
     }
+    if (response.what != response_kind::success)
+      outcome.failure = std::move(response);
+    else if (!keep_unprocessed(table, response.text, items, outcome))
+      outcome.failure = {response_kind::refused, "a response is malformed"};
+    else if (!items.empty() && !retries.pause())
+      outcome.failure = {response_kind::transient, "items stay unprocessed"};
   }
-
-  batch_outcome outcome;
-
-private:
-  dynamodb_response call(const std::string& body, retry_schedule& retries) {
-    auto request = new_request("BatchWriteItem", body);
-    for (;; ++request.attempt) {
-      auto response = connection_.send(request);
-      if (response.what == response_kind::success
-          || response.what == response_kind::refused || !retries.pause())
-        return response;
-    }
-  }
-
-  /// One invalid item fails its whole batch, and the error does not name it.
-  void find_refused(item_batch items, const std::string& why) {
-    if (items.size() == 1)
-      outcome.refused.emplace_back(std::move(items.front()), why);
-    else
-      for (auto& x : items)
-        write({std::move(x)});
-  }
-
-  /// False if the response is malformed.
-  bool keep_unprocessed(item_batch& items, std::string_view response) {
-    auto keys = core::dynamodb::parse_unprocessed_keys(table_.schema, response);
-    if (!keys)
-      return false;
-    auto is_unprocessed = [&left = *keys](const imported_item& x) {
-      return std::find(left.begin(), left.end(), x.content.key) != left.end();
-    };
-    auto end = std::partition(items.begin(), items.end(), is_unprocessed);
-    outcome.written += static_cast<uint64_t>(items.end() - end);
-    items.erase(end, items.end());
-    return true;
-  }
-
-  const target_table& table_;
-  dynamodb_connection& connection_;
-};
+}
 
 } // namespace
 
@@ -115,9 +93,9 @@ void item_loader::send_next(lane& x) {
   if (items.empty() || has_failed_)
     return;
   auto write = [&table = table_, &connection = x.connection](item_batch batch) {
-    batch_sender sender{table, connection};
-    sender.write(std::move(batch));
-    return std::move(sender.outcome);
+    batch_outcome outcome;
+    write_items(table, connection, std::move(batch), outcome);
+    return outcome;
   };
   x.running = std::async(std::launch::async, write, std::move(items));
 }

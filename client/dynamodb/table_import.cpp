@@ -97,14 +97,9 @@ void table_import::describe_table() {
   using kind = dynamodb_response::kind;
   ddb::json_writer out;
   out.begin_object().name("TableName").string(table_.name).end_object();
-  auto body = out.take();
-  dynamodb_connection connection{table_.endpoint};
-  retry_schedule retries{table_.endpoint.timeout};
-  dynamodb_response response;
-  // A port that does not respond is not retried, because the URL may be wrong.
-  do
-    response = connection.send(new_request("DescribeTable", body));
-  while (response.what == kind::transient && retries.pause());
+  auto retries = table_.endpoint.retries();
+  auto response = dynamodb_connection{table_.endpoint}.call(
+    "DescribeTable", out.take(), retries, false);
   if (response.what != kind::success)
     stop(response);
   else if (auto schema = ddb::parse_described_keys(response.text))

@@ -1,4 +1,4 @@
-// covey import: reads lines, hands them to the importer, tells how it goes.
+// covey import: passes lines to the importer, and reports its progress.
 
 #include "covey/client/backup/manifest.hpp"
 #include "covey/client/command/commands.hpp"
@@ -64,7 +64,7 @@ class import_run {
 public:
   import_run(const options& opts, client& kv)
     : opts_(opts), kv_(kv),
-      importer_(kv, opts.request, mode_of(opts), opts.in_flight, files_.log) {}
+      importer_(kv, opts.request, mode_of(opts), opts.in_flight) {}
 
   int run();
 
@@ -79,8 +79,9 @@ private:
   void take(std::string_view record);
   void reject(const std::string& why, std::string_view record);
   bool keep_refused();
-  void drain();
-  void breathe();
+  void check_written(bool ok, const std::string& path);
+  void flush_output();
+  void supervise();
   void show_progress(const import_counts& counts);
   void clear_progress();
   void warn_of_default_ttl();
@@ -128,6 +129,8 @@ bool import_run::open() {
   }
   if (files_.rejects != nullptr)
     importer_.take_refused();
+  if (files_.log.is_open())
+    importer_.log_to(files_.log);
   return true;
 }
 
@@ -211,7 +214,7 @@ void import_run::take(std::string_view record) {
   has_lasting_records_ = has_lasting_records_ || fields->expires_at_ms == 0;
   if (has_expired(fields->expires_at_ms))
     ++expired_;
-  importer_.put(std::move(*fields), line_number_);
+  importer_.put_now(std::move(*fields), line_number_);
 }
 
 /// Writes down what the nodes refused; false if the file does not take it.
@@ -230,8 +233,8 @@ void import_run::read_all(std::string_view head) {
   line_reader reader{files_.input, max_line_bytes, head};
   std::string_view line;
   while (!was_interrupted() && broken_.empty()) {
-    breathe();
-    if (!importer_.wait_for_room(poll_ms))
+    supervise();
+    if (!importer_.wait_until_below(opts_.in_flight))
       continue;
     auto got = reader.next(line, poll_ms);
     line_number_ = reader.line_number();
@@ -252,33 +255,29 @@ void import_run::read_all(std::string_view head) {
   }
 }
 
-void import_run::drain() {
-  while (!importer_.idle()) {
-    breathe();
-    importer_.wait_for_change(poll_ms);
-  }
-  // The last acknowledgements may have come after the last look.
-  breathe();
+void import_run::check_written(bool ok, const std::string& path) {
+  if (!ok && broken_.empty())
+    broken_ = "cannot write '" + path + "': " + std::strerror(errno);
 }
 
-void import_run::breathe() {
-  auto ok = importer_.work();
-  auto now = clock::now();
-  if (now >= next_second_) {
-    next_second_ = now + std::chrono::seconds{1};
-    if (files_.log.is_open())
-      ok = files_.log.flush() && ok;
-    for (auto& line : importer_.take_news()) {
-      clear_progress();
-      std::fprintf(stderr, "%s\n", line.c_str());
-    }
-    if (terminal_)
-      show_progress(importer_.counts());
-    if (!keep_refused() && broken_.empty())
-      broken_ = "cannot write '" + opts_.rejects + "': " + std::strerror(errno);
+void import_run::flush_output() {
+  check_written(keep_refused(), opts_.rejects);
+  check_written(!files_.log.is_open() || files_.log.flush(), opts_.ack_log);
+  for (auto& line : importer_.take_news()) {
+    clear_progress();
+    std::fprintf(stderr, "%s\n", line.c_str());
   }
-  if (!ok && broken_.empty())
-    broken_ = "cannot write '" + opts_.ack_log + "': " + std::strerror(errno);
+}
+
+void import_run::supervise() {
+  check_written(importer_.write_log(), opts_.ack_log);
+  auto now = clock::now();
+  if (now < next_second_)
+    return;
+  next_second_ = now + std::chrono::seconds{1};
+  flush_output();
+  if (terminal_)
+    show_progress(importer_.counts());
 }
 
 void import_run::show_progress(const import_counts& counts) {
@@ -409,14 +408,10 @@ int import_run::run() {
                               exits::usage);
   importer_.accept_merged_keys();
   read_all(source.head());
-  drain();
-  if (!keep_refused() && broken_.empty())
-    broken_ = "cannot write '" + opts_.rejects + "': " + std::strerror(errno);
-  if (files_.log.is_open() && !files_.log.flush() && broken_.empty())
-    broken_ = "cannot write '" + opts_.ack_log + "': " + std::strerror(errno);
+  for (auto is_done = false; !is_done; supervise())
+    is_done = importer_.wait_until_below(1);
   clear_progress();
-  for (auto& line : importer_.take_news())
-    std::fprintf(stderr, "%s\n", line.c_str());
+  flush_output();
   warn_of_default_ttl();
   summarize();
   return code(importer_.counts());

@@ -2,7 +2,6 @@
 
 #include "covey/client/backup/record_parts.hpp"
 #include "covey/client/command/report.hpp"
-#include "covey/client/connection/retry_pause.hpp"
 #include "covey/core/base/bytes.hpp"
 #include "covey/core/base/hash.hpp"
 #include "covey/core/leaderless/mergeable/visible_entries.hpp"
@@ -18,8 +17,8 @@ namespace {
 /// Nodes take a larger value that a key has already for another one.
 constexpr size_t compared_by_nodes = 64 << 10;
 
-constexpr auto back_off_least = std::chrono::milliseconds{10};
-constexpr auto back_off_most = std::chrono::milliseconds{1000};
+/// Lets a caller that waits show progress and notice an interrupt.
+constexpr std::chrono::milliseconds max_window_wait{200};
 
 /// How far this machine's clock is ahead of the cluster's.
 std::atomic<uint64_t> clock_lead_ms{0};
@@ -101,38 +100,42 @@ std::string refusal_line(const std::string& key, const result& answer) {
                       + to_string(answer.code) + ": " + answer.text + '.');
 }
 
-importer::importer(client& kv, request_options options, import_mode mode,
-                   size_t in_flight, ack_log& log)
-  : kv_(kv), options_(std::move(options)), mode_(mode), limit_(in_flight),
-    log_(log), rng_(kv.new_request_id().high) {}
-
-bool importer::wait_for_room(int timeout_ms) {
+bool importer::wait_until_below(size_t count) {
   std::unique_lock<std::mutex> guard{mutex_};
-  auto has_room = [this] {
-    return in_flight_ + repeats_.size() < limit_;
-  };
-  return changed_.wait_until(guard, latest(timeout_ms), has_room);
+  if (size_ >= count) {
+    auto until = clock::now() + max_window_wait;
+    changed_.wait_until(guard, retries_.empty()
+                                 ? until
+                                 : std::min(until, retries_.begin()->first));
+  }
+  while (!retries_.empty() && retries_.begin()->first <= clock::now()) {
+    auto due = retries_.extract(retries_.begin());
+    guard.unlock();
+    send(std::move(due.mapped()));
+    guard.lock();
+  }
+  return size_ < count;
 }
 
-void importer::wait_for_change(int timeout_ms) {
-  std::unique_lock<std::mutex> guard{mutex_};
-  if (in_flight_ > 0 || !repeats_.empty())
-    changed_.wait_until(guard, latest(timeout_ms));
+void importer::drain() {
+  while (!wait_until_below(1)) {
+  }
 }
 
-importer::clock::time_point importer::latest(int timeout_ms) const {
-  auto result = clock::now() + std::chrono::milliseconds{timeout_ms};
-  return repeats_.empty() ? result : std::min(result, repeats_.top()->due);
+void importer::put(record_fields what) {
+  while (!wait_until_below(limit_)) {
+  }
+  put_now(std::move(what), 0);
 }
 
-void importer::put(record_fields what, uint64_t line) {
+void importer::put_now(record_fields what, uint64_t line) {
   auto r = std::make_shared<record>();
   r->what = std::move(what);
   r->line = line;
   r->request = kv_.new_request_id();
   {
     std::lock_guard<std::mutex> guard{mutex_};
-    ++in_flight_;
+    ++size_;
     auto [key, is_first] = keys_.try_emplace(r->what.key);
     if (!is_first) {
       key->second.push_back(std::move(r));
@@ -143,8 +146,14 @@ void importer::put(record_fields what, uint64_t line) {
 }
 
 void importer::begin(record_ptr r) {
-  r->deadline = clock::now() + options_.timeout;
+  r->retries = retry_schedule{options_.timeout};
   send(std::move(r));
+}
+
+request_options importer::options_for(const record& r) const {
+  auto how = options_;
+  how.timeout = r.retries.time_left();
+  return how;
 }
 
 bool importer::is_settled(const record& r, const result& found) const {
@@ -163,9 +172,7 @@ bool importer::is_settled(const record& r, const result& found) const {
 }
 
 void importer::look(record_ptr r) {
-  auto how = options_;
-  how.timeout = std::chrono::duration_cast<std::chrono::milliseconds>(
-    r->deadline - clock::now());
+  auto how = options_for(*r);
   auto key = r->what.key;
   kv_.get(std::move(key), how, [this, r = std::move(r)](result&& answer) {
     if (!answer.ok() || is_settled(*r, answer)) {
@@ -181,9 +188,7 @@ void importer::look(record_ptr r) {
 }
 
 void importer::look_again(record_ptr r) {
-  auto how = options_;
-  how.timeout = std::chrono::duration_cast<std::chrono::milliseconds>(
-    r->deadline - clock::now());
+  auto how = options_for(*r);
   auto key = r->what.key;
   kv_.get(std::move(key), how, [this, r = std::move(r)](result&& answer) {
     r->deleted = answer.values.empty();
@@ -234,11 +239,9 @@ void importer::send(record_ptr r) {
     look(std::move(r));
     return;
   }
-  auto how = options_;
+  auto how = options_for(*r);
   how.context = r->context;
   how.request = r->request;
-  how.timeout = std::chrono::duration_cast<std::chrono::milliseconds>(
-    r->deadline - clock::now());
   how.expires_at_ms = r->what.expires_at_ms;
   // For nodes that do not know `expires_at_ms`.
   if (r->what.expires_at_ms != 0) {
@@ -264,10 +267,10 @@ void importer::send(record_ptr r) {
     kv_.put(std::move(key), std::move(value), how, std::move(done));
 }
 
-bool importer::may_pass(errc code) const {
+bool importer::may_retry(errc code) const {
   if (asks_to_back_off(code))
     return true;
-  // It is safe to repeat, and the keyspace may have just been made.
+  // A restore is idempotent, and its keyspace may have just been created.
   return restores()
          && (code == errc::unknown_keyspace || code == errc::unavailable
              || code == errc::timed_out || code == errc::connection_lost
@@ -290,7 +293,7 @@ void importer::refused(record& r, const result& answer) {
   }
   if (r.maybe_written)
     ++counts_.maybe_written;
-  if (log_.is_open())
+  if (log_ != nullptr)
     failed_.insert(r.what.key);
   if (keeps_refused_)
     refused_.push_back(r.what);
@@ -318,22 +321,19 @@ void importer::answered(record_ptr r, result&& answer) {
   record_ptr next;
   {
     std::lock_guard<std::mutex> guard{mutex_};
-    --in_flight_;
     r->maybe_written = r->maybe_written || answer.maybe_written;
-    auto now = clock::now();
-    auto pause = answer.ok() ? clock::duration::zero()
-                             : retry_pause(r->tries++, back_off_least,
-                                           back_off_most, rng_);
-    if (may_pass(answer.code) && now + pause < r->deadline) {
-      r->due = now + pause;
-      repeats_.push(std::move(r));
+    auto due
+      = may_retry(answer.code) ? r->retries.next_attempt() : std::nullopt;
+    if (due) {
+      retries_.emplace(*due, std::move(r));
     } else {
+      --size_;
       if (!answer.ok())
         refused(*r, answer);
       else if (r->deleted)
         ++(revives() ? counts_.hidden : counts_.deleted);
       else if (++counts_.acknowledged;
-               log_.is_open() && failed_.count(r->what.key) == 0)
+               log_ != nullptr && failed_.count(r->what.key) == 0)
         acked_.emplace_back(r->what.key, mark_of(r->what));
       next = next_after(*r, answer);
     }
@@ -343,35 +343,34 @@ void importer::answered(record_ptr r, result&& answer) {
     begin(std::move(next));
 }
 
-bool importer::idle() {
-  std::lock_guard<std::mutex> guard{mutex_};
-  return in_flight_ == 0 && repeats_.empty();
-}
-
-bool importer::work() {
-  std::vector<record_ptr> due;
-  std::vector<std::pair<std::string, uint64_t>> acked;
-  {
-    std::lock_guard<std::mutex> guard{mutex_};
-    auto now = clock::now();
-    while (!repeats_.empty() && repeats_.top()->due <= now) {
-      due.push_back(repeats_.top());
-      repeats_.pop();
-      ++in_flight_;
-    }
-    acked.swap(acked_);
-  }
-  for (auto& r : due)
-    send(std::move(r));
+bool importer::write_log() {
+  std::unique_lock<std::mutex> guard{mutex_};
+  auto acked = std::exchange(acked_, {});
+  guard.unlock();
   auto ok = true;
   for (const auto& [key, mark] : acked)
-    ok = log_.append(key, mark) && ok;
+    ok = log_->append(key, mark) && ok;
   return ok;
+}
+
+void importer::count_key(const std::string& key, const result& outcome) {
+  if (outcome.ok())
+    ++caller_counts_.acknowledged;
+  else if (++caller_counts_.failed[outcome.code] <= max_named_keys
+           || names_keys_)
+    add_news(refusal_line(key, outcome));
 }
 
 import_counts importer::counts() {
   std::lock_guard<std::mutex> guard{mutex_};
-  return counts_;
+  auto sum = counts_;
+  sum.add(caller_counts_);
+  return sum;
+}
+
+void importer::add_news(std::string line) {
+  std::lock_guard<std::mutex> guard{mutex_};
+  news_.push_back(std::move(line));
 }
 
 std::vector<record_fields> importer::take_refused() {

@@ -1,8 +1,9 @@
-// Many puts in flight, with their bookkeeping: the engine of covey import.
+// The window of writes in flight of an import, a restore or a conversion.
 
 #pragma once
 
 #include "covey/client.hpp"
+#include "covey/client/backup/retries.hpp"
 #include "covey/client/import/ack_log.hpp"
 #include "covey/client/import/json_lines.hpp"
 
@@ -10,8 +11,6 @@
 #include <deque>
 #include <map>
 #include <mutex>
-#include <queue>
-#include <random>
 #include <string>
 #include <unordered_map>
 #include <unordered_set>
@@ -87,28 +86,36 @@ enum class import_mode : uint8_t {
   insert,
 };
 
-/// Puts records, at most `in_flight` at once, those of one key one after the
-/// other, and repeats overloaded ones with the same request id until their
-/// deadline. One thread uses it; answers come on the client's thread.
+/// Writes records concurrently, and those of one key in order. A retry has the
+/// same request ID. One thread uses the importer, and must keep calling a
+/// function that sends retries. Responses arrive on the client's thread.
 class importer {
 public:
+  /// `in_flight` is the size of the window, which includes pending retries.
   importer(client& kv, request_options options, import_mode mode,
-           size_t in_flight, ack_log& log);
+           size_t in_flight)
+    : kv_(kv), options_(std::move(options)), mode_(mode), limit_(in_flight) {}
 
-  /// Waits up to `timeout_ms` for room for another record.
-  bool wait_for_room(int timeout_ms);
-  /// Waits up to `timeout_ms` for an answer or for a repetition to be due.
-  void wait_for_change(int timeout_ms);
-  /// Needs room. `line`, unless it is 0, is named in errors.
-  void put(record_fields what, uint64_t line = 0);
-  void put(std::string key, std::string value) {
-    put({std::move(key), std::move(value), 0, false, {}});
+  /// Waits briefly unless fewer than `count` records are in the window, and
+  /// returns whether that is so. Sends the retries that are due.
+  bool wait_until_below(size_t count);
+  void send_retries() {
+    wait_until_below(SIZE_MAX);
   }
-  /// True if no record waits or is in flight.
-  bool idle();
-  /// Sends what is due again, and writes the acknowledged keys to the log;
-  /// false if that failed.
-  bool work();
+  /// Waits until the window is empty.
+  void drain();
+  /// Waits for room in the window.
+  void put(record_fields what);
+  /// Does not wait. `line`, unless it is 0, is named in errors.
+  void put_now(record_fields what, uint64_t line);
+  /// Counts a key that the caller has written in parts, or has refused.
+  void count_key(const std::string& key, const result& outcome);
+  /// Makes `write_log` append acknowledged keys to `log`. Call it before `put`.
+  void log_to(ack_log& log) {
+    log_ = &log;
+  }
+  /// Returns false if the log cannot be written.
+  bool write_log();
   import_counts counts();
   /// Makes `take_news` name every key that is not stored. Call it before `put`.
   void name_all_refused_keys() {
@@ -120,22 +127,21 @@ public:
   void accept_merged_keys() {
     accepts_merged_keys_ = true;
   }
-  /// Lines about errors of a kind that had not happened before.
+  void add_news(std::string line);
+  /// New lines for stderr, about refused keys and new kinds of errors.
   std::vector<std::string> take_news();
   /// Records that were not acknowledged, from the first call on.
   std::vector<record_fields> take_refused();
 
 private:
-  using clock = std::chrono::steady_clock;
+  using clock = retry_schedule::clock;
 
   struct record {
     record_fields what;
     uint64_t line = 0;
     core::request_id request;
-    clock::time_point deadline;
-    clock::time_point due;
-    uint32_t tries = 0;
-    /// An attempt may have happened.
+    retry_schedule retries;
+    /// An attempt may have been applied.
     bool maybe_written = false;
     /// The key's values have been read, and this is their context.
     bool looked = false;
@@ -145,14 +151,8 @@ private:
   };
   using record_ptr = std::shared_ptr<record>;
 
-  struct later {
-    bool operator()(const record_ptr& x, const record_ptr& y) const {
-      return x->due > y->due;
-    }
-  };
-
-  /// When to wake up; needs the mutex.
-  clock::time_point latest(int timeout_ms) const;
+  /// The options for a request that ends at the deadline of `r`.
+  request_options options_for(const record& r) const;
   void begin(record_ptr r);
   void send(record_ptr r);
   bool restores() const {
@@ -165,8 +165,7 @@ private:
   bool fills_gaps() const {
     return mode_ == import_mode::complete || mode_ == import_mode::revive;
   }
-  /// Whether it makes sense to send it again after that.
-  bool may_pass(errc code) const;
+  bool may_retry(errc code) const;
   void look(record_ptr r);
   bool is_merged_key(const record& r, const result& answer) const;
   void restore_merged_key(record_ptr r, result&& refusal);
@@ -184,14 +183,14 @@ private:
   request_options options_;
   import_mode mode_;
   size_t limit_;
-  ack_log& log_;
+  ack_log* log_ = nullptr;
 
   std::mutex mutex_;
   std::condition_variable changed_;
-  std::mt19937_64 rng_;
-  size_t in_flight_ = 0;
-  std::priority_queue<record_ptr, std::vector<record_ptr>, later> repeats_;
-  /// Keys with a record under way, and those that wait for it.
+  /// Records in flight, in `retries_`, or waiting in `keys_`.
+  size_t size_ = 0;
+  std::multimap<clock::time_point, record_ptr> retries_;
+  /// The keys with a write in progress, and the records that wait for it.
   std::unordered_map<std::string, std::deque<record_ptr>> keys_;
   /// Keys of which a record failed. What comes after it is not logged, so that
   /// a resumed import begins again there.
@@ -202,6 +201,8 @@ private:
   std::vector<record_fields> refused_;
   std::vector<std::pair<std::string, uint64_t>> acked_;
   import_counts counts_;
+  /// Of `count_key`.
+  import_counts caller_counts_;
   std::vector<std::string> news_;
 };
 

@@ -45,7 +45,7 @@ struct record_fields {
   /// It stands beside the value of the line before, in whose place it is not.
   bool sibling = false;
   /// Names of fields that mean nothing here.
-  std::vector<std::string> unknown;
+  std::vector<std::string> unknown{};
 };
 
 /// With all that `parse_record` reads.

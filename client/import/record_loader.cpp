@@ -1,8 +1,6 @@
 #include "covey/client/import/record_loader.hpp"
 
 #include "covey/client/backup/record_parts.hpp"
-#include "covey/client/backup/retries.hpp"
-#include "covey/client/command/interrupt.hpp"
 
 #include <algorithm>
 #include <cstdio>
@@ -12,7 +10,6 @@ namespace covey::client {
 
 namespace {
 
-constexpr int loader_poll_ms = 200;
 constexpr size_t max_elements_per_part = 4096;
 /// A part ends with the element that reaches this size.
 constexpr size_t max_bytes_per_part = 4 << 20;
@@ -23,7 +20,7 @@ record_loader::record_loader(client& kv, request_options how, import_mode mode,
                              size_t in_flight)
   : kv_(kv), how_(with_long_timeout(std::move(how))),
     takes_parts_(mode == import_mode::insert),
-    importer_(kv, how_, mode, in_flight, no_log_) {}
+    importer_(kv, how_, mode, in_flight) {}
 
 void record_loader::add(backup_row row) {
   if (has_expired(row.record)) {
@@ -34,13 +31,6 @@ void record_loader::add(backup_row row) {
   } else {
     add_part(std::move(row));
   }
-}
-
-void record_loader::put(std::string key, std::string record) {
-  while (!importer_.wait_for_room(loader_poll_ms))
-    importer_.work();
-  importer_.work();
-  importer_.put(std::move(key), std::move(record));
 }
 
 void record_loader::add_whole(std::string key, std::string record) {
@@ -56,7 +46,7 @@ void record_loader::add_whole(std::string key, std::string record) {
   if (!elements || !takes_parts_
       || (elements->items.size() <= max_elements_per_part
           && record.size() <= max_bytes_per_part))
-    return put(std::move(key), std::move(record));
+    return importer_.put({std::move(key), std::move(record)});
   open_ = {std::move(key)};
   core::collection_items part;
   size_t bytes = 0;
@@ -90,14 +80,13 @@ void record_loader::take_part(std::string record) {
   if (!open_.outcome.ok())
     return;
   if (takes_parts_) {
-    importer_.work();
+    importer_.send_retries();
     open_.outcome = with_retries(
       [&] {
         return kv_.restore_part(open_.key, record, how_);
       },
       [](errc code) {
-        return (is_transient(code) || code == errc::unknown_keyspace)
-               && !was_interrupted();
+        return is_transient(code) || code == errc::unknown_keyspace;
       });
     return;
   }
@@ -125,32 +114,17 @@ std::string record_loader::joined_parts() const {
 
 void record_loader::close_key(const std::string& last_record) {
   take_part(last_record);
-  if (!open_.outcome.ok()) {
-    if (++own_counts_.failed[open_.outcome.code] <= max_named_keys)
-      refusals_.push_back(refusal_line(open_.key, open_.outcome));
-  } else if (takes_parts_) {
-    ++own_counts_.acknowledged;
-  } else {
-    put(open_.key, joined_parts());
-  }
+  if (open_.outcome.ok() && !takes_parts_)
+    importer_.put({open_.key, joined_parts()});
+  else
+    importer_.count_key(open_.key, open_.outcome);
   open_ = {};
 }
 
 void record_loader::finish() {
-  while (!importer_.idle()) {
-    importer_.wait_for_change(loader_poll_ms);
-    importer_.work();
-  }
-  for (const auto& lines :
-       {importer_.take_news(), std::exchange(refusals_, {})})
-    for (const auto& line : lines)
-      std::fprintf(stderr, "%s\n", line.c_str());
-}
-
-import_counts record_loader::counts() {
-  auto result = importer_.counts();
-  result.add(own_counts_);
-  return result;
+  importer_.drain();
+  for (const auto& line : importer_.take_news())
+    std::fprintf(stderr, "%s\n", line.c_str());
 }
 
 } // namespace covey::client

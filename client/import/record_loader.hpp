@@ -21,7 +21,9 @@ public:
   /// Waits for the rows in flight, and reports refused keys on stderr.
   void finish();
   /// Of keys, not of parts.
-  import_counts counts();
+  import_counts counts() {
+    return importer_.counts();
+  }
   uint64_t expired() const {
     return expired_;
   }
@@ -42,17 +44,12 @@ private:
   void take_part(std::string record);
   void close_key(const std::string& last_record);
   std::string joined_parts() const;
-  void put(std::string key, std::string record);
 
   client& kv_;
   request_options how_;
   bool takes_parts_;
-  ack_log no_log_;
   importer importer_;
   open_key open_;
-  /// Of the keys that did not go through the importer.
-  import_counts own_counts_;
-  std::vector<std::string> refusals_;
   uint64_t expired_ = 0;
 };
 

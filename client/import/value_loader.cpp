@@ -1,8 +1,6 @@
 #include "covey/client/import/value_loader.hpp"
 
 #include "covey/client/backup/record_parts.hpp"
-#include "covey/client/backup/retries.hpp"
-#include "covey/client/command/interrupt.hpp"
 #include "covey/client/command/report.hpp"
 
 #include <algorithm>
@@ -12,18 +10,10 @@ namespace covey::client {
 
 namespace {
 
-constexpr int answer_poll_ms = 200;
 /// A put's weight is its bytes, plus this much for each row that it writes.
 constexpr size_t row_weight = 256;
 /// Bounds memory, and the time that a put waits for earlier ones.
 constexpr size_t max_weight_in_flight = 16 << 20;
-
-template <class Request>
-result until_settled(Request attempt) {
-  return with_retries(attempt, [](errc code) {
-    return is_transient(code) && !was_interrupted();
-  });
-}
 
 } // namespace
 
@@ -31,7 +21,7 @@ value_loader::value_loader(client& kv, const request_options& how,
                            bool is_linearizable, import_mode mode,
                            size_t in_flight)
   : kv_(kv), how_(with_long_timeout(how)), is_linearizable_(is_linearizable),
-    importer_(kv, how_, mode, in_flight, no_log_) {
+    importer_(kv, how_, mode, in_flight) {
   importer_.name_all_refused_keys();
 }
 
@@ -79,13 +69,8 @@ void value_loader::put_joined() {
   if (weight_ > max_weight_in_flight)
     drain();
   weight_ += open_->joined.bytes() + (open_->joined.items() + 1) * row_weight;
-  while (!importer_.wait_for_room(answer_poll_ms))
-    importer_.work();
-  importer_.put({std::move(open_->name),
-                 open_->joined.take_packed_value(),
-                 open_->expires_at_ms,
-                 false,
-                 {}});
+  importer_.put({std::move(open_->name), open_->joined.take_packed_value(),
+                 open_->expires_at_ms});
   open_.reset();
 }
 
@@ -93,7 +78,7 @@ result value_loader::remove_key() {
   // With one request ID, a delayed copy cannot delete later parts.
   auto how = how_;
   how.request = kv_.new_request_id();
-  return until_settled([&] {
+  return with_retries([&] {
     return kv_.remove(open_->name, how);
   });
 }
@@ -113,49 +98,34 @@ void value_loader::restore(core::value_kind kind,
   if (!key.outcome.ok())
     return;
   auto record = part_record(value, key.expires_at_ms, key.origin);
-  key.outcome = until_settled([&] {
+  key.outcome = with_retries([&] {
     return kv_.restore_part(key.name, record, how_);
   });
 }
 
 void value_loader::close_key() {
-  if (open_->outcome.ok()) {
-    ++own_counts_.acknowledged;
-    open_.reset();
-    return;
-  }
-  ++own_counts_.failed[open_->outcome.code];
-  refusals_.push_back(refusal_line(open_->name, open_->outcome));
-  abandon_key();
+  importer_.count_key(open_->name, open_->outcome);
+  if (!open_->outcome.ok())
+    abandon_key();
+  open_.reset();
 }
 
 void value_loader::abandon_key() {
   if (open_ && open_->origin && !remove_key().ok())
-    refusals_.push_back(for_terminal("covey: key '" + open_->name
-                                     + "' is incomplete and could not be "
-                                       "deleted; import it again."));
+    importer_.add_news(for_terminal("covey: key '" + open_->name
+                                    + "' is incomplete and could not be "
+                                      "deleted; import it again."));
   open_.reset();
 }
 
 void value_loader::drain() {
   weight_ = 0;
-  while (!importer_.idle()) {
-    importer_.wait_for_change(answer_poll_ms);
-    importer_.work();
-  }
+  importer_.drain();
 }
 
 std::vector<std::string> value_loader::work() {
-  importer_.work();
-  for (auto& line : importer_.take_news())
-    refusals_.push_back(std::move(line));
-  return std::exchange(refusals_, {});
-}
-
-import_counts value_loader::counts() {
-  auto result = importer_.counts();
-  result.add(own_counts_);
-  return result;
+  importer_.send_retries();
+  return importer_.take_news();
 }
 
 } // namespace covey::client

@@ -25,7 +25,9 @@ public:
   /// Sends retries that are due, and returns a line for each newly refused key.
   std::vector<std::string> work();
   /// Of keys, not of parts.
-  import_counts counts();
+  import_counts counts() {
+    return importer_.counts();
+  }
 
 private:
   /// The key whose parts are arriving.
@@ -49,14 +51,10 @@ private:
   client& kv_;
   request_options how_;
   bool is_linearizable_;
-  ack_log no_log_;
   importer importer_;
   /// Of the puts since the last `drain`.
   size_t weight_ = 0;
   std::optional<open_key> open_;
-  /// Of the keys that did not go through the importer.
-  import_counts own_counts_;
-  std::vector<std::string> refusals_;
 };
 
 } // namespace covey::client

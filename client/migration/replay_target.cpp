@@ -2,7 +2,6 @@
 
 #include "covey/client/backup/manifest.hpp"
 #include "covey/client/backup/retries.hpp"
-#include "covey/client/command/interrupt.hpp"
 #include "covey/client/import/importer.hpp"
 
 #include <algorithm>
@@ -86,13 +85,9 @@ replay_target::read_marker(const std::string& name) {
     return std::nullopt;
   auto how = with_long_timeout(opts_.request);
   how.keyspace = name;
-  auto found = with_retries(
-    [&] {
-      return kv_.get(marker_key, how);
-    },
-    [](errc code) {
-      return is_transient(code) && !was_interrupted();
-    });
+  auto found = with_retries([&] {
+    return kv_.get(marker_key, how);
+  });
   if (!found.ok() && found.code != errc::permission_denied)
     report_.stop("cannot read keyspace " + name + ": " + found.text,
                  exit_code(found.code));

@@ -1,7 +1,6 @@
 #include "covey/client/migration/target_port.hpp"
 
 #include "covey/client/backup/retries.hpp"
-#include "covey/client/command/interrupt.hpp"
 #include "covey/client/import/importer.hpp"
 
 #include <algorithm>
@@ -91,18 +90,15 @@ target_port::attempt(uint64_t database,
 }
 
 bool target_port::retry(const std::function<bool()>& step) {
-  using clock = std::chrono::steady_clock;
-  auto deadline = clock::now() + std::chrono::seconds{60};
   auto has_reported = false;
-  while (report_.ok() && !step()) {
-    if (clock::now() >= deadline)
+  for (retry_schedule retries; report_.ok() && !step();) {
+    if (!report_.ok() || !retries.pause())
       report_.stop("covey's Redis port has failed for a minute (" + failure_
                    + "); check the cluster, then repeat the command");
-    else if (report_.ok() && report_.is_progress_due()) {
+    else if (report_.is_progress_due()) {
       report_.show_progress("waiting for covey: " + for_terminal(failure_));
       has_reported = true;
     }
-    std::this_thread::sleep_for(std::chrono::milliseconds{100});
   }
   if (has_reported && report_.ok())
     report_.say("covey: import: covey answers again; continuing.");
@@ -155,9 +151,7 @@ target_port::find_database(const std::string& keyspace) {
   auto how = with_long_timeout(opts_.request);
   how.keyspace = keyspace;
   auto is_settled_natively = [&](auto request) {
-    auto outcome = with_retries(request, [](errc code) {
-      return is_transient(code) && !was_interrupted();
-    });
+    auto outcome = with_retries(request);
     if (!outcome.ok())
       report_.stop("cannot write to keyspace " + keyspace + ": " + outcome.text,
                    exit_code(outcome.code));

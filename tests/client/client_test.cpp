@@ -341,20 +341,16 @@ CAF_TEST(an import repeats what was refused and logs what was acknowledged) {
   std::string why;
   CAF_REQUIRE(log.open(path, why));
   options.timeout = std::chrono::seconds{60};
-  client::importer import{*kv, options, client::import_mode::plain, 16, log};
+  client::importer import{*kv, options, client::import_mode::plain, 16};
+  import.log_to(log);
   client::key_set expected;
   for (int i = 0; i < 200; ++i) {
-    while (!import.wait_for_room(100))
-      CAF_CHECK(import.work());
     auto key = "k" + std::to_string(i);
     expected.insert(key);
-    import.put(key, "v");
+    import.put({key, "v"});
   }
-  while (!import.idle()) {
-    CAF_CHECK(import.work());
-    import.wait_for_change(100);
-  }
-  CAF_CHECK(import.work());
+  import.drain();
+  CAF_CHECK(import.write_log());
   CAF_CHECK(log.flush());
   CAF_CHECK_EQUAL(import.counts().acknowledged, 200u);
   CAF_CHECK_EQUAL(import.counts().failures(), 0u);
@@ -367,15 +363,10 @@ CAF_TEST(an import repeats what was refused and logs what was acknowledged) {
 CAF_TEST(an import counts failures by kind) {
   start(manner::normal);
   options.keyspace = "other";
-  client::ack_log log;
-  client::importer import{*kv, options, client::import_mode::plain, 4, log};
-  for (int i = 0; i < 10; ++i) {
-    while (!import.wait_for_room(100))
-      CAF_CHECK(import.work());
-    import.put("k", "v");
-  }
-  while (!import.idle())
-    import.wait_for_change(100);
+  client::importer import{*kv, options, client::import_mode::plain, 4};
+  for (int i = 0; i < 10; ++i)
+    import.put({"k", "v"});
+  import.drain();
   auto counts = import.counts();
   CAF_CHECK_EQUAL(counts.acknowledged, 0u);
   CAF_CHECK_EQUAL(counts.failed[errc::unknown_keyspace], 10u);
@@ -386,16 +377,30 @@ CAF_TEST(an import counts failures by kind) {
 
 CAF_TEST(a record that an earlier attempt may have written stays in doubt) {
   start(manner::doubtful);
-  client::ack_log log;
-  client::importer import{*kv, options, client::import_mode::plain, 4, log};
-  import.put("k", "v");
-  while (!import.idle()) {
-    CAF_CHECK(import.work());
-    import.wait_for_change(100);
-  }
+  client::importer import{*kv, options, client::import_mode::plain, 4};
+  import.put({"k", "v"});
+  import.drain();
   auto counts = import.counts();
   CAF_CHECK_EQUAL(counts.failed[errc::disk_full], 1u);
   CAF_CHECK_EQUAL(counts.maybe_written, 1u);
+}
+
+CAF_TEST(an import counts keys that bypass its window and names the first) {
+  start(manner::normal);
+  client::importer import{*kv, options, client::import_mode::plain, 4};
+  client::result refusal;
+  refusal.code = errc::value_too_large;
+  for (uint64_t i = 0; i <= client::max_named_keys; ++i)
+    import.count_key("large", refusal);
+  import.count_key("in parts", {});
+  import.put({"k", "v"});
+  import.drain();
+  CAF_CHECK_EQUAL(import.counts().acknowledged, 2u);
+  CAF_CHECK_EQUAL(import.counts().failures(), client::max_named_keys + 1);
+  CAF_CHECK_EQUAL(import.take_news().size(), client::max_named_keys);
+  import.name_all_refused_keys();
+  import.count_key("large", refusal);
+  CAF_CHECK_EQUAL(import.take_news().size(), 1u);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
