@@ -1,4 +1,4 @@
-// A request on its way to a node, and what became of it.
+// A request inside the router, and its outcome.
 
 #pragma once
 
@@ -32,23 +32,27 @@ using reply_body
 
 struct outcome {
   errc code = errc::none;
-  std::string text;
+  std::string text{};
   /// On an error: whether the write may have happened, at any attempt.
   bool maybe_written = false;
   /// Of the node that answered; empty if none did.
-  std::string data_centre;
-  reply_body reply;
+  std::string data_centre{};
+  reply_body reply{};
 };
 
-/// Of the operator, about the node itself: sent alone, whatever the load is.
+template <class T, class... Ts>
+inline constexpr bool is_any_of = (std::is_same_v<std::decay_t<T>, Ts> || ...);
+
+/// These requests travel in bursts.
+template <class T>
+inline constexpr bool is_data_request
+  = is_any_of<T, wire::PutRequest, wire::GetRequest, wire::ScanRequest>;
+
+/// An administrative request, which is sent alone and never throttled.
 inline bool is_about_node(const request_body& request) {
-  return std::holds_alternative<wire::StatusRequest>(request)
-         || std::holds_alternative<wire::RingRequest>(request)
-         || std::holds_alternative<wire::KeyspaceRequest>(request)
-         || std::holds_alternative<wire::RepairRequest>(request)
-         || std::holds_alternative<wire::MemberRequest>(request)
-         || std::holds_alternative<wire::MoveRateRequest>(request)
-         || std::holds_alternative<wire::UserRequest>(request);
+  return !std::holds_alternative<wire::PutRequest>(request)
+         && !std::holds_alternative<wire::GetRequest>(request)
+         && !std::holds_alternative<wire::ScanRequest>(request);
 }
 
 inline size_t size_of(const request_body& request) {
@@ -71,7 +75,7 @@ struct hedged_get;
 struct call {
   request_body request;
   caf::actor_clock::time_point deadline;
-  /// How often it may be sent again after an error that makes this safe.
+  /// The limit of retries, after errors that make a retry safe.
   uint32_t retries = 0;
   /// Called exactly once, on the router's thread; must not block.
   std::function<void(outcome&)> done;
@@ -90,7 +94,7 @@ struct call {
   std::string last_text;
   /// The error of the first attempt that may have been written.
   std::string uncertain_attempt;
-  /// Gets of the same that get this one's answer.
+  /// Coalesced gets, which share this one's answer.
   std::vector<call> joined;
   /// This is one of the copies of a get (client/router/hedge.hpp).
   std::shared_ptr<hedged_get> hedged;

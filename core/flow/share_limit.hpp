@@ -17,9 +17,12 @@ public:
   void ordinary() {
     credit_ = std::min(credit_ + 1, most_);
   }
+  bool empty() const {
+    return credit_ < every_;
+  }
   /// True if one more may be done now.
   bool take() {
-    if (credit_ < every_)
+    if (empty())
       return false;
     credit_ -= every_;
     return true;

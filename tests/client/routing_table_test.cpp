@@ -1,6 +1,5 @@
 #define CAF_SUITE client.routing_table
 
-#include "covey/client/router/retry_budget.hpp"
 #include "covey/client/router/routing_table.hpp"
 #include "covey/messages/convert.hpp"
 #include "covey/tests/test.hpp"
@@ -100,23 +99,6 @@ CAF_TEST(an epoch that no cluster could have is not believed) {
   replication.mutable_keyspaces(0)->set_replication("99");
   CAF_CHECK(!epoch_from_wire(replication));
   CAF_CHECK(!epoch_from_wire(wire::ClientWelcome{}));
-}
-
-CAF_TEST(a tenth of the requests may be repeated) {
-  client::retry_budget budget{2};
-  CAF_CHECK(budget.take());
-  CAF_CHECK(budget.take());
-  CAF_CHECK(!budget.take());
-  for (int i = 0; i < 9; ++i)
-    budget.on_request();
-  CAF_CHECK(!budget.take());
-  budget.on_request();
-  CAF_CHECK(budget.take());
-  for (int i = 0; i < 1000; ++i)
-    budget.on_request();
-  CAF_CHECK(budget.take());
-  CAF_CHECK(budget.take());
-  CAF_CHECK(!budget.take());
 }
 
 } // namespace routing_table_test

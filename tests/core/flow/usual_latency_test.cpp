@@ -94,7 +94,9 @@ CAF_TEST(extra work is a share of the ordinary with a burst) {
   for (int i = 0; i < 9; ++i)
     x.ordinary();
   CAF_CHECK(!x.take());
+  CAF_CHECK(x.empty());
   x.ordinary();
+  CAF_CHECK(!x.empty());
   CAF_CHECK(x.take());
   for (int i = 0; i < 1'000; ++i)
     x.ordinary();
