@@ -425,7 +425,8 @@ void run_client_query(redis_host& host, const client_line& line,
 }
 
 void add_client_command(command_rows& out) {
-  out.emplace_back("client", -2, flag::spans_workers, client);
+  out.emplace_back("client", -2, flag::spans_workers | flag::keeps_caching,
+                   client);
 }
 
 } // namespace covey::redis

@@ -27,7 +27,7 @@ void push_to(redis_host& host, redis_session& session, const reply& message) {
 
 /// A tracked read delays invalidations until its reply.
 bool may_block(const redis_request& request) {
-  if (request.spec->name != "xread")
+  if (!request.spec->has(flag::blocks_by_option))
     return request.spec->has(flag::blocking);
   for (const auto& argument : request.arguments)
     if (auto word = core::lower(argument); word == "block" || word == "streams")
@@ -88,7 +88,7 @@ void client_tracking::note_command(const connection_state& connection,
                                    uint64_t number) {
   const auto& client = connection.client;
   auto* state = find(client.id);
-  if (state == nullptr || request.spec->name == "multi")
+  if (state == nullptr)
     return;
   if (request.spec->has(flag::runs_queue)) {
     auto database = client.database;
@@ -99,7 +99,7 @@ void client_tracking::note_command(const connection_state& connection,
   } else {
     note_keys(client, request, client.database, number);
   }
-  if (request.spec->name != "client")
+  if (!request.spec->has(flag::keeps_caching))
     state->has_exception = false;
 }
 
@@ -111,7 +111,7 @@ void client_tracking::note_keys(const redis_client& client,
   const auto& options = state.options;
   auto may_cache = options.opts_in ? state.has_exception : !state.has_exception;
   auto reads = may_cache && (!spec.writes || spec.has(flag::script))
-               && !may_block(request) && spec.name != "watch";
+               && !may_block(request) && !spec.has(flag::watches);
   auto is_reported
     = has_leaders(host_, core::keyspace_id(host_.databases()[database]));
   std::set<uint64_t> affected;

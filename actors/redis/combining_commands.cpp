@@ -178,8 +178,9 @@ void add_combining_commands(command_rows& out) {
   add_set_operation<set_operation::difference>(out, "sdiff", "sdiffstore");
   out.push_back(row{"sintercard", -3, flag::read, sintercard, {-2, 0, 0}}.with(
     core::on_rows::sintercard));
-  out.push_back(row{"bitop", -4, flag::write, bitop, {2, -1, 1}}.with(
-    core::on_rows::bitop));
+  out.push_back(
+    row{"bitop", -4, flag::write, bitop, {2, -1, 1}}.notifies("$set").with(
+      core::on_rows::bitop));
 }
 
 } // namespace covey::redis

@@ -44,13 +44,13 @@ void command_feed::remove(uint64_t client) {
 void command_feed::record(const redis_client& client,
                           const redis_request& request, size_t database) {
   const auto& [line, spec] = request;
-  if (spec->has(flag::hidden) || spec->name == "monitor")
+  if (spec->has(flag::hidden | flag::not_monitored))
     return;
   auto ms = host_.date_ms();
   lines_ += '+' + std::to_string(ms / 1000) + '.'
             + std::to_string(1000 + ms % 1000).substr(1) + "000 ["
             + std::to_string(database) + ' ' + client.address + ']';
-  auto may_have_password = spec->has(flag::no_auth) || spec->name == "acl";
+  auto may_have_password = spec->has(flag::no_auth | flag::has_password);
   auto end = lines_.size() + max_monitor_line_bytes;
   for (const auto& argument : line) {
     auto room = end - std::min(end, lines_.size());

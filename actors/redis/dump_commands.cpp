@@ -76,8 +76,9 @@ void add_dump_commands(command_rows& out) {
       rows::dump));
   // MIGRATE sends the second form if Redis runs in cluster mode.
   for (const auto* name : {"restore", "restore-asking"})
-    out.push_back(row{name, -4, flag::write, restore_value, core::one_key}.with(
-      rows::restore));
+    out.push_back(row{name, -4, flag::write, restore_value, core::one_key}
+                    .with(rows::restore)
+                    .notifies("grestore"));
   out.push_back(
     row{"memory", -2, flag::read, memory_usage, {2, 2, 1}}.with(rows::memory));
 }

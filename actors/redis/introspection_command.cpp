@@ -28,9 +28,8 @@ bool is_in_category(const row& spec, std::string_view category) {
   if (category == "blocking")
     return spec.has(flag::blocking);
   if (category == "pubsub")
-    return spec.has(flag::subscribes | flag::publishes)
-           || spec.name == "pubsub";
-  return spec.has(flag::script) || spec.name == "script";
+    return spec.has(flag::subscribes | flag::publishes | flag::about_pubsub);
+  return spec.has(flag::script | flag::about_scripts);
 }
 
 reply describe_command(const row& spec) {

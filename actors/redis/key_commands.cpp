@@ -214,11 +214,17 @@ void add_key_commands(command_rows& out) {
     {row{"mget", -2, flag::array_reply | flag::returns_reads, mget,
          core::all_keys, "get"}
        .with(rows::mget),
-     row{"mset", -3, flag::write, mset, {1, -1, 2}, "set"}.with(rows::mset),
+     row{"mset", -3, flag::write, mset, {1, -1, 2}, "set"}
+       .merges_as(core::merge_action::in_port)
+       .notifies("$set")
+       .with(rows::mset),
      row{"object", -2, flag::read, object, {2, 2, 1}}.with(rows::object),
      {"covey.get", 2, flag::read, get_all, core::one_key},
-     {"covey.put", -3, flag::write, put_with, core::one_key},
-     {"covey.del", 3, flag::write, delete_with, core::one_key}});
+     row{"covey.put", -3, flag::write, put_with, core::one_key}
+       .merges_as(core::merge_action::in_port)
+       .notifies("$set"),
+     row{"covey.del", 3, flag::write, delete_with, core::one_key}.merges_as(
+       core::merge_action::in_port)});
 }
 
 } // namespace covey::redis

@@ -329,12 +329,13 @@ void start_monitor(redis_call& call) {
 } // namespace
 
 void add_monitoring_commands(command_rows& out) {
-  out.insert(out.end(),
-             {{"info", -1, flag::spans_workers, on_first_worker<info>},
-              {"config", -2, flag::spans_workers, on_first_worker<config>},
-              {"slowlog", -2, flag::spans_workers, on_first_worker<slowlog>},
-              {"monitor", 1, flag::exclusive, start_monitor},
-              {"latency", -2, flag::read, latency}});
+  out.insert(
+    out.end(),
+    {{"info", -1, flag::spans_workers, on_first_worker<info>},
+     {"config", -2, flag::spans_workers, on_first_worker<config>},
+     {"slowlog", -2, flag::spans_workers, on_first_worker<slowlog>},
+     {"monitor", 1, flag::exclusive | flag::not_monitored, start_monitor},
+     {"latency", -2, flag::read, latency}});
 }
 
 } // namespace covey::redis

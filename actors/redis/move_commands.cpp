@@ -2,6 +2,7 @@
 
 #include "covey/actors/redis/redis_commands.hpp"
 #include "covey/core/redis/arguments.hpp"
+#include "covey/core/redis/keyspace_events.hpp"
 #include "covey/core/redis/linearizable/row_commands.hpp"
 
 #include <memory>
@@ -223,13 +224,18 @@ void copy(redis_call& call) {
 
 void add_move_commands(command_rows& out) {
   namespace rows = core::on_rows;
-  out.insert(
-    out.end(),
-    {row{"rename", 3, flag::write, rename, {1, 2, 1}}.with(rows::rename),
-     row{"renamenx", 3, flag::write, renamenx, {1, 2, 1}}.with(rows::renamenx),
-     row{"copy", -3, flag::write | flag::db_option, copy, {1, 2, 1}}.with(
-       rows::copy),
-     {"move", 3, flag::write, move, core::one_key}});
+  out.insert(out.end(),
+             {row{"rename", 3, flag::write, rename, {1, 2, 1}}
+                .notifies(core::rename_events)
+                .with(rows::rename),
+              row{"renamenx", 3, flag::write, renamenx, {1, 2, 1}}
+                .notifies(core::rename_events)
+                .with(rows::renamenx),
+              row{"copy", -3, flag::write | flag::db_option, copy, {1, 2, 1}}
+                .merges_as(core::merge_action::in_port)
+                .notifies("gcopy_to")
+                .with(rows::copy),
+              {"move", 3, flag::write, move, core::one_key}});
 }
 
 } // namespace covey::redis

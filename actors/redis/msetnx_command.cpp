@@ -138,9 +138,14 @@ void msetnx(redis_call& call) {
 } // namespace
 
 void add_msetnx_command(command_rows& out) {
-  out.push_back(
-    row{"msetnx", -3, flag::write, msetnx, {1, -1, 2}, "setnx"}.with(
-      core::on_rows::msetnx));
+  out.push_back(row{"msetnx",
+                    -3,
+                    flag::write | flag::needs_absent_keys,
+                    msetnx,
+                    {1, -1, 2},
+                    "setnx"}
+                  .notifies("$set")
+                  .with(core::on_rows::msetnx));
 }
 
 } // namespace covey::redis

@@ -38,7 +38,7 @@ reply check_transaction(const std::vector<redis_request>& requests,
       }
       // The parts of MSETNX depend on each other.
       if (own.is_scattered()
-          && (x.spec->name == "msetnx"
+          && (x.spec->has(flag::needs_absent_keys)
               || !spans_slots(*x.spec, x.arguments, key_group{ks})))
         return reply::error(cross_slot_error);
     } else if (x.spec->has(flag::exclusive) || x.spec->keys.first != 0) {
@@ -160,7 +160,7 @@ void run_deferred(redis_host& host,
     auto& [arguments, spec] = request;
     if (spec->has(flag::publishes))
       count_receivers(host, scope_of(host, *exec->client).keyspace,
-                      {arguments[1], {}, spec->name == "spublish"}, keep);
+                      {arguments[1], {}, spec->has(flag::sharded)}, keep);
     else
       run_command(*spec, {host, *exec->client, std::move(arguments), keep});
     if (--exec->awaited > 0)

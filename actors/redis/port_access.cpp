@@ -32,9 +32,9 @@ const core::command_rules& redis_rules() {
 
 size_t database_after(const redis_host& host, const redis_request& request,
                       size_t database) {
-  return request.spec->name == "select" ? core::database_or(
+  return request.spec->has(flag::selects) ? core::database_or(
            request.arguments[1], host.databases().size(), database)
-                                        : database;
+                                          : database;
 }
 
 void port_access::adopt(core::port_policy next) {

@@ -9,7 +9,7 @@ void port_monitor::begin(command_trace& trace, const redis_request& request,
                          size_t database) {
   const auto& [line, spec] = request;
   // These commands may carry a password.
-  if ((spec->has(flag::no_auth) || spec->name == "acl") && line.size() > 1)
+  if (spec->has(flag::no_auth | flag::has_password) && line.size() > 1)
     core::slow_log::summarize({line.front(), "(redacted)"}, summary_buffer_);
   else
     core::slow_log::summarize(line, summary_buffer_);

@@ -146,8 +146,7 @@ void pubsub(redis_call& call) {
 
 std::optional<reply> reply_to_subscriber(const redis_request& request) {
   const auto& [arguments, spec] = request;
-  if (spec->has(flag::subscribes) || spec->name == "quit"
-      || spec->name == "reset")
+  if (spec->has(flag::subscribes | flag::while_subscribed))
     return std::nullopt;
   if (spec->name != "ping")
     return reply::error("ERR Can't execute '" + std::string{spec->name}
@@ -174,18 +173,19 @@ void count_receivers(redis_host& host, uint32_t keyspace,
 
 void add_pubsub_commands(command_rows& out) {
   constexpr auto changes = flag::subscribes | flag::exclusive;
-  out.insert(out.end(),
-             {{"subscribe", -2, changes, subscribe<channel_kind::plain>},
-              {"psubscribe", -2, changes, subscribe<channel_kind::pattern>},
-              {"ssubscribe", -2, changes, subscribe<channel_kind::shard>},
-              {"unsubscribe", -1, changes, unsubscribe<channel_kind::plain>},
-              {"punsubscribe", -1, changes, unsubscribe<channel_kind::pattern>},
-              {"sunsubscribe", -1, changes, unsubscribe<channel_kind::shard>},
-              row{"publish", 3, flag::publishes, publish<false>}.with(
-                publish_after_commit<false>),
-              row{"spublish", 3, flag::publishes, publish<true>}.with(
-                publish_after_commit<true>),
-              {"pubsub", -2, flag::spans_workers, pubsub}});
+  out.insert(
+    out.end(),
+    {{"subscribe", -2, changes, subscribe<channel_kind::plain>},
+     {"psubscribe", -2, changes, subscribe<channel_kind::pattern>},
+     {"ssubscribe", -2, changes, subscribe<channel_kind::shard>},
+     {"unsubscribe", -1, changes, unsubscribe<channel_kind::plain>},
+     {"punsubscribe", -1, changes, unsubscribe<channel_kind::pattern>},
+     {"sunsubscribe", -1, changes, unsubscribe<channel_kind::shard>},
+     row{"publish", 3, flag::publishes, publish<false>}.with(
+       publish_after_commit<false>),
+     row{"spublish", 3, flag::publishes | flag::sharded, publish<true>}.with(
+       publish_after_commit<true>),
+     {"pubsub", -2, flag::spans_workers | flag::about_pubsub, pubsub}});
 }
 
 } // namespace covey::redis

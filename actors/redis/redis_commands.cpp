@@ -55,7 +55,7 @@ void call_procedure(redis_call& call, const keyspace_client& keyspace,
 }
 
 bool needs_merging(const core::command_spec& spec) {
-  return spec.keys.first != 0 && (spec.writes || spec.name == "watch");
+  return spec.keys.first != 0 && spec.has(flag::write | flag::watches);
 }
 
 void reject_unknown(redis_call& call) {
@@ -154,7 +154,6 @@ std::optional<call_access>
 access_of(const redis_host& host, const keyspace_client& keyspace,
           const core::command_spec& spec,
           const std::vector<std::string>& arguments) {
-  using namespace std::string_view_literals;
   auto count = arguments.size();
   if (!spec.is_value_command() || (spec.has(flag::per_key) && count > 2)) {
     if (!runs_at_leader(spec, arguments) || !keyspace.is_linearizable())
@@ -162,8 +161,8 @@ access_of(const redis_host& host, const keyspace_client& keyspace,
     return spec.writes ? call_access::updates_alone : call_access::reads;
   }
   if (!spec.writes)
-    return spec.name == "get"sv ? call_access::gets : call_access::reads;
-  if (count == 3 && spec.name == "set"sv)
+    return spec.has(flag::plain_get) ? call_access::gets : call_access::reads;
+  if (count == 3 && spec.has(flag::plain_set))
     return call_access::sets;
   if (spec.is_blind_write(arguments))
     return call_access::overwrites;
@@ -176,11 +175,7 @@ access_of(const redis_host& host, const keyspace_client& keyspace,
 
 bool can_be_merged(const core::command_spec& spec,
                    const std::vector<std::string>& arguments) {
-  // The named commands consist of puts and deletes. COPY checks its
-  // destination itself.
-  return !needs_merging(spec) || core::can_merge(arguments)
-         || spec.name == "copy" || spec.name == "mset"
-         || spec.name == "covey.put" || spec.name == "covey.del";
+  return !needs_merging(spec) || core::can_merge(spec, arguments);
 }
 
 std::optional<reply> merge_refusal(redis_host& host, size_t database,
@@ -190,7 +185,7 @@ std::optional<reply> merge_refusal(redis_host& host, size_t database,
       || spec.needs_linearizable() || can_be_merged(spec, request.arguments)
       || request.keys().empty())
     return std::nullopt;
-  return reply::error(core::cannot_merge_text(spec.name));
+  return reply::error(core::cannot_merge_text(spec));
 }
 
 reply prepare_for_leader(const redis_call& call, const core::command_spec& spec,

@@ -142,7 +142,7 @@ void add_script_commands(command_rows& out) {
   add(eval_without_flush, flag::write | flag::hidden, "eval");
   add("eval_ro", flag::read, "eval_ro");
   add("evalsha_ro", flag::by_hash, "eval_ro");
-  out.emplace_back("script", -2, flag::ordered, script);
+  out.emplace_back("script", -2, flag::ordered | flag::about_scripts, script);
 }
 
 } // namespace covey::redis

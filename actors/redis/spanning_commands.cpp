@@ -5,20 +5,12 @@
 
 namespace covey::redis {
 
-namespace {
-
 using core::reply;
-
-bool sets_pairs(const core::command_spec& spec) {
-  return spec.name == "mset" || spec.name == "msetnx";
-}
-
-} // namespace
 
 bool spans_slots(const core::command_spec& spec,
                  const core::argument_list& arguments, key_group keys) {
   if (!keys.may_span() || arguments.size() < 3
-      || !(spec.has(flag::per_key) || spec.name == "mget" || sets_pairs(spec)))
+      || !(spec.has(flag::per_key | flag::array_reply) || spec.sets_pairs()))
     return false;
   spec.for_each_key(arguments, [&keys](std::string_view key) {
     keys.add(key);
@@ -29,7 +21,7 @@ bool spans_slots(const core::command_spec& spec,
 size_t add_call_per_key(const core::command_spec& spec,
                         core::argument_list arguments, atomic_calls& out) {
   auto before = out.calls.size();
-  auto has_values = sets_pairs(spec);
+  auto has_values = spec.sets_pairs();
   // One call then fails with the command's own error.
   if (has_values && arguments.size() % 2 == 0) {
     out.call_keys.emplace_back(arguments[1]);
@@ -48,10 +40,10 @@ size_t add_call_per_key(const core::command_spec& spec,
 }
 
 reply join_replies(const core::command_spec& spec, reply* first, size_t count) {
-  auto result = spec.name == "mget" ? reply::array()
-                : spec.name == "mset"
-                  ? reply::ok()
-                  : reply::integer(spec.name == "msetnx" ? 1 : 0);
+  auto result = spec.has(flag::array_reply)         ? reply::array()
+                : spec.has(flag::needs_absent_keys) ? reply::integer(1)
+                : spec.sets_pairs()                 ? reply::ok()
+                                                    : reply::integer(0);
   for (auto* x = first; x != first + count; ++x) {
     if (x->is_error())
       return std::move(*x);
@@ -64,12 +56,12 @@ reply join_replies(const core::command_spec& spec, reply* first, size_t count) {
 
 void run_spanning(redis_call& call, const keyspace_client& keyspace) {
   const auto& spec = *call.spec;
-  if (sets_pairs(spec) && call.arguments.size() % 2 == 0)
+  if (spec.sets_pairs() && call.arguments.size() % 2 == 0)
     return call.done(core::wrong_arity(spec.name));
   atomic_calls body{keyspace.group_keys(), {}, spec.writes};
   spec.for_each_key(call.arguments, [&](std::string_view key) {
     body.keys.add(key);
-    if (spec.name == "msetnx")
+    if (spec.has(flag::needs_absent_keys))
       body.watched.tokens.emplace(key, core::absent_key_token);
   });
   add_call_per_key(spec, std::move(call.arguments), body);

@@ -19,7 +19,7 @@ constexpr size_t most_watched = 10'000;
 /// The rest of such a transaction would not be atomic, as that keyspace
 /// promises.
 bool selects_linearizable(redis_host& host, const redis_request& x) {
-  if (x.spec->name != "select")
+  if (!x.spec->has(flag::selects))
     return false;
   auto index
     = static_cast<size_t>(core::to_integer(x.arguments[1]).value_or(-1));
@@ -162,10 +162,10 @@ void unwatch(redis_call& call) {
 void add_transaction_commands(command_rows& out) {
   out.insert(
     out.end(),
-    {{"multi", 1, flag::no_queue, multi},
+    {{"multi", 1, flag::no_queue | flag::keeps_caching, multi},
      {"exec", 1, flag::no_queue | flag::exclusive | flag::runs_queue, exec},
      {"discard", 1, flag::no_queue, discard},
-     {"watch", -2, flag::no_queue | flag::exclusive, watch_keys,
+     {"watch", -2, flag::no_queue | flag::exclusive | flag::watches, watch_keys,
       core::all_keys},
      {"unwatch", 1, flag::read, unwatch}});
 }

@@ -2,6 +2,7 @@
 
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/command_list.hpp"
+#include "covey/core/redis/linearizable/string_part_commands.hpp"
 
 #include <algorithm>
 
@@ -344,12 +345,17 @@ reply bitfield_ro(const command_call& x) {
 
 void add_bit_commands(std::vector<value_command>& out) {
   namespace flag = command_flag;
-  out.insert(out.end(), {{"getbit", 3, flag::read, getbit},
-                         {"setbit", 4, flag::write, setbit},
-                         {"bitcount", -2, flag::read, bitcount},
-                         {"bitpos", -3, flag::read, bitpos},
-                         {"bitfield", -2, flag::write, bitfield},
-                         {"bitfield_ro", -2, flag::read, bitfield_ro}});
+  out.insert(
+    out.end(),
+    {command_spec{"getbit", 3, flag::read, getbit}.with_part(
+       on_rows::get_bit_of_part),
+     command_spec{"setbit", 4, flag::write, setbit}.with_part(
+       on_rows::set_bit_of_part),
+     {"bitcount", -2, flag::read, bitcount},
+     {"bitpos", -3, flag::read, bitpos},
+     command_spec{"bitfield", -2, flag::write | flag::edits_pieces, bitfield}
+       .notifies("$setbit"),
+     {"bitfield_ro", -2, flag::read, bitfield_ro}});
 }
 
 } // namespace covey::core

@@ -21,9 +21,13 @@ namespace covey::core {
 
 class database;
 
+namespace on_rows {
+class string_key;
+} // namespace on_rows
+
 namespace command_flag {
 
-enum : uint32_t {
+enum : uint64_t {
   read = 0,
   write = 1 << 0,
   /// Replaces the value without reading it, if all options set an expiry.
@@ -71,9 +75,62 @@ enum : uint32_t {
   /// A read that returns all elements that it holds, so it can stop as soon as
   /// they exceed the limit of a reply.
   returns_reads = 1 << 21,
+  /// A write that cannot enlarge its key, so a full keyspace allows it. Rows
+  /// that merge as a removal or an expiry need not say so.
+  never_grows = 1 << 22,
+  /// Removes elements, and with the last one the key.
+  takes_elements = 1 << 23,
+  /// GET and SET, whose forms without options have fast paths.
+  plain_get = 1 << 24,
+  plain_set = 1 << 25,
+  /// Changes few bytes of a string, so a large result is stored in pieces.
+  edits_pieces = 1 << 26,
+  /// Runs only if none of its keys exists.
+  needs_absent_keys = 1 << 27,
+  /// Watches its keys for a transaction, and returns none of their data.
+  watches = 1 << 28,
+  /// Its argument is the database of the commands that follow.
+  selects = 1 << 29,
+  /// A blocking command that waits only with the option BLOCK.
+  blocks_by_option = 1ULL << 30,
+  /// CLIENT CACHING applies to the command that follows this one.
+  keeps_caching = 1ULL << 31,
+  /// Its arguments are redacted in logs, like those of `no_auth` commands.
+  has_password = 1ULL << 32,
+  /// Not shown by MONITOR.
+  not_monitored = 1ULL << 33,
+  /// Publishes to a shard channel.
+  sharded = 1ULL << 34,
+  /// Allowed on a RESP2 connection that has subscriptions.
+  while_subscribed = 1ULL << 35,
+  /// COMMAND lists these in the categories @pubsub and @scripting.
+  about_pubsub = 1ULL << 36,
+  about_scripts = 1ULL << 37,
 };
 
 } // namespace command_flag
+
+/// What a writing command does in a mergeable keyspace.
+enum class merge_action : uint8_t {
+  refuse,
+  /// The port turns the command into puts and deletes.
+  in_port,
+  set_string,
+  delete_key,
+  set_expiry,
+  get_and_expire,
+  increment_string,
+  increment_field,
+  add_members,
+  set_fields,
+  /// Like `set_fields`, but the reply is OK.
+  set_fields_ok,
+  remove_members,
+  remove_fields,
+};
+
+/// For `command_spec::notifies`. No notification flag has this letter.
+inline constexpr const char* no_event = "-";
 
 /// Indexes of the keys among the arguments; the command name has index 0.
 struct key_positions {
@@ -97,35 +154,56 @@ struct command_spec {
   /// Gets command lines of any arity, and returns views into them.
   using key_function
     = std::vector<std::string_view>(const std::vector<std::string>&);
+  /// Returns nothing if the command must run on the whole string.
+  using part_function = std::optional<reply>(core::on_rows::string_key&,
+                                             const std::vector<std::string>&);
+  /// Returns the events for one changed key of a command line.
+  using event_function
+    = std::string(const command_spec&, const std::vector<std::string>&,
+                  const std::string&);
 
   /// A pure function of the arguments and at most one value.
   command_spec(std::string_view lowercase_name, int argument_count,
-               uint32_t flag_set, pure_function* function,
+               uint64_t flag_set, pure_function* function,
                std::optional<value_kind> type = value_kind::string,
                key_positions positions = one_key)
     : name(lowercase_name), arity(argument_count), flags(flag_set),
       keys(positions), run(function), of(type) {}
   /// A command that needs the connection or the node.
   command_spec(std::string_view lowercase_name, int argument_count,
-               uint32_t flag_set, port_function* function,
+               uint64_t flag_set, port_function* function,
                key_positions positions = no_keys,
                std::string_view equivalent = {})
     : name(lowercase_name), arity(argument_count), flags(flag_set),
       keys(positions), handler(function), single_key_form(equivalent) {}
   /// A command that only linearizable keyspaces have.
   command_spec(std::string_view lowercase_name, int argument_count,
-               uint32_t flag_set, row_function* function,
+               uint64_t flag_set, row_function* function,
                key_positions positions = one_key,
                key_function* movable_keys = nullptr)
     : name(lowercase_name), arity(argument_count), flags(flag_set),
       keys(positions), find_keys(movable_keys), on_rows(function) {}
 
-  /// This row, with the handler for linearizable keyspaces.
-  command_spec with(row_function* function) const {
-    auto result = *this;
-    result.on_rows = function;
-    return result;
+  // Each of these returns the row with one more field set.
+  command_spec with(row_function* x) const {
+    return changed(&command_spec::on_rows, x);
   }
+  command_spec with_part(part_function* x) const {
+    return changed(&command_spec::on_part, x);
+  }
+  command_spec merges_as(merge_action x) const {
+    return changed(&command_spec::merging, x);
+  }
+  command_spec takes_value_at(size_t x) const {
+    return changed(&command_spec::value_index, x);
+  }
+  command_spec notifies(std::string_view x) const {
+    return changed(&command_spec::events, x);
+  }
+  command_spec notifies(event_function* x) const {
+    return changed(&command_spec::find_events, x);
+  }
+
   /// Whether a linearizable keyspace runs the command at a partition's leader.
   bool runs_on_rows() const {
     return on_rows != nullptr || is_value_command();
@@ -134,11 +212,15 @@ struct command_spec {
     return run == nullptr && handler == nullptr;
   }
   /// Whether any flag in `mask` is set.
-  bool has(uint32_t mask) const {
+  bool has(uint64_t mask) const {
     return (flags & mask) != 0;
   }
   bool is_value_command() const {
     return run != nullptr && keys.first != 0;
+  }
+  /// Whether each key is followed by its new value.
+  bool sets_pairs() const {
+    return keys.step == 2;
   }
   bool accepts_count(size_t arguments) const;
   /// Views into `arguments`, which may have the wrong arity.
@@ -163,7 +245,7 @@ struct command_spec {
   std::string_view name;
   /// The number of arguments including the name; a minimum if negative.
   int arity;
-  uint32_t flags;
+  uint64_t flags;
   bool writes = has(command_flag::write);
   key_positions keys;
   /// Replaces `keys` if their positions depend on the arguments. `keys.first`
@@ -177,6 +259,25 @@ struct command_spec {
   row_function* on_rows = nullptr;
   /// The command that replaces this one in a transaction or script on one key.
   std::string_view single_key_form;
+  /// Tried before `run` in linearizable keyspaces, which store large strings in
+  /// pieces.
+  part_function* on_part = nullptr;
+  merge_action merging = merge_action::refuse;
+  /// The first argument that `pack_arguments` packs. 0: none.
+  size_t value_index = 0;
+  /// Keyspace notifications, separated by spaces. Each begins with the letter
+  /// of its class. Empty: the command's name, in the class of its key.
+  std::string_view events;
+  /// Replaces `events` if they depend on the arguments.
+  event_function* find_events = nullptr;
+
+private:
+  template <class Field>
+  command_spec changed(Field command_spec::*field, Field value) const {
+    auto result = *this;
+    result.*field = value;
+    return result;
+  }
 };
 
 } // namespace covey::core

@@ -2,6 +2,7 @@
 
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/command_list.hpp"
+#include "covey/core/redis/keyspace_events.hpp"
 
 namespace covey::core {
 
@@ -173,17 +174,30 @@ reply getex(const command_call& x) {
 
 void add_expiry_commands(std::vector<value_command>& out) {
   namespace flag = command_flag;
-  out.insert(out.end(),
-             {{"expire", -3, flag::write, expire_s, std::nullopt},
-              {"pexpire", -3, flag::write, expire_ms, std::nullopt},
-              {"expireat", -3, flag::write, expireat_s, std::nullopt},
-              {"pexpireat", -3, flag::write, expireat_ms, std::nullopt},
-              {"persist", 2, flag::write, persist, std::nullopt},
-              {"ttl", 2, flag::read, ttl, std::nullopt},
-              {"pttl", 2, flag::read, pttl, std::nullopt},
-              {"expiretime", 2, flag::read, expiretime, std::nullopt},
-              {"pexpiretime", 2, flag::read, pexpiretime, std::nullopt},
-              {"getex", -2, flag::write | flag::no_batch, getex}});
+  out.insert(
+    out.end(),
+    {command_spec{"expire", -3, flag::write, expire_s, std::nullopt}
+       .merges_as(merge_action::set_expiry)
+       .notifies("gexpire"),
+     command_spec{"pexpire", -3, flag::write, expire_ms, std::nullopt}
+       .merges_as(merge_action::set_expiry)
+       .notifies("gexpire"),
+     command_spec{"expireat", -3, flag::write, expireat_s, std::nullopt}
+       .merges_as(merge_action::set_expiry)
+       .notifies("gexpire"),
+     command_spec{"pexpireat", -3, flag::write, expireat_ms, std::nullopt}
+       .merges_as(merge_action::set_expiry)
+       .notifies("gexpire"),
+     command_spec{"persist", 2, flag::write, persist, std::nullopt}
+       .merges_as(merge_action::set_expiry)
+       .notifies("gpersist"),
+     {"ttl", 2, flag::read, ttl, std::nullopt},
+     {"pttl", 2, flag::read, pttl, std::nullopt},
+     {"expiretime", 2, flag::read, expiretime, std::nullopt},
+     {"pexpiretime", 2, flag::read, pexpiretime, std::nullopt},
+     command_spec{"getex", -2, flag::write | flag::no_batch, getex}
+       .merges_as(merge_action::get_and_expire)
+       .notifies(getex_events)});
 }
 
 } // namespace covey::core

@@ -173,11 +173,18 @@ void add_hash_commands(std::vector<value_command>& out) {
      {"hstrlen", 3, flag::read, on_hash<hstrlen>, of_hash},
      {"hscan", -3, flag::read, on_hash<hscan>, of_hash},
      {"hrandfield", -2, flag::read, on_hash<hrandfield>, of_hash},
-     {"hset", -4, flag::write, on_hash<hset>, of_hash},
-     {"hmset", -4, flag::write, on_hash<hmset>, of_hash},
-     {"hsetnx", 4, flag::write, on_hash<hsetnx>, of_hash},
-     {"hdel", -3, flag::write, on_hash<hdel>, of_hash},
-     {"hincrby", 4, flag::write, on_hash<hincrby>, of_hash},
+     command_spec{"hset", -4, flag::write, on_hash<hset>, of_hash}.merges_as(
+       merge_action::set_fields),
+     command_spec{"hmset", -4, flag::write, on_hash<hmset>, of_hash}
+       .merges_as(merge_action::set_fields_ok)
+       .notifies("hhset"),
+     command_spec{"hsetnx", 4, flag::write, on_hash<hsetnx>, of_hash}.notifies(
+       "hhset"),
+     command_spec{"hdel", -3, flag::write | flag::takes_elements, on_hash<hdel>,
+                  of_hash}
+       .merges_as(merge_action::remove_fields),
+     command_spec{"hincrby", 4, flag::write, on_hash<hincrby>, of_hash}
+       .merges_as(merge_action::increment_field),
      {"hincrbyfloat", 4, flag::write, on_hash<hincrbyfloat>, of_hash}});
 }
 

@@ -3,15 +3,11 @@
 #include "covey/core/redis/arguments.hpp"
 
 #include <algorithm>
-#include <map>
 
 namespace covey::core {
 
 namespace {
 
-// A label is a list of events, separated by spaces. Each begins with the letter
-// of its class. No flag has the letter of `no_event`.
-constexpr const char* no_event = "-";
 constexpr std::string_view classes_of_all = "g$lshzxetd";
 
 using event_line = std::vector<std::string>;
@@ -21,53 +17,6 @@ char class_of(value_kind kind) {
   constexpr std::string_view by_kind = "$hslzt";
   auto index = static_cast<size_t>(kind);
   return index < by_kind.size() ? by_kind[index] : '-';
-}
-
-/// Commands whose event does not have their own name and their key's class.
-const std::map<std::string_view, std::string_view>& renamed_events() {
-  static const std::map<std::string_view, std::string_view> result{
-    {"bitfield", "$setbit"},
-    {"bitop", "$set"},
-    {"blpop", "llpop"},
-    {"brpop", "lrpop"},
-    {"bzpopmax", "zzpopmax"},
-    {"bzpopmin", "zzpopmin"},
-    {"copy", "gcopy_to"},
-    {"covey.put", "$set"},
-    {"decr", "$incrby"},
-    {"decrby", "$incrby"},
-    {"expire", "gexpire"},
-    {"expireat", "gexpire"},
-    {"geoadd", "zzadd"},
-    {"georadius", "zgeoradiusstore"},
-    {"georadiusbymember", "zgeoradiusstore"},
-    {"getset", "$set"},
-    {"hmset", "hhset"},
-    {"hsetnx", "hhset"},
-    {"incr", "$incrby"},
-    {"lpushx", "llpush"},
-    {"mset", "$set"},
-    {"msetnx", "$set"},
-    {"persist", "gpersist"},
-    {"pexpire", "gexpire"},
-    {"pexpireat", "gexpire"},
-    {"pfcount", no_event},
-    {"pfmerge", "$pfadd"},
-    {"psetex", "$set gexpire"},
-    {"replace|same", "grestore"},
-    {"restore", "grestore"},
-    {"restore-asking", "grestore"},
-    {"rpushx", "lrpush"},
-    {"setex", "$set gexpire"},
-    {"setnx", "$set"},
-    {"sort", "lsortstore"},
-    {"xack", no_event},
-    {"xautoclaim", no_event},
-    {"xclaim", no_event},
-    {"xreadgroup", no_event},
-    {"xreadgroup|blocked", no_event},
-    {"zincrby", "zzincr"}};
-  return result;
 }
 
 /// Whether one of the arguments from `first` on is one of `words`.
@@ -81,22 +30,6 @@ bool has_option(const event_line& line, size_t first,
   return false;
 }
 
-bool zadd_increments(const event_line& line) {
-  for (size_t i = 2; i < line.size() && !to_real(line[i]); ++i)
-    if (lower(line[i]) == "incr")
-      return true;
-  return false;
-}
-
-/// Of LMOVE, RPOPLPUSH and their blocking forms.
-std::string list_move_events(const event_line& line, const std::string& key) {
-  auto has_sides = line.size() >= 5;
-  std::string push
-    = has_sides && lower(line[4]) == "right" ? "lrpush" : "llpush";
-  std::string pop = has_sides && lower(line[3]) == "left" ? "llpop" : "lrpop";
-  return line[1] == line[2] ? push + ' ' + pop : key == line[1] ? pop : push;
-}
-
 /// The word of LMPOP, ZMPOP and their blocking forms that follows the keys.
 std::string popped_end(const command_spec& spec, const event_line& line) {
   size_t count_at = spec.has(command_flag::blocking) ? 2 : 1;
@@ -104,47 +37,15 @@ std::string popped_end(const command_spec& spec, const event_line& line) {
   return lower(line.at(count_at + keys + 1));
 }
 
-std::string events_of_command(const command_spec& spec, const event_line& line,
-                              const key_change& x) {
-  auto name = spec.name;
-  if (name == "set")
-    return has_option(line, 3, {"ex", "px", "exat", "pxat"}) ? "$set gexpire"
-                                                             : "$set";
-  if (name == "getex")
-    return has_option(line, 2, {"persist"}) ? "gpersist" : "gexpire";
-  if (name == "rename" || name == "renamenx")
-    return x.key == line[1] ? "grename_from" : "grename_to";
-  if (name == "lmove" || name == "blmove" || name == "rpoplpush"
-      || name == "brpoplpush")
-    return list_move_events(line, x.key);
-  if (name == "lmpop" || name == "blmpop")
-    return popped_end(spec, line) == "left" ? "llpop" : "lrpop";
-  if (name == "zmpop" || name == "bzmpop")
-    return "zzpop" + popped_end(spec, line);
-  if (name == "zadd" && zadd_increments(line))
-    return "zzincr";
-  if (name.rfind("xgroup", 0) == 0)
-    return "txgroup-" + lower(line[1]);
-  if (auto i = renamed_events().find(name); i != renamed_events().end())
-    return std::string{i->second};
-  return class_of(x.kind) + std::string{name};
-}
-
-/// Whether the command removes a key by taking its last elements.
-bool empties_collection(std::string_view name) {
-  auto has = [name](std::string_view part) {
-    return name.find(part) != std::string_view::npos;
-  };
-  return has("pop") || has("rem") || has("lmove") || name == "hdel"
-         || name == "ltrim";
-}
-
 std::string label_of(const command_spec& spec, const event_line& line,
                      const key_change& x) {
-  auto events = events_of_command(spec, line, x);
+  auto events
+    = spec.find_events != nullptr ? spec.find_events(spec, line, x.key)
+      : spec.events.empty()       ? class_of(x.kind) + std::string{spec.name}
+                                  : std::string{spec.events};
   if (x.what != change_action::removed || events == "grename_from")
     return events;
-  return empties_collection(spec.name) ? events + " gdel" : "gdel";
+  return spec.has(command_flag::takes_elements) ? events + " gdel" : "gdel";
 }
 
 std::string default_label(const key_change& x) {
@@ -161,6 +62,54 @@ std::string default_label(const key_change& x) {
 }
 
 } // namespace
+
+std::string set_events(const command_spec&, const event_line& line,
+                       const std::string&) {
+  return has_option(line, 3, {"ex", "px", "exat", "pxat"}) ? "$set gexpire"
+                                                           : "$set";
+}
+
+std::string getex_events(const command_spec&, const event_line& line,
+                         const std::string&) {
+  return has_option(line, 2, {"persist"}) ? "gpersist" : "gexpire";
+}
+
+std::string rename_events(const command_spec&, const event_line& line,
+                          const std::string& key) {
+  return key == line[1] ? "grename_from" : "grename_to";
+}
+
+std::string list_move_events(const command_spec&, const event_line& line,
+                             const std::string& key) {
+  auto has_sides = line.size() >= 5;
+  std::string push
+    = has_sides && lower(line[4]) == "right" ? "lrpush" : "llpush";
+  std::string pop = has_sides && lower(line[3]) == "left" ? "llpop" : "lrpop";
+  return line[1] == line[2] ? push + ' ' + pop : key == line[1] ? pop : push;
+}
+
+std::string list_pop_events(const command_spec& spec, const event_line& line,
+                            const std::string&) {
+  return popped_end(spec, line) == "left" ? "llpop" : "lrpop";
+}
+
+std::string sorted_pop_events(const command_spec& spec, const event_line& line,
+                              const std::string&) {
+  return "zzpop" + popped_end(spec, line);
+}
+
+std::string zadd_events(const command_spec&, const event_line& line,
+                        const std::string&) {
+  for (size_t i = 2; i < line.size() && !to_real(line[i]); ++i)
+    if (lower(line[i]) == "incr")
+      return "zzincr";
+  return "zzadd";
+}
+
+std::string xgroup_events(const command_spec&, const event_line& line,
+                          const std::string&) {
+  return "txgroup-" + lower(line[1]);
+}
 
 void label_changes(std::vector<key_change>& changes, size_t first,
                    const command_spec& spec,

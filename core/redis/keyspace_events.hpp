@@ -8,6 +8,11 @@
 
 namespace covey::core {
 
+/// For the rows of commands whose events depend on the arguments.
+command_spec::event_function set_events, getex_events, rename_events,
+  list_move_events, list_pop_events, sorted_pop_events, zadd_events,
+  xgroup_events;
+
 /// Labels the changes from `first` on that have no label. A command with this
 /// `result` has just made them.
 void label_changes(std::vector<key_change>& changes, size_t first,

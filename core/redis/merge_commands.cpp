@@ -1,27 +1,14 @@
 #include "covey/core/redis/merge_commands.hpp"
 
 #include "covey/core/redis/arguments.hpp"
+#include "covey/core/redis/value_command.hpp"
 
 #include <algorithm>
 #include <map>
-#include <unordered_map>
 
 namespace covey::core {
 
 namespace {
-
-enum class merge_action : uint8_t {
-  refuse,
-  set_string,
-  delete_key,
-  set_expiry,
-  increment_string,
-  increment_field,
-  add_members,
-  set_fields,
-  remove_members,
-  remove_fields,
-};
 
 bool is_condition(const std::string& argument) {
   // The longest is IFEQ.
@@ -32,41 +19,27 @@ bool is_condition(const std::string& argument) {
          || x == "ifeq";
 }
 
-merge_action action_of(const std::vector<std::string>& arguments) {
-  using action = merge_action;
-  static const std::unordered_map<std::string_view, action> actions{
-    {"set", action::set_string},          {"setex", action::set_string},
-    {"psetex", action::set_string},       {"del", action::delete_key},
-    {"unlink", action::delete_key},       {"expire", action::set_expiry},
-    {"pexpire", action::set_expiry},      {"expireat", action::set_expiry},
-    {"pexpireat", action::set_expiry},    {"persist", action::set_expiry},
-    {"getex", action::set_expiry},        {"incr", action::increment_string},
-    {"decr", action::increment_string},   {"incrby", action::increment_string},
-    {"decrby", action::increment_string}, {"hincrby", action::increment_field},
-    {"sadd", action::add_members},        {"srem", action::remove_members},
-    {"hset", action::set_fields},         {"hmset", action::set_fields},
-    {"hdel", action::remove_fields}};
-  auto name = lower(arguments.front());
-  auto found = actions.find(name);
-  if (found == actions.end())
-    return action::refuse;
-  auto has_options = (name == "set" || found->second == action::set_expiry)
+merge_action action_of(const command_spec& spec,
+                       const argument_list& arguments) {
+  auto has_options = (spec.has(command_flag::plain_set)
+                      || spec.merging == merge_action::set_expiry
+                      || spec.merging == merge_action::get_and_expire)
                      && arguments.size() > 3;
   return has_options
              && std::any_of(arguments.begin() + 3, arguments.end(),
                             is_condition)
-           ? action::refuse
-           : found->second;
+           ? merge_action::refuse
+           : spec.merging;
 }
 
 } // namespace
 
-bool can_merge(const std::vector<std::string>& arguments) {
-  return action_of(arguments) != merge_action::refuse;
+bool can_merge(const command_spec& spec, const argument_list& arguments) {
+  return action_of(spec, arguments) != merge_action::refuse;
 }
 
-edit_effect effect_of_command(std::string_view name) {
-  switch (action_of({std::string{name}})) {
+edit_effect effect_of_command(const command_spec& spec) {
+  switch (spec.merging) {
     // A read in a transaction, or a command that will fail.
     case merge_action::refuse:
     case merge_action::delete_key:
@@ -74,26 +47,28 @@ edit_effect effect_of_command(std::string_view name) {
     case merge_action::remove_fields:
       return edit_effect::reads_or_removes;
     case merge_action::set_expiry:
+    case merge_action::get_and_expire:
       return edit_effect::sets_expiry;
     default:
       return edit_effect::adds;
   }
 }
 
-bool command_overwrites(const std::vector<std::string>& arguments) {
+bool command_overwrites(const argument_list& arguments) {
   auto keeps_expiry = [](const std::string& option) {
     return lower(option) == "keepttl";
   };
-  return arguments.size() >= 3
-         && action_of(arguments) == merge_action::set_string
-         && (lower(arguments.front()) != "set"
+  const auto* spec = find_value_command(arguments.front());
+  return spec != nullptr && arguments.size() >= 3
+         && action_of(*spec, arguments) == merge_action::set_string
+         && (!spec->has(command_flag::plain_set)
              || std::none_of(arguments.begin() + 3, arguments.end(),
                              keeps_expiry));
 }
 
-std::string cannot_merge_text(std::string_view command) {
-  auto has_condition = can_merge({std::string{command.substr(0, 64)}});
-  return cannot_merge_text(command, has_condition ? " with a condition" : "");
+std::string cannot_merge_text(const command_spec& spec) {
+  return cannot_merge_text(
+    spec.name, spec.merging == merge_action::refuse ? "" : " with a condition");
 }
 
 reply merge_commands::run(const line& arguments) {
@@ -109,7 +84,7 @@ reply merge_commands::run(const line& arguments) {
 }
 
 reply merge_commands::write(const line& arguments) {
-  switch (action_of(arguments)) {
+  switch (action_of(spec_, arguments)) {
     case merge_action::set_string:
       return set(arguments);
     case merge_action::delete_key: {
@@ -119,6 +94,8 @@ reply merge_commands::write(const line& arguments) {
     }
     case merge_action::set_expiry:
       return change_expiry(arguments);
+    case merge_action::get_and_expire:
+      return read(arguments);
     case merge_action::increment_string:
       return increment_string(arguments);
     case merge_action::increment_field: {
@@ -130,15 +107,17 @@ reply merge_commands::write(const line& arguments) {
     case merge_action::add_members:
       return put_elements(entry_kind::member, arguments);
     case merge_action::set_fields:
+    case merge_action::set_fields_ok:
       return put_elements(entry_kind::field, arguments);
     case merge_action::remove_members:
       return remove_elements(value_kind::set, arguments);
     case merge_action::remove_fields:
       return remove_elements(value_kind::hash, arguments);
     case merge_action::refuse:
+    case merge_action::in_port:
       break;
   }
-  return reply::error(cannot_merge_text(arguments.front()));
+  return reply::error(cannot_merge_text(spec_));
 }
 
 reply merge_commands::evaluate(const line& arguments,
@@ -172,8 +151,6 @@ reply merge_commands::set(const line& arguments) {
 }
 
 reply merge_commands::change_expiry(const line& arguments) {
-  if (lower(arguments.front()) == "getex")
-    return read(arguments);
   value_state state;
   if (editor_.exists())
     state.value.emplace();
@@ -246,7 +223,7 @@ reply merge_commands::put_elements(entry_kind kind, const line& arguments) {
     return error;
   for (const auto& [name, value] : values)
     editor_.put(kind, {name, value});
-  return lower(arguments.front()) == "hmset"
+  return spec_.merging == merge_action::set_fields_ok
            ? reply::ok()
            : reply::integer(static_cast<int64_t>(elements - before));
 }

@@ -16,12 +16,12 @@ namespace covey::core {
 
 /// Whether this writing command, with these options, is possible without
 /// agreement between the replicas.
-bool can_merge(const std::vector<std::string>& arguments);
+bool can_merge(const command_spec& spec, const argument_list& arguments);
 /// The error text for one that is not.
-std::string cannot_merge_text(std::string_view command);
+std::string cannot_merge_text(const command_spec& spec);
 
 // For `procedure::effect` and `procedure::overwrites`.
-edit_effect effect_of_command(std::string_view name);
+edit_effect effect_of_command(const command_spec& spec);
 bool command_overwrites(const std::vector<std::string>& arguments);
 
 /// Checks types and limits before it changes anything, so a command that fails

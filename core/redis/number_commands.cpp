@@ -90,10 +90,17 @@ reply incrbyfloat(const command_call& x) {
 void add_number_commands(std::vector<value_command>& out) {
   namespace flag = command_flag;
   out.insert(out.end(),
-             {{"incr", 2, flag::write, incr},
-              {"decr", 2, flag::write, decr},
-              {"incrby", 3, flag::write, incrby},
-              {"decrby", 3, flag::write, decrby},
+             {command_spec{"incr", 2, flag::write, incr}
+                .merges_as(merge_action::increment_string)
+                .notifies("$incrby"),
+              command_spec{"decr", 2, flag::write, decr}
+                .merges_as(merge_action::increment_string)
+                .notifies("$incrby"),
+              command_spec{"incrby", 3, flag::write, incrby}.merges_as(
+                merge_action::increment_string),
+              command_spec{"decrby", 3, flag::write, decrby}
+                .merges_as(merge_action::increment_string)
+                .notifies("$incrby"),
               {"incrbyfloat", 3, flag::write, incrbyfloat, std::nullopt}});
 }
 

@@ -5,28 +5,14 @@
 #include "covey/core/redis/pack_arguments.hpp"
 #include "covey/core/redis/value_command.hpp"
 
-#include <algorithm>
-
 namespace covey::core {
-
-namespace {
-
-bool command_may_grow(const command_spec& spec) {
-  constexpr std::string_view removers[] = {"getdel", "spop"};
-  // A mergeable keyspace has commands for all other removals and expiries.
-  auto removes
-    = std::count(std::begin(removers), std::end(removers), spec.name) != 0
-      || (can_merge({std::string{spec.name}})
-          && effect_of_command(spec.name) != edit_effect::adds);
-  return spec.writes && !removes;
-}
-
-} // namespace
 
 procedure procedure_of(const command_spec& spec) {
   procedure result;
   result.name = spec.name;
-  result.may_grow = command_may_grow(spec);
+  result.may_grow = spec.writes && !spec.has(command_flag::never_grows)
+                    && (spec.merging == merge_action::refuse
+                        || effect_of_command(spec) == edit_effect::adds);
   if (spec.is_value_command())
     result.on_value = [&spec](const command_call& call) {
       return execute_command(spec, call);
@@ -42,7 +28,7 @@ procedure procedure_of(const command_spec& spec) {
   result.on_entries = [&spec](entry_writer& key, const argument_list& call) {
     return merge_commands{key, spec}.run(call);
   };
-  result.effect = effect_of_command(spec.name);
+  result.effect = effect_of_command(spec);
   result.overwrites = command_overwrites;
   result.pack = spec.writes ? pack_arguments : nullptr;
   result.is_native = true;

@@ -26,8 +26,9 @@ reply replace_if_same(const command_call& x) {
 
 void add_replace_command(std::vector<value_command>& out) {
   namespace flag = command_flag;
-  out.emplace_back("replace|same", -3, flag::write | flag::hidden,
-                   replace_if_same, std::nullopt);
+  out.push_back(command_spec{"replace|same", -3, flag::write | flag::hidden,
+                             replace_if_same, std::nullopt}
+                  .notifies("grestore"));
 }
 
 std::string fingerprint(const value_state& x) {

@@ -79,16 +79,21 @@ reply on_set(const command_call& x) {
 
 void add_set_commands(std::vector<value_command>& out) {
   namespace flag = command_flag;
-  out.insert(out.end(),
-             {{"sismember", 3, flag::read, on_set<sismember>, of_set},
-              {"smismember", -3, flag::read, on_set<smismember>, of_set},
-              {"smembers", 2, flag::returns_reads, on_set<smembers>, of_set},
-              {"scard", 2, flag::read, on_set<scard>, of_set},
-              {"sscan", -3, flag::read, on_set<sscan>, of_set},
-              {"srandmember", -2, flag::read, on_set<srandmember>, of_set},
-              {"sadd", -3, flag::write, on_set<sadd>, of_set},
-              {"srem", -3, flag::write, on_set<srem>, of_set},
-              {"spop", -2, flag::write, on_set<spop>, of_set}});
+  out.insert(
+    out.end(),
+    {{"sismember", 3, flag::read, on_set<sismember>, of_set},
+     {"smismember", -3, flag::read, on_set<smismember>, of_set},
+     {"smembers", 2, flag::returns_reads, on_set<smembers>, of_set},
+     {"scard", 2, flag::read, on_set<scard>, of_set},
+     {"sscan", -3, flag::read, on_set<sscan>, of_set},
+     {"srandmember", -2, flag::read, on_set<srandmember>, of_set},
+     command_spec{"sadd", -3, flag::write, on_set<sadd>, of_set}.merges_as(
+       merge_action::add_members),
+     command_spec{"srem", -3, flag::write | flag::takes_elements, on_set<srem>,
+                  of_set}
+       .merges_as(merge_action::remove_members),
+     {"spop", -2, flag::write | flag::never_grows | flag::takes_elements,
+      on_set<spop>, of_set}});
 }
 
 } // namespace covey::core

@@ -2,6 +2,8 @@
 
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/command_list.hpp"
+#include "covey/core/redis/keyspace_events.hpp"
+#include "covey/core/redis/linearizable/string_part_commands.hpp"
 
 #include <algorithm>
 
@@ -238,28 +240,48 @@ reply encoding(const command_call& x) {
 
 void add_string_commands(std::vector<value_command>& out) {
   namespace flag = command_flag;
-  out.insert(out.end(),
-             {{"get", 2, flag::read, get},
-              {"set", -3, flag::write | flag::overwrite, set, any},
-              {"setex", 4, flag::write | flag::overwrite, setex, any},
-              {"psetex", 4, flag::write | flag::overwrite, psetex, any},
-              {"setnx", 3, flag::write, setnx, any},
-              {"getset", 3, flag::write, getset},
-              {"getdel", 2, flag::write, getdel},
-              {"del", -2, flag::write | flag::per_key, del, any, all_keys},
-              {"unlink", -2, flag::write | flag::per_key, del, any, all_keys},
-              {"delifeq", 3, flag::write, delifeq},
-              {"exists", -2, flag::per_key, exists, any, all_keys},
-              {"touch", -2, flag::per_key, exists, any, all_keys},
-              {"type", 2, flag::read, type, any},
-              {"strlen", 2, flag::read, strlen},
-              {"append", 3, flag::write, append},
-              {"getrange", 4, flag::read, getrange},
-              {"substr", 4, flag::read, getrange},
-              {"setrange", 4, flag::write, setrange},
-              {"object|encoding", 2, flag::hidden, encoding, any},
-              // Nodes of release 056316c forward this for RENAME.
-              {"del|same", 3, flag::write | flag::hidden, delifeq, any}});
+  out.insert(
+    out.end(),
+    {{"get", 2, flag::plain_get, get},
+     command_spec{"set", -3, flag::write | flag::overwrite | flag::plain_set,
+                  set, any}
+       .merges_as(merge_action::set_string)
+       .takes_value_at(2)
+       .notifies(set_events),
+     command_spec{"setex", 4, flag::write | flag::overwrite, setex, any}
+       .merges_as(merge_action::set_string)
+       .takes_value_at(3)
+       .notifies("$set gexpire"),
+     command_spec{"psetex", 4, flag::write | flag::overwrite, psetex, any}
+       .merges_as(merge_action::set_string)
+       .takes_value_at(3)
+       .notifies("$set gexpire"),
+     command_spec{"setnx", 3, flag::write, setnx, any}
+       .takes_value_at(2)
+       .notifies("$set"),
+     command_spec{"getset", 3, flag::write, getset}.notifies("$set"),
+     {"getdel", 2, flag::write | flag::never_grows, getdel},
+     command_spec{"del", -2, flag::write | flag::per_key, del, any, all_keys}
+       .merges_as(merge_action::delete_key),
+     command_spec{"unlink", -2, flag::write | flag::per_key, del, any, all_keys}
+       .merges_as(merge_action::delete_key),
+     {"delifeq", 3, flag::write, delifeq},
+     {"exists", -2, flag::per_key, exists, any, all_keys},
+     {"touch", -2, flag::per_key, exists, any, all_keys},
+     {"type", 2, flag::read, type, any},
+     command_spec{"strlen", 2, flag::read, strlen}.with_part(
+       on_rows::length_of_parts),
+     command_spec{"append", 3, flag::write, append}.with_part(
+       on_rows::append_part),
+     command_spec{"getrange", 4, flag::read, getrange}.with_part(
+       on_rows::get_part),
+     command_spec{"substr", 4, flag::read, getrange}.with_part(
+       on_rows::get_part),
+     command_spec{"setrange", 4, flag::write, setrange}.with_part(
+       on_rows::set_part),
+     {"object|encoding", 2, flag::hidden, encoding, any},
+     // Nodes of release 056316c forward this for RENAME.
+     {"del|same", 3, flag::write | flag::hidden, delifeq, any}});
 }
 
 } // namespace covey::core

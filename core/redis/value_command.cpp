@@ -68,13 +68,11 @@ reply execute_command(const command_spec& command, const command_call& call) {
 }
 
 void pack_arguments(std::vector<std::string>& line) {
-  auto lowered = lower(line.front());
-  std::string_view name = lowered;
-  size_t value = name == "set" || name == "setnx"      ? 2
-                 : name == "setex" || name == "psetex" ? 3
-                                                       : line.size();
+  const auto* spec = find_value_command(line.front());
+  if (spec == nullptr || spec->value_index == 0)
+    return;
   // Options are left as they are, but the operand of IFEQ is packed too.
-  for (auto i = value; i < line.size(); ++i)
+  for (auto i = spec->value_index; i < line.size(); ++i)
     line[i] = pack_string(std::move(line[i]));
 }
 

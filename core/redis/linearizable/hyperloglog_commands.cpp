@@ -70,9 +70,13 @@ reply pfmerge(database& db, const command_line& line) {
 
 void add_hyperloglog_commands(std::vector<command_spec>& out) {
   namespace flag = command_flag;
-  out.insert(out.end(), {{"pfadd", -2, flag::write, pfadd},
-                         {"pfcount", -2, flag::read, pfcount, all_keys},
-                         {"pfmerge", -2, flag::write, pfmerge, all_keys}});
+  out.insert(
+    out.end(),
+    {{"pfadd", -2, flag::write, pfadd},
+     command_spec{"pfcount", -2, flag::read, pfcount, all_keys}.notifies(
+       no_event),
+     command_spec{"pfmerge", -2, flag::write, pfmerge, all_keys}.notifies(
+       "$pfadd")});
 }
 
 } // namespace covey::core::sketches

@@ -69,7 +69,8 @@ reply run_on_value(const command_spec& spec, database& db,
     if (head && head->has_pieces() && !overwrites
         && next.value.size() >= old_size)
       next.collection = head->collection;
-    else if (spec.name == "bitfield" && should_split(db, next.value.size()))
+    else if (spec.has(command_flag::edits_pieces)
+             && should_split(db, next.value.size()))
       next.collection = db.new_collection(value_kind::string).collection;
   }
   next.expires_at_ms = state.expires_at_ms != 0 || state.keeps_expiry
@@ -97,7 +98,7 @@ reply run_valid(const command_spec& spec, database& db,
                 const command_line& line) {
   if (spec.on_rows != nullptr)
     return spec.on_rows(db, line);
-  if (spec.name == "set" && line.size() == 3) {
+  if (spec.has(command_flag::plain_set) && line.size() == 3) {
     db.store_string(line[1], line[2], db.default_expiry_ms());
     return reply::ok();
   }
@@ -107,7 +108,7 @@ reply run_valid(const command_spec& spec, database& db,
       total += run_on_value(spec, db, {line[0], line[i]}).number;
     return reply::integer(total);
   }
-  if (spec.of == value_kind::string)
+  if (spec.on_part != nullptr)
     if (auto result = run_on_part(spec, db, line))
       return std::move(*result);
   return spec.of && *spec.of != value_kind::string
@@ -145,7 +146,7 @@ reply run(const command_spec& spec, database& db, const command_line& line) {
 
 void append_result(const command_spec& spec, database& db,
                    const command_line& line, std::string& out) {
-  if (spec.name != "get" || line.size() != 2) {
+  if (!spec.has(command_flag::plain_get) || line.size() != 2) {
     auto result = run_counted(
       spec, db, line,
       spec.has(command_flag::returns_reads) ? reply_limit_of(db) : SIZE_MAX);

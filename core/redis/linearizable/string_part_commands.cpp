@@ -7,8 +7,6 @@
 
 namespace covey::core::on_rows {
 
-namespace {
-
 /// The string of one key, which is absent, whole or in pieces.
 class string_key {
 public:
@@ -56,6 +54,8 @@ private:
   key_head head_;
 };
 
+namespace {
+
 std::optional<uint64_t> parse_offset(std::string_view text) {
   auto result = to_integer(text);
   if (!result || *result < 0 || *result >= int64_t{1} << 32)
@@ -78,6 +78,8 @@ std::optional<reply> write_part(string_key& x, std::optional<uint64_t> offset,
     return std::nullopt;
   return x.write(*offset, bytes);
 }
+
+} // namespace
 
 std::optional<reply> append_part(string_key& x, const command_line& line) {
   return write_part(x, x.size(), line[2]);
@@ -123,24 +125,10 @@ std::optional<reply> length_of_parts(string_key& x, const command_line&) {
   return reply::integer(static_cast<int64_t>(x.size()));
 }
 
-using part_function = std::optional<reply>(string_key&, const command_line&);
-
-constexpr std::pair<std::string_view, part_function*> part_commands[]
-  = {{"append", append_part},     {"setrange", set_part},
-     {"setbit", set_bit_of_part}, {"getbit", get_bit_of_part},
-     {"getrange", get_part},      {"substr", get_part},
-     {"strlen", length_of_parts}};
-
-} // namespace
-
 std::optional<reply> run_on_part(const command_spec& spec, database& db,
                                  const command_line& line) {
-  for (auto [name, run] : part_commands)
-    if (name == spec.name) {
-      string_key x{db, line[1]};
-      return run(x, line);
-    }
-  return std::nullopt;
+  string_key x{db, line[1]};
+  return spec.on_part(x, line);
 }
 
 } // namespace covey::core::on_rows

@@ -118,10 +118,11 @@ reply distance_reply(double x) {
 
 void add_position_commands(std::vector<command_spec>& out) {
   namespace flag = command_flag;
-  out.insert(out.end(), {{"geoadd", -5, flag::write, geoadd},
-                         {"geopos", -2, flag::read, geopos},
-                         {"geohash", -2, flag::read, geohash},
-                         {"geodist", -4, flag::read, geodist}});
+  out.insert(out.end(),
+             {command_spec{"geoadd", -5, flag::write, geoadd}.notifies("zzadd"),
+              {"geopos", -2, flag::read, geopos},
+              {"geohash", -2, flag::read, geohash},
+              {"geodist", -4, flag::read, geodist}});
 }
 
 } // namespace covey::core::geo

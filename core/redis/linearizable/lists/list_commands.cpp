@@ -218,18 +218,22 @@ reply lpos(database& db, const command_line& line) {
 
 void add_list_commands(std::vector<command_spec>& out) {
   namespace flag = command_flag;
-  out.insert(out.end(), {{"lpush", -3, flag::write, push<side::left, true>},
-                         {"rpush", -3, flag::write, push<side::right, true>},
-                         {"lpushx", -3, flag::write, push<side::left, false>},
-                         {"rpushx", -3, flag::write, push<side::right, false>},
-                         {"llen", 2, flag::read, llen},
-                         {"lindex", 3, flag::read, lindex},
-                         {"lset", 4, flag::write, lset},
-                         {"lrange", 4, flag::returns_reads, lrange},
-                         {"ltrim", 4, flag::write, ltrim},
-                         {"linsert", 5, flag::write, linsert},
-                         {"lrem", 4, flag::write, lrem},
-                         {"lpos", -3, flag::read, lpos}});
+  out.insert(
+    out.end(),
+    {{"lpush", -3, flag::write, push<side::left, true>},
+     {"rpush", -3, flag::write, push<side::right, true>},
+     command_spec{"lpushx", -3, flag::write, push<side::left, false>}.notifies(
+       "llpush"),
+     command_spec{"rpushx", -3, flag::write, push<side::right, false>}.notifies(
+       "lrpush"),
+     {"llen", 2, flag::read, llen},
+     {"lindex", 3, flag::read, lindex},
+     {"lset", 4, flag::write, lset},
+     {"lrange", 4, flag::returns_reads, lrange},
+     {"ltrim", 4, flag::write | flag::takes_elements, ltrim},
+     {"linsert", 5, flag::write, linsert},
+     {"lrem", 4, flag::write | flag::takes_elements, lrem},
+     {"lpos", -3, flag::read, lpos}});
 }
 
 } // namespace covey::core::lists

@@ -2,6 +2,7 @@
 
 #include "covey/core/linearizable/rows/lists/row_list.hpp"
 #include "covey/core/redis/arguments.hpp"
+#include "covey/core/redis/keyspace_events.hpp"
 #include "covey/core/redis/linearizable/linearizable_commands.hpp"
 #include "covey/core/redis/linearizable/multi_pop.hpp"
 
@@ -165,23 +166,35 @@ reply rpoplpush(database& db, const command_line& line) {
 
 void add_list_pops(std::vector<command_spec>& out) {
   namespace flag = command_flag;
-  constexpr uint32_t moves = flag::write | flag::blocking;
+  constexpr uint32_t moves
+    = flag::write | flag::blocking | flag::takes_elements;
   constexpr uint32_t pops = moves | flag::outwaits_type;
   constexpr key_positions two_keys{1, 2, 1};
   constexpr key_positions before_timeout{1, -2, 1};
   out.insert(
     out.end(),
-    {{"lpop", -2, flag::write, pop<side::left>},
-     {"rpop", -2, flag::write, pop<side::right>},
-     {"lmpop", -4, flag::write, pop_from_first<false>, on_rows::counted_keys},
-     {"lmove", 5, flag::write, lmove<move_element>, two_keys},
-     {"rpoplpush", 3, flag::write, rpoplpush<move_element>, two_keys},
-     {"blpop", -3, pops, blocking_pop<side::left>, before_timeout},
-     {"brpop", -3, pops, blocking_pop<side::right>, before_timeout},
-     {"blmpop", -5, pops, pop_from_first<true>,
-      on_rows::counted_keys_after_one},
-     {"blmove", 6, moves, lmove<move_or_block>, two_keys},
-     {"brpoplpush", 4, moves, rpoplpush<move_or_block>, two_keys}});
+    {{"lpop", -2, flag::write | flag::takes_elements, pop<side::left>},
+     {"rpop", -2, flag::write | flag::takes_elements, pop<side::right>},
+     command_spec{"lmpop", -4, flag::write | flag::takes_elements,
+                  pop_from_first<false>, on_rows::counted_keys}
+       .notifies(list_pop_events),
+     command_spec{"lmove", 5, flag::write | flag::takes_elements,
+                  lmove<move_element>, two_keys}
+       .notifies(list_move_events),
+     command_spec{"rpoplpush", 3, flag::write | flag::takes_elements,
+                  rpoplpush<move_element>, two_keys}
+       .notifies(list_move_events),
+     command_spec{"blpop", -3, pops, blocking_pop<side::left>, before_timeout}
+       .notifies("llpop"),
+     command_spec{"brpop", -3, pops, blocking_pop<side::right>, before_timeout}
+       .notifies("lrpop"),
+     command_spec{"blmpop", -5, pops, pop_from_first<true>,
+                  on_rows::counted_keys_after_one}
+       .notifies(list_pop_events),
+     command_spec{"blmove", 6, moves, lmove<move_or_block>, two_keys}.notifies(
+       list_move_events),
+     command_spec{"brpoplpush", 4, moves, rpoplpush<move_or_block>, two_keys}
+       .notifies(list_move_events)});
 }
 
 } // namespace covey::core::lists

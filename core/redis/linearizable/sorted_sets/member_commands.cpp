@@ -2,6 +2,7 @@
 
 #include "covey/core/linearizable/rows/sorted_sets/scores.hpp"
 #include "covey/core/redis/collection_command.hpp"
+#include "covey/core/redis/keyspace_events.hpp"
 #include "covey/core/redis/linearizable/sorted_sets/commands.hpp"
 #include "covey/core/redis/linearizable/sorted_sets/with_set.hpp"
 
@@ -199,16 +200,18 @@ reply zadd(database& db, const command_line& line) {
 
 void add_member_commands(std::vector<command_spec>& out) {
   namespace flag = command_flag;
-  out.insert(out.end(), {{"zadd", -4, flag::write, zadd},
-                         {"zincrby", 4, flag::write, zincrby},
-                         {"zrem", -3, flag::write, zrem},
-                         {"zcard", 2, flag::read, zcard},
-                         {"zscore", 3, flag::read, zscore},
-                         {"zmscore", -3, flag::read, zmscore},
-                         {"zrank", 3, flag::read, zrank<false>},
-                         {"zrevrank", 3, flag::read, zrank<true>},
-                         {"zscan", -3, flag::read, zscan},
-                         {"zrandmember", -2, flag::read, zrandmember}});
+  out.insert(
+    out.end(),
+    {command_spec{"zadd", -4, flag::write, zadd}.notifies(zadd_events),
+     command_spec{"zincrby", 4, flag::write, zincrby}.notifies("zzincr"),
+     {"zrem", -3, flag::write | flag::takes_elements, zrem},
+     {"zcard", 2, flag::read, zcard},
+     {"zscore", 3, flag::read, zscore},
+     {"zmscore", -3, flag::read, zmscore},
+     {"zrank", 3, flag::read, zrank<false>},
+     {"zrevrank", 3, flag::read, zrank<true>},
+     {"zscan", -3, flag::read, zscan},
+     {"zrandmember", -2, flag::read, zrandmember}});
 }
 
 } // namespace covey::core::sorted_sets

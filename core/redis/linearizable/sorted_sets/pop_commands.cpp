@@ -1,5 +1,6 @@
 // Commands that remove and return the lowest or highest elements.
 
+#include "covey/core/redis/keyspace_events.hpp"
 #include "covey/core/redis/linearizable/multi_pop.hpp"
 #include "covey/core/redis/linearizable/sorted_sets/commands.hpp"
 #include "covey/core/redis/linearizable/sorted_sets/with_set.hpp"
@@ -104,16 +105,23 @@ reply zmpop(database& db, const command_line& line) {
 
 void add_pop_commands(std::vector<command_spec>& out) {
   namespace flag = command_flag;
-  constexpr auto blocks = flag::write | flag::blocking | flag::outwaits_type;
+  constexpr auto blocks
+    = flag::write | flag::blocking | flag::outwaits_type | flag::takes_elements;
   constexpr key_positions before_timeout{1, -2, 1};
   out.insert(
     out.end(),
-    {{"zpopmin", -2, flag::write, zpop<true>},
-     {"zpopmax", -2, flag::write, zpop<false>},
-     {"zmpop", -4, flag::write, zmpop<false>, on_rows::counted_keys},
-     {"bzpopmin", -3, blocks, bzpop<true>, before_timeout},
-     {"bzpopmax", -3, blocks, bzpop<false>, before_timeout},
-     {"bzmpop", -5, blocks, zmpop<true>, on_rows::counted_keys_after_one}});
+    {{"zpopmin", -2, flag::write | flag::takes_elements, zpop<true>},
+     {"zpopmax", -2, flag::write | flag::takes_elements, zpop<false>},
+     command_spec{"zmpop", -4, flag::write | flag::takes_elements, zmpop<false>,
+                  on_rows::counted_keys}
+       .notifies(sorted_pop_events),
+     command_spec{"bzpopmin", -3, blocks, bzpop<true>, before_timeout}.notifies(
+       "zzpopmin"),
+     command_spec{"bzpopmax", -3, blocks, bzpop<false>, before_timeout}
+       .notifies("zzpopmax"),
+     command_spec{"bzmpop", -5, blocks, zmpop<true>,
+                  on_rows::counted_keys_after_one}
+       .notifies(sorted_pop_events)});
 }
 
 } // namespace covey::core::sorted_sets

@@ -147,9 +147,12 @@ void add_range_commands(std::vector<command_spec>& out) {
      {"zrevrangebylex", -4, flag::returns_reads, zrange_by<by::lex, true>},
      {"zcount", 4, flag::read, zcount<by::score>},
      {"zlexcount", 4, flag::read, zcount<by::lex>},
-     {"zremrangebyrank", 4, flag::write, zremrange<by::rank>},
-     {"zremrangebyscore", 4, flag::write, zremrange<by::score>},
-     {"zremrangebylex", 4, flag::write, zremrange<by::lex>}});
+     {"zremrangebyrank", 4, flag::write | flag::takes_elements,
+      zremrange<by::rank>},
+     {"zremrangebyscore", 4, flag::write | flag::takes_elements,
+      zremrange<by::score>},
+     {"zremrangebylex", 4, flag::write | flag::takes_elements,
+      zremrange<by::lex>}});
 }
 
 } // namespace covey::core::sorted_sets

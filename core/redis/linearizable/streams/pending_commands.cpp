@@ -307,10 +307,13 @@ reply xautoclaim(database& db, const command_line& line) {
 } // namespace
 
 void add_pending_commands(std::vector<command_spec>& out) {
-  out.insert(out.end(), {{"xack", -4, command_flag::write, xack},
-                         {"xpending", -3, command_flag::read, xpending},
-                         {"xclaim", -6, command_flag::write, xclaim},
-                         {"xautoclaim", -6, command_flag::write, xautoclaim}});
+  out.insert(
+    out.end(),
+    {command_spec{"xack", -4, command_flag::write, xack}.notifies(no_event),
+     {"xpending", -3, command_flag::read, xpending},
+     command_spec{"xclaim", -6, command_flag::write, xclaim}.notifies(no_event),
+     command_spec{"xautoclaim", -6, command_flag::write, xautoclaim}.notifies(
+       no_event)});
 }
 
 } // namespace covey::core::streams

@@ -82,9 +82,6 @@ reply parse_read_option(const command_line& line, size_t& i,
 }
 
 reply parse_read_options(const command_line& line, read_options& out) {
-  auto name = lower(line[0]);
-  out.in_group = name == "xreadgroup" || name == blocked_xreadgroup;
-  out.has_waited = name == blocked_xread || name == blocked_xreadgroup;
   for (size_t i = 1; i < line.size(); ++i)
     if (auto error = parse_read_option(line, i, out); error.is_error())
       return error;
@@ -102,8 +99,10 @@ reply parse_read_options(const command_line& line, read_options& out) {
   return {};
 }
 
+template <bool InGroup>
 std::vector<std::string_view> keys_to_read(const command_line& line) {
   read_options options;
+  options.in_group = InGroup;
   parse_read_options(line, options);
   auto first = line.begin() + static_cast<ptrdiff_t>(options.first_key);
   return {first, first + static_cast<ptrdiff_t>(options.key_count)};
@@ -254,8 +253,11 @@ void wait_for_entries(database& db, const command_line& line,
   db.block(std::move(request));
 }
 
+template <bool InGroup, bool HasWaited>
 reply xread(database& db, const command_line& line) {
   read_options options;
+  options.in_group = InGroup;
+  options.has_waited = HasWaited;
   if (auto error = parse_read_options(line, options); error.is_error())
     return error;
   // All keys are checked before any group is changed.
@@ -294,12 +296,17 @@ void add_read_commands(std::vector<command_spec>& out) {
   constexpr uint32_t reads = command_flag::blocking;
   constexpr uint32_t writes = command_flag::blocking | command_flag::write;
   constexpr uint32_t hidden = command_flag::hidden;
-  out.insert(
-    out.end(),
-    {{"xread", -4, reads, xread, one_key, keys_to_read},
-     {"xreadgroup", -7, writes, xread, one_key, keys_to_read},
-     {blocked_xread, -4, reads | hidden, xread, one_key, keys_to_read},
-     {blocked_xreadgroup, -7, writes | hidden, xread, one_key, keys_to_read}});
+  out.insert(out.end(),
+             {{"xread", -4, reads | command_flag::blocks_by_option,
+               xread<false, false>, one_key, keys_to_read<false>},
+              command_spec{"xreadgroup", -7, writes, xread<true, false>,
+                           one_key, keys_to_read<true>}
+                .notifies(no_event),
+              {blocked_xread, -4, reads | hidden, xread<false, true>, one_key,
+               keys_to_read<false>},
+              command_spec{blocked_xreadgroup, -7, writes | hidden,
+                           xread<true, true>, one_key, keys_to_read<true>}
+                .notifies(no_event)});
 }
 
 } // namespace covey::core::streams

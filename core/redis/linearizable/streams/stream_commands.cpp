@@ -1,5 +1,6 @@
 #include "covey/core/redis/linearizable/streams/stream_commands.hpp"
 
+#include "covey/core/redis/keyspace_events.hpp"
 #include "covey/core/redis/linearizable/linearizable_commands.hpp"
 
 namespace covey::core::streams {
@@ -37,7 +38,9 @@ reply run_subcommand(std::string_view command,
   auto full_name = lower(command) + '|' + name;
   for (const auto& x : table)
     if (x.name == name)
-      return on_rows::run({full_name, x.arity, 0, x.run}, db, line);
+      return on_rows::run(
+        command_spec{full_name, x.arity, 0, x.run}.notifies(xgroup_events), db,
+        line);
   if (name != "help")
     return reply::error("ERR unknown subcommand '" + line[1].substr(0, 128)
                         + "'. Try " + std::string{command} + " HELP.");
