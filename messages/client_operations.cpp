@@ -9,7 +9,7 @@ std::string_view client_op::payload() const {
     return x->command.view();
   if (const auto* x = find<client_restore>())
     return x->record.view();
-  if (const auto* x = find<client_scan>())
+  if (const auto* x = find<page_read>())
     return x->prefix.view();
   if (const auto* x = find<partition_operation>())
     return x->operation.view();

@@ -41,24 +41,38 @@ struct scan_range {
   uint32_t limit = 0;
 };
 
-/// Reads a page of keys, starting in `slot` after the operation's key.
-struct client_scan : client_read {
+/// The fields that all uses of wire::ScanRequest have.
+struct page_read : client_read {
   core::shared_bytes prefix;
+  /// In a linearizable keyspace it selects the partition.
   uint16_t slot = 0;
-  uint16_t last_slot = core::slot_count - 1;
   uint32_t max_bytes = 0;
-  // Only in a linearizable keyspace; as in wire::ScanRequest.
+  /// The number of a pin in a linearizable keyspace, or 0.
   uint64_t snapshot = 0;
-  uint32_t snapshot_action = 0;
+};
+
+/// Reads a page of keys, starting in `slot` after the operation's key.
+struct client_scan : page_read {
+  uint16_t last_slot = core::slot_count - 1;
+  // Only in a linearizable keyspace; as in wire::ScanRequest.
   bool in_parts = false;
   uint64_t element_cursor = 0;
-  /// Set: reads the change feed instead, and only that of the operation's key
-  /// if it has one. The key selects the partition only to locate. The page is
-  /// in client_answer::reply.
-  std::optional<core::feed_request::kind> feed{};
-  core::feed_position feed_after{};
   /// Set: reads keys in their order, as in wire::KeyRange.
   std::shared_ptr<const scan_range> range{};
+};
+
+/// Reads the change feed, and only that of the operation's key if it has one.
+/// The key selects the partition only to locate. The page is in
+/// client_answer::reply.
+struct client_feed_read : page_read {
+  core::feed_request::kind what = core::feed_request::kind::read;
+  core::feed_position after{};
+};
+
+/// Takes, keeps or releases the pin `snapshot`.
+struct client_pin : page_read {
+  /// A core::snapshot_action, if it is valid.
+  uint32_t snapshot_action = 0;
 };
 
 /// How a write is delivered and retried. Times are on this node's clock.
@@ -146,9 +160,9 @@ struct client_execute : client_write, partition_operation {};
 
 /// One request of a client, validated by the gateway.
 struct client_op
-  : operation_body<client_get, client_scan, client_put, client_mutate,
-                   client_restore, client_transact, client_query,
-                   client_execute> {
+  : operation_body<client_get, client_scan, client_feed_read, client_pin,
+                   client_put, client_mutate, client_restore, client_transact,
+                   client_query, client_execute> {
   /// Chosen by the sender, and returned in the response.
   uint64_t id = 0;
   uint32_t keyspace = 0;
@@ -166,15 +180,15 @@ struct client_op
   client_verb verb() const {
     if (is<client_write>())
       return client_verb::put;
-    return is<client_scan>() ? client_verb::scan : client_verb::get;
+    return is<page_read>() ? client_verb::scan : client_verb::get;
   }
   /// The requested page size of a scan, otherwise 0.
   uint32_t page_bytes() const {
-    return is<client_scan>() ? as<client_scan>().max_bytes : 0;
+    return is<page_read>() ? as<page_read>().max_bytes : 0;
   }
   bool waits_for_feed() const {
-    return is<client_scan>()
-           && as<client_scan>().feed == core::feed_request::kind::wait;
+    const auto* x = find<client_feed_read>();
+    return x != nullptr && x->what == core::feed_request::kind::wait;
   }
   /// The value, command, record or prefix in the body; empty for a get.
   std::string_view payload() const;

@@ -69,8 +69,8 @@ next_step scan_path::fail(const pending_request& r, errc code) {
 
 next_step scan_path::replan(pending_request& r) {
   const auto& scan = r.as<pending_scan>();
-  client_scan range{
-    {r.records}, scan.prefix, r.slot, scan.last_slot, scan.max_bytes};
+  client_scan range{{{r.records}, scan.prefix, r.slot, scan.max_bytes},
+                    scan.last_slot};
   r.next_plan();
   r.held = {};
   if (const auto* need = cx_.planner.relocate(r))

@@ -115,9 +115,9 @@ bool adds_data(const client_op& op, const core::procedure_table& procedures) {
 /// An application that uses up its rate must not stop its backups or the
 /// readers of its change feed.
 bool is_exempt_from_rate(const client_op& op) {
-  const auto* scan = op.find<client_scan>();
-  return scan != nullptr
-         && (scan->records || scan->snapshot != 0 || scan->feed);
+  const auto* page = op.find<page_read>();
+  return page != nullptr
+         && (page->records || page->snapshot != 0 || op.is<client_feed_read>());
 }
 
 } // namespace
@@ -143,7 +143,7 @@ errc admission::check_sizes(const client_op& op, const core::keyspace& ks,
            + size_and_limit(op.size(), config_.max_transaction_bytes);
     return errc::value_too_large;
   }
-  if (!op.is<client_scan>() && op.key.empty())
+  if (!op.is<page_read>() && op.key.empty())
     return errc::empty_key;
   auto key_bytes = core::key_limit(config_.max_key_bytes, ks.layout.is_ordered);
   if (op.key.size() > key_bytes) {
@@ -151,7 +151,7 @@ errc admission::check_sizes(const client_op& op, const core::keyspace& ks,
     return errc::key_too_large;
   }
   auto payload_bytes = op.payload().size();
-  if (op.is<client_scan>() && payload_bytes > key_bytes) {
+  if (op.is<page_read>() && payload_bytes > key_bytes) {
     text = "the scan prefix has " + size_and_limit(payload_bytes, key_bytes);
     return errc::key_too_large;
   }
@@ -211,9 +211,12 @@ errc admission::validate(client_op& op, const core::cluster_view& view,
   op.keyspace = ks->id;
   if (auto code = check_sizes(op, *ks, text); code != errc::none)
     return code;
-  if (const auto* scan = op.find<client_scan>(); scan != nullptr && scan->feed)
-    if (text = feed_refusal(*scan->feed, *ks); !text.empty())
+  if (const auto* feed = op.find<client_feed_read>())
+    if (text = feed_refusal(feed->what, *ks); !text.empty())
       return errc::bad_message;
+  // Other keyspaces ignore the snapshot fields of a scan.
+  if (op.is<client_pin>() && !ks->is_linearizable())
+    op.body = client_scan{op.as<page_read>()};
   if (const auto* scan = op.find<client_scan>(); scan != nullptr && scan->range)
     if (auto code
         = check_scan_range(*scan->range, *ks, config_.max_key_bytes, text);

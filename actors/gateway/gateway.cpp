@@ -147,7 +147,7 @@ void gateway_state::submit(client_op&& op, const std::string& keyspace,
     respond(request, refusal, session);
     return;
   }
-  if (op.find<client_scan>() == nullptr && !op.key.empty())
+  if (!op.is<page_read>() && !op.key.empty())
     hot_keys_.note(op.keyspace, op.key);
   note_pin_owner(op, *node_, self_->current_sender());
   request.reservation = admission_->reserve(op, session);

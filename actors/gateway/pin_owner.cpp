@@ -6,7 +6,7 @@ namespace covey {
 
 void note_pin_owner(client_op& op, const node_context& node,
                     const caf::strong_actor_ptr& sender) {
-  auto* scan = op.find<client_scan>();
+  auto* scan = op.find<page_read>();
   const auto& callers = node.cluster.callers;
   if (scan == nullptr || scan->snapshot == 0 || !callers.is_enforced())
     return;

@@ -71,35 +71,35 @@ void request_decoder::decode(wire::GetRequest& in, client_op& out) const {
 }
 
 void request_decoder::decode(wire::ScanRequest& in, client_op& out) const {
-  auto& scan = out.emplace<client_scan>();
-  decode_read(in, out);
-  out.key.assign(in.after_key());
-  scan.slot = static_cast<uint16_t>(
-    std::min<uint32_t>(in.slot(), core::slot_count - 1));
-  if (in.end_slot() > scan.slot && in.end_slot() < core::slot_count)
-    scan.last_slot = static_cast<uint16_t>(in.end_slot() - 1);
-  scan.prefix = std::move(*in.mutable_prefix());
-  scan.max_bytes = std::clamp(in.max_bytes(), 1u, max_page_bytes);
-  scan.records = in.records();
-  scan.snapshot = in.snapshot();
-  scan.snapshot_action = in.snapshot_action();
-  scan.in_parts = in.in_parts();
-  scan.element_cursor = in.element_cursor();
-  if (in.has_range() && !in.has_feed()) {
-    const auto& range = in.range();
-    scan.slot = 0;
-    scan.last_slot = core::slot_count - 1;
-    scan.range = std::make_shared<const scan_range>(
-      scan_range{{range.start(), range.end()}, range.reverse(), range.limit()});
+  page_read page{
+    {in.records()},
+    std::move(*in.mutable_prefix()),
+    static_cast<uint16_t>(std::min<uint32_t>(in.slot(), core::slot_count - 1)),
+    std::clamp(in.max_bytes(), 1u, max_page_bytes),
+    in.snapshot()};
+  out.key.assign(in.has_feed() ? in.feed().key() : in.after_key());
+  if (in.has_feed()) {
+    const auto& feed = in.feed();
+    // Admission refuses an unknown kind.
+    auto what = static_cast<core::feed_request::kind>(
+      std::min(static_cast<uint32_t>(feed.kind()), 0xffU));
+    out.body = client_feed_read{
+      std::move(page), what, {feed.after().era(), feed.after().counter()}};
+  } else if (in.snapshot_action() != 0) {
+    out.body = client_pin{std::move(page), in.snapshot_action()};
+  } else {
+    client_scan scan{std::move(page), core::slot_count - 1, in.in_parts(),
+                     in.element_cursor()};
+    if (const auto& range = in.range(); in.has_range()) {
+      scan.slot = 0;
+      scan.range = std::make_shared<const scan_range>(scan_range{
+        {range.start(), range.end()}, range.reverse(), range.limit()});
+    } else if (in.end_slot() > scan.slot && in.end_slot() < core::slot_count) {
+      scan.last_slot = static_cast<uint16_t>(in.end_slot() - 1);
+    }
+    out.body = std::move(scan);
   }
-  if (!in.has_feed())
-    return;
-  const auto& feed = in.feed();
-  out.key.assign(feed.key());
-  // Admission refuses an unknown kind.
-  scan.feed = static_cast<core::feed_request::kind>(
-    std::min(static_cast<uint32_t>(feed.kind()), 0xffU));
-  scan.feed_after = {feed.after().era(), feed.after().counter()};
+  decode_read(in, out);
 }
 
 } // namespace covey

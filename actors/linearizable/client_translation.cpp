@@ -111,8 +111,8 @@ page_operation(const client_op& op, const core::keyspace& ks) {
   return result;
 }
 
-bool is_for_all_pins(const client_scan& x) {
-  return !x.feed && x.snapshot != 0
+bool is_for_all_pins(const client_pin& x) {
+  return x.snapshot != 0
          && x.snapshot_action
               >= static_cast<uint32_t>(core::snapshot_action::pin_all)
          && x.snapshot_action
@@ -120,13 +120,7 @@ bool is_for_all_pins(const client_scan& x) {
 }
 
 std::variant<core::operation, client_answer>
-scan_operation(const client_op& op, const core::keyspace& ks) {
-  const auto& scan = op.as<client_scan>();
-  if (scan.feed)
-    return core::feed_request{*scan.feed,   scan.feed_after,   scan.snapshot,
-                              op.key.str(), scan.prefix.str(), scan.max_bytes};
-  if (scan.snapshot_action == 0)
-    return page_operation(op, ks);
+pin_operation(const client_pin& scan, const core::keyspace& ks) {
   if (is_for_all_pins(scan))
     return translation_error(
       errc::bad_message,
@@ -148,12 +142,21 @@ operation_of(client_op& op, const core::keyspace& ks, uint64_t date_ms,
   core::transaction steps;
   form = result_form::write;
   if (const auto* scan = op.find<client_scan>()) {
-    form = scan->feed      ? result_form::encoded
-           : scan->range   ? (scan->records ? result_form::range_of_records
+    form = scan->range     ? (scan->records ? result_form::range_of_records
                                             : result_form::range)
            : scan->records ? result_form::page_of_records
                            : result_form::page;
-    return scan_operation(op, ks);
+    return page_operation(op, ks);
+  }
+  if (const auto* feed = op.find<client_feed_read>()) {
+    form = result_form::encoded;
+    return core::feed_request{feed->what,         feed->after,
+                              feed->snapshot,     op.key.str(),
+                              feed->prefix.str(), feed->max_bytes};
+  }
+  if (const auto* pin = op.find<client_pin>()) {
+    form = result_form::page;
+    return pin_operation(*pin, ks);
   }
   if (op.is<client_restore>())
     return restore_operation(op, date_ms);
@@ -358,7 +361,6 @@ translate(client_op& op, const core::keyspace& ks, uint64_t date_ms,
     result.request.is_patient = true;
     return result;
   }
-  const auto* scan = op.find<client_scan>();
   if (const auto* transact = op.find<client_transact>()) {
     if (ks.has_slot_rules() && !ks.layout.has_transactions
         && crosses_slots(op, ks))
@@ -376,10 +378,10 @@ translate(client_op& op, const core::keyspace& ks, uint64_t date_ms,
   // Repeating a restore is harmless, so its id need not be remembered.
   if (result.request.writes && !op.is<client_restore>())
     result.request.item.request = write->request;
-  if (scan != nullptr && !scan->feed && scan->snapshot_action != 0) {
+  if (const auto* pin = op.find<client_pin>()) {
     result.request.writes = true;
     // A late copy must not pin a later instant under the same number.
-    result.request.item.request = {scan->snapshot, scan->snapshot_action};
+    result.request.item.request = {pin->snapshot, pin->snapshot_action};
   }
   result.request.item.operation
     = core::encode_operation(std::get<core::operation>(operation));
@@ -390,9 +392,9 @@ translate(client_op& op, const core::keyspace& ks, uint64_t date_ms,
 }
 
 key_spread spread_of(const client_op& op, const core::keyspace& ks) {
-  if (const auto* scan = op.find<client_scan>())
-    return is_for_all_pins(*scan) ? key_spread::several_partitions
-                                  : key_spread::together;
+  if (const auto* pin = op.find<client_pin>())
+    return is_for_all_pins(*pin) ? key_spread::several_partitions
+                                 : key_spread::together;
   const auto* transact = op.find<client_transact>();
   const auto* calls = op.find<partition_operation>();
   if (!ks.layout.has_transactions
@@ -421,15 +423,15 @@ core::spanning_request to_spanning_request(client_op& op, result_form& form) {
             writes ? transact->request : core::request_id{},
             writes};
   }
-  if (const auto* scan = op.find<client_scan>()) {
+  if (const auto* pin = op.find<client_pin>()) {
     form = result_form::page;
-    auto action = static_cast<core::snapshot_action>(scan->snapshot_action);
+    auto action = static_cast<core::snapshot_action>(pin->snapshot_action);
     // A late copy must not pin a later instant under the same number.
     return {op.keyspace,
-            core::pin_request{scan->snapshot, action},
+            core::pin_request{pin->snapshot, action},
             {},
             action == core::snapshot_action::pin_all
-              ? core::request_id{scan->snapshot, scan->snapshot_action}
+              ? core::request_id{pin->snapshot, pin->snapshot_action}
               : core::request_id{},
             true};
   }

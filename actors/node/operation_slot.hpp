@@ -8,11 +8,6 @@
 
 namespace covey {
 
-/// Whether the scan is of keys, and not of the feed or about a pin.
-inline bool reads_keys(const client_scan& x) {
-  return !x.feed && x.snapshot_action == 0;
-}
-
 /// The keys that are left for an operation that scans them in their order.
 inline core::key_span remaining_keys(const client_op& op) {
   const auto& scan = op.as<client_scan>();
@@ -27,20 +22,23 @@ inline core::key_span remaining_keys(const client_op& op) {
 }
 
 /// Whether the operation names a partition by a slot, and not by its key.
-inline bool has_own_slot(const client_scan& x, const client_op& op) {
-  return x.feed != core::feed_request::kind::locate || op.key.empty();
+inline bool has_own_slot(const client_op& op) {
+  const auto* feed = op.find<client_feed_read>();
+  return feed == nullptr
+           ? op.is<page_read>()
+           : feed->what != core::feed_request::kind::locate || op.key.empty();
 }
 
 /// `ks` is not ordered.
 inline uint32_t slot_of(const client_op& op, const core::keyspace& ks) {
   if (const auto* encoded = op.find<partition_operation>())
     return encoded->slot;
-  const auto* scan = op.find<client_scan>();
-  if (scan == nullptr || !has_own_slot(*scan, op))
+  if (!has_own_slot(op))
     return core::slot_of(op.key, ks.hash_tags);
-  return scan->range && reads_keys(*scan)
+  const auto* scan = op.find<client_scan>();
+  return scan != nullptr && scan->range
            ? core::slot_of(scan->prefix.view(), ks.hash_tags)
-           : scan->slot;
+           : op.as<page_read>().slot;
 }
 
 /// `ks` is linearizable.
@@ -52,10 +50,10 @@ inline core::partition_range range_for(const client_op& op,
       x != nullptr && x->is_whole)
     return core::partition_around(ks, x->slot);
   const auto* scan = op.find<client_scan>();
-  if (scan == nullptr || !has_own_slot(*scan, op) || scan->element_cursor != 0)
+  if (!has_own_slot(op) || (scan != nullptr && scan->element_cursor != 0))
     return core::partition_with_key(ks, op.key);
-  if (!reads_keys(*scan))
-    return core::partition_around(ks, scan->slot);
+  if (scan == nullptr)
+    return core::partition_around(ks, op.as<page_read>().slot);
   auto keys = remaining_keys(op);
   return scan->range && scan->range->is_reverse
            ? core::partition_before(ks, keys.end)

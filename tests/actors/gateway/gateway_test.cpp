@@ -265,6 +265,17 @@ CAF_TEST(a pin names its user while access control is on) {
                   core::pin_of_user(7, user));
 }
 
+CAF_TEST(a leaderless keyspace answers a pin request as a scan) {
+  wire::ScanRequest scan;
+  scan.set_keyspace("default");
+  scan.set_slot(5);
+  scan.set_snapshot(7);
+  scan.set_snapshot_action(1);
+  send(connect(), frame(frame_kind::scan_request, scan));
+  CAF_REQUIRE_EQUAL(coordinator.ops.size(), 1u);
+  CAF_CHECK_EQUAL(coordinator.ops[0].as<client_scan>().slot, 5u);
+}
+
 CAF_TEST(a scan is bounded and starts within the slots) {
   wire::ScanRequest scan;
   scan.set_keyspace("default");
