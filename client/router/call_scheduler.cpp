@@ -67,8 +67,10 @@ void call_scheduler::route_all(std::deque<call>&& calls) {
 }
 
 void call_scheduler::fail_waiting(errc code, const std::string& text) {
-  for (auto& c : std::exchange(waiting_, {}))
+  for (auto& c : std::exchange(waiting_, {})) {
+    on_dequeued(c);
     finish(std::move(c), {code, text});
+  }
 }
 
 void call_scheduler::settle(call&& c, outcome&& o, const node_session& by) {

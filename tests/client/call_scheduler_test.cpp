@@ -26,6 +26,18 @@ CAF_TEST(the queue is limited and an expired call frees its place) {
   CAF_CHECK(calls.admit(third));
 }
 
+CAF_TEST(a refused login frees the places of the waiting calls) {
+  cx.config.max_waiting = 1;
+  call_scheduler calls{cx, pool, selector};
+  auto first = get();
+  CAF_REQUIRE(calls.admit(first));
+  calls.route(std::move(first));
+  calls.fail_waiting(errc::permission_denied, "wrong password");
+  auto second = get();
+  CAF_CHECK(calls.admit(second));
+  CAF_CHECK(outcomes == std::vector{errc::permission_denied});
+}
+
 CAF_TEST(a retry on the only node waits for its backoff) {
   connect(1);
   call_scheduler calls{cx, pool, selector};
