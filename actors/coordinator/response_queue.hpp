@@ -2,9 +2,9 @@
 
 #pragma once
 
-#include "covey/actors/coordinator/latency_publisher.hpp"
 #include "covey/actors/coordinator/pending_request.hpp"
 #include "covey/actors/node/grouped.hpp"
+#include "covey/actors/node/latency_publisher.hpp"
 #include "covey/actors/node/node_context.hpp"
 
 #include <string>

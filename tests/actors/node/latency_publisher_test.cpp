@@ -2,7 +2,7 @@
 
 #define CAF_SUITE actors.latency_publisher
 
-#include "covey/actors/coordinator/latency_publisher.hpp"
+#include "covey/actors/node/latency_publisher.hpp"
 
 #include <caf/test/unit_test.hpp>
 

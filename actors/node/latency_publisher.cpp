@@ -1,4 +1,4 @@
-#include "covey/actors/coordinator/latency_publisher.hpp"
+#include "covey/actors/node/latency_publisher.hpp"
 
 namespace covey {
 
