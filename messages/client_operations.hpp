@@ -238,7 +238,15 @@ struct client_answer {
   bool is_in_order = false;
   /// Counts the values among the answers that the node has in memory.
   core::answer_charge charge;
+
+  request_failure failure() const {
+    return request_failure::from_payload(code, maybe_written, text);
+  }
 };
+
+client_answer error_response(errc code, std::string text = {},
+                             bool maybe_written = false);
+client_answer error_response(const request_failure& x);
 
 struct client_answers {
   std::vector<client_answer> answers;

@@ -126,7 +126,7 @@ wiring_options wiring_of(const node_config& config) {
   out.repair.far_bytes_per_s = config.repair.far_mb_per_s << 20;
   out.moves.bytes_per_s = config.moves.mb_per_s << 20;
   out.moves.busy_bytes_per_s = config.moves.busy_mb_per_s << 20;
-  out.coordinator.least_copied_per_s = out.moves.busy_bytes_per_s;
+  out.gateway.least_copied_per_s = out.moves.busy_bytes_per_s;
   out.moves.join_window_ms = millis(config.moves.join_window);
   out.moves.patience_us = micros(config.repair.record_timeout);
   // Half of it for a request after its deadline, as much again for its hints.

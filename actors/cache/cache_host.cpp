@@ -1,7 +1,5 @@
 #include "covey/actors/cache/cache_host.hpp"
 
-#include "covey/actors/ports/keyspace_host.hpp"
-
 namespace covey {
 
 namespace {
@@ -21,7 +19,7 @@ void cache_host_state::add(client_op& op, const client_asker_actor& from) {
   ++(verb == client_verb::put ? counters.puts : counters.gets);
   const auto* ks = cache_->view().find(op.keyspace);
   auto translated = ks != nullptr ? translate_for_cache(op, *ks->settings)
-                                  : local_refusal(errc::unknown_keyspace);
+                                  : error_response(errc::unknown_keyspace);
   if (auto* x = std::get_if<translated_cache_op>(&translated))
     return dispatch({std::move(*x), from, {}, verb});
   auto& error = std::get<client_answer>(translated);
@@ -144,7 +142,7 @@ void cache_host_state::respond(const request& x, replica_answer&& result) {
     result.id = x.op.id;
     return to_peers_.add(x.peer, std::move(result));
   }
-  if (is_owner_unavailable(result.code))
+  if (core::is_owner_unavailable(result.code))
     ++node_->worker.counters.cache_unavailable;
   auto response = to_cache_answer(result, x.form, x.verb);
   response.id = x.op.id;

@@ -1,7 +1,6 @@
 #include "covey/actors/cache/cache_translation.hpp"
 
 #include "covey/actors/node/operation_slot.hpp"
-#include "covey/actors/ports/keyspace_host.hpp"
 #include "covey/core/base/spare_batches.hpp"
 #include "covey/core/cache/cache_request.hpp"
 #include "covey/core/leaderless/caspaxos/update_command.hpp"
@@ -45,13 +44,12 @@ translate_for_cache(client_op& op, const core::keyspace& ks) {
   // The first attempt may have been applied, or may still arrive. A second
   // delete can only cause a miss, but a second put could undo a later write.
   if (op.is<value_write>() && op.as<value_write>().repeated
-      && (put == nullptr || !put->tombstone)) {
-    auto unknown = local_refusal(
-      errc::timed_out, "the first attempt may have been applied, and a cache "
-                       "does not remember requests; read the key");
-    unknown.maybe_written = true;
-    return unknown;
-  }
+      && (put == nullptr || !put->tombstone))
+    return error_response(
+      errc::timed_out,
+      "the first attempt may have been applied, and a cache "
+      "does not remember requests; read the key",
+      true);
   if (op.is<client_get>()) {
     result.form = cache_result_form::item;
     core::cache_request get;
@@ -63,7 +61,7 @@ translate_for_cache(client_op& op, const core::keyspace& ks) {
     result.form = cache_result_form::reply;
     request = std::move(encoded->operation);
   } else if (!op.is<client_mutate>()) {
-    return local_refusal(
+    return error_response(
       errc::bad_message,
       "keyspace " + ks.name
         + " is a cache, whose keys cannot be listed, counted "
@@ -91,7 +89,8 @@ client_answer to_cache_answer(replica_answer& result, cache_result_form form,
   answer.verb = verb;
   answer.needed = 1;
   if (result.code != errc::none) {
-    if (form == cache_result_form::item && is_owner_unavailable(result.code))
+    if (form == cache_result_form::item
+        && core::is_owner_unavailable(result.code))
       return answer;
     answer.code = result.code;
     answer.text = std::move(result.text);

@@ -1,5 +1,7 @@
 #include "covey/actors/dynamodb/dynamodb_session.hpp"
 
+#include "covey/core/base/printable.hpp"
+#include "covey/core/dynamodb/gateway/calls.hpp"
 #include "covey/core/dynamodb/gateway/exchange.hpp"
 
 #include <algorithm>
@@ -53,12 +55,28 @@ client_verb verb_of(std::string_view operation) {
 /// For the statistics that all ports share. There, a condition that does not
 /// hold is no failure.
 errc code_of(const api_response& x) {
+  if (x.cause != errc::none)
+    return x.cause;
   if (x.status == 200 || x.error_type == "ConditionalCheckFailedException"
       || x.error_type == "TransactionCanceledException")
     return errc::none;
   if (x.error_type == "ThrottlingException")
     return errc::overloaded;
   return x.status < 500 ? errc::bad_message : errc::unavailable;
+}
+
+/// `client` is the user and the address.
+void end_operation(port_host& host, uint32_t keyspace, uint64_t started_us,
+                   const api_response& x, const std::string& client) {
+  constexpr size_t max_name_bytes = 255;
+  std::string audit;
+  if (!x.administered.empty())
+    audit = "DynamoDB operation " + std::string{x.operation} + " on table "
+            + core::printable_text(x.administered, max_name_bytes) + " by "
+            + client;
+  host.end_request(
+    keyspace, started_us,
+    {verb_of(x.operation), code_of(x), audit, x.operation != "Scan"});
 }
 
 /// An AWS SDK sends "Boto3/1.34.0 ... app/NAME ...", with the second part only
@@ -86,7 +104,7 @@ dynamodb_session::dynamodb_session(session_start start,
     std::make_shared<connection_flags>()),
     host_(start.host), context_(context),
     keyspace_id_(core::keyspace_id(context.keyspace)),
-    transport_(start.transport) {
+    transport_(start.transport), address_(std::move(start.address)) {
   checker_.identify(start.transport);
 }
 
@@ -169,6 +187,8 @@ void dynamodb_session::call_service(const http_request& request,
   auto& who = std::get<std::shared_ptr<const core::dynamodb::caller>>(checked);
   if (who != labelled_) {
     labelled_ = who;
+    client_ = std::make_shared<const std::string>(
+      core::credentials{{}, {who->user, {}}}.describe() + " at " + address_);
     activity().labels.set(client_label::user, who->user);
     label_with_user_agent(activity().labels, request.header("user-agent"));
   }
@@ -177,14 +197,24 @@ void dynamodb_session::call_service(const http_request& request,
     return finish(http_error(403, access_denied,
                              "Requests from web pages are refused while access "
                              "control is off"));
-  if (auto error = host_.charge_request(keyspace_id_, nullptr))
-    return finish(http_error(400, "ThrottlingException", error->text));
+  if (auto error = host_.charge_request(keyspace_id_, nullptr)) {
+    host_.end_request(
+      keyspace_id_, started_us_,
+      {verb_of(target.substr(target.find('.') + 1)), error->code()});
+    return finish(core::dynamodb::error_response(
+      core::dynamodb::error_of(error->as_failure())));
+  }
   auto invocation = context_.deduplicates_retries
                       ? request.header("amz-sdk-invocation-id")
                       : std::string_view{};
   context_.service.handle(
     {target, request.body, invocation, request.header("amz-sdk-request")},
-    std::move(who), [this, weak = weak_from_this()](const api_response& x) {
+    std::move(who),
+    [this, weak = weak_from_this(), &host = host_, keyspace = keyspace_id_,
+     started_us = started_us_, client = client_](const api_response& x) {
+      // A request is recorded even if its client has disconnected.
+      if (x.operation != "unknown")
+        end_operation(host, keyspace, started_us, x, *client);
       if (auto session = weak.lock())
         finish(x);
     });
@@ -210,11 +240,8 @@ void dynamodb_session::finish(const api_response& x) {
   if (x.error_type == access_denied)
     host_.count_denied();
   if (operation != "unknown") {
-    auto verb = verb_of(operation);
-    auto code = code_of(x);
-    host_.count_call(keyspace_id_, verb, code, started_us_);
-    ++activity().requests[static_cast<size_t>(verb)];
-    if (code != errc::none)
+    ++activity().requests[static_cast<size_t>(verb_of(operation))];
+    if (code_of(x) != errc::none)
       ++activity().failed;
   }
   respond(x.status, x.body);

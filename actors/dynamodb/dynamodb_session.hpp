@@ -63,8 +63,11 @@ private:
   http_reader reader_{core::dynamodb::max_request_bytes};
   core::dynamodb::signature_checker checker_;
   core::transport_identity transport_;
+  std::string address_;
   /// The caller whose first request has set the client's labels.
   std::shared_ptr<const core::dynamodb::caller> labelled_;
+  /// That caller and the address, for the log.
+  std::shared_ptr<const std::string> client_;
   // Of the current request.
   uint64_t number_ = 0;
   uint64_t started_us_ = 0;

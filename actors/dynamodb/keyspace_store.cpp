@@ -6,51 +6,17 @@ namespace covey::dynamodb {
 
 namespace {
 
-using core::dynamodb::store_failure;
 using core::dynamodb::store_result;
 
-// These failures have no code of their own
-// (actors/linearizable/client_translation.cpp).
-constexpr std::string_view refusal_prefix = "dynamodb: ";
-constexpr std::string_view lock_prefix
-  = "other transactions have kept the keys locked";
-
-store_failure::kind kind_of_failure(errc code, std::string_view text) {
-  using kind = store_failure::kind;
-  auto begins_with = [text](std::string_view prefix) {
-    return text.substr(0, prefix.size()) == prefix;
-  };
-  switch (code) {
-    case errc::overloaded:
-      return kind::overloaded;
-    case errc::bad_message:
-      return begins_with(refusal_prefix) ? kind::refused : kind::rejected;
-    case errc::unavailable:
-      return begins_with(lock_prefix) ? kind::locked : kind::unavailable;
-    case errc::empty_key:
-    case errc::key_too_large:
-    case errc::value_too_large:
-    case errc::unknown_keyspace:
-    case errc::disk_full:
-    case errc::over_quota:
-    case errc::read_only:
-      return kind::rejected;
-    default:
-      return kind::unavailable;
-  }
-}
-
 store_result to_store_result(core::reply&& x) {
-  if (x.what != core::reply::kind::array) {
-    auto kind = kind_of_failure(static_cast<errc>(x.number), x.text);
-    return store_failure{kind, std::move(x.text)};
-  }
+  if (x.what != core::reply::kind::array)
+    return x.is_error() ? x.as_failure() : request_failure{errc::unavailable};
   std::vector<std::string> replies;
   replies.reserve(x.items.size());
   for (auto& item : x.items) {
     // For example, the leader's release does not know the procedure.
     if (item.is_error())
-      return store_failure{store_failure::kind::rejected, std::move(item.text)};
+      return item.as_failure();
     replies.push_back(std::move(item.text));
   }
   return replies;
@@ -68,7 +34,7 @@ void keyspace_store::run(const std::vector<core::dynamodb::store_call>& calls,
                          std::function<void(store_result)> done) {
   const auto* ks = usable_keyspace();
   if (ks == nullptr)
-    return done(store_failure{store_failure::kind::rejected, why_unusable()});
+    return done(request_failure{errc::unknown_keyspace, false, why_unusable()});
   atomic_calls x{key_group{*ks}, {}, writes};
   x.calls.reserve(calls.size());
   for (const auto& call : calls) {

@@ -124,7 +124,9 @@ bool is_exempt_from_rate(const client_op& op) {
 
 admission::admission(gateway_config config, node_context_ptr node)
   : config_(std::move(config)), node_(std::move(node)), quotas_(node_),
-    load_(config_.max_requests), random_(config_.seed) {}
+    load_(config_.max_requests), random_(config_.seed) {
+  node_->worker.latency = latency_publisher{config_.least_copied_per_s};
+}
 
 errc admission::check_sizes(const client_op& op, const core::keyspace& ks,
                             std::string& text) const {
@@ -277,7 +279,7 @@ errc admission::validate(client_op& op, const core::cluster_view& view,
 errc admission::apply_quotas(const client_op& op,
                              const core::placed_keyspace& ks, bool is_from_port,
                              std::string& text) {
-  if (!is_from_port && !is_exempt_from_rate(op) && !quotas_.admits(ks)) {
+  if (!is_from_port && !is_exempt_from_rate(op) && !quotas_.admit(ks, false)) {
     text = over_rate_text(ks);
     return errc::throttled;
   }
@@ -435,8 +437,11 @@ void admission::share_load() {
 
 void admission::tick() {
   share_load();
-  load_.tick(node_->wall_us());
-  node_->worker.counters.load_limit = load_.limit();
+  auto now_us = node_->wall_us();
+  auto& worker = node_->worker;
+  load_.tick(now_us);
+  worker.counters.load_limit = load_.limit();
+  worker.latency.tick(now_us, worker.counters, node_->cluster.moves);
 }
 
 } // namespace covey

@@ -63,7 +63,7 @@ public:
   /// Publishes the size of the requests in flight, and reads that of the other
   /// workers. Call it once per batch.
   void share_load();
-  /// Adapts the request limit to recent latency.
+  /// Adapts the request limit to recent latency, and publishes the p99.
   void tick();
   /// From now on, valid requests fail with `shutting_down`.
   void close() {

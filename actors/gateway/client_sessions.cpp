@@ -115,13 +115,12 @@ bool client_sessions::append(client_session& session, client_answer& response,
   auto size = response_data_bytes(response);
   if (size > 0 && !session.window.admits(session.output.size() + size)) {
     ++node_->worker.counters.client_answers_refused;
-    client_answer refusal;
+    auto refusal = error_response(
+      errc::overloaded,
+      "the response was discarded because this client has too many unread "
+      "responses; retry, or raise limits.client-answer-mb");
     refusal.id = response.id;
     refusal.verb = response.verb;
-    refusal.code = errc::overloaded;
-    refusal.text
-      = "the response was discarded because this client has too many unread "
-        "responses; retry, or raise limits.client-answer-mb";
     response = std::move(refusal);
   }
   session.failed += response.code != errc::none ? 1 : 0;

@@ -1,6 +1,5 @@
 #include "covey/actors/gateway/gateway.hpp"
 
-#include "covey/actors/coordinator/response_queue.hpp"
 #include "covey/actors/gateway/pin_owner.hpp"
 #include "covey/actors/node/outbox.hpp"
 #include "covey/messages/burst.hpp"
@@ -139,9 +138,10 @@ void gateway_state::submit(client_op&& op, const std::string& keyspace,
   if (counts && ks != nullptr && !op.waits_for_feed())
     request.latencies = &config_.latencies->of(ks->id, ks->name);
   if (code != errc::none) {
-    node_->worker.counters.refused += counts ? 1 : 0;
-    if (request.latencies != nullptr)
-      request.latencies->add(op.verb(), code, 0);
+    ended_request rejected{op.verb(), code};
+    rejected.is_admitted = false;
+    if (counts)
+      end_request(*node_, request.latencies, rejected);
     auto refusal = error_response(code, std::move(error));
     refusal.verb = op.verb();
     respond(request, refusal, session);
@@ -182,10 +182,10 @@ void gateway_state::on_responses(client_answers& batch) {
         "the read finished after its deadline; use a longer timeout");
       response.verb = held.verb;
     }
+    ended_request ended{held.verb, cause_of(response)};
+    ended.duration_us = now_us - std::min(now_us, held.admitted_us);
     if (request->latencies != nullptr)
-      count_request(*request->latencies, node_->worker.counters, held.verb,
-                    cause_of(response),
-                    now_us - std::min(now_us, held.admitted_us));
+      end_request(*node_, request->latencies, ended);
     respond(*request, response, session);
     response.charge = {};
     requests_.remove(id);
@@ -201,11 +201,12 @@ void gateway_state::respond(in_flight& request, client_answer& response,
                             client_session* session) {
   response.id = request.client_id;
   auto* to = &request.recipient;
+  if (auto* local = std::get_if<client_asker_actor>(to))
+    return to_local_.add(*local, std::move(response));
+  response.code = public_code(response.code);
   if (session != nullptr) {
     if (sessions_->append(*session, response, view_->id()))
       send_output(*session);
-  } else if (auto* local = std::get_if<client_asker_actor>(to)) {
-    to_local_.add(*local, std::move(response));
   } else if (auto* put = std::get_if<put_promise>(to)) {
     wire::PutReply reply;
     to_wire(response, view_->id(), reply);

@@ -40,6 +40,8 @@ struct gateway_config {
   uint64_t max_timeout_us = 600'000'000;
   /// A batch of responses is sent as soon as it reaches this size.
   size_t burst_bytes = 256 << 10;
+  /// Rebalancing copies this many bytes, however slow requests are.
+  uint64_t least_copied_per_s = 1ull << 20;
   /// Seeds the request IDs of writes that arrive without one.
   uint64_t seed = 0;
   /// Latency histograms. Only one gateway at a time may write to them.

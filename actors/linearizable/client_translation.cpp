@@ -15,16 +15,6 @@ using step_kind = core::key_step::kind;
 /// counter. DO NOT CHANGE: incremental backups compare records.
 constexpr core::incarnation first_era_incarnation = uint64_t{0x72616674} << 32;
 
-constexpr std::string_view unknown_outcome_text
-  = "; the write may or may not take effect";
-
-client_answer translation_error(errc code, std::string text) {
-  client_answer result;
-  result.code = code;
-  result.text = std::move(text);
-  return result;
-}
-
 /// The leader adds the time to live to its own clock.
 uint64_t ttl_of(const value_write& x, uint64_t date_ms) {
   return x.expires_at_ms == 0
@@ -36,7 +26,7 @@ std::variant<core::operation, client_answer>
 restore_operation(const client_op& op, uint64_t date_ms) {
   auto record = core::decode_record(op.payload());
   if (!record)
-    return translation_error(errc::bad_message, "the record is damaged");
+    return error_response(errc::bad_message, "the record is damaged");
   core::value_state merged;
   if (core::has_entries(*record)) {
     merged = core::visible_value(*record, {date_ms, 0});
@@ -54,9 +44,9 @@ restore_operation(const client_op& op, uint64_t date_ms) {
     if (x.tombstone || (x.expires_at_ms != 0 && x.expires_at_ms <= date_ms))
       continue;
     if (result)
-      return translation_error(errc::too_many_siblings,
-                               "a linearizable keyspace holds one value per "
-                               "key; merge the key's siblings first");
+      return error_response(errc::too_many_siblings,
+                            "a linearizable keyspace holds one value per "
+                            "key; merge the key's siblings first");
     result = {op.key.str(), std::string{x.value}, x.expires_at_ms,
               op.as<client_restore>().is_part,
               core::row_key::numbered(core::row_key::numbered({}, x.id.inc),
@@ -93,7 +83,7 @@ page_operation(const client_op& op, const core::keyspace& ks) {
     return empty;
   }
   if (!has_order(scan, ks))
-    return translation_error(
+    return error_response(
       errc::bad_message,
       "keyspace " + ks.name + " is not ordered; "
         + (ks.hash_tags
@@ -122,7 +112,7 @@ bool is_for_all_pins(const client_pin& x) {
 std::variant<core::operation, client_answer>
 pin_operation(const client_pin& scan, const core::keyspace& ks) {
   if (is_for_all_pins(scan))
-    return translation_error(
+    return error_response(
       errc::bad_message,
       "only a keyspace that allows splits has snapshots of all partitions; pin "
       "each partition, or run 'covey keyspace alter "
@@ -130,8 +120,8 @@ pin_operation(const client_pin& scan, const core::keyspace& ks) {
   if (scan.snapshot == 0
       || scan.snapshot_action
            > static_cast<uint32_t>(core::snapshot_action::release))
-    return translation_error(errc::bad_message,
-                             "the snapshot or its action is invalid");
+    return error_response(errc::bad_message,
+                          "the snapshot or its action is invalid");
   return core::pin_request{
     scan.snapshot, static_cast<core::snapshot_action>(scan.snapshot_action)};
 }
@@ -165,7 +155,7 @@ operation_of(client_op& op, const core::keyspace& ks, uint64_t date_ms,
     auto line = core::decode_arguments(mutate->command.view());
     const auto* called = line ? procedures.find(line->front()) : nullptr;
     if (called == nullptr || !called->is_native)
-      return translation_error(errc::bad_message, "the command is malformed");
+      return error_response(errc::bad_message, "the command is malformed");
     return core::command_list{core::command_mode::atomic,
                               {},
                               {std::move(*line)},
@@ -283,6 +273,7 @@ bool read_answer(core::shared_result& x, result_form form, client_answer& out) {
       return read_page_answer(x.bytes.view(),
                               form == result_form::page_of_records, out);
     case result_form::encoded:
+    case result_form::step:
       out.reply = std::move(x.bytes);
       if (!x.events.empty())
         out.values.push_back(std::move(x.events));
@@ -293,55 +284,23 @@ bool read_answer(core::shared_result& x, result_form form, client_answer& out) {
   return true;
 }
 
-errc code_of_status(core::operation_status x) {
-  switch (x) {
-    case core::operation_status::key_too_large:
-      return errc::key_too_large;
-    case core::operation_status::too_large:
-      return errc::value_too_large;
-    case core::operation_status::disk_full:
-      return errc::disk_full;
-    case core::operation_status::over_quota:
-      return errc::over_quota;
-    case core::operation_status::read_only:
-      return errc::read_only;
-    case core::operation_status::cursor_lost:
-      return errc::cursor_lost;
-    case core::operation_status::deferred:
-      return errc::leased;
-    case core::operation_status::storage_failed:
-      return errc::storage_failed;
-    default:
-      return errc::bad_message;
-  }
-}
-
-client_answer lock_error() {
-  return translation_error(
-    errc::unavailable,
-    "other transactions have kept the keys locked until the deadline; retry, "
-    "and check that each partition has a majority if this continues");
-}
-
-client_answer routing_error(const core::routed_completion& x) {
+request_failure routing_failure(const core::routed_completion& x) {
   using kind = core::routed_completion::kind;
   auto result
-    = x.what == kind::locked ? lock_error()
+    = x.what == kind::locked
+        ? core::failure_of(core::operation_status::locked, {})
       : x.what == kind::no_leader
-        ? translation_error(errc::unavailable,
-                            "the partition has no leader that this node can "
-                            "reach; a majority of its replicas must be up and "
-                            "connected (see 'covey status')")
+        ? request_failure{errc::unavailable, false,
+                          "the partition has no leader that this node can "
+                          "reach; a majority of its replicas must be up and "
+                          "connected (see 'covey status')"}
       : x.what == kind::timed_out
-        ? translation_error(errc::timed_out, "the partition's leader did not "
-                                             "respond before the deadline")
-        : translation_error(errc::behind,
-                            "the keyspace has been emptied or removed");
+        ? request_failure{errc::timed_out, false,
+                          "the partition's leader did not "
+                          "respond before the deadline"}
+        : request_failure{errc::behind, false,
+                          "the keyspace has been emptied or removed"};
   result.maybe_written = x.maybe_written;
-  if (x.maybe_written) {
-    result.text += unknown_outcome_text;
-    result.code = errc::timed_out;
-  }
   return result;
 }
 
@@ -355,6 +314,8 @@ translate(client_op& op, const core::keyspace& ks, uint64_t date_ms,
   result.request.writes = write != nullptr;
   if (const auto* encoded = op.find<partition_operation>()) {
     result.request.item.operation = encoded->operation;
+    if (core::is_transaction_step(encoded->operation.view()))
+      result.form = result_form::step;
     if (write != nullptr)
       result.request.item.request = write->request;
     // The clients of ports have no deadline of their own.
@@ -364,12 +325,12 @@ translate(client_op& op, const core::keyspace& ks, uint64_t date_ms,
   if (const auto* transact = op.find<client_transact>()) {
     if (ks.has_slot_rules() && !ks.layout.has_transactions
         && crosses_slots(op, ks))
-      return translation_error(
-        errc::bad_message, "the keys of a transaction must be in one slot, "
-                           "because the keyspace has several partitions, or "
-                           "allows splits; give them the same {hash tag}, or "
-                           "run 'covey keyspace alter "
-                             + ks.name + " --transactions on'");
+      return error_response(errc::bad_message,
+                            "the keys of a transaction must be in one slot, "
+                            "because the keyspace has several partitions, or "
+                            "allows splits; give them the same {hash tag}, or "
+                            "run 'covey keyspace alter "
+                              + ks.name + " --transactions on'");
     result.request.writes = transact->body.writes();
   }
   auto operation = operation_of(op, ks, date_ms, procedures, result.form);
@@ -446,38 +407,28 @@ core::spanning_request to_spanning_request(client_op& op, result_form& form) {
     op.keyspace, std::move(list), std::move(keys), {}, op.is<client_write>()};
 }
 
-client_answer to_answer(const core::step_failure& x) {
-  auto result = translation_error(static_cast<errc>(x.code), x.text);
-  result.maybe_written = x.may_have_run;
-  if (x.may_have_run)
-    result.code = errc::timed_out;
-  // The step that may have run was a prepare, which takes no effect by itself.
-  else if (auto at = x.text.find(unknown_outcome_text); at != std::string::npos)
-    result = translation_error(errc::unavailable,
-                               x.text.substr(0, at)
-                                 + "; the transaction was not applied");
-  return result;
+client_answer to_answer(const request_failure& x) {
+  if (!x.maybe_written)
+    return error_response(x);
+  return error_response(
+    errc::timed_out, x.text + "; the write may or may not take effect", true);
 }
 
 client_answer to_answer(core::routed_completion x, result_form form) {
+  // Only its driver knows whether a step leaves the transaction in doubt.
   if (x.what != core::routed_completion::kind::done)
-    return routing_error(x);
-  if (x.result.status == core::operation_status::wrong_range)
-    return translation_error(errc::behind,
-                             "the partition has split, which this node has not "
-                             "learned yet; retry, or use another node");
-  if (x.result.status == core::operation_status::locked)
-    return lock_error();
+    return form == result_form::step ? error_response(routing_failure(x))
+                                     : to_answer(routing_failure(x));
   if (x.result.status != core::operation_status::ok)
-    return translation_error(code_of_status(x.result.status),
-                             x.result.bytes.str());
+    return error_response(
+      core::failure_of(x.result.status, x.result.bytes.str()));
   client_answer result;
   result.homes = true;
   if (read_answer(x.result, form, result))
     return result;
-  return translation_error(errc::bad_message,
-                           "the stored result does not fit the request; use a "
-                           "new request ID for each request");
+  return error_response(errc::bad_message,
+                        "the stored result does not fit the request; use a "
+                        "new request ID for each request");
 }
 
 } // namespace covey

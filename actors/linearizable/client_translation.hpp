@@ -23,6 +23,8 @@ enum class result_form : uint8_t {
   range_of_records,
   /// Passed on as it is.
   encoded,
+  /// Likewise, to the driver of a transaction across partitions.
+  step,
 };
 
 struct translated_op {
@@ -53,7 +55,7 @@ core::spanning_request to_spanning_request(client_op& op, result_form& form);
 
 /// Fills in everything but the id and the verb.
 client_answer to_answer(core::routed_completion x, result_form form);
-/// The failure of a transaction across partitions.
-client_answer to_answer(const core::step_failure& x);
+/// An unknown outcome becomes `timed_out`, whatever its cause.
+client_answer to_answer(const request_failure& x);
 
 } // namespace covey

@@ -55,11 +55,7 @@ void partition_clients::respond(const open_request& to, client_answer&& x) {
 
 void partition_clients::refuse(const open_request& to, errc code,
                                const char* text, bool maybe_written) {
-  client_answer x;
-  x.code = code;
-  x.text = text;
-  x.maybe_written = maybe_written;
-  respond(to, std::move(x));
+  respond(to, error_response(code, text, maybe_written));
 }
 
 void partition_clients::route(const client_asker_actor& from, client_op&& op,

@@ -22,14 +22,14 @@ uint64_t read_us(const caf::actor_clock& clock) {
                                / std::chrono::microseconds{1});
 }
 
-bool are_all_upgraded(const core::cluster_view& view,
-                      const node_context& node) {
+/// The newest epoch format that every member is known to read.
+uint32_t common_epoch_format(const core::cluster_view& view,
+                             const node_context& node) {
+  auto result = core::newest_epoch_format;
   for (core::member_index m = 0; m < view.members(); ++m)
-    if (m != node.self && view.at(m).state != core::member_state::removed
-        && node.cluster.peers[m].epoch_format
-             < core::string_pieces_epoch_format)
-      return false;
-  return true;
+    if (m != node.self && view.at(m).state != core::member_state::removed)
+      result = std::min<uint32_t>(result, node.cluster.peers[m].epoch_format);
+  return result;
 }
 
 } // namespace
@@ -47,7 +47,8 @@ node_conditions partition_host_state::conditions() const {
   result.disk_full = node_->disk.full;
   result.reserve_is_low = config_.engine->reserve_is_low();
   result.rows_are_cached = config_.engine->partition_tables_are_cached();
-  result.is_upgraded = is_upgraded_;
+  result.is_upgraded = common_format_ >= core::string_pieces_epoch_format;
+  result.has_failure_codes = common_format_ >= core::release_0_5_epoch_format;
   result.quotas = quotas_.get();
   result.vouches_for_clock = [node = node_.get()](core::member_index m) {
     return node->cluster.clocks.vouches(m, node->self);
@@ -59,7 +60,7 @@ void partition_host_state::adopt(view_ptr next) {
   if (next->at(node_->self).voter != view_->at(node_->self).voter)
     partitions_->stop_replicas();
   view_ = std::move(next);
-  is_upgraded_ = are_all_upgraded(*view_, *node_);
+  common_format_ = common_epoch_format(*view_, *node_);
   has_partitions_
     = core::format_of(view_->epoch()) >= core::linearizable_epoch_format;
   for (auto m : view_->renewed()) {
@@ -252,7 +253,7 @@ void partition_host_state::tick() {
   supervise_replicas();
   if (!has_partitions_ && partitions_->replicas() == nullptr)
     return;
-  is_upgraded_ = are_all_upgraded(*view_, *node_);
+  common_format_ = common_epoch_format(*view_, *node_);
   if (splits_)
     splits_->update(*view_, now_ms);
   advance_splits();

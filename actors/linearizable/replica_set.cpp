@@ -334,6 +334,7 @@ core::execution_context replica_set::context_for(const core::partition_id& id,
       = result.over_quota != nullptr && now.quotas->is_far_over(ks);
   }
   result.may_defer = now.is_upgraded;
+  result.has_failure_codes = now.has_failure_codes;
   result.may_split_strings = options_.splits_strings && now.is_upgraded;
   return result;
 }

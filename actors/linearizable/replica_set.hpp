@@ -63,6 +63,8 @@ struct node_conditions {
   bool rows_are_cached = true;
   /// Every member has `core::string_pieces_epoch_format`.
   bool is_upgraded = true;
+  /// Every member has `core::release_0_5_epoch_format`.
+  bool has_failure_codes = false;
   /// Null: no quotas apply.
   quota_gate* quotas = nullptr;
 };

@@ -44,12 +44,11 @@ void step_sender::on_answer(const client_answer& x) {
     return;
   auto& done = step.mapped().done;
   if (x.code != errc::none)
-    return done(core::step_failure{static_cast<uint32_t>(x.code), x.text,
-                                   x.maybe_written});
+    return done(x.failure());
   if (auto reply = core::decode_step_reply(x.reply.view()))
     return done(std::move(*reply));
-  done(core::step_failure{static_cast<uint32_t>(errc::unavailable),
-                          "a partition's reply was lost; retry", true});
+  done(core::step_failure{errc::unavailable, true,
+                          "a partition's reply was lost; retry"});
 }
 
 void step_sender::tick() {
@@ -58,8 +57,8 @@ void step_sender::tick() {
   while (!open_.empty() && open_.begin()->second.lost_at_ms <= now_ms())
     open_.extract(open_.begin())
       .mapped()
-      .done(core::step_failure{static_cast<uint32_t>(errc::timed_out),
-                               "a partition host has restarted", true});
+      .done(core::step_failure{errc::timed_out, true,
+                               "a partition host has restarted"});
 }
 
 void step_sender::resolve(const std::vector<replica_report>& replicas) {

@@ -1,6 +1,6 @@
 #include "covey/actors/memcached/memcached_session.hpp"
 
-#include "covey/core/linearizable/rows/database.hpp"
+#include "covey/core/cache/cache_request.hpp"
 #include "covey/core/memcached/item_procedure.hpp"
 
 #include <utility>
@@ -20,15 +20,6 @@ bool is_one_of_several_keys(const protocol::reply_form& x) {
   return x.language == protocol::dialect::text && x.what == action::item
          && x.operation_kind == protocol::operation::kind::get
          && !x.is_only_key;
-}
-
-errc code_of(const core::reply& x) {
-  if (!x.is_error())
-    return errc::none;
-  if (core::is_over_quota_text(x.text))
-    return errc::over_quota;
-  // An error from a partition's leader has no code.
-  return x.number != 0 ? static_cast<errc>(x.number) : errc::bad_message;
 }
 
 } // namespace
@@ -111,8 +102,12 @@ bool memcached_session::allows(const protocol::command& x,
 
 bool memcached_session::run_item(const protocol::command& x) {
   auto writes = x.op.writes();
-  if (!allows(x, writes ? keyspace_right::write : keyspace_right::read))
+  auto verb = writes ? client_verb::put : client_verb::get;
+  auto id = keyspace().scope().keyspace;
+  if (!allows(x, writes ? keyspace_right::write : keyspace_right::read)) {
+    host().end_request(id, host().now_us(), {verb, errc::permission_denied});
     return true;
+  }
   auto key = x.item_key();
   auto access = writes ? call_access::updates_alone : call_access::reads;
   auto claim = [&] {
@@ -122,13 +117,11 @@ bool memcached_session::run_item(const protocol::command& x) {
   };
   if (has_open_commands() && !keyspace().order().may_start(claim()))
     return false;
-  auto verb = writes ? client_verb::put : client_verb::get;
   activity().requests[static_cast<size_t>(verb)].fetch_add(
     1, std::memory_order_relaxed);
-  auto id = keyspace().scope().keyspace;
   if (auto error = host().charge_request(id, &pause_)) {
-    host().count_call(id, verb, errc::throttled, host().now_us());
-    reply(x, {status::failed, error->text});
+    open_keys_ += is_one_of_several_keys(x) ? 1 : 0;
+    finish_item(*save(x, {}), *error);
     return true;
   }
   auto run_here = [this, &x](core::item_access& item) {
@@ -156,7 +149,7 @@ memcached_session::saved_ptr memcached_session::save(const protocol::command& x,
   result->form = x;
   result->form.key = result->key = x.key;
   result->form.flags = result->flags = x.flags;
-  result->writes = x.op.writes();
+  result->writes = x.what == action::flush || x.op.writes();
   result->may_be_declined = x.op.what >= protocol::operation::kind::set
                             && x.op.what <= protocol::operation::kind::prepend
                             && !x.op.cas;
@@ -165,28 +158,36 @@ memcached_session::saved_ptr memcached_session::save(const protocol::command& x,
 
 void memcached_session::finish_item(const saved_command& x,
                                     const core::reply& result) {
-  auto code = code_of(result);
-  host().count_call(keyspace().scope().keyspace,
-                    x.writes ? client_verb::put : client_verb::get, code,
-                    x.position.started_us);
-  auto outcome = protocol::outcome_of(result).value_or(
-    protocol::outcome{status::failed, result.text});
+  host().end_request(
+    keyspace().scope().keyspace, x.position.started_us,
+    {x.writes ? client_verb::put : client_verb::get, result.code()});
+  open_keys_ -= is_one_of_several_keys(x.form) ? 1 : 0;
+  if (result.is_error())
+    return fail(x, result.as_failure());
+  finish(x.position, [&](std::string& out) {
+    write(x.form,
+          protocol::outcome_of(result).value_or(
+            protocol::outcome{status::failed, result.text}),
+          out);
+  });
+}
+
+void memcached_session::fail(const saved_command& x, request_failure failure) {
+  auto code = failure.code;
+  if (code == errc::unknown_keyspace)
+    failure.text.insert(0, "memcached.keyspace is " + config_.keyspace + ": ");
+  protocol::outcome outcome{status::failed, failure.text};
   const auto* ks = keyspace().keyspace();
   auto is_cache = ks != nullptr && ks->is_cache();
-  std::string text;
   if (code == errc::value_too_large)
     outcome = {status::too_large};
   else if (code == errc::over_quota)
     outcome = {status::out_of_memory};
-  else if (code == errc::unknown_keyspace)
-    outcome.value = text
-      = "memcached.keyspace is " + config_.keyspace + ": " + result.text;
-  else if (is_cache && !x.writes && is_owner_unavailable(code))
+  else if (is_cache && !x.writes && core::is_owner_unavailable(code))
     outcome = {status::not_found};
   // After an error, many clients would stop using this node for all keys.
   else if (is_cache && code == errc::unavailable && x.may_be_declined)
     outcome = {status::not_stored};
-  open_keys_ -= is_one_of_several_keys(x.form) ? 1 : 0;
   finish(x.position, [&](std::string& out) {
     write(x.form, outcome, out);
   });
@@ -200,21 +201,34 @@ bool memcached_session::run_flush(const protocol::command& x) {
     return false;
   auto delay = std::max<protocol::expiry>(x.op.ttl.value_or(0), 0);
   const auto* ks = keyspace().keyspace();
-  auto done
+  auto respond
     = while_open([this, saved = save(x, alone)](const core::reply& result) {
-        finish_flush(*saved, result);
+        if (result.is_error())
+          return fail(*saved, result.as_failure());
+        finish(saved->position, [&](std::string& out) {
+          write(saved->form, {}, out);
+        });
       });
+  // The flush is completed and logged even if the client disconnects.
+  auto done
+    = [&port = host(), respond,
+       audit = "Memcached command flush_all on keyspace " + config_.keyspace
+               + " by " + describe_client()](const core::reply& result) {
+        port.end_request(0, 0, {{}, result.code(), audit});
+        respond(result);
+      };
   if (ks != nullptr && ks->is_cache()) {
     // An epoch also fences the owners that cannot be reached.
-    auto or_else_empty = [this, delay, done](const core::reply& result) {
-      if (delay == 0 && is_owner_unavailable(code_of(result)))
-        host().empty_keyspace(config_.keyspace, done);
+    auto or_else_empty = [&port = host(), name = config_.keyspace, delay,
+                          done](const core::reply& result) {
+      if (delay == 0 && core::is_owner_unavailable(result.code()))
+        port.empty_keyspace(name, done);
       else
         done(result);
     };
     keyspace().flush_cache(
       delay != 0 ? protocol::expiry_ms(delay, host().date_ms()) : 0,
-      while_open(or_else_empty));
+      or_else_empty);
   } else if (!keyspace().is_linearizable()) {
     done(core::reply::error(needs_item_keyspace));
   } else if (delay != 0) {
@@ -224,16 +238,6 @@ bool memcached_session::run_flush(const protocol::command& x) {
                                true, done);
   }
   return true;
-}
-
-void memcached_session::finish_flush(const saved_command& x,
-                                     const core::reply& result) {
-  finish(x.position, [&](std::string& out) {
-    write(x.form,
-          result.is_error() ? protocol::outcome{status::failed, result.text}
-                            : protocol::outcome{},
-          out);
-  });
 }
 
 void memcached_session::run_login(const protocol::command& x) {

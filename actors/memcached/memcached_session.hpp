@@ -45,7 +45,8 @@ private:
   bool allows(const protocol::command& x, core::keyspace_right needed);
   saved_ptr save(const protocol::command& x, key_order::claim claim);
   void finish_item(const saved_command& x, const core::reply& result);
-  void finish_flush(const saved_command& x, const core::reply& result);
+  /// The only function that turns a failure into a Memcached reply.
+  void fail(const saved_command& x, request_failure failure);
   void reply(const protocol::reply_form& form, const protocol::outcome& x);
   void write(const protocol::reply_form& form, const protocol::outcome& x,
              std::string& out);

@@ -12,7 +12,7 @@ namespace covey {
 
 class latency_publisher {
 public:
-  /// `least_copied_per_s`: as in coordinator_config.
+  /// `least_copied_per_s`: as in gateway_config.
   explicit latency_publisher(uint64_t least_copied_per_s)
     : slowdown_(least_copied_per_s) {}
 

@@ -1,7 +1,6 @@
 #include "covey/actors/node/quota_gate.hpp"
 
 #include "covey/actors/node/keyspace_meters.hpp"
-#include "covey/actors/ports/rate_pause.hpp"
 #include "covey/core/usage/quota_rules.hpp"
 
 #include <algorithm>
@@ -15,8 +14,8 @@ keyspace_meter& quota_gate::meter(uint32_t keyspace) {
   return *result;
 }
 
-bool quota_gate::takes_turn(keyspace_meter& x, uint32_t max_rate,
-                            rate_pause* pause) {
+std::optional<uint64_t>
+quota_gate::take_turn(keyspace_meter& x, uint32_t max_rate, bool can_pause) {
   double rate = max_rate;
   if (uint64_t share = x.member_millirate; share != 0)
     rate = std::min(rate, static_cast<double>(share) / 1000);
@@ -24,39 +23,26 @@ bool quota_gate::takes_turn(keyspace_meter& x, uint32_t max_rate,
   auto paid_ns = x.paid_until_ns.load();
   std::optional<core::rate_turn> turn;
   do {
-    turn = core::take_from_rate(paid_ns, now_us * 1000, rate, pause != nullptr);
+    turn = core::take_from_rate(paid_ns, now_us * 1000, rate, can_pause);
   } while (
     turn
     && !x.paid_until_ns.compare_exchange_weak(paid_ns, turn->paid_until_ns));
   if (!turn || turn->pause_ns != 0)
     ++x.rate_rejections;
-  if (turn && turn->pause_ns != 0 && pause != nullptr)
-    pauses_us_.emplace(now_us + turn->pause_ns / 1000, pause->begin());
-  return turn.has_value();
-}
-
-bool quota_gate::admits(const core::placed_keyspace& ks, rate_pause* pause) {
-  auto& x = meter(ks.id);
-  if (ks.quota.max_rate != 0 && !takes_turn(x, ks.quota.max_rate, pause))
-    return false;
-  x.requests[node_->worker.index].value.fetch_add(1, std::memory_order_relaxed);
-  return true;
-}
-
-std::optional<core::reply> quota_gate::charge(const keyspace_host& port,
-                                              uint32_t keyspace,
-                                              rate_pause* pause) {
-  const auto* ks = port.view().find_keyspace(keyspace);
-  if (ks == nullptr || admits(*ks, pause))
+  if (!turn)
     return std::nullopt;
-  return port.error_reply(local_refusal(errc::throttled, over_rate_text(*ks)));
+  return turn->pause_ns != 0 ? now_us + turn->pause_ns / 1000 : 0;
 }
 
-void quota_gate::end_pauses() {
-  auto now_us = node_->wall_us();
-  // A session may begin its next pause in the call.
-  while (!pauses_us_.empty() && pauses_us_.begin()->first < now_us)
-    pauses_us_.extract(pauses_us_.begin()).mapped()();
+std::optional<uint64_t> quota_gate::admit(const core::placed_keyspace& ks,
+                                          bool can_pause) {
+  auto& x = meter(ks.id);
+  auto result
+    = ks.quota.max_rate != 0 ? take_turn(x, ks.quota.max_rate, can_pause) : 0;
+  if (result)
+    x.requests[node_->worker.index].value.fetch_add(1,
+                                                    std::memory_order_relaxed);
+  return result;
 }
 
 std::atomic<uint64_t>*

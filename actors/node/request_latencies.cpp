@@ -1,7 +1,7 @@
 #include "covey/actors/node/request_latencies.hpp"
 
+#include "covey/actors/node/node_context.hpp"
 #include "covey/core/values/reply.hpp"
-#include "covey/messages/client_operations.hpp"
 
 #include <algorithm>
 #include <map>
@@ -38,6 +38,10 @@ request_outcome outcome_of(errc code) {
     case errc::bad_context:
     case errc::too_many_siblings:
     case errc::bad_message:
+    case errc::change_refused:
+    case errc::read_only:
+    case errc::permission_denied:
+    case errc::cursor_lost:
       return request_outcome::invalid;
     default:
       return request_outcome::failed;
@@ -45,15 +49,19 @@ request_outcome outcome_of(errc code) {
 }
 
 errc cause_of(const client_answer& x) {
+  // The reply of a scan is a page of a change feed.
   auto is_error_reply
-    = !x.reply.empty()
+    = !x.reply.empty() && x.verb != client_verb::scan
       && x.reply.view().front() == static_cast<char>(core::reply::kind::error);
   return x.code == errc::none && is_error_reply ? errc::bad_message : x.code;
 }
 
 void latency_histogram::add(uint64_t us) {
-  auto bound = std::lower_bound(bounds_us.begin(), bounds_us.end(), us);
-  add_to(counts_[static_cast<size_t>(bound - bounds_us.begin())], 1);
+  // Most requests are in the first buckets.
+  size_t bucket = 0;
+  while (bucket < bounds_us.size() && bounds_us[bucket] < us)
+    ++bucket;
+  add_to(counts_[bucket], 1);
   add_to(sum_us_, us);
 }
 
@@ -69,12 +77,26 @@ void keyspace_latencies::add(const keyspace_latencies& other) {
       histograms_[verb][outcome].add(other.histograms_[verb][outcome]);
 }
 
-void count_request(keyspace_latencies& latencies, node_counters& counters,
-                   client_verb verb, errc code, uint64_t us) {
-  latencies.add(verb, code, us);
-  if (code != errc::none)
-    ++(outcome_of(code) == request_outcome::refused ? counters.refused
-                                                    : counters.failed);
+void end_request(const node_context& node, keyspace_latencies* latencies,
+                 const ended_request& x) {
+  if (!x.audit.empty())
+    node.log->info("admin: {}{}", x.audit,
+                   x.code == errc::none ? "" : " failed: " + to_string(x.code));
+  if (!x.verb)
+    return;
+  if (latencies != nullptr)
+    latencies->add(*x.verb, x.code, x.duration_us);
+  auto& worker = node.worker;
+  if (x.code != errc::none)
+    ++(!x.is_admitted || outcome_of(x.code) == request_outcome::refused
+         ? worker.counters.refused
+         : worker.counters.failed);
+  // A quick rejection would hide how slow the other requests are.
+  auto has_run
+    = x.code == errc::none
+      || (x.is_admitted && outcome_of(x.code) >= request_outcome::timed_out);
+  if (has_run && x.reflects_load && x.verb != client_verb::scan)
+    worker.latency.add(x.duration_us);
 }
 
 void operation_latencies::add(std::string_view operation,

@@ -2,8 +2,8 @@
 
 #pragma once
 
+#include "covey/actors/node/ended_request.hpp"
 #include "covey/actors/node/node_statistics.hpp"
-#include "covey/messages/error_code.hpp"
 #include "covey/messages/local.hpp"
 
 #include <array>
@@ -32,8 +32,6 @@ enum class request_outcome : uint8_t {
 inline constexpr size_t request_outcomes = 5;
 
 request_outcome outcome_of(errc code);
-
-struct client_answer;
 
 /// The code of a response, or `bad_message` if its command has replied with an
 /// error such as WRONGTYPE.
@@ -95,10 +93,13 @@ private:
     histograms_;
 };
 
-/// Counts an admitted request or a Redis command that has ended, in the
-/// histogram and in the counters of errors.
-void count_request(keyspace_latencies& latencies, node_counters& counters,
-                   client_verb verb, errc code, uint64_t us);
+struct node_context;
+
+/// Every request of every port and policy ends here, on the thread of `node`'s
+/// worker. Records the outcome, the latency and the audit line. `latencies` is
+/// null if the request has no keyspace.
+void end_request(const node_context& node, keyspace_latencies* latencies,
+                 const ended_request& x);
 
 /// The latencies of an API's requests by operation and outcome. One thread
 /// writes, any may read.

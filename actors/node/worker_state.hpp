@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/actors/node/latency_publisher.hpp"
 #include "covey/actors/node/node_statistics.hpp"
 #include "covey/core/flow/answer_budget.hpp"
 
@@ -24,6 +25,8 @@ struct alignas(64) worker_state {
   const uint32_t index;
   /// Actors outside the event loops count on worker 0.
   node_counters counters;
+  /// Only for the worker's own thread. Its gateway publishes the percentiles.
+  latency_publisher latency{0};
   // All workers of a node share the same three budgets.
   /// Responses held by replicas and coordinators. Reads beyond it are refused.
   std::shared_ptr<core::answer_budget> answers

@@ -73,6 +73,10 @@ protected:
   }
   /// Empty if the user has that right on the keyspace, and otherwise why not.
   std::string refusal(core::keyspace_right needed) const;
+  /// The user and the address, for the log.
+  std::string describe_client() const {
+    return who_.describe() + " at " + origin_.address;
+  }
   /// No command starts until `done` has learnt the outcome.
   void log_in(std::string_view user, std::string_view password,
               std::function<void(core::login_outcome)> done);

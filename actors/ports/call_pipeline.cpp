@@ -156,9 +156,7 @@ void call_pipeline::complete(lane& from, client_answer& response) {
   if (response.code == errc::none
       && (replies.size() < min_replies || replies.size() > from.sent)) {
     replies.clear();
-    response = local_refusal(errc::bad_message,
-                             "a replica sent a malformed reply; read the key");
-    response.maybe_written = true;
+    response = error_response(errc::bad_message, malformed_reply_text, true);
   }
   auto count = replies.empty() ? from.sent : replies.size();
   auto maybe_written = response.maybe_written;
@@ -167,10 +165,13 @@ void call_pipeline::complete(lane& from, client_answer& response) {
     auto x = std::move(from.calls[i]);
     host_.calls().recycle_arguments(x.arguments);
     response.maybe_written = maybe_written && x.writes;
-    if (replies.empty())
-      x.done(host_.error_reply(response));
-    else
-      x.done(std::move(replies[i]));
+    if (replies.empty()) {
+      x.done(host_.error_reply(response.failure()));
+      continue;
+    }
+    if (replies[i].is_error() && from.keys.has_leader())
+      replies[i] = host_.translate_error(std::move(replies[i]));
+    x.done(std::move(replies[i]));
   }
   recycle(replies);
   from.calls.erase(from.calls.begin(),

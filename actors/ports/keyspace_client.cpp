@@ -18,7 +18,7 @@ void finish_plain_call(keyspace_host& host, const ticket& id,
   auto& slots = host.calls();
   auto& x = *slots.plain_calls.find(id);
   if (a.code != errc::none) {
-    x.done(host.error_reply(a));
+    x.done(host.error_reply(a.failure()));
   } else if (x.reader == nullptr) {
     x.done(std::move(x.on_success));
   } else {
@@ -74,10 +74,13 @@ void ask_for_reply(keyspace_host& host, client_op op, reply_to done) {
   host.ask(std::move(op), [&host, keyspace, at_leader,
                            done = std::move(done)](client_answer& a) mutable {
     auto decoded = core::decode_reply(a.reply.view());
-    auto result = a.code == errc::none && decoded ? std::move(*decoded)
-                                                  : host.error_reply(a);
+    auto result = a.code == errc::none && decoded
+                    ? std::move(*decoded)
+                    : host.error_reply(a.failure());
     if (!at_leader)
       return done(std::move(result));
+    if (a.code == errc::none && decoded && result.is_error())
+      result = host.translate_error(std::move(result));
     host.deliver_events(
       keyspace, take_events(a),
       [done = std::move(done), result = std::move(result)]() mutable {
@@ -87,10 +90,7 @@ void ask_for_reply(keyspace_host& host, client_op op, reply_to done) {
 }
 
 reply malformed_reply(const keyspace_host& host) {
-  auto response = local_refusal(
-    errc::bad_message, "a replica sent a malformed reply; read the key");
-  response.maybe_written = true;
-  return host.error_reply(response);
+  return host.error_reply({errc::bad_message, true, malformed_reply_text});
 }
 
 /// Replaces an array that does not have `count` items with an error.
@@ -104,7 +104,7 @@ reply_to with_items(const keyspace_host& host, size_t count, reply_to done) {
 /// Replies OK, nil if the conditions of a transaction do not hold, or an error.
 answer_to reply_with_status(const keyspace_host& host, reply_to done) {
   return [&host, done = std::move(done)](const client_answer& a) {
-    done(a.code != errc::none               ? host.error_reply(a)
+    done(a.code != errc::none               ? host.error_reply(a.failure())
          : !a.outcome || a.outcome->applied ? reply::ok()
                                             : reply{});
   };
@@ -145,8 +145,8 @@ void call_on_item(keyspace_host& host, const keyspace_scope& scope,
                   procedure_call& x, reply_to& done) {
   const auto* ks = host.view().find_keyspace(scope.keyspace);
   if (ks == nullptr || !ks->is_cache())
-    return done(host.error_reply(
-      local_refusal(errc::unknown_keyspace, needs_item_keyspace)));
+    return done(
+      host.error_reply({errc::unknown_keyspace, false, needs_item_keyspace}));
   auto call = core::encode(x.arguments);
   core::cache_request request{core::cache_request::kind::item_call, call};
   request.is_read = x.access <= call_access::reads;
@@ -179,12 +179,9 @@ void call_missing_ranges(keyspace_host& host,
   if (std::exchange(call->must_restart, false) && !call->result.is_error()) {
     call->missing = {{0, core::slot_count}};
     call->result = reply::integer(0);
-    if (++call->restarts > max_whole_call_restarts) {
-      auto refusal = local_refusal(errc::unavailable,
-                                   "partitions are being merged; retry");
-      refusal.maybe_written = call->writes;
-      call->result = host.error_reply(refusal);
-    }
+    if (++call->restarts > max_whole_call_restarts)
+      call->result = host.error_reply({errc::unavailable, call->writes,
+                                       "partitions are being merged; retry"});
   }
   if (call->missing.empty() || call->result.is_error())
     return call->done(std::move(call->result));
@@ -305,7 +302,7 @@ void keyspace_client::store(const std::string& key,
   }
   if (auto why = leaderless_refusal(next.kind()); !why.empty())
     return done(host_->error_reply(
-      local_refusal(errc::bad_message, why + " as its destination")));
+      {errc::bad_message, false, why + " as its destination"}));
   // Unlike a call, a put can carry a hash or set as large as a record.
   if (!expected && is_mergeable())
     return write(key, *next.value, next.expires_at_ms,
@@ -348,8 +345,8 @@ void keyspace_client::call(procedure_call&& x, reply_to done) const {
     const auto& ks = *keyspace();
     // Refused here, so that it does not fail the reads that share its request.
     if (ks.read_only && writes)
-      return done(host_->error_reply(local_refusal(
-        errc::read_only, "keyspace " + ks.name + " is read-only")));
+      return done(host_->error_reply(
+        {errc::read_only, false, "keyspace " + ks.name + " is read-only"}));
     if (connection_)
       return add_to(*connection_->pipeline, &ks);
     auto own = std::make_shared<call_pipeline>(*host_);

@@ -1,6 +1,7 @@
 #include "covey/actors/ports/keyspace_host.hpp"
 
 #include "covey/actors/ports/call_slots.hpp"
+#include "covey/core/linearizable/failed_calls.hpp"
 #include "covey/core/linearizable/operation.hpp"
 
 namespace covey {
@@ -9,11 +10,9 @@ keyspace_host::keyspace_host() : calls_(std::make_unique<call_slots>()) {}
 
 keyspace_host::~keyspace_host() = default;
 
-client_answer local_refusal(errc code, std::string text) {
-  client_answer result;
-  result.code = code;
-  result.text = std::move(text);
-  return result;
+core::reply keyspace_host::translate_error(core::reply x) const {
+  auto failure = core::failure_of_call(x);
+  return failure ? error_reply(*failure) : std::move(x);
 }
 
 core::value_state state_of(client_answer& a) {

@@ -45,8 +45,10 @@ public:
     return std::nullopt;
   }
 
-  /// The protocol's error for the `code` and `maybe_written` of a response.
-  virtual core::reply error_reply(const client_answer& failure) const = 0;
+  /// The protocol's error for a failure, with the failure's code.
+  virtual core::reply error_reply(const request_failure& x) const = 0;
+  /// The same for an error from a leader. A command's own error stays as it is.
+  core::reply translate_error(core::reply x) const;
   /// The protocol's error for a request that `memory` has no room for.
   virtual core::reply memory_error() const = 0;
   /// Handles the events of a committed operation. `then` sends its reply.
@@ -89,15 +91,8 @@ private:
   std::unique_ptr<call_slots> calls_;
 };
 
-/// A response for a request that was refused before it was sent.
-client_answer local_refusal(errc code, std::string text = {});
-
-/// Whether a failure means that the owner of a cache's key could not serve the
-/// request, so that a read counts as a miss.
-inline bool is_owner_unavailable(errc code) {
-  return code == errc::unavailable || code == errc::timed_out
-         || code == errc::deadline_expired || code == errc::connection_lost;
-}
+inline constexpr const char* malformed_reply_text
+  = "a replica sent a malformed reply; read the key";
 
 /// Takes the latest value out of the response to a read.
 core::value_state state_of(client_answer& a);

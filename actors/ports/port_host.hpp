@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "covey/actors/node/ended_request.hpp"
 #include "covey/actors/ports/keyspace_host.hpp"
 #include "covey/core/flow/time_slicer.hpp"
 #include "covey/messages/login.hpp"
@@ -12,11 +13,23 @@
 
 namespace covey {
 
-/// Its `error_reply` is the plain text of the failure, and has its `errc` as
-/// the number.
 class port_host : public keyspace_host {
 public:
   using login_handler = std::function<void(const core::login_result&)>;
+
+  /// Leaves the failure as it is. The session turns it into its protocol's
+  /// reply.
+  core::reply error_reply(const request_failure& x) const final {
+    if (!x.text.empty())
+      return core::reply::failure(x);
+    return core::reply::failure(
+      {x.code, x.maybe_written,
+       to_string(x.code)
+         + (x.maybe_written ? "; the write may or may not take effect" : "")});
+  }
+  core::reply memory_error() const final {
+    return error_reply({errc::overloaded});
+  }
 
   virtual core::time_slicer& slicer() = 0;
   /// Adopts the newest view and time. Commands that have arrived since the last
@@ -31,9 +44,9 @@ public:
   virtual uint64_t now_us() const = 0;
   /// Calls `f` in a later time slice, unless the port has stopped by then.
   virtual void after(uint64_t delay_ms, std::function<void()> f) = 0;
-  /// Counts a command that `keyspace_client::call` has completed.
-  virtual void count_call(uint32_t keyspace, client_verb verb, errc code,
-                          uint64_t started_us)
+  /// Ends a request that has begun at that `now_us`, and sets its duration.
+  virtual void end_request(uint32_t keyspace, uint64_t started_us,
+                           ended_request x)
     = 0;
   /// Deletes all keys through an epoch. Replies OK or an error.
   virtual void empty_keyspace(const std::string& name, reply_to done) = 0;

@@ -43,7 +43,7 @@ private:
                    + (batch_.consume ? batch_.consume(index, a) : 0));
       out_of_memory_ = host_.memory().must_release(kept_.bytes());
     } else if (!failed()) {
-      failure_ = std::move(a);
+      failure_ = a.failure();
     }
     advance();
   }
@@ -54,11 +54,11 @@ private:
       failure_->maybe_written = written_;
       batch_.on_error(host_.error_reply(*failure_));
     } else if (too_large()) {
-      batch_.on_error(host_.error_reply(local_refusal(
-        errc::value_too_large,
-        "the values are too large: their total size is limited to "
-          + std::to_string(batch_.max_kept_bytes >> 20)
-          + " MB; request fewer keys")));
+      batch_.on_error(host_.error_reply(
+        {errc::value_too_large, false,
+         "the values are too large: their total size is limited to "
+           + std::to_string(batch_.max_kept_bytes >> 20)
+           + " MB; request fewer keys"}));
     } else if (out_of_memory_) {
       batch_.on_error(host_.memory_error());
     } else {
@@ -74,7 +74,7 @@ private:
   core::answer_charge kept_;
   size_t next_ = 0;
   size_t in_flight_ = 0;
-  std::optional<client_answer> failure_;
+  std::optional<request_failure> failure_;
   bool out_of_memory_ = false;
   bool written_ = false;
 };

@@ -10,11 +10,10 @@ namespace {
 constexpr uint64_t max_admission_wait_ms = 10'000;
 
 client_answer overload_error(uint64_t id) {
-  client_answer result;
+  auto result = error_response(
+    errc::overloaded, "the node is overloaded and did not execute the request: "
+                      "reduce the load or add nodes");
   result.id = id;
-  result.code = errc::overloaded;
-  result.text = "the node is overloaded and did not execute the request: "
-                "reduce the load or add nodes";
   return result;
 }
 
@@ -104,10 +103,8 @@ void request_board::expire(uint64_t sent_before_ms) {
       lost.push_back(id.pack());
   });
   for (auto id : lost) {
-    client_answer a;
+    auto a = error_response(errc::timed_out, {}, true);
     a.id = id;
-    a.code = errc::timed_out;
-    a.maybe_written = true;
     complete(a);
   }
 }

@@ -25,7 +25,7 @@ void blocked_clients::run(redis_call& call, const key_group& keys) {
   core::answer_charge user_charge{user, bytes};
   if (!host_.memory().admits_wait(bytes, user.get())) {
     charge.resize(0);
-    return call.done(core::reply::error(client_memory_full));
+    return call.done(out_of_memory());
   }
   auto id = call.client.id;
   auto may_wait

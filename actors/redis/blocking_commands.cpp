@@ -50,8 +50,8 @@ void blocking_commands::complete(waiter_id id, client_answer& response) {
   auto& x = waiters_.at(id);
   if (response.code == errc::leased && x.blocked.keys.empty()
       && now_ms_() >= x.began_ms + max_first_attempt_ms)
-    response = local_refusal(errc::unavailable,
-                             "a transaction has kept the keys locked; retry");
+    response = error_response(errc::locked,
+                              "a transaction has kept the keys locked; retry");
   if (response.code == errc::leased)
     return now_ms_() >= x.deadline_ms ? finish(id, std::move(x.at_deadline))
                                       : attempt({id});
@@ -61,7 +61,7 @@ void blocking_commands::complete(waiter_id id, client_answer& response) {
   host_.pubsub().dispatch(x.keyspace, std::move(events), [] {});
   auto replies
     = core::decode_reply(response.reply.view()).value_or(core::reply{});
-  auto result = replies.items.empty() ? error_of(response)
+  auto result = replies.items.empty() ? error_of(response.failure())
                                       : std::move(replies.items.front());
   // As in Redis, a pop goes on waiting when its key gets another type.
   auto ignores_error = !x.blocked.keys.empty() && result.is_error()

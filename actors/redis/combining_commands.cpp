@@ -61,7 +61,7 @@ void store_result(const keyspace_client& keyspace, const std::string& key,
   keyspace.write(
     key, std::move(bytes), 0, [size, done](const client_answer& a) {
       done(a.code == errc::none ? reply::integer(static_cast<int64_t>(size))
-                                : error_of(a));
+                                : error_of(a.failure()));
     });
 }
 

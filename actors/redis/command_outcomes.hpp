@@ -13,6 +13,8 @@ namespace covey::redis {
 struct counted_command {
   const core::command_spec* spec = nullptr;
   size_t database = 0;
+  /// As in `ended_request`.
+  std::string audit{};
 };
 
 /// What counting needs to know from the start of a command.
@@ -27,12 +29,8 @@ struct started_command : counted_command {
 /// Nothing for a command that accesses no data, such as PING.
 std::optional<client_verb> verb_of(const core::command_spec& spec);
 
-/// `errc::none` unless `x` is an error. An ordinary command error, such as
-/// WRONGTYPE, is a `bad_message`.
-errc cause_of(const core::reply& x);
-
-/// Adds a command that has ended, and those of its transaction, to the request
-/// metrics. The latter are added to the statistics of INFO, too.
+/// Ends the request of a command, and those of its transaction. The latter are
+/// added to the statistics of INFO, too.
 void count_outcome(redis_host& host, const started_command& x,
                    const core::reply& result);
 

@@ -57,7 +57,7 @@ void memory_usage(redis_call& call) {
     [bytes = call.arguments[2].size(),
      done = std::move(call.done)](const client_answer& a) {
       if (a.code != errc::none)
-        done(error_of(a));
+        done(error_of(a.failure()));
       else if (a.values.empty() || a.entries.empty())
         done(reply{});
       else

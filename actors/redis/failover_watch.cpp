@@ -34,8 +34,9 @@ bool must_leave(redis_host& host, size_t database) {
 
 void disconnect(redis_call& call) {
   if (call.connection == nullptr)
-    return call.done(core::reply::error(
-      "CLUSTERDOWN this node cannot reach a majority; use another node"));
+    return call.done(
+      error_of({errc::unavailable, false,
+                "this node cannot reach a majority; use another node"}));
   call.connection->closing = true;
   call.done(no_reply());
 }

@@ -63,7 +63,7 @@ void mset(redis_call& call) {
     if (seen.insert(xs[i - 2]).second)
       places.push_back(i - 2);
   if (seen.count("") > 0) {
-    call.done(error_of(local_refusal(errc::empty_key)));
+    call.done(error_of({errc::empty_key}));
     return;
   }
   key_batch batch;
@@ -86,7 +86,7 @@ void object(redis_call& call) {
     call.keyspace().read(call.arguments[2],
                          [usage = core::object_usage(part),
                           done = std::move(call.done)](const client_answer& a) {
-                           done(a.code != errc::none ? error_of(a)
+                           done(a.code != errc::none ? error_of(a.failure())
                                 : a.values.empty()   ? reply{}
                                                      : usage);
                          });
@@ -100,7 +100,7 @@ void object(redis_call& call) {
 void get_all(redis_call& call) {
   auto on_response = [done = std::move(call.done)](client_answer& a) {
     if (a.code != errc::none) {
-      done(error_of(a));
+      done(error_of(a.failure()));
       return;
     }
     std::vector<reply> result{reply::bulk(std::move(a.context))};
@@ -118,7 +118,7 @@ void write_with(redis_call call, client_put body) {
                         [done = std::move(call.done)](client_answer& a) {
                           done(a.code == errc::none
                                  ? reply::bulk(std::move(a.context))
-                                 : error_of(a));
+                                 : error_of(a.failure()));
                         });
 }
 

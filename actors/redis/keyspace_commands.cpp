@@ -80,7 +80,7 @@ void go_on(const std::shared_ptr<walk>& x) {
     return;
   x->keyspace.scan(x->after_key, x->page, [x](const client_answer& a) {
     if (a.code != errc::none) {
-      x->fail(error_of(a));
+      x->fail(error_of(a.failure()));
       return;
     }
     core::bounded_glob glob;
@@ -110,13 +110,12 @@ void go_on(const std::shared_ptr<walk>& x) {
           ? (x->is_ordered
                ? too_many_ordered_keys
                : "ERR the reply is too large: use SCAN with a small COUNT")
-        : x->is_ordered && x->keys.size() > most_keys    ? too_many_ordered_keys
-        : x->host.memory().must_release(x->kept.bytes()) ? client_memory_full
-                                                         : nullptr;
-    if (error != nullptr) {
-      x->fail(reply::error(error));
-      return;
-    }
+        : x->is_ordered && x->keys.size() > most_keys ? too_many_ordered_keys
+                                                      : nullptr;
+    if (error != nullptr)
+      return x->fail(reply::error(error));
+    if (x->host.memory().must_release(x->kept.bytes()))
+      return x->fail(out_of_memory());
     x->pages -= x->pages > 0 ? 1 : 0;
     x->page.slot = static_cast<uint16_t>(next_slot);
     x->page.max_bytes = std::min(x->page.max_bytes * 2, page_bytes);

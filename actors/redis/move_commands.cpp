@@ -59,7 +59,7 @@ private:
 
   void found(client_answer& a) {
     if (a.code != errc::none) {
-      fail(error_of(a));
+      fail(error_of(a.failure()));
     } else if (a.values.empty()) {
       // Somebody has deleted it since it was copied, or renamed it.
       call_.done(copied_ ? done_well_

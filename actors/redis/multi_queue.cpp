@@ -21,7 +21,7 @@ core::reply multi_queue::add(redis_request request, size_t size,
   user_charge_ = {user.memory, bytes_};
   if (!memory.admits_transaction(bytes_, user.memory.get())) {
     abort();
-    return core::reply::error(client_memory_full);
+    return out_of_memory();
   }
   requests_.push_back(std::move(request));
   return core::reply::status("QUEUED");

@@ -98,16 +98,17 @@ std::optional<reply> port_access::refusal(const redis_client& client,
   return reply::error(std::move(*error));
 }
 
-void port_access::audit(const redis_client& client,
-                        const redis_request& request, size_t database) const {
+std::string port_access::audit_line(const redis_client& client,
+                                    const redis_request& request,
+                                    size_t database) const {
   const auto* rule = redis_rules().find(*request.spec, request.arguments);
   if (rule == nullptr || !rule->is_administrative())
-    return;
+    return {};
   auto target = rule->need == core::command_need::keyspace_admin
                   ? " on keyspace " + host_.databases()[database]
                   : "";
-  node_.info("admin: Redis command " + rule->name() + target + " by "
-             + client.rights->describe() + " at " + client.address);
+  return "Redis command " + rule->name() + target + " by "
+         + client.rights->describe() + " at " + client.address;
 }
 
 void port_access::expire() {

@@ -49,9 +49,9 @@ public:
   std::optional<core::reply> refusal(const redis_client& client,
                                      const redis_request& request,
                                      size_t database) const;
-  /// Logs a valid request if it is administrative.
-  void audit(const redis_client& client, const redis_request& request,
-             size_t database) const;
+  /// The audit line of a valid request; empty unless it is administrative.
+  std::string audit_line(const redis_client& client,
+                         const redis_request& request, size_t database) const;
 
   /// Whether a login as `user` has a password to be checked against.
   bool checks_password(const redis_client& client,

@@ -77,7 +77,7 @@ void subscribe(redis_call& call) {
       if (is_long_channel(name))
         return reply::error(long_channel);
       if (!table.add(call.client.id, Kind, name, call.client.rights->user()))
-        return reply::error(
+        return out_of_memory(
           "OOM this connection, user or node has too many "
           "subscriptions or patterns: remove some, or use another node");
       return confirm_subscription(call, Kind, reply::bulk(name));

@@ -135,7 +135,7 @@ void read(redis_call call, std::string_view key, value_function* run) {
                       done = std::move(call.done)](client_answer& a) {
     auto state = state_of(a);
     done(a.code != errc::none
-           ? error_of(a)
+           ? error_of(a.failure())
            : run(*spec, {arguments, state, host.local_context()}));
   });
 }

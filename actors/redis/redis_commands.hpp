@@ -127,7 +127,8 @@ inline core::reply no_reply() {
   return {core::reply::kind::nil, 2, {}, {}};
 }
 
-core::reply error_of(const client_answer& a);
+/// The only function that turns a failure into a Redis error.
+core::reply error_of(const request_failure& x);
 /// The reply of a command that has failed with `error` after writing something.
 core::reply partly_applied(const core::reply& error);
 /// Whether a command that has failed with `error` may have had an effect.

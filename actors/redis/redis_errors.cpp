@@ -6,19 +6,17 @@ namespace covey::redis {
 
 namespace {
 
-using core::reply;
-
-reply describe_error(const client_answer& a) {
-  auto text = a.text.empty() ? std::string{to_string(a.code)} : a.text;
+std::string describe_failure(const request_failure& x) {
+  auto text = x.text.empty() ? to_string(x.code) : x.text;
   // NOREPLICAS already means that the write may have happened.
-  if (a.maybe_written && a.code != errc::quorum_not_met)
-    return reply::error("UNKNOWN " + text);
-  switch (a.code) {
+  if (x.maybe_written && x.code != errc::quorum_not_met)
+    return "UNKNOWN " + text;
+  switch (x.code) {
     case errc::empty_key:
-      return reply::error(
-        "ERR an empty key cannot be written: use a key of at least one byte");
+      return "ERR an empty key cannot be written: use a key of at least one "
+             "byte";
     case errc::key_too_large:
-      return reply::error("ERR the key is too large: " + text);
+      return "ERR the key is too large: " + text;
     // What clients of a Redis Cluster ask again for.
     case errc::overloaded:
     case errc::throttled:
@@ -28,43 +26,43 @@ reply describe_error(const client_answer& a) {
     case errc::connection_lost:
     case errc::stale_epoch:
     case errc::not_owner:
-      return reply::error("TRYAGAIN " + text);
+      return "TRYAGAIN " + text;
     case errc::unavailable:
+    case errc::locked:
     case errc::shutting_down:
     case errc::disk_lost:
-      return reply::error("CLUSTERDOWN " + text);
+      return "CLUSTERDOWN " + text;
     case errc::quorum_not_met:
-      return reply::error("NOREPLICAS " + text);
+      return "NOREPLICAS " + text;
     case errc::read_only:
-      return reply::error("READONLY " + text);
+      return "READONLY " + text;
     case errc::over_quota:
-      return reply::error("OOM command not allowed: " + text);
+      return "OOM command not allowed: " + text;
     case errc::disk_full:
-      return reply::error("MISCONF " + text);
+      return "MISCONF " + text;
     default:
-      return reply::error("ERR " + text);
+      return "ERR " + text;
   }
 }
 
 } // namespace
 
-core::reply partly_applied(const core::reply& error) {
-  auto result = reply::error("UNKNOWN the command may be partly applied; read "
-                             "its keys before you retry ("
-                             + error.text + ")");
-  result.number = error.number;
+core::reply error_of(const request_failure& x) {
+  auto result = core::reply::failure(x);
+  result.text = describe_failure(x);
   return result;
+}
+
+core::reply partly_applied(const core::reply& error) {
+  return core::reply::failure({error.code(), true,
+                               "UNKNOWN the command may be partly applied; "
+                               "read its keys before you retry ("
+                                 + error.text + ")"});
 }
 
 bool may_have_applied(const core::reply& error) {
-  return error.text.rfind("UNKNOWN ", 0) == 0
-         || error.text.rfind("NOREPLICAS ", 0) == 0;
-}
-
-core::reply error_of(const client_answer& a) {
-  auto result = describe_error(a);
-  result.number = static_cast<int64_t>(a.code);
-  return result;
+  return error.as_failure().maybe_written
+         || error.code() == errc::quorum_not_met;
 }
 
 } // namespace covey::redis

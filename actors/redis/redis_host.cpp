@@ -5,12 +5,12 @@
 
 namespace covey::redis {
 
-core::reply redis_host::error_reply(const client_answer& failure) const {
-  return error_of(failure);
+core::reply redis_host::error_reply(const request_failure& x) const {
+  return error_of(x);
 }
 
 core::reply redis_host::memory_error() const {
-  return core::reply::error(client_memory_full);
+  return out_of_memory();
 }
 
 void redis_host::deliver_events(uint32_t keyspace,

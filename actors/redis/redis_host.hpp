@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/actors/node/ended_request.hpp"
 #include "covey/actors/ports/keyspace_host.hpp"
 #include "covey/core/flow/time_slicer.hpp"
 #include "covey/core/flow/user_accounts.hpp"
@@ -52,7 +53,7 @@ struct redis_client {
 /// One worker of the port; tests use a fake. Only its own thread may call it.
 class redis_host : public keyspace_host {
 public:
-  core::reply error_reply(const client_answer& failure) const final;
+  core::reply error_reply(const request_failure& x) const final;
   core::reply memory_error() const final;
   void deliver_events(uint32_t keyspace, core::operation_events events,
                       std::function<void()> then) final;
@@ -60,11 +61,9 @@ public:
   /// Deletes all that a keyspace has.
   virtual void empty_keyspace(const std::string& name, reply_to done) = 0;
 
-  /// Adds a command to the node's request metrics. The gateway does not count
-  /// what `ask` sends, because that is not one request for each command.
-  virtual void count_command(size_t database, client_verb verb, errc outcome,
-                             uint64_t duration_us)
-    = 0;
+  /// Records a command that has ended. The gateway does not record what `ask`
+  /// sends, because that is not one request for each command.
+  virtual void end_request(size_t database, const ended_request& x) = 0;
 
   /// Changes of keys were discarded because the port had fallen behind.
   virtual void count_lost_changes() {}
@@ -124,5 +123,10 @@ inline constexpr const char* too_many_clients
 inline constexpr const char* client_memory_full
   = "OOM the node has no memory left for client buffers: send less at a time, "
     "or raise limits.answers-mb";
+
+/// The error for a limit on the port's own memory. `text` begins with OOM.
+inline core::reply out_of_memory(const char* text = client_memory_full) {
+  return core::reply::failure({errc::overloaded, false, text});
+}
 
 } // namespace covey::redis

@@ -22,8 +22,7 @@ using core::reply;
 /// For a client that has not logged in.
 constexpr core::resp_parser::limits anonymous_limits{10, 16 << 10, 64 << 10, 0};
 
-started_command note_start(const redis_host& host,
-                           const connection_state& connection,
+started_command note_start(redis_host& host, const connection_state& connection,
                            const core::command_spec& spec) {
   const auto& multi = connection.multi;
   started_command result{{&spec, connection.next_database()},
@@ -35,7 +34,9 @@ started_command note_start(const redis_host& host,
   commands->reserve(multi.size());
   auto database = connection.client.database;
   for (const auto& x : multi.requests()) {
-    commands->push_back({x.spec, database});
+    commands->push_back(
+      {x.spec, database,
+       host.access().audit_line(connection.client, x, database)});
     database = database_after(host, x, database);
   }
   result.transaction = std::move(commands);
@@ -317,7 +318,10 @@ void redis_session::run(redis_request& request,
                            state_->client.login));
     return;
   } else {
-    host_.access().audit(state_->client, request, state_->client.database);
+    if (auto line = host_.access().audit_line(state_->client, request,
+                                              state_->client.database);
+        !line.empty())
+      command.started.audit = std::move(line);
     if (auto& tracking = host_.pubsub().tracking(); !tracking.empty())
       tracking.note_command(*state_, request, command.number);
   }

@@ -137,8 +137,7 @@ void redis_transaction::keep(size_t command, reply x) {
   commands_[command].arguments.clear();
   // Later commands could delete the values that this read could not return.
   if (!commands_[command].spec->writes && x.is_error()
-      && (cause_of(x) == errc::value_too_large
-          || x.text == client_memory_full)) {
+      && (x.code() == errc::value_too_large || x.text == client_memory_full)) {
     bytes_ = host_.max_transaction_reply_bytes() + 1;
     answers_[command] = std::move(x);
     return;

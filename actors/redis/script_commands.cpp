@@ -22,8 +22,8 @@ reply load_script(redis_host& host, const std::string& user,
     return reply::error(std::move(why));
   auto sha = network::sha1(source);
   if (!host.scripts().load(user, sha, source))
-    return reply::error("OOM too many loaded scripts: run SCRIPT FLUSH, and "
-                        "pass varying values as arguments");
+    return out_of_memory("OOM too many loaded scripts: run SCRIPT FLUSH, and "
+                         "pass varying values as arguments");
   return reply::bulk(std::move(sha));
 }
 

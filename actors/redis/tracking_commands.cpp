@@ -101,8 +101,8 @@ void begin_tracking(redis_host& host, uint64_t client, tracking_options options,
       auto has_room = host.sessions().count(client) == 0
                       || host.pubsub().tracking().start(client, options);
       done(has_room ? reply::ok()
-                    : reply::error("OOM the node tracks too many prefixes, so "
-                                   "tracking is off: use fewer prefixes"));
+                    : out_of_memory("OOM the node tracks too many prefixes, so "
+                                    "tracking is off: use fewer prefixes"));
     });
 }
 

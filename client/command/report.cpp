@@ -113,6 +113,8 @@ std::string advice(errc code) {
     case errc::changed:
     case errc::leased:
     case errc::ballot_too_low:
+    case errc::locked:
+    case errc::procedure_refused:
       return "This internal error should not reach clients: please report it "
              "as a bug";
     case errc::bad_context:

@@ -1,79 +1,64 @@
 #include "covey/core/base/error_code.hpp"
 
+#include <iterator>
+#include <string_view>
+
 namespace covey {
 
+request_failure request_failure::from_payload(errc cause, bool is_unknown,
+                                              const std::string& bytes) {
+  if (cause == errc::procedure_refused)
+    return {cause, is_unknown, "a procedure has refused the call", bytes};
+  return {cause, is_unknown, bytes};
+}
+
 std::string to_string(errc x) {
-  switch (x) {
-    case errc::none:
-      return "none";
-    case errc::overloaded:
-      return "overloaded";
-    case errc::unavailable:
-      return "unavailable";
-    case errc::timed_out:
-      return "timed_out";
-    case errc::quorum_not_met:
-      return "quorum_not_met";
-    case errc::connection_lost:
-      return "connection_lost";
-    case errc::shutting_down:
-      return "shutting_down";
-    case errc::empty_key:
-      return "empty_key";
-    case errc::key_too_large:
-      return "key_too_large";
-    case errc::value_too_large:
-      return "value_too_large";
-    case errc::unknown_keyspace:
-      return "unknown_keyspace";
-    case errc::unknown_level:
-      return "unknown_level";
-    case errc::deadline_expired:
-      return "deadline_expired";
-    case errc::bad_context:
-      return "bad_context";
-    case errc::too_many_siblings:
-      return "too_many_siblings";
-    case errc::clock_skew:
-      return "clock_skew";
-    case errc::bad_message:
-      return "bad_message";
-    case errc::disk_full:
-      return "disk_full";
-    case errc::storage_failed:
-      return "storage_failed";
-    case errc::stale_epoch:
-      return "stale_epoch";
-    case errc::not_owner:
-      return "not_owner";
-    case errc::wrong_cluster:
-      return "wrong_cluster";
-    case errc::disk_lost:
-      return "disk_lost";
-    case errc::change_refused:
-      return "change_refused";
-    case errc::behind:
-      return "behind";
-    case errc::outdated:
-      return "outdated";
-    case errc::changed:
-      return "changed";
-    case errc::leased:
-      return "leased";
-    case errc::ballot_too_low:
-      return "ballot_too_low";
-    case errc::read_only:
-      return "read_only";
-    case errc::permission_denied:
-      return "permission_denied";
-    case errc::cursor_lost:
-      return "cursor_lost";
-    case errc::over_quota:
-      return "over_quota";
-    case errc::throttled:
-      return "throttled";
-  }
-  return "error_" + std::to_string(static_cast<int>(x));
+  // By number; 7 to 9 are unused.
+  static constexpr std::string_view names[] = {"none",
+                                               "overloaded",
+                                               "unavailable",
+                                               "timed_out",
+                                               "quorum_not_met",
+                                               "connection_lost",
+                                               "shutting_down",
+                                               "",
+                                               "",
+                                               "",
+                                               "empty_key",
+                                               "key_too_large",
+                                               "value_too_large",
+                                               "unknown_keyspace",
+                                               "unknown_level",
+                                               "deadline_expired",
+                                               "bad_context",
+                                               "too_many_siblings",
+                                               "clock_skew",
+                                               "bad_message",
+                                               "disk_full",
+                                               "storage_failed",
+                                               "stale_epoch",
+                                               "not_owner",
+                                               "wrong_cluster",
+                                               "disk_lost",
+                                               "change_refused",
+                                               "behind",
+                                               "outdated",
+                                               "changed",
+                                               "leased",
+                                               "ballot_too_low",
+                                               "read_only",
+                                               "permission_denied",
+                                               "cursor_lost",
+                                               "over_quota",
+                                               "throttled",
+                                               "locked",
+                                               "procedure_refused"};
+  static_assert(std::size(names)
+                == static_cast<size_t>(errc::procedure_refused) + 1);
+  auto i = static_cast<size_t>(x);
+  return i < std::size(names) && !names[i].empty()
+           ? std::string{names[i]}
+           : "error_" + std::to_string(i);
 }
 
 bool is_retryable(errc x) {
@@ -91,6 +76,7 @@ bool is_retryable(errc x) {
     case errc::disk_lost:
     case errc::behind:
     case errc::throttled:
+    case errc::locked:
       return true;
     default:
       return false;

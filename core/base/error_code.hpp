@@ -1,4 +1,4 @@
-// The error codes that cross an actor boundary.
+// Why requests fail: the codes, and the value that carries one to a port.
 
 #pragma once
 
@@ -86,6 +86,39 @@ enum class errc : uint8_t {
   /// The keyspace exceeds its rate quota; nothing was done. Retry later, more
   /// slowly. Unlike `overloaded`, it says nothing about the node.
   throttled = 36,
+  // These never leave a node; see `public_code`.
+  /// Transactions have kept a key locked until the deadline. Nothing was done.
+  /// Retry.
+  locked = 37,
+  /// A procedure cannot run yet. Nothing was done, and its protocol finds the
+  /// reason in `request_failure::detail`.
+  procedure_refused = 38,
+};
+
+/// The code that a native client gets.
+inline errc public_code(errc x) {
+  return x == errc::locked              ? errc::unavailable
+         : x == errc::procedure_refused ? errc::bad_message
+                                        : x;
+}
+
+/// Why a request did not succeed. An error that a command or script returns is
+/// a result, not a failure.
+struct request_failure {
+  errc code = errc::none;
+  bool maybe_written = false;
+  /// For people; never branch on it.
+  std::string text{};
+  /// Encoded data for the protocol that made the call, such as a schema nonce.
+  std::string detail{};
+
+  /// Results, responses and replies have room for one string. It holds the
+  /// detail of a procedure's refusal, and otherwise the text.
+  const std::string& payload() const {
+    return code == errc::procedure_refused ? detail : text;
+  }
+  static request_failure from_payload(errc cause, bool is_unknown,
+                                      const std::string& bytes);
 };
 
 std::string to_string(errc x);

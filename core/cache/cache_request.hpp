@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "covey/core/base/error_code.hpp"
 #include "covey/core/values/item_access.hpp"
 #include "covey/core/values/procedure_table.hpp"
 
@@ -46,6 +47,13 @@ struct cache_request {
   /// The request may as well miss, and need not wait for a slot to be ready.
   bool is_read = false;
 };
+
+/// Whether a failure means that the owner of a key could not serve the request,
+/// so that a read counts as a miss.
+inline bool is_owner_unavailable(errc code) {
+  return code == errc::unavailable || code == errc::timed_out
+         || code == errc::deadline_expired || code == errc::connection_lost;
+}
 
 std::string encode(const cache_request& x);
 /// The payload is a view into `bytes`.

@@ -1,5 +1,6 @@
 #include "covey/core/linearizable/executor.hpp"
 
+#include "covey/core/linearizable/failed_calls.hpp"
 #include "covey/core/linearizable/feed_operations.hpp"
 #include "covey/core/linearizable/native_operations.hpp"
 #include "covey/core/linearizable/page_reader.hpp"
@@ -30,10 +31,12 @@ size_t written_bytes(database& db) {
 }
 
 /// What a retry gets in place of a reply that would double its log entry.
-operation_result without_reply(operation_result x) {
-  x.bytes = encode(
-    reply::error("UNKNOWN the operation was applied, but its reply was lost "
-                 "and too large to keep; read the keys"));
+operation_result without_reply(operation_result x, bool has_codes) {
+  x.bytes.clear();
+  append_failed_call({errc::timed_out, true,
+                      "the operation was applied, but its reply was lost "
+                      "and too large to keep; read the keys"},
+                     has_codes, x.bytes);
   return x;
 }
 
@@ -261,7 +264,8 @@ operation_result executor::run_pipeline(command_list& x,
         && !is_planted(options_.planted,
                        raft::planted_bug::overtake_refused_command))
       break;
-    append_encoded(error_reply(result.status, result.bytes), replies);
+    append_failed_call(failure_of(result.status, result.bytes),
+                       context.has_failure_codes, replies);
   }
   if (count < x.commands.size())
     replies
@@ -449,7 +453,8 @@ bool executor::run_item(const batch& x, const batch_item& item,
            > context.limits.bytes_returned + options_.batch_bytes) {
     kept_results_ = results.substr(0, first);
     byte_writer kept{kept_results_};
-    write_result(kept, without_reply(std::move(result)));
+    write_result(kept,
+                 without_reply(std::move(result), context.has_failure_codes));
     return true;
   }
   if (result.bytes.capacity() <= max_reused_bytes)

@@ -321,6 +321,10 @@ bool is_split_operation(std::string_view encoded) {
   return !encoded.empty() && (encoded[0] == 6 || encoded[0] == 7);
 }
 
+bool is_transaction_step(std::string_view encoded) {
+  return !encoded.empty() && encoded[0] == 9;
+}
+
 std::optional<operation> decode_operation(std::string_view bytes) {
   if (bytes.empty())
     return std::nullopt;
@@ -439,15 +443,30 @@ shared_result read_result(byte_reader& in, const shared_bytes& buffer) {
   return result;
 }
 
-reply error_reply(operation_status status, const std::string& text) {
-  if (status == operation_status::read_only)
-    return reply::error("READONLY " + text);
-  if (status == operation_status::over_quota)
-    return reply::error("OOM command not allowed: " + text);
-  if (status == operation_status::key_too_large)
-    return reply::error("ERR the key is too large: " + text);
-  return reply::error(
-    (status == operation_status::disk_full ? "MISCONF " : "ERR ") + text);
+request_failure failure_of(operation_status status, const std::string& bytes) {
+  if (status == operation_status::wrong_range)
+    return {errc::behind, false,
+            "the partition has split, which this node has not "
+            "learned yet; retry, or use another node"};
+  if (status == operation_status::locked)
+    return {
+      errc::locked, false,
+      "other transactions have kept the keys locked until the deadline; retry, "
+      "and check that each partition has a majority if this continues"};
+  constexpr std::pair<operation_status, errc> codes[]
+    = {{operation_status::key_too_large, errc::key_too_large},
+       {operation_status::too_large, errc::value_too_large},
+       {operation_status::disk_full, errc::disk_full},
+       {operation_status::storage_failed, errc::storage_failed},
+       {operation_status::read_only, errc::read_only},
+       {operation_status::deferred, errc::leased},
+       {operation_status::cursor_lost, errc::cursor_lost},
+       {operation_status::refused, errc::procedure_refused},
+       {operation_status::over_quota, errc::over_quota}};
+  for (auto [known, code] : codes)
+    if (known == status)
+      return request_failure::from_payload(code, false, bytes);
+  return {errc::bad_message, false, bytes};
 }
 
 } // namespace covey::core

@@ -141,6 +141,7 @@ bool decode_into(command_list& out, std::string_view bytes);
 bool has_mode(std::string_view encoded, command_mode mode);
 /// Whether it is an `export_request` or `import_request`.
 bool is_split_operation(std::string_view encoded);
+bool is_transaction_step(std::string_view encoded);
 
 std::string encode(const transaction_result& x);
 std::optional<transaction_result> decode_transaction_result(std::string_view);
@@ -212,7 +213,7 @@ operation_result read_result(byte_reader& in);
 /// `in` reads from `buffer`.
 shared_result read_result(byte_reader& in, const shared_bytes& buffer);
 
-/// The reply of a call that has failed. `status` is not `ok`.
-reply error_reply(operation_status status, const std::string& text);
+/// The failure that a result with a status other than `ok` stands for.
+request_failure failure_of(operation_status status, const std::string& bytes);
 
 } // namespace covey::core

@@ -13,6 +13,10 @@ namespace {
 /// A transaction adds one level.
 constexpr int max_depth = 17;
 
+/// DO NOT CHANGE: these travel. The first takes the place of a reply's kind.
+constexpr uint8_t encoded_failure_kind = 15;
+constexpr int64_t maybe_written_bit = 0x100;
+
 bool has_number(const reply& x) {
   return x.what == reply::kind::integer || x.what == reply::kind::boolean;
 }
@@ -35,9 +39,13 @@ void append(const reply& x, byte_writer& out) {
 
 bool read(byte_reader& in, reply& out, int depth) {
   out.what = static_cast<reply::kind>(in.u8());
-  if (out.what > reply::kind::boolean || depth > max_depth)
+  if (out.what > reply::kind{encoded_failure_kind} || depth > max_depth)
     return false;
-  if (has_number(out)) {
+  if (out.what == reply::kind{encoded_failure_kind}) {
+    out.what = reply::kind::error;
+    out.number = static_cast<int64_t>(in.varint());
+    out.text = in.bytes();
+  } else if (has_number(out)) {
     out.number = static_cast<int64_t>(in.u64());
   } else if (out.what == reply::kind::nil) {
     out.number = in.bytes().empty() ? 0 : 1;
@@ -61,6 +69,16 @@ reply reply::real(double x) {
   return {kind::real, 0, {text.data(), end}, {}};
 }
 
+reply reply::failure(const request_failure& x) {
+  auto flags = x.maybe_written ? maybe_written_bit : 0;
+  return {kind::error, static_cast<int64_t>(x.code) | flags, x.payload(), {}};
+}
+
+request_failure reply::as_failure() const {
+  return request_failure::from_payload(code(),
+                                       (number & maybe_written_bit) != 0, text);
+}
+
 size_t approximate_size(const reply& x) {
   auto result = x.text.size() + 16;
   for (const auto& item : x.items)
@@ -78,6 +96,14 @@ std::string encode(const reply& x) {
 void append_encoded(const reply& x, std::string& out) {
   byte_writer writer{out};
   append(x, writer);
+}
+
+void append_failure(const request_failure& x, std::string& out) {
+  auto error = reply::failure(x);
+  byte_writer writer{out};
+  writer.u8(encoded_failure_kind);
+  writer.varint(static_cast<uint64_t>(error.number));
+  writer.bytes(error.text);
 }
 
 void append_bulk(std::string_view text, std::string& out) {

@@ -2,6 +2,8 @@
 
 #pragma once
 
+#include "covey/core/base/error_code.hpp"
+
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -43,7 +45,8 @@ struct reply {
   };
 
   kind what = kind::nil;
-  /// Of an error: the `errc` that has caused it, or 0. That does not travel.
+  /// Of an error: 0 if a command has returned it, and otherwise the code and
+  /// `maybe_written` of a failure. These travel only through `append_failure`.
   int64_t number = 0;
   std::string text;
   std::vector<reply> items;
@@ -61,6 +64,8 @@ struct reply {
   static reply error(std::string text) {
     return {kind::error, 0, std::move(text), {}};
   }
+  /// An error that the database has caused.
+  static reply failure(const request_failure& x);
   static reply integer(int64_t x) {
     return {kind::integer, x, {}, {}};
   }
@@ -93,6 +98,15 @@ struct reply {
   bool is_error() const {
     return what == kind::error;
   }
+  /// `none` unless this is an error. A command's own error, such as WRONGTYPE,
+  /// is a `bad_message`.
+  errc code() const {
+    return !is_error()   ? errc::none
+           : number != 0 ? static_cast<errc>(number & 0xff)
+                         : errc::bad_message;
+  }
+  /// Of an error.
+  request_failure as_failure() const;
 };
 
 /// What a reply counts against the limit of a transaction.
@@ -101,6 +115,8 @@ size_t approximate_size(const reply& x);
 /// Between nodes: the kind, then the number, the text, or the items.
 std::string encode(const reply& x);
 void append_encoded(const reply& x, std::string& out);
+/// Encodes `reply::failure(x)` with its code. Release 0.4 cannot decode that.
+void append_failure(const request_failure& x, std::string& out);
 void append_bulk(std::string_view text, std::string& out);
 /// The encoded items must follow.
 void append_array_header(size_t count, std::string& out);

@@ -17,7 +17,7 @@ basic_port_state::start(pointer actor,
   self_ = actor;
   config_ = config;
   with_ = with;
-  quotas_ = std::make_unique<quota_gate>(with.node);
+  quotas_ = std::make_unique<port_quotas>(with.node);
   cache_.emplace(with.node, with.cache);
   refresh();
   port_protocol& protocol = *this;
@@ -33,7 +33,7 @@ basic_port_state::start(pointer actor,
       // An old view may hold the memory of a cache that no longer exists.
       refresh();
       broker_->sweep();
-      quotas_->end_pauses();
+      quotas_->end_pauses(with_.node->wall_us());
       if (protocol_.on_tick)
         protocol_.on_tick();
       broker_->flush();
@@ -78,19 +78,6 @@ basic_port_state::open_session(new_client client) {
      std::move(client.on_output)});
 }
 
-core::reply basic_port_state::error_reply(const client_answer& failure) const {
-  auto result = core::reply::error(
-    failure.text.empty() ? to_string(failure.code) : failure.text);
-  if (failure.maybe_written && failure.text.empty())
-    result.text += "; the write may or may not take effect";
-  result.number = static_cast<int64_t>(failure.code);
-  return result;
-}
-
-core::reply basic_port_state::memory_error() const {
-  return error_reply(local_refusal(errc::overloaded));
-}
-
 bool basic_port_state::visit_local_item(uint32_t keyspace, std::string_view key,
                                         bool writes,
                                         const item_visitor& visit) {
@@ -103,24 +90,26 @@ bool basic_port_state::visit_local_item(uint32_t keyspace, std::string_view key,
   cache_->visit(*ks, slot, key, visit);
   auto& worker = with_.node->worker;
   ++(writes ? worker.counters.puts : worker.counters.gets);
-  config_->latencies[worker.index]
-    ->of(keyspace, ks->settings->name)
-    .add(writes ? client_verb::put : client_verb::get, errc::none, 0);
+  covey::end_request(
+    *with_.node,
+    &config_->latencies[worker.index]->of(keyspace, ks->settings->name),
+    {writes ? client_verb::put : client_verb::get});
   return true;
 }
 
-void basic_port_state::count_call(uint32_t keyspace, client_verb verb,
-                                  errc code, uint64_t started_us) {
+void basic_port_state::end_request(uint32_t keyspace, uint64_t started_us,
+                                   ended_request x) {
   const auto* ks = view().find_keyspace(keyspace);
-  if (ks == nullptr)
-    return;
+  if (ks == nullptr || !x.verb)
+    return covey::end_request(*with_.node, nullptr, {{}, x.code, x.audit});
   auto& worker = with_.node->worker;
-  count_request(config_->latencies[worker.index]->of(keyspace, ks->name),
-                worker.counters, verb, code,
-                with_.node->wall_us() - started_us);
+  x.duration_us = with_.node->wall_us() - started_us;
+  covey::end_request(
+    *with_.node, &config_->latencies[worker.index]->of(keyspace, ks->name), x);
   // The other executors count their requests themselves.
   if (ks->is_linearizable())
-    ++(verb == client_verb::put ? worker.counters.puts : worker.counters.gets);
+    ++(x.verb == client_verb::put ? worker.counters.puts
+                                  : worker.counters.gets);
 }
 
 void basic_port_state::check_password(login_attempt x, login_handler done) {
@@ -145,9 +134,8 @@ void basic_port_state::empty_keyspace(const std::string& keyspace,
   request.set_alter(true);
   request.set_empty(true);
   auto finish = [this, done = std::move(done)](errc code, std::string text) {
-    done(code == errc::none
-           ? core::reply::ok()
-           : error_reply(local_refusal(code, std::move(text))));
+    done(code == errc::none ? core::reply::ok()
+                            : error_reply({code, false, std::move(text)}));
     broker_->flush();
   };
   self_

@@ -4,10 +4,10 @@
 #pragma once
 
 #include "covey/actors/cache/cache_access.hpp"
-#include "covey/actors/node/quota_gate.hpp"
 #include "covey/actors/node/request_latencies.hpp"
 #include "covey/actors/ports/basic_session.hpp"
 #include "covey/runtime/ports/port_broker.hpp"
+#include "covey/runtime/ports/port_quotas.hpp"
 
 #include <caf/stateful_actor.hpp>
 
@@ -68,8 +68,6 @@ private:
                                             rate_pause* pause) override {
     return quotas_->charge(*this, keyspace, pause);
   }
-  core::reply error_reply(const client_answer& failure) const override;
-  core::reply memory_error() const override;
   /// Nothing can wait for the keys or the messages of such a port.
   void deliver_events(uint32_t, core::operation_events,
                       std::function<void()> then) override {
@@ -111,8 +109,8 @@ private:
     return cache_->now_us();
   }
   void after(uint64_t delay_ms, std::function<void()> f) override;
-  void count_call(uint32_t keyspace, client_verb verb, errc code,
-                  uint64_t started_us) override;
+  void end_request(uint32_t keyspace, uint64_t started_us,
+                   ended_request x) override;
   void empty_keyspace(const std::string& keyspace, reply_to done) override;
 
   std::shared_ptr<port_session> open_session(new_client client) override;
@@ -133,7 +131,7 @@ private:
   pointer self_ = nullptr;
   std::shared_ptr<const basic_port_config> config_;
   basic_port_worker with_;
-  std::unique_ptr<quota_gate> quotas_;
+  std::unique_ptr<port_quotas> quotas_;
   std::optional<cache_access> cache_;
   std::shared_ptr<const core::access_policy> users_;
   std::mt19937_64 random_{std::random_device{}()};

@@ -18,12 +18,10 @@ bool is_first_worker(const node_context& node) {
 }
 
 core::reply flush_error(errc code, const std::string& text) {
-  auto result = core::reply::error(
-    code == errc::timed_out
-      ? "UNKNOWN " + text + "; it may still complete, so check DBSIZE first"
-      : "ERR " + text);
-  result.number = static_cast<int64_t>(code);
-  return result;
+  if (code != errc::timed_out)
+    return core::reply::failure({code, false, "ERR " + text});
+  return redis::error_of(
+    {code, true, text + "; it may still complete, so check DBSIZE first"});
 }
 
 } // namespace
@@ -209,7 +207,7 @@ void redis_gateway_state::reload_users() {
 
 void redis_gateway_state::tick() {
   refresh();
-  quotas().end_pauses();
+  quotas().end_pauses(node().wall_us());
   blocked_.commands.tick();
   pubsub_->surveys().tick();
   monitor_.keys.tick();

@@ -12,7 +12,7 @@ void redis_node::attach(std::shared_ptr<redis_gateway_config> settings,
   config_ = std::move(settings);
   node_ = std::move(worker);
   view_ = node_->newest_view();
-  quotas_ = std::make_unique<quota_gate>(node_);
+  quotas_ = std::make_unique<port_quotas>(node_);
   random_.seed(std::random_device{}());
   failover_.closes_connections = config_->close_when_cut_off;
   auto& names = failover_.master_names = config_->sentinel_names;
@@ -21,17 +21,19 @@ void redis_node::attach(std::shared_ptr<redis_gateway_config> settings,
     names.push_back(cluster);
 }
 
-void redis_node::count_command(size_t database, client_verb verb, errc outcome,
-                               uint64_t duration_us) {
+void redis_node::end_request(size_t database, const ended_request& x) {
+  if (!x.verb)
+    return covey::end_request(*node_, nullptr, x);
   auto& worker = node_->worker;
   const auto& keyspace = config_->databases[database];
   auto id = core::keyspace_id(keyspace);
-  count_request(config_->latencies[worker.index]->of(id, keyspace),
-                worker.counters, verb, outcome, duration_us);
+  covey::end_request(*node_,
+                     &config_->latencies[worker.index]->of(id, keyspace), x);
   // Other policies count at the coordinator.
   if (const auto* ks = view_->find_keyspace(id);
-      ks != nullptr && ks->is_linearizable() && verb != client_verb::scan)
-    ++(verb == client_verb::put ? worker.counters.puts : worker.counters.gets);
+      ks != nullptr && ks->is_linearizable() && x.verb != client_verb::scan)
+    ++(x.verb == client_verb::put ? worker.counters.puts
+                                  : worker.counters.gets);
 }
 
 std::map<uint32_t, core::member_index>

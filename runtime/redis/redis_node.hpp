@@ -3,7 +3,6 @@
 #pragma once
 
 #include "covey/actors/node/node_context.hpp"
-#include "covey/actors/node/quota_gate.hpp"
 #include "covey/actors/node/request_latencies.hpp"
 #include "covey/actors/node/ttl_clock.hpp"
 #include "covey/actors/redis/failover_watch.hpp"
@@ -11,6 +10,7 @@
 #include "covey/core/redis/resp_parser.hpp"
 #include "covey/runtime/node_clocks.hpp"
 #include "covey/runtime/ports/port_protocol.hpp"
+#include "covey/runtime/ports/port_quotas.hpp"
 #include "covey/runtime/redis/redis_users.hpp"
 
 #include <random>
@@ -37,8 +37,7 @@ struct redis_gateway_config : port_config {
 /// members and the node's metrics.
 class redis_node : public redis::redis_host {
 public:
-  void count_command(size_t database, client_verb verb, errc outcome,
-                     uint64_t duration_us) override;
+  void end_request(size_t database, const ended_request& x) override;
   void count_shared_writes(size_t count) override {
     node_->worker.counters.puts += count;
   }
@@ -99,7 +98,7 @@ protected:
   const node_context& node() const {
     return *node_;
   }
-  quota_gate& quotas() {
+  port_quotas& quotas() {
     return *quotas_;
   }
   /// Returns the node's newest view, which `view` returns from now on.
@@ -111,7 +110,7 @@ private:
   std::shared_ptr<redis_gateway_config> config_;
   node_context_ptr node_;
   view_ptr view_;
-  std::unique_ptr<quota_gate> quotas_;
+  std::unique_ptr<port_quotas> quotas_;
   std::mt19937_64 random_;
   redis::failover_watch failover_{*this};
 };

@@ -100,7 +100,7 @@ struct port : keyspace_host {
       client_ops{caf::actor_cast<client_asker_actor>(actor), {std::move(op)}});
   }
   void count_shared_writes(size_t) override {}
-  reply error_reply(const client_answer& x) const override {
+  reply error_reply(const request_failure& x) const override {
     return reply::error(x.maybe_written ? "unknown" : "refused");
   }
   reply memory_error() const override {
@@ -161,11 +161,11 @@ struct port : keyspace_host {
         {procedure(x.arguments[0]), x.arguments, *x.access, group(key)}, done);
     else if (x.arguments[0] == "set")
       client.write(key, x.arguments[2], 0, [=](const client_answer& a) {
-        done(a.code == errc::none ? reply::ok() : error_reply(a));
+        done(a.code == errc::none ? reply::ok() : error_reply(a.failure()));
       });
     else
       client.read(key, [=](const client_answer& a) {
-        done(a.code != errc::none ? error_reply(a)
+        done(a.code != errc::none ? error_reply(a.failure())
              : a.values.empty()   ? reply{}
                                   : reply::bulk(a.values.front()));
       });

@@ -77,7 +77,7 @@ for column in node access admin gateway coordinator storage linearizable cache c
   locks='|mutex'
   [ $column != node ] || locks=
   case $column in storage | linearizable) engine='|storage/' ;; esac
-  allow actors/$column "(actors/(node|ports|$column)/|actors/coordinator/response_queue|messages/[^/]*\"|core/$engine)" \
+  allow actors/$column "(actors/(node|$column)/|messages/[^/]*\"|core/$engine)" \
     "caf/io/|openssl|wiredtiger|fstream|iostream|thread$locks"
 done
 
@@ -89,7 +89,7 @@ allow actors/usage 'actors/(node|usage)/|actors/cache/node_cache|actors/lineariz
 
 # The protocols share actors/ports and never include each other.
 no_io='caf/io/|openssl|wiredtiger|fstream|iostream|thread'
-ports='actors/(ports/|node/(clients/|guarded|keyspace_scope))'
+ports='actors/(ports/|node/(clients/|ended_request|guarded|keyspace_scope))'
 allow actors/ports    "$ports"'|messages/[^/]*"|core/' "$no_io"
 allow actors/redis    "$ports"'|actors/redis/|messages/([^/]*"|network/digest)|core/' "$no_io|caf/|mutex"
 allow actors/memcached "$ports"'|actors/memcached/|core/' "$no_io|caf/|mutex"
@@ -113,6 +113,16 @@ policy_tests=$(grep -roE 'is_(linearizable|mergeable)\(|has_leader\(|conflict_po
 [ "$policy_tests" -le 8 ] || {
   echo "actors/redis has $policy_tests policy tests, the limit is 8; let keyspace_client decide" && bad=1
 }
+
+# A failure has a code. Only the Redis folders and the table of release 0.4's
+# sentences know the prefixes of Redis errors.
+grep -rnE '"-?(MISCONF|OOM |READONLY)' core actors messages storage runtime \
+  | grep -vE '^(core|actors|runtime)/redis/|^core/linearizable/failed_calls[.]cpp' && bad=1
+# Nothing else searches the text of an error, except for a retried change of settings.
+grep -rnE '[.>]text\.(r?find|compare)\([^'"'"']|[.>]text\.substr\(.*[=!]=' core actors messages runtime \
+  | grep -vE '^(core|actors|runtime)/redis/|^core/linearizable/failed_calls[.]cpp|settings_already_apply' && bad=1
+# Every request ends in end_request.
+grep -rnE 'latencies->add\(|\.latency\.add\(' actors runtime | grep -v '^actors/node/request_latencies' && bad=1
 
 for folder in core/*/ actors/*/; do
   case "$ruled " in

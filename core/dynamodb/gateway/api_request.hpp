@@ -2,6 +2,8 @@
 
 #pragma once
 
+#include "covey/core/base/error_code.hpp"
+
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -39,6 +41,10 @@ struct api_response {
   /// "unknown", and the type of the error or nothing.
   std::string_view operation{};
   std::string_view error_type{};
+  /// As in `api_error`.
+  errc cause = errc::none;
+  /// The table on which the request has used the right `admin`, if any.
+  std::string administered{};
 };
 
 using response_handler = std::function<void(api_response)>;

@@ -1,6 +1,5 @@
 #include "covey/core/dynamodb/gateway/calls.hpp"
 
-#include "covey/core/linearizable/rows/database.hpp"
 namespace covey::core::dynamodb {
 
 store_call begin_call(call_kind kind, std::string key,
@@ -23,12 +22,12 @@ std::function<void(store_result)> with_reply(reply_handler done,
                                              failure_handler on_failure) {
   return [done = std::move(done),
           on_failure = std::move(on_failure)](store_result x) {
-    if (const auto* failure = std::get_if<store_failure>(&x))
+    if (const auto* failure = std::get_if<request_failure>(&x))
       return on_failure(*failure);
     try {
       done(byte_reader{std::get<0>(x).front()});
     } catch (const api_error& error) {
-      on_failure({store_failure::kind::unavailable, error.text});
+      on_failure({errc::unavailable, false, error.text});
     }
   };
 }
@@ -38,37 +37,45 @@ void send_call(store& data, store_call x, bool writes,
   data.run({std::move(x)}, writes, {}, std::move(done));
 }
 
-bool is_refusal(const store_failure& x, std::string_view text) {
-  return x.what == store_failure::kind::refused && x.text.rfind(text, 0) == 0;
+bool is_refusal(const request_failure& x, std::string_view detail) {
+  return x.code == errc::procedure_refused && x.detail.rfind(detail, 0) == 0;
 }
 
-store_failure refusal_of(std::string_view text) {
-  return {store_failure::kind::refused, std::string{text}};
+request_failure refusal_of(std::string_view detail) {
+  return request_failure::from_payload(errc::procedure_refused, false,
+                                       std::string{detail});
 }
 
-api_error error_of(const store_failure& x) {
+bool needs_operator(errc code) {
+  return code == errc::bad_message || code == errc::empty_key
+         || code == errc::key_too_large || code == errc::value_too_large
+         || code == errc::unknown_keyspace || code == errc::disk_full
+         || code == errc::over_quota || code == errc::read_only;
+}
+
+api_error error_of(const request_failure& x) {
   if (is_refusal(x, refusal::lagging))
-    return {"ThrottlingException",
-            "The table's global indexes or stream are too far behind; retry, "
-            "and check 'covey status' if this continues"};
+    return error_of(
+      {errc::overloaded, false,
+       "The table's global indexes or stream are too far behind; retry, "
+       "and check 'covey status' if this continues"});
   if (is_refusal(x, refusal::too_large))
     return {validation_error,
             "Transaction request cannot be larger than 4 MB, or 16 MB with its "
             "index entries and stream records"};
-  // The service's only error for a limit on stored data. SDKs do not retry it.
-  if (is_over_quota_text(x.text))
-    return {"ItemCollectionSizeLimitExceededException",
-            std::string{over_quota_text}};
-  switch (x.what) {
-    case store_failure::kind::overloaded:
-      return {"ThrottlingException", x.text};
-    case store_failure::kind::rejected:
-      return {"RequestRejectedException", x.text};
-    case store_failure::kind::refused:
-      return {"InternalServerError", "The table keeps changing; retry"};
-    default:
-      return {"InternalServerError", x.text};
-  }
+  if (x.code == errc::procedure_refused)
+    return error_of(
+      {errc::unavailable, false, "The table keeps changing; retry"});
+  // The service has only this error for a limit on stored data. SDKs do not
+  // retry it.
+  api_error result{x.code == errc::over_quota
+                     ? "ItemCollectionSizeLimitExceededException"
+                   : asks_to_back_off(x.code) ? "ThrottlingException"
+                   : needs_operator(x.code)   ? "RequestRejectedException"
+                                              : "InternalServerError",
+                   x.text};
+  result.cause = x.code;
+  return result;
 }
 
 } // namespace covey::core::dynamodb

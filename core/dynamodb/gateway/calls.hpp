@@ -9,7 +9,7 @@
 
 namespace covey::core::dynamodb {
 
-using failure_handler = std::function<void(const store_failure&)>;
+using failure_handler = std::function<void(const request_failure&)>;
 /// An `api_error` that it throws becomes a failure.
 using reply_handler = std::function<void(byte_reader reply)>;
 
@@ -30,9 +30,13 @@ std::function<void(store_result)> with_reply(reply_handler done,
 void send_call(store& data, store_call x, bool writes,
                std::function<void(store_result)> done);
 
-bool is_refusal(const store_failure& x, std::string_view text);
-store_failure refusal_of(std::string_view text);
-/// The error that a client gets.
-api_error error_of(const store_failure& x);
+/// Whether the procedure has refused the call with a detail that begins so.
+bool is_refusal(const request_failure& x, std::string_view detail);
+request_failure refusal_of(std::string_view detail);
+/// Whether a retry would fail too until an operator acts: the keyspace is
+/// missing, unsuitable or read-only, a disk is full, or a limit is exceeded.
+bool needs_operator(errc code);
+/// The only function that turns a failure into a DynamoDB error.
+api_error error_of(const request_failure& x);
 
 } // namespace covey::core::dynamodb

@@ -99,9 +99,9 @@ void catalog::find(const store_call& call, const table_handler& done,
           return done(saved);
         find(call, done, on_failure);
       },
-      [found, done, on_failure](const store_failure& failure) {
+      [found, done, on_failure](const request_failure& failure) {
         // A read-only keyspace must stay readable, and adds no records.
-        if (failure.what == store_failure::kind::rejected)
+        if (needs_operator(failure.code))
           return done(found);
         on_failure(failure);
       });
@@ -158,11 +158,11 @@ void catalog::run(std::vector<store_call> calls, std::vector<table_ptr> tables,
 
 void catalog::send(const std::shared_ptr<pending_calls>& x) {
   data_.run(x->calls, x->writes, x->request, [this, x](store_result result) {
-    const auto* failure = std::get_if<store_failure>(&result);
+    const auto* failure = std::get_if<request_failure>(&result);
     if (failure != nullptr && is_refusal(*failure, refusal::schema)
         && ++x->installs <= max_installs)
       return install_schema(
-        x, std::string_view{failure->text}.substr(refusal::schema.size()));
+        x, std::string_view{failure->detail}.substr(refusal::schema.size()));
     x->done(std::move(result));
   });
 }

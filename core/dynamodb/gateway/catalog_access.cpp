@@ -130,7 +130,7 @@ void find_counted_table(api_exchange& x, const std::string& name,
             });
           };
       // A read-only keyspace keeps its old statistics.
-      auto on_failure = [table, done](const store_failure&) {
+      auto on_failure = [table, done](const request_failure&) {
         done(table);
       };
       x.parts().tables.update(table->schema.id, plan_count, x.guard(on_planned),

@@ -67,7 +67,7 @@ void courier::notify(const table_ptr& table, std::string_view key) {
     if (has_news)
       notify(table, group);
   };
-  auto on_failure = [this, queue = queue](const store_failure&) {
+  auto on_failure = [this, queue = queue](const request_failure&) {
     ++failures_;
     queues_.erase(queue);
   };
@@ -92,7 +92,7 @@ void courier::take(const std::shared_ptr<trip>& x) {
                 [this, x](byte_reader taken) {
                   deliver(x, taken);
                 },
-                [this, x](const store_failure& failure) {
+                [this, x](const request_failure& failure) {
                   recover(x, failure);
                 }));
 }
@@ -141,16 +141,16 @@ void courier::deliver(const std::shared_ptr<trip>& x, byte_reader taken) {
       return x->done();
     take(x);
   };
-  tables_.run(std::move(calls), {x->table}, true, {},
-              with_reply(on_delivered, [this, x](const store_failure& failure) {
-                recover(x, failure);
-              }));
+  tables_.run(
+    std::move(calls), {x->table}, true, {},
+    with_reply(on_delivered, [this, x](const request_failure& failure) {
+      recover(x, failure);
+    }));
 }
 
 void courier::recover(const std::shared_ptr<trip>& x,
-                      const store_failure& failure) {
-  if (failure.what != store_failure::kind::refused
-      || ++x->setbacks > max_setbacks)
+                      const request_failure& failure) {
+  if (failure.code != errc::procedure_refused || ++x->setbacks > max_setbacks)
     return x->on_failure(failure);
   if (is_refusal(failure, refusal::cancelled))
     return take(x);

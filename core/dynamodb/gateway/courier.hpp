@@ -40,7 +40,7 @@ private:
 
   void take(const std::shared_ptr<trip>& x);
   void deliver(const std::shared_ptr<trip>& x, byte_reader taken);
-  void recover(const std::shared_ptr<trip>& x, const store_failure& failure);
+  void recover(const std::shared_ptr<trip>& x, const request_failure& failure);
   void check(const std::shared_ptr<partition_flush>& x);
 
   store& data_;

@@ -44,7 +44,11 @@ api_response error_response(const api_error& x) {
   auto body = out.take();
   if (!x.members.empty())
     body.append(",").append(x.members);
-  return {x.type == "InternalServerError" ? 500 : 400, body + '}', {}, x.type};
+  return {x.type == "InternalServerError" ? 500 : 400,
+          body + '}',
+          {},
+          x.type,
+          x.cause};
 }
 
 api_error missing_table() {
@@ -76,6 +80,8 @@ void api_exchange::require(std::string_view table, table_right right) const {
         + " is not authorized to perform this operation: it needs the right '"
         + name_of(right) + "' on table " + std::string{table}
         + "; an administrator can grant it with 'covey user'"};
+  if (right == table_right::admin)
+    administered_ = table;
 }
 
 void api_exchange::with_tables(std::vector<std::string> names,
@@ -131,19 +137,23 @@ void api_exchange::load_tables() {
                            tables.push_back(loaded->at(x));
                          handler_(tables);
                        }),
-                       guard([this](const store_failure& failure) {
+                       guard([this](const request_failure& failure) {
                          fail(error_of(failure));
                        }));
 }
 
 void api_exchange::respond(json_writer&& out) {
-  if (auto done = std::exchange(done_, {}))
-    done({200, out.take()});
+  finish({200, out.take()});
 }
 
 void api_exchange::fail(const api_error& x) {
+  finish(error_response(x));
+}
+
+void api_exchange::finish(api_response&& x) {
+  x.administered.swap(administered_);
   if (auto done = std::exchange(done_, {}))
-    done(error_response(x));
+    done(std::move(x));
 }
 
 } // namespace covey::core::dynamodb

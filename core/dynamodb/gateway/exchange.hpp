@@ -92,6 +92,7 @@ public:
 
 private:
   void load_tables();
+  void finish(api_response&& x);
 
   service_parts parts_;
   std::shared_ptr<const caller> who_;
@@ -101,6 +102,8 @@ private:
   response_handler done_;
   std::vector<std::string> names_;
   tables_handler handler_;
+  /// Noted by `require`, for the audit log.
+  mutable std::string administered_;
   uint32_t attempt_ = 0;
 };
 

@@ -8,7 +8,7 @@
 namespace covey::core::dynamodb {
 
 inline failure_handler end_on_failure(api_exchange& x) {
-  return x.guard([&x](const store_failure& failure) {
+  return x.guard([&x](const request_failure& failure) {
     x.fail(error_of(failure));
   });
 }

@@ -68,7 +68,7 @@ void job_runner::stop(uint32_t table) {
 }
 
 failure_handler job_runner::stop_on_failure(uint32_t table) {
-  return [this, table](const store_failure& failure) {
+  return [this, table](const request_failure& failure) {
     if (is_refusal(failure, refusal::outdated))
       return renew(table);
     ++failures_;

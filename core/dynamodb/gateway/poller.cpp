@@ -49,7 +49,7 @@ void poller::poll(const std::string& start) {
     auto found = start_work(start, reply);
     backlogs_[start] = found;
   };
-  auto on_failure = [this, start](const store_failure&) {
+  auto on_failure = [this, start](const request_failure&) {
     polled_.erase(start);
     // Closed streams must not be dropped for an outdated reason.
     backlogs_[start].lacks_room = false;
@@ -99,7 +99,7 @@ void poller::start_deliveries(const std::string& key) {
       if (table)
         deliveries_.notify(table, key);
     },
-    [](const store_failure&) {});
+    [](const request_failure&) {});
 }
 
 void poller::queue_expiry(const expiry& x, uint64_t overdue_ms) {
@@ -124,7 +124,7 @@ void poller::load_and_expire(const expiry& x,
         return give_up();
       expire({x.id, x.key, table}, end_turn);
     },
-    [give_up](const store_failure&) {
+    [give_up](const request_failure&) {
       give_up();
     });
 }
@@ -136,11 +136,12 @@ void poller::expire(const expiry& x, const work_queue::turn_end& end_turn) {
     end_turn();
     flush_expired(x, reply.u8() != 0);
   };
-  auto on_failure = [this, id = x.id, end_turn](const store_failure& failure) {
-    failures_ += is_refusal(failure, refusal::outdated) ? 0 : 1;
-    expiring_.erase(id);
-    end_turn();
-  };
+  auto on_failure
+    = [this, id = x.id, end_turn](const request_failure& failure) {
+        failures_ += is_refusal(failure, refusal::outdated) ? 0 : 1;
+        expiring_.erase(id);
+        end_turn();
+      };
   tables_.run({begin_call(call_kind::expire, x.key, x.table.get())}, {x.table},
               true, {}, with_reply(on_reply, on_failure));
 }
@@ -153,7 +154,7 @@ void poller::flush_expired(const expiry& x, bool has_more) {
         return queue_expiry(x, 0);
       expiring_.erase(x.id);
     },
-    [this, id = x.id](const store_failure&) {
+    [this, id = x.id](const request_failure&) {
       expiring_.erase(id);
     });
 }

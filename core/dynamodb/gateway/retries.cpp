@@ -58,14 +58,14 @@ void identify_call(api_exchange& x, uint64_t position, std::string_view stamp,
   out.varint(stored.tables == tables ? stored.number : 0);
   out.varint(x.attempt_number());
   out.u64(x.own_request().high);
-  auto on_failure = [&x, on_error](const store_failure& failure) {
+  auto on_failure = [&x, on_error](const request_failure& failure) {
     handle_failure(x, failure, on_error);
   };
   auto on_reply = [done = std::move(done), on_failure](byte_reader reply) {
     if (static_cast<attempt_verdict>(reply.u8()) != attempt_verdict::overtaken)
       return done(reply.u64());
     // No client waits for a late attempt. A new call will be retried.
-    on_failure({store_failure::kind::unavailable,
+    on_failure({errc::unavailable, false,
                 "A later attempt with this amz-sdk-invocation-id has already "
                 "arrived; retry, and give each call its own ID"});
   };

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/core/base/error_code.hpp"
 #include "covey/core/base/request_id.hpp"
 
 #include <functional>
@@ -17,26 +18,8 @@ struct store_call {
   std::string argument;
 };
 
-struct store_failure {
-  enum class kind : uint8_t {
-    /// The procedure has failed with `operation_status::refused` and this text.
-    refused,
-    overloaded,
-    /// Other transactions have kept a key locked until the deadline.
-    locked,
-    /// No majority, a timeout, or a storage failure.
-    unavailable,
-    /// A retry would fail too until an operator acts: the keyspace is missing,
-    /// unsuitable or read-only, a disk is full, or a limit is exceeded.
-    rejected,
-  };
-
-  kind what = kind::unavailable;
-  std::string text{};
-};
-
 /// The reply of each call, or why none has a known effect.
-using store_result = std::variant<std::vector<std::string>, store_failure>;
+using store_result = std::variant<std::vector<std::string>, request_failure>;
 
 /// An ordered, linearizable keyspace, and time. One thread uses it. Each
 /// callback is called once, possibly at once, or never if the node stops.

@@ -44,7 +44,7 @@ void stream_trimmer::list_tables(std::string key, uint64_t shards) {
     shards_ = shards;
     run_later(shards);
   };
-  auto on_failure = [this, shards](const store_failure&) {
+  auto on_failure = [this, shards](const request_failure&) {
     ++failures_;
     run_later(shards);
   };
@@ -79,7 +79,7 @@ void stream_trimmer::queue(uint32_t table, step next) {
 
 failure_handler stream_trimmer::end_pass_on_failure(uint32_t table,
                                                     const turn_end& end_turn) {
-  return [this, table, end_turn](const store_failure&) {
+  return [this, table, end_turn](const request_failure&) {
     ++failures_;
     passes_.at(table).has_failed = true;
     end_turn();

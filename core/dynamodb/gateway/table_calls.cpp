@@ -2,7 +2,7 @@
 
 namespace covey::core::dynamodb {
 
-void handle_failure(api_exchange& x, const store_failure& failure,
+void handle_failure(api_exchange& x, const request_failure& failure,
                     const error_handler& on_error) {
   if (is_refusal(failure, refusal::outdated))
     x.reload_tables();
@@ -36,11 +36,11 @@ void pass_on(api_exchange& x, const table_ptr& table, std::string_view key,
     return done();
   }
   auto on_failure
-    = [&x, on_error = std::move(on_error)](const store_failure& failure) {
+    = [&x, on_error = std::move(on_error)](const request_failure& failure) {
         // The write has been applied, so only its retry may run it again.
         handle_failure(
           x,
-          {store_failure::kind::unavailable,
+          {errc::unavailable, false,
            "The item was written, but its indexes are not yet updated: "
              + failure.text},
           on_error);

@@ -9,7 +9,7 @@ namespace covey::core::dynamodb {
 
 /// Reloads the tables if they are outdated. Otherwise passes the error to
 /// `on_error`, or ends the exchange if that is null.
-void handle_failure(api_exchange& x, const store_failure& failure,
+void handle_failure(api_exchange& x, const request_failure& failure,
                     const error_handler& on_error);
 
 /// `done` takes the reply as a `std::string_view`.
@@ -23,7 +23,7 @@ void call_table(api_exchange& x, const table_ptr& table, store_call call,
     std::move(calls), {table}, write.has_value(), write.value_or(request_id{}),
     x.guard([&x, done = std::move(done),
              on_error = std::move(on_error)](store_result result) mutable {
-      if (const auto* failure = std::get_if<store_failure>(&result))
+      if (const auto* failure = std::get_if<request_failure>(&result))
         return handle_failure(x, *failure, on_error);
       done(std::string_view{std::get<0>(result).front()});
     }));

@@ -24,9 +24,9 @@ api_error conflict_error(size_t items) {
   });
 }
 
-void end_transaction(api_exchange& x, const store_failure& failure,
+void end_transaction(api_exchange& x, const request_failure& failure,
                      size_t items) {
-  if (failure.what == store_failure::kind::locked)
+  if (failure.code == errc::locked)
     throw conflict_error(items);
   handle_failure(x, failure, {});
 }
@@ -88,7 +88,7 @@ private:
       std::move(calls), std::move(tables), mode == write_mode::transaction, {},
       exchange_.guard(
         [self = shared_from_this(), mode](const store_result& result) {
-          const auto* failure = std::get_if<store_failure>(&result);
+          const auto* failure = std::get_if<request_failure>(&result);
           if (failure == nullptr)
             self->on_replies(mode, std::get<0>(result));
           else
@@ -96,17 +96,18 @@ private:
         }));
   }
 
-  void on_failure(const store_failure& failure) {
+  void on_failure(const request_failure& failure) {
     if (is_refusal(failure, refusal::cancelled))
       return send(write_mode::dry_run);
     if (token_key_.empty() || is_refusal(failure, refusal::outdated))
       return end_transaction(exchange_, failure, writes_.size());
     // An earlier attempt with this token may hold the locks, and still commit.
-    if (failure.what == store_failure::kind::locked)
+    if (failure.code == errc::locked)
       throw api_error{
         "TransactionInProgressException",
         "The transaction's items are still locked; retry with the same token"};
-    if (failure.what == store_failure::kind::unavailable)
+    if (failure.code != errc::procedure_refused
+        && failure.code != errc::overloaded && !needs_operator(failure.code))
       throw error_of(failure);
     // The refusal says nothing about an earlier attempt.
     send_call(exchange_, token_call(write_mode::dry_run), false,
@@ -237,7 +238,7 @@ void transact_get(api_exchange& x, const std::vector<table_key>& keys,
     std::move(calls), std::move(tables), false, {},
     x.guard([&x, count = keys.size(),
              done = std::move(done)](const store_result& result) {
-      if (const auto* failure = std::get_if<store_failure>(&result))
+      if (const auto* failure = std::get_if<request_failure>(&result))
         return end_transaction(x, *failure, count);
       limit_replies(std::get<0>(result));
       std::vector<std::optional<item>> items;

@@ -51,7 +51,7 @@ inline bool needs_schema(call_kind x) {
   return x <= call_kind::deliver;
 }
 
-/// The texts of `operation_status::refused`.
+/// The details of `errc::procedure_refused`.
 namespace refusal {
 
 /// Followed by the table's ID, the leader's nonce and a key in base64.

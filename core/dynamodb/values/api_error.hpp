@@ -2,6 +2,8 @@
 
 #pragma once
 
+#include "covey/core/base/error_code.hpp"
+
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -22,6 +24,8 @@ struct api_error : std::runtime_error {
   std::string text;
   /// Further members of the error's JSON object, without braces.
   std::string members;
+  /// Set if the database has failed the request.
+  errc cause = errc::none;
 };
 
 inline constexpr std::string_view validation_error = "ValidationException";

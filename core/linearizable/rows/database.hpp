@@ -44,7 +44,7 @@ enum class operation_status : uint8_t {
   /// A transaction across partitions holds a key. The operation must be sent
   /// again.
   locked = 11,
-  /// A procedure cannot run yet, and its text tells its protocol why. A retry
+  /// A procedure cannot run yet, and its bytes tell its protocol why. A retry
   /// with the same request ID runs again.
   refused = 12,
   /// The keyspace has reached its size quota.
@@ -61,11 +61,6 @@ inline bool lacks_room(operation_status x) {
 inline constexpr std::string_view over_quota_text
   = "the keyspace has reached its size quota; delete data, or ask an "
     "administrator to raise --max-mb";
-
-/// Whether `x` is the error for `over_quota`, in any protocol's form.
-inline bool is_over_quota_text(std::string_view x) {
-  return x.find(over_quota_text) != std::string_view::npos;
-}
 
 /// The text of `storage_failed`.
 inline constexpr std::string_view damaged_rows_text
@@ -129,6 +124,8 @@ struct execution_context {
   bool may_split_strings = false;
   /// Every member understands `operation_status::deferred`.
   bool may_defer = false;
+  /// Every member can decode a failure in place of a reply.
+  bool has_failure_codes = false;
   /// The member that has sent the operation, and its boot generation.
   uint32_t sender = 0;
   uint64_t sender_boot = 0;

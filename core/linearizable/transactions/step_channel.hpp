@@ -7,12 +7,8 @@
 
 namespace covey::core {
 
-/// A step has had no reply. Only the channel knows the meaning of the code.
-struct step_failure {
-  uint32_t code = 0;
-  std::string text{};
-  bool may_have_run = false;
-};
+/// A step has had no reply. With `maybe_written`, it may have run.
+using step_failure = request_failure;
 
 using step_outcome = std::variant<step_reply, step_failure>;
 

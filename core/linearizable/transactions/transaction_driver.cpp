@@ -130,11 +130,9 @@ private:
       failure_ = std::get<step_failure>(std::move(x));
     if (--open_steps_ > 0)
       return;
-    if (failure_) {
-      abort_parts(0);
-      failure_->may_have_run = false;
-      return done_(std::move(*failure_));
-    }
+    // A prepare takes no effect by itself.
+    if (failure_)
+      return fail(std::move(*failure_), false);
     if (replies_.front().what == step_reply::kind::known)
       return done_(std::move(replies_.front().result));
     // The check after a read has its own tokens, which are not the client's.
@@ -236,14 +234,18 @@ private:
                   });
   }
 
+  void fail(step_failure x, bool may_commit) {
+    if (x.maybe_written && !may_commit)
+      x = {errc::unavailable, false,
+           x.text + "; the transaction was not applied"};
+    if (!x.maybe_written)
+      abort_parts(0);
+    done_(std::move(x));
+  }
+
   void end_attempt(const part_header& record, step_outcome x) {
-    auto* failure = std::get_if<step_failure>(&x);
-    if (failure != nullptr) {
-      failure->may_have_run = failure->may_have_run && request_.writes;
-      if (!failure->may_have_run)
-        abort_parts(0);
-      return done_(std::move(*failure));
-    }
+    if (auto* failure = std::get_if<step_failure>(&x))
+      return fail(std::move(*failure), request_.writes);
     auto is_decided
       = std::get<step_reply>(x).what == step_reply::kind::committed;
     if (is_decided && !record.others.empty())

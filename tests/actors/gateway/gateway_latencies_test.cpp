@@ -3,6 +3,7 @@
 #define CAF_SUITE actors.gateway_latencies
 
 #include "covey/core/values/reply.hpp"
+#include "covey/tests/actors/failure_table.hpp"
 #include "covey/tests/actors/gateway/gateway_fixture.hpp"
 
 namespace gateway_latencies_test {
@@ -40,18 +41,31 @@ CAF_TEST(a request counts with the time until its answer) {
   }
 }
 
-CAF_TEST(what fails counts by what became of it) {
+CAF_TEST(each code has its reply and its outcome) {
   auto& client = connect();
-  const std::pair<errc, request_outcome> outcomes[]
-    = {{errc::timed_out, request_outcome::timed_out},
-       {errc::overloaded, request_outcome::refused},
-       {errc::too_many_siblings, request_outcome::invalid},
-       {errc::quorum_not_met, request_outcome::failed}};
-  for (const auto& [code, outcome] : outcomes) {
+  std::map<request_outcome, uint64_t> expected;
+  for (const auto& row : test::failure_table()) {
+    CAF_MESSAGE(to_string(row.code));
     send(client, frame(put()));
-    tell(aut, finish(code));
-    CAF_CHECK_EQUAL(count(client_verb::put, outcome), 1u);
+    tell(aut, finish(row.code));
+    CAF_CHECK_EQUAL(put_replies(client).at(0).code(),
+                    static_cast<uint32_t>(row.native));
+    CAF_CHECK_EQUAL(count(client_verb::put, row.outcome),
+                    ++expected[row.outcome]);
   }
+}
+
+CAF_TEST(the p99 is that of the requests that have run) {
+  auto& client = connect();
+  tell(aut, tick_atom::value);
+  for (int i = 0; i < 300; ++i) {
+    auto is_invalid = i % 2 == 0;
+    send(client, frame(get()));
+    now_us += is_invalid ? 10'000 : 1'000;
+    tell(aut, finish(is_invalid ? errc::bad_message : errc::none));
+  }
+  tell(aut, tick_atom::value);
+  CAF_CHECK_EQUAL(node->worker.counters.p99_us.load(), 1024u);
 }
 
 CAF_TEST(an error in the reply of a command counts as a failure) {

@@ -193,7 +193,7 @@ private:
         else if (!x->request.request)
           history_.at(x->number).is_refused
             = result != nullptr
-              || !std::get<core::step_failure>(y).may_have_run;
+              || !std::get<core::step_failure>(y).maybe_written;
         else if (retries < max_retries)
           send(x, retries + 1);
       });

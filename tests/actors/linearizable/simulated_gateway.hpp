@@ -55,7 +55,7 @@ public:
           [done = std::move(done)](const core::routed_completion& y) {
             if (y.what != core::routed_completion::kind::done
                 || y.result.status != core::operation_status::ok)
-              return done(core::step_failure{0, {}, y.maybe_written});
+              return done(core::step_failure{errc::timed_out, y.maybe_written});
             auto reply = core::decode_step_reply(y.result.bytes.view());
             COVEY_CHECK(reply.has_value());
             done(std::move(reply).value_or(core::step_reply{}));
@@ -91,7 +91,7 @@ public:
       {0, x.writes, x.deadline_ms, {x.request, encode_operation(x.body)}},
       [done](const core::routed_completion& y) {
         if (y.what != core::routed_completion::kind::done)
-          return done(core::step_failure{0, {}, y.maybe_written});
+          return done(core::step_failure{errc::timed_out, y.maybe_written});
         done(core::operation_result{y.result.status, y.result.version,
                                     y.result.bytes.str()});
       },

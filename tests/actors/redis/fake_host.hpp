@@ -104,9 +104,11 @@ public:
   redis::command_slots& slots() override {
     return slots_;
   }
-  void count_command(size_t, client_verb verb, errc outcome,
-                     uint64_t) override {
-    ++counted[{verb, outcome}];
+  void end_request(size_t, const ended_request& x) override {
+    if (x.verb)
+      ++counted[{*x.verb, x.code}];
+    if (!x.audit.empty())
+      log.push_back("admin: " + std::string{x.audit});
   }
   void count_shared_writes(size_t count) override {
     shared_writes += count;

@@ -131,13 +131,8 @@ private:
   }
 
   static dynamodb::store_result result_of(const operation_result& x) {
-    using kind = dynamodb::store_failure::kind;
     if (x.status != operation_status::ok)
-      return dynamodb::store_failure{
-        x.status == operation_status::refused  ? kind::refused
-        : x.status == operation_status::locked ? kind::locked
-                                               : kind::rejected,
-        x.bytes};
+      return failure_of(x.status, x.bytes);
     std::vector<std::string> replies;
     for (auto& item : decode_reply(x.bytes).value_or(reply{}).items)
       replies.push_back(std::move(item.text));
@@ -145,8 +140,7 @@ private:
   }
 
   void execute(queued x) {
-    dynamodb::store_failure lost{dynamodb::store_failure::kind::unavailable,
-                                 "lost"};
+    covey::request_failure lost{covey::errc::timed_out, true, "lost"};
     auto what = inject ? inject(x.xs) : fault::none;
     if (what == fault::loses_request)
       return x.done(lost);

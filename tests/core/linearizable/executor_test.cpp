@@ -236,7 +236,10 @@ CAF_TEST(a full disk accepts only what frees space) {
   call({"hset", "h", "a", "1", "b", "2"});
   context.disk_full = true;
   CAF_CHECK_EQUAL(call({"set", "k", "v"}).text.substr(0, 7), "MISCONF");
-  CAF_CHECK(call({"hset", "h", "c", "3"}).is_error());
+  context.has_failure_codes = true;
+  auto refusal = call({"hset", "h", "c", "3"});
+  CAF_CHECK(refusal.code() == covey::errc::disk_full);
+  CAF_CHECK_EQUAL(refusal.text.substr(0, 16), "the disk is full");
   CAF_CHECK_EQUAL(call({"hdel", "h", "a"}).number, 1);
   CAF_CHECK_EQUAL(call({"del", "h"}).number, 1);
 }
