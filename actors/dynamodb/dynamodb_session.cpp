@@ -15,6 +15,7 @@ using core::dynamodb::api_response;
 /// Closing a socket that has unread input resets it, and a client that is still
 /// sending would miss the response.
 constexpr uint64_t linger_ms = 5'000;
+constexpr size_t max_logged_name_bytes = 255;
 
 constexpr std::string_view access_denied = "AccessDeniedException";
 constexpr std::string_view unknown_operation = "UnknownOperationException";
@@ -68,12 +69,11 @@ errc code_of(const api_response& x) {
 /// `client` is the user and the address.
 void end_operation(port_host& host, uint32_t keyspace, uint64_t started_us,
                    const api_response& x, const std::string& client) {
-  constexpr size_t max_name_bytes = 255;
   std::string audit;
   if (!x.administered.empty())
     audit = "DynamoDB operation " + std::string{x.operation} + " on table "
-            + core::printable_text(x.administered, max_name_bytes) + " by "
-            + client;
+            + core::printable_text(x.administered, max_logged_name_bytes)
+            + " by " + client;
   host.end_request(
     keyspace, started_us,
     {verb_of(x.operation), code_of(x), audit, x.operation != "Scan"});

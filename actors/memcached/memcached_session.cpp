@@ -120,7 +120,6 @@ bool memcached_session::run_item(const protocol::command& x) {
   activity().requests[static_cast<size_t>(verb)].fetch_add(
     1, std::memory_order_relaxed);
   if (auto error = host().charge_request(id, &pause_)) {
-    open_keys_ += is_one_of_several_keys(x) ? 1 : 0;
     finish_item(*save(x, {}), *error);
     return true;
   }
@@ -130,7 +129,6 @@ bool memcached_session::run_item(const protocol::command& x) {
   };
   if (keyspace().visit_local_item(key, writes, run_here))
     return true;
-  open_keys_ += is_one_of_several_keys(x) ? 1 : 0;
   procedure_call call{protocol::item_procedure(), protocol::call_of(key, x.op),
                       access, keyspace().group_keys()};
   call.keys.add(key);
@@ -143,6 +141,7 @@ bool memcached_session::run_item(const protocol::command& x) {
 
 memcached_session::saved_ptr memcached_session::save(const protocol::command& x,
                                                      key_order::claim claim) {
+  open_keys_ += is_one_of_several_keys(x) ? 1 : 0;
   auto result = std::make_shared<saved_command>();
   result->position
     = open(std::move(claim), x.key.size() + x.flags.size() + x.op.value.size());

@@ -6,7 +6,7 @@ namespace {
 
 using port_timer_atom = caf::atom_constant<caf::atom("port_timer")>;
 
-constexpr auto port_request_timeout = std::chrono::seconds{30};
+constexpr auto port_flush_timeout = std::chrono::seconds{30};
 
 } // namespace
 
@@ -17,7 +17,6 @@ basic_port_state::start(pointer actor,
   self_ = actor;
   config_ = config;
   with_ = with;
-  quotas_ = std::make_unique<port_quotas>(with.node);
   cache_.emplace(with.node, with.cache);
   refresh();
   port_protocol& protocol = *this;
@@ -33,7 +32,6 @@ basic_port_state::start(pointer actor,
       // An old view may hold the memory of a cache that no longer exists.
       refresh();
       broker_->sweep();
-      quotas_->end_pauses(with_.node->wall_us());
       if (protocol_.on_tick)
         protocol_.on_tick();
       broker_->flush();
@@ -112,42 +110,14 @@ void basic_port_state::end_request(uint32_t keyspace, uint64_t started_us,
                                   : worker.counters.gets);
 }
 
-void basic_port_state::check_password(login_attempt x, login_handler done) {
-  auto finish
-    = [this, done = std::move(done)](const core::login_result& result) {
-        refresh();
-        done(result);
-        broker_->flush();
-      };
-  self_
-    ->request(caf::actor_cast<caf::actor>(with_.authenticator),
-              port_request_timeout, std::move(x))
-    .then(finish, [finish](const caf::error&) {
-      finish({core::login_outcome::busy, {}});
-    });
-}
-
 void basic_port_state::empty_keyspace(const std::string& keyspace,
                                       reply_to done) {
-  wire::KeyspaceRequest request;
-  request.set_name(keyspace);
-  request.set_alter(true);
-  request.set_empty(true);
-  auto finish = [this, done = std::move(done)](errc code, std::string text) {
-    done(code == errc::none ? core::reply::ok()
-                            : error_reply({code, false, std::move(text)}));
-    broker_->flush();
-  };
-  self_
-    ->request(caf::actor_cast<caf::actor>(with_.gateway), port_request_timeout,
-              std::move(request))
-    .then(
-      [finish](const wire::KeyspaceReply& x) {
-        finish(static_cast<errc>(x.code()), x.text());
-      },
-      [finish](const caf::error&) {
-        finish(errc::timed_out, "the flush timed out, and may still complete");
-      });
+  broker_->empty_keyspace(
+    keyspace, port_flush_timeout,
+    [this, done = std::move(done)](request_failure x) {
+      x.text += x.maybe_written ? ", and may still complete" : "";
+      done(x.code == errc::none ? core::reply::ok() : error_reply(x));
+    });
 }
 
 caf::behavior basic_port(basic_port_state::pointer self,

@@ -7,7 +7,6 @@
 #include "covey/actors/node/request_latencies.hpp"
 #include "covey/actors/ports/basic_session.hpp"
 #include "covey/runtime/ports/port_broker.hpp"
-#include "covey/runtime/ports/port_quotas.hpp"
 
 #include <caf/stateful_actor.hpp>
 
@@ -66,7 +65,7 @@ private:
   }
   std::optional<core::reply> charge_request(uint32_t keyspace,
                                             rate_pause* pause) override {
-    return quotas_->charge(*this, keyspace, pause);
+    return broker_->charge_request(*this, keyspace, pause);
   }
   /// Nothing can wait for the keys or the messages of such a port.
   void deliver_events(uint32_t, core::operation_events,
@@ -101,7 +100,9 @@ private:
   const std::shared_ptr<const core::access_policy>& users() const override {
     return users_;
   }
-  void check_password(login_attempt x, login_handler done) override;
+  void check_password(login_attempt x, login_handler done) override {
+    broker_->check_password(with_.authenticator, std::move(x), std::move(done));
+  }
   void count_denied() override {
     ++with_.node->worker.counters.denied_requests;
   }
@@ -131,7 +132,6 @@ private:
   pointer self_ = nullptr;
   std::shared_ptr<const basic_port_config> config_;
   basic_port_worker with_;
-  std::unique_ptr<port_quotas> quotas_;
   std::optional<cache_access> cache_;
   std::shared_ptr<const core::access_policy> users_;
   std::mt19937_64 random_{std::random_device{}()};

@@ -1,5 +1,6 @@
 #include "covey/runtime/ports/port_broker.hpp"
 
+#include "covey/actors/ports/rate_pause.hpp"
 #include "covey/core/base/spare_batches.hpp"
 #include "covey/messages/network/doorman.hpp"
 #include "covey/runtime/node_clocks.hpp"
@@ -18,6 +19,7 @@ using fan_out_atom = caf::atom_constant<caf::atom("fan_out")>;
 using resend_atom = caf::atom_constant<caf::atom("resend")>;
 
 constexpr auto resend_period = std::chrono::milliseconds{4};
+constexpr auto password_check_timeout = std::chrono::seconds{30};
 constexpr uint64_t sweep_period_ms = 1'000;
 /// Less than what connections read at once: those are copied, not asked for.
 constexpr size_t max_read_bytes = 32 << 10;
@@ -226,7 +228,65 @@ void port_broker::check_drained() {
     drained_.deliver(true);
 }
 
+std::optional<core::reply>
+port_broker::charge_request(const keyspace_host& host, uint32_t keyspace,
+                            rate_pause* pause) {
+  const auto* ks = host.view().find_keyspace(keyspace);
+  if (ks == nullptr)
+    return std::nullopt;
+  auto until_us = quotas_.admit(*ks, pause != nullptr);
+  if (!until_us)
+    return host.error_reply({errc::throttled, false, over_rate_text(*ks)});
+  if (pause != nullptr && *until_us != 0)
+    pauses_us_.emplace(*until_us, pause->begin());
+  return std::nullopt;
+}
+
+void port_broker::check_password(const authenticator_actor& authenticator,
+                                 login_attempt x,
+                                 port_host::login_handler done) {
+  auto finish
+    = [this, done = std::move(done)](const core::login_result& result) {
+        protocol_.refresh();
+        done(result);
+        flush();
+      };
+  self_
+    .request(caf::actor_cast<caf::actor>(authenticator), password_check_timeout,
+             std::move(x))
+    .then(finish, [finish](const caf::error&) {
+      finish({core::login_outcome::busy, {}});
+    });
+}
+
+void port_broker::empty_keyspace(const std::string& name,
+                                 std::chrono::seconds timeout,
+                                 std::function<void(request_failure)> done) {
+  wire::KeyspaceRequest request;
+  request.set_name(name);
+  request.set_alter(true);
+  request.set_empty(true);
+  auto finish = [this, done = std::move(done)](request_failure x) {
+    done(std::move(x));
+    flush();
+  };
+  self_
+    .request(caf::actor_cast<caf::actor>(worker_.gateway), timeout,
+             std::move(request))
+    .then(
+      [finish](const wire::KeyspaceReply& x) {
+        finish({static_cast<errc>(x.code()), false, x.text()});
+      },
+      [finish](const caf::error&) {
+        finish({errc::timed_out, true, "the flush timed out"});
+      });
+}
+
 bool port_broker::sweep() {
+  auto now_us = worker_.node->wall_us();
+  // A session may begin its next pause in the call.
+  while (!pauses_us_.empty() && pauses_us_.begin()->first < now_us)
+    pauses_us_.extract(pauses_us_.begin()).mapped()();
   check_drained();
   auto now = now_ms();
   if (now < next_sweep_ms_)

@@ -3,7 +3,8 @@
 
 #pragma once
 
-#include "covey/actors/ports/request_board.hpp"
+#include "covey/actors/node/quota_gate.hpp"
+#include "covey/actors/ports/port_host.hpp"
 #include "covey/messages/handles.hpp"
 #include "covey/messages/loop_actor.hpp"
 #include "covey/messages/network/connection_factory.hpp"
@@ -13,6 +14,7 @@
 #include <caf/message_handler.hpp>
 #include <caf/response_promise.hpp>
 
+#include <map>
 #include <optional>
 
 namespace covey::runtime {
@@ -51,6 +53,17 @@ public:
   void ask(client_op&& op, answer_to done) {
     board_.add(std::move(op), std::move(done), now_ms());
   }
+  /// Implements `keyspace_host::charge_request`. An unknown keyspace fails
+  /// later.
+  std::optional<core::reply> charge_request(const keyspace_host& host,
+                                            uint32_t keyspace,
+                                            rate_pause* pause);
+  void check_password(const authenticator_actor& authenticator, login_attempt x,
+                      port_host::login_handler done);
+  /// Deletes all keys through an epoch. `done` gets `errc::none` on success,
+  /// and `maybe_written` if there was no response.
+  void empty_keyspace(const std::string& name, std::chrono::seconds timeout,
+                      std::function<void(request_failure)> done);
   const core::client_memory& memory() const {
     return memory_;
   }
@@ -87,6 +100,9 @@ private:
   core::time_slicer fan_out_;
   port_connections connections_;
   request_board board_;
+  quota_gate quotas_{worker_.node};
+  /// By the time of their end. At most one for each connection.
+  std::multimap<uint64_t, std::function<void()>> pauses_us_;
   uint64_t next_sweep_ms_ = 0;
   /// Not 0: the node has been stopping since then.
   uint64_t draining_since_ms_ = 0;

@@ -10,18 +10,10 @@ namespace {
 /// The leaders of this node have reported changes.
 using changes_atom = caf::atom_constant<caf::atom("changes")>;
 
-constexpr auto login_timeout = std::chrono::seconds{30};
 constexpr auto emptying_patience = std::chrono::seconds{10};
 
 bool is_first_worker(const node_context& node) {
   return node.worker.index == redis::port_workers::first;
-}
-
-core::reply flush_error(errc code, const std::string& text) {
-  if (code != errc::timed_out)
-    return core::reply::failure({code, false, "ERR " + text});
-  return redis::error_of(
-    {code, true, text + "; it may still complete, so check DBSIZE first"});
 }
 
 } // namespace
@@ -147,7 +139,7 @@ void redis_gateway_state::start_access(
   const auto& context = node();
   redis::port_access::services services;
   services.check_password = [this](login_attempt&& x, const auto& done) {
-    check_password(std::move(x), done);
+    broker_->check_password(with_.authenticator, std::move(x), done);
   };
   services.count_failed_login = [&context] {
     ++context.worker.counters.failed_logins;
@@ -166,21 +158,6 @@ void redis_gateway_state::start_access(
                            config().users.users(),
                            {settings, &settings->databases}};
   access_.emplace(*this, std::move(policy), std::move(services));
-}
-
-void redis_gateway_state::check_password(
-  login_attempt x, const redis::port_access::login_handler& done) {
-  auto finish = [this, done](const core::login_result& result) {
-    refresh();
-    done(result);
-    broker_->flush();
-  };
-  self_
-    ->request(caf::actor_cast<caf::actor>(with_.authenticator), login_timeout,
-              std::move(x))
-    .then(finish, [finish](const caf::error&) {
-      finish({core::login_outcome::busy, {}});
-    });
 }
 
 void redis_gateway_state::refresh() {
@@ -207,7 +184,6 @@ void redis_gateway_state::reload_users() {
 
 void redis_gateway_state::tick() {
   refresh();
-  quotas().end_pauses(node().wall_us());
   blocked_.commands.tick();
   pubsub_->surveys().tick();
   monitor_.keys.tick();
@@ -229,24 +205,17 @@ void redis_gateway_state::tick() {
 
 void redis_gateway_state::empty_keyspace(const std::string& keyspace,
                                          reply_to done) {
-  wire::KeyspaceRequest request;
-  request.set_name(keyspace);
-  request.set_alter(true);
-  request.set_empty(true);
-  self_
-    ->request(caf::actor_cast<caf::actor>(with_.gateway), emptying_patience,
-              std::move(request))
-    .then(
-      [this, done](const wire::KeyspaceReply& x) {
-        done(x.code() == 0
-               ? core::reply::ok()
-               : flush_error(static_cast<errc>(x.code()), x.text()));
-        broker_->flush();
-      },
-      [this, done](const caf::error&) {
-        done(flush_error(errc::timed_out, "the flush timed out"));
-        broker_->flush();
-      });
+  broker_->empty_keyspace(
+    keyspace, emptying_patience,
+    [done = std::move(done)](const request_failure& x) {
+      if (x.code == errc::timed_out)
+        return done(redis::error_of(
+          {x.code, true,
+           x.text + "; it may still complete, so check DBSIZE first"}));
+      done(x.code == errc::none
+             ? core::reply::ok()
+             : core::reply::failure({x.code, false, "ERR " + x.text}));
+    });
 }
 
 caf::behavior redis_gateway(redis_gateway_state::pointer self,

@@ -46,6 +46,10 @@ public:
   void ask(client_op&& op, answer_to done) override {
     broker_->ask(std::move(op), std::move(done));
   }
+  std::optional<core::reply> charge_request(uint32_t keyspace,
+                                            rate_pause* pause) override {
+    return broker_->charge_request(*this, keyspace, pause);
+  }
   redis::command_slots& slots() override {
     return slots_;
   }
@@ -93,8 +97,6 @@ private:
 
   caf::message_handler handlers();
   void start_access(const std::shared_ptr<redis_gateway_config>& settings);
-  void check_password(login_attempt x,
-                      const redis::port_access::login_handler& done);
   void reload_users();
   void tick();
 

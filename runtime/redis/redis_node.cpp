@@ -12,7 +12,6 @@ void redis_node::attach(std::shared_ptr<redis_gateway_config> settings,
   config_ = std::move(settings);
   node_ = std::move(worker);
   view_ = node_->newest_view();
-  quotas_ = std::make_unique<port_quotas>(node_);
   random_.seed(std::random_device{}());
   failover_.closes_connections = config_->close_when_cut_off;
   auto& names = failover_.master_names = config_->sentinel_names;

@@ -10,7 +10,6 @@
 #include "covey/core/redis/resp_parser.hpp"
 #include "covey/runtime/node_clocks.hpp"
 #include "covey/runtime/ports/port_protocol.hpp"
-#include "covey/runtime/ports/port_quotas.hpp"
 #include "covey/runtime/redis/redis_users.hpp"
 
 #include <random>
@@ -40,10 +39,6 @@ public:
   void end_request(size_t database, const ended_request& x) override;
   void count_shared_writes(size_t count) override {
     node_->worker.counters.puts += count;
-  }
-  std::optional<core::reply> charge_request(uint32_t keyspace,
-                                            rate_pause* pause) override {
-    return quotas_->charge(*this, keyspace, pause);
   }
   void count_lost_changes() override {
     ++node_->worker.counters.bus_messages_dropped;
@@ -98,9 +93,6 @@ protected:
   const node_context& node() const {
     return *node_;
   }
-  port_quotas& quotas() {
-    return *quotas_;
-  }
   /// Returns the node's newest view, which `view` returns from now on.
   const view_ptr& adopt_newest_view() {
     return view_ = node_->newest_view();
@@ -110,7 +102,6 @@ private:
   std::shared_ptr<redis_gateway_config> config_;
   node_context_ptr node_;
   view_ptr view_;
-  std::unique_ptr<port_quotas> quotas_;
   std::mt19937_64 random_;
   redis::failover_watch failover_{*this};
 };
