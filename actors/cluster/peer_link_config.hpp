@@ -16,16 +16,15 @@ struct peer_link_config {
   uint64_t timeout_ms = 3'000;
   uint64_t retry_min_ms = 50;
   uint64_t retry_max_ms = 2'000;
-  /// A peer whose machine refuses no connections, and that does not dial this
-  /// node though it should, is dialled after this long: it may have reasons,
-  /// and tells them.
+  /// A running peer that should dial this node, but does not, is dialled after
+  /// this time. Its refusal then gives the reason.
   uint64_t neglect_ms = 5'000;
   uint64_t max_bytes_under_way = 64ull << 20;
   uint32_t max_requests = 50'000;
   size_t burst_bytes = 256 << 10;
-  /// Bulk waits while so much is under way.
+  /// Repair frames wait while this many bytes are in flight.
   uint64_t max_bytes_beside_bulk = 512 << 10;
-  /// Messages of bulk that may wait.
+  /// The limit of waiting repair frames.
   size_t max_bulk = 256;
   /// Source of session numbers and jitter.
   uint64_t seed = 0;
