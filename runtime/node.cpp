@@ -70,7 +70,7 @@ storage::directory_options directory_options_of(const node_config& config) {
           ? storage::cache_mark
           : core::to_string(ks.replication)
               + (ks.is_linearizable() ? storage::linearizable_mark : "");
-  out.epoch_row = storage::kept_row(epoch_keeper_state::epoch_name);
+  out.epoch_row = storage::kept_row(epoch_store::epoch_name);
   return out;
 }
 

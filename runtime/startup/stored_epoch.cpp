@@ -1,6 +1,6 @@
 #include "covey/runtime/startup/stored_epoch.hpp"
 
-#include "covey/actors/cluster/epoch_keeper.hpp"
+#include "covey/actors/cluster/epoch_store.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
 #include "covey/storage/layout.hpp"
 #include "covey/storage/member_file.hpp"
@@ -13,7 +13,7 @@ epoch_ptr stored_epoch(storage::engine& engine, const node_config& config,
                        storage::failure& error, bool* was_removed) {
   auto session = engine.open_session();
   std::string_view bytes;
-  auto row = storage::kept_row(epoch_keeper_state::epoch_name);
+  auto row = storage::kept_row(epoch_store::epoch_name);
   auto found = session->get(storage::system_table, row, bytes);
   if (found == storage::status::not_found)
     return std::make_shared<const core::epoch>(config.epoch);
@@ -59,7 +59,7 @@ core::epoch_history stored_history(storage::engine& engine, uint64_t seed_hash,
   std::string_view bytes;
   std::optional<core::epoch_history> stored;
   if (session->get(storage::system_table,
-                   storage::kept_row(epoch_keeper_state::history_name), bytes)
+                   storage::kept_row(epoch_store::history_name), bytes)
       == storage::status::ok)
     stored = core::decode_epoch_history(bytes);
   // A version that notes no history may have gone on since.

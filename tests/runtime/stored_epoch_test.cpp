@@ -2,7 +2,7 @@
 
 #define CAF_SUITE runtime.stored_epoch
 
-#include "covey/actors/cluster/epoch_keeper.hpp"
+#include "covey/actors/cluster/epoch_store.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
 #include "covey/runtime/startup/stored_epoch.hpp"
 #include "covey/storage/layout.hpp"
@@ -28,7 +28,7 @@ struct fixture {
     auto session = engine.open_session();
     session->begin();
     session->put(storage::system_table,
-                 storage::kept_row(epoch_keeper_state::epoch_name),
+                 storage::kept_row(epoch_store::epoch_name),
                  core::encode(stored));
     session->commit();
     return runtime::stored_epoch(engine, config, error);

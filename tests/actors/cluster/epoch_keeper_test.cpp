@@ -54,7 +54,7 @@ CAF_TEST(a change is decided by a majority saved and told to all) {
 
 CAF_TEST(only peers that read deltas are sent them) {
   auto base = after(add("albums"));
-  shard.rows = {{epoch_keeper_state::epoch_name, core::encode(base)}};
+  shard.rows = {{epoch_store::epoch_name, core::encode(base)}};
   restart();
   node->cluster.peers[0].epoch_format = core::batch_epoch_format;
   connect(0);
@@ -87,7 +87,7 @@ CAF_TEST(a leaving proposer adopts its removal after the voters that remain) {
     leaving, core::change_members{core::change_members::verb::leave,
                                   {first->members[0].id, first->members[1].id},
                                   first->id});
-  shard.rows = {{epoch_keeper_state::epoch_name, core::encode(leaving)}};
+  shard.rows = {{epoch_store::epoch_name, core::encode(leaving)}};
   restart();
   connect(0);
   connect(2);
@@ -160,7 +160,7 @@ CAF_TEST(who is joining has no vote and may propose) {
   joining.changes
     = {{core::change_kind::join, joining.members[1].id, {}, 0, second}};
   CAF_REQUIRE(core::validate(joining).empty());
-  shard.rows = {{epoch_keeper_state::epoch_name, core::encode(joining)}};
+  shard.rows = {{epoch_store::epoch_name, core::encode(joining)}};
   restart();
   connect(0);
   connect(2);
@@ -184,7 +184,7 @@ CAF_TEST(a vote is on disk before it is said) {
   shard.saves_rows = true;
   give(0, in);
   CAF_CHECK(heard(0, paxos_verb::promised).has_value());
-  CAF_CHECK_EQUAL(shard.rows.count(epoch_keeper_state::vote_name), 1u);
+  CAF_CHECK_EQUAL(shard.rows.count(epoch_store::vote_name), 1u);
 }
 
 CAF_TEST(a vote survives a restart) {
@@ -396,8 +396,7 @@ CAF_TEST(an epoch is not gone by before it is on disk) {
 
 CAF_TEST(damaged rows cost the vote) {
   connect(0);
-  for (auto row :
-       {epoch_keeper_state::epoch_name, epoch_keeper_state::vote_name}) {
+  for (auto row : {epoch_store::epoch_name, epoch_store::vote_name}) {
     shard.rows = {{row, "damaged"}};
     restart();
     connect(0);

@@ -123,7 +123,7 @@ struct keeper_fixture : test::node_fixture {
     return after(*first, change);
   }
   std::optional<core::epoch> on_disk() {
-    auto i = shard.rows.find(epoch_keeper_state::epoch_name);
+    auto i = shard.rows.find(epoch_store::epoch_name);
     if (i == shard.rows.end())
       return std::nullopt;
     return core::decode_epoch(i->second);

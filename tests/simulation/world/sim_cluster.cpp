@@ -166,7 +166,7 @@ view_ptr sim_cluster::stored_view(host n) {
   auto session = nodes_[n].engine->open_session();
   std::string_view bytes;
   if (session->get(storage::system_table,
-                   storage::kept_row(epoch_keeper_state::epoch_name), bytes)
+                   storage::kept_row(epoch_store::epoch_name), bytes)
       != storage::status::ok)
     return nodes_[n].first;
   auto stored = core::decode_epoch(bytes);
