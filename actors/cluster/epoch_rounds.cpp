@@ -14,6 +14,7 @@ void epoch_rounds::start(const core::acceptor_state& stored_vote) {
 }
 
 void epoch_rounds::publish_vote() const {
+  COVEY_CHECK(acceptor_.state().instance == store_.next_id());
   auto may_have_voted = acceptor_.state().accepted || acceptor_.abstains();
   cx_.node->cluster.voted_epoch
     = store_.newest()->id.number + (may_have_voted ? 1 : 0);
@@ -109,6 +110,7 @@ core::proposer& epoch_rounds::proposer() {
 void epoch_rounds::flush() {
   if (!proposer_)
     return;
+  COVEY_CHECK(proposer_->instance() == store_.next_id());
   while (auto out = proposer_->take())
     send_to_voters(*out);
   if (proposer_->decided() && !store_.saving())

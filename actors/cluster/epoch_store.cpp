@@ -157,6 +157,7 @@ void epoch_store::write_epoch() {
 }
 
 void epoch_store::adopt() {
+  COVEY_CHECK(newest_->id < saving_->id && !claim.bars(saving_->id));
   auto before = std::exchange(newest_, std::exchange(saving_, nullptr));
   cx_.node->cluster.replace_history(std::move(saving_history_));
   set_gauges();

@@ -235,6 +235,7 @@ void coordinator_state::tick() {
 }
 
 next_step coordinator_state::tick_request(pending_request& r) {
+  r.check_invariants();
   if (cx_.now_us >= r.deadline_us)
     return expire(r);
   if (r.is<pending_put>())

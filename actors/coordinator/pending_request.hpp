@@ -1,7 +1,8 @@
-// A request in flight: what each has, and what each kind can be in.
+// A request in flight, and the states of each kind of request.
 
 #pragma once
 
+#include "covey/core/base/check.hpp"
 #include "covey/core/leaderless/quorums/get_core.hpp"
 #include "covey/core/leaderless/quorums/put_core.hpp"
 #include "covey/core/leaderless/quorums/scan_core.hpp"
@@ -46,14 +47,14 @@ struct op_purpose {
 
 /// A put that this node executes.
 struct pending_put {
-  /// The shard here is to give it a version. Until it has, nobody else has the
-  /// put, and nothing is written anywhere if the shard refuses.
+  /// The local shard is assigning a version. Invariant: no other replica is
+  /// sent the put in this phase, so a refusal means that nothing was written.
   struct executing {
     client_op op;
   };
-  /// It has a version, which others may have seen: it goes to all its homes.
+  /// Others may have read the version, so the put must reach all replicas.
   struct replicating {
-    /// What was committed, until the client is answered.
+    /// Invariant: empty once the client is answered and `held` is released.
     core::shared_bytes record;
   };
 
@@ -70,7 +71,6 @@ struct pending_put {
                        : core::shared_bytes{};
   }
 
-  /// What its homes and their stand-ins have.
   core::put_core progress;
   std::variant<executing, replicating> phase;
   /// This node is a fallback, since no home can be reached.
@@ -80,12 +80,12 @@ struct pending_put {
   bool uses_reserve = false;
   /// Homes whose hints are part of the commit here.
   core::home_set absent = 0;
-  /// Homes in other data centres that a neighbour of theirs hands it on to.
+  /// Replicas in other data centres that get the record through a relay.
   core::home_set handed_on = 0;
   /// Until when a round may repeat the write if it is contested. After that,
   /// another node may have a copy of the request. 0: never.
   uint64_t reorder_by_us = 0;
-  /// What its answer lets the client claim.
+  /// The context for the client.
   core::context seen;
   std::vector<core::executed_request> seen_requests;
   uint64_t stamp = 0;
@@ -112,9 +112,9 @@ struct early_put {
 /// can be reached.
 struct forwarded_put {
   client_op op;
-  /// A home has refused it by itself: there is one that can be reached.
+  /// A replica has responded, so no fallback node may be used.
   bool home_spoke = false;
-  /// Places it was sent to, and those that have not failed it yet.
+  /// The members that were sent the put, and those that may still respond.
   core::home_set sent = 0;
   core::home_set awaited = 0;
 };
@@ -127,13 +127,13 @@ struct pending_get {
 
   /// `reading`, then repairing, `answered` before or after that, `settled`.
   core::get_core progress;
-  /// Homes asked when it started, which tell how long homes take.
+  /// The replicas that were asked first. Only their latency is recorded.
   core::home_set asked_first = 0;
-  /// Those that wait for its reads.
+  /// The gets that share these reads.
   std::vector<ticket> joined;
 };
 
-/// A get that is answered when `leader` is, whose reads are its own as well.
+/// A get that shares the reads and the response of `leader`.
 struct joined_get {
   ticket leader;
 };
@@ -147,7 +147,6 @@ struct pending_scan {
   core::scan_core progress;
   /// The last slot with the same homes.
   uint16_t last_slot = 0;
-  /// Wanted.
   uint32_t max_bytes = 0;
   core::shared_bytes prefix;
   /// Rows that were read again, each by a get of its own, and how many of these
@@ -156,18 +155,16 @@ struct pending_scan {
   size_t awaited = 0;
 };
 
-/// Nothing while it is planned; it does not stay so.
+/// Invariant: `monostate` only until the request is first given to a path.
 using request_kind
   = std::variant<std::monostate, pending_put, reading_put, early_put,
                  forwarded_put, pending_get, joined_get, pending_scan>;
 
-/// What every request has, and its kind.
 struct pending_request {
   template <class Kind>
   bool is() const {
     return std::holds_alternative<Kind>(kind);
   }
-  /// It has to be one.
   template <class Kind>
   Kind& as() {
     return std::get<Kind>(kind);
@@ -179,7 +176,7 @@ struct pending_request {
   uint8_t home_count() const {
     return static_cast<uint8_t>(list.homes);
   }
-  /// What an answer comes with that was asked of `place` for `purpose`.
+  /// The ticket of an operation for the member at `place`.
   ticket ticket_for(uint8_t place, uint8_t purpose) const {
     return {own.index, own.generation, place, purpose, plan};
   }
@@ -197,9 +194,16 @@ struct pending_request {
   }
   /// Responses to the operations sent so far are ignored from now on.
   void next_plan() {
+    COVEY_CHECK(plan < ticket::max_plan);
     ++plan;
     awaits_epoch = false;
     failures.fill(errc::none);
+  }
+  /// Call it only between two messages.
+  void check_invariants() const {
+    COVEY_CHECK(!is<std::monostate>());
+    if (const auto* put = std::get_if<pending_put>(&kind))
+      COVEY_CHECK(!put->progress.answered() || put->record().empty());
   }
 
   ticket own;
@@ -210,7 +214,7 @@ struct pending_request {
   bool latest_only = false;
   /// client_op::records.
   bool records = false;
-  /// Who asked, and the number that it gave the request.
+  /// The client, and its ID of the request.
   client_asker_actor from;
   uint64_t id = 0;
   uint64_t started_us = 0;
@@ -219,25 +223,22 @@ struct pending_request {
   /// client_op::local.
   std::string local;
   core::key_bytes key;
-  /// Of a scan the first.
+  /// For a scan, the first slot.
   uint16_t slot = 0;
   /// The view that it was planned under, which the coordinator keeps.
   const core::cluster_view* view = nullptr;
   const core::placed_keyspace* keyspace = nullptr;
   /// The homes, and the fallbacks after them.
   core::preference_list list;
-  /// Counts up when it is planned anew; answers to earlier plans are told by
-  /// it.
+  /// Counts the plans. Invariant: at most `ticket::max_plan`, to fit a ticket.
   uint8_t plan = 0;
-  /// A home knows an epoch in which the slot's homes are others, or one has to
-  /// be reached first: it is planned anew once this node knows or reaches it.
+  /// The request is planned again when a newer epoch or a replica arrives.
   bool awaits_epoch = false;
-  /// Of a put: somebody who does not coordinate it any more may have executed
-  /// it.
+  /// An earlier coordinator may have executed this put.
   bool maybe_written = false;
-  /// Times that patience ran out.
+  /// How often the hedging delay has passed.
   uint32_t impatient = 0;
-  /// Why each home did not do what it was asked; none if it did or is awaited.
+  /// By replica; `none` if the replica has succeeded or is awaited.
   std::array<errc, core::put_core::max_homes> failures{};
   /// Records and pages collected.
   core::answer_charge held;

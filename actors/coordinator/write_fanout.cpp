@@ -49,6 +49,7 @@ void write_directly(path_context& cx, const pending_request& r,
 void write_to_replicas(path_context& cx, pending_request& r,
                        core::home_set replicas) {
   auto& put = r.as<pending_put>();
+  COVEY_CHECK(put.committed());
   for (uint8_t i = 0; i < r.home_count(); ++i) {
     if (!core::contains(replicas, i))
       continue;

@@ -123,6 +123,8 @@ public:
   }
 
 private:
+  /// Invariant: accepted <= promised, and there is a value exactly if a ballot
+  /// was accepted. Only `abstain` lowers the accepted ballot.
   acceptor_state state_;
 };
 

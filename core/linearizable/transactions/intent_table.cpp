@@ -1,5 +1,6 @@
 #include "covey/core/linearizable/transactions/intent_table.hpp"
 
+#include "covey/core/base/check.hpp"
 #include "covey/core/linearizable/feed_operations.hpp"
 
 #include <algorithm>
@@ -17,6 +18,12 @@ std::string intent_row(const part_id& id) {
   out.u64(id.attempt.low);
   out.u32(id.index);
   return result;
+}
+
+/// Checks only the first lock, since `key_locks::hold` takes them together.
+void release_locks(key_locks& locks, const intent& x) {
+  COVEY_CHECK(x.places.empty() || locks.is_locked(x.places.front()));
+  locks.unlock(x.places);
 }
 
 } // namespace
@@ -46,6 +53,7 @@ void intent_table::hold(intent x, size_t bytes, uint64_t now_ms) {
 }
 
 void intent_table::add(intent x, uint64_t now_ms) {
+  COVEY_CHECK(find(x.header.id) == nullptr);
   auto row = encode(x);
   auto bytes = row.size();
   rows_.put(intent_row(x.header.id), std::move(row));
@@ -56,7 +64,7 @@ void intent_table::remove(const part_id& id) {
   auto gone = all_.extract(id);
   if (!gone)
     return;
-  rows_.notes().locks.unlock(gone.mapped().stored.places);
+  release_locks(rows_.notes().locks, gone.mapped().stored);
   rows_.notes().locks.remove_holder(gone.mapped().holder);
   bytes_ -= gone.mapped().bytes;
   rows_.put(intent_row(gone.key()), std::nullopt);
@@ -98,6 +106,7 @@ void intent_table::commit(const part_id& id, std::vector<part_address> others,
                           const execution_context& context, uint64_t now_ms) {
   auto& x = all_.at(id);
   auto& stored = x.stored;
+  COVEY_CHECK(!stored.is_committed());
   if (!stored.effects.empty())
     apply_effects(stored, context);
   if (stored.snapshot != 0 && !rows_.pins().use(stored.snapshot, now_ms)
@@ -105,7 +114,7 @@ void intent_table::commit(const part_id& id, std::vector<part_address> others,
     save_feed_position(context, rows_, stored.snapshot);
   if (others.empty())
     return remove(id);
-  rows_.notes().locks.unlock(stored.places);
+  release_locks(rows_.notes().locks, stored);
   stored = {{id, stored.header.own, {}, std::move(others)}};
   auto row = encode(stored);
   bytes_ += row.size();

@@ -52,6 +52,8 @@ private:
   void apply_effects(const intent& x, execution_context context);
 
   leader_rows& rows_;
+  /// Invariant: a part is added once and committed at most once, and holds its
+  /// locks until it is committed or removed.
   std::map<part_id, entry> all_;
   size_t bytes_ = 0;
 };

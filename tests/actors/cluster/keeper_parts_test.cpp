@@ -3,11 +3,13 @@
 #define CAF_SUITE actors.keeper_parts
 
 #include "covey/tests/actors/cluster/keeper_fixture.hpp"
+#include "covey/tests/core/failed_check.hpp"
 
 namespace keeper_parts_test {
 
 using namespace covey;
 using core::paxos_verb;
+using core::test::fails_check;
 
 namespace {
 
@@ -117,6 +119,33 @@ CAF_TEST(a promised claim bars older epochs until it is withdrawn) {
   store.commit(second);
   settle();
   CAF_CHECK(store.newest()->id == second.id);
+}
+
+CAF_TEST(a claim that bars the epoch being saved fails a check) {
+  CAF_CHECK(fails_check("claim.bars", [this] {
+    store.commit(second);
+    store.claim = core::generation_claim{{{2, 2}, ballot_of(0, 1), {}, {}}};
+    settle();
+  }));
+}
+
+CAF_TEST(an acceptor or proposer of an outdated instance fails a check) {
+  rounds.proposer();
+  store.commit(second);
+  settle();
+  CAF_CHECK(fails_check("proposer_->instance()", [this] {
+    rounds.flush();
+  }));
+  node->disk.lost = true;
+  CAF_CHECK(fails_check("acceptor_.state().instance", [this] {
+    rounds.review_vote();
+  }));
+}
+
+CAF_TEST(a vote above its promise fails a check) {
+  CAF_CHECK(fails_check("is_consistent", [this] {
+    rounds.start({second.id, ballot_of(0, 1), ballot_of(0, 2), "value"});
+  }));
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

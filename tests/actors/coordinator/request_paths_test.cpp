@@ -5,9 +5,11 @@
 #include "covey/actors/coordinator/forward_path.hpp"
 #include "covey/actors/coordinator/read_path.hpp"
 #include "covey/actors/coordinator/scan_path.hpp"
+#include "covey/actors/coordinator/write_fanout.hpp"
 #include "covey/actors/coordinator/write_path.hpp"
 #include "covey/core/leaderless/quorums/scan_page.hpp"
 #include "covey/tests/actors/coordinator/coordinator_fixture.hpp"
+#include "covey/tests/core/failed_check.hpp"
 
 namespace request_paths_test {
 
@@ -201,6 +203,28 @@ CAF_TEST(only a well formed mutation starts a round) {
   updates.advance();
   for (const auto& op : sent(3))
     CAF_CHECK(op.is<replica_prepare>());
+}
+
+CAF_TEST(each broken invariant of a request fails a check) {
+  using core::test::fails_check;
+  auto& r = pending(client_verb::put);
+  auto check = [&] {
+    r.check_invariants();
+  };
+  CAF_CHECK(fails_check("monostate", check));
+  auto& put = r.kind.emplace<pending_put>(need(r), false, r.home_count());
+  CAF_CHECK(fails_check("put.committed()", [&] {
+    write_to_replicas(cx, r, put.progress.all());
+  }));
+  put.phase = pending_put::replicating{core::shared_bytes::copy_of(record)};
+  check();
+  put.progress.close();
+  CAF_CHECK(fails_check("record().empty()", check));
+  while (r.plan < ticket::max_plan)
+    r.next_plan();
+  CAF_CHECK(fails_check("max_plan", [&] {
+    r.next_plan();
+  }));
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
