@@ -56,7 +56,7 @@ bool hint_sender::assign(pending_request& r, core::home_set avoided) const {
     progress.failed(i);
     auto place = std::exchange(use_self, false) ? *cx_.router.own_place(r.list)
                                                 : pick_fallback(r, i);
-    progress.stand_in(i, place, counts(r, i, place));
+    progress.set_fallback(i, place, counts(r, i, place));
     if (place == put_core::here)
       put.absent |= core::only(i);
   }
@@ -110,7 +110,7 @@ void hint_sender::cover_missing(pending_request& r) {
     // limit it either still responds, or its slot is marked for repair.
     if (m != cx_.node->self && cx_.router.takes_writes(m) && !take_slow_hint(m))
       continue;
-    put.progress.stand_in(i, place, counts(r, i, place));
+    put.progress.set_fallback(i, place, counts(r, i, place));
     // A coordinating fallback already has local hints for all replicas.
     if (place != put_core::here || !put.parked)
       send(r, i, place);

@@ -81,7 +81,7 @@ struct pending_put {
   /// Homes whose hints are part of the commit here.
   core::home_set absent = 0;
   /// Replicas in other data centres that get the record through a relay.
-  core::home_set handed_on = 0;
+  core::home_set relayed = 0;
   /// Until when a round may repeat the write if it is contested. After that,
   /// another node may have a copy of the request. 0: never.
   uint64_t reorder_by_us = 0;

@@ -66,7 +66,7 @@ void write_to_replicas(path_context& cx, pending_request& r,
     for (uint8_t j = 0; j < r.home_count(); ++j) {
       if (!core::contains(group, j) || j == *relay)
         continue;
-      put.handed_on |= core::only(j);
+      put.relayed |= core::only(j);
       if (is_planted(cx.config.planted, planted_bug::trust_carrier))
         put.progress.durable(j);
       write.hand_on.emplace_back(cx.member(r, j).id,
@@ -78,10 +78,10 @@ void write_to_replicas(path_context& cx, pending_request& r,
 
 void bypass_slow_relays(path_context& cx, pending_request& r) {
   auto& put = r.as<pending_put>();
-  if (put.handed_on == 0 || put.record().empty()
+  if (put.relayed == 0 || put.record().empty()
       || cx.elapsed_us(r) < cx.config.put_patience_us / 2)
     return;
-  auto waiting = std::exchange(put.handed_on, 0) & put.progress.unsettled();
+  auto waiting = std::exchange(put.relayed, 0) & put.progress.unsettled();
   for (uint8_t i = 0; i < r.home_count(); ++i)
     if (core::contains(waiting, i) && cx.router.reachable(r.list[i]))
       write_directly(cx, r, i);

@@ -243,13 +243,13 @@ void write_path::on_remote_response(pending_request& r, const ticket& sent,
   auto m = r.list[sent.place];
   auto relayed = sent.purpose == op_purpose::relay;
   if (relayed)
-    put.handed_on &= ~core::only(sent.place);
+    put.relayed &= ~core::only(sent.place);
   if (durable) {
     put.progress.durable(sent.place);
     cx_.router.latencies().add_write(m, cx_.elapsed_us(r));
-    if (!relayed && is_planted(cx_.config.planted, planted_bug::lose_hand_on))
+    if (!relayed && is_planted(cx_.config.planted, planted_bug::lose_relay))
       for (uint8_t i = 0; i < r.home_count(); ++i)
-        if (core::contains(put.handed_on, i))
+        if (core::contains(put.relayed, i))
           put.progress.give_up(i);
   } else if (relayed && !put.record().empty() && cx_.router.reachable(m)) {
     // Perhaps only the relay has failed.
@@ -312,7 +312,7 @@ void write_path::replicate(pending_request& r) {
   auto& progress = r.as<pending_put>().progress;
   core::home_set targets = 0;
   for (uint8_t i = 0; i < r.home_count(); ++i) {
-    auto fallback = progress.stand_in_of(i);
+    auto fallback = progress.fallback_of(i);
     if (r.list[i] == cx_.node->self || fallback == core::put_core::here)
       continue;
     if (fallback < r.list.size) {
@@ -426,7 +426,7 @@ std::optional<next_step> write_path::replan(pending_request& r) {
   put.progress = core::put_core{*need, put.progress.strict(), r.home_count()};
   if (answered)
     put.progress.close();
-  put.handed_on = 0;
+  put.relayed = 0;
   core::home_set targets = 0;
   for (uint8_t i = 0; i < r.home_count(); ++i) {
     auto m = r.list[i];

@@ -85,9 +85,8 @@ enum class planted_bug : uint8_t {
   trust_carrier,
   /// Each home of another data centre is sent a copy of its own.
   two_copies_cross,
-  /// Who has a put is trusted to have handed it on: nobody sees to the others
-  /// if it died before.
-  lose_hand_on,
+  /// A relay that has stored a put is assumed to have relayed it too.
+  lose_relay,
   /// Replicas accept the proposal of an executor that another has overtaken.
   accept_stale,
   /// An executor runs commands again whose proposal another one has adopted.

@@ -48,7 +48,7 @@ const std::map<std::string, planted_bug> bugs{
   {"local-elsewhere", planted_bug::local_elsewhere},
   {"trust-carrier", planted_bug::trust_carrier},
   {"two-copies-cross", planted_bug::two_copies_cross},
-  {"lose-hand-on", planted_bug::lose_hand_on},
+  {"lose-hand-on", planted_bug::lose_relay},
   {"accept-stale", planted_bug::accept_stale},
   {"rerun-adopted", planted_bug::rerun_adopted},
   {"rerun-retried", planted_bug::rerun_retried},

@@ -17,12 +17,11 @@
 
 namespace covey::core {
 
-/// Names one attempt of one proposer to decide: no two attempts share one, also
-/// across restarts, since no two proposers share a life.
+/// Identifies one round of one proposer, uniquely even across restarts.
 struct ballot {
   uint64_t round = 0;
   uuid member;
-  /// Unique to the run of the process, and to the actor within it.
+  /// Unique to the boot generation of the process, and to the actor within it.
   uint64_t life = 0;
 
   explicit operator bool() const {
@@ -48,7 +47,7 @@ enum class paxos_verb : uint8_t {
   /// With the value.
   accept = 2,
   // From acceptors.
-  /// With what was accepted before, if there is such.
+  /// With the value accepted before, if any.
   promised = 3,
   accepted = 4,
   /// A higher ballot was promised: `other`.
@@ -59,9 +58,9 @@ enum class paxos_verb : uint8_t {
   claimed = 7,
   /// The value says why.
   declined = 8,
-  /// What became of the claim?
+  /// Asks the claimant for the outcome of its claim.
   unsure = 9,
-  /// Nothing.
+  /// The claim has ended without a new generation.
   withdrawn = 10,
 };
 
@@ -99,22 +98,20 @@ std::optional<acceptor_state> decode_acceptor_state(std::string_view bytes);
 class acceptor {
 public:
   acceptor() = default;
-  /// Goes on with what the disk remembers if that is of `instance`.
+  /// Continues from `stored` if that belongs to `instance`.
   acceptor(const epoch_id& instance, const acceptor_state& stored);
 
   struct answer {
     paxos_message message;
-    /// `state()` must be on disk before `message` is sent. Also when it is as
-    /// it was: it may be on its way to the disk only.
+    /// `state()` must be on disk before `message` is sent. This holds for an
+    /// unchanged state too, because its write may still be in flight.
     bool save = false;
   };
-  /// Nothing for other instances, for what is no proposer's, and from one that
-  /// abstains. The caller asks no acceptor whose disk may have forgotten:
-  /// amnesia decides twice.
+  /// Answers only a prepare or accept of this instance, and only if it does not
+  /// abstain. Never call it after data loss, or two values could be chosen.
   std::optional<answer> receive(const paxos_message& in);
 
-  /// Has no vote on this epoch any more, since an earlier one may have been
-  /// forgotten; `state()` has to be kept.
+  /// Stops voting, since a vote may have been lost. `state()` must be saved.
   void abstain();
   bool abstains() const;
 
@@ -128,8 +125,7 @@ private:
   acceptor_state state_;
 };
 
-/// Learns what was chosen from answers to one ballot: chosen is what a majority
-/// of the voters accepted under it.
+/// A value is chosen once a majority has accepted it under one ballot.
 class learner {
 public:
   explicit learner(size_t voters = 0) : majority_(voters / 2 + 1) {}
@@ -146,9 +142,9 @@ private:
 };
 
 struct proposer_config {
-  /// A round that has not ended by then is given up.
+  /// The timeout of a round.
   uint64_t round_ms = 1000;
-  /// Between rounds, doubling, with jitter: proposers that duel give way.
+  /// The bounds of the backoff between rounds.
   uint64_t retry_min_ms = 50;
   uint64_t retry_max_ms = 2000;
 };
@@ -157,13 +153,13 @@ struct proposer_config {
 /// before.
 class proposer {
 public:
-  /// `voters` decide; `self` need not be one of them. One proposer an instance
-  /// and life: its rounds must not begin anew. `life` seeds the jitter too.
+  /// `self` need not be a voter. Create only one proposer per instance and
+  /// `life`, or ballots would repeat. `life` also seeds the jitter.
   proposer(const proposer_config& config, const epoch_id& instance,
            std::vector<uuid> voters, const uuid& self, uint64_t life);
 
-  /// Begins a round, or has the one under way go on with `value` if that was
-  /// not sent yet. Without a value it only completes what was left open.
+  /// Begins a round, or gives `value` to the current one if that has sent none.
+  /// With an empty value, the round only completes an earlier proposal.
   void propose(std::string value, uint64_t now_ms);
   void receive(const uuid& from, const paxos_message& in, uint64_t now_ms);
   void tick(uint64_t now_ms);
@@ -208,8 +204,7 @@ private:
   uint64_t highest_round_ = 0;
   std::string own_;
   phase phase_ = phase::idle;
-  /// Of `preparing` and `accepting`: when it is given up. Of `waiting`: when
-  /// the next begins.
+  /// When the round times out or, while `waiting`, when the next one begins.
   uint64_t until_ms_ = 0;
   std::set<uuid> heard_;
   std::set<uuid> promises_;

@@ -7,7 +7,7 @@ namespace covey::core {
 put_core::put_core(requirement need, bool strict, uint8_t homes)
   : need_(std::move(need)), strict_(strict), all_(first_homes(homes)) {
   COVEY_CHECK(homes <= max_homes);
-  stand_in_.fill(nobody);
+  fallback_.fill(nobody);
 }
 
 void put_core::durable(uint8_t home) {
@@ -27,13 +27,13 @@ void put_core::slow(uint8_t home) {
 home_set put_core::unattended() const {
   auto result = (failed_ | slow_) & unsettled();
   for (uint8_t i = 0; i < max_homes; ++i)
-    if (stand_in_[i] != nobody)
+    if (fallback_[i] != nobody)
       result &= ~only(i);
   return result;
 }
 
-void put_core::stand_in(uint8_t home, uint8_t place, bool counts) {
-  stand_in_[home] = place;
+void put_core::set_fallback(uint8_t home, uint8_t place, bool counts) {
+  fallback_[home] = place;
   counting_ &= ~only(home);
   if (place == here)
     return;
@@ -45,16 +45,16 @@ void put_core::stand_in(uint8_t home, uint8_t place, bool counts) {
 
 void put_core::hinted(uint8_t place) {
   for (uint8_t i = 0; i < max_homes; ++i)
-    if (stand_in_[i] == place) {
+    if (fallback_[i] == place) {
       hinted_ |= only(i);
-      stood_ |= only(i) & counting_;
+      counted_hints_ |= only(i) & counting_;
     }
 }
 
 void put_core::hint_failed(uint8_t place) {
   for (uint8_t i = 0; i < max_homes; ++i)
-    if (stand_in_[i] == place && !contains(hinted_, i))
-      stand_in_[i] = nobody;
+    if (fallback_[i] == place && !contains(hinted_, i))
+      fallback_[i] = nobody;
 }
 
 void put_core::kept(uint8_t home) {
@@ -68,7 +68,7 @@ void put_core::give_up(uint8_t home) {
 bool put_core::possible() const {
   auto hopeless = failed_;
   for (uint8_t i = 0; i < max_homes && !strict_; ++i)
-    if (stand_in_[i] != nobody && stand_in_[i] != here)
+    if (fallback_[i] != nobody && fallback_[i] != here)
       hopeless &= ~(only(i) & counting_);
   return need_.possible(hopeless);
 }

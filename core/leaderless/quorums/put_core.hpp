@@ -1,4 +1,5 @@
-// What a put waits for: a value that is told events and says what to do.
+// Tracks the acknowledgements of one put, and decides when it has met its
+// consistency level.
 
 #pragma once
 
@@ -9,20 +10,16 @@
 
 namespace covey::core {
 
-/// The replication of one put, by the node that coordinates it. A home that
-/// does not take the write, or not in time, gets a stand-in: a fallback that
-/// keeps a hint for it, or the coordinating node itself (`here`). The caller's
-/// part:
-/// 1. before the put is given to the local shard, report the homes that cannot
-///    take it as `failed`, give stand-ins to what is `unattended()`, and refuse
-///    the put unless it is `possible()`;
-/// 2. report each home once it is durable or failed, and `slow` when its
-///    patience is over; then give stand-ins to what is `unattended()`;
-/// 3. report each stand-in as hinted or failed (`kept` when it is `here`);
-/// 4. ask `judge()` after that, and answer the client when told to, once;
-/// 5. forget the request when `settled()`: every home has the write, or a hint
-///    for it is on a disk, or it was given up.
-/// Places are those of the preference list: homes first, then fallbacks.
+/// A replica that fails or is slow gets a fallback, which stores a hint for it:
+/// another node, or the coordinator itself (`here`). The caller must:
+/// 1. before the local write, report unreachable replicas as `failed`, set
+///    their fallbacks, and refuse the put unless it is `possible()`;
+/// 2. report each replica as `durable`, `failed` or `slow`, and then set
+///    fallbacks for the `unattended()` replicas;
+/// 3. report each hint as `hinted` or `hint_failed` (`kept` if it is `here`);
+/// 4. call `judge()` after each report, and answer the client when told to;
+/// 5. keep the request until it is `settled()`.
+/// A place is an index in the preference list: replicas first, then fallbacks.
 class put_core {
 public:
   enum class verdict : uint8_t {
@@ -34,29 +31,29 @@ public:
     /// may have read it.
     fail,
   };
-  /// A stand-in that never counts: the coordinating node keeps the hint.
+  /// A fallback that never counts: the coordinating node keeps the hint.
   static constexpr uint8_t here = 0xff;
   static constexpr uint8_t max_homes = 16;
   /// Places in a preference list.
   static constexpr uint8_t max_places = 32;
 
-  /// Sloppy puts count stand-ins, `strict` ones do not.
+  /// Sloppy puts count fallbacks, `strict` ones do not.
   put_core(requirement need, bool strict, uint8_t homes);
 
   void durable(uint8_t home);
   void failed(uint8_t home);
   void slow(uint8_t home);
-  /// Homes that need a stand-in and have none under way.
+  /// Homes that need a fallback and have none under way.
   home_set unattended() const;
-  /// `place` is asked to keep a hint for `home`; a fallback stands in for one
-  /// home at most. `counts`: it may be counted for that home at this level.
-  void stand_in(uint8_t home, uint8_t place, bool counts);
+  /// `place` is asked to store a hint for `home`, and for no other replica.
+  /// `counts`: the hint may count towards the consistency level.
+  void set_fallback(uint8_t home, uint8_t place, bool counts);
   /// The hint is on disk at the fallback `place`, or will not be.
   void hinted(uint8_t place);
   void hint_failed(uint8_t place);
   /// The hint is on disk here.
   void kept(uint8_t home);
-  /// Nobody keeps a hint for `home`: repair has to find what it misses.
+  /// No hint is stored for `home`, so repair must deliver the write.
   void give_up(uint8_t home);
   verdict judge();
 
@@ -65,8 +62,8 @@ public:
   bool used(uint8_t place) const {
     return (used_ >> place & 1) != 0;
   }
-  uint8_t stand_in_of(uint8_t home) const {
-    return stand_in_[home];
+  uint8_t fallback_of(uint8_t home) const {
+    return fallback_[home];
   }
   /// True if homes alone have met the level.
   bool met_by_homes() const {
@@ -82,7 +79,7 @@ public:
   bool settled() const {
     return unsettled() == 0;
   }
-  /// Homes that neither have it nor have a hint on a disk, nor were given up.
+  /// Replicas without the write or a stored hint, for which one is still due.
   home_set unsettled() const {
     return all_ & ~(acked_ | hinted_ | given_up_);
   }
@@ -95,11 +92,11 @@ public:
   home_set failures() const {
     return failed_;
   }
-  /// Homes counted: those that have it, and in a sloppy put whose level homes
-  /// alone are not going to meet in time, those for which another node has it.
+  /// The replicas that have the write. A sloppy put adds those with a hint, if
+  /// the replicas alone will not meet the level in time.
   home_set counted() const {
     auto by_homes = strict_ || need_.possible((failed_ | slow_) & ~acked_);
-    return by_homes ? acked_ : acked_ | stood_;
+    return by_homes ? acked_ : acked_ | counted_hints_;
   }
   const requirement& need() const {
     return need_;
@@ -117,15 +114,15 @@ private:
   home_set acked_ = 0;
   home_set failed_ = 0;
   home_set slow_ = 0;
-  /// A hint for it is on a disk; of these, the ones that count.
+  /// Replicas with a stored hint, and those whose hint counts.
   home_set hinted_ = 0;
-  home_set stood_ = 0;
-  /// Its stand-in, if any, may be counted.
+  home_set counted_hints_ = 0;
+  /// Replicas whose fallback may count.
   home_set counting_ = 0;
   home_set given_up_ = 0;
   /// Fallbacks that were asked.
   uint64_t used_ = 0;
-  std::array<uint8_t, max_homes> stand_in_{};
+  std::array<uint8_t, max_homes> fallback_{};
   bool answered_ = false;
 };
 

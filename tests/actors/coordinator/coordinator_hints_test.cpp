@@ -1,4 +1,4 @@
-// The coordinator's stand-ins: who keeps what a home cannot take.
+// The coordinator's fallbacks: who keeps what a home cannot take.
 
 #define CAF_SUITE actors.coordinator_hints
 

@@ -35,7 +35,7 @@ bool breaks_identities(planted_bug x) {
 }
 
 bool breaks_data_centres(planted_bug x) {
-  return x >= planted_bug::local_elsewhere && x <= planted_bug::lose_hand_on;
+  return x >= planted_bug::local_elsewhere && x <= planted_bug::lose_relay;
 }
 
 bool has_roles(const layout& shape) {

@@ -1,4 +1,4 @@
-// Puts with stand-ins against a slow model that keeps everything that happened.
+// Puts with fallbacks against a slow model that keeps everything that happened.
 
 #define CAF_SUITE core.put_core_model
 
@@ -30,7 +30,7 @@ struct duty {
   state now = asked;
 };
 
-/// What is known of each home, and every stand-in there ever was.
+/// What is known of each home, and every fallback there ever was.
 struct put_model {
   consistency_level level;
   level_model::homes homes;
@@ -173,7 +173,7 @@ private:
     }
   }
 
-  /// Gives a stand-in to a home that needs one.
+  /// Gives a fallback to a home that needs one.
   void attend() {
     for (uint8_t i = 0; i < model_.homes.size(); ++i) {
       if ((model_.unattended() >> i & 1) == 0)
@@ -183,13 +183,13 @@ private:
         d.place = next_place_++;
         d.counts = draw(4) != 0;
       }
-      put_.stand_in(i, d.place, d.counts);
+      put_.set_fallback(i, d.place, d.counts);
       model_.duties.push_back(d);
       return;
     }
   }
 
-  /// A stand-in answers, perhaps once more after it was given up.
+  /// A fallback answers, perhaps once more after it was given up.
   void end_a_duty() {
     if (model_.duties.empty())
       return;
@@ -223,7 +223,7 @@ private:
         || put_.settled() != (model_.unsettled() == 0))
       return "other homes are settled";
     if (put_.unattended() != model_.unattended())
-      return "other homes need a stand-in";
+      return "other homes need a fallback";
     if (put_.possible() != model_.possible())
       return "another opinion of what is possible";
     if (put_.met_by_homes()

@@ -91,7 +91,7 @@ std::string trial(consistency_level level, const homes& xs,
     if (put.settled() != (good == first_homes(n)))
       return "does not know whether all homes have it";
     if (put.unattended() != bad)
-      return "does not know which homes need a stand-in";
+      return "does not know which homes need a fallback";
     if (put.acked() != good || put.failures() != bad)
       return "counts the wrong homes";
   }
@@ -128,7 +128,7 @@ CAF_TEST(what comes after the answer changes nothing for the client) {
   CAF_CHECK(put.answered());
   CAF_CHECK(failed(put, 2) == verdict::wait);
   CAF_CHECK(!put.settled());
-  put.stand_in(2, put_core::here, false);
+  put.set_fallback(2, put_core::here, false);
   put.kept(2);
   CAF_CHECK(put.settled());
 }
@@ -155,8 +155,8 @@ CAF_TEST(a stand - in counts in a sloppy put and not in a strict one) {
     put.failed(0);
     put.failed(2);
     CAF_CHECK_EQUAL(put.unattended(), 0b101u);
-    put.stand_in(0, 3, true);
-    put.stand_in(2, put_core::here, false);
+    put.set_fallback(0, 3, true);
+    put.set_fallback(2, put_core::here, false);
     CAF_CHECK_EQUAL(put.unattended(), 0u);
     CAF_CHECK_EQUAL(put.possible(), !strict);
     put.durable(1);
@@ -174,8 +174,8 @@ CAF_TEST(the hint that the coordinating node keeps never counts) {
   auto put = quorum_of_three(false);
   put.failed(0);
   put.failed(2);
-  put.stand_in(0, put_core::here, false);
-  put.stand_in(2, put_core::here, false);
+  put.set_fallback(0, put_core::here, false);
+  put.set_fallback(2, put_core::here, false);
   CAF_CHECK(!put.possible());
   put.kept(0);
   put.kept(2);
@@ -186,12 +186,12 @@ CAF_TEST(a stand - in that fails is followed by another
          and is not asked again) {
   put_core put{need(consistency_level::all), false, 3};
   put.failed(0);
-  put.stand_in(0, 3, true);
+  put.set_fallback(0, 3, true);
   CAF_CHECK(put.used(3));
   put.hint_failed(3);
   CAF_CHECK_EQUAL(put.unattended(), 0b001u);
   CAF_CHECK(put.used(3));
-  put.stand_in(0, 4, true);
+  put.set_fallback(0, 4, true);
   // The first one, late: it stands for nobody.
   put.hinted(3);
   CAF_CHECK_EQUAL(put.counted(), 0u);
@@ -202,7 +202,7 @@ CAF_TEST(a stand - in that fails is followed by another
 CAF_TEST(a home and its stand - in count once) {
   put_core put{need(consistency_level::all), false, 3};
   put.slow(0);
-  put.stand_in(0, 3, true);
+  put.set_fallback(0, 3, true);
   put.hinted(3);
   put.durable(0);
   CAF_CHECK(durable(put, 1) == verdict::wait);
@@ -210,11 +210,11 @@ CAF_TEST(a home and its stand - in count once) {
   CAF_CHECK(put.met_by_homes());
 }
 
-CAF_TEST(a stand-in of another data centre does not count for a local level) {
+CAF_TEST(a fallback of another data centre does not count for a local level) {
   put_core put{need(consistency_level::local_quorum, {"a", "a", "b"}), false,
                3};
   put.failed(0);
-  put.stand_in(0, 3, false);
+  put.set_fallback(0, 3, false);
   CAF_CHECK(!put.possible());
 }
 
