@@ -141,7 +141,6 @@ void proposer::begin(uint64_t now_ms) {
   number_.round = ++highest_round_;
   phase_ = phase::preparing;
   until_ms_ = now_ms + config_.round_ms;
-  heard_.clear();
   promises_.clear();
   best_ = {};
   value_.clear();
@@ -160,7 +159,6 @@ void proposer::receive(const uuid& from, const paxos_message& in,
   if (!running || in.instance != instance_ || in.number != number_
       || !std::binary_search(voters_.begin(), voters_.end(), from))
     return;
-  heard_.insert(from);
   if (in.verb == paxos_verb::refused) {
     highest_round_
       = std::max(highest_round_, std::min(in.other.round, max_followed_round));

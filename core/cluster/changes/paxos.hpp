@@ -166,9 +166,6 @@ public:
 
   /// What is to be sent to each voter now, if anything.
   std::optional<paxos_message> take();
-  const std::vector<uuid>& voters() const {
-    return voters_;
-  }
 
   /// The value that was chosen.
   const std::optional<std::string>& decided() const {
@@ -177,10 +174,6 @@ public:
   /// Nothing was open and there was no value of its own.
   bool idle() const {
     return phase_ == phase::idle;
-  }
-  /// Of the round under way, or of the last one: voters that have answered.
-  size_t heard() const {
-    return heard_.size();
   }
   /// A value of its own was sent to be accepted: it may be chosen yet.
   bool offered() const {
@@ -206,7 +199,6 @@ private:
   phase phase_ = phase::idle;
   /// When the round times out or, while `waiting`, when the next one begins.
   uint64_t until_ms_ = 0;
-  std::set<uuid> heard_;
   std::set<uuid> promises_;
   ballot best_;
   std::string value_;
