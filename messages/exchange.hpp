@@ -14,7 +14,7 @@
 
 namespace covey {
 
-/// A question, or the wish to begin an exchange.
+/// A question, or the request to start a session.
 struct exchange_ask {
   uint64_t exchange = 0;
   /// `question` is none then. Its ranges, if there are any, are the slots to

@@ -1,380 +1,393 @@
-// Anti-entropy: which exchange is next, and what comes of it.
-
 #include "covey/actors/repair/anti_entropy.hpp"
 
+#include "covey/actors/repair/hint_reporter.hpp"
+#include "covey/actors/repair/manual_repair.hpp"
+#include "covey/actors/repair/repair_responder.hpp"
+#include "covey/core/flow/foreground.hpp"
 #include "covey/core/leaderless/repair/same_replicas.hpp"
-#include "covey/messages/burst.hpp"
-
-#include <algorithm>
-#include <utility>
 
 namespace covey {
 
-namespace {
-
-/// What `me` shares with each of the members, in one pass.
-std::vector<slot_list> share(const core::ring& ring, core::member_index me,
-                             size_t members) {
-  std::vector<std::vector<uint16_t>> slots(members);
-  for (uint32_t i = 0; i < core::slot_count; ++i) {
-    auto slot = static_cast<uint16_t>(i);
-    auto list = ring.at(slot);
-    if (list.is_home(me))
-      for (uint32_t j = 0; j < list.homes; ++j)
-        slots[list[j]].push_back(slot);
+/// Passes messages to the parts, and runs one session of its own at a time. A
+/// manual repair precedes everything in the core::repair_schedule.
+class anti_entropy_state {
+public:
+  explicit anti_entropy_state(repair_context cx)
+    : cx_(std::move(cx)),
+      purge_(cx_.self,
+             {cx_.config.purge_margin_ms, cx_.config.proofs_per_tick,
+              cx_.config.planted},
+             cx_.node, cx_.with.shards, cx_.view) {
+    cx_.last_op = random_() >> 1;
+    adopt(cx_.view);
   }
-  std::vector<slot_list> result;
-  result.reserve(members);
-  for (auto& x : slots)
-    result.push_back(
-      std::make_shared<const std::vector<uint16_t>>(std::move(x)));
-  return result;
-}
 
-} // namespace
-
-uint64_t anti_entropy_state::now_ms() const {
-  return static_cast<uint64_t>(
-    std::chrono::duration_cast<std::chrono::milliseconds>(
-      self->clock().now().time_since_epoch())
-      .count());
-}
-
-void anti_entropy_state::start(const anti_entropy_config& cfg,
-                               const node_context_ptr& ctx) {
-  config = cfg;
-  node = ctx;
-  random_.seed(config.seed);
-  last_op_ = random_() >> 1;
-  budget_ = core::token_bucket{config.bytes_per_s};
-  auto first = node->newest_view();
-  purge_ = std::make_unique<purge_driver>(
-    self,
-    purge_driver_config{config.purge_margin_ms, config.proofs_per_tick,
-                        config.planted},
-    node, with.shards, first);
-  adopt(std::move(first));
-}
-
-/// Exchanges and comparisons are valid for one set of replicas.
-/// The slot mover's requests are valid for one epoch.
-void anti_entropy_state::adopt(view_ptr next) {
-  auto keeps_progress = view != nullptr && core::same_replicas(*view, *next);
-  if (running_ && (!keeps_progress || is_wished(*running_)))
-    end(false, errc::stale_epoch);
-  if (!keeps_progress) {
-    sessions_.clear();
-    marks_.clear();
-    compared.clear();
-    received.clear();
-    checked.clear();
+  anti_entropy_actor::behavior_type make_behavior() {
+    return {
+      [this](const exchange_frame& in) {
+        if (!take(in))
+          cx_.node->log->warn(
+            "anti-entropy: dropped a malformed message of {} bytes from {}",
+            in.message.size(), cx_.view->at(in.peer).name);
+      },
+      [this](replica_answers& answers) {
+        if (session_)
+          session_->take(answers);
+        pump();
+      },
+      [this](peer_up_atom, uint16_t member, const exchange_link_actor& link) {
+        cx_.links.at(member) = link;
+        cx_.connected.insert(member);
+        schedule_.reconsider();
+      },
+      [this](peer_down_atom, uint16_t member) {
+        disconnect(member);
+      },
+      [this](liveness_atom, liveness_ptr& liveness) {
+        cx_.see(std::move(liveness));
+        schedule_.reconsider();
+      },
+      [this](view_atom, view_ptr& next) {
+        adopt(std::move(next));
+      },
+      [this](tick_atom) {
+        tick();
+      },
+      [this](const comparison_asker_actor& from, const comparison_wish& what) {
+        if (what.peer < cx_.view->members() && what.peer != cx_.me)
+          request(from, {what.group, what.peer, what.gives}, what.slots);
+      },
+      [this](const wire::RepairRequest& in) {
+        auto out = poll_manual_repair(in);
+        out.set_id(in.id());
+        return out;
+      },
+    };
   }
-  view = std::move(next);
-  purge_->adopt(view);
-  next_due_ms_ = 0;
-  links_.resize(std::max(links_.size(), view->members()));
-  for (auto m : view->renewed()) {
-    down(m);
-    for (const auto& group : groups_) {
-      due_ms_.erase({group.first, m});
-      marks_due_ms_.erase({group.first, m});
+
+private:
+  using reason = core::repair_reason;
+
+  static constexpr std::chrono::seconds mark_timeout{10};
+  static constexpr uint64_t doubt_interval_ms = 1'000;
+
+  bool is_running(reason why) const {
+    return session_ && session_->task.why == why;
+  }
+
+  /// Sessions and their results are valid for one set of replicas, and the slot
+  /// mover's requests for one epoch.
+  void adopt(view_ptr next) {
+    auto keeps_progress = core::same_replicas(*cx_.view, *next);
+    if (session_ && (!keeps_progress || is_running(reason::request)))
+      end(errc::stale_epoch);
+    if (!keeps_progress) {
+      responder_.drop_all();
+      schedule_.marks.clear();
+      cx_.compared = cx_.received = cx_.checked = {};
     }
-  }
-  auto before = std::exchange(groups_, {});
-  for (const auto& ks : view->keyspaces()) {
-    groups_[ks.group] = ks.slots;
-    if (before[ks.group] != ks.slots)
-      shared_.erase(ks.group);
-  }
-  settled_.clear();
-  wishes_.clear();
-  for (core::member_index m = 0; m < view->members(); ++m)
-    publish(m);
-}
-
-void anti_entropy_state::up(core::member_index m,
-                            const exchange_link_actor& link) {
-  links_.at(m) = link;
-  next_due_ms_ = 0;
-}
-
-void anti_entropy_state::see(liveness_ptr next) {
-  liveness = std::move(next);
-  next_due_ms_ = 0;
-}
-
-void anti_entropy_state::down(core::member_index m) {
-  links_.at(m) = exchange_link_actor{};
-  sessions_.erase(m);
-  other_trees_.erase(m);
-  if (running_ && running_->peer == m)
-    end(false, errc::connection_lost);
-}
-
-bool anti_entropy_state::reachable(core::member_index m) const {
-  return links_[m] && liveness->state_of(m) == core::health::up
-         && !liveness->stalled(m);
-}
-
-bool anti_entropy_state::begins_with(core::member_index m) const {
-  // A tournament: of an even sum the larger one, of an odd one the smaller.
-  auto even = (node->self + m) % 2 == 0;
-  return even == (node->self > m) || liveness->disk_full(m)
-         || liveness->disk_full(node->self);
-}
-
-slot_list anti_entropy_state::shared_with(const group_and_peer& x) {
-  static const auto none = std::make_shared<const std::vector<uint16_t>>();
-  auto group = groups_.find(x.first);
-  if (group == groups_.end())
-    return none;
-  auto& by_peer = shared_[x.first];
-  if (by_peer.empty())
-    by_peer = share(*group->second->now, node->self, view->members());
-  return x.second < by_peer.size() ? by_peer[x.second] : none;
-}
-
-void anti_entropy_state::send(core::member_index to, frame_kind kind,
-                              std::string message) {
-  if (!links_[to])
-    return;
-  budget_.take(message.size());
-  node->worker.counters.exchange_bytes += message.size();
-  self->send(links_[to], exchange_frame{to, kind, std::move(message)});
-}
-
-void anti_entropy_state::publish(core::member_index m) {
-  if (m == node->self)
-    return;
-  auto oldest = UINT64_MAX;
-  for (const auto& group : groups_)
-    if (auto slots = settled_with({group.first, m}); !slots->empty())
-      oldest = std::min(oldest, compared.oldest_us(group.first, m, *slots));
-  auto& shown = node->statistics.peers[m];
-  shown.shares_slots = oldest != UINT64_MAX;
-  shown.compared_us = oldest == UINT64_MAX ? 0 : oldest;
-}
-
-// -- which exchange -----------------------------------------------------------
-
-void anti_entropy_state::choose() {
-  if (running_ || begin_commanded() || begin_doubted() || begin_wished()
-      || begin_marked())
-    return;
-  auto now = now_ms();
-  if (now < next_due_ms_)
-    return;
-  std::optional<group_and_peer> next;
-  for (core::member_index m = 0; m < links_.size(); ++m) {
-    if (m == node->self || !reachable(m) || !begins_with(m))
-      continue;
-    for (const auto& group : groups_) {
-      group_and_peer x{group.first, m};
-      // The first ones are spread.
-      auto due = due_ms_.emplace(x, now + random_() % config.interval_ms)
-                   .first->second;
-      if (settled_with(x)->empty())
-        continue;
-      // Exchanges may take longer than the interval: who has waited longest is
-      // next, or the others would never be.
-      if (!next || due < due_ms_[*next])
-        next = x;
+    cx_.adopt(std::move(next));
+    purge_.adopt(cx_.view);
+    schedule_.reconsider();
+    schedule_.requests.clear();
+    cx_.links.resize(std::max(cx_.links.size(), cx_.view->members()));
+    for (auto m : cx_.view->renewed()) {
+      disconnect(m);
+      schedule_.forget(m);
     }
+    for (core::member_index m = 0; m < cx_.view->members(); ++m)
+      if (m != cx_.me)
+        publish(m);
   }
-  next_due_ms_ = next ? due_ms_[*next] : UINT64_MAX;
-  if (!next || now < next_due_ms_)
-    return;
-  due_ms_[*next] = now + config.interval_ms;
-  begin(*next, reason::due, *settled_with(*next));
-}
 
-void anti_entropy_state::begin(const group_and_peer& x, reason why,
-                               std::vector<uint16_t> wanted) {
-  running_ = running{};
-  auto& r = *running_;
-  r.id = random_() | 1;
-  r.peer = x.second;
-  r.why = why;
-  r.scope = {x.first, shared_with(x)};
-  if (why == reason::gives)
-    r.scope.shared = std::make_shared<std::vector<uint16_t>>(wanted);
-  r.wanted = std::move(wanted);
-  r.began_ms = now_ms();
-  r.began_us = node->wall_us();
-  exchange_ask ask;
-  ask.exchange = r.id;
-  ask.begins = true;
-  ask.group = x.first;
-  ask.tree_number = tree_number;
-  ask.epoch = view->id();
-  if (why == reason::gives)
-    ask.question.ranges = ranges_of(r.wanted);
-  send(r.peer, frame_kind::exchange_ask, serialize(ask));
-}
-
-void anti_entropy_state::begin_answered(const exchange_answer& in) {
-  auto& r = *running_;
-  const auto& peer = view->at(r.peer).name;
-  if (in.code == errc::none && in.tree_number != tree_number) {
-    if (other_trees_.insert(r.peer).second)
-      node->log->warn(
-        "anti-entropy: cannot repair with {}: the peer uses Merkle tree format "
-        "{}, but this node uses {}; run the same version on all nodes",
-        peer, in.tree_number, tree_number);
-    end(false, errc::wrong_cluster);
-    return;
+  void disconnect(core::member_index m) {
+    cx_.links.at(m) = exchange_link_actor{};
+    cx_.connected.erase(m);
+    cx_.incompatible.erase(m);
+    responder_.drop(m);
+    if (session_ && session_->task.peer == m)
+      end(errc::connection_lost);
   }
-  if (in.code != errc::none) {
-    node->log->debug("anti-entropy: {} declined a repair: {}", peer,
-                     to_string(in.code));
-    end(false, in.code);
-    return;
+
+  /// Updates the age of the repairs with `m` in the node's status.
+  void publish(core::member_index m) {
+    auto oldest = UINT64_MAX;
+    for (const auto& [group, rings] : cx_.groups)
+      if (auto slots = cx_.settled_with({group, m}); !slots->empty())
+        oldest = std::min(oldest, cx_.compared.oldest_us(group, m, *slots));
+    auto& shown = cx_.node->statistics.peers[m];
+    shown.shares_slots = oldest != UINT64_MAX;
+    shown.compared_us = oldest == UINT64_MAX ? 0 : oldest;
   }
-  std::map<uint32_t, core::conflict_policy> policies;
-  for (const auto& ks : view->keyspaces())
-    if (ks.group == r.scope.group)
-      policies[ks.id] = ks.policy;
-  r.began_ms = now_ms();
-  r.began_us = node->wall_us();
-  auto rules = config.exchange;
-  rules.gives = r.why == reason::gives;
-  r.exchange.emplace(rules, *r.scope.shared, r.wanted, std::move(policies),
-                     r.began_ms);
-  pump();
-}
 
-void anti_entropy_state::send_hint_reports() {
-  reporter_.tick(*node, view->members(), config.purge_margin_ms,
-                 [this](core::member_index to, const std::string& report) {
-                   exchange_end out;
-                   out.hint_report = report;
-                   if (to == node->self)
-                     take_hint_report(to, report);
-                   else
-                     send(to, frame_kind::exchange_end, serialize(out));
-                 });
-}
-
-bool anti_entropy_state::take_hint_report(core::member_index from,
-                                          std::string_view bytes) {
-  auto report = core::decode_hint_report(bytes);
-  if (!report)
-    return false;
-  purge_->take(from, std::move(*report));
-  return true;
-}
-
-void anti_entropy_state::tick() {
-  auto rate = clients_.look(node->worker.operations()) ? config.busy_bytes_per_s
-                                                       : config.bytes_per_s;
-  auto is_far
-    = running_
-      && view->at(running_->peer).data_centre != node->me().data_centre;
-  if (is_far && config.far_bytes_per_s != 0)
-    rate = std::min(rate, config.far_bytes_per_s);
-  budget_.set_rate(rate);
-  // It may take hours, and others wait. What is equal by now stays so.
-  if (is_far && running_->why == reason::due
-      && now_ms() >= running_->began_ms + config.interval_ms)
-    end(false, errc::timed_out);
-  sweep_sessions();
-  sweep_command();
-  read_marks();
-  settle_doubt();
-  send_hint_reports();
-  purge_->tick(*liveness, compared, checked);
-  if (running_ && running_->exchange) {
-    sweep_repairs();
-    running_->exchange->tick(now_ms());
+  void tick() {
+    const auto& config = cx_.config;
+    auto rate = clients_.look(cx_.node->worker.operations())
+                  ? config.busy_bytes_per_s
+                  : config.bytes_per_s;
+    auto is_remote = session_
+                     && cx_.view->at(session_->task.peer).data_centre
+                          != cx_.node->me().data_centre;
+    if (is_remote && config.far_bytes_per_s != 0)
+      rate = std::min(rate, config.far_bytes_per_s);
+    cx_.budget.set_rate(rate);
+    // Such a session could block the others for hours. Its results are kept.
+    if (is_remote && is_running(reason::periodic)
+        && cx_.now_ms() >= session_->began_ms + config.interval_ms)
+      end(errc::timed_out);
+    responder_.tick();
+    if (manual_ && manual_->is_abandoned()) {
+      if (is_running(reason::manual))
+        end(errc::timed_out);
+      manual_.reset();
+    }
+    read_marks();
+    resolve_doubt();
+    reporter_.tick(*cx_.node, cx_.view->members(), config.purge_margin_ms,
+                   [this](core::member_index to, const std::string& report) {
+                     if (to == cx_.me)
+                       take_hint_report(to, report);
+                     else
+                       cx_.send(
+                         to, frame_kind::exchange_end,
+                         serialize(exchange_end{0, {}, false, {}, report}));
+                   });
+    purge_.tick(*cx_.liveness, cx_.compared, cx_.checked);
+    if (session_ && !session_->tick())
+      end(errc::timed_out);
     pump();
-  } else if (running_
-             && now_ms() >= running_->began_ms + config.exchange.patience_ms) {
-    end(false, errc::timed_out);
+    start_next();
   }
-  choose();
-}
 
-void anti_entropy_state::take(const exchange_frame& in) {
-  auto sound = true;
-  if (in.kind == frame_kind::exchange_ask) {
-    auto ask = parse_exchange_ask(in.message);
-    sound = ask.has_value();
-    if (sound)
-      take_ask(in.peer, *ask);
-  } else if (in.kind == frame_kind::exchange_end) {
-    auto word = parse_exchange_end(in.message);
-    sound = word.has_value();
-    if (sound && !word->hint_report.empty())
-      sound = take_hint_report(in.peer, word->hint_report);
-    else if (sound)
-      take_end(in.peer, *word);
-  } else {
+  /// False if the message is malformed.
+  bool take(const exchange_frame& in) {
+    if (in.kind == frame_kind::exchange_ask) {
+      auto ask = parse_exchange_ask(in.message);
+      if (ask)
+        responder_.take(in.peer, *ask);
+      return ask.has_value();
+    }
+    if (in.kind == frame_kind::exchange_end) {
+      auto result = parse_exchange_end(in.message);
+      if (result && !result->hint_report.empty())
+        return take_hint_report(in.peer, result->hint_report);
+      if (result && responder_.take(in.peer, *result))
+        publish(in.peer);
+      return result.has_value();
+    }
     auto answer = parse_exchange_answer(in.message);
-    sound = answer.has_value();
-    // An answer may be of an exchange that is over: what it says of the peer's
-    // records need not be true any more.
-    auto ours = sound && running_ && running_->peer == in.peer
-                && running_->id == answer->exchange;
-    if (ours) {
-      running_->bytes += in.message.size();
-      budget_.take(in.message.size());
-      if (!running_->exchange)
-        begin_answered(*answer);
-      else if (answer->code == errc::unavailable)
-        end(false, errc::unavailable);
-      else if (answer->code != errc::none)
-        running_->exchange->failed(core::side::peer, answer->answer.id,
-                                   now_ms());
-      else
-        running_->exchange->answered(core::side::peer,
-                                     std::move(answer->answer), now_ms());
+    // A response from an earlier session may be out of date.
+    if (answer && session_ && session_->task.peer == in.peer
+        && session_->id == answer->exchange) {
+      if (auto code = session_->take(*answer, in.message.size());
+          code != errc::none)
+        end(code);
       pump();
     }
+    return answer.has_value();
   }
-  if (!sound)
-    node->log->warn(
-      "anti-entropy: dropped a malformed message of {} bytes from {}",
-      in.message.size(), view->at(in.peer).name);
-}
+
+  bool take_hint_report(core::member_index from, std::string_view bytes) {
+    auto report = core::decode_hint_report(bytes);
+    if (report)
+      purge_.take(from, std::move(*report));
+    return report.has_value();
+  }
+
+  void start_next() {
+    if (session_)
+      return;
+    auto task = manual_ ? manual_->next() : std::nullopt;
+    if (!task)
+      task = schedule_.next(cx_.now_ms(), cx_.node->disk.doubted_since_us,
+                            random_);
+    if (task)
+      session_.emplace(cx_, random_() | 1, std::move(*task));
+  }
+
+  /// Advances this node's session, and passes on its results.
+  void pump() {
+    if (!session_ || !session_->exchange)
+      return;
+    auto take_own = [this, id = session_->id](core::exchange_answer x) {
+      if (!session_ || session_->id != id)
+        return;
+      session_->exchange->answered(core::side::own, std::move(x), cx_.now_ms());
+      pump();
+    };
+    session_->pump([&](const core::exchange_question& question) {
+      read_trees(cx_.self, cx_.with.trees, session_->scope, question, take_own);
+    });
+    for (const auto& found : session_->exchange->take_equal()) {
+      tell_mover(found.slots);
+      if (session_->task.gives)
+        continue;
+      // A new replica needs what its source has, not the other way round.
+      tell_mover(found.received);
+      auto as_of_us = session_->note_equal(found);
+      if (found.slots.empty())
+        continue;
+      remove_marks(found.slots, as_of_us);
+      purge_.raise(session_->task.group, found.watermarks);
+      session_->tell_equal(found, false);
+    }
+    if (!session_->exchange->done())
+      return;
+    end(errc::none);
+    // The slot mover is waiting, so its requests do not wait for the next tick.
+    if (!schedule_.requests.empty())
+      start_next();
+  }
+
+  void end(errc error) {
+    session_->finish(error == errc::none);
+    publish(session_->task.peer);
+    schedule_.ended(session_->task, error == errc::none, cx_.now_ms());
+    if (is_running(reason::manual))
+      manual_->ended(*session_, error);
+    session_.reset();
+  }
+
+  void request(const comparison_asker_actor& from,
+               const core::comparison_job& job,
+               const std::vector<uint16_t>& slots) {
+    // A restarted slot mover does not wait for its predecessor's requests.
+    if (std::exchange(mover_, from) != from) {
+      schedule_.requests.clear();
+      if (is_running(reason::request))
+        end(errc::unavailable);
+    }
+    if (cx_.groups.count(job.group) == 0)
+      return;
+    schedule_.request(job, slots);
+    start_next();
+  }
+
+  void tell_mover(const std::vector<uint16_t>& equal) {
+    if (!is_running(reason::request))
+      return;
+    const auto& x = session_->task;
+    if (auto slots = schedule_.requests.met(x, equal); !slots.empty())
+      cx_.self->send(
+        mover_, slots_compared{x.peer, x.group, std::move(slots), x.gives});
+  }
+
+  wire::RepairReply poll_manual_repair(const wire::RepairRequest& in) {
+    wire::RepairReply out;
+    if (in.run() == 0 || in.first_slot() > in.last_slot()
+        || in.last_slot() >= core::slot_count) {
+      out.set_code(static_cast<uint32_t>(errc::bad_message));
+      out.set_text("invalid slot range: use slots from 0 to 16383, with the "
+                   "first no greater than the last");
+      return out;
+    }
+    if (manual_ && manual_->run != in.run() && !manual_->done()) {
+      out.set_code(static_cast<uint32_t>(errc::overloaded));
+      out.set_text(cx_.node->me().name
+                   + " is already running a repair for another client; try "
+                     "again when it finishes");
+      return out;
+    }
+    if (!manual_ || manual_->run != in.run()) {
+      manual_.emplace(cx_, in);
+      start_next();
+    }
+    out = manual_->poll();
+    if (is_running(reason::manual))
+      session_->add_progress(out);
+    return out;
+  }
+
+  void read_marks() {
+    if (cx_.node->disk.repair_marks == 0
+        || cx_.now_ms() < marks_read_ms_ + schedule_.marks_interval_ms)
+      return;
+    marks_read_ms_ = cx_.now_ms();
+    schedule_.marks.clear();
+    for (const auto& shard : cx_.with.shards)
+      cx_.self->request(shard, mark_timeout, repair_mark_query{})
+        .then(
+          [this](const repair_mark_list& list) {
+            take_marks(list.marks);
+          },
+          // The next interval reads them again.
+          [](const caf::error&) {});
+  }
+
+  void take_marks(const std::vector<repair_mark>& marks) {
+    repair_mark_removal useless{cx_.node->wall_us(), {}};
+    for (const auto& mark : marks) {
+      auto m = cx_.view->member_of(mark.target);
+      // A mark for an unknown member is kept, as its hints are.
+      if (!m || *m == cx_.me)
+        continue;
+      auto has = [&mark](const core::slot_list& slots) {
+        return std::binary_search(slots->begin(), slots->end(), mark.slot);
+      };
+      // A moving slot is compared after its copy, and a slot of other nodes by
+      // its replicas.
+      if (has(cx_.settled_with({mark.group, *m})))
+        schedule_.marks[{mark.group, *m}].insert(mark.slot);
+      else if (!has(cx_.shared_with({mark.group, *m})))
+        useless.marks.push_back(mark);
+    }
+    if (!useless.marks.empty())
+      for (const auto& shard : cx_.with.shards)
+        cx_.self->send(shard, useless);
+  }
+
+  void remove_marks(const std::vector<uint16_t>& equal, uint64_t before_us) {
+    const auto& task = session_->task;
+    auto i = schedule_.marks.find({task.group, task.peer});
+    std::map<uint32_t, std::vector<repair_mark>> by_shard;
+    for (auto slot : equal)
+      if (i != schedule_.marks.end() && i->second.erase(slot) > 0)
+        by_shard[core::shard_of(slot, cx_.node->shards)].push_back(
+          {cx_.view->at(task.peer).id, task.group, slot});
+    for (auto& [shard, marks] : by_shard)
+      cx_.self->send(cx_.with.shards[shard],
+                     repair_mark_removal{before_us, std::move(marks)});
+  }
+
+  /// Trusts this node's disk again once it lacks nothing.
+  void resolve_doubt() {
+    const uint64_t since_us = cx_.node->disk.doubted_since_us;
+    if (since_us == 0 || cx_.now_ms() < doubt_checked_ms_ + doubt_interval_ms)
+      return;
+    doubt_checked_ms_ = cx_.now_ms();
+    // The epoch must include the member that raised the doubt.
+    const auto& members = cx_.view->epoch().members;
+    if (std::count_if(members.begin(), members.end(), core::votes) >= 2
+        && cx_.view->id().number >= cx_.node->disk.doubted_before_epoch
+        && cx_.has_caught_up(since_us))
+      cx_.node->trust_disk();
+  }
+
+  repair_context cx_;
+  purge_driver purge_;
+  hint_reporter reporter_;
+  repair_responder responder_{cx_, purge_};
+  core::repair_schedule schedule_{cx_, cx_.config.interval_ms,
+                                  cx_.config.retry_ms};
+  std::optional<repair_session> session_;
+  /// Outlives the sessions for its tasks.
+  std::optional<manual_repair> manual_;
+  comparison_asker_actor mover_;
+  core::foreground clients_;
+  std::mt19937_64 random_{cx_.config.seed};
+  uint64_t marks_read_ms_ = 0;
+  uint64_t doubt_checked_ms_ = 0;
+};
 
 anti_entropy_actor::behavior_type
-anti_entropy(loop_pointer<anti_entropy_actor, anti_entropy_state> self,
+anti_entropy(loop_pointer<anti_entropy_actor, anti_entropy_holder> self,
              const anti_entropy_config& config, const node_context_ptr& node,
              const anti_entropy_collaborators& collaborators) {
-  auto& st = self->state;
-  st.with = collaborators;
-  st.start(config, node);
-  self->send(st.with.admin, repair_atom::value,
+  self->state.value = std::make_shared<anti_entropy_state>(repair_context{
+    {node->self, node->newest_view()}, self, config, node, collaborators});
+  self->send(collaborators.admin, repair_atom::value,
              caf::actor_cast<anti_entropy_actor>(self));
-  return {
-    [&st](const exchange_frame& in) {
-      st.take(in);
-    },
-    [&st](replica_answers& answers) {
-      st.on_answers(answers);
-    },
-    [&st](peer_up_atom, uint16_t member, const exchange_link_actor& link) {
-      st.up(member, link);
-    },
-    [&st](peer_down_atom, uint16_t member) {
-      st.down(member);
-    },
-    [&st](liveness_atom, liveness_ptr& liveness) {
-      st.see(std::move(liveness));
-    },
-    [&st](view_atom, view_ptr& next) {
-      st.adopt(std::move(next));
-    },
-    [&st](tick_atom) {
-      st.tick();
-    },
-    [&st](const comparison_asker_actor& from, const comparison_wish& what) {
-      st.wish(from, what);
-    },
-    [&st](const wire::RepairRequest& in) {
-      return st.repair(in);
-    },
-  };
+  return self->state.value->make_behavior();
 }
 
 } // namespace covey

@@ -3,23 +3,20 @@
 #pragma once
 
 #include "covey/core/leaderless/repair/exchange_messages.hpp"
+#include "covey/core/leaderless/repair/repair_view.hpp"
 #include "covey/messages/handles.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
 
 #include <functional>
-#include <memory>
 #include <vector>
 
 namespace covey {
 
-/// Sorted.
-using slot_list = std::shared_ptr<const std::vector<uint16_t>>;
-
 /// What is asked about: the slots of a group that two nodes share.
 struct tree_scope {
   uint32_t group = 0;
-  slot_list shared;
+  core::slot_list shared;
 };
 
 /// Slots of `shared` from `r.first` to `r.last`: first, and one past the last.

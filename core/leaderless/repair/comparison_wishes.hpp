@@ -1,4 +1,4 @@
-// Slots that somebody waits to have compared.
+// The slots that the slot mover has asked anti-entropy to compare.
 
 #pragma once
 
@@ -13,11 +13,11 @@
 
 namespace covey::core {
 
-/// What one exchange can do at once.
+/// The slots of one job can be compared in one session.
 struct comparison_job {
   uint32_t group = 0;
   member_index peer = 0;
-  /// Only gives the peer what that lacks.
+  /// A handoff: the peer gets the records that it lacks, and sends none.
   bool gives = false;
 };
 
@@ -26,12 +26,11 @@ inline bool operator<(const comparison_job& x, const comparison_job& y) {
          < std::tie(y.group, y.peer, y.gives);
 }
 
-/// Gathers wishes for exchanges, one of which is under way at a time: what
-/// comes meanwhile is in the next one. Jobs take turns, and the slots of a job.
-/// A slot waits once for each job, however often it is wished for.
-class comparison_wishes {
+/// Collects requests for the next session while one is running. Jobs take
+/// turns, as do the slots of a job. Duplicate requests are merged.
+class repair_requests {
 public:
-  /// Of one exchange.
+  /// Per session.
   static constexpr size_t max_slots = 1024;
 
   void add(const comparison_job& job, uint16_t slot) {
@@ -44,7 +43,7 @@ public:
     jobs_.clear();
   }
 
-  /// Whose turn it is of those that `may` begin now.
+  /// The next job in turn among those that `may` begin now.
   template <class Predicate>
   std::optional<comparison_job> next(uint64_t now_ms, Predicate may) const {
     std::optional<comparison_job> first;
@@ -59,7 +58,7 @@ public:
     return first;
   }
 
-  /// The slots of the job's next exchange, sorted. The job is one of `next`.
+  /// The sorted slots of the next session of a job that `next` has returned.
   std::vector<uint16_t> begin(const comparison_job& job) {
     last_ = job;
     auto& x = jobs_.at(job);
@@ -75,7 +74,7 @@ public:
     return {some.begin(), some.end()};
   }
 
-  /// The exchange found these equal: those that were waited for.
+  /// Removes the slots that are now `equal`, and returns the requested ones.
   std::vector<uint16_t> met(const comparison_job& job,
                             const std::vector<uint16_t>& equal) {
     std::vector<uint16_t> result;
@@ -89,8 +88,8 @@ public:
     return result;
   }
 
-  /// It is over. What it has not met has its turn again: at once if it has met
-  /// something, else after a pause.
+  /// The job's session has ended. Its remaining slots are compared again, after
+  /// a pause if the session has made no progress.
   void ended(const comparison_job& job, uint64_t now_ms, uint64_t pause_ms) {
     auto i = jobs_.find(job);
     if (i == jobs_.end())
@@ -104,7 +103,7 @@ public:
 private:
   struct waiting {
     std::set<uint16_t> slots;
-    /// Where the next exchange begins.
+    /// The first slot of the next session.
     uint16_t from = 0;
     bool met = false;
     uint64_t not_before_ms = 0;

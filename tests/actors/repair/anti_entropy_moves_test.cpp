@@ -55,18 +55,18 @@ struct fixture : test::exchange_fixture {
   void join() {
     change(core::add_member{make_member("n4")});
   }
-  comparison_wish wish_for(const std::vector<std::string>& keys) const {
-    comparison_wish wish;
-    wish.peer = 1;
-    wish.group = group;
+  comparison_wish request_for(const std::vector<std::string>& keys) const {
+    comparison_wish wanted;
+    wanted.peer = 1;
+    wanted.group = group;
     std::set<uint16_t> slots;
     for (const auto& k : keys)
       slots.insert(core::slot_of(k, false));
-    wish.slots.assign(slots.begin(), slots.end());
-    return wish;
+    wanted.slots.assign(slots.begin(), slots.end());
+    return wanted;
   }
-  void wish(const std::vector<std::string>& keys) {
-    tell(nodes[0].aut, mover, wish_for(keys));
+  void request_keys(const std::vector<std::string>& keys) {
+    tell(nodes[0].aut, mover, request_for(keys));
   }
   std::set<uint16_t> slots_told() const {
     std::set<uint16_t> result;
@@ -113,7 +113,7 @@ struct fixture : test::exchange_fixture {
 
 CAF_TEST_FIXTURE_SCOPE(anti_entropy_moves_tests, fixture)
 
-CAF_TEST(slots that move are compared when somebody wishes and not before) {
+CAF_TEST(slots that move are compared on request and not before) {
   config.interval_ms = 5'000;
   start();
   join();
@@ -128,7 +128,7 @@ CAF_TEST(slots that move are compared when somebody wishes and not before) {
   CAF_CHECK_EQUAL(nodes[0].records.rows.count(moving), 0u);
   // They do not make the comparisons of the others look old.
   CAF_CHECK(nodes[0].context->statistics.peers[1].compared_us > 0);
-  wish({moving});
+  request_keys({moving});
   run_ms(1'000);
   CAF_CHECK_EQUAL(nodes[0].records.rows.count(moving), 1u);
   CAF_REQUIRE_EQUAL(compared.size(), 1u);
@@ -138,12 +138,12 @@ CAF_TEST(slots that move are compared when somebody wishes and not before) {
   CAF_CHECK(slots_told() == std::set<uint16_t>{core::slot_of(moving, false)});
 }
 
-CAF_TEST(many small wishes take a few exchanges that follow at once) {
+CAF_TEST(many small requests take a few exchanges that follow at once) {
   start();
   join();
   std::set<uint16_t> slots;
   for (size_t i = 0; i < 200; ++i) {
-    auto x = wish_for({key_where("default", moves, i)});
+    auto x = request_for({key_where("default", moves, i)});
     slots.insert(x.slots.begin(), x.slots.end());
     caf::anon_send(nodes[0].aut, mover, x);
   }
@@ -157,7 +157,7 @@ CAF_TEST(a slot that is written all the time is equal in the end) {
   start();
   join();
   auto k = key_where("default", moves);
-  wish({k});
+  request_keys({k});
   for (int i = 0; i < 60; ++i) {
     nodes[i % 2].records.put(k, fresh(1 + i % 2));
     run_ms(50);
@@ -165,18 +165,18 @@ CAF_TEST(a slot that is written all the time is equal in the end) {
   CAF_CHECK_EQUAL(slots_told().size(), 1u);
 }
 
-CAF_TEST(wishes wait for a peer that is away and end with their epoch) {
+CAF_TEST(requests wait for a peer that is away and end with their epoch) {
   start();
   join();
   disconnect();
-  wish({key_where("default", moves)});
+  request_keys({key_where("default", moves)});
   run_ms(5'000);
   CAF_CHECK(compared.empty());
   connect();
   run_ms(100);
   CAF_CHECK_EQUAL(compared.size(), 1u);
   disconnect();
-  wish({key_where("default", moves, 1)});
+  request_keys({key_where("default", moves, 1)});
   change(core::add_keyspace{make_keyspace("other", 3)});
   connect();
   run_ms(5'000);
@@ -187,21 +187,21 @@ CAF_TEST(a peer that is busy or behind is asked again a little later) {
   config.max_sessions = 0;
   start();
   join();
-  wish({key_where("default", moves)});
+  request_keys({key_where("default", moves)});
   run_ms(100);
   CAF_CHECK_EQUAL(exchanges(), 1u);
   run_ms(config.retry_ms);
   CAF_CHECK_EQUAL(exchanges(), 2u);
 }
 
-CAF_TEST(a new asker is not told of what the one before it wished) {
+CAF_TEST(a new asker is not told of what its predecessor requested) {
   start();
   join();
   disconnect();
-  wish({key_where("default", moves, 0)});
+  request_keys({key_where("default", moves, 0)});
   mover = play_mover();
   auto second = key_where("default", moves, 1);
-  wish({second});
+  request_keys({second});
   connect();
   run_ms(100);
   CAF_CHECK(slots_told() == std::set<uint16_t>{core::slot_of(second, false)});
@@ -224,16 +224,16 @@ CAF_TEST(a node gives a home what it has of slots it left and fetches nothing) {
   }
   auto mine = nodes[0].records.rows;
   start();
-  auto wish = wish_for(keys);
-  wish.gives = true;
-  tell(nodes[0].aut, mover, wish);
+  auto wanted = request_for(keys);
+  wanted.gives = true;
+  tell(nodes[0].aut, mover, wanted);
   size_t asked = 0;
-  for (int i = 0; i < 100 && slots_told().size() < wish.slots.size(); ++i) {
+  for (int i = 0; i < 100 && slots_told().size() < wanted.slots.size(); ++i) {
     run_ms(50);
     asked += answer_shard();
   }
   CAF_CHECK_EQUAL(asked, 225u);
-  CAF_REQUIRE_EQUAL(slots_told().size(), wish.slots.size());
+  CAF_REQUIRE_EQUAL(slots_told().size(), wanted.slots.size());
   CAF_CHECK(compared[0].gives);
   CAF_CHECK(nodes[0].records.rows == mine);
   for (const auto& k : keys) {
@@ -253,9 +253,9 @@ CAF_TEST(what a home has long purged does not keep a left slot for ever) {
   nodes[0].records.put(k, fresh(1));
   nodes[1].records.refused = {k};
   start();
-  auto wish = wish_for({k});
-  wish.gives = true;
-  tell(nodes[0].aut, mover, wish);
+  auto wanted = request_for({k});
+  wanted.gives = true;
+  tell(nodes[0].aut, mover, wanted);
   for (int i = 0; i < 100 && compared.empty(); ++i) {
     run_ms(50);
     answer_shard();
@@ -286,19 +286,19 @@ CAF_TEST(who is no home of a slot does not take it) {
             == errc::none);
 }
 
-CAF_TEST(wishes for what cannot be compared are ignored) {
+CAF_TEST(requests for what cannot be compared are ignored) {
   start();
-  auto wish = wish_for({"a"});
+  auto wanted = request_for({"a"});
   for (auto peer : {0, 7}) {
-    wish.peer = static_cast<core::member_index>(peer);
-    tell(nodes[0].aut, mover, wish);
+    wanted.peer = static_cast<core::member_index>(peer);
+    tell(nodes[0].aut, mover, wanted);
   }
-  wish.peer = 1;
-  wish.slots = {core::slot_count};
-  tell(nodes[0].aut, mover, wish);
-  wish = wish_for({"a"});
-  ++wish.group;
-  tell(nodes[0].aut, mover, wish);
+  wanted.peer = 1;
+  wanted.slots = {core::slot_count};
+  tell(nodes[0].aut, mover, wanted);
+  wanted = request_for({"a"});
+  ++wanted.group;
+  tell(nodes[0].aut, mover, wanted);
   run_ms(100);
   CAF_CHECK_EQUAL(exchanges(), 0u);
 }

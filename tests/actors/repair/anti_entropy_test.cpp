@@ -48,7 +48,7 @@ CAF_TEST(equal replicas cost a few messages an interval) {
   }
   start();
   run_ms(config.interval_ms);
-  // Of each of two groups: the wish to begin, and the sums.
+  // Of each of two groups: the request to begin, and the sums.
   CAF_CHECK_EQUAL(asks(0), 4u);
   CAF_CHECK_EQUAL(nodes[0].context->worker.counters.exchanges.load(), 2u);
   CAF_CHECK_EQUAL(nodes[0].records_over_link, 0u);

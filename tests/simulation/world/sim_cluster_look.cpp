@@ -3,6 +3,7 @@
 #include "covey/core/base/hash.hpp"
 #include "covey/core/leaderless/records/record.hpp"
 #include "covey/core/leaderless/repair/hint.hpp"
+#include "covey/core/leaderless/repair/purge.hpp"
 #include "covey/storage/layout.hpp"
 #include "covey/tests/simulation/world/sim_cluster.hpp"
 

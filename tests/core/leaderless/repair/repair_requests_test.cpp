@@ -1,10 +1,10 @@
-#define CAF_SUITE core.comparison_wishes
+#define CAF_SUITE core.repair_requests
 
 #include "covey/core/leaderless/repair/comparison_wishes.hpp"
 
 #include <caf/test/unit_test.hpp>
 
-namespace comparison_wishes_test {
+namespace repair_requests_test {
 
 using namespace covey::core;
 
@@ -21,14 +21,14 @@ struct fixture {
     for (auto x : xs)
       aut.add(job, x);
   }
-  comparison_wishes aut;
+  repair_requests aut;
   comparison_job a{1, 1, false};
   comparison_job b{1, 2, false};
 };
 
 } // namespace
 
-CAF_TEST_FIXTURE_SCOPE(comparison_wishes_tests, fixture)
+CAF_TEST_FIXTURE_SCOPE(repair_requests_tests, fixture)
 
 CAF_TEST(what comes during an exchange is gathered for the next one) {
   add(a, {5});
@@ -89,4 +89,4 @@ CAF_TEST(a job that has met nothing waits and is forgotten once all is met) {
 
 CAF_TEST_FIXTURE_SCOPE_END()
 
-} // namespace comparison_wishes_test
+} // namespace repair_requests_test
