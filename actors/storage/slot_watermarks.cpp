@@ -64,6 +64,7 @@ void slot_watermarks::add_groups(const core::cluster_view& view) {
 
 void slot_watermarks::adopt(shard_transaction& transaction,
                             const core::cluster_view& view) {
+  COVEY_CHECK(kept_.empty());
   add_groups(view);
   std::vector<core::group_slot> lost;
   std::vector<uint32_t> seen;
@@ -121,6 +122,7 @@ uint64_t slot_watermarks::expiry_limit_of(const core::group_slot& at) {
 }
 
 void slot_watermarks::raise(const watermark_list& proven) {
+  COVEY_CHECK(kept_.empty());
   for (const auto& known : proven.slots)
     if (auto* x = find({known.group, known.slot}))
       x->watermark_ms = std::max(x->watermark_ms, known.watermark_ms);
@@ -132,6 +134,7 @@ void slot_watermarks::raise(const watermark_list& proven) {
 }
 
 void slot_watermarks::raise_all(uint64_t watermark_ms) {
+  COVEY_CHECK(kept_.empty());
   for (auto& group : groups_)
     for (auto& x : group.slots)
       x.watermark_ms = std::max(x.watermark_ms, watermark_ms);
@@ -203,6 +206,7 @@ void slot_watermarks::look_again_at_all(uint32_t group) {
 status slot_watermarks::keep(storage::session& session,
                              const core::group_slot& at) {
   const auto& x = *find(at);
+  COVEY_CHECK(x.purge_limit_ms() > 0);
   return x.kept_ms >= x.watermark_ms ? status::ok : save(session, at);
 }
 

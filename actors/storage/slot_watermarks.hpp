@@ -1,5 +1,4 @@
-// What a shard knows of purging its slots: below which watermark, and where
-// there is something to purge.
+// The purge watermarks of a shard's slots, and where work is due.
 
 #pragma once
 
@@ -19,13 +18,13 @@
 
 namespace covey {
 
-/// Watermarks come from anti-entropy and are in memory. The one under which
-/// something was purged is in the store as well, from the same transaction on:
-/// what is older must be refused after a restart, too.
+/// Watermarks come from anti-entropy and are kept in memory. A transaction that
+/// purges a record also stores the slot's watermark, because older records must
+/// still be refused after a restart.
 class slot_watermarks final : public transaction_participant {
 public:
-  /// When something of a slot is due: its values expire, its records are gone
-  /// (core::gone_at). Milliseconds since 1970; never is `none`.
+  /// When a slot's first value expires and its first record becomes purgeable
+  /// (core::gone_at), in milliseconds since 1970. `none` means never.
   struct due_times {
     static constexpr uint64_t none = UINT64_MAX;
     uint64_t expired_ms = none;
@@ -37,13 +36,12 @@ public:
     void add(const due_times& other);
   };
 
-  /// `delay_ms`: how long after its expiry a value is taken for expired. False
-  /// if the store cannot tell.
+  /// `delay_ms`: how long after its expiry a value counts as expired. False
+  /// if the store cannot be read.
   bool load(storage::session& session, uint32_t shard, uint64_t delay_ms,
             node_context_ptr node);
-  /// Forgets the watermarks of slots that this node is no home of: it may come
-  /// to hold them again, and then begins without any. Tried again with the next
-  /// epoch if the store refuses.
+  /// Forgets the watermarks of slots that this node no longer replicates, since
+  /// it may regain them. After a storage error, the next epoch tries again.
   void adopt(shard_transaction& transaction, const core::cluster_view& view);
 
   /// Zero: nothing may be purged.
@@ -53,22 +51,22 @@ public:
   /// Entries of mergeable keys that expired before this time may be removed.
   uint64_t expiry_limit_of(const core::group_slot& at);
   void raise(const watermark_list& proven);
-  /// Of every slot, whatever is proven.
+  /// Raises the watermark of every slot without a proof.
   void raise_all(uint64_t watermark_ms);
 
   /// A record of the slot was stored.
   void stored(const core::group_slot& at, const core::record& r);
-  /// The next slot in turn where something is due, or may be since nobody has
-  /// looked. From now on only what `stored` tells counts as known.
+  /// The next slot in turn that has work due or has never been scanned. Forgets
+  /// its due times, which `stored` and `looked` then collect again.
   std::optional<core::group_slot> next_due(uint64_t now_ms);
-  /// All records of the slot were looked at, and these are left.
+  /// A scan of the slot has ended; `left` describes the remaining records.
   void looked(const core::group_slot& at, const due_times& left);
-  /// They have to be looked at anew.
+  /// The slot must be scanned again.
   void look_again(const core::group_slot& at);
   void look_again_at_all(uint32_t group);
 
-  /// Stores the watermark of a slot, in the transaction that purges something
-  /// of it, unless the store has it.
+  /// Stores the watermark of a slot, unless it is stored already. Call this in
+  /// the transaction that purges a record of the slot.
   storage::status keep(storage::session& session, const core::group_slot& at);
   /// Purges nothing of the slot until its watermark has passed the current
   /// time. Stores that time in the open transaction.
@@ -80,10 +78,11 @@ public:
 private:
   struct entry {
     uint64_t watermark_ms = 0;
-    /// As the store has it.
+    /// The watermark in the store.
     uint64_t kept_ms = 0;
+    /// Invariant: a record is purged only while purge_limit_ms() > 0.
     uint64_t postponed_until_ms = 0;
-    /// At first nobody has looked.
+    /// Every slot is due for a first scan.
     due_times due{0, 0};
     core::expiry_horizon horizon;
 
@@ -112,12 +111,13 @@ private:
   uint32_t first_ = 0;
   uint32_t end_ = 0;
   std::vector<group_entries> groups_;
-  /// Where `next_due` goes on.
+  /// Where `next_due` continues.
   size_t group_ = 0;
   size_t slot_ = 0;
-  /// Nothing is due before, unless `stored` or `raise` say so.
+  /// No work is due before this time, until `stored` or `raise` lowers it.
   uint64_t quiet_until_ms_ = 0;
-  /// Of the open transaction.
+  /// The slots whose rows the open transaction has written. Invariant: no
+  /// watermark changes until it ends, so that kept_ms is what the row holds.
   std::vector<core::group_slot> kept_;
 };
 

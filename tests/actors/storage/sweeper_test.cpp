@@ -5,6 +5,7 @@
 #include "covey/actors/node/keyspace_meters.hpp"
 #include "covey/actors/storage/sweeper.hpp"
 #include "covey/tests/actors/storage/shard_parts_fixture.hpp"
+#include "covey/tests/core/failed_check.hpp"
 
 namespace sweeper_test {
 
@@ -104,6 +105,49 @@ CAF_TEST(a watermark for a slot of other nodes is ignored) {
   raise(key, "pair");
   core::group_slot slot{keyspace("pair").group, core::slot_of(key, false)};
   CAF_CHECK_EQUAL(metadata.watermarks.of(slot), 0u);
+}
+
+CAF_TEST(a purge without a usable watermark fails a check) {
+  core::group_slot slot{keyspace("default").group, core::slot_of("k", false)};
+  auto& watermarks = metadata.watermarks;
+  auto purge = [&] {
+    transaction.run([&] {
+      return watermarks.keep(transaction.session(), slot);
+    });
+  };
+  CAF_CHECK(core::test::fails_check("purge_limit_ms() > 0", purge));
+  raise("k");
+  purge();
+  auto postpone = [&] {
+    return watermarks.postpone_purging(transaction.session(), slot);
+  };
+  CAF_REQUIRE(transaction.run(postpone) == status::ok);
+  CAF_CHECK(core::test::fails_check("purge_limit_ms() > 0", purge));
+}
+
+CAF_TEST(changing a watermark while its row is uncommitted fails a check) {
+  core::group_slot slot{keyspace("default").group, core::slot_of("k", false)};
+  auto& watermarks = metadata.watermarks;
+  raise("k");
+  auto fails_in_purge = [&](auto change) {
+    return core::test::fails_check("kept_.empty()", [&] {
+      transaction.run([&] {
+        auto result = watermarks.keep(transaction.session(), slot);
+        change();
+        return result;
+      });
+    });
+  };
+  CAF_CHECK(!fails_in_purge([] {}));
+  CAF_CHECK(fails_in_purge([&] {
+    raise("k");
+  }));
+  CAF_CHECK(fails_in_purge([&] {
+    watermarks.raise_all(1);
+  }));
+  CAF_CHECK(fails_in_purge([&] {
+    watermarks.adopt(transaction, *view);
+  }));
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
