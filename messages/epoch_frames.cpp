@@ -229,9 +229,9 @@ uint32_t format_needed_by(const wire::UserRequest& in) {
                                 [](const wire::Grant& x) {
                                   return core::names_tables(x.keyspace());
                                 });
-  return has_tables || in.has_new_key() || !in.dropped_keys().empty()
-           ? core::dynamodb_epoch_format
-           : core::access_epoch_format;
+  auto has_keys = in.has_new_key() || !in.dropped_keys().empty();
+  return core::format_of(has_tables || has_keys ? core::feature::access_keys
+                                                : core::feature::users);
 }
 
 } // namespace covey

@@ -328,20 +328,17 @@ void admin_state::reply_once_adopted(Reply reply, promise<Reply> to,
                 std::move(deliver));
 }
 
-void admin_state::once_versions_are_known(uint32_t format,
-                                          const change_terms& terms,
-                                          std::function<void()> serve) {
-  auto is_known = [this, format] {
-    return !awaits_version(format, cluster());
-  };
+void admin_state::once_ready(const std::function<bool()>& is_ready,
+                             const change_terms& terms,
+                             std::function<void()> serve) {
   auto now_us = node_->wall_us();
-  if (is_known() || terms.deadline_us <= now_us
+  if (is_ready() || terms.deadline_us <= now_us
       || deferred_.size() >= max_deferred_actions)
     return serve();
   // The rest of the time is for the change itself.
   auto wait_us
     = std::min((terms.deadline_us - now_us) / 4 * 3, version_timeout_us);
-  deferred_.add(now_us + wait_us, is_known,
+  deferred_.add(now_us + wait_us, is_ready,
                 [this, by = sender_, serve = std::move(serve)] {
                   sender_ = by;
                   serve();
@@ -370,10 +367,12 @@ admin_state::change_users(const wire::UserRequest& in,
         else
           promise<wire::UserReply>{to}.deliver(std::move(reply));
       };
-  once_versions_are_known(
-    format_needed_by(in), terms, [this, in, terms, finish] {
-      propose(plan_user_change(in, cluster()), false, terms, finish);
-    });
+  auto is_ready = [this, needs = core::feature{format_needed_by(in)}] {
+    return !awaits_version(needs, cluster());
+  };
+  once_ready(is_ready, terms, [this, in, terms, finish] {
+    propose(plan_user_change(in, cluster()), false, terms, finish);
+  });
   return to;
 }
 
@@ -381,8 +380,10 @@ admin_state::promise<wire::KeyspaceReply>
 admin_state::change_keyspace(const wire::KeyspaceRequest& in,
                              const change_terms& terms) {
   auto to = self_->make_response_promise<wire::KeyspaceReply>();
-  auto format = plan_keyspace_change(in, cluster()).format;
-  once_versions_are_known(format, terms, [this, in, terms, to] {
+  auto is_ready = [this, in] {
+    return !should_wait(plan_keyspace_change(in, cluster()), cluster());
+  };
+  once_ready(is_ready, terms, [this, in, terms, to] {
     propose_keyspace_change(in, terms, to);
   });
   return to;

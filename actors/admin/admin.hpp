@@ -74,10 +74,9 @@ private:
                           const std::vector<client_summary>& clients,
                           promise<wire::StatusReply> to);
 
-  /// Delays `serve` briefly if the change needs epochs of `format`, and gossip
-  /// has not brought some member's version yet.
-  void once_versions_are_known(uint32_t format, const change_terms& terms,
-                               std::function<void()> serve);
+  /// Delays `serve` until `is_ready`, but for at most a part of the deadline.
+  void once_ready(const std::function<bool()>& is_ready,
+                  const change_terms& terms, std::function<void()> serve);
   promise<wire::KeyspaceReply> change_keyspace(const wire::KeyspaceRequest& in,
                                                const change_terms& terms);
   void propose_keyspace_change(const wire::KeyspaceRequest& in,

@@ -24,32 +24,18 @@ uint64_t after_all_clocks_us(const cluster_snapshot& cluster) {
          + 2 * static_cast<uint64_t>(skew);
 }
 
-struct lagging_member {
-  const core::member* member = nullptr;
-  bool has_reported = false;
-};
-
-/// A member that is not known to read epochs of this format, if there is one.
-/// Prefers one that is known to be too old.
-lagging_member member_without_support(uint32_t format,
-                                      const cluster_snapshot& cluster) {
-  lagging_member result;
+/// As `node_context::support_of`, for the snapshot's view.
+core::feature_support support_in(const cluster_snapshot& cluster,
+                                 core::feature wanted) {
+  const auto& epoch = cluster.view.epoch();
   // Every member already has to read the current epoch.
-  if (format <= core::format_of(cluster.view.epoch()))
-    return result;
-  const auto& members = cluster.view.epoch().members;
-  for (core::member_index m = 0; m < members.size(); ++m) {
-    auto reported = std::max(cluster.liveness.epoch_format(m),
-                             cluster.node.cluster.peers[m].epoch_format.load());
-    if (members[m].state == core::member_state::removed
-        || m == cluster.node.self || reported >= format)
-      continue;
-    if (reported != 0)
-      return {&members[m], true};
-    if (result.member == nullptr)
-      result.member = &members[m];
-  }
-  return result;
+  if (core::has_feature(core::format_of(epoch), wanted))
+    return {};
+  return core::support_of(
+    wanted, epoch, cluster.node.self, [&cluster](core::member_index m) {
+      return std::max(cluster.liveness.epoch_format(m),
+                      cluster.node.cluster.peers[m].epoch_format.load());
+    });
 }
 
 /// A new linearizable keyspace has three replicas, or one on each member. A new
@@ -99,20 +85,22 @@ std::string why_not_all_present(const cluster_snapshot& cluster) {
 
 } // namespace
 
-std::string why_unsupported(uint32_t format, const cluster_snapshot& cluster) {
-  auto [member, has_reported] = member_without_support(format, cluster);
-  if (member == nullptr)
+std::string why_unsupported(core::feature wanted,
+                            const cluster_snapshot& cluster) {
+  auto support = support_in(cluster, wanted);
+  if (support.by_all())
     return {};
   // The first release reports no format.
-  return "member " + member->name
-         + (has_reported ? " runs an older version; upgrade all members first"
-                         : " has not reported its version; start it if it is "
-                           "down, or else upgrade it");
+  return "member "
+         + cluster.view.at(support.older.value_or(support.lagging.front())).name
+         + (support.older ? " runs an older version; upgrade all members first"
+                          : " has not reported its version; start it if it is "
+                            "down, or else upgrade it");
 }
 
-bool awaits_version(uint32_t format, const cluster_snapshot& cluster) {
-  auto [member, has_reported] = member_without_support(format, cluster);
-  return member != nullptr && !has_reported;
+bool awaits_version(core::feature wanted, const cluster_snapshot& cluster) {
+  auto support = support_in(cluster, wanted);
+  return !support.by_all() && !support.older;
 }
 
 keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& request,
@@ -126,8 +114,7 @@ keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& request,
   const auto* existing = cluster.view.find_keyspace(in.name());
   auto effect = keyspace_effect::none;
   auto logs_settings
-    = member_without_support(core::closing_epoch_format, cluster).member
-      == nullptr;
+    = support_in(cluster, core::feature::closing_keyspaces).by_all();
   auto awaits_partitions = false;
   if (auto* emptied = std::get_if<core::empty_keyspace>(&*change)) {
     emptied->emptied_us = after_all_clocks_us(cluster);
@@ -159,29 +146,28 @@ keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& request,
         && *altered->replication != existing->replication)
       effect = keyspace_effect::changes_replication;
   }
-  const auto* added = std::get_if<core::add_keyspace>(&*change);
-  auto format
-    = in.max_mb() != 0 || in.max_rate() != 0 ? core::quota_epoch_format
-      : in.ordered() || in.transactions() == 2 || in.has_merge()
-        ? core::transaction_epoch_format
-      : !in.splits().empty() && in.splits() != "off" ? core::split_epoch_format
-      : !in.feed().content().empty() && in.feed().content() != "off"
-        ? core::feed_epoch_format
-      : added != nullptr && added->what.is_cache() ? core::cache_epoch_format
-      : added != nullptr && added->what.is_mergeable()
-        ? core::mergeable_epoch_format
-      : (added != nullptr && added->what.is_linearizable())
-          || in.read_only() != 0
-        ? core::linearizable_epoch_format
-      : effect == keyspace_effect::empties ? core::emptied_epoch_format
-      : effect == keyspace_effect::changes_replication
-        ? core::replication_epoch_format
-        : 0;
-  if (error = why_unsupported(format, cluster); !error.empty())
+  auto draft = core::draft_next(cluster.view.epoch(), *change);
+  awaits_partitions = awaits_partitions && !in.dry_run();
+  if (!draft.next) {
+    // The retry of a committed change still waits for the partitions.
+    auto refusal = epoch_failure(errc::change_refused, draft.error);
+    refusal.before = cluster.view.epoch_handle();
+    return {std::move(refusal), effect, awaits_partitions};
+  }
+  auto needs = core::feature{core::format_of(*draft.next)};
+  if (error = why_unsupported(needs, cluster); !error.empty())
     return {epoch_failure(errc::change_refused, error), keyspace_effect::none,
-            false, format};
-  return {std::move(*change), effect, awaits_partitions && !in.dry_run(),
-          format};
+            false, needs};
+  return {std::move(*change), effect, awaits_partitions, needs};
+}
+
+bool should_wait(const keyspace_plan& x, const cluster_snapshot& cluster) {
+  if (x.needs)
+    return awaits_version(*x.needs, cluster);
+  // The keeper replies to a change before the view of its epoch is built.
+  auto stored = cluster.node.cluster.history();
+  return !stored->epochs.empty()
+         && cluster.view.id() < stored->epochs.back().id;
 }
 
 std::optional<core::move_counts>

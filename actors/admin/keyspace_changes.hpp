@@ -24,20 +24,24 @@ struct keyspace_plan {
   keyspace_effect effect = keyspace_effect::none;
   /// The reply must wait for the logs of the keyspace's partitions, if any.
   bool awaits_partitions = false;
-  /// The epoch format that all members must read.
-  uint32_t format = 0;
+  /// The newest feature of the resulting epoch; nothing if there is no epoch.
+  std::optional<core::feature> needs{};
 };
 
-/// Empty if every member is known to read epochs of this format.
-std::string why_unsupported(uint32_t format, const cluster_snapshot& cluster);
+/// Empty if every member is known to have the feature.
+std::string why_unsupported(core::feature wanted,
+                            const cluster_snapshot& cluster);
 
-/// Whether the only obstacle to this format is a member that has not reported
+/// Whether the only obstacle to the feature is a member that has not reported
 /// its version.
-bool awaits_version(uint32_t format, const cluster_snapshot& cluster);
+bool awaits_version(core::feature wanted, const cluster_snapshot& cluster);
 
 /// Refuses a change whose epoch some member may be unable to read.
 keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& in,
                                    const cluster_snapshot& cluster);
+
+/// Whether a version or a view that is about to arrive may lift a refusal.
+bool should_wait(const keyspace_plan& x, const cluster_snapshot& cluster);
 
 /// The slots that move for the keyspace's pending replication change, if
 /// `epoch` has one. Another node may already have completed the change.

@@ -125,9 +125,9 @@ change_plan member_planner::plan(const wire::MemberRequest& in,
                   [](const core::keyspace& ks) {
                     return !ks.removed && ks.is_linearizable();
                   })
-      && why_unsupported(core::string_pieces_epoch_format, cluster).empty())
-    format = std::max(format, core::string_pieces_epoch_format);
-  if (joins && format >= core::replication_epoch_format
+      && why_unsupported(core::feature::string_pieces, cluster).empty())
+    format = std::max(format, core::format_of(core::feature::string_pieces));
+  if (joins && core::has_feature(format, core::feature::replication_changes)
       && in.epoch_format() < format)
     return epoch_failure(errc::change_refused,
                          "the joining node runs an older version that cannot "
@@ -144,7 +144,7 @@ change_plan member_planner::plan(const wire::MemberRequest& in,
     change = core::accepted_loss(cluster.view, cluster.liveness, *named, error);
   if (change)
     error = core::objection(epoch, *change, cluster.liveness);
-  auto no_batches = why_unsupported(core::batch_epoch_format, cluster);
+  auto no_batches = why_unsupported(core::feature::batches, cluster);
   if (error.empty() && is_batch_verb(in)
       && in.verb() != wire::MemberRequest::CANCEL_SEVERAL)
     error = no_batches;
@@ -161,7 +161,8 @@ change_plan member_planner::plan(const wire::MemberRequest& in,
           + " to acknowledge a removal, which frees an entry");
     if (auto* join = std::get_if<core::add_member>(&*change)) {
       join->place = entry;
-      if (no_batches.empty() && join->format >= core::batch_epoch_format)
+      if (no_batches.empty()
+          && core::has_feature(join->format, core::feature::batches))
         join->checked = epoch.id;
     } else {
       std::get<core::replace_member>(*change).place = entry;

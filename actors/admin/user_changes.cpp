@@ -98,7 +98,8 @@ change_plan plan_user_change(const wire::UserRequest& in,
   if (!what)
     return epoch_failure(errc::change_refused,
                          "the node does not know this request; upgrade it");
-  if (auto error = why_unsupported(format_needed_by(in), cluster);
+  if (auto error
+      = why_unsupported(core::feature{format_needed_by(in)}, cluster);
       !error.empty())
     return epoch_failure(errc::change_refused, error);
   if (what == user_verb::enable

@@ -44,6 +44,9 @@ struct peer_state {
   /// Null: the member's own address. Use std::atomic_load and atomic_store.
   std::shared_ptr<const std::string> redis_host;
 
+  bool supports(core::feature wanted) const {
+    return core::has_feature(epoch_format, wanted);
+  }
   /// An idle link to a suspected peer must check its connection at once.
   bool needs_tick(uint64_t now_ms) const {
     return now_ms >= tick_due_ms || (health != 0 && up);

@@ -190,22 +190,19 @@ std::string autoscaler_state::who_cannot_read() const {
   // Once somebody is named, all who join can.
   if (view->epoch().scales.who)
     return {};
-  for (core::member_index m = 0; m < view->members(); ++m) {
-    const auto& x = view->at(m);
-    uint32_t format = node->cluster.peers[m].epoch_format;
-    if (x.state == core::member_state::removed || m == node->self
-        || format >= core::scaling_epoch_format)
-      continue;
-    if (is_down(m))
-      return "member " + x.name + " is down: start it, or run "
-             + (x.state == core::member_state::joining ? "'covey cancel "
-                                                       : "'covey remove ")
-             + x.name + "'";
-    return "member " + x.name
-           + (format == 0 ? " has not reported its version yet"
-                          : " runs an older version: upgrade it");
-  }
-  return {};
+  auto support = node->support_of(core::feature::autoscaling);
+  if (support.by_all())
+    return {};
+  auto m = support.lagging.front();
+  auto x = node->newest_view()->at(m);
+  if (is_down(m))
+    return "member " + x.name + " is down: start it, or run "
+           + (x.state == core::member_state::joining ? "'covey cancel "
+                                                     : "'covey remove ")
+           + x.name + "'";
+  return "member " + x.name
+         + (support.older == m ? " runs an older version: upgrade it"
+                               : " has not reported its version yet");
 }
 
 core::scaling_look autoscaler_state::look() {

@@ -164,7 +164,7 @@ int run_user(const options& opts, client& kv) {
   auto request = opts.user_change;
   if (opts.value_from_stdin && !add_password(request))
     return exits::usage;
-  if (format_needed_by(request) == core::dynamodb_epoch_format)
+  if (core::has_feature(format_needed_by(request), core::feature::access_keys))
     prepare_for_dynamodb(request);
   if (request.verb() == wire::UserRequest::ENABLE)
     if (auto problem = check_members_use_tls(opts, kv);

@@ -14,7 +14,7 @@ constexpr size_t min_capacity = 1024;
 constexpr size_t max_capacity = size_t{1} << 36;
 constexpr size_t max_layers = 32;
 constexpr std::string_view bloom_magic = "CVBF";
-constexpr uint8_t format = 1;
+constexpr uint8_t bloom_format = 1;
 
 // Layer i has a false positive rate of 0.002 * 0.8^i, so that all of them
 // together stay below 0.01. Halving would start smaller, but pass 2.5 bytes a
@@ -128,7 +128,7 @@ std::string bloom_filter::encode() const {
   result.reserve(memory_bytes() + 64);
   byte_writer out{result};
   out.raw(bloom_magic);
-  out.u8(format);
+  out.u8(bloom_format);
   out.varint(layers_.front().capacity);
   out.varint(layers_.size());
   for (auto& x : layers_) {
@@ -149,7 +149,7 @@ std::optional<bloom_filter> bloom_filter::decode(std::string_view bytes) {
   if (checksum.u64() != hash64(body))
     return std::nullopt;
   byte_reader in{body};
-  if (in.raw(bloom_magic.size()) != bloom_magic || in.u8() != format)
+  if (in.raw(bloom_magic.size()) != bloom_magic || in.u8() != bloom_format)
     return std::nullopt;
   auto capacity = static_cast<size_t>(in.varint());
   auto layers = in.varint();

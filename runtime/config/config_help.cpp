@@ -9,7 +9,7 @@ namespace covey::runtime {
 
 namespace {
 
-constexpr const char* usage = R"(coveyd: run one node of a covey cluster
+constexpr const char* usage_text = R"(coveyd: run one node of a covey cluster
 
 usage: coveyd [--config-file=FILE] [--SECTION.KEY=VALUE ...]
 
@@ -104,7 +104,7 @@ std::string help_text() {
            + plain_paragraph(x.help, "      ") + "      default: "
            + default_text(x) + "; values: " + range_text(x) + "\n";
   };
-  return usage + describe_settings(heading, entry);
+  return usage_text + describe_settings(heading, entry);
 }
 
 std::string settings_reference() {

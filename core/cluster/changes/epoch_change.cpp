@@ -31,22 +31,6 @@ public:
     ++next.id.number;
   }
 
-  std::string operator()(const add_keyspace& x) {
-    return change(next, x);
-  }
-  std::string operator()(const alter_keyspace& x) {
-    return change(next, x);
-  }
-  std::string operator()(const empty_keyspace& x) {
-    return change(next, x);
-  }
-  std::string operator()(const finish_closing& x) {
-    return change(next, x);
-  }
-  std::string operator()(const cancel_closing& x) {
-    return change(next, x);
-  }
-
   std::string operator()(const add_member& x) {
     joiner_format = x.format;
     checked = x.checked;
@@ -279,20 +263,11 @@ public:
              : std::string{};
   }
 
-  std::string operator()(const name_scaler& x) {
-    return change(next, x);
-  }
-  std::string operator()(const pause_scaling& x) {
-    return change(next, x);
-  }
   std::string operator()(const order_scaling& x) {
     auto error = change(next, x);
     return error.empty() && x.what.what == scaling::retire
              ? part(x.what.member, change_kind::leave)
              : error;
-  }
-  std::string operator()(const end_scaling& x) {
-    return change(next, x);
   }
 
   std::string operator()(const found_keyspace&) const {
@@ -453,22 +428,19 @@ private:
 std::string why_unreadable(const epoch& from, const changer& made) {
   auto format = format_of(made.next);
   // Versions that report no format can read all formats before this one.
-  if (format >= replication_epoch_format && made.joiner_format < format)
+  if (has_feature(format, feature::replication_changes)
+      && made.joiner_format < format)
     return "the joining node runs an older version, which cannot read the "
            "cluster's configuration until pending changes have finished and "
            "joins are not held";
   if (made.checked && *made.checked != from.id && uses_batches(made.next)
-      && format_of(from) < batch_epoch_format)
+      && !has_feature(format_of(from), feature::batches))
     return "another cluster change was committed first; try again";
   return {};
 }
 
-} // namespace
-
-changed_epoch make_next(const epoch& from, const epoch_change& change) {
-  changer with{from};
-  changed_epoch result;
-  result.error = std::visit(
+std::string run_change(changer& with, const epoch_change& change) {
+  return std::visit(
     [&with](const auto& x) {
       if constexpr (std::is_invocable_v<changer&, decltype(x)>)
         return with(x);
@@ -476,6 +448,21 @@ changed_epoch make_next(const epoch& from, const epoch_change& change) {
         return core::change(with.next, x);
     },
     change);
+}
+
+} // namespace
+
+changed_epoch draft_next(const epoch& from, const epoch_change& change) {
+  changer with{from};
+  if (auto error = run_change(with, change); !error.empty())
+    return {std::nullopt, std::move(error)};
+  return {std::move(with.next), {}};
+}
+
+changed_epoch make_next(const epoch& from, const epoch_change& change) {
+  changer with{from};
+  changed_epoch result;
+  result.error = run_change(with, change);
   if (!result.error.empty())
     return result;
   result.error = why_unreadable(from, with);

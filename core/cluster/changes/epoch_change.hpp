@@ -280,6 +280,9 @@ struct changed_epoch {
 /// be once its changes are finished, and it continues `from`.
 changed_epoch make_next(const epoch& from, const epoch_change& change);
 
+/// As `make_next`, but cheap: it neither validates the epoch nor places data.
+changed_epoch draft_next(const epoch& from, const epoch_change& change);
+
 /// Removed members exit once they adopt `to`. If the voters that remain are no
 /// majority of `from`, they could then never learn that `to` was chosen. In
 /// that case, a removed `learner` must not adopt it before one of them has, and

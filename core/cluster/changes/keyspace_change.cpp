@@ -132,7 +132,7 @@ std::map<uuid, uint32_t> cache_owners(const epoch& x) {
 } // namespace
 
 void count_cache_placement(const epoch& from, epoch& next) {
-  if (format_of(from) < cache_epoch_format)
+  if (!has_feature(format_of(from), feature::caches))
     return;
   auto has_other_members = cache_owners(from) != cache_owners(next);
   for (auto& k : next.keyspaces)

@@ -4,7 +4,6 @@
 #include "covey/core/base/hash.hpp"
 
 #include <algorithm>
-#include <functional>
 #include <set>
 
 namespace covey::core {
@@ -138,53 +137,33 @@ uint32_t group_of(const keyspace& x) {
 }
 
 uint32_t format_of(const epoch& x) {
-  for (const auto& ks : x.keyspaces)
-    if (ks.quota.is_set())
-      return quota_epoch_format;
-  if (std::any_of(x.access.users.begin(), x.access.users.end(),
-                  std::mem_fn(&user::has_keys_or_table_grants)))
-    return dynamodb_epoch_format;
-  for (const auto& ks : x.keyspaces)
-    if (ks.layout.has_transactions || ks.layout.merge || ks.layout.merges != 0)
-      return transaction_epoch_format;
-  for (const auto& ks : x.keyspaces)
-    if (ks.layout.may_split)
-      return split_epoch_format;
-  for (const auto& ks : x.keyspaces)
-    if (ks.feed.is_on())
-      return feed_epoch_format;
-  if (std::any_of(x.keyspaces.begin(), x.keyspaces.end(),
-                  std::mem_fn(&keyspace::is_cache)))
-    return cache_epoch_format;
-  if (std::any_of(x.keyspaces.begin(), x.keyspaces.end(),
-                  std::mem_fn(&keyspace::is_closing)))
-    return closing_epoch_format;
-  if (std::any_of(x.keyspaces.begin(), x.keyspaces.end(),
-                  std::mem_fn(&keyspace::is_mergeable)))
-    return mergeable_epoch_format;
-  if (!x.access.empty())
-    return access_epoch_format;
-  if (uses_batches(x))
-    return batch_epoch_format;
-  if (std::any_of(x.keyspaces.begin(), x.keyspaces.end(),
-                  [](const keyspace& ks) {
-                    return ks.is_linearizable() || ks.read_only;
-                  })
-      || std::any_of(x.members.begin(), x.members.end(),
-                     std::mem_fn(&member::voter)))
-    return linearizable_epoch_format;
-  if (x.scales.who)
-    return scaling_epoch_format;
-  uint32_t result = 1;
-  for (const auto& ks : x.keyspaces)
-    if (ks.own_group != 0)
-      return replication_epoch_format;
-    else if (ks.emptied_us != 0)
-      result = emptied_epoch_format;
+  auto newest = feature::first_release;
+  auto uses = [&newest](feature what, bool is_used) {
+    newest = is_used ? std::max(newest, what) : newest;
+  };
+  for (const auto& ks : x.keyspaces) {
+    uses(feature::emptied_keyspaces, ks.emptied_us != 0);
+    uses(feature::replication_changes, ks.own_group != 0);
+    uses(feature::linearizable, ks.is_linearizable() || ks.read_only);
+    uses(feature::mergeable, ks.is_mergeable());
+    uses(feature::closing_keyspaces, ks.is_closing());
+    uses(feature::caches, ks.is_cache());
+    uses(feature::transactions, ks.layout.merge || ks.layout.merges != 0);
+    uses(feature::feeds, ks.feed.is_on());
+    uses(feature::splits, ks.layout.may_split);
+    uses(feature::transactions, ks.layout.has_transactions);
+    uses(feature::quotas, ks.quota.is_set());
+  }
   for (const auto& c : x.changes)
-    if (c.kind == change_kind::replication)
-      return replication_epoch_format;
-  return result;
+    uses(feature::replication_changes, c.kind == change_kind::replication);
+  for (const auto& m : x.members)
+    uses(feature::linearizable, m.voter != 0);
+  for (const auto& u : x.access.users)
+    uses(feature::access_keys, u.has_keys_or_table_grants());
+  uses(feature::autoscaling, bool{x.scales.who});
+  uses(feature::users, !x.access.empty());
+  uses(feature::batches, uses_batches(x));
+  return format_of(newest);
 }
 
 uint32_t keyspace_id(std::string_view name) {

@@ -6,6 +6,7 @@
 #include "covey/core/cluster/access/access_policy.hpp"
 #include "covey/core/cluster/ring/conflict_policy.hpp"
 #include "covey/core/cluster/ring/epoch_id.hpp"
+#include "covey/core/cluster/ring/feature.hpp"
 #include "covey/core/cluster/ring/feed_settings.hpp"
 #include "covey/core/cluster/ring/level.hpp"
 #include "covey/core/cluster/ring/partition_layout.hpp"
@@ -242,42 +243,8 @@ inline bool awaits_founding(const keyspace& x) {
 /// The replication group of `x`: keyspaces of one have the same homes.
 uint32_t group_of(const keyspace& x);
 
-/// Epochs that have emptied keyspaces, those whose replication changes, and
-/// those that say who scales the cluster. Members say which ones they read.
-inline constexpr uint32_t emptied_epoch_format = 2;
-inline constexpr uint32_t replication_epoch_format = 3;
-inline constexpr uint32_t scaling_epoch_format = 4;
-/// Epochs with linearizable or read-only keyspaces, or replaced voter ids.
-inline constexpr uint32_t linearizable_epoch_format = 5;
-/// Epochs with users.
-inline constexpr uint32_t access_epoch_format = 6;
-/// Epochs with batches, members that are waiting to join, or held joins.
-inline constexpr uint32_t batch_epoch_format = 6;
-/// Epochs with mergeable keyspaces.
-inline constexpr uint32_t mergeable_epoch_format = 7;
-/// Epochs with closing keyspaces. Leaders of this level log the settings of
-/// their keyspace.
-inline constexpr uint32_t closing_epoch_format = 8;
-/// Strings in pieces, and batches that share sources. No epoch needs it.
-inline constexpr uint32_t string_pieces_epoch_format = 9;
-/// Epochs with cache keyspaces.
-inline constexpr uint32_t cache_epoch_format = 10;
-/// Epochs with change feeds.
-inline constexpr uint32_t feed_epoch_format = 11;
-/// Epochs with keyspaces whose partitions may split.
-inline constexpr uint32_t split_epoch_format = 12;
-/// Epochs with merges, ordered keyspaces or transactions across partitions.
-inline constexpr uint32_t transaction_epoch_format = 13;
-/// Epochs with access keys or grants on tables.
-inline constexpr uint32_t dynamodb_epoch_format = 14;
-/// Quotas, and reports of keyspace usage.
-inline constexpr uint32_t quota_epoch_format = 15;
-/// The features of release 0.5.0.
-inline constexpr uint32_t release_0_5_epoch_format = 16;
-inline constexpr uint32_t newest_epoch_format = release_0_5_epoch_format;
-
 struct epoch;
-/// What a node has to read to go by `x`.
+/// The format that a node must read to use `x`: that of its newest feature.
 uint32_t format_of(const epoch& x);
 
 /// Id of the keyspace called `name`: 32 bits of the hash of it, frozen.
@@ -332,7 +299,7 @@ std::vector<member_change> active_batch(const epoch& x);
 size_t count_changes(const epoch& x);
 /// The joining members that no change names yet.
 std::vector<member_index> waiting_members(const epoch& x);
-/// Whether `x` needs `batch_epoch_format`.
+/// Whether `x` needs `feature::batches`.
 bool uses_batches(const epoch& x);
 /// Applies the first change of `x`, and drops it and the lost members.
 void apply_first_change(epoch& x);

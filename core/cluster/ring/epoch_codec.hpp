@@ -22,7 +22,7 @@ std::string encode(const epoch& x);
 std::optional<epoch> decode_epoch(std::string_view bytes);
 
 /// `next`, which continues `base`, without the members that are unchanged. Only
-/// for peers that read `batch_epoch_format`.
+/// for peers that have `feature::epoch_deltas`.
 std::string encode_delta(const epoch& base, const epoch& next);
 
 /// The full encoding for a delta; other bytes are returned unchanged. Nothing

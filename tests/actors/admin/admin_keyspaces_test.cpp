@@ -68,6 +68,7 @@ CAF_TEST(changes that are wrong or late do not reach the keeper) {
 
 CAF_TEST(a keyspace is emptied once all members can read that) {
   auto in = request();
+  in.set_name("default");
   in.set_alter(true);
   in.set_empty(true);
   node->cluster.peers[1].epoch_format = 1;
@@ -127,6 +128,50 @@ CAF_TEST(a cache is refused while a member cannot read it) {
     peer.epoch_format = core::cache_epoch_format - 1;
   CAF_CHECK(ask(in).text().find("older version") != std::string::npos);
   CAF_CHECK(keeper->proposals.empty());
+}
+
+CAF_TEST(a change is allowed by the epoch that it produces) {
+  for (auto& peer : node->cluster.peers)
+    peer.epoch_format = core::format_of(core::feature::splits);
+  auto in = request();
+  in.set_policy("linearizable");
+  in.set_splits("manual");
+  in.set_max_rate(0);
+  CAF_CHECK(code_of(ask(in)) == errc::none);
+  in.set_max_rate(1);
+  CAF_CHECK(ask(in).text().find("older version") != std::string::npos);
+  in.clear_max_rate();
+  in.set_ordered(true);
+  CAF_CHECK(ask(in).text().find("older version") != std::string::npos);
+  CAF_CHECK_EQUAL(keeper->proposals.size(), 1u);
+}
+
+CAF_TEST(a change that produces no epoch does not reach the keeper) {
+  auto in = request();
+  in.set_alter(true);
+  in.set_max_rate(1);
+  CAF_CHECK(ask(in).text()
+            == "there is no keyspace named photos; add it first");
+  CAF_CHECK(keeper->proposals.empty());
+}
+
+CAF_TEST(a change waits for the view of an epoch that is already stored) {
+  auto next = next_view([](core::epoch& x) {
+    x.keyspaces.push_back(make_keyspace("z", 3));
+  });
+  core::epoch_history stored;
+  stored.add(next->epoch());
+  node->cluster.replace_history(stored);
+  wire::KeyspaceRequest in;
+  in.set_name("z");
+  in.set_alter(true);
+  in.set_read_level(1);
+  self->request(aut, caf::infinite, in);
+  sched.run();
+  CAF_CHECK(self->mailbox().empty());
+  tell(admin, view_atom::value, next);
+  tell(admin, tick_atom::value);
+  CAF_CHECK_EQUAL(keeper->proposals.size(), 1u);
 }
 
 CAF_TEST(a member that stays silent is not called old) {

@@ -1,0 +1,74 @@
+// What each release has added that older nodes would misread.
+
+#pragma once
+
+#include <cstdint>
+
+namespace covey::core {
+
+/// The number is the lowest epoch format with the feature. Each member reports
+/// the newest format that it reads, except that the first release reports 0.
+/// DO NOT CHANGE: these numbers travel and are stored.
+enum class feature : uint32_t {
+  first_release = 1,
+  // Release 056316c.
+  emptied_keyspaces = 2,
+  relayed_writes = 2,
+  replication_changes = 3,
+  autoscaling = 4,
+  // Release 0.3.0.
+  /// Also read-only keyspaces, and replaced voter IDs.
+  linearizable = 5,
+  users = 6,
+  /// Also members that are waiting to join, and held joins.
+  batches = 6,
+  epoch_deltas = 6,
+  mergeable = 7,
+  // Release 0.4.0.
+  /// Leaders also log the settings of their keyspace.
+  closing_keyspaces = 8,
+  pin_owners = 8,
+  /// Also batches of operations that share sources.
+  string_pieces = 9,
+  caches = 10,
+  feeds = 11,
+  splits = 12,
+  /// Transactions across partitions, ordered keyspaces and merges.
+  transactions = 13,
+  /// Also grants on tables.
+  access_keys = 14,
+  /// Also reports of keyspace usage.
+  quotas = 15,
+  // Release 0.5.0.
+  release_0_5 = 16,
+};
+
+constexpr uint32_t format_of(feature x) {
+  return static_cast<uint32_t>(x);
+}
+
+constexpr bool has_feature(uint32_t format, feature x) {
+  return format >= format_of(x);
+}
+
+inline constexpr uint32_t newest_epoch_format = format_of(feature::release_0_5);
+
+// Released names of the numbers above. New code uses `feature`.
+inline constexpr uint32_t emptied_epoch_format = 2;
+inline constexpr uint32_t replication_epoch_format = 3;
+inline constexpr uint32_t scaling_epoch_format = 4;
+inline constexpr uint32_t linearizable_epoch_format = 5;
+inline constexpr uint32_t access_epoch_format = 6;
+inline constexpr uint32_t batch_epoch_format = 6;
+inline constexpr uint32_t mergeable_epoch_format = 7;
+inline constexpr uint32_t closing_epoch_format = 8;
+inline constexpr uint32_t string_pieces_epoch_format = 9;
+inline constexpr uint32_t cache_epoch_format = 10;
+inline constexpr uint32_t feed_epoch_format = 11;
+inline constexpr uint32_t split_epoch_format = 12;
+inline constexpr uint32_t transaction_epoch_format = 13;
+inline constexpr uint32_t dynamodb_epoch_format = 14;
+inline constexpr uint32_t quota_epoch_format = 15;
+inline constexpr uint32_t release_0_5_epoch_format = 16;
+
+} // namespace covey::core
