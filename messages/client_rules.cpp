@@ -1,6 +1,7 @@
 #include "covey/messages/client_rules.hpp"
 
 #include "covey/messages/atoms.hpp"
+#include "covey/messages/keyspace_fields.hpp"
 
 #include <algorithm>
 
@@ -64,7 +65,10 @@ std::string refusal(const caller& by, const wire::KeyspaceRequest& in) {
                     || in.has_merge()
                     || (in.alter() && !in.replication().empty());
   // Quotas protect the other keyspaces from this one's users.
-  auto sets_quota = in.has_max_mb() || in.has_max_rate();
+  const auto& all = core::keyspace_options();
+  auto sets_quota = std::any_of(all.begin(), all.end(), [&in](const auto& x) {
+    return x.rules.is_quota && find_option(in, x);
+  });
   return moves_data || sets_quota
            ? refusal(by, cluster_role::admin)
            : refusal(by, keyspace_right::admin, in.name());

@@ -3,6 +3,7 @@
 #include "covey/core/base/name.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
 #include "covey/messages/burst.hpp"
+#include "covey/messages/keyspace_fields.hpp"
 #include "covey/messages/peer.pb.h"
 
 #include <algorithm>
@@ -36,23 +37,6 @@ std::optional<core::consistency> level_of(uint32_t level, uint32_t count) {
   result.count = count;
   if (result.level == core::consistency_level::keyspace_default)
     return std::nullopt;
-  return result;
-}
-
-core::splits_change splits_change_of(const wire::KeyspaceRequest& in,
-                                     std::string& error) {
-  core::splits_change result;
-  result.what = core::parse_split_mode(in.splits());
-  if (!result.what && !in.splits().empty())
-    error = "splits must be off, manual or auto";
-  if (in.split_mb() != 0)
-    result.max_mb = in.split_mb();
-  if (in.split_ops() != 0)
-    result.max_ops = in.split_ops();
-  if (in.transactions() > 2)
-    error = "transactions must be on or off";
-  else if (in.transactions() != 0)
-    result.transactions = in.transactions() == 2;
   return result;
 }
 
@@ -148,51 +132,14 @@ std::optional<core::epoch_change> change_of(const wire::KeyspaceRequest& in,
       x.has_after_key() ? std::optional{x.after_key()} : std::nullopt};
   if (in.has_merge())
     return core::begin_merge{asked.name, in.merge()};
-  asked.splits = splits_change_of(in, error);
-  if (in.ordered())
-    asked.is_ordered = true;
-  if (!in.replication().empty()) {
-    asked.replication = core::parse_replication(in.replication());
-    if (!asked.replication)
-      error = "invalid replication; use a number from 1 to 16, or a count per "
-              "data centre such as dc1:3,dc2:2";
-  }
-  asked.policy = core::parse_policy(in.policy());
-  if (!asked.policy && !in.policy().empty())
-    error
-      = "the policy must be siblings, lww, mergeable, linearizable or cache";
+  for (const auto& option : core::keyspace_options())
+    if (auto text = find_option(in, option);
+        text && !option.store(asked, *text))
+      error = option.requirement();
   if (in.read_only() != 0)
     asked.read_only = in.read_only() == 2;
-  if (in.partitions() != 0)
-    asked.partitions = in.partitions();
-  if (in.cache_mb() != 0)
-    asked.cache_mb = in.cache_mb();
-  if (in.has_max_mb())
-    asked.max_mb = in.max_mb();
-  if (in.has_max_rate())
-    asked.max_rate = in.max_rate();
-  if (const auto& feed = in.feed(); in.has_feed()) {
-    asked.feed.content = core::parse_feed_content(feed.content());
-    if (!asked.feed.content && !feed.content().empty())
-      error = "the feed must be off, keys, new or both";
-    if (feed.retention_s() != 0)
-      asked.feed.retention_s = feed.retention_s();
-    if (feed.max_mb() != 0)
-      asked.feed.max_mb = feed.max_mb();
-  }
   asked.default_read = level_of(in.read_level(), in.read_count());
   asked.default_write = level_of(in.write_level(), in.write_count());
-  if (in.quorum() > static_cast<uint32_t>(core::quorum_kind::strict))
-    error = "the write quorum must be sloppy or strict";
-  else if (in.quorum() != 0)
-    asked.strict_puts
-      = in.quorum() == static_cast<uint32_t>(core::quorum_kind::strict);
-  if (in.has_ttl())
-    asked.default_ttl_s = in.default_ttl_s();
-  if (in.hash_tags() > 2)
-    error = "the hash-tag setting must be on or off";
-  else if (in.hash_tags() != 0)
-    asked.hash_tags = in.hash_tags() == 2;
   if (error.empty() && !in.alter() && !asked.replication)
     error = "a new keyspace needs a replication setting; use --replication";
   if (!error.empty())
@@ -207,19 +154,8 @@ std::optional<core::epoch_change> change_of(const wire::KeyspaceRequest& in,
   added.replaces = in.replace();
   auto& k = added.what;
   k.name = asked.name;
-  k.replication = *asked.replication;
-  k.policy = asked.policy.value_or(k.policy);
-  k.default_read = asked.default_read.value_or(k.default_read);
-  k.default_write = asked.default_write.value_or(k.default_write);
-  k.strict_puts = asked.strict_puts.value_or(k.strict_puts);
-  k.default_ttl_s = asked.default_ttl_s.value_or(k.default_ttl_s);
-  k.cache_mb = asked.cache_mb.value_or(k.cache_mb);
-  k.quota = {in.max_mb(), in.max_rate()};
-  k.feed = asked.feed.applied_to(k.feed);
-  k.partitions = asked.partitions.value_or(k.partitions);
-  k.layout.is_ordered = in.ordered();
   k.layout.has_transactions = in.ordered();
-  asked.splits.apply_to(k.layout);
+  core::apply_options(asked, k);
   k.hash_tags = asked.hash_tags.value_or(k.has_slot_rules());
   return added;
 }

@@ -2,6 +2,7 @@
 
 #include "covey/actors/admin/statistics.hpp"
 #include "covey/core/cluster/ring/partition_ranges.hpp"
+#include "covey/messages/keyspace_fields.hpp"
 #include "covey/messages/member_changes.hpp"
 
 #include <algorithm>
@@ -80,13 +81,6 @@ void report_members(const cluster_snapshot& cluster, wire::StatusReply& out) {
 }
 
 void report_splits(const core::keyspace& ks, wire::KeyspaceStatus& out) {
-  out.set_splits(core::split_mode_of(ks.layout));
-  out.set_ordered(ks.layout.is_ordered);
-  out.set_transactions(ks.layout.has_transactions);
-  if (const auto& limits = ks.layout.limits; limits.is_automatic) {
-    out.set_split_mb(limits.max_mb);
-    out.set_split_ops(limits.max_ops);
-  }
   for (const auto& [id, slots] : core::partition_ranges(ks)) {
     auto& range = *out.add_ranges();
     range.set_partition(id);
@@ -125,8 +119,21 @@ void report_usage(const core::keyspace& ks, keyspace_meter& meter,
   usage.set_over_quota(meter.is_full(ks.quota));
   usage.set_size_rejections(meter.size_rejections);
   usage.set_rate_rejections(meter.rate_rejections);
-  out.mutable_quota()->set_max_mb(ks.quota.max_mb);
-  out.mutable_quota()->set_max_rate(ks.quota.max_rate);
+}
+
+void report_options(const core::keyspace& ks, wire::KeyspaceStatus& out) {
+  // The field of a tagged option also tells clients that the node knows it.
+  for (const auto& option : core::keyspace_options())
+    if (option.tag != 0 || option.applies_to(ks.policy))
+      set_option(out, option, option.value_in(ks));
+  if (!ks.feed.is_on())
+    out.clear_feed();
+  if (!ks.layout.may_split)
+    out.clear_splits();
+  if (!ks.layout.limits.is_automatic) {
+    out.clear_split_mb();
+    out.clear_split_ops();
+  }
 }
 
 void report_keyspaces(const core::epoch& epoch, keyspace_meters& meters,
@@ -136,27 +143,13 @@ void report_keyspaces(const core::epoch& epoch, keyspace_meters& meters,
       continue;
     auto* row = out.add_keyspaces();
     row->set_name(ks.name);
-    row->set_replication(core::to_string(ks.replication));
-    row->set_policy(core::to_string(ks.policy));
+    report_options(ks, *row);
     row->set_read_only(ks.read_only);
     if (ks.is_closing())
       row->set_closing(ks.closes_for_good ? "removed" : "emptied");
-    row->set_partitions(ks.is_linearizable() ? ks.partitions : 0);
-    row->set_cache_mb(ks.is_cache() ? ks.cache_mb : 0);
     report_usage(ks, meters.of(core::keyspace_id(ks.name)), *row);
     if (ks.layout.may_split)
       report_splits(ks, *row);
-    if (ks.feed.is_on()) {
-      auto& feed = *row->mutable_feed();
-      feed.set_content(core::to_string(ks.feed.content));
-      feed.set_retention_s(ks.feed.retention_s);
-      feed.set_max_mb(ks.feed.max_mb);
-    }
-    row->set_default_read(core::to_string(ks.default_read));
-    row->set_default_write(core::to_string(ks.default_write));
-    row->set_default_ttl_s(ks.default_ttl_s);
-    row->set_hash_tags(ks.hash_tags);
-    row->set_write_quorum(ks.strict_puts ? "strict" : "sloppy");
   }
 }
 

@@ -4,6 +4,7 @@
 #include "covey/core/base/hash.hpp"
 #include "covey/core/cluster/ring/epoch.hpp"
 #include "covey/core/cluster/ring/slot.hpp"
+#include "covey/messages/keyspace_fields.hpp"
 
 #include <algorithm>
 #include <cerrno>
@@ -54,14 +55,14 @@ ordered_json to_json(const backup_keyspace& x) {
     result["split_mb"] = s.split_mb();
     result["split_ops"] = s.split_ops();
   }
-  if (s.quota().max_mb() != 0 || s.quota().max_rate() != 0) {
-    result["max_mb"] = s.quota().max_mb();
-    result["max_rate"] = s.quota().max_rate();
-  }
+  if (auto quotas = options_json<ordered_json>(s, true);
+      quotas != options_json<ordered_json>({}, true))
+    result.update(quotas);
   if (s.has_feed())
     result["feed"] = {{"content", s.feed().content()},
                       {"retention_s", s.feed().retention_s()},
                       {"max_mb", s.feed().max_mb()}};
+  result.update(options_json<ordered_json>(s));
   return result;
 }
 
@@ -78,20 +79,20 @@ backup_keyspace keyspace_of(const nlohmann::json& x) {
   s.set_write_quorum(x.at("write_quorum").get<std::string>());
   if (is_linearizable(s))
     s.set_partitions(x.at("partitions").get<uint32_t>());
-  s.set_splits(x.value("splits", ""));
-  s.set_ordered(x.value("ordered", false));
-  s.set_transactions(x.value("transactions", false));
-  s.set_split_mb(x.value("split_mb", 0U));
-  s.set_split_ops(x.value("split_ops", 0U));
-  s.mutable_quota()->set_max_mb(x.value("max_mb", 0U));
-  s.mutable_quota()->set_max_rate(x.value("max_rate", 0U));
+  auto is_valid = true;
+  for (const auto& option : core::keyspace_options())
+    if (auto i = x.find(option.field_name()); i != x.end() && i->is_primitive())
+      is_valid &= set_option(s, option,
+                             i->is_string()    ? i->get<std::string>()
+                             : i->is_boolean() ? (i->get<bool>() ? "on" : "off")
+                                               : i->dump());
   if (auto feed = x.find("feed"); feed != x.end()) {
     auto& to = *s.mutable_feed();
     to.set_content(feed->at("content").get<std::string>());
     to.set_retention_s(feed->at("retention_s").get<uint64_t>());
     to.set_max_mb(feed->at("max_mb").get<uint32_t>());
   }
-  if (!core::parse_replication(s.replication())
+  if (!is_valid || !core::parse_replication(s.replication())
       || !core::parse_consistency(s.default_read())
       || !core::parse_consistency(s.default_write())
       || s.default_ttl_s() > core::max_default_ttl_s)

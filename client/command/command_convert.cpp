@@ -11,6 +11,7 @@
 #include "covey/client/command/warnings.hpp"
 #include "covey/client/import/record_loader.hpp"
 #include "covey/core/leaderless/records/record.hpp"
+#include "covey/messages/keyspace_fields.hpp"
 
 #include <algorithm>
 #include <cstdio>
@@ -68,6 +69,11 @@ wire::KeyspaceRequest creation_request(const wire::KeyspaceStatus& source,
   result.set_partitions(given.partitions() != 0 ? given.partitions()
                         : result.ordered()      ? 1
                                            : std::max(source.partitions(), 1U));
+  for (const auto& option : core::keyspace_options())
+    if (auto value = find_option(source, option);
+        value && option.tag != 0 && !option.rules.is_quota
+        && option.applies_to(core::conflict_policy::linearizable))
+      set_option(result, option, *value);
   result.set_has_ttl(true);
   result.set_default_ttl_s(source.default_ttl_s());
   auto may_split = result.ordered() || has_transactions

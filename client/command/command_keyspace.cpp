@@ -7,6 +7,7 @@
 #include "covey/client/command/split_waiting.hpp"
 #include "covey/client/command/warnings.hpp"
 #include "covey/client/import/json_lines.hpp"
+#include "covey/messages/keyspace_fields.hpp"
 
 #include <cstdio>
 #include <nlohmann/json.hpp>
@@ -24,12 +25,21 @@ int list_keyspaces(const options& opts, client& kv) {
   return exits::done;
 }
 
-/// A node of an older release would ignore the quotas of a request.
-bool ignores_quotas(const options& opts, client& kv) {
-  if (opts.change.max_mb() == 0 && opts.change.max_rate() == 0)
-    return false;
-  auto s = kv.describe(opts.request);
-  return s.keyspaces_size() > 0 && !s.keyspaces(0).has_usage();
+/// Names an option of the request that the node's release would ignore, if any.
+std::string ignored_option(const options& opts, client& kv) {
+  for (const auto& option : core::keyspace_options()) {
+    auto is_tagged = option.tag != 0;
+    if ((!is_tagged && !option.rules.is_quota)
+        || find_option(opts.change, option).value_or(option.initial)
+             == option.initial)
+      continue;
+    auto s = kv.describe(opts.request);
+    if (s.keyspaces_size() > 0
+        && (is_tagged ? !find_option(s.keyspaces(0), option)
+                      : !s.keyspaces(0).has_usage()))
+      return is_tagged ? option.key : "quotas";
+  }
+  return {};
 }
 
 } // namespace
@@ -40,12 +50,10 @@ int run_keyspace(const options& opts, client& kv) {
   // Only a change names one.
   if (opts.change.name().empty())
     return list_keyspaces(opts, kv);
-  if (ignores_quotas(opts, kv))
-    return report("keyspace",
-                  {errc::change_refused,
-                   "the node runs a release without quotas; upgrade all nodes "
-                   "first",
-                   false, false});
+  if (auto option = ignored_option(opts, kv); !option.empty())
+    return report("keyspace", {errc::change_refused,
+                               "the node runs a release without " + option
+                                 + "; upgrade all nodes first"});
   auto send = [&](const wire::KeyspaceRequest& x) {
     return kv.change_keyspace(x, opts.request);
   };

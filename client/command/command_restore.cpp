@@ -9,6 +9,7 @@
 #include "covey/client/command/warnings.hpp"
 #include "covey/client/import/record_loader.hpp"
 #include "covey/core/cluster/ring/key_span.hpp"
+#include "covey/messages/keyspace_fields.hpp"
 #include "covey/scanner.hpp"
 
 #include <algorithm>
@@ -52,33 +53,14 @@ const char* effect_of_policy(const wire::KeyspaceStatus& saved,
            : "every request needs a majority of the replicas";
 }
 
-wire::KeyspaceRequest request_to_create(const wire::KeyspaceStatus& s) {
+wire::KeyspaceRequest request_to_create(const wire::KeyspaceStatus& s,
+                                        bool with_quotas) {
   wire::KeyspaceRequest request;
   request.set_name(s.name());
-  request.set_replication(s.replication());
-  request.set_policy(s.policy());
-  request.set_partitions(s.partitions());
-  request.set_splits(s.splits());
-  request.set_ordered(s.ordered());
-  if (s.transactions())
-    request.set_transactions(2);
-  request.set_split_mb(s.split_mb());
-  request.set_split_ops(s.split_ops());
-  *request.mutable_feed() = s.feed();
-  auto read = core::parse_consistency(s.default_read());
-  auto write = core::parse_consistency(s.default_write());
-  if (read && write) {
-    request.set_read_level(static_cast<uint32_t>(read->level));
-    request.set_read_count(read->count);
-    request.set_write_level(static_cast<uint32_t>(write->level));
-    request.set_write_count(write->count);
-  }
-  request.set_quorum(static_cast<uint32_t>(s.write_quorum() == "strict"
-                                             ? core::quorum_kind::strict
-                                             : core::quorum_kind::sloppy));
-  request.set_has_ttl(true);
-  request.set_default_ttl_s(s.default_ttl_s());
-  request.set_hash_tags(s.hash_tags() ? 2 : 1);
+  for (const auto& option : core::keyspace_options())
+    if (auto value = find_option(s, option);
+        value && (with_quotas || !option.rules.is_quota))
+      set_option(request, option, *value);
   return request;
 }
 
@@ -150,7 +132,7 @@ int restore_run::stop(const std::string& why, int code) {
 
 int restore_run::make(const backup_keyspace& ks) {
   const auto& s = ks.settings;
-  auto request = request_to_create(s);
+  auto request = request_to_create(s, false);
   request.set_name(name_of(ks));
   if (!opts_.replication.empty())
     request.set_replication(opts_.replication);
@@ -213,12 +195,8 @@ int restore_run::set_read_only(const std::string& name, bool is_on) {
 }
 
 int restore_run::replace(const wire::KeyspaceStatus& next) {
-  auto request = request_to_create(next);
+  auto request = request_to_create(next, true);
   request.set_replace(true);
-  if (next.quota().max_mb() != 0 || next.quota().max_rate() != 0) {
-    request.set_max_mb(next.quota().max_mb());
-    request.set_max_rate(next.quota().max_rate());
-  }
   auto reply = kv_.change_keyspace(request, opts_.request);
   if (auto code = static_cast<errc>(reply.code()); code != errc::none)
     return report("restore",
@@ -317,12 +295,12 @@ void restore_run::warn_of_settings(const backup_keyspace& ks,
     flags += " --" + name + " " + then;
   };
   compare("ttl-s", text(here.default_ttl_s()), text(saved.default_ttl_s()));
-  if (saved.quota().max_mb() != 0)
-    compare("max-mb", text(here.quota().max_mb()),
-            text(saved.quota().max_mb()));
-  if (saved.quota().max_rate() != 0)
-    compare("max-rate", text(here.quota().max_rate()),
-            text(saved.quota().max_rate()));
+  for (const auto& option : core::keyspace_options())
+    if (auto then = find_option(saved, option);
+        then && (option.tag != 0 || option.rules.is_quota)
+        && option.rules.why_fixed.empty())
+      compare(option.key, find_option(here, option).value_or(option.initial),
+              *then);
   if (!is_linearizable(here) && !is_linearizable(saved)) {
     compare("read", here.default_read(), saved.default_read());
     compare("write", here.default_write(), saved.default_write());

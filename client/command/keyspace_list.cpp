@@ -3,6 +3,7 @@
 #include "covey/client/backup/manifest.hpp"
 #include "covey/client/command/table.hpp"
 #include "covey/client/import/json_lines.hpp"
+#include "covey/messages/keyspace_fields.hpp"
 #include "covey/messages/partition_health.hpp"
 
 #include <cstdio>
@@ -101,14 +102,20 @@ std::string quota_line(const wire::KeyspaceStatus& k) {
 void warn_of_lost_quota(const char* command,
                         const wire::KeyspaceStatus& original,
                         const std::string& copy) {
-  const auto& quota = original.quota();
-  if (quota.max_mb() != 0 || quota.max_rate() != 0)
+  std::string flags;
+  auto has_quota = false;
+  for (const auto& option : core::keyspace_options())
+    if (option.rules.is_quota) {
+      auto text = find_option(original, option).value_or(option.initial);
+      has_quota = has_quota || text != option.initial;
+      flags += " --" + option.key + ' ' + text;
+    }
+  if (has_quota)
     std::fprintf(stderr,
                  "covey: %s: keyspace %s is created without quotas. To apply "
-                 "the original ones afterwards, run 'covey keyspace alter %s "
-                 "--max-mb %u --max-rate %u'.\n",
-                 command, copy.c_str(), copy.c_str(), quota.max_mb(),
-                 quota.max_rate());
+                 "the original ones afterwards, run 'covey keyspace alter "
+                 "%s%s'.\n",
+                 command, copy.c_str(), copy.c_str(), flags.c_str());
 }
 
 std::string quoted_key(const std::string& key) {
@@ -183,6 +190,12 @@ std::string keyspaces_text(const wire::StatusReply& s) {
     else if (!k.splits().empty())
       text += "keyspace " + k.name() + " allows manual splits\n";
   for (const auto& k : s.keyspaces())
+    for (const auto& option : core::keyspace_options())
+      if (auto value = find_option(k, option);
+          option.tag != 0 && value && value != option.initial)
+        text += "keyspace " + k.name() + " has " + option.key + ' ' + *value
+                + '\n';
+  for (const auto& k : s.keyspaces())
     if (!k.closing().empty())
       text += "keyspace " + k.name() + " is being " + k.closing()
               + " and refuses requests until each partition has a majority; "
@@ -193,7 +206,7 @@ std::string keyspaces_text(const wire::StatusReply& s) {
 
 nlohmann::ordered_json keyspaces_json(const wire::StatusReply& s) {
   auto result = nlohmann::ordered_json::array();
-  for (const auto& k : s.keyspaces())
+  for (const auto& k : s.keyspaces()) {
     result.push_back(
       {{"name", k.name()},
        {"replication", k.replication()},
@@ -219,8 +232,9 @@ nlohmann::ordered_json keyspaces_json(const wire::StatusReply& s) {
        {"ordered", k.ordered()},
        {"transactions", k.transactions()},
        {"usage", usage_json(k)},
-       {"quota",
-        {{"max_mb", k.quota().max_mb()}, {"max_rate", k.quota().max_rate()}}}});
+       {"quota", options_json<nlohmann::ordered_json>(k, true)}});
+    result.back().update(options_json<nlohmann::ordered_json>(k));
+  }
   return result;
 }
 

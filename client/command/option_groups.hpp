@@ -45,18 +45,9 @@ void add_mergeable_commands(CLI::App& app, options& out,
 /// decommission, remove, weight, cancel and accept-loss.
 void add_member_changes(CLI::App& app, options& out);
 
-/// What CLI11 fills, before it is checked.
-struct raw_keyspace_options {
-  std::string read_level;
-  std::string write_level;
-  std::string write_quorum;
-  std::string hash_tags;
-};
-
-void add_keyspace_command(CLI::App& app, options& out,
-                          raw_keyspace_options& raw);
+void add_keyspace_command(CLI::App& app, options& out);
 /// Throws CLI::ValidationError.
-void check_keyspace(options& out, const raw_keyspace_options& raw);
+void check_keyspace(const options& out);
 
 /// The options of import for replayed writes.
 void add_migration_options(CLI::App& import, options& out);

@@ -62,7 +62,6 @@ struct raw_options {
   std::optional<std::string> if_version;
   std::string slots;
   uint64_t ttl_s = 0;
-  raw_keyspace_options keyspace;
   bool key64 = false;
   bool strict = false;
   bool sloppy = false;
@@ -419,7 +418,7 @@ void add_commands(CLI::App& app, options& out, raw_options& raw) {
                   "Examples:\n  covey ring\n  covey ring greeting");
   add_key(ring, out, raw, false);
   add_member_changes(app, out);
-  add_keyspace_command(app, out, raw.keyspace);
+  add_keyspace_command(app, out);
   add_user_command(app, out);
   auto& may_stop = add_command(
     app, "may-stop",
@@ -516,7 +515,7 @@ void check(options& out, const raw_options& raw) {
       throw CLI::ValidationError("--key64", "KEY is not base64");
     out.key = std::move(*key);
   }
-  check_keyspace(out, raw.keyspace);
+  check_keyspace(out);
   check_slots(out, raw.slots);
   if (out.command == "put" || out.command == "set")
     out.value_from_stdin = out.value == "-";

@@ -1,8 +1,8 @@
 // Options of covey keyspace.
 
 #include "covey/client/command/option_groups.hpp"
-#include "covey/core/cluster/ring/epoch.hpp"
 #include "covey/core/cluster/ring/slot.hpp"
+#include "covey/messages/keyspace_fields.hpp"
 
 namespace covey::client {
 
@@ -11,95 +11,80 @@ namespace {
 /// An empty `group` hides an option.
 constexpr const char* hidden = "";
 
-void add_feed_options(CLI::App& cmd, wire::KeyspaceRequest& out) {
-  cmd
-    .add_option_function<std::string>(
-      "--feed",
-      [&out](const std::string& x) {
-        out.mutable_feed()->set_content(x);
-      },
-      "What the change feed of a linearizable keyspace records: keys, also "
-      "new values, or both old and new values; off deletes the records")
-    ->check(CLI::IsMember({"off", "keys", "new", "both"}))
-    ->option_text("off|keys|new|both");
-  take_time(*cmd.add_option_function<uint64_t>(
-              "--feed-retention-s",
-              [&out](uint64_t seconds) {
-                if (seconds == 0)
-                  throw CLI::ValidationError("--feed-retention-s",
-                                             "must be at least 1");
-                out.mutable_feed()->set_retention_s(seconds);
-              },
-              "How long the feed keeps a record, in seconds or as 90s, 15m,\n"
-              "12h or 7d; one day by default"),
-            core::max_feed_retention_s);
-  cmd
-    .add_option_function<uint32_t>(
-      "--feed-mb",
-      [&out](uint32_t mb) {
-        out.mutable_feed()->set_max_mb(mb);
-      },
-      "Size limit of each partition's feed, 1024 MB by default")
-    ->check(CLI::Range(1U, core::max_feed_mb))
-    ->option_text("MB");
+using option_kind = core::option_values::kind;
+
+/// `set` stores the number as text.
+template <class Set>
+void add_number_flag(CLI::App& cmd, const core::keyspace_option& option,
+                     Set set) {
+  const auto& values = option.values;
+  auto name = "--" + option.key;
+  auto& flag = *cmd.add_option_function<uint32_t>(
+    name,
+    [set, name, min = values.min](uint32_t n) {
+      if (n < min)
+        throw CLI::ValidationError(name,
+                                   "must be at least " + std::to_string(min));
+      set(std::to_string(n));
+    },
+    option.flag_help);
+  flag.option_text(values.noun == "megabytes" ? "MB" : "N");
+  if (values.noun == "seconds")
+    take_time(flag, values.max);
+  else if (values.max != UINT32_MAX)
+    flag.check(CLI::Range(values.min, values.max));
 }
 
-void add_splits_option(CLI::App& cmd, wire::KeyspaceRequest& out) {
-  cmd
-    .add_option(
-      "--splits", *out.mutable_splits(),
-      "Let the partitions of a linearizable keyspace split by 'covey "
-      "keyspace split', or also by themselves; without --transactions, the "
-      "keys of a transaction must then be in one slot")
-    ->check(CLI::IsMember({"off", "manual", "auto"}))
-    ->option_text("off|manual|auto");
+void add_keyspace_flag(CLI::App& cmd, const core::keyspace_option& option,
+                       wire::KeyspaceRequest& out) {
+  auto name = "--" + option.key;
+  auto set = [&option, &out, name](const std::string& text) {
+    // Only the two fields of a consistency level refuse text.
+    if (!set_option(out, option, text) && !text.empty())
+      throw CLI::ValidationError(
+        name, "'" + text + "' is not a consistency level; see 'covey --help'");
+  };
+  auto is = option.values.is;
+  if (is == option_kind::number)
+    return add_number_flag(cmd, option, set);
+  if (option.key == "ordered") {
+    auto set_ordered = [&out](int64_t count) {
+      out.set_ordered(count > 0);
+    };
+    cmd.add_flag_function(name, set_ordered, option.flag_help)
+      ->option_text(" ");
+    return;
+  }
+  auto& flag
+    = *cmd.add_option_function<std::string>(name, set, option.flag_help);
+  auto choices = option.values.choices;
+  if (is == option_kind::flag)
+    choices = {"on", "off"};
+  if (!choices.empty())
+    flag.check(CLI::IsMember(choices));
+  flag.option_text(is == option_kind::replication ? "N or DC:N,..."
+                   : is == option_kind::level     ? "LEVEL"
+                   : is == option_kind::name      ? "NAME"
+                                             : CLI::detail::join(choices, "|"));
 }
 
-void add_order_and_transaction_options(CLI::App& cmd,
-                                       wire::KeyspaceRequest& out) {
-  cmd
-    .add_flag_function(
-      "--ordered",
-      [&out](int64_t count) {
-        out.set_ordered(count > 0);
-      },
-      "Store the keys of a linearizable keyspace in order, for range scans; "
-      "implies --transactions on")
+void add_keyspace_flags(CLI::App& cmd, wire::KeyspaceRequest& out,
+                        std::initializer_list<std::string_view> keys) {
+  for (auto key : keys)
+    for (const auto& option : core::keyspace_options())
+      if (option.key == key)
+        add_keyspace_flag(cmd, option, out);
+}
+
+/// A subcommand whose argument is the name of a keyspace.
+CLI::App& add_verb(CLI::App& keyspace, options& out, const char* name,
+                   const char* help) {
+  auto& cmd = *keyspace.add_subcommand(name, help);
+  cmd.fallthrough();
+  cmd.add_option("NAME", *out.change.mutable_name(), "Keyspace name")
+    ->required()
     ->option_text(" ");
-  cmd
-    .add_option_function<std::string>(
-      "--transactions",
-      [&out](const std::string& x) {
-        out.set_transactions(x == "on" ? 2 : 1);
-      },
-      "Let a transaction use keys of several partitions; implies --splits "
-      "manual unless they are auto, so the keys of a script or RENAME must be "
-      "in one slot. It can be turned off only while there is one partition")
-    ->check(CLI::IsMember({"on", "off"}))
-    ->option_text("on|off");
-}
-
-void add_split_limit_options(CLI::App& cmd, wire::KeyspaceRequest& out) {
-  cmd
-    .add_option_function<uint32_t>(
-      "--split-mb",
-      [&out](uint32_t mb) {
-        out.set_split_mb(mb);
-      },
-      "With --splits auto, the size at which a partition splits; 1024 MB by "
-      "default")
-    ->check(CLI::Range(1U, core::max_split_mb))
-    ->option_text("MB");
-  cmd
-    .add_option_function<uint32_t>(
-      "--split-ops",
-      [&out](uint32_t ops) {
-        out.set_split_ops(ops);
-      },
-      "With --splits auto, the commands per second at which a partition "
-      "splits; 10000 by default")
-    ->check(CLI::Range(1U, core::max_split_ops))
-    ->option_text("N");
+  return cmd;
 }
 
 void add_dry_run_option(CLI::App& cmd, wire::KeyspaceRequest& out) {
@@ -113,92 +98,17 @@ void add_dry_run_option(CLI::App& cmd, wire::KeyspaceRequest& out) {
     ->option_text(" ");
 }
 
-void add_quota_options(CLI::App& cmd, wire::KeyspaceRequest& out) {
-  cmd
-    .add_option_function<uint32_t>(
-      "--max-mb",
-      [&out](uint32_t mb) {
-        out.set_max_mb(mb);
-      },
-      "Size quota for one copy of the data; 0 means no limit")
-    ->option_text("MB");
-  cmd
-    .add_option_function<uint32_t>(
-      "--max-rate",
-      [&out](uint32_t rate) {
-        out.set_max_rate(rate);
-      },
-      "Quota of requests per second in the whole cluster; 0 means no limit")
-    ->option_text("N");
-}
-
-void add_keyspace_options(CLI::App& cmd, options& out,
-                          raw_keyspace_options& raw) {
-  // CLI11 fills plain strings only.
-  auto text = [&](const char* name, std::string* to, const char* help) {
-    return cmd.add_option(name, *to, help);
-  };
-  text("NAME", out.change.mutable_name(), "Keyspace name")
-    ->required()
-    ->option_text(" ");
-  text("--replication", out.change.mutable_replication(),
-       "Number of replicas, in total or per data centre; a linearizable "
-       "keyspace has up to 3 by default")
-    ->option_text("N or DC:N,...");
-  text("--policy", out.change.mutable_policy(),
-       "Keep siblings, let the last write win, merge counters, sets and maps, "
-       "order all requests with Raft, or cache items in memory")
-    ->check(
-      CLI::IsMember({"siblings", "lww", "mergeable", "linearizable", "cache"}))
-    ->option_text("siblings|lww|mergeable|linearizable|cache");
-  cmd
-    .add_option_function<uint32_t>(
-      "--cache-mb",
-      [&out](uint32_t mb) {
-        out.change.set_cache_mb(mb);
-      },
-      "Memory of a cache on each node, 64 MB by default; a change empties it")
-    ->check(CLI::Range(1U, core::max_cache_mb))
-    ->option_text("MB");
-  add_quota_options(cmd, out.change);
-  add_feed_options(cmd, out.change);
-  add_splits_option(cmd, out.change);
-  add_order_and_transaction_options(cmd, out.change);
-  add_split_limit_options(cmd, out.change);
-  text("--read", &raw.read_level, "Default consistency level for reads")
-    ->option_text("LEVEL");
-  text("--write", &raw.write_level, "Default consistency level for writes")
-    ->option_text("LEVEL");
-  text("--write-quorum", &raw.write_quorum,
-       "Default write quorum; sloppy also counts fallback nodes")
-    ->check(CLI::IsMember({"sloppy", "strict"}))
-    ->option_text("sloppy|strict");
-  take_time(*cmd.add_option_function<uint64_t>(
-              "--ttl-s",
-              [&out](uint64_t ttl) {
-                out.change.set_has_ttl(true);
-                out.change.set_default_ttl_s(ttl);
-              },
-              "Default time to live, in seconds or as 90s, 15m, 12h or 7d;\n"
-              "0 disables expiry"),
-            core::max_default_ttl_s);
-  text("--hash-tags", &raw.hash_tags,
-       "Place each key by its hash tag, the part in {braces}, if any")
-    ->check(CLI::IsMember({"on", "off"}))
-    ->option_text("on|off");
-  add_dry_run_option(cmd, out.change);
-}
-
-void add_partitions_option(CLI::App& cmd, options& out, const char* help) {
-  cmd
-    .add_option_function<uint32_t>(
-      "--partitions",
-      [&out](uint32_t n) {
-        out.change.set_partitions(n);
-      },
-      help)
-    ->check(CLI::Range(1, 1024))
-    ->option_text("N");
+void add_keyspace_options(CLI::App& cmd, wire::KeyspaceRequest& out) {
+  // In the order of the released help.
+  add_keyspace_flags(cmd, out,
+                     {"replication", "policy", "cache-mb", "max-mb", "max-rate",
+                      "feed", "feed-retention-s", "feed-mb", "splits",
+                      "ordered", "transactions", "split-mb", "split-ops",
+                      "read", "write", "write-quorum", "ttl-s", "hash-tags"});
+  for (const auto& option : core::keyspace_options())
+    if (option.tag != 0)
+      add_keyspace_flag(cmd, option, out);
+  add_dry_run_option(cmd, out);
 }
 
 void add_conversion(CLI::App& keyspace, options& out) {
@@ -216,21 +126,18 @@ void add_conversion(CLI::App& keyspace, options& out) {
                 "A new keyspace, or an empty linearizable one")
     ->required()
     ->option_text(" ");
-  add_partitions_option(cmd, out,
-                        "Raft groups of the new keyspace, a power of two; by "
-                        "default as in a linearizable SOURCE, or 1");
-  add_splits_option(cmd, out.change);
-  add_order_and_transaction_options(cmd, out.change);
+  add_keyspace_flags(cmd, out.change,
+                     {"partitions", "splits", "ordered", "transactions"});
+  cmd.get_option("--partitions")
+    ->description("Raft groups of the new keyspace, a power of two; by default "
+                  "as in a linearizable SOURCE, or 1");
   cmd.add_flag("--continue", out.go_on, "Resume an interrupted conversion");
 }
 
 void add_split(CLI::App& keyspace, options& out) {
-  auto& cmd = *keyspace.add_subcommand(
-    "split", "Split a partition of a linearizable keyspace while it serves");
-  cmd.fallthrough();
-  cmd.add_option("NAME", *out.change.mutable_name(), "Keyspace name")
-    ->required()
-    ->option_text(" ");
+  auto& cmd
+    = add_verb(keyspace, out, "split",
+               "Split a partition of a linearizable keyspace while it serves");
   cmd
     .add_option_function<uint32_t>(
       "--partition",
@@ -271,12 +178,9 @@ void add_split(CLI::App& keyspace, options& out) {
 }
 
 void add_merge(CLI::App& keyspace, options& out) {
-  auto& cmd = *keyspace.add_subcommand(
-    "merge", "Merge a small partition into the one before it while both serve");
-  cmd.fallthrough();
-  cmd.add_option("NAME", *out.change.mutable_name(), "Keyspace name")
-    ->required()
-    ->option_text(" ");
+  auto& cmd = add_verb(
+    keyspace, out, "merge",
+    "Merge a small partition into the one before it while both serve");
   cmd
     .add_option_function<uint32_t>(
       "--partition",
@@ -297,11 +201,7 @@ void add_merge(CLI::App& keyspace, options& out) {
 /// A keyspace is emptied, or removed as well.
 void add_deletion(CLI::App& keyspace, options& out, const char* name,
                   const char* help, bool removes) {
-  auto& cmd = *keyspace.add_subcommand(name, help);
-  cmd.fallthrough();
-  cmd.add_option("NAME", *out.change.mutable_name(), "Keyspace name")
-    ->required()
-    ->option_text(" ");
+  auto& cmd = add_verb(keyspace, out, name, help);
   cmd.add_flag("--yes", out.is_sure,
                "Confirm permanent deletion; consider 'covey backup' first");
   cmd
@@ -321,20 +221,9 @@ void add_deletion(CLI::App& keyspace, options& out, const char* name,
   });
 }
 
-core::consistency parse_level(const char* option, const std::string& text) {
-  if (text.empty())
-    return {};
-  auto result = core::parse_consistency(text);
-  if (!result || result->level == core::consistency_level::keyspace_default)
-    throw CLI::ValidationError(
-      option, "'" + text + "' is not a consistency level; see 'covey --help'");
-  return *result;
-}
-
 } // namespace
 
-void add_keyspace_command(CLI::App& app, options& out,
-                          raw_keyspace_options& raw) {
+void add_keyspace_command(CLI::App& app, options& out) {
   auto& cmd = add_command(
     app, "keyspace",
     "Add, alter, split, merge, convert, empty, remove and list keyspaces",
@@ -361,13 +250,9 @@ void add_keyspace_command(CLI::App& app, options& out,
     "  covey keyspace convert photos albums --partitions 16\n"
     "  covey keyspace remove photos --yes");
   cmd.require_subcommand(1);
-  auto& add = *cmd.add_subcommand("add", "Add a keyspace");
-  add.fallthrough();
-  add_keyspace_options(add, out, raw);
-  add_partitions_option(
-    add, out,
-    "Raft groups of a linearizable keyspace, a power of two. With the default, "
-    "1, a transaction can use any keys");
+  auto& add = add_verb(cmd, out, "add", "Add a keyspace");
+  add_keyspace_options(add, out.change);
+  add_keyspace_flags(add, out.change, {"partitions"});
   add.callback([&out] {
     if ((out.change.ordered() || out.change.transactions() == 2)
         && out.change.policy().empty())
@@ -377,13 +262,14 @@ void add_keyspace_command(CLI::App& app, options& out,
         && out.change.policy() != "cache")
       throw CLI::RequiredError{"--replication"};
   });
-  auto& alter = *cmd.add_subcommand(
-    "alter", "Change the specified settings of a keyspace");
-  alter.fallthrough();
-  add_keyspace_options(alter, out, raw);
+  auto& alter = add_verb(cmd, out, "alter",
+                         "Change the specified settings of a keyspace");
+  add_keyspace_options(alter, out.change);
   // Nodes say why these cannot be altered.
-  for (const auto* name : {"--policy", "--hash-tags", "--ordered"})
-    alter.get_option(name)->group(hidden);
+  for (const auto& option : core::keyspace_options())
+    if (auto* flag = alter.get_option_no_throw("--" + option.key);
+        flag != nullptr && !option.rules.why_fixed.empty())
+      flag->group(hidden);
   alter
     .add_flag_function(
       "--together",
@@ -406,13 +292,9 @@ void add_keyspace_command(CLI::App& app, options& out,
   alter.callback([&out] {
     out.change.set_alter(true);
   });
-  auto& cancel = *cmd.add_subcommand(
-    "cancel",
+  auto& cancel = add_verb(
+    cmd, out, "cancel",
     "Cancel a pending replication change, split, merge, emptying or removal");
-  cancel.fallthrough();
-  cancel.add_option("NAME", *out.change.mutable_name(), "Keyspace name")
-    ->required()
-    ->option_text(" ");
   cancel.callback([&out] {
     out.change.set_alter(true);
     out.change.set_cancel(true);
@@ -427,25 +309,12 @@ void add_keyspace_command(CLI::App& app, options& out,
   list.fallthrough();
 }
 
-void check_keyspace(options& out, const raw_keyspace_options& raw) {
-  auto read = parse_level("--read", raw.read_level);
-  auto write = parse_level("--write", raw.write_level);
-  auto& request = out.change;
+void check_keyspace(const options& out) {
+  const auto& request = out.change;
   if (request.empty() && !out.is_sure && !request.dry_run())
     throw CLI::ValidationError("--yes", "is required: all data in keyspace "
                                           + request.name()
                                           + " would be permanently deleted");
-  request.set_read_level(static_cast<uint32_t>(read.level));
-  request.set_read_count(read.count);
-  request.set_write_level(static_cast<uint32_t>(write.level));
-  request.set_write_count(write.count);
-  auto quorum = core::quorum_kind::keyspace_default;
-  if (!raw.write_quorum.empty())
-    quorum = raw.write_quorum == "strict" ? core::quorum_kind::strict
-                                          : core::quorum_kind::sloppy;
-  request.set_quorum(static_cast<uint32_t>(quorum));
-  if (!raw.hash_tags.empty())
-    request.set_hash_tags(raw.hash_tags == "on" ? 2 : 1);
   if (!request.replication().empty()
       && !core::parse_replication(request.replication()))
     throw CLI::ValidationError(

@@ -1,5 +1,6 @@
 #include "covey/runtime/config/ignored_settings.hpp"
 
+#include "covey/core/cluster/ring/keyspace_options.hpp"
 #include "covey/runtime/config/config_schema.hpp"
 
 #include <spdlog/fmt/fmt.h>
@@ -14,9 +15,9 @@ std::string setting_text(const knob& setting, const core::keyspace& keyspace) {
   return to_string(setting.load(draft, keyspace.name));
 }
 
-std::string advice_for(const knob& setting, const std::string& keyspace) {
-  if (setting.key == "policy" || setting.key == "hash-tags"
-      || setting.key == "partitions")
+std::string advice_for(const core::keyspace_option& option,
+                       const std::string& keyspace) {
+  if (!option.rules.why_fixed.empty() && option.key != "ordered")
     return "this setting cannot be changed; make the configuration match, or "
            "create another keyspace with 'covey keyspace add' and copy the "
            "data";
@@ -29,8 +30,6 @@ std::string advice_for(const knob& setting, const std::string& keyspace) {
 std::vector<std::string>
 ignored_settings(const std::vector<core::keyspace>& configured,
                  const core::epoch& current) {
-  std::vector<knob> settings;
-  add_keyspace_knobs(settings);
   std::vector<std::string> result;
   for (const auto& wanted : configured) {
     const auto* actual = current.find_keyspace(wanted.name);
@@ -41,7 +40,8 @@ ignored_settings(const std::vector<core::keyspace>& configured,
                     wanted.name));
       continue;
     }
-    for (const auto& setting : settings) {
+    for (const auto& option : core::keyspace_options()) {
+      const auto& setting = *find_knob(keyspace_section, option.key);
       // The file cannot always follow these commands: it may list too few
       // members for the new replication, and always has a keyspace.
       if (actual->removed
@@ -54,7 +54,7 @@ ignored_settings(const std::vector<core::keyspace>& configured,
           "keyspaces.{0}.{1} = {2} is ignored, because keyspaces are now "
           "stored in the cluster, which has {3}: {4}",
           wanted.name, setting.key, in_file, in_effect,
-          advice_for(setting, wanted.name)));
+          advice_for(option, wanted.name)));
     }
   }
   return result;

@@ -1,6 +1,7 @@
 #include "covey/runtime/http/status_json.hpp"
 
 #include "covey/core/cluster/ring/epoch.hpp"
+#include "covey/messages/keyspace_fields.hpp"
 #include "covey/messages/member_words.hpp"
 
 #include <algorithm>
@@ -132,20 +133,19 @@ json keyspaces_json(const wire::StatusReply& status) {
   auto result = json::array();
   for (const auto& x : status.keyspaces()) {
     const auto& usage = x.usage();
-    result.push_back(
-      {{"name", x.name()},
-       {"policy", x.policy()},
-       {"replication", x.replication()},
-       {"read_only", x.read_only()},
-       {"usage",
-        {{"keys", usage.keys()},
-         {"bytes", usage.bytes()},
-         {"requests_per_second", usage.requests_per_second()},
-         {"complete", usage.complete()},
-         {"over_quota", usage.over_quota()},
-         {"throttled", usage.throttled()}}},
-       {"quota",
-        {{"max_mb", x.quota().max_mb()}, {"max_rate", x.quota().max_rate()}}}});
+    result.push_back({{"name", x.name()},
+                      {"policy", x.policy()},
+                      {"replication", x.replication()},
+                      {"read_only", x.read_only()},
+                      {"usage",
+                       {{"keys", usage.keys()},
+                        {"bytes", usage.bytes()},
+                        {"requests_per_second", usage.requests_per_second()},
+                        {"complete", usage.complete()},
+                        {"over_quota", usage.over_quota()},
+                        {"throttled", usage.throttled()}}},
+                      {"quota", options_json<json>(x, true)}});
+    result.back().update(options_json<json>(x));
   }
   return result;
 }

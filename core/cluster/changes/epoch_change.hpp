@@ -3,7 +3,7 @@
 #pragma once
 
 #include "covey/core/cluster/access/access_change.hpp"
-#include "covey/core/cluster/ring/epoch.hpp"
+#include "covey/core/cluster/ring/keyspace_options.hpp"
 
 #include <optional>
 #include <string>
@@ -16,31 +16,6 @@ struct add_keyspace {
   keyspace what;
   /// First removes a leaderless keyspace of this name, with all its keys.
   bool replaces = false;
-};
-
-/// What is not given stays. What would rewrite data is refused; for another
-/// replication slots move.
-struct alter_keyspace {
-  std::string name;
-  std::optional<consistency> default_read;
-  std::optional<consistency> default_write;
-  std::optional<bool> strict_puts;
-  std::optional<uint64_t> default_ttl_s;
-  std::optional<replication_spec> replication;
-  std::optional<conflict_policy> policy;
-  std::optional<bool> hash_tags;
-  /// The replication of those that are stored with it may change, too.
-  bool together = false;
-  std::optional<uint32_t> partitions{};
-  std::optional<bool> read_only{};
-  std::optional<uint32_t> cache_mb{};
-  feed_change feed{};
-  splits_change splits{};
-  /// Refused unless it is what the keyspace has.
-  std::optional<bool> is_ordered{};
-  /// As in `keyspace_quota`.
-  std::optional<uint32_t> max_mb{};
-  std::optional<uint32_t> max_rate{};
 };
 
 /// What it has had until then, by the stamps of versions, does not count any

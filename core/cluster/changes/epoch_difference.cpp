@@ -40,13 +40,15 @@ bool is_given_up(const epoch& x, const member& m) {
                      });
 }
 
-bool same_defaults(const keyspace& x, const keyspace& y) {
-  return x.default_read.level == y.default_read.level
-         && x.default_read.count == y.default_read.count
-         && x.default_write.level == y.default_write.level
-         && x.default_write.count == y.default_write.count
-         && x.strict_puts == y.strict_puts
-         && x.default_ttl_s == y.default_ttl_s;
+std::string tagged_difference(const keyspace& from, const keyspace& to) {
+  std::string result;
+  for (const auto& option : keyspace_options())
+    if (auto text = option.value_in(to);
+        option.tag != 0 && text != option.value_in(from)) {
+      result += result.empty() ? "keyspace " + to.name + " has " : ", ";
+      result += text.empty() ? "no " + option.key : option.key + ' ' + text;
+    }
+  return result;
 }
 
 /// "keyspaces carts and users are".
@@ -155,7 +157,9 @@ std::string difference(const epoch& from, const epoch& to) {
              : old->feed.is_on() ? " has new settings for its change feed"
                                  : " has a change feed")
           + feed_limit_note(k));
-    else if (!same_defaults(*old, k))
+    else if (auto tagged = tagged_difference(*old, k); !tagged.empty())
+      add(tagged);
+    else if (!same_options(*old, k))
       add("new defaults for keyspace " + k.name);
   }
   for (size_t i = 0; i < to.members.size(); ++i) {

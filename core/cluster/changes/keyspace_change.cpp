@@ -9,10 +9,6 @@ namespace covey::core {
 
 namespace {
 
-bool same(const consistency& x, const consistency& y) {
-  return x.level == y.level && x.count == y.count;
-}
-
 keyspace* find(std::vector<keyspace>& all, const std::string& name) {
   for (auto& k : all)
     if (k.name == name)
@@ -103,7 +99,10 @@ void discard_data(keyspace& k, uint64_t emptied_us, bool remove) {
   k.removed = remove;
   if (remove) {
     k.feed = {};
-    k.quota = {};
+    // A removed keyspace must not keep older releases from reading the epoch.
+    for (const auto& option : keyspace_options())
+      if (option.tag != 0 || option.rules.is_quota)
+        option.store(k, option.initial);
   }
   // A removed cache must not keep the last node of its data centre from
   // leaving.
@@ -205,22 +204,13 @@ std::string change(epoch& next, const alter_keyspace& x) {
   if (k.is_closing())
     return still_closing(k);
   auto label = "keyspace " + x.name + ": ";
-  if (x.policy && *x.policy != k.policy)
-    return label
-           + "the conflict policy cannot be changed, because existing data was "
-             "merged under it; create a new keyspace and copy the data";
-  if (x.hash_tags && *x.hash_tags != k.hash_tags)
-    return label
-           + "the hash-tag setting cannot be changed, because keys would map "
-             "to different slots; create a new keyspace and copy the data";
-  if (x.partitions && *x.partitions != k.partitions)
-    return label
-           + "the number of partitions cannot be changed; create a new "
-             "keyspace and copy the data";
-  if (x.is_ordered && *x.is_ordered != k.layout.is_ordered)
-    return label
-           + "the order of its keys cannot be changed; copy the data with "
-             "'covey keyspace convert'";
+  auto wanted = k;
+  apply_options(x, wanted);
+  wanted.read_only = x.read_only.value_or(k.read_only);
+  for (const auto& option : keyspace_options())
+    if (!option.rules.why_fixed.empty()
+        && option.value_in(wanted) != option.value_in(k))
+      return label + option.rules.why_fixed;
   // With one partition, no transaction can be half done.
   if (k.layout.has_transactions && !x.splits.transactions.value_or(true)
       && (k.layout.is_ordered || group_ids(k).size() > 1))
@@ -235,34 +225,15 @@ std::string change(epoch& next, const alter_keyspace& x) {
            + "splits cannot be turned off once a split has begun, even if it "
              "was cancelled; use manual, or convert the keyspace with --splits "
              "off";
-  auto before = k;
-  x.splits.apply_to(k.layout);
-  k.cache_mb = x.cache_mb.value_or(k.cache_mb);
-  k.feed = x.feed.applied_to(k.feed);
-  k.quota = {x.max_mb.value_or(k.quota.max_mb),
-             x.max_rate.value_or(k.quota.max_rate)};
-  k.default_read = x.default_read.value_or(k.default_read);
-  k.default_write = x.default_write.value_or(k.default_write);
-  k.strict_puts = x.strict_puts.value_or(k.strict_puts);
-  k.read_only = x.read_only.value_or(k.read_only);
-  k.default_ttl_s = x.default_ttl_s.value_or(k.default_ttl_s);
-  // A cache has no data to move.
-  if (k.is_cache())
-    k.replication = x.replication.value_or(k.replication);
+  // Data moves before the replication changes, but a cache has none to move.
+  if (!k.is_cache())
+    wanted.replication = k.replication;
+  auto is_same = same_options(wanted, k) && wanted.read_only == k.read_only;
+  k = std::move(wanted);
   if (x.replication
       && (*x.replication != k.replication || is_changed(next, group_of(k))))
     return change_replication(next, k, x);
-  if (same(before.default_read, k.default_read)
-      && same(before.default_write, k.default_write)
-      && before.strict_puts == k.strict_puts && before.read_only == k.read_only
-      && before.default_ttl_s == k.default_ttl_s
-      && before.layout.may_split == k.layout.may_split
-      && before.layout.has_transactions == k.layout.has_transactions
-      && before.layout.limits == k.layout.limits && before.feed == k.feed
-      && before.quota == k.quota && before.cache_mb == k.cache_mb
-      && before.replication == k.replication)
-    return label + settings_already_apply;
-  return {};
+  return is_same ? label + settings_already_apply : "";
 }
 
 std::string change(epoch& next, const empty_keyspace& x) {

@@ -2,6 +2,7 @@
 
 #include "covey/core/base/bytes.hpp"
 #include "covey/core/base/hash.hpp"
+#include "covey/core/cluster/ring/keyspace_options.hpp"
 
 #include <algorithm>
 #include <set>
@@ -67,6 +68,7 @@ void mix(byte_writer& out, const keyspace& x) {
     out.u32(x.quota.max_mb);
     out.u32(x.quota.max_rate);
   }
+  out.raw(encode_tagged_options(x));
   if (!x.is_linearizable())
     return;
   out.u32(x.partitions);
@@ -149,10 +151,9 @@ uint32_t format_of(const epoch& x) {
     uses(feature::closing_keyspaces, ks.is_closing());
     uses(feature::caches, ks.is_cache());
     uses(feature::transactions, ks.layout.merge || ks.layout.merges != 0);
-    uses(feature::feeds, ks.feed.is_on());
-    uses(feature::splits, ks.layout.may_split);
-    uses(feature::transactions, ks.layout.has_transactions);
-    uses(feature::quotas, ks.quota.is_set());
+    for (const auto& option : keyspace_options())
+      if (option.needs > newest && option.value_in(ks) != option.initial)
+        newest = option.needs;
   }
   for (const auto& c : x.changes)
     uses(feature::replication_changes, c.kind == change_kind::replication);

@@ -215,6 +215,10 @@ struct keyspace {
   feed_settings feed{};
   partition_layout layout{};
   keyspace_quota quota{};
+#define COVEY_RELEASED_OPTION(...)
+#define COVEY_KEYSPACE_OPTION(tag, type, member, initial, ...)                 \
+  type member = initial;
+#include "covey/core/cluster/ring/keyspace_options.def"
 
   bool is_closing() const {
     return closing_since.number != 0;

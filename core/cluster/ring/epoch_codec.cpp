@@ -3,6 +3,7 @@
 #include "covey/core/base/bytes.hpp"
 #include "covey/core/base/hash.hpp"
 #include "covey/core/base/name.hpp"
+#include "covey/core/cluster/ring/keyspace_options.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -38,6 +39,8 @@ constexpr uint8_t flag_feed = 128;
 constexpr uint8_t flag_layout = 64;
 /// In a keyspace's policy: a `keyspace_quota` follows.
 constexpr uint8_t flag_quota = 32;
+/// In a keyspace's policy: tagged options follow.
+constexpr uint8_t flag_options = 16;
 /// In a member's state: a voter id follows.
 constexpr uint8_t flag_voter = 128;
 
@@ -81,9 +84,11 @@ void append(byte_writer& out, const replication_spec& x) {
 void append(byte_writer& out, const keyspace& x) {
   out.bytes(x.name);
   append(out, x.replication);
+  auto options = encode_tagged_options(x);
   out.u8(static_cast<uint8_t>(x.policy) | (x.feed.is_on() ? flag_feed : 0)
          | (x.layout.may_split ? flag_layout : 0)
-         | (x.quota.is_set() ? flag_quota : 0));
+         | (x.quota.is_set() ? flag_quota : 0)
+         | (options.empty() ? 0 : flag_options));
   if (x.feed.is_on())
     write_feed_settings(out, x.feed);
   if (x.layout.may_split)
@@ -92,6 +97,7 @@ void append(byte_writer& out, const keyspace& x) {
     out.u32(x.quota.max_mb);
     out.u32(x.quota.max_rate);
   }
+  out.raw(options);
   append(out, x.default_read);
   append(out, x.default_write);
   out.u64(x.default_ttl_s);
@@ -204,13 +210,15 @@ bool read(byte_reader& in, keyspace& x) {
     return false;
   auto policy = in.u8();
   x.policy = static_cast<conflict_policy>(
-    policy & ~(flag_feed | flag_layout | flag_quota));
+    policy & ~(flag_feed | flag_layout | flag_quota | flag_options));
   if ((policy & flag_feed) != 0)
     x.feed = read_feed_settings(in);
   if ((policy & flag_layout) != 0)
     x.layout = read_layout(in);
   if ((policy & flag_quota) != 0)
     x.quota = {in.u32(), in.u32()};
+  if ((policy & flag_options) != 0 && !read_tagged_options(in, x))
+    return false;
   x.default_read = read_consistency(in);
   x.default_write = read_consistency(in);
   x.default_ttl_s = in.u64();

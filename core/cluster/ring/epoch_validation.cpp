@@ -2,6 +2,7 @@
 
 #include "covey/core/base/name.hpp"
 #include "covey/core/cluster/ring/epoch.hpp"
+#include "covey/core/cluster/ring/keyspace_options.hpp"
 #include "covey/core/cluster/ring/partition_ranges.hpp"
 #include "covey/core/cluster/ring/slot.hpp"
 
@@ -238,11 +239,27 @@ private:
     check_partitions(label, x);
     check_cache(label, x);
     check_feed(label, x);
+    for (const auto& option : keyspace_options())
+      if (option.tag != 0)
+        check_option(label, option, x);
     if (x.default_ttl_s > max_default_ttl_s)
       problem(label + ": the default TTL of " + std::to_string(x.default_ttl_s)
               + " s exceeds 100 years; lower it");
     check_default(label + ": default read", x.default_read, x.replication);
     check_default(label + ": default write", x.default_write, x.replication);
+  }
+
+  void check_option(const std::string& label, const keyspace_option& option,
+                    const keyspace& x) {
+    auto text = option.value_in(x);
+    const auto& values = option.values;
+    if (text != option.initial && !option.applies_to(x.policy))
+      problem(label + ": the policy " + to_string(x.policy) + " has no "
+              + option.key + "; omit it");
+    else if (values.is == option_values::kind::number
+             && (std::stoull(text) < values.min
+                 || std::stoull(text) > values.max))
+      problem(label + ": " + option.requirement());
   }
 
   void check_cache(const std::string& label, const keyspace& x) {
