@@ -1,6 +1,5 @@
 #include "covey/core/cluster/ring/epoch.hpp"
 
-#include "covey/core/base/bytes.hpp"
 #include "covey/core/base/hash.hpp"
 #include "covey/core/cluster/ring/keyspace_options.hpp"
 
@@ -13,108 +12,6 @@ namespace {
 
 uint32_t id_of(std::string_view text) {
   return static_cast<uint32_t>(hash64(text));
-}
-
-void mix(byte_writer& out, const member& x) {
-  out.u64(x.id.high);
-  out.u64(x.id.low);
-  out.bytes(x.name);
-  out.bytes(x.host);
-  out.u16(x.port);
-  out.bytes(x.rack);
-  out.bytes(x.data_centre);
-  out.u32(x.weight);
-  if (x.voter != 0)
-    out.u64(x.voter);
-}
-
-void mix(byte_writer& out, const consistency& x) {
-  out.u8(static_cast<uint8_t>(x.level));
-  out.u32(x.count);
-}
-
-void mix(byte_writer& out, const keyspace& x) {
-  out.bytes(x.name);
-  out.u32(x.replication.total);
-  out.varint(x.replication.per_data_centre.size());
-  for (auto& [name, replicas] : x.replication.per_data_centre) {
-    out.bytes(name);
-    out.u32(replicas);
-  }
-  out.u8(static_cast<uint8_t>(x.policy));
-  mix(out, x.default_read);
-  mix(out, x.default_write);
-  out.u64(x.default_ttl_s);
-  out.u8(x.hash_tags ? 1 : 0);
-  out.u8(x.strict_puts ? 1 : 0);
-  // As ever, as long as nobody has emptied it.
-  if (x.emptied_us != 0) {
-    out.u64(x.emptied_us);
-    out.u8(x.removed ? 1 : 0);
-  }
-  if (x.own_group != 0)
-    out.u32(x.own_group);
-  if (x.read_only)
-    out.u8(1);
-  if (x.is_cache()) {
-    out.u32(x.cache_mb);
-    out.u64(x.placements);
-  }
-  if (x.feed.is_on())
-    write_feed_settings(out, x.feed);
-  if (x.layout.may_split)
-    write_layout(out, x.layout);
-  if (x.quota.is_set()) {
-    out.u32(x.quota.max_mb);
-    out.u32(x.quota.max_rate);
-  }
-  out.raw(encode_tagged_options(x));
-  if (!x.is_linearizable())
-    return;
-  out.u32(x.partitions);
-  out.u64(x.instance);
-  out.u64(x.recovery_era);
-  for (auto voter : x.founders)
-    out.u64(voter);
-  if (!x.is_closing())
-    return;
-  out.u64(x.closing_since.generation);
-  out.u64(x.closing_since.number);
-  out.u8(x.closes_for_good ? 1 : 0);
-}
-
-void mix(byte_writer& out, const member_change& x) {
-  out.u8(static_cast<uint8_t>(x.kind));
-  out.u64(x.member.high);
-  out.u64(x.member.low);
-  out.u64(x.other.high);
-  out.u64(x.other.low);
-  out.u32(x.weight);
-  out.u64(x.since.generation);
-  out.u64(x.since.number);
-  if (x.kind == change_kind::replication)
-    out.bytes(to_string(x.replication));
-}
-
-void mix(byte_writer& out, const uuid& x) {
-  out.u64(x.high);
-  out.u64(x.low);
-}
-
-void mix(byte_writer& out, const scaling_duty& x) {
-  mix(out, x.who);
-  out.u8(x.paused ? 1 : 0);
-  out.u8(x.failed ? 1 : 0);
-  const auto& order = x.order;
-  out.u8(static_cast<uint8_t>(order.what));
-  out.u64(order.since.generation);
-  out.u64(order.since.number);
-  out.bytes(order.data_centre);
-  out.bytes(order.rack);
-  out.u32(order.members);
-  out.u32(order.weight);
-  out.u64(order.ticket);
-  mix(out, order.member);
 }
 
 } // namespace
@@ -204,40 +101,6 @@ std::optional<member_index> epoch::find_member(const uuid& member) const {
     if (members[i].id == member)
       return static_cast<member_index>(i);
   return std::nullopt;
-}
-
-uint64_t epoch_hash(const epoch& x) {
-  std::string text;
-  byte_writer out{text};
-  out.bytes(x.cluster);
-  out.u64(x.id.generation);
-  out.u64(x.id.number);
-  out.varint(x.members.size());
-  for (auto& m : x.members)
-    mix(out, m);
-  out.varint(x.keyspaces.size());
-  for (auto& k : x.keyspaces)
-    mix(out, k);
-  auto settled
-    = x.changes.empty()
-      && std::all_of(x.members.begin(), x.members.end(), [](const member& m) {
-           return m.state == member_state::up;
-         });
-  if (!settled) {
-    for (auto& m : x.members)
-      out.u8(static_cast<uint8_t>(m.state));
-    for (auto& c : x.changes)
-      mix(out, c);
-    for (auto& id : x.lost)
-      mix(out, id);
-  }
-  if (x.scales.who)
-    mix(out, x.scales);
-  if (!x.access.empty())
-    write_policy(out, x.access);
-  if (x.holds_joins)
-    out.u8(1);
-  return hash64(text);
 }
 
 bool continues(const epoch& from, const epoch& to) {
