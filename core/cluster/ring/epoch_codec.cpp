@@ -59,7 +59,7 @@ void append(byte_writer& out, const consistency& x) {
   out.u32(x.count);
 }
 
-void append(byte_writer& out, const member& x) {
+void append_identity(byte_writer& out, const member& x) {
   append(out, x.id);
   out.bytes(x.name);
   out.bytes(x.host);
@@ -67,6 +67,10 @@ void append(byte_writer& out, const member& x) {
   out.bytes(x.rack);
   out.bytes(x.data_centre);
   out.u32(x.weight);
+}
+
+void append(byte_writer& out, const member& x) {
+  append_identity(out, x);
   out.u8(static_cast<uint8_t>(x.state) | (x.voter != 0 ? flag_voter : 0));
   if (x.voter != 0)
     out.u64(x.voter);
@@ -81,14 +85,8 @@ void append(byte_writer& out, const replication_spec& x) {
   }
 }
 
-void append(byte_writer& out, const keyspace& x) {
-  out.bytes(x.name);
-  append(out, x.replication);
-  auto options = encode_tagged_options(x);
-  out.u8(static_cast<uint8_t>(x.policy) | (x.feed.is_on() ? flag_feed : 0)
-         | (x.layout.may_split ? flag_layout : 0)
-         | (x.quota.is_set() ? flag_quota : 0)
-         | (options.empty() ? 0 : flag_options));
+/// The parts that flags in the policy announce.
+void append_flagged(byte_writer& out, const keyspace& x) {
   if (x.feed.is_on())
     write_feed_settings(out, x.feed);
   if (x.layout.may_split)
@@ -97,7 +95,17 @@ void append(byte_writer& out, const keyspace& x) {
     out.u32(x.quota.max_mb);
     out.u32(x.quota.max_rate);
   }
-  out.raw(options);
+  out.raw(encode_tagged_options(x));
+}
+
+void append(byte_writer& out, const keyspace& x) {
+  out.bytes(x.name);
+  append(out, x.replication);
+  out.u8(static_cast<uint8_t>(x.policy) | (x.feed.is_on() ? flag_feed : 0)
+         | (x.layout.may_split ? flag_layout : 0)
+         | (x.quota.is_set() ? flag_quota : 0)
+         | (encode_tagged_options(x).empty() ? 0 : flag_options));
+  append_flagged(out, x);
   append(out, x.default_read);
   append(out, x.default_write);
   out.u64(x.default_ttl_s);
@@ -157,35 +165,20 @@ void append(byte_writer& out, const scaling_duty& x) {
   out.u32(order.weight);
 }
 
+// `mix` writes the serialization of `epoch_hash`. DO NOT CHANGE it.
+
 void mix(byte_writer& out, const member& x) {
-  out.u64(x.id.high);
-  out.u64(x.id.low);
-  out.bytes(x.name);
-  out.bytes(x.host);
-  out.u16(x.port);
-  out.bytes(x.rack);
-  out.bytes(x.data_centre);
-  out.u32(x.weight);
+  append_identity(out, x);
   if (x.voter != 0)
     out.u64(x.voter);
 }
 
-void mix(byte_writer& out, const consistency& x) {
-  out.u8(static_cast<uint8_t>(x.level));
-  out.u32(x.count);
-}
-
 void mix(byte_writer& out, const keyspace& x) {
   out.bytes(x.name);
-  out.u32(x.replication.total);
-  out.varint(x.replication.per_data_centre.size());
-  for (auto& [name, replicas] : x.replication.per_data_centre) {
-    out.bytes(name);
-    out.u32(replicas);
-  }
+  append(out, x.replication);
   out.u8(static_cast<uint8_t>(x.policy));
-  mix(out, x.default_read);
-  mix(out, x.default_write);
+  append(out, x.default_read);
+  append(out, x.default_write);
   out.u64(x.default_ttl_s);
   out.u8(x.hash_tags ? 1 : 0);
   out.u8(x.strict_puts ? 1 : 0);
@@ -202,15 +195,7 @@ void mix(byte_writer& out, const keyspace& x) {
     out.u32(x.cache_mb);
     out.u64(x.placements);
   }
-  if (x.feed.is_on())
-    write_feed_settings(out, x.feed);
-  if (x.layout.may_split)
-    write_layout(out, x.layout);
-  if (x.quota.is_set()) {
-    out.u32(x.quota.max_mb);
-    out.u32(x.quota.max_rate);
-  }
-  out.raw(encode_tagged_options(x));
+  append_flagged(out, x);
   if (!x.is_linearizable())
     return;
   out.u32(x.partitions);
@@ -220,43 +205,33 @@ void mix(byte_writer& out, const keyspace& x) {
     out.u64(voter);
   if (!x.is_closing())
     return;
-  out.u64(x.closing_since.generation);
-  out.u64(x.closing_since.number);
+  append(out, x.closing_since);
   out.u8(x.closes_for_good ? 1 : 0);
 }
 
 void mix(byte_writer& out, const member_change& x) {
   out.u8(static_cast<uint8_t>(x.kind));
-  out.u64(x.member.high);
-  out.u64(x.member.low);
-  out.u64(x.other.high);
-  out.u64(x.other.low);
+  append(out, x.member);
+  append(out, x.other);
   out.u32(x.weight);
-  out.u64(x.since.generation);
-  out.u64(x.since.number);
+  append(out, x.since);
   if (x.kind == change_kind::replication)
     out.bytes(to_string(x.replication));
 }
 
-void mix(byte_writer& out, const uuid& x) {
-  out.u64(x.high);
-  out.u64(x.low);
-}
-
 void mix(byte_writer& out, const scaling_duty& x) {
-  mix(out, x.who);
+  append(out, x.who);
   out.u8(x.paused ? 1 : 0);
   out.u8(x.failed ? 1 : 0);
   const auto& order = x.order;
   out.u8(static_cast<uint8_t>(order.what));
-  out.u64(order.since.generation);
-  out.u64(order.since.number);
+  append(out, order.since);
   out.bytes(order.data_centre);
   out.bytes(order.rack);
   out.u32(order.members);
   out.u32(order.weight);
   out.u64(order.ticket);
-  mix(out, order.member);
+  append(out, order.member);
 }
 
 uuid read_uuid(byte_reader& in) {
@@ -464,8 +439,7 @@ uint64_t epoch_hash(const epoch& x) {
   std::string text;
   byte_writer out{text};
   out.bytes(x.cluster);
-  out.u64(x.id.generation);
-  out.u64(x.id.number);
+  append(out, x.id);
   out.varint(x.members.size());
   for (auto& m : x.members)
     mix(out, m);
@@ -483,7 +457,7 @@ uint64_t epoch_hash(const epoch& x) {
     for (auto& c : x.changes)
       mix(out, c);
     for (auto& id : x.lost)
-      mix(out, id);
+      append(out, id);
   }
   if (x.scales.who)
     mix(out, x.scales);
