@@ -13,7 +13,7 @@ class dynamodb_worker {
 public:
   dynamodb_worker(const dynamodb_section& settings, port_host& host,
                   const node_context& node, operation_latencies& latencies)
-    : node_(node), host_(host), store_(host, settings.keyspace, node.wall_us),
+    : node_(node), store_(host, settings.keyspace, node.wall_us),
       service_(store_), context_{service_,
                                  settings.keyspace,
                                  settings.deduplicate_retries,
@@ -40,25 +40,9 @@ public:
   }
 
 private:
-  /// A member that this node has never heard of may not have been started, or
-  /// be lost, so such a minority does not turn the features of 0.5 off.
   void check_releases() {
-    const auto& view = host_.view();
-    size_t upgraded = 1;
-    size_t unknown = 0;
-    auto has_older = false;
-    for (core::member_index m = 0; m < view.members(); ++m) {
-      if (m == node_.self || view.at(m).state == core::member_state::removed)
-        continue;
-      uint32_t level = node_.cluster.peers[m].epoch_format;
-      if (level == 0)
-        ++unknown;
-      else if (level < core::release_0_5_epoch_format)
-        has_older = true;
-      else
-        ++upgraded;
-    }
-    store_.set_upgraded(!has_older && upgraded > unknown);
+    store_.set_upgraded(
+      node_.support_of(core::feature::release_0_5).by_majority());
   }
 
   /// Adds the increments, so that the counters survive a restart of the actor.
@@ -79,7 +63,6 @@ private:
   }
 
   const node_context& node_;
-  const port_host& host_;
   dynamodb::keyspace_store store_;
   core::dynamodb::service service_;
   dynamodb::session_context context_;
