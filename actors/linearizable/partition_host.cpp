@@ -22,16 +22,6 @@ uint64_t read_us(const caf::actor_clock& clock) {
                                / std::chrono::microseconds{1});
 }
 
-/// The newest epoch format that every member is known to read.
-uint32_t common_epoch_format(const core::cluster_view& view,
-                             const node_context& node) {
-  auto result = core::newest_epoch_format;
-  for (core::member_index m = 0; m < view.members(); ++m)
-    if (m != node.self && view.at(m).state != core::member_state::removed)
-      result = std::min<uint32_t>(result, node.cluster.peers[m].epoch_format);
-  return result;
-}
-
 } // namespace
 
 uint64_t partition_host_state::now_us() const {
@@ -47,8 +37,8 @@ node_conditions partition_host_state::conditions() const {
   result.disk_full = node_->disk.full;
   result.reserve_is_low = config_.engine->reserve_is_low();
   result.rows_are_cached = config_.engine->partition_tables_are_cached();
-  result.is_upgraded = common_format_ >= core::string_pieces_epoch_format;
-  result.has_failure_codes = common_format_ >= core::release_0_5_epoch_format;
+  result.is_upgraded = is_upgraded_;
+  result.has_failure_codes = has_failure_codes_;
   result.quotas = quotas_.get();
   result.vouches_for_clock = [node = node_.get()](core::member_index m) {
     return node->cluster.clocks.vouches(m, node->self);
@@ -60,9 +50,10 @@ void partition_host_state::adopt(view_ptr next) {
   if (next->at(node_->self).voter != view_->at(node_->self).voter)
     partitions_->stop_replicas();
   view_ = std::move(next);
-  common_format_ = common_epoch_format(*view_, *node_);
-  has_partitions_
-    = core::format_of(view_->epoch()) >= core::linearizable_epoch_format;
+  is_upgraded_ = node_->all_support(core::feature::string_pieces);
+  has_failure_codes_ = node_->all_support(core::feature::release_0_5);
+  has_partitions_ = core::has_feature(core::format_of(view_->epoch()),
+                                      core::feature::linearizable);
   for (auto m : view_->renewed()) {
     links_.erase(m);
     partitions_->disconnected(m);
@@ -253,7 +244,8 @@ void partition_host_state::tick() {
   supervise_replicas();
   if (!has_partitions_ && partitions_->replicas() == nullptr)
     return;
-  common_format_ = common_epoch_format(*view_, *node_);
+  is_upgraded_ = node_->all_support(core::feature::string_pieces);
+  has_failure_codes_ = node_->all_support(core::feature::release_0_5);
   if (splits_)
     splits_->update(*view_, now_ms);
   advance_splits();

@@ -100,9 +100,10 @@ private:
     std::optional<uint64_t> change_pending;
     uint64_t next_report = 0;
   } times_;
-  uint32_t common_format_ = 0;
   /// `core::format_of` says that the epoch has, or has had, partitions.
   bool has_partitions_ = false;
+  bool is_upgraded_ = false;
+  bool has_failure_codes_ = false;
   bool is_proposing_ = false;
   bool turn_scheduled_ = false;
   caf::typed_response_promise<bool> drained_;

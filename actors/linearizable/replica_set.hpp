@@ -61,9 +61,9 @@ struct node_conditions {
   std::function<bool(core::member_index)> vouches_for_clock = nullptr;
   /// Reading a row does not wait for the disk.
   bool rows_are_cached = true;
-  /// Every member has `core::string_pieces_epoch_format`.
+  /// Every member has `core::feature::string_pieces`.
   bool is_upgraded = true;
-  /// Every member has `core::release_0_5_epoch_format`.
+  /// Every member has `core::feature::release_0_5`.
   bool has_failure_codes = false;
   /// Null: no quotas apply.
   quota_gate* quotas = nullptr;
