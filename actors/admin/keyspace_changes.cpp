@@ -2,6 +2,7 @@
 
 #include "covey/core/cluster/changes/change_moves.hpp"
 #include "covey/core/cluster/changes/partition_placement.hpp"
+#include "covey/core/cluster/ring/feature_support.hpp"
 #include "covey/messages/epoch_frames.hpp"
 
 #include <algorithm>
@@ -24,7 +25,7 @@ uint64_t after_all_clocks_us(const cluster_snapshot& cluster) {
          + 2 * static_cast<uint64_t>(skew);
 }
 
-/// As `node_context::support_of`, for the snapshot's view.
+/// As `support_of` of a node, for the snapshot's view.
 core::feature_support support_in(const cluster_snapshot& cluster,
                                  core::feature wanted) {
   const auto& epoch = cluster.view.epoch();

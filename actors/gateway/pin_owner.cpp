@@ -1,5 +1,6 @@
 #include "covey/actors/gateway/pin_owner.hpp"
 
+#include "covey/actors/node/member_features.hpp"
 #include "covey/core/linearizable/snapshot_pins.hpp"
 
 namespace covey {
@@ -9,7 +10,7 @@ void note_pin_owner(client_op& op, const node_context& node,
   auto* scan = op.find<page_read>();
   const auto& callers = node.cluster.callers;
   if (scan == nullptr || scan->snapshot == 0 || !callers.is_enforced()
-      || node.support_of(core::feature::pin_owners).older)
+      || support_of(core::feature::pin_owners, node).older)
     return;
   scan->snapshot
     = core::pin_of_user(scan->snapshot, callers.find(sender)->who.describe());

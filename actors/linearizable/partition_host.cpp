@@ -1,5 +1,6 @@
 #include "covey/actors/linearizable/partition_host.hpp"
 
+#include "covey/actors/node/member_features.hpp"
 #include "covey/actors/node/outbox.hpp"
 #include "covey/actors/node/ttl_clock.hpp"
 #include "covey/core/base/spare_batches.hpp"
@@ -50,8 +51,8 @@ void partition_host_state::adopt(view_ptr next) {
   if (next->at(node_->self).voter != view_->at(node_->self).voter)
     partitions_->stop_replicas();
   view_ = std::move(next);
-  is_upgraded_ = node_->all_support(core::feature::string_pieces);
-  has_failure_codes_ = node_->all_support(core::feature::release_0_5);
+  is_upgraded_ = all_support(core::feature::string_pieces, *node_);
+  has_failure_codes_ = all_support(core::feature::release_0_5, *node_);
   has_partitions_ = core::has_feature(core::format_of(view_->epoch()),
                                       core::feature::linearizable);
   for (auto m : view_->renewed()) {
@@ -244,8 +245,8 @@ void partition_host_state::tick() {
   supervise_replicas();
   if (!has_partitions_ && partitions_->replicas() == nullptr)
     return;
-  is_upgraded_ = node_->all_support(core::feature::string_pieces);
-  has_failure_codes_ = node_->all_support(core::feature::release_0_5);
+  is_upgraded_ = all_support(core::feature::string_pieces, *node_);
+  has_failure_codes_ = all_support(core::feature::release_0_5, *node_);
   if (splits_)
     splits_->update(*view_, now_ms);
   advance_splits();

@@ -10,7 +10,6 @@
 #include "covey/actors/node/shared_node_state.hpp"
 #include "covey/core/base/check.hpp"
 #include "covey/core/cluster/ring/cluster_view.hpp"
-#include "covey/core/cluster/ring/feature_support.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -100,17 +99,6 @@ public:
   /// Of any thread. On the data path, actors use the view that they hold.
   std::shared_ptr<const core::cluster_view> newest_view() const {
     return std::atomic_load(&shared_->newest_view);
-  }
-  /// By the formats that the members of the newest view have reported.
-  core::feature_support support_of(core::feature wanted) const {
-    return core::support_of(wanted, newest_view()->epoch(), self,
-                            [this](core::member_index m) {
-                              return cluster.peers[m].epoch_format.load();
-                            });
-  }
-  /// It visits every member, so callers on the data path keep the result.
-  bool all_support(core::feature wanted) const {
-    return support_of(wanted).by_all();
   }
   /// Called by one thread at a time, with views of ever later epochs.
   void

@@ -1,5 +1,6 @@
 #include "covey/actors/scaling/autoscaler.hpp"
 
+#include "covey/actors/node/member_features.hpp"
 #include "covey/actors/scaling/utilisation.hpp"
 #include "covey/core/cluster/scaling/hot_worker.hpp"
 #include "covey/core/cluster/scaling/scaling_basis.hpp"
@@ -190,7 +191,7 @@ std::string autoscaler_state::who_cannot_read() const {
   // Once somebody is named, all who join can.
   if (view->epoch().scales.who)
     return {};
-  auto support = node->support_of(core::feature::autoscaling);
+  auto support = support_of(core::feature::autoscaling, *node);
   if (support.by_all())
     return {};
   auto m = support.lagging.front();

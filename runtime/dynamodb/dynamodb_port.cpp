@@ -2,6 +2,7 @@
 
 #include "covey/actors/dynamodb/dynamodb_session.hpp"
 #include "covey/actors/dynamodb/keyspace_store.hpp"
+#include "covey/actors/node/member_features.hpp"
 #include "covey/runtime/port_opening.hpp"
 
 namespace covey::runtime {
@@ -42,7 +43,7 @@ public:
 private:
   void check_releases() {
     store_.set_upgraded(
-      node_.support_of(core::feature::release_0_5).by_majority());
+      support_of(core::feature::release_0_5, node_).by_majority());
   }
 
   /// Adds the increments, so that the counters survive a restart of the actor.

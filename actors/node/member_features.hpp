@@ -1,0 +1,23 @@
+// Whether the members of a node's newest view have reported a feature.
+
+#pragma once
+
+#include "covey/actors/node/node_context.hpp"
+#include "covey/core/cluster/ring/feature_support.hpp"
+
+namespace covey {
+
+/// Visits every member, so callers on the data path keep the result.
+inline core::feature_support support_of(core::feature wanted,
+                                        const node_context& node) {
+  return core::support_of(wanted, node.newest_view()->epoch(), node.self,
+                          [&node](core::member_index m) {
+                            return node.cluster.peers[m].epoch_format.load();
+                          });
+}
+
+inline bool all_support(core::feature wanted, const node_context& node) {
+  return support_of(wanted, node).by_all();
+}
+
+} // namespace covey
