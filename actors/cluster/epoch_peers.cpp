@@ -15,7 +15,7 @@ void epoch_peers::set_link(core::member_index m,
 bool epoch_peers::reads_deltas(core::member_index m) const {
   // Members may have started from different versions of the first epoch.
   return !core::is_configured(store_.newest()->id)
-         && cx_.node->cluster.peers[m].epoch_format >= core::batch_epoch_format;
+         && cx_.node->cluster.peers[m].supports(core::feature::epoch_deltas);
 }
 
 void epoch_peers::send(core::member_index to, frame_kind kind,

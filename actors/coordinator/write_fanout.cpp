@@ -30,8 +30,8 @@ std::optional<uint8_t> pick_relay(const replica_router& router,
   for (uint8_t i = 0; i < r.home_count(); ++i)
     // The first release does not relay.
     if (core::contains(group, i) && router.takes_writes(r.list[i])
-        && router.liveness().epoch_format(r.list[i])
-             >= core::emptied_epoch_format)
+        && core::has_feature(router.liveness().epoch_format(r.list[i]),
+                             core::feature::relayed_writes))
       return i;
   return std::nullopt;
 }
