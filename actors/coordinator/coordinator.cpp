@@ -223,7 +223,6 @@ next_step coordinator_state::dispatch(pending_request& r, const ticket& sent,
 
 void coordinator_state::tick() {
   cx_.router.latencies().tick(cx_.now_us);
-  cx_.responses.tick(cx_.now_us);
   updates_.runner().tick();
   release_unused_views();
   if (requests_.size() == 0)

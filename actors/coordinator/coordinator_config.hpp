@@ -36,8 +36,6 @@ struct coordinator_config {
   /// Repairs under way that no client waits for.
   size_t max_background_repairs = 256;
   size_t max_value_bytes = 1 << 20;
-  /// The rate at which slots are copied whatever requests feel.
-  uint64_t least_copied_per_s = 1ull << 20;
   planted_bug planted = planted_bug::none;
 };
 

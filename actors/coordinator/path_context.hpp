@@ -35,8 +35,7 @@ struct path_context {
                std::vector<replica_actor> shards)
     : node(std::move(shared)), config(settings), now_us(node->wall_us()),
       router(node, std::move(shards), config.arrival_us),
-      planner(router, node->me().data_centre, config.planted),
-      responses(node, config.least_copied_per_s) {}
+      planner(router, node->me().data_centre, config.planted) {}
   path_context(const path_context&) = delete;
   path_context& operator=(const path_context&) = delete;
 
@@ -56,7 +55,7 @@ struct path_context {
     router.enqueue(r.list[place], r.operation(place, why, std::move(body)));
   }
   void respond(const pending_request& r, client_answer&& response) {
-    responses.complete(r, std::move(response), now_us);
+    responses.add(r.from, r.id, r.verb, std::move(response));
   }
   /// An error that says which of the needed replicas are missing.
   client_answer quorum_error(const pending_request& r, errc code,

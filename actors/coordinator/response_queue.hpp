@@ -13,23 +13,17 @@ namespace covey {
 
 class response_queue {
 public:
-  response_queue(const node_context_ptr&, uint64_t) {}
-
   void add(const client_asker_actor& to, uint64_t id, client_verb verb,
            client_answer&& response) {
     response.id = id;
     response.verb = verb;
     batches_.add(to, std::move(response));
   }
-  void complete(const pending_request& r, client_answer&& response, uint64_t) {
-    add(r.from, r.id, r.verb, std::move(response));
-  }
   /// Fails `r` before its current plan has sent any operation.
   void reject(const pending_request& r, errc code, std::string text = {}) {
     add(r.from, r.id, r.verb,
         error_response(code, std::move(text), r.maybe_written));
   }
-  void tick(uint64_t) {}
   /// Calls `send(client, responses)` for each batch.
   template <class Send>
   void take_batches(Send send) {
