@@ -51,7 +51,7 @@ void read_transfer(const wire::ReplicaRequest& in, core::shared_bytes record,
   out.watermark_ms = in.watermark_ms();
   out.uses_reserve = in.uses_reserve();
   for (const auto& to : in.hand_on())
-    out.hand_on.push_back({{to.member_high(), to.member_low()}, to.id()});
+    out.relay_to.push_back({{to.member_high(), to.member_low()}, to.id()});
 }
 
 /// False for a verb that peers must not send.
@@ -444,7 +444,7 @@ void to_wire_without_record(const replica_op& op, wire::ReplicaRequest& out) {
   }
   if (const auto* transfer = op.find<record_transfer>()) {
     out.set_watermark_ms(transfer->watermark_ms);
-    for (const auto& [member, id] : transfer->hand_on) {
+    for (const auto& [member, id] : transfer->relay_to) {
       auto* to = out.add_hand_on();
       to->set_member_high(member.high);
       to->set_member_low(member.low);

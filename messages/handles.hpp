@@ -112,7 +112,7 @@ using coordinator_actor = caf::typed_actor<
   caf::reacts_to<client_ops>, caf::reacts_to<replica_answers>,
   // Answers to the gets that it sends itself for scans.
   caf::reacts_to<client_answers>,
-  // Writes that another node has sent for homes near this one, which `hand_on`
+  // Writes that another node has sent for homes near this one, which `relay_to`
   // names. Their answers go to whoever sends this.
   caf::reacts_to<replica_ops>,
   // A member can be reached through this link.
@@ -244,7 +244,7 @@ using anti_entropy_actor = caf::typed_actor<
   caf::reacts_to<liveness_atom, liveness_ptr>,
   caf::reacts_to<view_atom, view_ptr>, caf::reacts_to<tick_atom>,
   // Answered slot by slot; forgotten with the next epoch.
-  caf::reacts_to<comparison_asker_actor, comparison_wish>,
+  caf::reacts_to<comparison_asker_actor, repair_request>,
   caf::replies_to<wire::RepairRequest>::with<wire::RepairReply>>;
 
 /// Whatever holds a view of the epoch.
@@ -380,7 +380,7 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::repair_mark_list)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::repair_mark_removal)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::watermark_list)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::exchange_frame)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::comparison_wish)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::repair_request)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::slots_compared)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::comparison_asker_actor)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(covey::held_slots_query)

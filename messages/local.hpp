@@ -182,7 +182,7 @@ struct repair_mark_removal {
 };
 
 /// Asks anti-entropy to compare slots with a peer, until they are equal.
-struct comparison_wish {
+struct repair_request {
   core::member_index peer = 0;
   uint32_t group = 0;
   /// Sorted.
@@ -191,8 +191,8 @@ struct comparison_wish {
   bool gives = false;
 };
 
-/// Slots of a wish whose peer now has all that this node had when it was made,
-/// and, unless it only gives, the other way round.
+/// Slots of a request whose peer now has all that this node had when it was
+/// made, and, unless it only gives, the other way round.
 struct slots_compared {
   core::member_index peer = 0;
   uint32_t group = 0;

@@ -113,7 +113,7 @@ struct record_transfer {
   uint64_t watermark_ms = 0;
   /// Replicas that the receiver relays the record to, each with the operation
   /// id of its response.
-  std::vector<std::pair<core::uuid, uint64_t>> hand_on;
+  std::vector<std::pair<core::uuid, uint64_t>> relay_to;
   /// A read or a delete depends on the record, so a full disk accepts it.
   bool uses_reserve = false;
 };

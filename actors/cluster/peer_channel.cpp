@@ -107,13 +107,13 @@ void peer_channel::send(replica_ops& ops) {
     if (code != errc::none) {
       responses_.add(ops.from, refusal(op.id, code));
       if (transfer != nullptr)
-        for (const auto& near : transfer->hand_on)
+        for (const auto& near : transfer->relay_to)
           responses_.add(ops.from, refusal(near.second, code));
       continue;
     }
     auto correlation = add(op.id, op.deadline_us);
     if (transfer != nullptr)
-      for (auto& near : transfer->hand_on)
+      for (auto& near : transfer->relay_to)
         near.second = add(near.second, op.deadline_us);
     append_request(op, correlation);
     if (batch_.size() >= config_.burst_bytes)

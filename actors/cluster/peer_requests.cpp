@@ -33,10 +33,10 @@ peer_requests::add_replica_request(const core::shared_bytes& burst,
     return std::nullopt;
   }
   if (auto* transfer = op.find<record_transfer>())
-    for (const auto& near : std::exchange(transfer->hand_on, {})) {
+    for (const auto& near : std::exchange(transfer->relay_to, {})) {
       to_neighbours_.push_back(op);
       to_neighbours_.back().id = near.second;
-      to_neighbours_.back().as<record_transfer>().hand_on = {near};
+      to_neighbours_.back().as<record_transfer>().relay_to = {near};
     }
   auto shard
     = core::shard_of(op.slot, static_cast<uint32_t>(to_replicas_.size()));

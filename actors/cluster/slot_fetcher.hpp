@@ -21,7 +21,7 @@ struct mover_context : core::move_view {
   void request_repair(core::slots_by_peer slots, bool gives) const {
     for (auto& [at, xs] : slots)
       self->send(with.repairs, caf::actor_cast<comparison_asker_actor>(self),
-                 comparison_wish{at.second, at.first, std::move(xs), gives});
+                 repair_request{at.second, at.first, std::move(xs), gives});
   }
 
   const slot_mover_actor::pointer self;

@@ -368,7 +368,7 @@ void coordinator_state::relay(replica_ops& ops) {
   std::map<core::member_index, std::vector<replica_op>> batches;
   replica_answers refused{cx_.node->self, {}};
   for (auto& op : ops.ops) {
-    auto targets = std::exchange(op.as<record_transfer>().hand_on, {});
+    auto targets = std::exchange(op.as<record_transfer>().relay_to, {});
     auto m = cx_.router.view()->member_of(targets.front().first);
     if (m && *m != cx_.node->self && cx_.router.reachable(*m))
       batches[*m].push_back(std::move(op));

@@ -69,8 +69,8 @@ void write_to_replicas(path_context& cx, pending_request& r,
       put.relayed |= core::only(j);
       if (is_planted(cx.config.planted, planted_bug::trust_carrier))
         put.progress.durable(j);
-      write.hand_on.emplace_back(cx.member(r, j).id,
-                                 r.ticket_for(j, op_purpose::relay).pack());
+      write.relay_to.emplace_back(cx.member(r, j).id,
+                                  r.ticket_for(j, op_purpose::relay).pack());
     }
     cx.send(r, *relay, op_purpose::request, std::move(write));
   }

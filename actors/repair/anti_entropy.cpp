@@ -53,7 +53,7 @@ public:
       [this](tick_atom) {
         tick();
       },
-      [this](const comparison_asker_actor& from, const comparison_wish& what) {
+      [this](const comparison_asker_actor& from, const repair_request& what) {
         if (what.peer < cx_.view->members() && what.peer != cx_.me)
           request(from, {what.group, what.peer, what.gives}, what.slots);
       },

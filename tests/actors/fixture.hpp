@@ -116,7 +116,7 @@ struct played_anti_entropy {
   anti_entropy_actor handle;
   std::vector<exchange_frame> frames;
   std::vector<wire::RepairRequest> wishes;
-  std::vector<comparison_wish> comparisons;
+  std::vector<repair_request> comparisons;
   comparison_asker_actor asker;
   /// Members that were announced, as "+1" and "-1".
   std::vector<std::string> links;

@@ -188,7 +188,7 @@ played_anti_entropy& node_fixture::play_anti_entropy() {
       [](liveness_atom, const liveness_ptr&) {},
       [](view_atom, const view_ptr&) {},
       [](tick_atom) {},
-      [x](const comparison_asker_actor& from, const comparison_wish& what) {
+      [x](const comparison_asker_actor& from, const repair_request& what) {
         x->asker = from;
         x->comparisons.push_back(what);
       },

@@ -95,7 +95,7 @@ CAF_TEST(an operation means the same at the peer) {
                 && x->requests == op.as<round_step>().requests);
     if (const auto* x = copy.find<record_transfer>())
       CAF_CHECK(x->watermark_ms == 1'700'000'000'000
-                && x->hand_on == op.as<record_transfer>().hand_on);
+                && x->relay_to == op.as<record_transfer>().relay_to);
   }
 }
 

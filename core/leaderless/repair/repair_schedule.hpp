@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "covey/core/leaderless/repair/comparison_wishes.hpp"
+#include "covey/core/leaderless/repair/repair_requests.hpp"
 #include "covey/core/leaderless/repair/repair_view.hpp"
 
 #include <random>

@@ -40,7 +40,7 @@ struct fixture : test::coordinator_fixture {
   }
   static replica_op handed(const replica_op& carried) {
     replica_op result;
-    result.id = carried.as<record_transfer>().hand_on.at(0).second;
+    result.id = carried.as<record_transfer>().relay_to.at(0).second;
     return result;
   }
 };
@@ -54,8 +54,9 @@ CAF_TEST(one of two homes elsewhere hands on to the other) {
   auto [first, other] = carrier();
   CAF_CHECK_EQUAL(asked(other), 0u);
   auto write = take(first);
-  CAF_REQUIRE_EQUAL(write.as<record_transfer>().hand_on.size(), 1u);
-  CAF_CHECK(write.as<record_transfer>().hand_on[0].first == view->at(other).id);
+  CAF_REQUIRE_EQUAL(write.as<record_transfer>().relay_to.size(), 1u);
+  CAF_CHECK(write.as<record_transfer>().relay_to[0].first
+            == view->at(other).id);
   reply(first, write, answer_kind::durable);
   CAF_CHECK(client.answers.empty());
   reply(first, handed(write), answer_kind::durable);
@@ -70,7 +71,7 @@ CAF_TEST(the record goes directly if the neighbour cannot hand it on) {
   refuse(first, handed(write), errc::unavailable);
   auto direct = take(other);
   CAF_CHECK_EQUAL(direct.payload(), "the record");
-  CAF_CHECK(direct.as<record_transfer>().hand_on.empty());
+  CAF_CHECK(direct.as<record_transfer>().relay_to.empty());
   reply(other, direct, answer_kind::durable);
   CAF_CHECK(answered(errc::none));
 }
@@ -88,21 +89,21 @@ CAF_TEST(a silent neighbour is gone around) {
 CAF_TEST(older versions are sent a copy each) {
   know(0);
   put_committed();
-  CAF_CHECK(take(1).as<record_transfer>().hand_on.empty());
-  CAF_CHECK(take(2).as<record_transfer>().hand_on.empty());
+  CAF_CHECK(take(1).as<record_transfer>().relay_to.empty());
+  CAF_CHECK(take(2).as<record_transfer>().relay_to.empty());
 }
 
 CAF_TEST(what another node hands on goes to the home and its answer back) {
   auto& asker = play_asker();
   auto op = operation(replica_verb::write, "k", "a record");
-  op.as<record_transfer>().hand_on = {{view->at(2).id, op.id}};
+  op.as<record_transfer>().relay_to = {{view->at(2).id, op.id}};
   auto unknown = op;
   unknown.id = 77;
-  unknown.as<record_transfer>().hand_on = {{{9, 9}, 77}};
+  unknown.as<record_transfer>().relay_to = {{{9, 9}, 77}};
   tell(aut, replica_ops{asker.handle, {op, unknown}});
   auto handed = take(2);
   CAF_CHECK_EQUAL(handed.payload(), "a record");
-  CAF_CHECK(handed.as<record_transfer>().hand_on.empty());
+  CAF_CHECK(handed.as<record_transfer>().relay_to.empty());
   CAF_REQUIRE_EQUAL(asker.answers.size(), 1u);
   CAF_CHECK_EQUAL(asker.answers[0].id, 77u);
   CAF_CHECK(asker.answers[0].code == errc::unavailable);

@@ -55,8 +55,8 @@ struct fixture : test::exchange_fixture {
   void join() {
     change(core::add_member{make_member("n4")});
   }
-  comparison_wish request_for(const std::vector<std::string>& keys) const {
-    comparison_wish wanted;
+  repair_request request_for(const std::vector<std::string>& keys) const {
+    repair_request wanted;
     wanted.peer = 1;
     wanted.group = group;
     std::set<uint16_t> slots;

@@ -1,6 +1,6 @@
 #define CAF_SUITE core.repair_requests
 
-#include "covey/core/leaderless/repair/comparison_wishes.hpp"
+#include "covey/core/leaderless/repair/repair_requests.hpp"
 
 #include <caf/test/unit_test.hpp>
 
