@@ -110,7 +110,8 @@ endforeach()
 # Sources that no request runs through. They compile faster with less optimization.
 string(JOIN "|" cold_sources
   "actors/(access|admin|scaling|survey)/" "actors/node/[^/]*$"
-  "actors/cluster/(epoch_keeper|gossiper|slot_mover)" "client/(backup|command|dynamodb|import|migration)/"
+  "actors/cluster/(epoch_|gossiper|peer_handshake|redial_planner|slot_)"
+  "client/(backup|command|dynamodb|import|migration)/"
   "core/cluster/(changes|rebalancing|scaling)/" "core/redis/migration/"
   "runtime/(config/|http/|startup/|[^/]*$)")
 

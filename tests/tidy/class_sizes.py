@@ -34,21 +34,16 @@ LIMITS = {
     "redis_gateway_state": Size(1, ANY, 25, 12),
     "redis_session": Size(1, ANY, 25, 14),
     # These exceed the default. Split one before a feature would grow it.
-    "anti_entropy_state": Size(6, ANY, 53, ANY),
     "changer": Size(1, ANY, 40, ANY),
     "client": Size(4, ANY, 39, ANY),
     "database": Size(1, ANY, 35, ANY),
-    "epoch_keeper_state": Size(4, ANY, 53, ANY),
     "exchange": Size(3, ANY, 35, ANY),
     "get_core": Size(1, ANY, 35, ANY),
     "gossiper_state": Size(3, ANY, 30, ANY),
     "hint_store_state": Size(2, ANY, 30, ANY),
     "leader": Size(1, ANY, 34, ANY),
     "membership": Size(2, ANY, 33, ANY),
-    "peer_link_state": Size(4, ANY, 37, ANY),
-    "router_state": Size(7, ANY, 67, ANY),
     "scaler": Size(2, ANY, 30, ANY),
-    "slot_mover_state": Size(4, ANY, 33, ANY),
     "supervisor_state": Size(3, ANY, 30, ANY),
 }
 

@@ -114,6 +114,13 @@ policy_tests=$(grep -roE 'is_(linearizable|mergeable)\(|has_leader\(|conflict_po
   echo "actors/redis has $policy_tests policy tests, the limit is 8; let keyspace_client decide" && bad=1
 }
 
+# The facts of a Redis command are in its row. Names of options and subcommands do not count.
+name_tests=$(grep -rE 'spec(\.|->)name *[=!]= *"|(line|arguments)(\.front\(\)|\[0\])\) *[=!]= *"' \
+  --exclude-dir=migration core/redis actors/redis runtime/redis | wc -l)
+[ "$name_tests" -le 2 ] || {
+  echo "$name_tests lines test the name of a Redis command, the limit is 2; add a flag to its row" && bad=1
+}
+
 # A failure has a code. Only the Redis folders and the table of release 0.4's
 # sentences know the prefixes of Redis errors.
 grep -rnE '"-?(MISCONF|OOM |READONLY)' core actors messages storage runtime \
