@@ -1,8 +1,8 @@
 #include "covey/transaction.hpp"
 
 #include "covey/client/client_impl.hpp"
+#include "covey/core/base/parsing.hpp"
 
-#include <charconv>
 #include <tuple>
 
 namespace covey::client {
@@ -17,12 +17,6 @@ Item& describe(Item* item, typename Item::Kind what, std::string key) {
   item->set_kind(what);
   item->set_key(std::move(key));
   return *item;
-}
-
-bool read_version_part(std::string_view digits, uint64_t& out) {
-  const auto* end = digits.data() + digits.size();
-  auto parsed = std::from_chars(digits.data(), end, out);
-  return parsed.ec == std::errc{} && parsed.ptr == end;
 }
 
 } // namespace
@@ -56,16 +50,13 @@ std::string to_string(const key_version& x) {
 }
 
 std::optional<key_version> parse_key_version(std::string_view text) {
-  key_version parsed;
   if (text == "0")
-    return parsed;
-  auto dot = text.find('.');
-  if (dot == std::string_view::npos
-      || !read_version_part(text.substr(0, dot), parsed.era)
-      || !read_version_part(text.substr(dot + 1), parsed.counter)
-      || (parsed.era == 0 && parsed.counter != 0))
+    return key_version{};
+  auto era = core::to_number<uint64_t>(core::take_until(text, '.'));
+  auto counter = core::to_number<uint64_t>(text);
+  if (!era || !counter || (*era == 0 && *counter != 0))
     return std::nullopt;
-  return parsed;
+  return key_version{*era, *counter};
 }
 
 transaction& transaction::if_exists(std::string key) {

@@ -1,8 +1,8 @@
 #include "covey/actors/dynamodb/http_reader.hpp"
 
+#include "covey/core/base/parsing.hpp"
 #include "covey/core/flow/byte_queue.hpp"
 
-#include <algorithm>
 #include <boost/beast/http/basic_parser.hpp>
 #include <optional>
 
@@ -16,13 +16,6 @@ namespace http = beast::http;
 /// Beast 1.74 fails an assertion if it gets less than the shortest end of a
 /// chunked body, "0\r\n\r\n".
 constexpr size_t min_chunk_bytes = 5;
-
-bool equals_lower_case(std::string_view x, std::string_view lower) {
-  return std::equal(x.begin(), x.end(), lower.begin(), lower.end(),
-                    [](char a, char b) {
-                      return (a >= 'A' && a <= 'Z' ? a - 'A' + 'a' : a) == b;
-                    });
-}
 
 /// The copied parts of a request. Small buffers serve the next request too.
 struct request_parts {
@@ -129,7 +122,7 @@ void clear_buffer(Buffer& x) {
 
 std::string_view http_request::header(std::string_view name) const {
   for (const auto& x : headers)
-    if (equals_lower_case(x.first, name))
+    if (core::equals_lower_case(x.first, name))
       return x.second;
   return {};
 }

@@ -1,5 +1,7 @@
 #include "covey/actors/dynamodb/http_writer.hpp"
 
+#include "covey/core/base/utc_text.hpp"
+
 #include <array>
 #include <charconv>
 #include <ctime>
@@ -79,12 +81,8 @@ void http_writer::append_request_id(std::string& out) {
 void http_writer::append_date(uint64_t date_s, std::string& out) {
   if (date_s != date_s_) {
     date_s_ = date_s;
-    auto time = static_cast<std::time_t>(date_s);
-    std::tm parts{};
-    ::gmtime_r(&time, &parts);
-    std::array<char, 48> text{};
-    date_.assign(text.data(), std::strftime(text.data(), text.size(),
-                                            "%a, %d %b %Y %T GMT", &parts));
+    date_
+      = core::utc_text(static_cast<std::time_t>(date_s), "%a, %d %b %Y %T GMT");
   }
   out += date_;
 }

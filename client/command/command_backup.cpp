@@ -6,9 +6,9 @@
 #include "covey/client/command/report.hpp"
 #include "covey/client/command/table.hpp"
 #include "covey/client/import/json_lines.hpp"
+#include "covey/core/base/utc_text.hpp"
 #include "covey/core/cluster/ring/slot.hpp"
 
-#include <array>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
@@ -35,12 +35,7 @@ constexpr size_t workers = 4;
 constexpr auto unfinished = ".unfinished";
 
 std::string id_of_now() {
-  auto now = std::time(nullptr);
-  std::tm utc{};
-  ::gmtime_r(&now, &utc);
-  std::array<char, 32> text{};
-  std::strftime(text.data(), text.size(), "%Y-%m-%dT%H-%M-%SZ", &utc);
-  return text.data();
+  return core::utc_text(std::time(nullptr), "%Y-%m-%dT%H-%M-%SZ");
 }
 
 std::string failure_of(const std::string& what, const std::string& path) {

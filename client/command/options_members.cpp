@@ -1,25 +1,14 @@
 // Options of the commands that change members, and of the slots that move then.
 
 #include "covey/client/command/option_groups.hpp"
+#include "covey/core/base/parsing.hpp"
 #include "covey/core/cluster/rebalancing/copy_pace.hpp"
-
-#include <charconv>
 
 namespace covey::client {
 
 namespace {
 
 using request = wire::MemberRequest;
-
-std::optional<uint32_t> parse_rate(const std::string& text) {
-  uint32_t result = 0;
-  const auto* end = text.data() + text.size();
-  auto [at, error] = std::from_chars(text.data(), end, result);
-  if (error != std::errc{} || at != end || result == 0
-      || result > core::max_copy_mb_per_s)
-    return std::nullopt;
-  return result;
-}
 
 void add_dry_run(CLI::App& cmd, options& out) {
   cmd
@@ -245,7 +234,10 @@ void add_moves(CLI::App& app, options& out) {
     .add_option_function<std::string>(
       "--rate",
       [&out](const std::string& text) {
-        auto number = text == "auto" ? std::optional{0u} : parse_rate(text);
+        auto number
+          = text == "auto"
+              ? std::optional{0u}
+              : core::to_number<uint32_t>(text, 1, core::max_copy_mb_per_s);
         if (!number)
           throw CLI::ValidationError(
             "--rate", "'" + text + "' is invalid; use a number from 1 to "

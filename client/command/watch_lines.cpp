@@ -2,9 +2,8 @@
 
 #include "covey/client/command/table.hpp"
 #include "covey/client/import/json_lines.hpp"
+#include "covey/core/base/utc_text.hpp"
 
-#include <cstdio>
-#include <ctime>
 #include <nlohmann/json.hpp>
 
 namespace covey::client {
@@ -76,18 +75,8 @@ ordered_json children_json(const watched_node& node) {
 } // namespace
 
 std::string show_time(std::chrono::system_clock::time_point at) {
-  auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(
-              at.time_since_epoch())
-              .count();
-  auto seconds = static_cast<std::time_t>(ms / 1000);
-  std::tm parts{};
-  ::gmtime_r(&seconds, &parts);
-  char day[32];
-  std::strftime(day, sizeof(day), "%Y-%m-%dT%H:%M:%S", &parts);
-  char text[48];
-  std::snprintf(text, sizeof(text), "%s.%03dZ", day,
-                static_cast<int>(ms % 1000));
-  return text;
+  auto ms = at.time_since_epoch() / std::chrono::milliseconds{1};
+  return core::utc_text_with_ms(static_cast<uint64_t>(ms)) + 'Z';
 }
 
 std::string event_text(const node_event& event) {

@@ -1,10 +1,10 @@
 #include "covey/core/memcached/operation.hpp"
 
 #include "covey/core/base/bytes.hpp"
+#include "covey/core/base/parsing.hpp"
 #include "covey/core/values/collection.hpp"
 
 #include <algorithm>
-#include <charconv>
 
 namespace covey::core::memcached {
 
@@ -49,11 +49,7 @@ std::optional<uint64_t> counter_of(std::string_view text) {
   text = text.substr(0, text.find_first_of(spaces));
   if (!text.empty() && text.front() == '+')
     text.remove_prefix(1);
-  uint64_t result = 0;
-  const auto* end = text.data() + text.size();
-  auto [stop, code] = std::from_chars(text.data(), end, result);
-  return code == std::errc{} && stop == end ? std::optional{result}
-                                            : std::nullopt;
+  return to_number<uint64_t>(text);
 }
 
 /// Runs one operation.

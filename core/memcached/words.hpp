@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/core/base/parsing.hpp"
 #include "covey/core/memcached/operation.hpp"
 
 #include <algorithm>
@@ -14,14 +15,6 @@
 namespace covey::core::memcached {
 
 inline constexpr std::string_view bad_format = "bad command line format";
-
-/// Removes the next word from `line`. It is empty if there is none.
-inline std::string_view take_word(std::string_view& line) {
-  line.remove_prefix(std::min(line.find_first_not_of(' '), line.size()));
-  auto result = line.substr(0, line.find(' '));
-  line.remove_prefix(result.size());
-  return result;
-}
 
 /// False unless the whole word is a number that fits.
 template <class Number>

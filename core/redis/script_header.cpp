@@ -1,18 +1,10 @@
 #include "covey/core/redis/script_header.hpp"
 
-#include <algorithm>
+#include "covey/core/base/parsing.hpp"
 
 namespace covey::core {
 
 namespace {
-
-/// Removes the text up to the first of `separators` from `rest`, and that too.
-std::string_view take_header_part(std::string_view& rest,
-                                  std::string_view separators) {
-  auto part = rest.substr(0, rest.find_first_of(separators));
-  rest.remove_prefix(std::min(part.size() + 1, rest.size()));
-  return part;
-}
 
 script_header invalid_header(const char* problem, std::string_view part) {
   return {0, false, problem + std::string{part.substr(0, 128)}};
@@ -29,16 +21,16 @@ script_header read_script_header(std::string_view source) {
   if (result.size == std::string_view::npos)
     return invalid_header("ERR Invalid script shebang", {});
   auto rest = source.substr(0, result.size);
-  if (auto engine = take_header_part(rest, spaces); engine != "#!lua")
+  if (auto engine = take_until(rest, spaces); engine != "#!lua")
     return invalid_header("ERR Unexpected engine in script shebang: ", engine);
   while (!rest.empty()) {
-    auto option = take_header_part(rest, spaces);
+    auto option = take_until(rest, spaces);
     if (option.empty())
       continue;
     if (option.substr(0, flags_option.size()) != flags_option)
       return invalid_header("ERR Unknown lua shebang option: ", option);
     for (option.remove_prefix(flags_option.size()); !option.empty();) {
-      auto name = take_header_part(option, ",");
+      auto name = take_until(option, ',');
       if (name == "no-writes")
         result.no_writes = true;
       else if (name == "allow-oom")

@@ -1,10 +1,10 @@
 #include "covey/runtime/config/config_cluster.hpp"
 
 #include "covey/core/base/name.hpp"
+#include "covey/core/base/parsing.hpp"
 
 #include <algorithm>
 #include <arpa/inet.h>
-#include <charconv>
 #include <optional>
 #include <utility>
 
@@ -12,28 +12,8 @@ namespace covey::runtime {
 
 namespace {
 
-/// A whole decimal number from `min` to `max`.
-std::optional<uint32_t> parse_number(std::string_view text, uint32_t min,
-                                     uint32_t max) {
-  uint32_t result = 0;
-  auto end = text.data() + text.size();
-  auto [stop, code] = std::from_chars(text.data(), end, result);
-  if (code != std::errc{} || stop != end || result < min || result > max)
-    return std::nullopt;
-  return result;
-}
-
 std::string bracketed(const std::string& host) {
   return host.find(':') == std::string::npos ? host : "[" + host + "]";
-}
-
-/// Cuts the next word off the front of `text`.
-std::string_view next_word(std::string_view& text) {
-  auto begin = text.find_first_not_of(' ');
-  text.remove_prefix(std::min(begin, text.size()));
-  auto word = text.substr(0, text.find(' '));
-  text.remove_prefix(word.size());
-  return word;
 }
 
 /// Reads "n1=127.0.0.1:7101".
@@ -56,7 +36,7 @@ bool parse_property(std::string_view word, core::member& result) {
   auto key = word.substr(0, equals);
   auto value = word.substr(std::min(equals + 1, word.size()));
   if (key == "weight") {
-    auto weight = parse_number(value, 1, 64);
+    auto weight = core::to_number<uint32_t>(value, 1, 64);
     result.weight = weight.value_or(0);
     return weight.has_value();
   }
@@ -80,10 +60,11 @@ std::string parse_member(std::string_view text, core::member& result) {
   result.rack = defaults.rack;
   result.data_centre = defaults.data_centre;
   auto rest = text;
-  if (!parse_name_and_address(next_word(rest), result))
+  if (!parse_name_and_address(core::take_word(rest), result))
     return "does not start with NAME=HOST:PORT, as in n1=127.0.0.1:7101";
   std::vector<std::string_view> seen;
-  for (auto word = next_word(rest); !word.empty(); word = next_word(rest)) {
+  for (auto word = core::take_word(rest); !word.empty();
+       word = core::take_word(rest)) {
     auto key = word.substr(0, word.find('='));
     if (std::find(seen.begin(), seen.end(), key) != seen.end())
       return "specifies " + std::string{key} + " twice";
@@ -105,10 +86,10 @@ std::optional<node_address> parse_address(std::string_view text) {
     host = host.substr(1, host.size() - 2);
   else if (host.find(':') != std::string_view::npos)
     return std::nullopt;
-  auto port = parse_number(text.substr(colon + 1), 1, 65535);
+  auto port = core::to_number<uint16_t>(text.substr(colon + 1), 1);
   if (!is_host(host) || !port)
     return std::nullopt;
-  return node_address{std::string{host}, static_cast<uint16_t>(*port)};
+  return node_address{std::string{host}, *port};
 }
 
 std::string address_text(const node_address& x) {

@@ -1,8 +1,9 @@
 #include "covey/core/cluster/scaling/calendar.hpp"
 
+#include "covey/core/base/parsing.hpp"
+
 #include <algorithm>
 #include <array>
-#include <charconv>
 
 namespace covey::core {
 
@@ -13,22 +14,6 @@ constexpr std::array<std::string_view, 7> day_names{"mon", "tue", "wed", "thu",
 constexpr uint8_t all_days = 0x7f;
 constexpr uint16_t day_minutes = 1440;
 constexpr uint32_t highest_number = 1024;
-
-/// Cuts the next part off the front of `text`.
-std::string_view next_part(std::string_view& text, char end) {
-  auto part = text.substr(0, text.find(end));
-  text.remove_prefix(std::min(part.size() + 1, text.size()));
-  return part;
-}
-
-std::optional<uint32_t> number(std::string_view text, uint32_t max) {
-  uint32_t result = 0;
-  const auto* end = text.data() + text.size();
-  auto [stop, code] = std::from_chars(text.data(), end, result);
-  if (code != std::errc{} || stop != end || result > max)
-    return std::nullopt;
-  return result;
-}
 
 std::optional<size_t> day(std::string_view text) {
   const auto* i = std::find(day_names.begin(), day_names.end(), text);
@@ -43,7 +28,7 @@ uint8_t days(std::string_view text) {
     return all_days;
   unsigned result = 0;
   while (!text.empty()) {
-    auto part = next_part(text, ',');
+    auto part = take_until(text, ',');
     auto dash = part.find('-');
     auto first = day(part.substr(0, dash));
     auto last
@@ -58,8 +43,8 @@ uint8_t days(std::string_view text) {
 }
 
 std::optional<uint16_t> minute(std::string_view text) {
-  auto hours = number(next_part(text, ':'), 24);
-  auto minutes = number(text, 59);
+  auto hours = to_number<uint32_t>(take_until(text, ':'), 0, 24);
+  auto minutes = to_number<uint32_t>(text, 0, 59);
   if (text.size() != 2 || !hours || !minutes
       || *hours * 60 + *minutes > day_minutes)
     return std::nullopt;
@@ -80,11 +65,11 @@ bool holds(const calendar_entry& x, size_t weekday, size_t at) {
 
 std::optional<calendar_entry> parse_calendar_entry(std::string_view text) {
   calendar_entry result;
-  result.days = days(next_part(text, ' '));
-  auto times = next_part(text, ' ');
-  auto from = minute(next_part(times, '-'));
+  result.days = days(take_until(text, ' '));
+  auto times = take_until(text, ' ');
+  auto from = minute(take_until(times, '-'));
   auto until = minute(times);
-  auto what = next_part(text, ' ');
+  auto what = take_until(text, ' ');
   if (result.days == 0 || !from || !until || *from == day_minutes)
     return std::nullopt;
   result.from = *from;
@@ -93,8 +78,8 @@ std::optional<calendar_entry> parse_calendar_entry(std::string_view text) {
     result.says.quiet = true;
     return result;
   }
-  auto nodes = number(text, highest_number);
-  if (!nodes || *nodes == 0 || (what != "least" && what != "most"))
+  auto nodes = to_number<uint32_t>(text, 1, highest_number);
+  if (!nodes || (what != "least" && what != "most"))
     return std::nullopt;
   (what == "least" ? result.says.least_nodes : result.says.most_nodes) = *nodes;
   return result;

@@ -1,5 +1,6 @@
 #include "covey/core/dynamodb/api/canonical_request.hpp"
 
+#include "covey/core/base/parsing.hpp"
 #include "covey/core/dynamodb/values/api_error.hpp"
 
 #include <algorithm>
@@ -22,13 +23,6 @@ std::string_view without_outer_blanks(std::string_view x) {
   while (!x.empty() && is_header_blank(x.back()))
     x.remove_suffix(1);
   return x;
-}
-
-bool is_header_named(std::string_view header, std::string_view lower_case) {
-  return std::equal(header.begin(), header.end(), lower_case.begin(),
-                    lower_case.end(), [](char x, char y) {
-                      return (x >= 'A' && x <= 'Z' ? x + 'a' - 'A' : x) == y;
-                    });
 }
 
 void append_uri_encoded(char c, std::string& out) {
@@ -102,7 +96,7 @@ void append_canonical_header(const signed_request& request,
   out += name;
   auto separator = ':';
   for (const auto& [header, value] : request.headers) {
-    if (!is_header_named(header, name))
+    if (!equals_lower_case(header, name))
       continue;
     out += std::exchange(separator, ',');
     for (auto rest = without_outer_blanks(value); !rest.empty();) {
@@ -125,15 +119,13 @@ void append_canonical_header(const signed_request& request,
 } // namespace
 
 std::string_view take_field(std::string_view& rest, char separator) {
-  auto field = rest.substr(0, rest.find(separator));
-  rest.remove_prefix(std::min(rest.size(), field.size() + 1));
-  return without_outer_blanks(field);
+  return without_outer_blanks(take_until(rest, separator));
 }
 
 std::optional<std::string_view> request_header(const signed_request& request,
                                                std::string_view name) {
   for (const auto& [header, value] : request.headers)
-    if (is_header_named(header, name))
+    if (equals_lower_case(header, name))
       return without_outer_blanks(value);
   return std::nullopt;
 }

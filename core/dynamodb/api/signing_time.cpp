@@ -1,6 +1,6 @@
 #include "covey/core/dynamodb/api/signing_time.hpp"
 
-#include <ctime>
+#include "covey/core/base/utc_text.hpp"
 
 namespace covey::core::dynamodb {
 
@@ -49,11 +49,7 @@ std::optional<int64_t> parse_signing_time(std::string_view text) {
 }
 
 std::string format_signing_time(int64_t unix_s) {
-  auto time = static_cast<std::time_t>(unix_s);
-  std::tm parts{};
-  ::gmtime_r(&time, &parts);
-  char text[32];
-  return {text, std::strftime(text, sizeof(text), "%Y%m%dT%H%M%SZ", &parts)};
+  return utc_text(unix_s, "%Y%m%dT%H%M%SZ");
 }
 
 std::string signing_time_of_http_date(std::string_view date) {

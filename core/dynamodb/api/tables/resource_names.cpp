@@ -2,22 +2,17 @@
 
 #include "covey/core/dynamodb/api/tables/resource_names.hpp"
 
+#include "covey/core/base/parsing.hpp"
+#include "covey/core/base/utc_text.hpp"
+
 #include <algorithm>
 #include <array>
-#include <ctime>
 
 namespace covey::core::dynamodb {
 
 namespace {
 
 constexpr size_t max_arn_bytes = 1283;
-
-/// Removes and returns the text before the first `separator`, or all of it.
-std::string_view take_arn_field(std::string_view& x, char separator) {
-  auto result = x.substr(0, x.find(separator));
-  x.remove_prefix(std::min(result.size() + 1, x.size()));
-  return result;
-}
 
 } // namespace
 
@@ -36,14 +31,7 @@ std::string stream_arn(std::string_view region, std::string_view table,
 }
 
 std::string stream_label(uint64_t created_ms) {
-  auto seconds = static_cast<std::time_t>(created_ms / 1000);
-  std::tm utc{};
-  ::gmtime_r(&seconds, &utc);
-  std::array<char, 32> text{};
-  auto size
-    = std::strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%S.", &utc);
-  return std::string{text.data(), size}
-         + std::to_string(1000 + created_ms % 1000).substr(1);
+  return utc_text_with_ms(created_ms);
 }
 
 bool is_table_name(std::string_view x) {
@@ -61,14 +49,14 @@ std::optional<resource_name> parse_arn(std::string_view x) {
   // "arn", the partition, the service, the region and the account.
   std::array<std::string_view, 5> fields;
   for (auto& field : fields)
-    field = take_arn_field(x, ':');
+    field = take_until(x, ':');
   if (fields[0] != "arn" || fields[2] != "dynamodb"
-      || take_arn_field(x, '/') != "table")
+      || take_until(x, '/') != "table")
     return std::nullopt;
-  auto table = take_arn_field(x, '/');
+  auto table = take_until(x, '/');
   if (!is_table_name(table))
     return std::nullopt;
-  if (!x.empty() && (take_arn_field(x, '/') != "stream" || x.empty()))
+  if (!x.empty() && (take_until(x, '/') != "stream" || x.empty()))
     return std::nullopt;
   return resource_name{std::string{table}, std::string{x}};
 }

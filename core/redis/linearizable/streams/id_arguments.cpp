@@ -1,6 +1,6 @@
 #include "covey/core/redis/linearizable/streams/id_arguments.hpp"
 
-#include <charconv>
+#include "covey/core/base/parsing.hpp"
 
 namespace covey::core::streams {
 
@@ -13,12 +13,7 @@ constexpr size_t max_id_chars = 127;
 std::optional<uint64_t> parse_id_part(std::string_view text) {
   if (!text.empty() && text.front() == '+')
     text.remove_prefix(1);
-  uint64_t result = 0;
-  const auto* end = text.data() + text.size();
-  auto [stop, code] = std::from_chars(text.data(), end, result);
-  if (code != std::errc{} || stop != end)
-    return std::nullopt;
-  return result;
+  return to_number<uint64_t>(text);
 }
 
 std::optional<entry_id> predecessor(entry_id x) {
