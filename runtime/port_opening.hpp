@@ -1,4 +1,4 @@
-// Opens the socket of a port that runs on `basic_port`.
+// Opens the socket of a protocol's port.
 
 #pragma once
 
@@ -10,27 +10,34 @@
 namespace covey::runtime {
 
 /// `at` is the port's section of `config`. Sets what all protocols have in
-/// common, or returns null and sets `error`.
+/// common, or returns false and sets `error`.
 template <class Section>
-std::shared_ptr<basic_port_config>
-open_basic_port(const char* protocol, const node_config& config,
-                const Section& at, storage::failure& error) {
+bool open_port_socket(const node_config& config, const Section& at,
+                      port_config& out, storage::failure& error) {
   auto socket = caf::io::network::new_tcp_acceptor_impl(
     at.port, listen_host(config.node, at).c_str(), true);
   if (!socket) {
     error = why_not_listening(config.node, at);
-    return nullptr;
+    return false;
   }
+  out.socket = *socket;
+  out.socket_owner.emplace(*socket);
+  out.client_answer_bytes = config.limits.client_answer_mb << 20;
+  out.max_clients = at.clients;
+  out.login_timeout = config.security.login_timeout;
+  out.idle_ms
+    = static_cast<uint64_t>(std::chrono::milliseconds{at.idle}.count());
+  return true;
+}
+
+/// For a port that runs on `basic_port`. Returns null if it sets `error`.
+template <class Section>
+std::shared_ptr<basic_port_config>
+open_basic_port(const char* protocol, const node_config& config,
+                const Section& at, storage::failure& error) {
   auto out = std::make_shared<basic_port_config>();
   out->protocol = protocol;
-  out->socket = *socket;
-  out->socket_owner.emplace(*socket);
-  out->client_answer_bytes = config.limits.client_answer_mb << 20;
-  out->max_clients = at.clients;
-  out->login_timeout = config.security.login_timeout;
-  out->idle_ms
-    = static_cast<uint64_t>(std::chrono::milliseconds{at.idle}.count());
-  return out;
+  return open_port_socket(config, at, *out, error) ? out : nullptr;
 }
 
 } // namespace covey::runtime

@@ -1,5 +1,6 @@
 #include "covey/actors/cluster/gossiper.hpp"
 
+#include "covey/actors/node/clock_ms.hpp"
 #include "covey/core/leaderless/records/context_token.hpp"
 #include "covey/messages/burst.hpp"
 #include "covey/messages/gossip.hpp"
@@ -29,10 +30,7 @@ void note_redis_address(const core::member_row& row, peer_state& peer) {
 } // namespace
 
 uint64_t gossiper_state::now_ms() const {
-  return static_cast<uint64_t>(
-    std::chrono::duration_cast<std::chrono::milliseconds>(
-      self->clock().now().time_since_epoch())
-      .count());
+  return clock_ms(self->clock());
 }
 
 void gossiper_state::start(const gossiper_config& config,

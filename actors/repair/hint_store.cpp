@@ -1,5 +1,6 @@
 #include "covey/actors/repair/hint_store.hpp"
 
+#include "covey/actors/node/clock_ms.hpp"
 #include "covey/actors/node/disk_trust.hpp"
 #include "covey/actors/node/timeouts.hpp"
 
@@ -26,10 +27,7 @@ uint64_t operation_id(core::member_index m, uint32_t page, size_t row) {
 } // namespace
 
 uint64_t hint_store_state::now_ms() const {
-  return static_cast<uint64_t>(
-    std::chrono::duration_cast<std::chrono::milliseconds>(
-      self->clock().now().time_since_epoch())
-      .count());
+  return clock_ms(self->clock());
 }
 
 void hint_store_state::up(core::member_index m, const replica_actor& link) {

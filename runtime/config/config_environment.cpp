@@ -1,5 +1,6 @@
 #include "covey/runtime/config/config_environment.hpp"
 
+#include "covey/core/base/text.hpp"
 #include "covey/runtime/config/config_schema.hpp"
 
 #include <algorithm>
@@ -37,9 +38,7 @@ std::string keyspace_setting_of(const std::string& variable,
       || variable.substr(variable.size() - suffix.size()) != suffix)
     return {};
   auto name = variable.substr(begin, variable.size() - begin - suffix.size());
-  for (auto& c : name)
-    c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return std::string{keyspace_prefix} + name + "." + key;
+  return std::string{keyspace_prefix} + core::lower(name) + "." + key;
 }
 
 /// Empty if there is none.

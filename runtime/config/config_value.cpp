@@ -1,7 +1,8 @@
 #include "covey/runtime/config/config_value.hpp"
 
+#include "covey/core/base/text.hpp"
+
 #include <algorithm>
-#include <cctype>
 #include <numeric>
 
 namespace covey::runtime {
@@ -84,9 +85,7 @@ std::string trimmed(std::string_view x) {
 }
 
 std::optional<bool> parse_boolean(std::string_view x) {
-  std::string word{x};
-  for (auto& c : word)
-    c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  auto word = core::lower(x);
   if (word != "true" && word != "false")
     return std::nullopt;
   return word == "true";

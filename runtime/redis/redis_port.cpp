@@ -1,10 +1,6 @@
 #include "covey/runtime/redis/redis_port.hpp"
 
-#include "covey/runtime/startup/listening.hpp"
-
-#include <caf/io/network/default_multiplexer.hpp>
-
-#include <chrono>
+#include "covey/runtime/port_opening.hpp"
 
 namespace covey::runtime {
 
@@ -19,24 +15,11 @@ std::shared_ptr<redis_gateway_config> open_redis_port(const node_config& config,
                  "those of Ag$lshzxeKEtmdn";
   else if (!at.users_file.empty())
     error = out->users.read(at.users_file);
-  if (!error.text.empty())
+  if (!error.text.empty() || !open_port_socket(config, at, *out, error))
     return nullptr;
-  auto socket = caf::io::network::new_tcp_acceptor_impl(
-    at.port, listen_host(config.node, at).c_str(), true);
-  if (!socket) {
-    error = why_not_listening(config.node, at);
-    return nullptr;
-  }
   out->protocol = "redis";
-  out->socket = *socket;
-  out->socket_owner.emplace(*socket);
-  out->client_answer_bytes = config.limits.client_answer_mb << 20;
   out->max_key_bytes = config.limits.key_bytes;
-  out->max_clients = at.clients;
   out->takes_extra_clients = true;
-  out->login_timeout = config.security.login_timeout;
-  out->idle_ms
-    = static_cast<uint64_t>(std::chrono::milliseconds{at.idle}.count());
   out->limits.argument_bytes = config.limits.value_bytes;
   out->tracking_table_bytes = config.memory.queue_mb << 20;
   out->databases = at.databases;

@@ -2,6 +2,7 @@
 
 #include "covey/core/flow/backoff.hpp"
 #include "covey/messages/network/tls_files.hpp"
+#include "covey/runtime/node_clocks.hpp"
 #include "covey/runtime/startup/applicant.hpp"
 #include "covey/runtime/startup/forming.hpp"
 #include "covey/runtime/startup/listening.hpp"
@@ -24,13 +25,6 @@ namespace {
 /// How long a refusal is asked again that may be out of date: a node that has
 /// just died is up for the others until they have noticed.
 constexpr auto refusal_patience = std::chrono::seconds(60);
-
-uint64_t now_s() {
-  return static_cast<uint64_t>(
-    std::chrono::duration_cast<std::chrono::seconds>(
-      std::chrono::system_clock::now().time_since_epoch())
-      .count());
-}
 
 bool listed(const node_config& config) {
   return config.join.empty();
@@ -193,7 +187,7 @@ std::string shed_identity(const node_config& config, storage::failure& error) {
   auto lock = storage::directory_lock::acquire(directory, error);
   if (!lock)
     return {};
-  auto kept = storage::set_aside(directory, now_s(), error);
+  auto kept = storage::set_aside(directory, wall_us() / 1'000'000, error);
   if (kept.empty())
     return {};
   storage::member_mark mark;
