@@ -37,8 +37,9 @@ uint64_t next_mark(std::istream& marks) {
   return result;
 }
 
-template <class Add>
-bool for_each_line(const std::string& path, std::string& why, const Add& add) {
+} // namespace
+
+bool acked_records::load(const std::string& path, std::string& why) {
   std::ifstream in{path};
   if (!in) {
     why = "cannot open '" + path + "': " + std::strerror(errno);
@@ -55,25 +56,12 @@ bool for_each_line(const std::string& path, std::string& why, const Add& add) {
             + "' is not a base64 key: expected a file written by --ack-log";
       return false;
     }
-    add(std::move(*key), next_mark(marks));
-  }
-  return true;
-}
-
-} // namespace
-
-bool load_acked(const std::string& path, key_set& keys, std::string& why) {
-  return for_each_line(path, why, [&](std::string&& key, uint64_t) {
-    keys.insert(std::move(key));
-  });
-}
-
-bool acked_records::load(const std::string& path, std::string& why) {
-  return for_each_line(path, why, [this](std::string&& key, uint64_t mark) {
+    auto mark = next_mark(marks);
     char bytes[mark_bytes];
     std::memcpy(bytes, &mark, mark_bytes);
-    marks_[std::move(key)].append(bytes, mark_bytes);
-  });
+    marks_[std::move(*key)].append(bytes, mark_bytes);
+  }
+  return true;
 }
 
 bool acked_records::take(const std::string& key, uint64_t mark) {

@@ -10,21 +10,15 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
-#include <unordered_set>
 
 namespace covey::client {
-
-using key_set = std::unordered_set<std::string>;
-
-/// Adds the keys of the log at `path`. A last line without its end was being
-/// written when its writer died, and is skipped. False if it cannot, with the
-/// reason in `why`.
-bool load_acked(const std::string& path, key_set& keys, std::string& why);
 
 /// Which records were acknowledged. Those of a key are written in their order.
 class acked_records {
 public:
-  /// As `load_acked`.
+  /// Adds the records of the log at `path`. A last line without its end was
+  /// being written when its writer died, and is skipped. False if it cannot,
+  /// with the reason in `why`.
   bool load(const std::string& path, std::string& why);
 
   /// Whether this record was acknowledged; those of its key before it are then

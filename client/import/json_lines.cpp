@@ -20,10 +20,6 @@ void set_bytes(nlohmann::ordered_json& object, const std::string& name,
     object[name + "64"] = core::base64_encode(bytes);
 }
 
-std::string record_line(std::string_view key, std::string_view value) {
-  return record_line({std::string{key}, std::string{value}, 0, false, {}});
-}
-
 std::string record_line(const record_fields& x) {
   nlohmann::ordered_json object;
   set_bytes(object, "key", x.key);

@@ -33,9 +33,6 @@ nlohmann::json::const_iterator find_field(const nlohmann::json& object,
 bool take_bytes(const nlohmann::json& object, const std::string& name,
                 std::string& out, std::string& why);
 
-/// One line without its end: {"key":...,"value":...}.
-std::string record_line(std::string_view key, std::string_view value);
-
 /// What a line of an import says.
 struct record_fields {
   std::string key;
@@ -48,7 +45,8 @@ struct record_fields {
   std::vector<std::string> unknown{};
 };
 
-/// With all that `parse_record` reads.
+/// One line without its end, with all that `parse_record` reads:
+/// {"key":...,"value":...}.
 std::string record_line(const record_fields& x);
 
 /// Reads a line that has `key` or `key64`, and `value` or `value64`. Nothing if

@@ -48,12 +48,6 @@ bool parse_property(std::string_view word, core::member& result) {
 
 } // namespace
 
-std::string member_text(const core::member& x) {
-  return x.name + "=" + bracketed(x.host) + ":" + std::to_string(x.port)
-         + " rack=" + x.rack + " dc=" + x.data_centre
-         + " weight=" + std::to_string(x.weight);
-}
-
 std::string parse_member(std::string_view text, core::member& result) {
   node_section defaults;
   result = {};

@@ -11,13 +11,10 @@
 
 namespace covey::runtime {
 
-/// The text form of a member, as `cluster.members` lists it:
+/// Parses an entry of `cluster.members` into `result`, without an id:
 /// "n1=127.0.0.1:7101 rack=r1 dc=dc1 weight=1", where all after the port may
 /// be left out. A numeric IPv6 address stands in square brackets.
-std::string member_text(const core::member& x);
-
-/// Parses that form into `result`, without an id. Returns what is wrong with
-/// it, or an empty string.
+/// Returns what is wrong with the text, or an empty string.
 std::string parse_member(std::string_view text, core::member& result);
 
 /// Parses "HOST:PORT", a numeric IPv6 address in square brackets.

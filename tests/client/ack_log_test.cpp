@@ -43,7 +43,7 @@ struct file_fixture {
 
   char path[32] = "/tmp/covey_ack_log_XXXXXX";
   std::string why;
-  key_set keys;
+  acked_records loaded;
 };
 
 } // namespace
@@ -53,15 +53,18 @@ CAF_TEST_FIXTURE_SCOPE(ack_log_tests, file_fixture)
 CAF_TEST(what is appended is loaded) {
   append("a\n\xff");
   append("b");
-  CAF_REQUIRE(load_acked(path, keys, why));
-  CAF_CHECK(keys == (key_set{"a\n\xff", "b"}));
+  CAF_REQUIRE(loaded.load(path, why));
+  CAF_CHECK(loaded.take("a\n\xff", 0));
+  CAF_CHECK(loaded.take("b", 0));
+  CAF_CHECK(!loaded.take("a", 0));
 }
 
 CAF_TEST(a line without its end is no acknowledgement) {
   // "Zm9vYmFy" is foobar; cut short it would be foo.
   write("YQ==\nZm9v");
-  CAF_REQUIRE(load_acked(path, keys, why));
-  CAF_CHECK(keys == key_set{"a"});
+  CAF_REQUIRE(loaded.load(path, why));
+  CAF_CHECK(loaded.take("a", 0));
+  CAF_CHECK(!loaded.take("foo", 0));
   append("b");
   CAF_CHECK_EQUAL(read(), "YQ==\nYg==\n");
 }
@@ -97,8 +100,8 @@ CAF_TEST(records of a key are told apart and keep their order) {
   CAF_CHECK_EQUAL(taken({2}), "+");
   // A mended line is written, and so is what comes after it.
   CAF_CHECK_EQUAL(taken({1, 9, 2, 1}), "+---");
-  CAF_CHECK(load_acked(path, keys, why));
-  CAF_CHECK(keys == (key_set{"a", "b"}));
+  CAF_REQUIRE(loaded.load(path, why));
+  CAF_CHECK(loaded.take("b", 7));
 }
 
 CAF_TEST(a log of an earlier version counts the records of a key) {
@@ -136,11 +139,11 @@ CAF_TEST(marks of lines that are gone are not those of later ones) {
 
 CAF_TEST(a file that is no log is refused) {
   write("YQ==\nhello\n");
-  CAF_CHECK(!load_acked(path, keys, why));
+  CAF_CHECK(!loaded.load(path, why));
   CAF_CHECK(why.find("line 2") != std::string::npos);
   write("YQ== 12\n");
-  CAF_CHECK(!load_acked(path, keys, why));
-  CAF_CHECK(!load_acked("/nonexistent/acks", keys, why));
+  CAF_CHECK(!loaded.load(path, why));
+  CAF_CHECK(!loaded.load("/nonexistent/acks", why));
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

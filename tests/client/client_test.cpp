@@ -3,6 +3,7 @@
 #include "covey/client.hpp"
 #include "covey/client/client_impl.hpp"
 #include "covey/client/import/importer.hpp"
+#include "covey/core/base/base64.hpp"
 #include "covey/scanner.hpp"
 #include "covey/tests/client/fake_node.hpp"
 
@@ -11,6 +12,7 @@
 #include <caf/test/unit_test.hpp>
 
 #include <algorithm>
+#include <fstream>
 #include <future>
 #include <memory>
 #include <set>
@@ -343,10 +345,10 @@ CAF_TEST(an import repeats what was refused and logs what was acknowledged) {
   options.timeout = std::chrono::seconds{60};
   client::importer import{*kv, options, client::import_mode::plain, 16};
   import.log_to(log);
-  client::key_set expected;
+  std::set<std::string> expected;
   for (int i = 0; i < 200; ++i) {
     auto key = "k" + std::to_string(i);
-    expected.insert(key);
+    expected.insert(core::base64_encode(key));
     import.put({key, "v"});
   }
   import.drain();
@@ -354,8 +356,10 @@ CAF_TEST(an import repeats what was refused and logs what was acknowledged) {
   CAF_CHECK(log.flush());
   CAF_CHECK_EQUAL(import.counts().acknowledged, 200u);
   CAF_CHECK_EQUAL(import.counts().failures(), 0u);
-  client::key_set logged;
-  CAF_CHECK(client::load_acked(path, logged, why));
+  std::set<std::string> logged;
+  std::ifstream in{path};
+  for (std::string line; std::getline(in, line);)
+    logged.insert(line);
   CAF_CHECK(logged == expected);
   ::unlink(path);
 }

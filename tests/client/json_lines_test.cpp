@@ -35,9 +35,9 @@ CAF_TEST(valid UTF8 is told from other bytes) {
 }
 
 CAF_TEST(text stays text and other bytes become base64) {
-  CAF_CHECK_EQUAL(record_line("k", "caf\xc3\xa9 \"q\"\n"),
+  CAF_CHECK_EQUAL(record_line({"k", "caf\xc3\xa9 \"q\"\n"}),
                   "{\"key\":\"k\",\"value\":\"caf\xc3\xa9 \\\"q\\\"\\n\"}");
-  CAF_CHECK_EQUAL(record_line("\xff", std::string_view{"\0\xff", 2}),
+  CAF_CHECK_EQUAL(record_line({"\xff", std::string{"\0\xff", 2}}),
                   R"({"key64":"/w==","value64":"AP8="})");
 }
 
@@ -52,7 +52,7 @@ CAF_TEST(random bytes survive the way there and back) {
       c = static_cast<char>(rng() % range);
     for (auto& c : value)
       c = static_cast<char>(rng() % range);
-    auto line = record_line(key, value);
+    auto line = record_line({key, value});
     CAF_CHECK(line.find('\n') == std::string::npos);
     std::string why;
     auto fields = parse_record(line, why);

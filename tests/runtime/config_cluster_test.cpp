@@ -19,6 +19,11 @@ std::string members(const std::string& list) {
   return "[cluster]\nmembers = [" + list + "]\n";
 }
 
+std::string member_text(const core::member& x) {
+  return x.name + "=" + address_text({x.host, x.port}) + " rack=" + x.rack
+         + " dc=" + x.data_centre + " weight=" + std::to_string(x.weight);
+}
+
 std::string parse_problem(std::string_view text) {
   core::member ignored;
   return parse_member(text, ignored);
@@ -26,7 +31,7 @@ std::string parse_problem(std::string_view text) {
 
 } // namespace
 
-CAF_TEST(members read what they print) {
+CAF_TEST(all parts of a member are read) {
   core::member m;
   for (std::string text : {"n1=127.0.0.1:7101 rack=r1 dc=dc1 weight=1",
                            "a.b=[fe80::1%eth0]:1 rack=x dc=y weight=64",
