@@ -133,6 +133,8 @@ struct epoch_outcome {
   /// the newest one. Null if the keeper did not get that far.
   epoch_ptr made;
   epoch_ptr before;
+  /// As in core::changed_epoch.
+  bool is_unchanged = false;
 };
 
 inline epoch_outcome epoch_failure(errc code, std::string text) {

@@ -36,10 +36,7 @@ void partition_waiters::add(const epoch_outcome& outcome,
                             const std::string& keyspace, uint64_t deadline_us,
                             callback done) {
   // An earlier attempt may have timed out before the partitions confirmed it.
-  auto is_retry
-    = outcome.code == errc::change_refused
-      && outcome.text.find(core::settings_already_apply) != std::string::npos;
-  const auto& epoch = is_retry ? outcome.before : outcome.made;
+  const auto& epoch = outcome.is_unchanged ? outcome.before : outcome.made;
   const auto* ks = epoch ? epoch->find_keyspace(keyspace) : nullptr;
   // New partitions start with the settings of the epoch that founds them.
   if (ks == nullptr || ks->instance == 0 || ks->instance == epoch->id.number)

@@ -9,8 +9,10 @@ namespace covey {
 namespace {
 
 epoch_outcome refusal(const core::changed_epoch& x) {
-  return epoch_failure(
+  auto result = epoch_failure(
     x.is_temporary ? errc::unavailable : errc::change_refused, x.error);
+  result.is_unchanged = x.is_unchanged;
+  return result;
 }
 
 } // namespace

@@ -125,9 +125,9 @@ name_tests=$(grep -rE 'spec(\.|->)name *[=!]= *"|(line|arguments)(\.front\(\)|\[
 # sentences know the prefixes of Redis errors.
 grep -rnE '"-?(MISCONF|OOM |READONLY)' core actors messages storage runtime \
   | grep -vE '^(core|actors|runtime)/redis/|^core/linearizable/failed_calls[.]cpp' && bad=1
-# Nothing else searches the text of an error, except for a retried change of settings.
+# Nothing else searches the text of an error.
 grep -rnE '[.>]text\.(r?find|compare)\([^'"'"']|[.>]text\.substr\(.*[=!]=' core actors messages runtime \
-  | grep -vE '^(core|actors|runtime)/redis/|^core/linearizable/failed_calls[.]cpp|settings_already_apply' && bad=1
+  | grep -vE '^(core|actors|runtime)/redis/|^core/linearizable/failed_calls[.]cpp' && bad=1
 # Every request ends in end_request.
 grep -rnE 'latencies->add\(|\.latency\.add\(' actors runtime | grep -v '^actors/node/request_latencies' && bad=1
 

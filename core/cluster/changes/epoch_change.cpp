@@ -463,8 +463,11 @@ changed_epoch make_next(const epoch& from, const epoch_change& change) {
   changer with{from};
   changed_epoch result;
   result.error = run_change(with, change);
-  if (!result.error.empty())
+  if (!result.error.empty()) {
+    const auto* alter = std::get_if<alter_keyspace>(&change);
+    result.is_unchanged = alter != nullptr && changes_nothing(from, *alter);
     return result;
+  }
   result.error = why_unreadable(from, with);
   result.is_temporary = !result.error.empty();
   if (result.is_temporary)

@@ -249,6 +249,8 @@ struct changed_epoch {
   std::string error;
   /// The same request may succeed later.
   bool is_temporary = false;
+  /// The only error is that a keyspace has these settings already.
+  bool is_unchanged = false;
 };
 
 /// Pure. `from` is sound (`validate`); then `next` is, and so is what it will

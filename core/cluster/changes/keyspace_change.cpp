@@ -196,7 +196,11 @@ std::string change(epoch& next, const add_keyspace& x) {
   return {};
 }
 
-std::string change(epoch& next, const alter_keyspace& x) {
+namespace {
+
+/// `is_unchanged` is set if that is the only fault of the request.
+std::string alter_settings(epoch& next, const alter_keyspace& x,
+                           bool& is_unchanged) {
   auto* found = find(next.keyspaces, x.name);
   if (found == nullptr || found->removed)
     return "there is no keyspace named " + x.name + "; add it first";
@@ -233,7 +237,21 @@ std::string change(epoch& next, const alter_keyspace& x) {
   if (x.replication
       && (*x.replication != k.replication || is_changed(next, group_of(k))))
     return change_replication(next, k, x);
+  is_unchanged = is_same;
   return is_same ? label + settings_already_apply : "";
+}
+
+} // namespace
+
+std::string change(epoch& next, const alter_keyspace& x) {
+  auto is_unchanged = false;
+  return alter_settings(next, x, is_unchanged);
+}
+
+bool changes_nothing(epoch from, const alter_keyspace& x) {
+  auto result = false;
+  alter_settings(from, x, result);
+  return result;
 }
 
 std::string change(epoch& next, const empty_keyspace& x) {

@@ -16,6 +16,8 @@ std::string change(epoch& next, const empty_keyspace& x);
 std::string change(epoch& next, const finish_closing& x);
 std::string change(epoch& next, const cancel_closing& x);
 
+/// Whether the keyspace has all the settings of `x` already.
+bool changes_nothing(epoch from, const alter_keyspace& x);
 /// Part of the error for an `alter_keyspace` that would change nothing.
 inline constexpr const char* settings_already_apply
   = "these settings already apply";

@@ -99,6 +99,28 @@ CAF_TEST(the reply at the deadline says what is missing) {
   CAF_CHECK(reply->text.find("1 of its 2 partitions") != std::string::npos);
 }
 
+CAF_TEST(a retried change of settings also waits for the partitions) {
+  make_read_only();
+  core::alter_keyspace change;
+  change.name = "locks";
+  change.read_only = true;
+  auto made = core::make_next(view->epoch(), change);
+  CAF_REQUIRE(made.is_unchanged);
+  auto outcome = epoch_failure(errc::change_refused, made.error);
+  outcome.before = std::make_shared<const core::epoch>(view->epoch());
+  auto replies = 0;
+  for (auto is_unchanged : {false, true}) {
+    outcome.is_unchanged = is_unchanged;
+    waiters.add(outcome, "locks", node->wall_us() + 1'000'000,
+                [&replies](const epoch_outcome&) {
+                  ++replies;
+                });
+    CAF_CHECK_EQUAL(replies, 1);
+  }
+  change.name = "absent";
+  CAF_CHECK(!core::make_next(view->epoch(), change).is_unchanged);
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()
 
 } // namespace admin_partitions_test
