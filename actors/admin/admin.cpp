@@ -3,6 +3,7 @@
 #include "covey/actors/admin/keyspace_changes.hpp"
 #include "covey/actors/admin/user_changes.hpp"
 #include "covey/actors/node/clients/client_labels.hpp"
+#include "covey/actors/node/request_latencies.hpp"
 #include "covey/core/base/printable.hpp"
 #include "covey/core/cache/epoch_lease.hpp"
 #include "covey/core/cluster/changes/change_warnings.hpp"
@@ -21,6 +22,14 @@
 namespace covey {
 
 namespace {
+
+/// Ends a request that has needed the right `admin`.
+template <class... Values>
+void audit(const node_context& node, const char* pattern,
+           const Values&... values) {
+  auto line = fmt::format(fmt::runtime(pattern), values...);
+  end_request(node, nullptr, {std::nullopt, errc::none, line});
+}
 
 /// Beyond this limit, replies are sent without size estimates.
 constexpr size_t max_estimates = 16;
@@ -120,12 +129,10 @@ wire::MoveRateReply set_rebalancing_rate(const wire::MoveRateRequest& in,
   if (node.cluster.moves.set_mb_per_s.exchange(rate) == rate)
     return out;
   if (rate == 0)
-    node.log->info(
-      "admin: rebalancing rate reset to the configured value by {}",
-      by.describe());
+    audit(node, "rebalancing rate reset to the configured value by {}",
+          by.describe());
   else
-    node.log->info("admin: rebalancing rate set to {} MB/s by {}", rate,
-                   by.describe());
+    audit(node, "rebalancing rate set to {} MB/s by {}", rate, by.describe());
   return out;
 }
 
@@ -203,7 +210,7 @@ admin_state::record_backup(const wire::StatusRequest& in) {
     finish(false);
     return to;
   }
-  node_->log->info("admin: backup completed by {}", sender_->describe());
+  audit(*node_, "backup completed by {}", sender_->describe());
   self_
     ->request(surveyor_, backup_record_timeout,
               completed_backup{in.completed_backup()})
@@ -274,11 +281,11 @@ void admin_state::propose(
   auto finish = [this, done, dry_run,
                  by = sender_->describe()](const epoch_outcome& outcome) {
     if (!dry_run && outcome.code == errc::none)
-      node_->log->info("admin: epoch {}.{} by {}: {}", outcome.id.generation,
-                       outcome.id.number, by, outcome.plan);
+      audit(*node_, "epoch {}.{} by {}: {}", outcome.id.generation,
+            outcome.id.number, by, outcome.plan);
     else if (!dry_run && outcome.code != errc::change_refused)
-      node_->log->info("admin: a change by {} failed or is undecided: {}", by,
-                       outcome.text);
+      audit(*node_, "a change by {} failed or is undecided: {}", by,
+            outcome.text);
     done(outcome);
   };
   self_->request(keeper_, timeout, std::move(proposal))
@@ -461,8 +468,8 @@ admin_state::change_members(const wire::MemberRequest& in,
 admin_state::promise<wire::RepairReply>
 admin_state::repair(const wire::RepairRequest& in) {
   if (std::exchange(last_repair_run_, in.run()) != in.run())
-    node_->log->info("admin: repair of slots {} to {} by {}", in.first_slot(),
-                     in.last_slot(), sender_->describe());
+    audit(*node_, "repair of slots {} to {} by {}", in.first_slot(),
+          in.last_slot(), sender_->describe());
   auto to = self_->make_response_promise<wire::RepairReply>();
   auto refuse = [to, id = in.id()](const caf::error&) mutable {
     to.deliver(admin_error<wire::RepairReply>(
