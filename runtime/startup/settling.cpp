@@ -264,7 +264,8 @@ bool rejoin_after_removal(const node_config& config, storage::failure& error) {
   if (kept.empty())
     return false;
   spdlog::warn("node {} was removed from the cluster and is joining as a new "
-               "member; the old data was moved to {} and can be deleted",
+               "member; the old data was moved to {}. After a forced removal "
+               "it may hold writes that no other replica has",
                config.node.name, kept);
   return true;
 }
