@@ -17,7 +17,7 @@ std::string setting_text(const knob& setting, const core::keyspace& keyspace) {
 
 std::string advice_for(const core::keyspace_option& option,
                        const std::string& keyspace) {
-  if (!option.rules.why_fixed.empty() && option.key != "ordered")
+  if (!option.rules.why_fixed.empty())
     return "this setting cannot be changed; make the configuration match, or "
            "create another keyspace with 'covey keyspace add' and copy the "
            "data";
