@@ -153,6 +153,7 @@ keyspace_plan plan_keyspace_change(const wire::KeyspaceRequest& request,
     // The retry of a committed change still waits for the partitions.
     auto refusal = epoch_failure(errc::change_refused, draft.error);
     refusal.before = cluster.view.epoch_handle();
+    refusal.is_unchanged = draft.is_unchanged;
     return {std::move(refusal), effect, awaits_partitions};
   }
   auto needs = core::feature{core::format_of(*draft.next)};

@@ -450,24 +450,27 @@ std::string run_change(changer& with, const epoch_change& change) {
     change);
 }
 
+changed_epoch refused_change(const epoch& from, const epoch_change& change,
+                             std::string error) {
+  const auto* alter = std::get_if<alter_keyspace>(&change);
+  return {std::nullopt, std::move(error), false,
+          alter != nullptr && changes_nothing(from, *alter)};
+}
+
 } // namespace
 
 changed_epoch draft_next(const epoch& from, const epoch_change& change) {
   changer with{from};
   if (auto error = run_change(with, change); !error.empty())
-    return {std::nullopt, std::move(error)};
+    return refused_change(from, change, std::move(error));
   return {std::move(with.next), {}};
 }
 
 changed_epoch make_next(const epoch& from, const epoch_change& change) {
   changer with{from};
+  if (auto error = run_change(with, change); !error.empty())
+    return refused_change(from, change, std::move(error));
   changed_epoch result;
-  result.error = run_change(with, change);
-  if (!result.error.empty()) {
-    const auto* alter = std::get_if<alter_keyspace>(&change);
-    result.is_unchanged = alter != nullptr && changes_nothing(from, *alter);
-    return result;
-  }
   result.error = why_unreadable(from, with);
   result.is_temporary = !result.error.empty();
   if (result.is_temporary)

@@ -2,6 +2,7 @@
 
 #define CAF_SUITE actors.admin_partitions
 
+#include "covey/actors/admin/keyspace_changes.hpp"
 #include "covey/actors/admin/partition_waiters.hpp"
 #include "covey/core/linearizable/settings_survey.hpp"
 #include "covey/tests/actors/fixture.hpp"
@@ -119,6 +120,17 @@ CAF_TEST(a retried change of settings also waits for the partitions) {
   }
   change.name = "absent";
   CAF_CHECK(!core::make_next(view->epoch(), change).is_unchanged);
+}
+
+CAF_TEST(a retry that is refused without the keeper waits too) {
+  make_read_only();
+  wire::KeyspaceRequest request;
+  request.set_name("locks");
+  request.set_alter(true);
+  request.set_read_only(2);
+  core::liveness_view liveness;
+  auto planned = plan_keyspace_change(request, {*node, *view, liveness});
+  CAF_CHECK(std::get<epoch_outcome>(planned.plan).is_unchanged);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
