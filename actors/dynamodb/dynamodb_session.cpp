@@ -74,9 +74,10 @@ void end_operation(port_host& host, uint32_t keyspace, uint64_t started_us,
     audit = "DynamoDB operation " + std::string{x.operation} + " on table "
             + core::printable_text(x.administered, max_logged_name_bytes)
             + " by " + client;
-  host.end_request(
-    keyspace, started_us,
-    {verb_of(x.operation), code_of(x), audit, x.operation != "Scan"});
+  ended_request ended{verb_of(x.operation), code_of(x), audit,
+                      x.operation != "Scan"};
+  ended.maybe_written = x.status >= 500;
+  host.end_request(keyspace, started_us, ended);
 }
 
 /// An AWS SDK sends "Boto3/1.34.0 ... app/NAME ...", with the second part only

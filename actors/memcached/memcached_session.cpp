@@ -213,7 +213,10 @@ bool memcached_session::run_flush(const protocol::command& x) {
     = [&port = host(), respond,
        audit = "Memcached command flush_all on keyspace " + config_.keyspace
                + " by " + describe_client()](const core::reply& result) {
-        port.end_request(0, 0, {{}, result.code(), audit});
+        ended_request ended{{}, result.code(), audit};
+        ended.maybe_written
+          = result.is_error() && result.as_failure().maybe_written;
+        port.end_request(0, 0, ended);
         respond(result);
       };
   if (ks != nullptr && ks->is_cache()) {

@@ -20,6 +20,8 @@ struct ended_request {
   /// False if the gateway has rejected it on arrival.
   bool is_admitted = true;
   uint64_t duration_us = 0;
+  /// For the audit line: the request has failed, but may have had an effect.
+  bool maybe_written = false;
 };
 
 } // namespace covey

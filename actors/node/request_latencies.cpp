@@ -81,7 +81,10 @@ void end_request(const node_context& node, keyspace_latencies* latencies,
                  const ended_request& x) {
   if (!x.audit.empty())
     node.log->info("admin: {}{}", x.audit,
-                   x.code == errc::none ? "" : " failed: " + to_string(x.code));
+                   x.code == errc::none ? ""
+                   : x.maybe_written || x.code == errc::timed_out
+                     ? " may have taken effect: " + to_string(x.code)
+                     : " failed: " + to_string(x.code));
   if (!x.verb)
     return;
   if (latencies != nullptr)

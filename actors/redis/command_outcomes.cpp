@@ -1,6 +1,7 @@
 #include "covey/actors/redis/command_outcomes.hpp"
 
 #include "covey/actors/redis/port_monitor.hpp"
+#include "covey/actors/redis/redis_commands.hpp"
 
 namespace covey::redis {
 
@@ -11,6 +12,8 @@ void end_command(redis_host& host, const counted_command& x,
   ended_request ended{verb_of(*x.spec), result.code(), x.audit,
                       !x.spec->has(flag::blocking)};
   ended.duration_us = duration_us;
+  ended.maybe_written
+    = !x.audit.empty() && result.is_error() && may_have_applied(result);
   if (ended.verb || !x.audit.empty())
     host.end_request(x.database, ended);
 }

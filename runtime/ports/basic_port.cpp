@@ -98,8 +98,10 @@ bool basic_port_state::visit_local_item(uint32_t keyspace, std::string_view key,
 void basic_port_state::end_request(uint32_t keyspace, uint64_t started_us,
                                    ended_request x) {
   const auto* ks = view().find_keyspace(keyspace);
-  if (ks == nullptr || !x.verb)
-    return covey::end_request(*with_.node, nullptr, {{}, x.code, x.audit});
+  if (ks == nullptr)
+    x.verb.reset();
+  if (!x.verb)
+    return covey::end_request(*with_.node, nullptr, x);
   auto& worker = with_.node->worker;
   x.duration_us = with_.node->wall_us() - started_us;
   covey::end_request(

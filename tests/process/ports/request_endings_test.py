@@ -27,6 +27,7 @@ class RequestEndingsTest(HttpTest):
         self.node = self.cluster["n1"]
         self.node.knobs |= {
             "redis.port": PORT_POOL.take(),
+            "redis.databases": '["default", "sessions"]',
             "memcached.port": PORT_POOL.take(),
             "memcached.keyspace": "sessions",
         }
@@ -88,6 +89,13 @@ class RequestEndingsTest(HttpTest):
                 )
             ]
             wait_until(lambda: all(x in self.node.log_text() for x in lines), PATIENCE, "the log")
+
+        with self.subTest("a partial flush is not logged as a failure"):
+            altered = self.cluster.covey("keyspace", "alter", "sessions", "--read-only", "on")
+            self.assertEqual(altered.code, 0)
+            self.assertRegex(self.send("redis", "FLUSHALL"), "^-UNKNOWN")
+            line = re.compile("command flushall by .* may have taken effect: read_only")
+            wait_until(lambda: bool(line.search(self.node.log_text())), PATIENCE, "the log")
 
     def test_a_full_disk_is_a_failure_on_every_port(self) -> None:
         self.node.terminate()
