@@ -88,10 +88,12 @@ bool basic_port_state::visit_local_item(uint32_t keyspace, std::string_view key,
   cache_->visit(*ks, slot, key, visit);
   auto& worker = with_.node->worker;
   ++(writes ? worker.counters.puts : worker.counters.gets);
+  ended_request ended{writes ? client_verb::put : client_verb::get};
+  // It is not timed, and zeros would hide the latency of other keyspaces.
+  ended.reflects_load = false;
   covey::end_request(
     *with_.node,
-    &config_->latencies[worker.index]->of(keyspace, ks->settings->name),
-    {writes ? client_verb::put : client_verb::get});
+    &config_->latencies[worker.index]->of(keyspace, ks->settings->name), ended);
   return true;
 }
 
