@@ -33,6 +33,8 @@ struct memcached_session::saved_command {
   bool writes = false;
   /// The protocol can report that the command had no effect without an error.
   bool may_be_declined = false;
+  /// A set whose value was skipped. It only removes the old value.
+  bool is_oversized = false;
 };
 
 memcached_session::memcached_session(session_start start, session_config config)
@@ -149,6 +151,7 @@ memcached_session::saved_ptr memcached_session::save(const protocol::command& x,
   result->form.key = result->key = x.key;
   result->form.flags = result->flags = x.flags;
   result->writes = x.what == action::flush || x.op.writes();
+  result->is_oversized = x.op.what == protocol::operation::kind::discard;
   result->may_be_declined = x.op.what >= protocol::operation::kind::set
                             && x.op.what <= protocol::operation::kind::prepend
                             && !x.op.cas;
@@ -157,9 +160,10 @@ memcached_session::saved_ptr memcached_session::save(const protocol::command& x,
 
 void memcached_session::finish_item(const saved_command& x,
                                     const core::reply& result) {
-  host().end_request(
-    keyspace().scope().keyspace, x.position.started_us,
-    {x.writes ? client_verb::put : client_verb::get, result.code()});
+  auto is_discarded = x.is_oversized && !result.is_error();
+  host().end_request(keyspace().scope().keyspace, x.position.started_us,
+                     {x.writes ? client_verb::put : client_verb::get,
+                      is_discarded ? errc::value_too_large : result.code()});
   open_keys_ -= is_one_of_several_keys(x.form) ? 1 : 0;
   if (result.is_error())
     return fail(x, result.as_failure());

@@ -9,12 +9,18 @@ namespace {
 
 void end_command(redis_host& host, const counted_command& x,
                  const core::reply& result, uint64_t duration_us) {
-  ended_request ended{verb_of(*x.spec), result.code(), x.audit,
-                      !x.spec->has(flag::blocking)};
+  ended_request ended{
+    verb_of(*x.spec), result.code(), {}, !x.spec->has(flag::blocking)};
   ended.duration_us = duration_us;
-  ended.maybe_written
-    = !x.audit.empty() && result.is_error() && may_have_applied(result);
-  if (ended.verb || !x.audit.empty())
+  if (x.is_dropped) {
+    ended.code = errc::unavailable;
+    ended.reflects_load = false;
+  }
+  if (result.is_error() && !x.audit.empty()) {
+    ended.audit = x.audit;
+    ended.maybe_written = may_have_applied(result);
+  }
+  if (ended.verb || !ended.audit.empty())
     host.end_request(x.database, ended);
 }
 

@@ -13,8 +13,10 @@ namespace covey::redis {
 struct counted_command {
   const core::command_spec* spec = nullptr;
   size_t database = 0;
-  /// As in `ended_request`.
+  /// Logged at the start, and again if the command fails.
   std::string audit{};
+  /// The node has no majority, and closes the connection instead of replying.
+  bool is_dropped = false;
 };
 
 /// What counting needs to know from the start of a command.

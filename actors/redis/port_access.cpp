@@ -111,6 +111,15 @@ std::string port_access::audit_line(const redis_client& client,
          + client.rights->describe() + " at " + client.address;
 }
 
+std::string port_access::audit(const redis_client& client,
+                               const redis_request& request,
+                               size_t database) const {
+  auto line = audit_line(client, request, database);
+  if (!line.empty())
+    node_.info("admin: " + line);
+  return line;
+}
+
 void port_access::expire() {
   host_.shared().logins.lock()->file_guesses.expire(now_ms());
 }

@@ -49,6 +49,10 @@ public:
   std::optional<core::reply> refusal(const redis_client& client,
                                      const redis_request& request,
                                      size_t database) const;
+  /// Logs and returns `audit_line`. Call it before the command runs, so that a
+  /// crash cannot lose the line.
+  std::string audit(const redis_client& client, const redis_request& request,
+                    size_t database) const;
   /// The audit line of a valid request; empty unless it is administrative.
   std::string audit_line(const redis_client& client,
                          const redis_request& request, size_t database) const;

@@ -298,6 +298,7 @@ void redis_session::run(redis_request& request,
   const auto& spec = *request.spec;
   if (auto result = intercept(request)) {
     trace.is_rejected = result->is_error();
+    command.started.is_dropped = state_->closing && !trace.is_rejected;
     done(std::move(*result));
     return;
   }
@@ -318,8 +319,8 @@ void redis_session::run(redis_request& request,
                            state_->client.login));
     return;
   } else {
-    if (auto line = host_.access().audit_line(state_->client, request,
-                                              state_->client.database);
+    if (auto line = host_.access().audit(state_->client, request,
+                                         state_->client.database);
         !line.empty())
       command.started.audit = std::move(line);
     if (auto& tracking = host_.pubsub().tracking(); !tracking.empty())

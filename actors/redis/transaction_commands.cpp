@@ -28,7 +28,7 @@ bool selects_linearizable(redis_host& host, const redis_request& x) {
 }
 
 /// Checks the rights again, because they may have changed since the commands
-/// were queued.
+/// were queued. Returns an error, or logs the administrative commands.
 std::optional<reply>
 authorize_queue(const redis_call& call,
                 const std::vector<redis_request>& requests) {
@@ -38,6 +38,11 @@ authorize_queue(const redis_call& call,
     if (auto error = access.refusal(call.client, x, database))
       return reply::error("EXECABORT Transaction discarded because of: "
                           + error->text);
+    database = database_after(call.host, x, database);
+  }
+  database = call.client.database;
+  for (const auto& x : requests) {
+    access.audit(call.client, x, database);
     database = database_after(call.host, x, database);
   }
   return std::nullopt;
