@@ -18,10 +18,10 @@ struct mover_context : core::move_view {
     return clock_ms(self->clock());
   }
   /// Anti-entropy responds with `slots_compared`, unless the epoch changes.
-  void request_repair(core::slots_by_peer slots, bool gives) const {
-    for (auto& [at, xs] : slots)
+  void request_repair(const core::slots_by_peer& slots, bool gives) const {
+    for (const auto& [at, xs] : slots)
       self->send(with.repairs, caf::actor_cast<comparison_asker_actor>(self),
-                 repair_request{at.second, at.first, std::move(xs), gives});
+                 repair_request{at.second, at.first, xs, gives});
   }
 
   const slot_mover_actor::pointer self;
