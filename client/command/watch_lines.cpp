@@ -10,7 +10,7 @@ namespace covey::client {
 
 namespace {
 
-using kind = node_event::kind;
+using event_kind = node_event::kind;
 using nlohmann::ordered_json;
 
 std::string subject(const watched_node& node) {
@@ -37,27 +37,27 @@ std::string state_text(const watched_node& node) {
 
 std::string news(const node_event& e) {
   switch (e.what) {
-    case kind::up:
+    case event_kind::up:
       return "is up: " + state_text(e.node);
-    case kind::restarted:
+    case event_kind::restarted:
       return "has restarted: " + state_text(e.node) + "; was run "
              + std::to_string(e.previous_run);
-    case kind::silent:
+    case event_kind::silent:
       return "is silent: " + e.reason;
-    case kind::answers:
+    case event_kind::answers:
       return "is responding again";
-    case kind::down:
+    case event_kind::down:
       return "is down: " + e.reason;
-    case kind::child_restarted:
+    case event_kind::child_restarted:
       return "restarted " + e.child.name
              + (e.followers == 0 ? std::string{}
                                  : " and " + std::to_string(e.followers)
                                      + " dependent actor(s)")
              + ": " + e.reason + "; " + count(e.child.restarts, "time", "times")
              + " in this run";
-    case kind::child_crashed:
+    case event_kind::child_crashed:
       return "is exiting: " + e.reason;
-    case kind::scaling:
+    case event_kind::scaling:
       return "autoscaler: " + e.reason;
   }
   return {};
@@ -89,25 +89,25 @@ std::string event_json(const node_event& event) {
     {"node", event.node.name},     {"address", to_string(event.node.where)},
     {"run", event.node.run},       {"data_centre", event.node.data_centre}};
   switch (event.what) {
-    case kind::restarted:
+    case event_kind::restarted:
       object["previous_run"] = event.previous_run;
       [[fallthrough]];
-    case kind::up:
+    case event_kind::up:
       object["children"] = children_json(event.node);
       break;
-    case kind::child_restarted:
-    case kind::child_crashed:
+    case event_kind::child_restarted:
+    case event_kind::child_crashed:
       object["child"] = event.child.name;
       object["restarts"] = event.child.restarts;
       object["essential"] = event.child.essential;
       object["followers"] = event.followers;
       [[fallthrough]];
-    case kind::silent:
-    case kind::down:
-    case kind::scaling:
+    case event_kind::silent:
+    case event_kind::down:
+    case event_kind::scaling:
       object["reason"] = event.reason;
       break;
-    case kind::answers:
+    case event_kind::answers:
       break;
   }
   return json_text(object);
