@@ -206,7 +206,7 @@ covey_suites(bench bench covey_load covey_test_plain_main)
 covey_suites(runtime runtime covey_runtime covey_client covey_memory_engine covey_test_plain_main)
 
 # __FILE__ may be relative, with ccache for one.
-foreach(name network runtime)
+foreach(name core network runtime)
   target_compile_definitions(${name}_test PRIVATE COVEY_SOURCE_FOLDER="${PROJECT_SOURCE_DIR}")
 endforeach()
 
