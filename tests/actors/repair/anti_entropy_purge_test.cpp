@@ -2,6 +2,7 @@
 
 #define CAF_SUITE actors.anti_entropy_purge
 
+#include "covey/core/leaderless/repair/hint_report.hpp"
 #include "covey/tests/actors/repair/exchange_fixture.hpp"
 
 namespace anti_entropy_purge_test {
