@@ -75,7 +75,8 @@ class EpochsTest(ProcessTest):
         # One that has all of it is back.
         cluster["n3"].start()
         cluster.wait_until_whole()
-        self.done(cluster.covey("repair", via="n3"))
+        # After a crash, a repair is incomplete until the node has rebuilt its trees.
+        wait_until(lambda: cluster.covey("repair", via="n3").code == 0, 60, "a complete repair")
         for name in "n1", "n2", "n3":
             self.assertEqual(count(name), 1)
             text = self.done(cluster.covey("--keyspace", "photos", "get", "k7", via=name))
