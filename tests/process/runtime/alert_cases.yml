@@ -1,6 +1,6 @@
 # When the alerts on quotas and backups fire, for `promtool test rules`.
 # It compares ALERTS, so that the wording of an annotation can change.
-rule_files: [../../configs/monitoring/alerts.yml]
+rule_files: [../../../configs/monitoring/alerts.yml]
 evaluation_interval: 1m
 
 tests:
