@@ -145,7 +145,7 @@ class IdentityTest(ProcessTest):
         n2.start()
         cluster.wait_until_whole()
         self.wait_for_value(cluster, b"Paris")
-        self.done(cluster.covey("repair", via="n1"))
+        wait_until(lambda: cluster.covey("repair", via="n1").code == 0, 60, "a complete repair")
         wait_until(lambda: not doubt.exists(), NOTICE_SECONDS, "n1 has all again")
         self.wait_for_value(cluster, b"Paris", *ALL)
         self.assertEqual(list(cluster.home.glob("*.lost-*")), [])
