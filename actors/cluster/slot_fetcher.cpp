@@ -162,7 +162,7 @@ void slot_fetcher::compare(const comparisons& what) {
     slots[{group, peer}].push_back(slot);
     comparisons_[key] = ticket;
   }
-  cx_.request_repair(std::move(slots), false);
+  cx_.request_repair(slots, false);
 }
 
 void slot_fetcher::read(const core::slot_copier::page& what) {

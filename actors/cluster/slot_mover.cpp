@@ -142,7 +142,7 @@ private:
         cx_.node->log->info("slot-mover: transferring {} slots to {} because "
                             "this node no longer replicates them",
                             slots.size(), cx_.view->at(to.second).name);
-      cx_.request_repair(std::move(offers), true);
+      cx_.request_repair(offers, true);
     };
     for (const auto& shard : shards)
       cx_.self->request(shard, shard_timeout, held_slots_query{})
