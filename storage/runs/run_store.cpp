@@ -21,6 +21,8 @@ struct table_figures {
       }
     const auto& manifest = view.runs->manifest;
     most_runs = std::max<uint64_t>(most_runs, manifest.runs.size());
+    pending_tables
+      += view.frozen || core::runs::plan_merge(manifest, {}) ? 1 : 0;
     for (const auto& run : manifest.runs)
       for (const auto& info : run.segments) {
         const auto& summary = view.runs->files.at(info.id)->summary();
@@ -38,6 +40,7 @@ struct table_figures {
   uint64_t segment_bytes = 0;
   uint64_t filter_bytes = 0;
   uint64_t unconverted_tables = 0;
+  uint64_t pending_tables = 0;
 };
 
 table_figures figures_of(const std::vector<std::unique_ptr<run_table>>& all) {
@@ -223,6 +226,7 @@ void run_store::add_statistics(statistics& out) const {
                          {"filter_bytes", figures.filter_bytes},
                          {"garbage_bytes", garbage},
                          {"unconverted_shards", figures.unconverted_tables},
+                         {"pending_compactions", figures.pending_tables},
                          {"memtable_flushes", context_.flushes},
                          {"flushed_bytes", context_.flushed_bytes},
                          {"merges", context_.merges},

@@ -53,6 +53,11 @@ class ColdCase(ProcessTest):
             "ASAN_OPTIONS": "verify_asan_link_order=0",
         }
         self.cluster.start()
+        # Merges resume after the restart, and the cached rows of a replaced file are read again.
+        wait_until(lambda: not self.compactions(), START_SECONDS, "the end of compaction")
+
+    def compactions(self) -> int:
+        return int(self.cluster.statistic("n1", "engine.pending_compactions"))
 
     def get(self, key: str) -> str:
         return str(self.done(self.cluster.covey("get", key)).decode())
