@@ -2,33 +2,13 @@
 
 #pragma once
 
-#include "covey/core/linearizable/operation.hpp"
+#include "covey/core/linearizable/operation_runner.hpp"
 #include "covey/core/linearizable/retry_memory.hpp"
 #include "covey/core/linearizable/row_sweeper.hpp"
 #include "covey/core/linearizable/splits/partition_splits.hpp"
 #include "covey/core/linearizable/transactions/participant.hpp"
-#include "covey/core/raft/group_state.hpp"
-#include "covey/core/values/procedure_table.hpp"
 
 namespace covey::core {
-
-struct executor_options {
-  /// Must be set.
-  const procedure_table* procedures = nullptr;
-  /// Monotonic time.
-  std::function<uint64_t()> now_us;
-  /// A batch stops early after this time, or with this many bytes of results or
-  /// of effects in the open entry.
-  uint64_t batch_us = 10'000;
-  size_t batch_bytes = 1 << 20;
-  /// Of the rows that the copy of a split scans at a time.
-  size_t split_page_bytes = 512 << 10;
-  /// A small partition advises a merge once it has been idle for this long.
-  uint64_t merge_idle_ms = 300'000;
-  work_limits work;
-  uint64_t request_retention_ms = 120'000;
-  raft::planted_bug planted = raft::planted_bug::none;
-};
 
 struct executor_backlog {
   /// Of the open entry.
@@ -103,52 +83,22 @@ private:
   uint64_t now_ms() const {
     return options_.now_us() / 1000;
   }
-  bool must_stop(size_t result_bytes) const;
-  template <class Run, class Then>
-  operation_result run_atomically(execution_context& context, Run run,
-                                  Then on_success);
-  template <class Run>
-  operation_result run_atomically(execution_context& context, Run run);
-  /// Fails the operation if a result of this size is too large.
-  void limit_result(database& db, size_t bytes) const;
-  /// Fails the operation if it has taken what a blocked client must get.
-  void defer_if_overtaking(database& db, const command_list& x) const;
+  /// A step of a transaction, a split or a merge.
+  operation_result run_step(operation x, execution_context& context);
   /// Returns false if the operation was postponed.
   bool run_item(const batch& x, const batch_item& item,
                 execution_context& context, std::string& results);
-  void call(database& db, command_list& x, size_t index,
-            std::string& replies) const;
-  /// Nothing if the operation is malformed.
-  std::optional<operation_result> run_encoded(std::string_view bytes,
-                                              execution_context& context);
-  operation_result run_operation(operation x, execution_context& context);
-  operation_result run_commands(command_list& x, execution_context& context);
-  operation_result run_pipeline(command_list& x, execution_context& context);
-  /// For a `page_request` or `range_request`.
-  operation_result run_page(const operation& x, execution_context context);
-  operation_result run_feed(const feed_request& x, execution_context context);
-  /// The `body_runner` of transactions across partitions.
-  operation_result run_part(operation& x, execution_context& context,
-                            const std::function<void(database&)>& on_success);
-  /// Returns the encoded reply.
-  std::string run_atomic(database& db, command_list& x) const;
 
   const executor_options& options_;
-  uint64_t term_;
   leader_rows rows_;
   retry_memory retries_;
   row_sweeper sweeper_;
   partition_splits splits_;
   participant transactions_;
-  uint64_t batch_end_us_ = 0;
+  operation_runner runner_;
   size_t owed_chores_ = 0;
   /// Not empty: the results of the batch for a retry, without its last reply.
   std::string kept_results_;
-  // Small operations and their results reuse this memory.
-  command_list commands_;
-  std::string result_buffer_;
-  /// What `commands_` has decoded, which bounds the memory that it keeps.
-  size_t decoded_bytes_ = 0;
 };
 
 } // namespace covey::core
