@@ -108,6 +108,9 @@ struct gossip_frame {
 struct partition_frame {
   core::member_index peer = 0;
   core::shared_bytes bytes;
+  /// Only when sending. 0: the frame leaves whole and at once. Otherwise it may
+  /// travel in pieces, and only later frames of the same stream wait for it.
+  uint32_t stream = 0;
 };
 
 using epoch_ptr = std::shared_ptr<const core::epoch>;

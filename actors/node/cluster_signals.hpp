@@ -25,6 +25,10 @@ struct peer_state {
   /// A session with the peer is open.
   std::atomic<bool> up{false};
   std::atomic<uint32_t> round_trip_us{0};
+  /// The lowest of the recent round trips, which leaves out queues and pauses.
+  std::atomic<uint32_t> distance_us{0};
+  /// Rises whenever a large transfer to or from the peer advances.
+  std::atomic<uint32_t> transfer_progress{0};
   /// The link needs no tick before this time on the actor system's clock.
   std::atomic<uint64_t> tick_due_ms{0};
   /// The peer's newest known boot generation.
@@ -54,7 +58,7 @@ struct peer_state {
   /// Called when a new member reuses the index.
   void forget() {
     up = false;
-    round_trip_us = 0;
+    round_trip_us = distance_us = 0;
     run = written = written_run = carriers_ms = 0;
     health = 0;
     epoch_format = 0;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/cluster/ring/epoch.hpp"
+#include "covey/core/linearizable/transactions/lock_report.hpp"
 #include "covey/core/linearizable/transactions/transaction_step.hpp"
 
 #include <optional>
@@ -35,6 +36,7 @@ struct replica_report {
   /// Only at the leader.
   std::vector<follower_report> followers;
   core::split_report splits;
+  core::lock_report locks;
   /// Parts of transactions that their gateways have not finished in time.
   std::vector<core::part_header> overdue_parts;
 };
@@ -48,6 +50,12 @@ struct partition_activity {
   uint64_t slowed_ticks = 0;
   /// The highest of the partitions that the node leads.
   uint64_t expiry_lag_ms = 0;
+  /// Operations that a replica has served as stale reads, and those that it has
+  /// left to the leader.
+  uint64_t stale_reads = 0;
+  uint64_t refused_stale_reads = 0;
+  /// Prepared parts of transactions that the node's leaders have aborted.
+  uint64_t aborts = 0;
 };
 
 } // namespace covey

@@ -68,6 +68,9 @@ public:
   std::vector<part_header> overdue_parts() const {
     return transactions_.intents().overdue(now_ms());
   }
+  lock_report report_locks() const {
+    return transactions_.report(now_ms());
+  }
   /// Where the copy of a split continues; empty if none is scanning.
   std::string next_copied_row() const {
     return splits_.next_copied_row();

@@ -75,6 +75,9 @@ struct target {
   uint64_t recovery_era = 0;
   /// Every remaining member of the cluster, if `recovery_era` is set.
   std::vector<voter_id> survivors;
+  /// Empty, or one for each of the `voters`, in ascending order. A leader hands
+  /// over to a voter with a lower rank than its own.
+  std::vector<uint8_t> ranks{};
 
   bool includes(voter_id id) const {
     return contains(voters, id) || contains(learners, id);

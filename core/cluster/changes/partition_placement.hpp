@@ -39,6 +39,11 @@ public:
   std::vector<member_index> holders(const placed_keyspace& ks,
                                     uint32_t index) const;
   raft::target target(const placed_keyspace& ks, uint32_t index) const;
+  /// The last epoch that concerns the partition. Its leader logs a
+  /// configuration and settings for no later one.
+  epoch_id changed_in(const placed_keyspace& /*ks*/, uint32_t /*index*/) const {
+    return view_.id();
+  }
 
   /// Whether each partition has a voter for which `is_configured` holds.
   bool all_partitions_have(

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 namespace covey::core {
@@ -117,6 +118,11 @@ cluster_view::make_cache_group(const keyspace& ks,
 
 void cluster_view::build(const cluster_view* before) {
   members_after_ = members_after_change(*epoch_);
+  std::set<std::string_view> data_centres;
+  for (const auto& m : epoch_->members)
+    if (m.state != member_state::removed)
+      data_centres.insert(m.data_centre);
+  spans_data_centres_ = data_centres.size() > 1;
   std::map<uint32_t, std::shared_ptr<const slot_group>> groups;
   keyspaces_.reserve(epoch_->keyspaces.size());
   for (const auto& ks : epoch_->keyspaces) {

@@ -95,6 +95,9 @@ public:
   const std::vector<placed_keyspace>& caches() const {
     return caches_;
   }
+  bool spans_data_centres() const {
+    return spans_data_centres_;
+  }
   /// The change that slots move for, null if there is none.
   const member_change* change() const {
     return epoch_->changes.empty() ? nullptr : &epoch_->changes.front();
@@ -114,6 +117,7 @@ private:
   /// In the order of the epoch's.
   std::vector<placed_keyspace> keyspaces_;
   std::vector<placed_keyspace> caches_;
+  bool spans_data_centres_ = false;
 };
 
 /// Empty if a node may go on from `before` to `next`: it `continues`, and no

@@ -194,6 +194,11 @@ struct split_report {
   bool advises_merge = false;
   /// The partition's size; 0 unless it was measured for automatic splits.
   uint64_t measured_bytes = 0;
+  /// The copy is complete, but transactions still hold locks.
+  bool awaits_locks = false;
+  /// The time that the leader spends on clients' requests, in microseconds per
+  /// second, averaged over the last seconds. It is measured in every keyspace.
+  uint32_t cost_us = 0;
 };
 
 } // namespace covey::core

@@ -90,10 +90,15 @@ struct execution_context {
   uint64_t now_ms = 0;
   /// The true time may be this much later.
   uint64_t clock_doubt_ms = 0;
+  /// From this node to the most distant member that it is connected to.
+  uint32_t round_trip_ms = 0;
   /// False for reads of a snapshot, in which nothing expires.
   bool may_expire = true;
   /// False for reads of a snapshot, and for chores.
   bool obeys_locks = true;
+  /// A replica runs a stale read, and discards any change. Of its notes, only
+  /// `protocol` outlasts the batch.
+  bool is_stale = false;
   /// False only as a planted bug: an expired key is hidden, not deleted.
   bool logs_expiry = true;
   /// Values cannot be stored, but they can be deleted.

@@ -5,6 +5,7 @@
 #include "covey/core/linearizable/operation.hpp"
 #include "covey/core/linearizable/retry_memory.hpp"
 #include "covey/core/linearizable/transactions/intent_table.hpp"
+#include "covey/core/linearizable/transactions/lock_report.hpp"
 #include "covey/core/raft/group_state.hpp"
 
 namespace covey::core {
@@ -31,6 +32,9 @@ public:
   operation_result run(transaction_step x, execution_context context,
                        uint64_t now_ms);
 
+  lock_report report(uint64_t /*now_ms*/) const {
+    return {};
+  }
   intent_table& intents() {
     return intents_;
   }
