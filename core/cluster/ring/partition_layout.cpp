@@ -1,6 +1,7 @@
 #include "covey/core/cluster/ring/partition_layout.hpp"
 
 #include "covey/core/base/bytes.hpp"
+#include "covey/core/cluster/ring/slot.hpp"
 
 namespace covey::core {
 
@@ -12,6 +13,7 @@ constexpr unsigned layout_is_ordered = 2;
 constexpr unsigned layout_has_transactions = 4;
 constexpr unsigned layout_has_merge = 8;
 constexpr unsigned layout_has_merged = 16;
+constexpr unsigned layout_skips_labels = 32;
 
 /// Calls `f` with the first key of each partition that has one.
 template <class Layout, class F>
@@ -53,6 +55,11 @@ split_limits read_split_limits(byte_reader& in) {
   return {in.u8() != 0, in.u32(), in.u32()};
 }
 
+bool reuses_labels(const partition_layout& x) {
+  return x.is_ordered
+         && (x.targets_founded >= slot_count || !x.skipped_labels.empty());
+}
+
 void splits_change::apply_to(partition_layout& x) const {
   if (what == mode::off || what == mode::manual)
     x.limits = {};
@@ -86,7 +93,8 @@ void write_layout(byte_writer& out, const partition_layout& x) {
     (x.pending ? layout_has_split : 0) | (x.is_ordered ? layout_is_ordered : 0)
     | (x.has_transactions ? layout_has_transactions : 0)
     | (x.merge ? layout_has_merge : 0)
-    | (x.merges != 0 ? layout_has_merged : 0)));
+    | (x.merges != 0 ? layout_has_merged : 0)
+    | (x.skipped_labels.empty() ? 0 : layout_skips_labels)));
   if (x.pending) {
     out.u32(x.pending->source);
     write_added_partition(out, x.pending->target);
@@ -97,6 +105,10 @@ void write_layout(byte_writer& out, const partition_layout& x) {
   });
   if (x.merges != 0)
     out.u32(x.merges);
+  if (!x.skipped_labels.empty())
+    out.varint(x.skipped_labels.size());
+  for (auto label : x.skipped_labels)
+    out.u32(label);
   if (!x.merge)
     return;
   out.u32(x.merge->source);
@@ -124,6 +136,9 @@ partition_layout read_layout(byte_reader& in) {
   });
   if ((flags & layout_has_merged) != 0)
     result.merges = in.u32();
+  if ((flags & layout_skips_labels) != 0)
+    for (auto n = in.varint(); n > 0 && in.ok(); --n)
+      result.skipped_labels.push_back(in.u32());
   if ((flags & layout_has_merge) != 0)
     result.merge
       = {in.u32(), in.u32(), in.u64(),

@@ -28,8 +28,8 @@ struct slot_span {
 };
 
 /// Identifies the range of a partition, and may only be compared for equality.
-/// In an ordered keyspace, the numbers are the ID of the partition, and that of
-/// the next one or else `slot_count`. Otherwise they are those of its
+/// In an ordered keyspace, the numbers are the label of the partition, and that
+/// of the next one or else `slot_count`. Otherwise they are those of its
 /// `slots_of_partition`.
 struct partition_bounds {
   uint32_t first = 0;
@@ -50,7 +50,8 @@ inline bool operator!=(const partition_bounds& x, const partition_bounds& y) {
 struct added_partition {
   /// Never used again, even if the split is cancelled.
   uint32_t id = 0;
-  /// Its range ends where that of the next partition begins.
+  /// Its range ends where that of the next partition begins. In an ordered
+  /// keyspace this is its *label*: the ID modulo `slot_count`.
   uint32_t first_slot = 0;
   /// It belongs on the replicas of this slot, which need not be in its range.
   uint32_t placing_slot = 0;
@@ -102,6 +103,12 @@ inline bool operator!=(const split_limits& x, const split_limits& y) {
   return !(x == y);
 }
 
+/// The size at which a partition splits. It doubles for every 64 partitions
+/// beyond 512, so that a keyspace does not run out of partitions.
+inline uint64_t split_size_mb(uint32_t max_mb, size_t partitions) {
+  return uint64_t{max_mb} << (partitions > 512 ? (partitions - 512) / 64 : 0);
+}
+
 void write_split_limits(byte_writer& out, const split_limits& x);
 /// The result is not validated.
 split_limits read_split_limits(byte_reader& in);
@@ -124,7 +131,13 @@ struct partition_layout {
   std::optional<pending_merge> merge{};
   /// How many merges have been published.
   uint32_t merges = 0;
+  /// Labels that merges have freed shortly before their turn to be reused.
+  /// Splits skip each of them once.
+  std::vector<uint32_t> skipped_labels{};
 };
+
+/// Whether release 0.4 cannot read the layout, because it reuses labels.
+bool reuses_labels(const partition_layout& x);
 
 /// A change of the settings for splits. What is not given stays.
 struct splits_change {
@@ -183,6 +196,20 @@ struct split_advice {
   }
 };
 
+/// What a leader has found in the last ten seconds. All zero unless splits are
+/// automatic and the partition was busy throughout.
+struct sustained_load {
+  /// As `split_report::cost_us`.
+  uint32_t cost_us = 0;
+  /// It has reached `split_limits::max_ops`.
+  bool exceeds_ops = false;
+  /// Where the load is halved.
+  split_advice advice{};
+  /// Set if no split can divide the load: the busiest key of the slot that has
+  /// most of it, or in an ordered keyspace that key or leading `{tag}`.
+  std::optional<std::string> hot_key{};
+};
+
 /// What the leader of a partition knows about its splits.
 struct split_report {
   split_advice advice;
@@ -199,6 +226,10 @@ struct split_report {
   /// The time that the leader spends on clients' requests, in microseconds per
   /// second, averaged over the last seconds. It is measured in every keyspace.
   uint32_t cost_us = 0;
+  /// False while `cost_us` says too little: for the first three seconds of a
+  /// leader, and after a split or merge.
+  bool has_cost = false;
+  sustained_load load{};
 };
 
 } // namespace covey::core

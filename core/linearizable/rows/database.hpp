@@ -192,6 +192,9 @@ struct leader_notes {
   bool is_draining = false;
   /// Set when an operation fails on a key that the partition does not serve.
   bool has_left_range = false;
+  /// An operation sets this if it serves no client's request, as a backup does.
+  /// Its time then does not count as the partition's load.
+  bool is_background = false;
   /// The head row of the last key that was used; empty if it was invalid.
   std::string key_buffer;
   /// What the procedures of the keyspace's protocol keep about the partition's
