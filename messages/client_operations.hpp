@@ -170,16 +170,16 @@ struct client_op
   /// The client knows nothing of siblings: a read returns the latest one, or
   /// nothing if that is deleted or has expired.
   bool latest_only = false;
-  /// A `client_query` that a nearby replica may serve from its applied rows, if
-  /// the keyspace allows stale reads.
-  bool may_be_stale = false;
-  /// A `client_query` that is one slice of a long read. Other reads go first.
-  bool is_bulk = false;
   uint64_t deadline_us = 0;
   core::epoch_id epoch;
   core::key_bytes key;
   /// The data centre that LOCAL levels refer to. Empty: that of this node.
   std::string local;
+  /// A `client_query` that a nearby replica may serve from its applied rows, if
+  /// the keyspace allows stale reads.
+  bool may_be_stale = false;
+  /// A `client_query` that is one slice of a long read. Other reads go first.
+  bool is_bulk = false;
 
   /// Every kind of write counts as a put.
   client_verb verb() const {
