@@ -120,6 +120,7 @@ void redact(wire::StatusReply& reply, const core::permissions& may) {
   reply.clear_clients();
   reply.clear_scaling();
   reply.clear_partitions();
+  reply.clear_balance();
 }
 
 } // namespace covey

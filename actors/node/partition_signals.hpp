@@ -4,6 +4,7 @@
 
 #include "covey/actors/node/guarded.hpp"
 #include "covey/actors/node/partition_report.hpp"
+#include "covey/messages/client.pb.h"
 
 #include <atomic>
 #include <cstdint>
@@ -68,6 +69,8 @@ public:
   std::atomic<uint64_t> last_batch{0};
   /// Of the partitions that this node leads.
   guarded<split_obstacle_map> split_obstacles;
+  /// Of this node's balancer.
+  guarded<wire::BalanceStatus> balance;
 
 private:
   struct host {
