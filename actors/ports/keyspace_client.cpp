@@ -137,6 +137,8 @@ client_op leader_request(const keyspace_scope& scope, core::command_mode mode,
   auto op = scope.at_leader(x.keys.first(), std::move(body), x.writes);
   if (x.writes)
     op.as<client_execute>().request = x.request;
+  op.may_be_stale = x.may_be_stale && !x.writes;
+  op.is_bulk = x.is_bulk && !x.writes;
   return op;
 }
 

@@ -59,6 +59,9 @@ struct atomic_calls {
   std::vector<std::optional<std::string>> call_keys{};
   /// If it is set, a partition's leader applies calls that write only once.
   core::request_id request{};
+  /// As in `client_op`. They have no effect on calls that write.
+  bool may_be_stale = false;
+  bool is_bulk = false;
 };
 
 /// The same action on each of several keys. It is not atomic.
