@@ -70,17 +70,7 @@ struct keyspace_scope {
 
   template <class Body>
   client_op operation(std::string_view key, Body body) const {
-    return {{std::move(body)},
-            0,
-            keyspace,
-            level,
-            true,
-            false,
-            false,
-            0,
-            {},
-            key,
-            {}};
+    return {{std::move(body)}, 0, keyspace, level, true, 0, {}, key, {}};
   }
 
   /// Deletes the key if there is no value.
