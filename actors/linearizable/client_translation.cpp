@@ -284,6 +284,14 @@ bool read_answer(core::shared_result& x, result_form form, client_answer& out) {
   return true;
 }
 
+/// Pages of a pin and the change feed need the leader's memory.
+bool is_eventual_read(const client_op& op) {
+  const auto* scan = op.find<client_scan>();
+  return (op.level.level == core::consistency_level::one
+          || op.level.level == core::consistency_level::local_one)
+         && (op.is<client_get>() || (scan != nullptr && scan->snapshot == 0));
+}
+
 request_failure routing_failure(const core::routed_completion& x) {
   using kind = core::routed_completion::kind;
   auto result
@@ -320,6 +328,8 @@ translate(client_op& op, const core::keyspace& ks, uint64_t date_ms,
       result.request.item.request = write->request;
     // The clients of ports have no deadline of their own.
     result.request.is_patient = true;
+    result.request.may_be_stale = write == nullptr && op.may_be_stale;
+    result.request.is_bulk = write == nullptr && op.is_bulk;
     return result;
   }
   if (const auto* transact = op.find<client_transact>()) {
@@ -333,6 +343,7 @@ translate(client_op& op, const core::keyspace& ks, uint64_t date_ms,
                               + ks.name + " --transactions on'");
     result.request.writes = transact->body.writes();
   }
+  result.request.may_be_stale = is_eventual_read(op);
   auto operation = operation_of(op, ks, date_ms, procedures, result.form);
   if (auto* error = std::get_if<client_answer>(&operation))
     return std::move(*error);

@@ -44,6 +44,11 @@ node_conditions partition_host_state::conditions() const {
   result.vouches_for_clock = [node = node_.get()](core::member_index m) {
     return node->cluster.clocks.vouches(m, node->self);
   };
+  result.link_to = [node = node_.get()](core::member_index m) {
+    const auto& peer = node->cluster.peers[m];
+    return core::link_state{peer.distance_us / 1000, peer.transfer_progress,
+                            !peer.up};
+  };
   return result;
 }
 
@@ -189,6 +194,9 @@ void partition_host_state::publish() {
     worker.counters.raft_slowed_ticks += activity.slowed_ticks;
     worker.counters.raft_expiry_lag_ms = activity.expiry_lag_ms;
     worker.counters.raft_snapshot_bytes += activity.snapshot_bytes;
+    worker.counters.raft_stale_reads += activity.stale_reads;
+    worker.counters.raft_refused_stale_reads += activity.refused_stale_reads;
+    worker.counters.raft_transaction_aborts += activity.aborts;
     auto epoch = view_->id().number;
     auto& configured = node_->cluster.moves.configured;
     if (configured != epoch && replicas->is_configured()
@@ -290,9 +298,10 @@ void partition_host_state::run_turn() {
   for (auto& job : out.jobs)
     helpers_->add(std::move(job));
   dispatch_jobs();
-  for (auto& [peer, bytes] : out.frames)
+  for (auto& [peer, bytes, stream] : out.frames)
     if (auto link = links_.find(peer); link != links_.end())
-      self_->send(link->second, partition_frame{peer, std::move(bytes)});
+      self_->send(link->second,
+                  partition_frame{peer, std::move(bytes), stream});
   for (auto& x : out.completions)
     clients_->complete(std::move(x), *view_, start_us / 1000);
   for (const auto& partition : out.feed_notices)
@@ -333,6 +342,11 @@ void partition_host_state::run_turn() {
     return;
   if (now_us() - start_us >= config_.partitions.replicas.turn_us)
     self_->delayed_send(self_, yield_delay, go_atom::value);
+  else if (out.has_run_bulk && loop_ != nullptr)
+    // The loop polls its sockets before it runs a posted function.
+    loop_->post([host = caf::actor_cast<caf::actor>(self_)] {
+      caf::anon_send(host, go_atom::value);
+    });
   else
     self_->send(self_, go_atom::value);
 }
@@ -401,7 +415,9 @@ partition_host_actor::behavior_type partition_host_state::handlers() {
 
 partition_host_actor::behavior_type partition_host_state::start(
   const partition_host_config& config, const node_context_ptr& node,
-  const flusher_actor& flusher, const epoch_keeper_actor& keeper) {
+  const flusher_actor& flusher, const epoch_keeper_actor& keeper,
+  event_loop* loop) {
+  loop_ = loop;
   config_ = config;
   node_ = node;
   quotas_ = std::make_unique<quota_gate>(node);
@@ -467,7 +483,7 @@ partition_host(loop_pointer<partition_host_actor, partition_host_state> self,
                const partition_host_config& config,
                const node_context_ptr& node, const flusher_actor& flusher,
                const epoch_keeper_actor& keeper) {
-  return self->state.start(config, node, flusher, keeper);
+  return self->state.start(config, node, flusher, keeper, self->loop());
 }
 
 } // namespace covey

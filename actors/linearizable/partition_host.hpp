@@ -44,7 +44,8 @@ public:
   partition_host_actor::behavior_type start(const partition_host_config& config,
                                             const node_context_ptr& node,
                                             const flusher_actor& flusher,
-                                            const epoch_keeper_actor& keeper);
+                                            const epoch_keeper_actor& keeper,
+                                            event_loop* loop);
 
   static inline constexpr const char* name = "partition-host";
 
@@ -69,6 +70,8 @@ private:
   void dispatch_jobs();
 
   partition_host_actor::pointer self_;
+  /// Null in tests without a middleman.
+  event_loop* loop_ = nullptr;
   partition_host_config config_;
   node_context_ptr node_;
   std::unique_ptr<quota_gate> quotas_;

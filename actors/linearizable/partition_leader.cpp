@@ -28,6 +28,43 @@ addressed_response response_to(const received_batch& x, response_kind what) {
           {x.batch.partition, x.batch.lane, x.batch.number, what, 0, {}, {}}};
 }
 
+void queue_batch(std::vector<received_batch>& queue, received_batch x) {
+  for (auto& waiting : queue)
+    if (waiting.member == x.member && waiting.batch.lane == x.batch.lane) {
+      if (waiting.batch.number < x.batch.number)
+        waiting = std::move(x);
+      return;
+    }
+  queue.push_back(std::move(x));
+}
+
+void take_runnable(std::vector<received_batch>& queue,
+                   std::vector<received_batch>& out, turn_budget& budget) {
+  size_t kept = 0;
+  for (auto& x : queue)
+    if (!x.batch.is_bulk && (budget.may_write || !x.batch.writes))
+      out.push_back(std::move(x));
+    else
+      std::swap(queue[kept++], x);
+  queue.resize(kept);
+  auto bulk = std::find_if(queue.begin(), queue.end(), [](const auto& x) {
+    return x.batch.is_bulk;
+  });
+  if (bulk != queue.end() && budget.bulk_batches > 0) {
+    --budget.bulk_batches;
+    out.push_back(std::move(*bulk));
+    queue.erase(bulk);
+  }
+}
+
+void apply_settings(const core::partition_settings& settings,
+                    core::execution_context& context) {
+  context.read_only = settings.is_read_only;
+  context.default_ttl_ms = settings.default_ttl_s * 1000;
+  context.feed = settings.feed;
+  context.split = settings.split;
+}
+
 partition_leader::partition_leader(const services& host, core::raft::node& raft,
                                    core::partition_id id, uint32_t space)
   : host_(host), raft_(raft), id_(id), settings_(host.store.settings(space)),
@@ -100,15 +137,8 @@ void partition_leader::start(std::vector<received_batch>& queue,
                              const core::execution_context& context,
                              turn_budget& budget) {
   auto& batches = work_->batches;
-  if (has_work(queue, budget)) {
-    size_t kept = 0;
-    for (auto& x : queue)
-      if (budget.may_write || !x.batch.writes)
-        batches.push_back(std::move(x));
-      else
-        std::swap(queue[kept++], x);
-    queue.resize(kept);
-  }
+  if (has_work(queue, budget))
+    take_runnable(queue, batches, budget);
   leader_work::task x{host_.store.rows().view(), context, budget.end_us, {}};
   if (!is_log_congested())
     x.chores = budget.may_write ? budget.chores : 0;
@@ -155,7 +185,7 @@ void partition_leader::propose(std::vector<received_batch>& queue,
     expects_long_until_us_
       = host_.execution.now_us() + long_operation_memory_us;
     needs_long_run_ = !may_run_long_ || needs_memory;
-    budget.finished_long_operations += needs_long_run_ ? 0 : 1;
+    budget.activity.long_operations += needs_long_run_ ? 0 : 1;
   }
   auto& batches = work_->batches;
   auto& results = work_->results;
@@ -166,6 +196,9 @@ void partition_leader::propose(std::vector<received_batch>& queue,
   feed_waiters_.merge(work_->executor()->take_feed_waiters());
   lock_waiters_.merge(work_->executor()->take_lock_waiters());
   splits_ = work_->executor()->report_splits();
+  auto earlier_aborts = locks_.aborts;
+  locks_ = work_->executor()->report_locks();
+  budget.activity.aborts += locks_.aborts - earlier_aborts;
   if (!budget.rows_are_cached && settings_.split.split != 0)
     copied_rows_.read(work_->executor()->next_copied_row(),
                       host_.store.rows().view());
@@ -220,10 +253,7 @@ void partition_leader::execute(std::vector<received_batch>& queue,
   context.era = raft_.group().era();
   context.disk_full = !raft_.as_leader()->may_grow();
   context.records_changes = changes_.is_wanted();
-  context.read_only = settings_.is_read_only;
-  context.default_ttl_ms = settings_.default_ttl_s * 1000;
-  context.feed = settings_.feed;
-  context.split = settings_.split;
+  apply_settings(settings_, context);
   context.reads_ahead = copied_rows_.is_running();
   needs_long_run_ = needs_long_run_ && !queue.empty();
   // A leader that cannot run its operation must not hold up the others.

@@ -7,6 +7,7 @@
 #include "covey/actors/linearizable/partition_store.hpp"
 #include "covey/actors/linearizable/read_ahead.hpp"
 #include "covey/actors/node/operation_queue.hpp"
+#include "covey/actors/node/partition_report.hpp"
 
 #include <deque>
 
@@ -21,12 +22,24 @@ struct turn_budget {
   size_t chores = 0;
   /// Long operations that may still start.
   size_t long_operations = 0;
-  uint64_t finished_long_operations = 0;
+  /// Bulk batches that may still start in this turn.
+  size_t bulk_batches = 0;
   /// False while writes wait for the write-out.
   bool may_write = true;
   /// Reading a row does not wait for the disk.
   bool rows_are_cached = true;
+  /// Adds up over turns.
+  partition_activity activity;
 };
+
+/// Queues a batch, replacing an earlier one of the same sender and lane.
+void queue_batch(std::vector<received_batch>& queue, received_batch x);
+/// Moves the batches that may start now to `out`, a bulk batch last.
+void take_runnable(std::vector<received_batch>& queue,
+                   std::vector<received_batch>& out, turn_budget& budget);
+/// Sets the part of the context that follows from the logged settings.
+void apply_settings(const core::partition_settings& settings,
+                    core::execution_context& context);
 
 /// Lasts for one term. It runs batches on the event loop if that cannot take
 /// long, and otherwise lends its executor to a helper until that is done.
@@ -60,6 +73,9 @@ public:
   /// As of the last entry.
   const core::split_report& splits() const {
     return splits_;
+  }
+  const core::lock_report& locks() const {
+    return locks_;
   }
   const std::vector<core::part_header>& overdue_parts() const {
     return overdue_parts_;
@@ -131,6 +147,7 @@ private:
   uint64_t expects_long_until_us_ = 0;
   uint64_t announced_us_ = 0;
   core::split_report splits_;
+  core::lock_report locks_;
   std::vector<core::part_header> overdue_parts_;
   uint64_t next_expiry_ms_ = 0;
   std::deque<held_response> held_;

@@ -2,23 +2,18 @@
 
 #include "covey/core/base/check.hpp"
 #include "covey/core/base/spare_batches.hpp"
+#include "covey/core/cluster/ring/stale_reads.hpp"
 #include "covey/core/linearizable/shared_sources.hpp"
 
 namespace covey {
 
 namespace {
 
-constexpr uint64_t max_stall_ms = 10'000;
-
 template <class Item>
 bool are_all_in(const core::host_share& share, const std::vector<Item>& items) {
   return std::all_of(items.begin(), items.end(), [&](const Item& x) {
     return share.has(x.partition);
   });
-}
-
-bool is_empty(const core::host_frame& x) {
-  return x.messages.empty() && x.batches.empty() && x.responses.empty();
 }
 
 } // namespace
@@ -36,16 +31,40 @@ partition_node::partition_node(storage::engine& engine,
       [this](const core::partition_id& id) {
         return holders(id);
       },
-      std::move(next_number)),
-    monitor_(options.replicas.raft.heartbeat_ticks,
-             options.replicas.raft.election_ticks) {}
+      std::move(next_number),
+      [this](const core::partition_id& id, auto leader, auto avoided) {
+        return nearby(id, leader, avoided);
+      }),
+    monitor_(options.replicas.raft) {}
+
+const core::placed_keyspace*
+partition_node::keyspace_of(const core::partition_id& id) const {
+  for (const auto& ks : view_->keyspaces())
+    if (ks.instance == id.instance && core::has_partition(ks, id.index))
+      return &ks;
+  return nullptr;
+}
 
 std::vector<core::member_index>
 partition_node::holders(const core::partition_id& id) const {
-  for (const auto& ks : view_->keyspaces())
-    if (ks.instance == id.instance && core::has_partition(ks, id.index))
-      return placement_->holders(ks, id.index);
-  return {};
+  const auto* ks = keyspace_of(id);
+  return ks != nullptr ? placement_->holders(*ks, id.index)
+                       : std::vector<core::member_index>{};
+}
+
+std::optional<core::member_index>
+partition_node::nearby(const core::partition_id& id,
+                       std::optional<core::member_index> leader,
+                       std::optional<core::member_index> avoided) const {
+  const auto* ks = keyspace_of(id);
+  if (ks == nullptr || core::staleness_limit_ms(*view_, *ks) == 0)
+    return std::nullopt;
+  return core::nearby_replica(
+    *view_, *ks, placement_->members(*ks, id.index).voters, leader, self_,
+    [&](core::member_index m) {
+      return m != avoided
+             && (m == self_ ? replicas_.has_value() : monitor_.is_connected(m));
+    });
 }
 
 void partition_node::start_replicas() {
@@ -64,8 +83,7 @@ void partition_node::stop_replicas() {
   router_.peer_lost(self_, {}, now_ms());
   // Tells the peers at once, so that they need not wait for a timeout.
   heartbeats_ = std::exchange(peers_, {});
-  for (auto& [peer, frame] : frames_)
-    frame.messages.clear();
+  outbox_.drop_messages();
 }
 
 void partition_node::adopt(replica_set::view_handle view) {
@@ -98,8 +116,7 @@ void partition_node::take_response(core::member_index from,
   if (results == core::notice::unlocked)
     return router_.on_unlocked(x.partition);
   if (results == core::notice::large_entry)
-    stall_until_ms_ = std::max(
-      stall_until_ms_, now_ms() + std::min(x.number.sequence, max_stall_ms));
+    monitor_.expect_stall(x.number.sequence);
   if (results == core::notice::large_entry || results == core::notice::busy)
     router_.on_busy(x.partition, now_ms());
   else if (auto epoch = core::decode_logged_epoch(results))
@@ -111,7 +128,7 @@ void partition_node::send_batch(core::member_index to, core::batch x) {
     return take_batch(self_, std::move(x));
   if (is_upgraded_)
     core::share_sources(x.items);
-  add_to_batch(frames_[to].batches, std::move(x));
+  outbox_.add(to, std::move(x));
 }
 
 void partition_node::query_settings() {
@@ -125,10 +142,23 @@ void partition_node::respond(core::member_index to, core::batch_response x) {
   if (to == self_)
     take_response(self_, x);
   else
-    add_to_batch(frames_[to].responses, std::move(x));
+    outbox_.add(to, std::move(x));
 }
 
 void partition_node::take_batch(core::member_index from, core::batch x) {
+  auto is_of_batch = [&x](const auto& message) {
+    return message.partition == x.partition;
+  };
+  // The router asks who leads because its response is late.
+  if (x.items.empty() && !x.writes
+      && std::any_of(in_transit_.begin(), in_transit_.end(), is_of_batch))
+    respond(from, {x.partition,
+                   x.lane,
+                   x.number,
+                   core::batch_response::kind::leader_report,
+                   0,
+                   {},
+                   std::string{core::notice::busy}});
   if (replicas_)
     replicas_->submit(from, std::move(x));
   else if (!x.items.empty())
@@ -144,7 +174,7 @@ void partition_node::take_batch(core::member_index from, core::batch x) {
 void partition_node::peer_lost(const core::peer_host& peer) {
   router_.peer_lost(peer.member, peer.share, now_ms());
   if (replicas_ && peer.member < view_->members())
-    replicas_->peer_changed(peer, true);
+    replicas_->peer_changed(peer, core::host_monitor::news::lost);
 }
 
 bool partition_node::receive(core::member_index from,
@@ -161,11 +191,13 @@ bool partition_node::receive(core::member_index from,
   auto news = monitor_.heard(from, x->header);
   if (news == core::host_monitor::news::lost)
     peer_lost(sender);
-  else if (news == core::host_monitor::news::changed && replicas_)
-    replicas_->peer_changed(sender, false);
+  else if (news != core::host_monitor::news::none && replicas_)
+    replicas_->peer_changed(sender, news);
   if (replicas_)
-    for (auto& message : x->messages)
+    for (auto& message : x->messages) {
+      outbox_.note_received(from, message);
       replicas_->receive(from, std::move(message));
+    }
   for (auto& batch : x->batches)
     take_batch(from, std::move(batch));
   for (const auto& response : x->responses)
@@ -176,6 +208,7 @@ bool partition_node::receive(core::member_index from,
 
 void partition_node::disconnected(core::member_index peer) {
   monitor_.disconnected(peer);
+  outbox_.disconnected(peer);
   peer_lost({peer, {}});
 }
 
@@ -186,18 +219,27 @@ void partition_node::job_done(uint64_t id) {
 }
 
 void partition_node::tick(const node_conditions& now) {
-  auto excuses_silence = now_ms() < stall_until_ms_;
-  for (auto i = frames_.begin(); i != frames_.end();)
-    i = is_empty(i->second) ? frames_.erase(i) : std::next(i);
-  router_.tick(now_ms());
+  std::vector<core::link_state> links(now.link_to ? view_->members() : 0);
+  for (core::member_index m = 0; m < links.size(); ++m)
+    if (m != self_)
+      links[m] = now.link_to(m);
+  auto silent = monitor_.tick(links);
+  outbox_.tick(monitor_.is_heartbeat_due());
+  router_.tick(now_ms(), monitor_.round_trip_ms(), [this](auto m) {
+    return monitor_.is_transferring(m);
+  });
   query_settings();
   // A host that shares no group with this one may just have nothing to say.
-  for (const auto& peer : monitor_.tick(excuses_silence))
+  for (const auto& peer : silent)
     if (peers_.count(peer.member) != 0)
       peer_lost(peer);
+  in_transit_.clear();
+  for (const auto& x : outbox_.in_transit())
+    if (monitor_.is_transferring(x.peer))
+      in_transit_.push_back(x);
   if (!replicas_)
     return;
-  replicas_->tick(now, monitor_, excuses_silence);
+  replicas_->tick(now, monitor_, in_transit_);
   if (!monitor_.is_heartbeat_due())
     return;
   if (std::exchange(peers_are_stale_, false))
@@ -216,8 +258,9 @@ void partition_node::run_replicas(const node_conditions& now, output& out) {
     return;
   peers_are_stale_ = true;
   out.exhausted = std::move(turn.exhausted);
+  out.has_run_bulk = turn.has_run_bulk;
   for (auto& [to, message] : turn.messages)
-    add_to_batch(frames_[to].messages, std::move(message));
+    outbox_.add(to, std::move(message));
   for (const auto& x : turn.leaders)
     router_.on_leader(x.partition, x.leader, x.term, now_ms());
   for (auto& [to, response] : turn.responses)
@@ -253,14 +296,7 @@ partition_node::output partition_node::run_turn(const node_conditions& now) {
   for (auto to : std::exchange(heartbeats_, {}))
     add_to_batch(out.frames,
                  {to, core::encode(core::host_frame{header, {}, {}, {}})});
-  for (auto& [to, frame] : frames_) {
-    if (is_empty(frame))
-      continue;
-    frame.header = header;
-    core::append_encoded(frame, frame_buffer_);
-    add_to_batch(out.frames, {to, core::shared_bytes::take(frame_buffer_)});
-    core::recycle_vectors(frame);
-  }
+  outbox_.take(header, out.frames);
   return out;
 }
 

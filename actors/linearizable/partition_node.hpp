@@ -4,6 +4,7 @@
 
 #include "covey/actors/linearizable/replica_set.hpp"
 #include "covey/core/linearizable/batch_router.hpp"
+#include "covey/core/linearizable/frame_outbox.hpp"
 #include "covey/core/linearizable/host_monitor.hpp"
 #include "covey/core/linearizable/settings_survey.hpp"
 
@@ -23,15 +24,15 @@ struct partition_node_options {
 class partition_node {
 public:
   struct output {
-    /// Encoded `core::host_frame`s.
-    std::vector<std::pair<core::member_index, core::shared_bytes>> frames;
+    std::vector<core::outgoing_frame> frames;
     std::vector<core::routed_completion> completions;
     /// The partitions whose change feeds have records that a client waits for.
     std::vector<core::partition_id> feed_notices;
     /// Run each on another thread, and then call `job_done`.
     std::vector<partition_job> jobs;
-    /// As in `turn_output`.
+    /// These two are as in `turn_output`.
     std::vector<core::partition_id> exhausted;
+    bool has_run_bulk = false;
     /// Not 0: call `flushed` with it once the engine has been synced.
     uint64_t flush = 0;
     /// Not `ok`: the replicas have stopped because of this.
@@ -76,7 +77,12 @@ private:
   uint64_t now_ms() const {
     return options_.replicas.execution.now_us() / 1000;
   }
+  /// Null if the epoch has no such partition.
+  const core::placed_keyspace* keyspace_of(const core::partition_id& id) const;
   std::vector<core::member_index> holders(const core::partition_id& id) const;
+  std::optional<core::member_index>
+  nearby(const core::partition_id& id, std::optional<core::member_index> leader,
+         std::optional<core::member_index> avoided) const;
   void take_batch(core::member_index from, core::batch x);
   void respond(core::member_index to, core::batch_response x);
   void take_response(core::member_index from, const core::batch_response& x);
@@ -95,17 +101,15 @@ private:
   core::host_monitor monitor_;
   job_queue jobs_;
   std::optional<replica_set> replicas_;
-  /// Until then, a large entry may stall this host and its peers.
-  uint64_t stall_until_ms_ = 0;
+  /// The large messages that their links were delivering at the last tick.
+  std::vector<core::frame_outbox::transit> in_transit_;
   bool is_upgraded_ = false;
   uint64_t life_ = 0;
   uint64_t requested_flush_ = 0;
   /// Who gets heartbeats, and whether that may be out of date.
   std::set<core::member_index> peers_;
   bool peers_are_stale_ = true;
-  /// Empty frames are removed on ticks, not in each turn.
-  std::map<core::member_index, core::host_frame> frames_;
-  std::string frame_buffer_;
+  core::frame_outbox outbox_;
   std::vector<core::partition_id> feed_notices_;
   /// Heartbeats are frames of their own, because the peer may have to pass them
   /// to several hosts.

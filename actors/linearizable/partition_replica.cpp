@@ -13,15 +13,13 @@ partition_replica::partition_replica(const partition_leader::services& host,
     raft_(self, options, stored.state, std::move(stored.entries), seed) {}
 
 void partition_replica::submit(received_batch x) {
-  if (leader_ && leader_->has(x))
-    return;
-  for (auto& waiting : queue_)
-    if (waiting.member == x.member && waiting.batch.lane == x.batch.lane) {
-      if (waiting.batch.number < x.batch.number)
-        waiting = std::move(x);
-      return;
-    }
-  queue_.push_back(std::move(x));
+  if (x.batch.may_be_stale) {
+    if (!stale_)
+      stale_ = std::make_unique<stale_reader>(host_, id_, space_);
+    stale_->submit(std::move(x));
+  } else if (!leader_ || !leader_->has(x)) {
+    queue_batch(queue_, std::move(x));
+  }
 }
 
 bool partition_replica::is_serving() const {
@@ -31,7 +29,8 @@ bool partition_replica::is_serving() const {
 }
 
 bool partition_replica::has_work(const turn_budget& budget) const {
-  return is_serving() && (!leader_ || leader_->has_work(queue_, budget));
+  return (is_serving() && (!leader_ || leader_->has_work(queue_, budget)))
+         || (stale_ && stale_->has_work(budget));
 }
 
 void partition_replica::execute(const core::partition_settings& settings,
@@ -47,13 +46,34 @@ void partition_replica::execute(const core::partition_settings& settings,
     leader_->execute(queue_, settings, context, budget);
 }
 
+void partition_replica::serve_stale_reads(uint64_t limit_ms, uint64_t now_ms,
+                                          core::execution_context context,
+                                          turn_budget& budget) {
+  const auto& group = raft_.group();
+  const auto& settings = host_.store.settings(space_);
+  core::read_horizon horizon{freshness_.current_ms().value_or(0),
+                             now_ms - std::min(now_ms, limit_ms)};
+  if (is_planted(group.settings.planted,
+                 core::raft::planted_bug::ignore_staleness))
+    horizon.required_ms = 0;
+  auto is_recent = freshness_.current_ms() >= horizon.required_ms;
+  if (limit_ms == 0 || !is_recent || raft_.as_follower().missing()
+      || !host_.store.knows_settings() || settings.epoch.number == 0
+      || settings.is_closed)
+    return stale_->refuse(budget);
+  context.era = group.era();
+  apply_settings(settings, context);
+  stale_->execute(std::move(context), horizon, budget);
+}
+
 void partition_replica::write(bool may_send_pages) {
   output_ = raft_.take_output(may_send_pages);
   host_.store.write(space_, output_);
 }
 
 uint64_t partition_replica::finish(std::vector<core::group_message>& messages,
-                                   std::vector<addressed_response>& responses) {
+                                   std::vector<addressed_response>& responses,
+                                   turn_budget& budget) {
   auto out = std::exchange(output_, {});
   for (auto& x : out.messages)
     add_to_batch(messages, {id_, std::move(x)});
@@ -74,6 +94,16 @@ uint64_t partition_replica::finish(std::vector<core::group_message>& messages,
       responses.push_back(response_to(x, core::batch_response::kind::refused));
   if (leads && leader_)
     leader_->release(responses);
+  // A helper may be reading rows that are now being deleted.
+  if (stale_ && out.copy.discard)
+    stale_->refuse(budget, true);
+  if (stale_)
+    stale_->release(responses);
+  if (out.copy.discard) {
+    stale_.reset();
+    freshness_ = {};
+  }
+  freshness_.note_applied(group);
   return out.write;
 }
 

@@ -1,8 +1,11 @@
-// One replica of one partition: Raft, and execution while it leads.
+// One replica of one partition: Raft, stale reads, and execution while it
+// leads.
 
 #pragma once
 
 #include "covey/actors/linearizable/partition_leader.hpp"
+#include "covey/actors/linearizable/stale_reader.hpp"
+#include "covey/core/linearizable/stale_reads.hpp"
 
 namespace covey {
 
@@ -26,10 +29,16 @@ public:
     return space_;
   }
 
-  /// Queues a batch, replacing an earlier one of the same sender and lane.
+  core::replica_freshness& freshness() {
+    return freshness_;
+  }
+
   void submit(received_batch x);
   bool has_batches() const {
-    return !queue_.empty();
+    return !queue_.empty() || has_stale_reads();
+  }
+  bool has_stale_reads() const {
+    return stale_ && stale_->has_batches();
   }
   /// Whether another turn would make progress.
   bool has_work(const turn_budget& budget) const;
@@ -41,6 +50,9 @@ public:
   }
   core::split_report splits() const {
     return leader_ ? leader_->splits() : core::split_report{};
+  }
+  core::lock_report locks() const {
+    return leader_ ? leader_->locks() : core::lock_report{};
   }
   std::vector<core::part_header> overdue_parts() const {
     return leader_ ? leader_->overdue_parts()
@@ -60,12 +72,17 @@ public:
   /// As `partition_leader::execute`, if this replica is a serving leader.
   void execute(const core::partition_settings& settings,
                const core::execution_context& context, turn_budget& budget);
+  /// Runs the queued stale reads if the replica is at most `limit_ms` behind at
+  /// the monotonic `now_ms`, and otherwise refuses them. 0 refuses all.
+  void serve_stale_reads(uint64_t limit_ms, uint64_t now_ms,
+                         core::execution_context context, turn_budget& budget);
   void write(bool may_send_pages);
   /// Appends the messages and responses that may leave now, except that
   /// snapshot steps lack their pages. Returns the Raft write that waits for a
   /// flush, or 0.
   uint64_t finish(std::vector<core::group_message>& messages,
-                  std::vector<addressed_response>& responses);
+                  std::vector<addressed_response>& responses,
+                  turn_budget& budget);
 
 private:
   bool is_serving() const;
@@ -79,6 +96,9 @@ private:
   /// Of the term `leader_term_`.
   std::optional<partition_leader> leader_;
   uint64_t leader_term_ = 0;
+  core::replica_freshness freshness_;
+  /// Of the current copy; null until the first stale read.
+  std::unique_ptr<stale_reader> stale_;
 };
 
 } // namespace covey

@@ -2,6 +2,7 @@
 
 #include "covey/actors/node/quota_gate.hpp"
 #include "covey/core/base/spare_batches.hpp"
+#include "covey/core/cluster/ring/stale_reads.hpp"
 
 namespace covey {
 
@@ -22,6 +23,15 @@ core::raft::configuration founding_config(const core::keyspace& ks,
   return added != nullptr
            ? core::raft::configuration{added->era, 0, added->founders, {}}
            : core::raft::configuration{ks.instance, 0, ks.founders, {}};
+}
+
+bool lags_behind(const core::raft::node& raft, core::raft::voter_id id) {
+  const auto* leader = raft.as_leader();
+  if (leader == nullptr)
+    return false;
+  auto i = leader->replicas().find(id);
+  return i == leader->replicas().end() || i->second.is_lost()
+         || i->second.match() < raft.group().entries.last_index();
 }
 
 std::string interrupt_result(bool has_killed) {
@@ -103,6 +113,7 @@ replica_set::hosted& replica_set::create(const core::partition_id& id,
   }
   auto& x = add(std::move(stored));
   x.replica->raft().set_target(placement_->target(ks, id.index));
+  x.epoch = placement_->changed_in(ks, id.index);
   dirty_.insert(id);
   return x;
 }
@@ -120,10 +131,17 @@ void replica_set::adopt(view_handle view) {
     if (ks.instance != 0)
       instances_.emplace(ks.instance, &ks);
   for (auto i = replicas_.begin(); i != replicas_.end();) {
-    const auto& [id, x] = *i;
+    auto& [id, x] = *i;
     if (const auto* ks = keyspace_of(id)) {
-      x.replica->raft().set_target(placement_->target(*ks, id.index));
-      dirty_.insert(id);
+      auto target = placement_->target(*ks, id.index);
+      auto epoch = placement_->changed_in(*ks, id.index);
+      auto& raft = x.replica->raft();
+      // The groups that the epoch does not concern stay asleep.
+      if (std::exchange(x.epoch, epoch) != epoch
+          || !(target == raft.group().wanted)) {
+        raft.set_target(std::move(target));
+        dirty_.insert(id);
+      }
       ++i;
     } else {
       store_.remove(x.replica->space());
@@ -154,6 +172,11 @@ void replica_set::receive(core::member_index from, core::group_message x) {
   auto i = replicas_.find(x.partition);
   auto& to = i != replicas_.end() ? i->second : create(x.partition, *ks);
   auto exhausted = reserve_.note_received(x.partition, x.body);
+  if (const auto* append
+      = std::get_if<core::raft::append_request>(&x.body.body);
+      append != nullptr && x.body.term >= to.replica->raft().group().term)
+    if (auto now_ms = contacts_.now_ms())
+      to.replica->freshness().note_commit(x.body.term, append->commit, *now_ms);
   to.replica->raft().receive(std::move(x.body));
   dirty_.insert(x.partition);
   if (exhausted) {
@@ -197,16 +220,18 @@ void replica_set::submit(core::member_index from, core::batch x) {
   }
 }
 
-void replica_set::peer_changed(const core::peer_host& peer, bool is_lost) {
+void replica_set::peer_changed(const core::peer_host& peer,
+                               core::host_monitor::news what) {
+  using news = core::host_monitor::news;
   auto id = core::voter_of(view_->at(peer.member));
   for (auto& [partition, x] : replicas_) {
     auto& raft = x.replica->raft();
     if (!peer.share.has(partition)
         || (!involves(raft.group(), id) && raft.leader_id() != id))
       continue;
-    if (is_lost)
+    if (what == news::lost)
       raft.peer_lost(id);
-    else
+    else if (what == news::changed || lags_behind(raft, id))
       raft.wake();
   }
 }
@@ -223,8 +248,54 @@ void replica_set::share_retained_bytes() {
       x.replica->raft().set_retained_bytes(retention_.per_replica());
 }
 
-void replica_set::tick(const node_conditions& now,
-                       const core::host_monitor& hosts, bool excuses_silence) {
+void replica_set::tick_replica(const core::partition_id& id, hosted& x,
+                               const node_conditions& now,
+                               const core::host_monitor& hosts) {
+  auto& raft = x.replica->raft();
+  const auto& group = raft.group();
+  auto& freshness = x.replica->freshness();
+  auto contact_ms = contacts_.now_ms();
+  if (!raft.is_asleep()) {
+    auto excuses = [&](core::raft::voter_id voter) {
+      auto member = member_of(voter);
+      auto result = member && hosts.excuses_silence(*member, id);
+      // An excused leader does not know that it still leads.
+      contact_ms = result ? std::nullopt : contact_ms;
+      return result;
+    };
+    raft.tick(round_trip_ms_, std::ref(excuses));
+    dirty_.insert(id);
+  } else if (raft.as_leader() != nullptr) {
+    if (x.replica->has_batches()
+        || x.replica->has_chores(now.date_ms, trusts_clock(x, now)))
+      dirty_.insert(id);
+  } else if (raft.leader_id() != 0) {
+    // The leader's voter id may have been replaced, or its member removed.
+    auto leader = member_of(raft.leader_id());
+    if (!leader || !hosts.is_alive(*leader, id))
+      raft.peer_lost(raft.leader_id());
+    // A full disk may drop the message that would wake this replica.
+    else if (contact_ms && !now.disk_full
+             && !hosts.excuses_silence(*leader, id))
+      freshness.renew(*contact_ms);
+  }
+  if (contact_ms && raft.as_leader() != nullptr)
+    freshness.note_commit(group.term, group.commit, *contact_ms);
+  // A turn does this for the others, once their rows are written.
+  if (raft.is_asleep() && group.applied == group.commit)
+    freshness.note_applied(group);
+}
+
+void replica_set::tick(
+  const node_conditions& now, const core::host_monitor& hosts,
+  const std::vector<core::frame_outbox::transit>& in_transit) {
+  for (const auto& x : in_transit)
+    if (auto i = replicas_.find(x.partition); i != replicas_.end())
+      if (auto* leader = i->second.replica->raft().as_leader())
+        leader->note_transit(x.replica);
+  auto now_us = options_.execution.now_us();
+  round_trip_ms_ = hosts.round_trip_ms();
+  contacts_.tick(now_us / 1000, hosts.timeout_ms());
   budget_.chores = chores_per_tick;
   share_retained_bytes();
   reserve_.set_low(now.reserve_is_low);
@@ -232,31 +303,18 @@ void replica_set::tick(const node_conditions& now,
   for (auto& [id, x] : replicas_) {
     if (disk_has_changed)
       report_disk(id);
-    activity_.expiry_lag_ms = std::max(activity_.expiry_lag_ms,
-                                       x.replica->expiry_lag_ms(now.date_ms));
-    auto& raft = x.replica->raft();
-    if (!raft.is_asleep()) {
-      raft.tick(excuses_silence);
-      dirty_.insert(id);
-    } else if (raft.as_leader() != nullptr) {
-      if (x.replica->has_batches()
-          || x.replica->has_chores(now.date_ms, trusts_clock(x, now)))
-        dirty_.insert(id);
-    } else if (raft.leader_id() != 0) {
-      // The leader's voter id may have been replaced, or its member removed.
-      auto leader = member_of(raft.leader_id());
-      if (!leader || !hosts.is_alive(*leader, id))
-        raft.peer_lost(raft.leader_id());
-    }
+    auto& lag_ms = budget_.activity.expiry_lag_ms;
+    lag_ms = std::max(lag_ms, x.replica->expiry_lag_ms(now.date_ms));
+    tick_replica(id, x, now, hosts);
   }
   // A full disk gets its space back only from the table.
   store_.rows().tick(
-    options_.execution.now_us(), now.disk_full || draining_,
+    now_us, now.disk_full || draining_,
     std::any_of(instances_.begin(), instances_.end(), [](const auto& x) {
       return x.second->quota.max_mb != 0;
     }));
   resume();
-  activity_.slowed_ticks += budget_.may_write ? 0 : 1;
+  budget_.activity.slowed_ticks += budget_.may_write ? 0 : 1;
 }
 
 void replica_set::flushed(uint64_t sequence) {
@@ -316,6 +374,7 @@ core::execution_context replica_set::context_for(const core::partition_id& id,
   result.clock_doubt_ms = now.clock_doubt_ms;
   result.logs_expiry = !is_planted(options_.raft.planted,
                                    core::raft::planted_bug::expire_unlogged);
+  result.round_trip_ms = round_trip_ms_;
   result.random = random_();
   result.hash_tags = ks.hash_tags;
   const auto* added = core::find_added_partition(ks, id.index);
@@ -373,7 +432,7 @@ void replica_set::send_page(uint32_t space, core::member_index to,
       = std::get<core::raft::snapshot_step>(message.body.body).page.size();
     options_.budget->note_snapshot_page(bytes, options_.snapshot_bytes_per_s,
                                         options_.execution.now_us());
-    activity_.snapshot_bytes += bytes;
+    budget_.activity.snapshot_bytes += bytes;
     pages_.emplace_back(to, std::move(message));
   };
   if (!budget_.rows_are_cached)
@@ -400,7 +459,8 @@ void replica_set::announce_stall(const core::partition_id& id, uint64_t ms) {
 void replica_set::finish(const core::partition_id& id, hosted& x,
                          turn_output& out) {
   std::vector<core::group_message> messages;
-  if (auto write = x.replica->finish(messages, out.responses); write != 0)
+  if (auto write = x.replica->finish(messages, out.responses, budget_);
+      write != 0)
     unflushed_.push_back({store_.sequence(), id, write});
   for (auto& message : messages) {
     auto to = member_of(message.body.to);
@@ -413,7 +473,7 @@ void replica_set::finish(const core::partition_id& id, hosted& x,
   }
   recycle(messages);
   const auto& raft = x.replica->raft();
-  activity_.elections
+  budget_.activity.elections
     += raft.elections() - std::exchange(x.elections, raft.elections());
   std::pair now{raft.leader_id(), raft.group().term};
   if (std::exchange(x.reported, now) != now)
@@ -435,12 +495,23 @@ turn_output replica_set::run_turn(const node_conditions& now) {
   budget_.end_us = start_us + options_.turn_us;
   budget_.may_write = store_.rows().may_write(start_us);
   budget_.rows_are_cached = now.rows_are_cached;
-  for (auto [id, x] : active)
+  budget_.bulk_batches = 1;
+  for (auto [id, x] : active) {
+    auto leads = x->replica->raft().as_leader() != nullptr;
+    if (!leads && !x->replica->has_stale_reads())
+      continue;
     // An unchecked clock could end a time to live early, or start it early.
-    if (x->replica->raft().as_leader() != nullptr && trusts_clock(*x, now))
-      x->replica->execute(
-        core::settings_of(*keyspace_of(id), id.index, view_->id()),
+    auto has_date = trusts_clock(*x, now);
+    const auto& ks = *keyspace_of(id);
+    if (x->replica->has_stale_reads())
+      x->replica->serve_stale_reads(
+        has_date ? core::staleness_limit_ms(*view_, ks) : 0, start_us / 1000,
         context_for(id, now), budget_);
+    if (leads && has_date)
+      x->replica->execute(core::settings_of(ks, id.index, x->epoch),
+                          context_for(id, now), budget_);
+  }
+  out.has_run_bulk = budget_.bulk_batches == 0;
   out.responses = std::exchange(reports_, {});
   auto may_send_pages = options_.budget->may_send_snapshot_page(start_us)
                         && !store_.rows().awaits_write_out();
@@ -524,6 +595,7 @@ std::vector<replica_report> replica_set::report() const {
     row.leader = member_of(raft.leader_id());
     row.has_copy = has_copy;
     row.splits = x.replica->splits();
+    row.locks = x.replica->locks();
     row.overdue_parts = x.replica->overdue_parts();
     row.is_reconfiguring
       = config.is_joint() || config.epoch < group.wanted.epoch;
@@ -542,9 +614,7 @@ std::vector<replica_report> replica_set::report() const {
 }
 
 partition_activity replica_set::take_activity() {
-  activity_.long_operations
-    = std::exchange(budget_.finished_long_operations, 0);
-  return std::exchange(activity_, {});
+  return std::exchange(budget_.activity, {});
 }
 
 } // namespace covey

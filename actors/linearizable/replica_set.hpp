@@ -6,6 +6,7 @@
 #include "covey/actors/node/partition_report.hpp"
 #include "covey/core/base/flat_set.hpp"
 #include "covey/core/cluster/changes/partition_placement.hpp"
+#include "covey/core/linearizable/frame_outbox.hpp"
 #include "covey/core/linearizable/host_monitor.hpp"
 #include "covey/core/linearizable/replica_budget.hpp"
 #include "covey/core/linearizable/reserve_guard.hpp"
@@ -67,6 +68,8 @@ struct node_conditions {
   bool has_failure_codes = false;
   /// Null: no quotas apply.
   quota_gate* quotas = nullptr;
+  /// Only ticks call it. Empty: all members are near and connected.
+  std::function<core::link_state(core::member_index)> link_to = nullptr;
 };
 
 struct turn_output {
@@ -81,6 +84,8 @@ struct turn_output {
   std::vector<leader_change> leaders;
   /// These replicas have used their part of the full disk's reserve.
   std::vector<core::partition_id> exhausted;
+  /// New requests should arrive before the next turn.
+  bool has_run_bulk = false;
 };
 
 /// Creates and removes replicas as epochs require, and runs those that have
@@ -99,10 +104,10 @@ public:
   // The partition must be in the share.
   void receive(core::member_index from, core::group_message x);
   void submit(core::member_index from, core::batch x);
-  /// `is_lost`: the replicas of the peer's host have stopped or restarted.
-  void peer_changed(const core::peer_host& peer, bool is_lost);
+  void peer_changed(const core::peer_host& peer, core::host_monitor::news what);
+  /// `in_transit`: the large messages that their links are still delivering.
   void tick(const node_conditions& now, const core::host_monitor& hosts,
-            bool excuses_silence);
+            const std::vector<core::frame_outbox::transit>& in_transit);
   /// Gives a turn to the replicas that may have waited for a job.
   void resume();
   /// The store is durable up to this sequence.
@@ -140,6 +145,8 @@ private:
     uint64_t elections = 0;
     /// Not 0: this Raft write is durable, but the replica has not been told.
     uint64_t withheld_write = 0;
+    /// The last epoch that concerns the partition.
+    core::epoch_id epoch;
   };
   struct pending_flush {
     uint64_t sequence;
@@ -159,6 +166,9 @@ private:
   /// Reads the page of a snapshot step, and then sends it.
   void send_page(uint32_t space, core::member_index to, core::group_message x);
   void announce_stall(const core::partition_id& id, uint64_t ms);
+  void tick_replica(const core::partition_id& id, hosted& x,
+                    const node_conditions& now,
+                    const core::host_monitor& hosts);
   void describe_leader(core::batch_response& x) const;
   void share_retained_bytes();
   void report_disk(const core::partition_id& id);
@@ -188,7 +198,8 @@ private:
   bool draining_ = false;
   bool changed_ = true;
   bool log_has_grown_ = false;
-  partition_activity activity_;
+  uint32_t round_trip_ms_ = 0;
+  core::contact_clock contacts_;
 };
 
 } // namespace covey

@@ -11,6 +11,8 @@ namespace {
 // DO NOT CHANGE: the flags of a batch travel.
 constexpr unsigned batch_flag_writes = 1;
 constexpr unsigned batch_flag_slots = 2;
+constexpr unsigned batch_flag_stale = 4;
+constexpr unsigned batch_flag_bulk = 8;
 
 void write_partition(byte_writer& out, const partition_id& x) {
   out.varint(x.instance);
@@ -44,7 +46,9 @@ void write_batch(byte_writer& out, const batch& x) {
         return item.slot != batch_item::no_slot;
       });
   out.u8(static_cast<uint8_t>((x.writes ? batch_flag_writes : 0)
-                              | (has_slots ? batch_flag_slots : 0)));
+                              | (has_slots ? batch_flag_slots : 0)
+                              | (x.may_be_stale ? batch_flag_stale : 0)
+                              | (x.is_bulk ? batch_flag_bulk : 0)));
   out.varint(x.items.size());
   for (const auto& item : x.items) {
     out.varint(item.request.high);
@@ -61,6 +65,8 @@ void read_batch(byte_reader& in, const shared_bytes& buffer, batch& x) {
   read_address(in, x);
   unsigned flags = in.u8();
   x.writes = (flags & batch_flag_writes) != 0;
+  x.may_be_stale = !x.writes && (flags & batch_flag_stale) != 0;
+  x.is_bulk = (flags & batch_flag_bulk) != 0;
   auto n = in.varint();
   x.items = spare_batch<batch_item>();
   // An item takes at least three bytes.

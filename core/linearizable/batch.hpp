@@ -60,6 +60,11 @@ struct batch {
   /// The leader stores the results, and returns them again for a duplicate.
   bool writes = false;
   std::vector<batch_item> items;
+  /// Any replica may run the reads on its applied rows. The status `deferred`
+  /// then leaves an item to the leader.
+  bool may_be_stale = false;
+  /// A slice of a long read, which runs after the other batches.
+  bool is_bulk = false;
 };
 
 struct batch_response {

@@ -1,6 +1,7 @@
 #include "covey/core/linearizable/batch_router.hpp"
 
 #include "covey/core/base/spare_batches.hpp"
+#include "covey/core/raft/group_state.hpp"
 
 #include <algorithm>
 
@@ -11,6 +12,8 @@ namespace {
 /// A search for a leader continues this long after the last request, so that
 /// further requests fail at once, and succeed as soon as there is a leader.
 constexpr uint64_t search_after_request_ms = 10'000;
+/// A replica that has failed to serve stale reads gets none for this long.
+constexpr uint64_t avoid_replica_ms = 250;
 
 bool has_completed(const routed_request& x) {
   return x.item.operation.empty();
@@ -22,20 +25,27 @@ bool needs_caller(const routed_request& x) {
   return has_mode(x.item.operation.view(), command_mode::blocking);
 }
 
-size_t queue_of(const routed_request& x) {
-  if (x.writes)
-    return 1;
-  return has_mode(x.item.operation.view(), command_mode::interrupt) ? 2 : 0;
-}
-
 } // namespace
+
+std::deque<routed_request>&
+batch_router::route::queue_for(const routed_request& x) {
+  auto kind = traffic::read;
+  if (x.writes)
+    kind = traffic::write;
+  else if (x.may_be_stale)
+    kind = x.is_bulk ? traffic::stale_bulk : traffic::stale;
+  else if (x.is_bulk)
+    kind = traffic::bulk;
+  else if (has_mode(x.item.operation.view(), command_mode::interrupt))
+    kind = traffic::interrupt;
+  return queues[static_cast<size_t>(kind)];
+}
 
 void batch_router::submit(const partition_id& partition, routed_request x,
                           uint64_t now_ms) {
   auto& r = routes_[partition];
-  r.lanes.resize(size_t{2} * options_.lanes + 1);
   r.last_request_ms = now_ms;
-  r.queues[queue_of(x)].push_back(std::move(x));
+  r.queue_for(x).push_back(std::move(x));
   if (active_.insert(partition).second) {
     r.since_ms = now_ms;
     if (!r.leader)
@@ -56,7 +66,7 @@ void batch_router::lose_leader(const partition_id& partition, route& r,
   r.leader.reset();
   r.since_ms = now_ms;
   for (auto& l : r.lanes)
-    l.sent_ms = 0;
+    l.sent_ms = l.replica ? l.sent_ms : 0;
   if (active_.count(partition) != 0)
     probe(partition);
 }
@@ -68,7 +78,7 @@ void batch_router::on_leader(const partition_id& partition, member_index leader,
     return;
   if (term > r.term || r.leader != leader)
     for (auto& l : r.lanes)
-      l.sent_ms = 0;
+      l.sent_ms = l.replica ? l.sent_ms : 0;
   r.leader = leader;
   r.term = term;
   r.since_ms = now_ms;
@@ -76,8 +86,10 @@ void batch_router::on_leader(const partition_id& partition, member_index leader,
 }
 
 void batch_router::on_busy(const partition_id& partition, uint64_t now_ms) {
-  if (auto i = routes_.find(partition); i != routes_.end())
+  if (auto i = routes_.find(partition); i != routes_.end()) {
+    i->second.progress_ms = now_ms;
     i->second.patient_until_ms = now_ms + options_.after_busy_ms;
+  }
 }
 
 void batch_router::unpark(route& r) {
@@ -89,7 +101,7 @@ void batch_router::unpark(route& r) {
                               false,
                               {operation_status::deferred, {}, {}, {}}});
     else
-      r.queues[queue_of(x)].push_front(std::move(x));
+      r.queue_for(x).push_front(std::move(x));
   }
 }
 
@@ -105,15 +117,31 @@ void batch_router::on_unlocked(const partition_id& partition) {
 
 void batch_router::peer_lost(member_index peer, const host_share& share,
                              uint64_t now_ms) {
-  for (auto& [partition, r] : routes_)
-    if (r.leader == peer && share.has(partition))
+  for (auto& [partition, r] : routes_) {
+    if (!share.has(partition))
+      continue;
+    if (r.leader == peer)
       lose_leader(partition, r, now_ms);
+    for (auto& l : r.lanes)
+      if (l.replica == peer) {
+        abandon_replica(r, l, now_ms);
+        ready_.insert(partition);
+      }
+  }
+}
+
+void batch_router::abandon_replica(route& r, lane& l, uint64_t now_ms) {
+  r.avoided = l.replica;
+  r.avoided_until_ms = now_ms + avoid_replica_ms;
+  for (auto& x : l.requests)
+    x.may_be_stale = false;
+  requeue(r, l, 0);
 }
 
 void batch_router::requeue(route& r, lane& l, size_t first) {
   for (auto i = l.requests.size(); i > first; --i)
     if (auto& x = l.requests[i - 1]; !has_completed(x))
-      r.queues[queue_of(x)].push_front(std::move(x));
+      r.queue_for(x).push_front(std::move(x));
   recycle(l.requests);
   l = {};
 }
@@ -127,10 +155,11 @@ void batch_router::finish(route& r, lane& l, const shared_bytes& results) {
     if (has_completed(x))
       continue;
     x.has_met_lock = result.status == operation_status::locked;
+    x.may_be_stale = false;
     if (x.has_met_lock)
       r.parked.push_back(std::move(x));
     else if (result.status == operation_status::deferred && !needs_caller(x))
-      r.queues[queue_of(x)].push_back(std::move(x));
+      r.queue_for(x).push_back(std::move(x));
     else
       add_to_batch(completions_, {x.ticket, routed_completion::kind::done,
                                   false, std::move(result)});
@@ -168,6 +197,8 @@ void batch_router::on_response(member_index from, const batch_response& x,
   auto& l = r.lanes[x.lane];
   if (x.what == kind::executed)
     finish(r, l, x.results);
+  else if (l.replica)
+    abandon_replica(r, l, now_ms);
   else if (x.what == kind::refused && --l.open_copies == 0)
     requeue(r, l, 0);
   else
@@ -176,12 +207,13 @@ void batch_router::on_response(member_index from, const batch_response& x,
 }
 
 void batch_router::fail(route& r, routed_completion::kind why,
-                        uint64_t before_ms) {
+                        uint64_t before_ms, uint64_t stale_before_ms) {
   auto expire = [&](routed_request& x, bool was_sent) {
     auto extended_ms
       = std::min(r.patient_until_ms, x.deadline_ms + options_.max_overdue_ms);
-    if (has_completed(x) || x.deadline_ms >= before_ms
-        || (x.is_patient && extended_ms >= before_ms))
+    auto limit_ms = x.may_be_stale ? stale_before_ms : before_ms;
+    if (has_completed(x) || x.deadline_ms >= limit_ms
+        || (x.is_patient && extended_ms >= limit_ms))
       return;
     using kind = routed_completion::kind;
     auto is_locked = why == kind::timed_out && x.has_met_lock;
@@ -207,28 +239,36 @@ void batch_router::fail(route& r, routed_completion::kind why,
 bool batch_router::supervise(const partition_id& partition, route& r,
                              uint64_t now_ms) {
   using kind = routed_completion::kind;
-  if (r.leader)
-    fail(r, kind::timed_out, now_ms);
-  else
-    fail(r, kind::no_leader,
-         now_ms >= r.since_ms + options_.leaderless_ms ? UINT64_MAX : now_ms);
-  auto is_busy
-    = !r.queues[0].empty() || !r.queues[1].empty() || !r.queues[2].empty();
+  auto is_leaderless
+    = !r.leader
+      && now_ms >= r.since_ms + options_.leaderless_ms + 8 * round_trip_ms_;
+  fail(r, r.leader ? kind::timed_out : kind::no_leader,
+       is_leaderless ? UINT64_MAX : now_ms, now_ms);
+  auto resend_ms = options_.resend_ms + 4 * round_trip_ms_;
+  auto is_busy = !std::all_of(r.queues.begin(), r.queues.end(),
+                              std::mem_fn(&std::deque<routed_request>::empty));
   auto is_slow = false;
   for (auto& l : r.lanes) {
     is_busy = is_busy || !l.requests.empty();
     if (l.sent_ms == 0)
       continue;
-    is_slow = is_slow || now_ms >= l.sent_ms + options_.probe_after_ms;
-    if (now_ms < l.sent_ms + options_.resend_ms)
+    if (l.replica) {
+      if (now_ms >= l.sent_ms + resend_ms)
+        abandon_replica(r, l, now_ms);
+      continue;
+    }
+    is_slow
+      = is_slow
+        || now_ms >= l.sent_ms + options_.probe_after_ms + 2 * round_trip_ms_;
+    if (now_ms < std::max(l.sent_ms, r.progress_ms) + resend_ms)
       continue;
     l.sent_ms = 0;
     // A busy leader may fall silent while it stores a large entry.
-    if (now_ms >= std::max(r.since_ms + options_.resend_ms, r.patient_until_ms))
+    if (now_ms >= std::max(r.since_ms + resend_ms, r.patient_until_ms))
       lose_leader(partition, r, now_ms);
   }
   // A refounded partition may continue with a lower term.
-  if (!r.leader && now_ms >= r.since_ms + options_.leaderless_ms)
+  if (is_leaderless)
     r.term = 0;
   auto searches
     = !r.leader && now_ms < r.last_request_ms + search_after_request_ms;
@@ -238,9 +278,19 @@ bool batch_router::supervise(const partition_id& partition, route& r,
   return is_busy || searches;
 }
 
-void batch_router::tick(uint64_t now_ms) {
-  for (auto i = active_.begin(); i != active_.end();)
-    i = supervise(*i, routes_.at(*i), now_ms) ? std::next(i) : active_.erase(i);
+void batch_router::tick(
+  uint64_t now_ms, uint32_t round_trip_ms,
+  const std::function<bool(member_index)>& is_transferring) {
+  round_trip_ms_ = round_trip_ms;
+  for (auto i = active_.begin(); i != active_.end();) {
+    auto& r = routes_.at(*i);
+    if (r.leader && is_transferring && is_transferring(*r.leader)) {
+      r.progress_ms = now_ms;
+      r.patient_until_ms
+        = std::max(r.patient_until_ms, now_ms + options_.resend_ms);
+    }
+    i = supervise(*i, r, now_ms) ? std::next(i) : active_.erase(i);
+  }
 }
 
 void batch_router::forget_instances(
@@ -250,21 +300,75 @@ void batch_router::forget_instances(
       ++i;
       continue;
     }
-    fail(i->second, routed_completion::kind::keyspace_replaced, UINT64_MAX);
+    fail(i->second, routed_completion::kind::keyspace_replaced, UINT64_MAX,
+         UINT64_MAX);
     active_.erase(i->first);
     ready_.erase(i->first);
     i = routes_.erase(i);
   }
 }
 
-void batch_router::fill(lane& l, std::deque<routed_request>& queue) {
-  l.number = next_number_();
-  size_t bytes = 0;
-  while (!queue.empty() && l.requests.size() < options_.batch_items
-         && bytes < options_.batch_bytes) {
-    bytes += queue.front().item.operation.size();
-    add_to_batch(l.requests, std::move(queue.front()));
-    queue.pop_front();
+batch_router::lane* batch_router::free_lane(route& r, traffic kind,
+                                            uint64_t now_ms) const {
+  size_t used = 0;
+  uint64_t last_sent_ms = 0;
+  for (const auto& l : r.lanes)
+    if (!l.requests.empty() && l.kind == kind) {
+      ++used;
+      last_sent_ms
+        = std::max(last_sent_ms, l.sent_ms != 0 ? l.sent_ms : now_ms);
+    }
+  size_t limit = options_.lanes;
+  if (kind == traffic::interrupt) {
+    limit = 1;
+  } else if (round_trip_ms_ >= raft::distant_round_trip_ms
+             && kind != traffic::stale && kind != traffic::stale_bulk) {
+    // Lanes that start together also end together, which would leave none free
+    // for most of a round trip. The second half therefore starts at intervals.
+    size_t half = std::max<size_t>(options_.distant_lanes / 2, limit);
+    limit = now_ms >= last_sent_ms + round_trip_ms_ / half ? 2 * half : half;
+  }
+  if (used >= limit)
+    return nullptr;
+  size_t i = kind == traffic::write ? 1 : 0;
+  while (i < r.lanes.size() && !r.lanes[i].requests.empty())
+    i += 2;
+  r.lanes.resize(std::max(r.lanes.size(), i + 1));
+  return &r.lanes[i];
+}
+
+void batch_router::fill(route& r, traffic kind,
+                        std::optional<member_index> replica, uint64_t now_ms) {
+  auto& queue = r.queues[static_cast<size_t>(kind)];
+  while (auto* l = queue.empty() ? nullptr : free_lane(r, kind, now_ms)) {
+    l->number = next_number_();
+    l->kind = kind;
+    l->replica = replica;
+    auto max_items = kind >= traffic::bulk ? 1 : options_.batch_items;
+    size_t bytes = 0;
+    while (!queue.empty() && l->requests.size() < max_items
+           && bytes < options_.batch_bytes) {
+      bytes += queue.front().item.operation.size();
+      add_to_batch(l->requests, std::move(queue.front()));
+      queue.pop_front();
+    }
+  }
+}
+
+void batch_router::fill_stale(const partition_id& partition, route& r,
+                              traffic kind, uint64_t now_ms) {
+  auto& queue = r.queues[static_cast<size_t>(kind)];
+  if (queue.empty())
+    return;
+  if (now_ms >= r.avoided_until_ms)
+    r.avoided.reset();
+  if (auto replica
+      = nearby_ ? nearby_(partition, r.leader, r.avoided) : std::nullopt)
+    return fill(r, kind, replica, now_ms);
+  for (; !queue.empty(); queue.pop_front()) {
+    auto& x = queue.front();
+    x.may_be_stale = false;
+    r.queue_for(x).push_back(std::move(x));
   }
 }
 
@@ -272,19 +376,25 @@ std::vector<std::pair<member_index, batch>>
 batch_router::take_batches(uint64_t now_ms) {
   for (const auto& partition : ready_) {
     auto& r = routes_.at(partition);
-    for (size_t i = 0; r.leader && i < r.lanes.size(); ++i) {
+    for (auto kind : {traffic::stale, traffic::stale_bulk})
+      fill_stale(partition, r, kind, now_ms);
+    if (r.leader)
+      for (auto kind :
+           {traffic::read, traffic::write, traffic::interrupt, traffic::bulk})
+        fill(r, kind, std::nullopt, now_ms);
+    for (size_t i = 0; i < r.lanes.size(); ++i) {
       auto& l = r.lanes[i];
-      auto& queue = r.queues[i + 1 == r.lanes.size() ? 2 : i % 2];
-      if (l.requests.empty() && !queue.empty())
-        fill(l, queue);
-      if (l.requests.empty() || l.sent_ms != 0)
+      auto to = l.replica ? l.replica : r.leader;
+      if (l.requests.empty() || l.sent_ms != 0 || !to)
         continue;
       l.sent_ms = std::max<uint64_t>(now_ms, 1);
       ++l.open_copies;
       batch x{partition, static_cast<uint8_t>(i), l.number, i % 2 == 1, {}};
+      x.may_be_stale = l.replica.has_value();
+      x.is_bulk = l.kind >= traffic::bulk;
       for (const auto& request : l.requests)
         add_to_batch(x.items, request.item);
-      add_to_batch(outgoing_, {*r.leader, std::move(x)});
+      add_to_batch(outgoing_, {*to, std::move(x)});
     }
   }
   ready_.clear();

@@ -1,4 +1,4 @@
-// Takes a host's operations to the leaders of their partitions.
+// Takes a host's operations to the replicas that execute them.
 
 #pragma once
 
@@ -6,6 +6,7 @@
 #include "covey/core/linearizable/batch.hpp"
 #include "covey/core/linearizable/operation.hpp"
 
+#include <array>
 #include <deque>
 #include <map>
 #include <set>
@@ -23,6 +24,10 @@ struct routed_request {
   bool is_patient = false;
   /// The router sets it once the leader has answered `locked`.
   bool has_met_lock = false;
+  /// As in `batch`, for reads only. The router clears the first if the request
+  /// must go to the leader.
+  bool may_be_stale = false;
+  bool is_bulk = false;
 };
 
 struct routed_completion {
@@ -44,8 +49,12 @@ struct routed_completion {
 struct router_options {
   /// Batches in flight per partition, for writes and again for reads.
   uint8_t lanes = 2;
+  /// The same if a member is distant, so that no request waits for the round
+  /// trip of an earlier one. At most 32.
+  uint8_t distant_lanes = 32;
   size_t batch_items = 1024;
   size_t batch_bytes = 1 << 20;
+  // The next three timeouts grow with the round trip.
   /// After this wait for a response, all replicas are asked who leads.
   uint64_t probe_after_ms = 150;
   /// A batch is sent again after this wait, and a silent leader is forgotten.
@@ -67,18 +76,26 @@ public:
   using replica_finder
     = std::function<std::vector<member_index>(const partition_id&)>;
 
+  /// Given the leader and a replica to avoid, each if any, returns the replica
+  /// for stale reads. Nothing: they go to the leader.
+  using nearby_finder = std::function<std::optional<member_index>(
+    const partition_id&, std::optional<member_index> leader,
+    std::optional<member_index> avoided)>;
+
   /// `next_number` returns ever greater numbers, also across restarts.
   batch_router(const router_options& options, replica_finder replicas,
-               std::function<batch_number()> next_number)
+               std::function<batch_number()> next_number,
+               nearby_finder nearby = {})
     : options_(options), replicas_(std::move(replicas)),
-      next_number_(std::move(next_number)) {}
+      next_number_(std::move(next_number)), nearby_(std::move(nearby)) {}
 
   void submit(const partition_id& partition, routed_request x, uint64_t now_ms);
   void on_response(member_index from, const batch_response& x, uint64_t now_ms);
   /// `leader` itself has claimed to lead in `term`.
   void on_leader(const partition_id& partition, member_index leader,
                  uint64_t term, uint64_t now_ms);
-  /// The leader has reported that it runs a long operation.
+  /// The leader has reported that it runs a long operation, or that a large
+  /// entry is on its way to a replica.
   void on_busy(const partition_id& partition, uint64_t now_ms);
   /// The operations that have met a lock are sent again, as with each tick.
   void on_unlocked(const partition_id& partition);
@@ -86,7 +103,10 @@ public:
   void peer_lost(member_index peer, const host_share& share, uint64_t now_ms);
   /// Fails the requests of every keyspace instance for which `exists` is false.
   void forget_instances(const std::function<bool(uint64_t)>& exists);
-  void tick(uint64_t now_ms);
+  /// `is_transferring`: a large transfer with that member is advancing, which
+  /// may be a batch or its response.
+  void tick(uint64_t now_ms, uint32_t round_trip_ms = 0,
+            const std::function<bool(member_index)>& is_transferring = {});
 
   std::vector<std::pair<member_index, batch>> take_batches(uint64_t now_ms);
   std::vector<routed_completion> take_completions() {
@@ -97,10 +117,24 @@ public:
   }
 
 private:
+  /// Requests of different kinds share neither a queue nor a batch.
+  enum class traffic : uint8_t {
+    read,
+    write,
+    interrupt,
+    stale,
+    bulk,
+    stale_bulk
+  };
+  static constexpr size_t traffic_kinds = 6;
+
   struct lane {
     batch_number number;
     /// Empty: the lane is free. A request without an operation has completed.
     std::vector<routed_request> requests;
+    traffic kind = traffic::read;
+    /// Set for stale reads, which are sent only once.
+    std::optional<member_index> replica;
     /// Copies that were sent and not refused, and so may be executed.
     uint32_t open_copies = 0;
     /// 0: the batch must be sent again as soon as there is a leader.
@@ -114,13 +148,19 @@ private:
     /// With a leader: its last sign of life. Without: when the search began.
     uint64_t since_ms = 0;
     uint64_t last_request_ms = 0;
+    /// When the leader or the link last explained why a response takes long.
+    uint64_t progress_ms = 0;
     uint64_t patient_until_ms = 0;
-    /// Reads, writes and interrupts.
-    std::deque<routed_request> queues[3];
+    /// This replica has failed to serve stale reads.
+    std::optional<member_index> avoided;
+    uint64_t avoided_until_ms = 0;
+    std::array<std::deque<routed_request>, traffic_kinds> queues;
     /// Those that have met a lock. They hold no lane meanwhile.
     std::vector<routed_request> parked;
-    /// Even lanes carry reads and odd lanes writes. The last has interrupts.
+    /// Odd lanes carry writes, because the leader keeps a row for each of them.
     std::vector<lane> lanes;
+
+    std::deque<routed_request>& queue_for(const routed_request& x);
   };
 
   void lose_leader(const partition_id& partition, route& r, uint64_t now_ms);
@@ -128,15 +168,27 @@ private:
   void finish(route& r, lane& l, const shared_bytes& results);
   void unpark(route& r);
   static void requeue(route& r, lane& l, size_t first);
-  /// Fails the requests whose deadline is before `before_ms`.
-  void fail(route& r, routed_completion::kind why, uint64_t before_ms);
+  /// Queues the stale reads of the lane for the leader.
+  static void abandon_replica(route& r, lane& l, uint64_t now_ms);
+  /// Fails the requests whose deadline is before `before_ms`, or for stale
+  /// reads before `stale_before_ms`.
+  void fail(route& r, routed_completion::kind why, uint64_t before_ms,
+            uint64_t stale_before_ms);
   /// Returns false if the route needs no more ticks.
   bool supervise(const partition_id& partition, route& r, uint64_t now_ms);
-  void fill(lane& l, std::deque<routed_request>& queue);
+  /// Null if the next batch of that kind must wait.
+  lane* free_lane(route& r, traffic kind, uint64_t now_ms) const;
+  /// Puts the queued requests of that kind into lanes.
+  void fill(route& r, traffic kind, std::optional<member_index> replica,
+            uint64_t now_ms);
+  void fill_stale(const partition_id& partition, route& r, traffic kind,
+                  uint64_t now_ms);
 
   router_options options_;
   replica_finder replicas_;
   std::function<batch_number()> next_number_;
+  nearby_finder nearby_;
+  uint64_t round_trip_ms_ = 0;
   std::map<partition_id, route> routes_;
   /// Routes that need ticks, and routes that may have something to send.
   std::set<partition_id> active_;

@@ -2,6 +2,15 @@
 
 namespace covey::core {
 
+namespace {
+
+/// Neither a stall nor a transfer excuses a longer silence.
+constexpr uint64_t max_excused_ticks = 10'000 / raft::tick_ms;
+/// A longer round trip is a fault, which must not delay failovers any further.
+constexpr uint32_t max_round_trip_ms = 2000;
+
+} // namespace
+
 host_monitor::news host_monitor::heard(member_index peer,
                                        const frame_header& header) {
   peer_host host{peer, header.sender};
@@ -12,7 +21,9 @@ host_monitor::news host_monitor::heard(member_index peer,
   i->second = {header, ticks_};
   if (!is_new && before.life != header.life)
     return news::lost;
-  return is_new || before.epoch != header.epoch ? news::changed : news::none;
+  if (is_new)
+    return news::changed;
+  return before.epoch != header.epoch ? news::new_epoch : news::none;
 }
 
 void host_monitor::disconnected(member_index peer) {
@@ -21,23 +32,61 @@ void host_monitor::disconnected(member_index peer) {
     i = heard_.erase(i);
 }
 
-bool host_monitor::is_alive(member_index peer,
-                            const partition_id& partition) const {
+const host_monitor::contact*
+host_monitor::find(member_index peer, const partition_id& partition) const {
   for (auto i = heard_.lower_bound({peer, {}});
        i != heard_.end() && i->first.member == peer; ++i)
     if (i->first.share.has(partition))
-      return true;
-  return false;
+      return &i->second;
+  return nullptr;
 }
 
-std::vector<peer_host> host_monitor::tick(bool excuses_silence) {
+bool host_monitor::is_alive(member_index peer,
+                            const partition_id& partition) const {
+  return find(peer, partition) != nullptr;
+}
+
+void host_monitor::expect_stall(uint64_t ms) {
+  stalls_until_
+    = std::max(stalls_until_,
+               ticks_ + 1 + std::min(ms / raft::tick_ms, max_excused_ticks));
+}
+
+bool host_monitor::excuses(member_index peer, const contact& last) const {
+  // While heartbeats arrive, the transfer is not what holds up a message.
+  auto ticks = ticks_ - last.tick;
+  return ticks_ < stalls_until_
+         || (ticks > settings_.heartbeat_ticks && ticks <= max_excused_ticks
+             && is_transferring(peer));
+}
+
+bool host_monitor::excuses_silence(member_index peer,
+                                   const partition_id& partition) const {
+  if (ticks_ < stalls_until_)
+    return true;
+  const auto* last = is_transferring(peer) ? find(peer, partition) : nullptr;
+  return last != nullptr && excuses(peer, *last);
+}
+
+std::vector<peer_host>
+host_monitor::tick(const std::vector<link_state>& links) {
   ++ticks_;
-  if (excuses_silence)
-    for (auto& [host, last] : heard_)
-      last.tick = ticks_;
+  links_.resize(links.size());
+  uint32_t longest_ms = 0;
+  for (size_t m = 0; m < links.size(); ++m) {
+    if (links[m].transfer_progress != links_[m].state.transfer_progress)
+      links_[m].transfers_until = ticks_ + settings_.timeout_ticks();
+    links_[m].state = links[m];
+    if (links[m].is_down)
+      links_[m].transfers_until = 0;
+    else
+      longest_ms = std::max(longest_ms, links[m].round_trip_ms);
+  }
+  settings_.round_trip_ms = std::min(longest_ms, max_round_trip_ms);
   std::vector<peer_host> silent;
-  for (const auto& [host, last] : heard_)
-    if (ticks_ >= last.tick + timeout_ticks_)
+  for (auto& [host, last] : heard_)
+    if (!excuses(host.member, last)
+        && ++last.silent_ticks >= settings_.timeout_ticks())
       silent.push_back(host);
   for (const auto& host : silent)
     heard_.erase(host);

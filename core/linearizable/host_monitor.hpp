@@ -1,8 +1,9 @@
-// Detects the failure of other partition hosts, for the groups that sleep.
+// Tells failed partition hosts from slow ones, and from slow links.
 
 #pragma once
 
 #include "covey/core/linearizable/batch.hpp"
+#include "covey/core/raft/group_state.hpp"
 
 #include <map>
 
@@ -20,6 +21,14 @@ inline bool operator<(const peer_host& x, const peer_host& y) {
          < std::tie(y.member, y.share.workers, y.share.worker);
 }
 
+/// What a node's link has measured of a peer.
+struct link_state {
+  uint32_t round_trip_ms = 0;
+  /// Changes whenever a large transfer to or from the peer advances.
+  uint32_t transfer_progress = 0;
+  bool is_down = false;
+};
+
 /// Idle groups have no timers. Instead, hosts that share any group exchange one
 /// heartbeat, and every frame counts as one. Each host of a peer is watched
 /// separately, because it may stall or fail while the others run.
@@ -27,37 +36,66 @@ class host_monitor {
 public:
   enum class news : uint8_t {
     none,
-    /// The host is back or has a new epoch: its leaders should contact it.
+    /// The host is back: its leaders should contact it.
     changed,
+    /// The host may now have replicas whose messages it has dropped so far.
+    new_epoch,
     /// The host's replicas have stopped or restarted: they lead nothing.
     lost,
   };
 
-  host_monitor(uint32_t heartbeat_ticks, uint32_t timeout_ticks)
-    : heartbeat_ticks_(heartbeat_ticks), timeout_ticks_(timeout_ticks) {}
+  explicit host_monitor(const raft::options& settings) : settings_(settings) {}
 
   news heard(member_index peer, const frame_header& header);
   void disconnected(member_index peer);
   /// Whether the host that drives `partition` at `peer` is sending frames.
   bool is_alive(member_index peer, const partition_id& partition) const;
-  /// Returns the hosts that have just fallen silent.
-  /// With `excuses_silence`, all hosts count as heard.
-  std::vector<peer_host> tick(bool excuses_silence = false);
+  /// A large entry may stall this host and its peers for this long.
+  void expect_stall(uint64_t ms);
+  /// `links` has the state of each member's link. Returns the hosts that have
+  /// just fallen silent.
+  std::vector<peer_host> tick(const std::vector<link_state>& links);
   /// Whether this tick sends heartbeats.
   bool is_heartbeat_due() const {
-    return ticks_ % heartbeat_ticks_ == 0;
+    return ticks_ % settings_.heartbeat_ticks == 0;
+  }
+  /// Whether a stall or a transfer explains why that host says nothing.
+  bool excuses_silence(member_index peer, const partition_id& partition) const;
+  /// Whether a large transfer with the peer has advanced within the timeout.
+  bool is_transferring(member_index peer) const {
+    return peer < links_.size() && ticks_ < links_[peer].transfers_until;
+  }
+  bool is_connected(member_index peer) const {
+    return peer >= links_.size() || !links_[peer].state.is_down;
+  }
+  /// To the most distant connected member.
+  uint32_t round_trip_ms() const {
+    return settings_.round_trip_ms;
+  }
+  uint64_t timeout_ms() const {
+    return uint64_t{settings_.timeout_ticks()} * raft::tick_ms;
   }
 
 private:
   struct contact {
     frame_header header;
     uint64_t tick = 0;
+    /// The ticks since then that were not excused.
+    uint32_t silent_ticks = 0;
+  };
+  struct link {
+    link_state state;
+    uint64_t transfers_until = 0;
   };
 
-  uint32_t heartbeat_ticks_;
-  uint32_t timeout_ticks_;
+  const contact* find(member_index peer, const partition_id& partition) const;
+  bool excuses(member_index peer, const contact& last) const;
+
+  raft::options settings_;
   uint64_t ticks_ = 0;
+  uint64_t stalls_until_ = 0;
   std::map<peer_host, contact> heard_;
+  std::vector<link> links_;
 };
 
 } // namespace covey::core

@@ -17,6 +17,10 @@ inline bool operator<(const partition_id& x, const partition_id& y) {
   return std::tie(x.instance, x.index) < std::tie(y.instance, y.index);
 }
 
+inline bool operator==(const partition_id& x, const partition_id& y) {
+  return x.instance == y.instance && x.index == y.index;
+}
+
 /// The upper limit of `runtime.workers`.
 inline constexpr uint32_t max_partition_hosts = 64;
 

@@ -82,7 +82,19 @@ struct target {
   bool includes(voter_id id) const {
     return contains(voters, id) || contains(learners, id);
   }
+  /// A replica that is not among the `voters` ranks last.
+  uint32_t rank_of(voter_id id) const {
+    auto i = static_cast<size_t>(std::find(voters.begin(), voters.end(), id)
+                                 - voters.begin());
+    return ranks.empty() ? 0 : i < ranks.size() ? ranks[i] : UINT32_MAX;
+  }
 };
+
+inline bool operator==(const target& x, const target& y) {
+  return x.epoch == y.epoch && x.voters == y.voters && x.learners == y.learners
+         && x.recovery_era == y.recovery_era && x.survivors == y.survivors
+         && x.ranks == y.ranks;
+}
 
 void write_configuration(byte_writer& out, const configuration& x);
 /// False if the bytes are malformed.

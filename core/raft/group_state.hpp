@@ -49,6 +49,8 @@ enum class planted_bug : uint8_t {
   pin_without_lock,
   skip_read_check,
   overtake_refused_command,
+  ignore_staleness,
+  stale_read_ignores_range,
   // The test itself restores an old disk without replacing its voter id.
   keep_voter_id,
   // The test's follower reads a new partition before it has finished the old
@@ -56,10 +58,14 @@ enum class planted_bug : uint8_t {
   read_child_first,
 };
 
+inline constexpr uint32_t tick_ms = 50;
+/// From this round trip on, waiting for an earlier message costs more than
+/// sending another one.
+inline constexpr uint32_t distant_round_trip_ms = 5;
+
 struct options {
   uint32_t heartbeat_ticks = 2;
-  /// The election timeout is drawn from 1 to 1.5 times this number. A group
-  /// without requests for this long goes to sleep.
+  /// A group without requests for this long goes to sleep.
   uint32_t election_ticks = 12;
   /// The preferred replica becomes leader once it has responded for this long.
   uint32_t rebalance_ticks = 60;
@@ -70,7 +76,21 @@ struct options {
   /// Of the applied entries that are retained for lagging replicas.
   uint64_t retained_bytes = 64 << 20;
   planted_bug planted = planted_bug::none;
+  /// As measured to the most distant peer.
+  uint32_t round_trip_ms = 0;
+
+  uint32_t round_trip_ticks() const {
+    return round_trip_ms / tick_ms;
+  }
+  /// The election timeout is drawn from 1 to 1.5 times this number.
+  uint32_t timeout_ticks() const {
+    return election_ticks + 2 * round_trip_ticks();
+  }
 };
+
+/// Whether a peer's silence during a tick has a known, harmless cause. An empty
+/// function excuses nobody.
+using silence_excuse = std::function<bool(voter_id)>;
 
 struct group_state {
   voter_id self = 0;

@@ -4,6 +4,14 @@
 
 namespace covey::core::raft {
 
+namespace {
+
+bool must_leave(const group_state& group) {
+  return group.draining || !group.entries.config().has_voter(group.self);
+}
+
+} // namespace
+
 leader::leader(group_state& group, disk_state disk)
   : group_(group), disk_(disk), noop_index_(group.entries.last_index() + 1) {
   update_replicas();
@@ -225,12 +233,8 @@ void leader::reconfigure() {
     change_voters(repaired_voters(), now.epoch);
 }
 
-bool leader::must_leave() const {
-  return group_.draining || !group_.entries.config().has_voter(group_.self);
-}
-
 bool leader::should_leave() const {
-  return must_leave() || (!has_room(group_.self) && quorum_has_room());
+  return must_leave(group_) || (!has_room(group_.self) && quorum_has_room());
 }
 
 voter_id leader::successor() const {
@@ -246,13 +250,17 @@ voter_id leader::successor() const {
   auto can_write = [&](voter_id id) {
     return can_lead(id) && has_room(id);
   };
-  const auto& preferred = group_.wanted.voters;
-  if (!preferred.empty() && can_write(preferred.front()))
-    return preferred.front();
+  const auto& wanted = group_.wanted;
+  auto best
+    = std::find_if(wanted.voters.begin(), wanted.voters.end(), can_write);
+  if (best != wanted.voters.end()
+      && (best == wanted.voters.begin() || should_leave()
+          || wanted.rank_of(*best) < wanted.rank_of(group_.self)))
+    return *best;
   if (!should_leave())
     return 0;
   auto i = std::find_if(config.voters.begin(), config.voters.end(), can_write);
-  if (i == config.voters.end() && must_leave())
+  if (i == config.voters.end() && must_leave(group_))
     i = std::find_if(config.voters.begin(), config.voters.end(), can_lead);
   return i != config.voters.end() ? *i : 0;
 }
@@ -263,7 +271,7 @@ void leader::hand_over() {
           || preferred_ticks_ >= group_.settings.rebalance_ticks)) {
     handover_to_ = successor();
     handover_sent_ = false;
-    handover_ticks_ = handover_to_ != 0 ? group_.settings.election_ticks : 0;
+    handover_ticks_ = handover_to_ != 0 ? group_.settings.timeout_ticks() : 0;
   }
   if (handover_to_ != 0 && !handover_sent_
       && replicas_.at(handover_to_).match() == group_.entries.last_index()) {
@@ -286,13 +294,13 @@ bool leader::may_sleep() const {
          && std::all_of(replicas_.begin(), replicas_.end(), is_done);
 }
 
-bool leader::tick(bool excuses_silence) {
+bool leader::tick(const silence_excuse& excuses) {
   if (asleep_)
     return true;
   const auto& settings = group_.settings;
   update_replicas();
   for (auto& [id, replica] : replicas_)
-    if (!excuses_silence)
+    if (!excuses || !excuses(id))
       replica.tick(settings, streams_);
   auto has_quorum = group_.entries.config().has_quorum([&](voter_id id) {
     return id == group_.self || replicas_.at(id).is_responsive(settings);
@@ -342,8 +350,11 @@ void leader::release(voter_id id) {
 void leader::flush(bool may_send_pages) {
   reconfigure();
   hand_over();
-  // Reads that arrive during a round share the next one.
-  if (round_wanted_ && (heartbeat_due_ || confirmed_round() == round_)) {
+  // Reads that arrive during a round share the next one, unless that would make
+  // them wait for a distant replica twice.
+  if (round_wanted_
+      && (heartbeat_due_ || confirmed_round() == round_
+          || group_.settings.round_trip_ms >= distant_round_trip_ms)) {
     ++round_;
     round_wanted_ = false;
     heartbeat_due_ = true;

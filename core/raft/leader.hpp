@@ -33,7 +33,12 @@ public:
   void on_campaign(voter_id from);
   void advance_commit();
   /// Returns false if no quorum responds, in which case the leader must resign.
-  bool tick(bool excuses_silence);
+  bool tick(const silence_excuse& excuses);
+  /// The link to `id` is still delivering a large message of this group.
+  void note_transit(voter_id id) {
+    if (auto i = replicas_.find(id); i != replicas_.end())
+      i->second.note_transit();
+  }
   /// Sends everything that is due. Snapshot steps need `may_send_pages`.
   void flush(bool may_send_pages);
 
@@ -70,7 +75,6 @@ private:
   bool is_step_due(const replication& x) const;
   /// Lets an exhausted replica discard what a quorum with room has.
   void release(voter_id id);
-  bool must_leave() const;
   bool should_leave() const;
   /// The replica that should lead instead of this one; 0 if there is none.
   voter_id successor() const;

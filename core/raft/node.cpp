@@ -61,7 +61,7 @@ node::node(voter_id self, const options& settings, const stored_state& stored,
 
 void node::restart_timer(uint32_t min_ticks) {
   random_ = hash64({}, random_ + 1);
-  auto spread = group_.settings.election_ticks / 2 + 1;
+  auto spread = group_.settings.timeout_ticks() / 2 + 1;
   ticks_left_ = min_ticks + static_cast<uint32_t>(random_ % spread);
   asleep_ = false;
 }
@@ -126,7 +126,7 @@ void node::resign() {
 
 void node::enter_term(uint64_t term) {
   if (leader_ || asleep_)
-    restart_timer(group_.settings.election_ticks);
+    restart_timer(group_.settings.timeout_ticks());
   resign();
   group_.term = term;
   vote_ = 0;
@@ -152,17 +152,18 @@ bool node::may_campaign() const {
   return !group_.draining && (!follower_.missing() || needs_recovery());
 }
 
-void node::tick(bool excuses_silence) {
+void node::tick(uint32_t round_trip_ms, const silence_excuse& excuses) {
+  group_.settings.round_trip_ms = round_trip_ms;
   if (leader_) {
-    if (!leader_->tick(excuses_silence)) {
+    if (!leader_->tick(excuses)) {
       resign();
-      restart_timer(group_.settings.election_ticks);
+      restart_timer(group_.settings.timeout_ticks());
     }
-  } else if (!asleep_ && !(excuses_silence && leader_id_ != 0)
+  } else if (!asleep_ && !(leader_id_ != 0 && excuses && excuses(leader_id_))
              && --ticks_left_ == 0) {
     leader_id_ = 0;
     // The first timeout proves that the leader is gone; retries can be quick.
-    restart_timer(group_.settings.election_ticks / 2);
+    restart_timer(group_.settings.timeout_ticks() / 2);
     if (!group_.wanted.includes(group_.self))
       follower_.abandon_snapshot();
     if (may_campaign())
@@ -174,7 +175,7 @@ void node::start_campaign(bool pre_vote) {
   auto recovery = needs_recovery();
   if (!pre_vote) {
     enter_term(group_.term + 1);
-    restart_timer(group_.settings.election_ticks);
+    restart_timer(group_.settings.timeout_ticks());
     vote_ = group_.self;
     ++elections_;
   }
@@ -223,7 +224,7 @@ void node::on_vote_request(const message& from, const vote_request& x) {
     vote_ = from.from;
     vote_changed_ = true;
     campaign_.reset();
-    restart_timer(group_.settings.election_ticks);
+    restart_timer(group_.settings.timeout_ticks());
   } else if (campaign_ && !campaign_->pre_vote && from.term == group_.term) {
     // The vote is probably split, so a full timeout would be wasted.
     restart_timer(group_.settings.heartbeat_ticks);
@@ -280,7 +281,7 @@ void node::on_leader_message(message& x) {
   }
   campaign_.reset();
   leader_id_ = x.from;
-  restart_timer(group_.settings.election_ticks);
+  restart_timer(group_.settings.timeout_ticks());
   if (auto* append = std::get_if<append_request>(&x.body))
     asleep_ = follower_.on_append(x.from, *append) && append->sleep
               && group_.wanted.includes(group_.self);

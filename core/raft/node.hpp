@@ -62,9 +62,9 @@ public:
   /// Hands over leadership and stops campaigning.
   void drain();
   void receive(message x);
-  /// May be skipped while `is_asleep`. With `excuses_silence`, the tick brings
-  /// neither a known leader nor its replicas closer to a timeout.
-  void tick(bool excuses_silence = false);
+  /// May be skipped while `is_asleep`. The tick brings no excused leader or
+  /// replica closer to a timeout.
+  void tick(uint32_t round_trip_ms = 0, const silence_excuse& excuses = {});
   /// The host of `peer` has restarted, fallen silent, or lost its connection.
   void peer_lost(voter_id peer);
   /// Restarts a sleeping leader's timers.

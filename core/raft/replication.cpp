@@ -101,11 +101,14 @@ void replication::on_refusal(const append_refusal& x, group_state& group,
 }
 
 void replication::tick(const options& settings, uint64_t& streams) {
-  silent_ticks_ = std::min(silent_ticks_ + 1, settings.election_ticks);
+  // A lost replica must stay so when the timeout rises.
+  silent_ticks_ = silent_ticks_ < settings.timeout_ticks() - 1
+                    ? silent_ticks_ + 1
+                    : UINT32_MAX;
   if (!is_responsive(settings))
     contact_ = contact::lost;
   rest_ticks_ -= should_rest() ? 1 : 0;
-  if (state_ == state::step_sent && ++step_ticks_ > settings.election_ticks) {
+  if (state_ == state::step_sent && ++step_ticks_ > settings.timeout_ticks()) {
     // The refusal of the next heartbeat says where the replica stands.
     stream_ = ++streams;
     resume_after(snapshot_index_);

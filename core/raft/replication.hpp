@@ -54,12 +54,13 @@ public:
     return contact_ != contact::lost && !sends_snapshot();
   }
   bool is_responsive(const options& settings) const {
-    return silent_ticks_ < settings.election_ticks;
+    return silent_ticks_ < settings.timeout_ticks();
   }
   /// Whether the replica has just shown that it takes entries.
   bool is_live(const options& settings) const {
     return contact_ == contact::heard && !sends_snapshot() && match_ > 0
-           && silent_ticks_ <= 2 * settings.heartbeat_ticks;
+           && silent_ticks_
+                <= 2 * settings.heartbeat_ticks + settings.round_trip_ticks();
   }
   bool is_lost() const {
     return contact_ == contact::lost;
@@ -74,6 +75,10 @@ public:
   void on_refusal(const append_refusal& x, group_state& group,
                   uint64_t& streams);
   void tick(const options& settings, uint64_t& streams);
+  /// The link is still delivering the last snapshot step.
+  void note_transit() {
+    step_ticks_ = 0;
+  }
   /// Gives the replica a full timeout to respond after the group has slept.
   void wake() {
     silent_ticks_ = 0;

@@ -99,7 +99,7 @@ struct execution_context {
   /// A replica runs a stale read, and discards any change. Of its notes, only
   /// `protocol` outlasts the batch.
   bool is_stale = false;
-  /// False only as a planted bug: an expired key is hidden, not deleted.
+  /// False for stale reads: an expired key is hidden, not deleted.
   bool logs_expiry = true;
   /// Values cannot be stored, but they can be deleted.
   bool disk_full = false;

@@ -553,4 +553,32 @@ CAF_TEST(
   CAF_CHECK_EQUAL(follower.group().commit, 2U);
 }
 
+CAF_TEST(a leader hands over to a better rank while the preferred one is down) {
+  for (uint8_t rank : {0, 1}) {
+    raft_world world{1, 3, 3, {}};
+    world.run(5);
+    CAF_REQUIRE_EQUAL(world.leader(), 1U);
+    world.crash(3);
+    raft::target wanted{2, {3, 2, 1}, {}, 0, {}, {0, 0, rank}};
+    world.set_target(1, wanted);
+    world.set_target(2, wanted);
+    world.run(100);
+    CAF_CHECK_EQUAL(world.leader(), rank == 0 ? 1U : 2U);
+  }
+}
+
+CAF_TEST(read rounds overlap only if a replica is distant) {
+  for (uint32_t round_trip_ms : {0, 80}) {
+    raft_world world{1, 3, 3, {}};
+    world.run(5);
+    world.act(1, [&](raft::node& x) {
+      x.tick(round_trip_ms);
+    });
+    world.network.clear();
+    for (int i = 0; i < 3; ++i)
+      world.start_read(1);
+    CAF_CHECK_EQUAL(world.network.size(), round_trip_ms == 0 ? 2U : 6U);
+  }
+}
+
 } // namespace raft_test

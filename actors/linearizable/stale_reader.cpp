@@ -1,0 +1,120 @@
+#include "covey/actors/linearizable/stale_reader.hpp"
+
+#include "covey/core/base/spare_batches.hpp"
+
+namespace covey {
+
+void stale_reader::work::run(storage::session& session, leader_work::task x,
+                             core::read_horizon horizon) {
+  rows.open(session, std::move(x.rows));
+  x.context.meter = &meter;
+  for (const auto& next : batches) {
+    if (!results.empty()
+        && (meter.has_met_long_operation() || options.now_us() > x.end_us))
+      break;
+    ++x.context.random;
+    auto bytes = executor.run(rows, next.batch, x.context, horizon);
+    if (bytes.empty())
+      break;
+    results.push_back(std::move(bytes));
+  }
+  rows.close();
+}
+
+stale_reader::stale_reader(const partition_leader::services& host,
+                           core::partition_id id, uint32_t space)
+  : host_(host), id_(id), work_(std::make_shared<work>(host.execution, space)) {
+}
+
+stale_reader::~stale_reader() {
+  work_->meter.cancel();
+}
+
+bool stale_reader::has_work(const turn_budget& budget) const {
+  if (work_->is_lent || !work_->batches.empty())
+    return !work_->is_lent;
+  auto needs_helper = needs_long_run_ || !budget.rows_are_cached;
+  return !queue_.empty() && (!needs_long_run_ || budget.long_operations > 0)
+         && !(needs_helper && host_.store.rows().awaits_write_out());
+}
+
+void stale_reader::collect(turn_budget& budget) {
+  auto& batches = work_->batches;
+  host_.store.check(work_->rows.failure());
+  needs_long_run_ = work_->meter.has_met_long_operation()
+                    && work_->results.size() < batches.size();
+  auto next = batches.begin();
+  for (auto& bytes : work_->results) {
+    core::shared_bytes results{std::move(bytes)};
+    core::byte_reader in{results.view()};
+    while (in.ok() && in.remaining() > 0)
+      ++(core::read_result(in, results).status
+             == core::operation_status::deferred
+           ? budget.activity.refused_stale_reads
+           : budget.activity.stale_reads);
+    responses_.push_back(
+      response_to(*next, core::batch_response::kind::executed));
+    responses_.back().second.results = std::move(results);
+    recycle((next++)->batch.items);
+  }
+  queue_.insert(queue_.begin(), std::make_move_iterator(next),
+                std::make_move_iterator(batches.end()));
+  batches.clear();
+  work_->results.clear();
+}
+
+void stale_reader::execute(core::execution_context context,
+                           core::read_horizon horizon, turn_budget& budget) {
+  if (!work_->is_lent && !work_->batches.empty())
+    collect(budget);
+  if (!has_work(budget))
+    return;
+  take_runnable(queue_, work_->batches, budget);
+  if (work_->batches.empty())
+    return;
+  auto& rows = host_.store.rows();
+  leader_work::task x{rows.view(), std::move(context), budget.end_us, {}};
+  auto is_long = needs_long_run_;
+  work_->meter.begin_series(is_long);
+  if (!is_long && budget.rows_are_cached) {
+    work_->run(host_.store.session(), std::move(x), horizon);
+    return collect(budget);
+  }
+  budget.long_operations -= is_long ? 1 : 0;
+  work_->is_lent = true;
+  x.end_us = UINT64_MAX;
+  auto run = [lent = work_, x = std::move(x),
+              horizon](storage::session& session) mutable {
+    lent->run(session, std::move(x), horizon);
+  };
+  // A write-out would show the helper later entries.
+  host_.jobs.add({0, false, std::move(run)},
+                 [&host = host_, lent = work_, id = id_, is_long,
+                  hold = rows.hold_write_out()] {
+                   lent->is_lent = false;
+                   host.on_returned(id, is_long);
+                 });
+}
+
+void stale_reader::refuse(turn_budget& budget, bool is_void) {
+  if (!is_void && !work_->is_lent && !work_->batches.empty())
+    collect(budget);
+  auto refuse_all = [&](const std::vector<received_batch>& batches) {
+    for (const auto& x : batches) {
+      budget.activity.refused_stale_reads += x.batch.items.size();
+      responses_.push_back(response_to(x, core::batch_response::kind::refused));
+    }
+  };
+  refuse_all(std::exchange(queue_, {}));
+  if (is_void)
+    refuse_all(work_->batches);
+  needs_long_run_ = false;
+}
+
+void stale_reader::release(std::vector<addressed_response>& out) {
+  for (auto& x : responses_)
+    add_to_batch(out, std::move(x));
+  responses_.clear();
+}
+
+} // namespace covey

@@ -1,0 +1,132 @@
+#include "covey/core/linearizable/stale_reads.hpp"
+
+#include "covey/core/cluster/ring/stale_reads.hpp"
+#include "covey/core/linearizable/shared_sources.hpp"
+#include "covey/core/linearizable/splits/owned_range.hpp"
+
+#include <algorithm>
+
+namespace covey::core {
+
+std::optional<member_index>
+nearby_replica(const cluster_view& view, const keyspace& ks,
+               const std::vector<member_index>& voters,
+               std::optional<member_index> leader, member_index self,
+               const std::function<bool(member_index)>& is_usable) {
+  auto is_local = [&](member_index m) {
+    return m < view.members()
+           && view.at(m).data_centre == view.at(self).data_centre;
+  };
+  auto local = static_cast<size_t>(
+    std::count_if(voters.begin(), voters.end(), is_local));
+  // A strong read then stays in this data centre, too.
+  if (ks.stale_reads_ms == automatic_stale_reads && 2 * local > voters.size()
+      && is_local(leader.value_or(voters.front())))
+    return std::nullopt;
+  if (std::count(voters.begin(), voters.end(), self) != 0 && is_usable(self))
+    return self;
+  // Nodes without a replica start at different voters, which spreads the reads.
+  for (size_t i = 0; i < voters.size(); ++i)
+    if (auto m = voters[(self + i) % voters.size()];
+        is_local(m) && is_usable(m))
+      return m;
+  return std::nullopt;
+}
+
+void replica_freshness::note_commit(uint64_t term, uint64_t index,
+                                    uint64_t now_ms) {
+  if (std::exchange(term_, term) != term)
+    awaited_ = newest_ = {};
+  newest_ = {std::max(index, newest_.index), now_ms};
+  if (!awaited_.at_ms)
+    awaited_ = newest_;
+}
+
+void replica_freshness::note_applied(const raft::group_state& group) {
+  // Until its no-op commits, a leader does not know all that is committed.
+  if (!awaited_.at_ms || group.applied < awaited_.index || group.term != term_
+      || group.entries.term_at(group.applied) != term_)
+    return;
+  auto has_newest = group.applied >= newest_.index;
+  current_ms_ = (has_newest ? newest_ : awaited_).at_ms;
+  awaited_ = has_newest ? commit{} : newest_;
+}
+
+uint64_t stale_executor::settled_ms(row_reader& stored, uint64_t current_ms) {
+  constexpr size_t max_intents = 4096;
+  while (!intents_.empty() && !stored.get(intents_.back()))
+    intents_.pop_back();
+  if (!intents_.empty())
+    return settled_ms_;
+  settled_ms_ = std::max(settled_ms_, intents_ms_);
+  stored.scan(row_key::intents, prefix_end(std::string{row_key::intents}),
+              [this](std::string_view key, std::string_view) {
+                intents_.emplace_back(key);
+                return intents_.size() < max_intents;
+              });
+  // An incomplete list proves nothing.
+  intents_ms_ = intents_.size() < max_intents ? current_ms : 0;
+  if (intents_.empty())
+    settled_ms_ = current_ms;
+  return settled_ms_;
+}
+
+std::string stale_executor::run(row_reader& stored, const batch& x,
+                                execution_context context,
+                                read_horizon horizon) {
+  auto for_leader = [] {
+    return operation_result{operation_status::deferred, {}, {}};
+  };
+  auto now_us = options_.now_us();
+  leader_rows rows{stored, now_us / 1000};
+  context.is_stale = true;
+  context.logs_expiry = false;
+  context.split.limits.is_automatic = false;
+  owned_range range{rows};
+  range.follow(context);
+  auto ignores_range
+    = is_planted(options_.planted, raft::planted_bug::stale_read_ignores_range);
+  if (ignores_range) {
+    context.first_slot = 0;
+    context.end_slot = slot_count;
+  }
+  auto is_usable
+    = !rows.is_damaged()
+      && (!context.split.may_split
+          || settled_ms(stored, horizon.current_ms) >= horizon.required_ms);
+  operation_runner runner{rows,
+                          options_,
+                          0,
+                          {[&](const operation&, execution_context&) {
+                             return for_leader();
+                           },
+                           {}}};
+  runner.begin_batch(now_us);
+  rows.notes().protocol.swap(protocol_);
+  std::string results;
+  std::string expanded;
+  byte_writer out{results};
+  for (const auto& item : x.items) {
+    if (!results.empty() && runner.must_stop(results.size()))
+      break;
+    std::optional<operation_result> result;
+    if (is_usable && (range.admits(item, context) || ignores_range))
+      result
+        = runner.run_encoded(expand_sources(x.items, item, expanded), context);
+    auto status = result ? result->status : operation_status::deferred;
+    // Only a leader admits large operations.
+    if (status == operation_status::postponed
+        && !context.meter->has_postponed_large_operation())
+      break;
+    auto is_served = status == operation_status::ok
+                     || status == operation_status::invalid
+                     || status == operation_status::too_large;
+    write_result(out, is_served ? *result : for_leader());
+    if (status == operation_status::postponed)
+      break;
+  }
+  rows.notes().protocol.swap(protocol_);
+  return results;
+}
+
+} // namespace covey::core

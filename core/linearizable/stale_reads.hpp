@@ -1,0 +1,109 @@
+// The decisions behind stale reads: which replica serves them, whether it is
+// recent enough, and what it returns.
+
+#pragma once
+
+#include "covey/core/cluster/ring/cluster_view.hpp"
+#include "covey/core/linearizable/batch.hpp"
+#include "covey/core/linearizable/operation_runner.hpp"
+
+namespace covey::core {
+
+/// The voter that serves the stale reads of `self`: itself, or else one in its
+/// data centre. Nothing if they go to the leader. The keyspace allows stale
+/// reads, and the first of the `voters` is the preferred leader.
+std::optional<member_index>
+nearby_replica(const cluster_view& view, const keyspace& ks,
+               const std::vector<member_index>& voters,
+               std::optional<member_index> leader, member_index self,
+               const std::function<bool(member_index)>& is_usable);
+
+/// Tracks how recently a replica had applied all that its leader had committed.
+/// Times are monotonic, and no clocks of different nodes are compared.
+class replica_freshness {
+public:
+  /// The leader of `term` had committed up to `index` at about this time.
+  void note_commit(uint64_t term, uint64_t index, uint64_t now_ms);
+  /// The leader is asleep and alive, so it has committed nothing since.
+  void renew(uint64_t now_ms) {
+    note_commit(term_, newest_.index, now_ms);
+  }
+  /// Call it once the rows have the group's applied entries.
+  void note_applied(const raft::group_state& group);
+  /// The rows have every entry that was known to be committed at this time.
+  std::optional<uint64_t> current_ms() const {
+    return current_ms_;
+  }
+
+private:
+  struct commit {
+    uint64_t index = 0;
+    std::optional<uint64_t> at_ms;
+  };
+
+  uint64_t term_ = 0;
+  /// Under steady writes a replica may never reach the newest commit, so it
+  /// also keeps an earlier one until it has applied that.
+  commit awaited_;
+  commit newest_;
+  std::optional<uint64_t> current_ms_;
+};
+
+/// Dates a host's contacts with leaders by its last tick, so that a message
+/// costs no clock read.
+class contact_clock {
+public:
+  /// `timeout_ms` is the election timeout.
+  void tick(uint64_t now_ms, uint64_t timeout_ms) {
+    if (ticked_ms_ && now_ms > *ticked_ms_ + timeout_ms)
+      resumes_ms_ = now_ms + 2 * timeout_ms;
+    ticked_ms_ = now_ms;
+  }
+  /// Nothing for a while after the host was paused: old messages are still
+  /// arriving then, and a deposed leader has not timed out yet.
+  std::optional<uint64_t> now_ms() const {
+    return ticked_ms_ >= resumes_ms_ ? ticked_ms_ : std::nullopt;
+  }
+
+private:
+  std::optional<uint64_t> ticked_ms_;
+  uint64_t resumes_ms_ = 0;
+};
+
+/// Of one run of stale reads, on the replica's monotonic clock.
+struct read_horizon {
+  /// As in `replica_freshness`.
+  uint64_t current_ms = 0;
+  /// The reads must reflect every write that was acknowledged before this time.
+  uint64_t required_ms = 0;
+};
+
+/// Runs reads on the applied rows of one copy of a partition. It ignores locks,
+/// hides expired keys, and discards any change.
+class stale_executor {
+public:
+  /// `options` outlives the executor.
+  explicit stale_executor(const executor_options& options)
+    : options_(options) {}
+
+  /// Returns the encoded results of the first items. An item that only the
+  /// leader can run gets the status `deferred`. The results are empty if the
+  /// context's meter has postponed the first item.
+  std::string run(row_reader& stored, const batch& x, execution_context context,
+                  read_horizon horizon);
+
+private:
+  /// A transaction may be acknowledged while its part here is still an intent.
+  /// Returns a time before which no such transaction was acknowledged.
+  uint64_t settled_ms(row_reader& stored, uint64_t current_ms);
+
+  const executor_options& options_;
+  /// The replica's `leader_notes::protocol`.
+  std::any protocol_;
+  /// The rows of the intents that existed as of `intents_ms_`.
+  std::vector<std::string> intents_;
+  uint64_t intents_ms_ = 0;
+  uint64_t settled_ms_ = 0;
+};
+
+} // namespace covey::core
