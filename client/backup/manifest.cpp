@@ -86,6 +86,9 @@ backup_keyspace keyspace_of(const nlohmann::json& x) {
                              i->is_string()    ? i->get<std::string>()
                              : i->is_boolean() ? (i->get<bool>() ? "on" : "off")
                                                : i->dump());
+  // Releases without the option had only strong reads.
+  if (is_linearizable(s) && s.stale_reads().empty())
+    s.set_stale_reads("off");
   if (auto feed = x.find("feed"); feed != x.end()) {
     auto& to = *s.mutable_feed();
     to.set_content(feed->at("content").get<std::string>());

@@ -249,10 +249,12 @@ bool conversion::check_target() {
   if (found == nullptr) {
     creation_ = creation_request(source_, opts_.change);
     // Invalid settings must show before writes are paused.
-    auto trial = creation_;
-    trial.set_dry_run(true);
-    if (!change(trial))
-      return false;
+    auto reply = add_keyspace_copy("keyspace", creation_, [this](auto trial) {
+      trial.set_dry_run(true);
+      return kv_.change_keyspace(trial, opts_.request);
+    });
+    if (auto code = static_cast<errc>(reply.code()); code != errc::none)
+      return stop(reply.text(), exit_code(code));
     warn_of_conversion(source_, planned_keyspace(creation_));
     warn_of_lost_quota("keyspace", source_, target_name_);
     return true;

@@ -81,6 +81,11 @@ private:
   /// Creates the keyspace if that is needed.
   int make_ready(const backup_keyspace& ks, wire::StatusReply& status);
   int make(const backup_keyspace& ks);
+  wire::KeyspaceReply add(wire::KeyspaceRequest& request) {
+    return add_keyspace_copy("restore", request, [this](const auto& x) {
+      return kv_.change_keyspace(x, opts_.request);
+    });
+  }
   /// A keyspace of the same name may be just the default of a new cluster. Only
   /// --as makes a linearizable keyspace leaderless.
   bool must_recreate(const backup_keyspace& ks,
@@ -136,7 +141,7 @@ int restore_run::make(const backup_keyspace& ks) {
   request.set_name(name_of(ks));
   if (!opts_.replication.empty())
     request.set_replication(opts_.replication);
-  auto reply = kv_.change_keyspace(request, opts_.request);
+  auto reply = add(request);
   if (auto code = static_cast<errc>(reply.code()); code != errc::none)
     return report("restore",
                   {code,
@@ -197,7 +202,7 @@ int restore_run::set_read_only(const std::string& name, bool is_on) {
 int restore_run::replace(const wire::KeyspaceStatus& next) {
   auto request = request_to_create(next, true);
   request.set_replace(true);
-  auto reply = kv_.change_keyspace(request, opts_.request);
+  auto reply = add(request);
   if (auto code = static_cast<errc>(reply.code()); code != errc::none)
     return report("restore",
                   {code,
@@ -290,14 +295,20 @@ void restore_run::warn_of_settings(const backup_keyspace& ks,
                      const std::string& then) {
     if (now == then)
       return;
-    differences += (flags.empty() ? "" : ", ") + name + " " + now
-                   + " (backup: " + then + ")";
-    flags += " --" + name + " " + then;
+    auto shown = [](const std::string& x) {
+      return x.empty() ? "\"\"" : x;
+    };
+    differences += (flags.empty() ? "" : ", ") + name + " " + shown(now)
+                   + " (backup: " + shown(then) + ")";
+    flags += " --" + name + " " + shown(then);
   };
   compare("ttl-s", text(here.default_ttl_s()), text(saved.default_ttl_s()));
   for (const auto& option : core::keyspace_options())
     if (auto then = find_option(saved, option);
-        then && (option.tag != 0 || option.rules.is_quota)
+        then
+        && (option.rules.is_quota
+            || (option.tag != 0 && find_option(here, option)
+                && here.policy() == saved.policy()))
         && option.rules.why_fixed.empty())
       compare(option.key, find_option(here, option).value_or(option.initial),
               *then);

@@ -2,11 +2,13 @@
 
 #include "covey/client/backup/manifest.hpp"
 #include "covey/client/command/table.hpp"
+#include "covey/client/command/warnings.hpp"
 #include "covey/client/import/json_lines.hpp"
 #include "covey/messages/keyspace_fields.hpp"
 #include "covey/messages/partition_health.hpp"
 
 #include <cstdio>
+#include <map>
 #include <nlohmann/json.hpp>
 
 namespace covey::client {
@@ -97,7 +99,60 @@ std::string quota_line(const wire::KeyspaceStatus& k) {
   return line + '\n';
 }
 
+/// Empty unless the option is tagged, and makes a difference in `x`.
+std::string value_in_use(const google::protobuf::Message& x,
+                         const core::keyspace_option& option) {
+  auto value = find_option(x, option).value_or(option.initial);
+  return option.tag == 0 || value == option.initial || value == "off" ? ""
+                                                                      : value;
+}
+
+/// Keyspaces with the same value share a line.
+std::string option_lines(const wire::StatusReply& s,
+                         const core::keyspace_option& option) {
+  std::map<std::string, std::string> names;
+  for (const auto& k : s.keyspaces())
+    if (auto value = value_in_use(k, option); !value.empty())
+      names[value] += (names[value].empty() ? "" : ", ") + k.name();
+  std::string result;
+  for (const auto& [value, list] : names) {
+    auto is_one = list.find(',') == std::string::npos;
+    result.append(is_one ? "keyspace " : "keyspaces ")
+      .append(list)
+      .append(is_one ? " has " : " have ")
+      .append(option.key)
+      .append(" ")
+      .append(value)
+      .append("\n");
+  }
+  return result;
+}
+
 } // namespace
+
+wire::KeyspaceReply add_keyspace_copy(const char* command,
+                                      wire::KeyspaceRequest& request,
+                                      const keyspace_sender& send) {
+  std::vector<std::string> warnings;
+  auto reply = send(request);
+  for (const auto& option : core::keyspace_options()) {
+    if (static_cast<errc>(reply.code()) != errc::change_refused
+        || option.tag == 0
+        || find_option(request, option).value_or(option.initial)
+             == option.initial)
+      continue;
+    if (auto value = value_in_use(request, option); !value.empty())
+      warnings.push_back("keyspace " + request.name() + " is created without --"
+                         + option.key + ' ' + value + " (" + reply.text()
+                         + ')');
+    set_option(request, option, option.initial);
+    reply = send(request);
+  }
+  if (reply.code() == 0)
+    for (const auto& line : warnings)
+      print_warning(command, line);
+  return reply;
+}
 
 void warn_of_lost_quota(const char* command,
                         const wire::KeyspaceStatus& original,
@@ -185,16 +240,14 @@ std::string keyspaces_text(const wire::StatusReply& s) {
               + '\n';
     else if (k.split_mb() != 0)
       text += "keyspace " + k.name() + " splits partitions at "
-              + std::to_string(k.split_mb()) + " MB or "
-              + std::to_string(k.split_ops()) + " commands per second\n";
+              + std::to_string(core::split_size_mb(
+                k.split_mb(), static_cast<size_t>(k.ranges_size())))
+              + " MB or " + std::to_string(k.split_ops())
+              + " commands per second\n";
     else if (!k.splits().empty())
       text += "keyspace " + k.name() + " allows manual splits\n";
-  for (const auto& k : s.keyspaces())
-    for (const auto& option : core::keyspace_options())
-      if (auto value = find_option(k, option);
-          option.tag != 0 && value && value != option.initial)
-        text += "keyspace " + k.name() + " has " + option.key + ' ' + *value
-                + '\n';
+  for (const auto& option : core::keyspace_options())
+    text += option_lines(s, option);
   for (const auto& k : s.keyspaces())
     if (!k.closing().empty())
       text += "keyspace " + k.name() + " is being " + k.closing()

@@ -4,6 +4,7 @@
 
 #include "covey/messages/client.pb.h"
 
+#include <functional>
 #include <nlohmann/json_fwd.hpp>
 #include <string>
 
@@ -17,6 +18,16 @@ nlohmann::ordered_json keyspaces_json(const wire::StatusReply& s);
 void warn_of_lost_quota(const char* command,
                         const wire::KeyspaceStatus& original,
                         const std::string& copy);
+
+using keyspace_sender
+  = std::function<wire::KeyspaceReply(const wire::KeyspaceRequest&)>;
+
+/// Sends `request`, which adds a copy of a keyspace. This cluster may lack the
+/// original's data centres or release, so tagged options are removed from
+/// `request`, with a warning, if the cluster accepts it only without them.
+wire::KeyspaceReply add_keyspace_copy(const char* command,
+                                      wire::KeyspaceRequest& request,
+                                      const keyspace_sender& send);
 
 /// In quotes, with escapes for control characters and for bytes that are not
 /// UTF-8.

@@ -39,6 +39,8 @@ void add_keyspace_flag(CLI::App& cmd, const core::keyspace_option& option,
                        wire::KeyspaceRequest& out) {
   auto name = "--" + option.key;
   auto set = [&option, &out, name](const std::string& text) {
+    if (core::keyspace trial; option.tag != 0 && !option.store(trial, text))
+      throw CLI::ValidationError(name, option.requirement());
     // Only the two fields of a consistency level refuse text.
     if (!set_option(out, option, text) && !text.empty())
       throw CLI::ValidationError(
@@ -62,10 +64,12 @@ void add_keyspace_flag(CLI::App& cmd, const core::keyspace_option& option,
     choices = {"on", "off"};
   if (!choices.empty())
     flag.check(CLI::IsMember(choices));
-  flag.option_text(is == option_kind::replication ? "N or DC:N,..."
-                   : is == option_kind::level     ? "LEVEL"
-                   : is == option_kind::name      ? "NAME"
-                                             : CLI::detail::join(choices, "|"));
+  flag.option_text(is == option_kind::replication    ? "N or DC:N,..."
+                   : is == option_kind::level        ? "LEVEL"
+                   : is == option_kind::data_centres ? "DC,..."
+                   : is == option_kind::staleness
+                     ? "off|auto|TIME"
+                     : CLI::detail::join(choices, "|"));
 }
 
 void add_keyspace_flags(CLI::App& cmd, wire::KeyspaceRequest& out,
@@ -241,6 +245,7 @@ void add_keyspace_command(CLI::App& app, options& out) {
     "  covey keyspace alter accounts --feed new --feed-retention-s 7d\n"
     "  covey keyspace alter photos --read ONE --ttl-s 86400\n"
     "  covey keyspace alter photos --replication dc1:3,dc2:3\n"
+    "  covey keyspace alter accounts --leaders dc1,dc2 --stale-reads 5s\n"
     "  covey keyspace add orders --policy linearizable --splits manual\n"
     "  covey keyspace split orders\n"
     "  covey keyspace merge orders --partition 1\n"

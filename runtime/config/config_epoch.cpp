@@ -1,6 +1,7 @@
 // Builds the epoch of a draft and checks what concerns several knobs.
 
 #include "covey/core/base/name.hpp"
+#include "covey/core/cluster/changes/keyspace_change.hpp"
 #include "covey/core/cluster/scaling/calendar.hpp"
 #include "covey/runtime/config/config_addresses.hpp"
 #include "covey/runtime/config/config_cluster.hpp"
@@ -289,6 +290,10 @@ private:
       if (k.replication.replicas() == 0)
         k.replication.total
           = k.is_cache() ? 1 : static_cast<uint32_t>(replicas);
+      // With cluster.join, the list need not have the founders' data centres.
+      if (auto error = core::check_leaders(k, config_.epoch.members);
+          !error.empty() && epoch_complete_ && !joins())
+        problem(std::move(error));
       config_.epoch.keyspaces.push_back(k);
     }
   }

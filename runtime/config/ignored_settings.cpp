@@ -47,6 +47,9 @@ ignored_settings(const std::vector<core::keyspace>& configured,
       if (actual->removed
           || (setting.key == "replication" && actual->own_group != 0))
         continue;
+      // The cluster gives some of these options a value that the file omits.
+      if (option.tag != 0 && option.value_in(wanted) == option.initial)
+        continue;
       auto in_file = setting_text(setting, wanted);
       auto in_effect = setting_text(setting, *actual);
       if (in_file != in_effect)

@@ -1,6 +1,7 @@
 #define CAF_SUITE client.keyspace_list
 
 #include "covey/client/command/keyspace_list.hpp"
+#include "covey/messages/error_code.hpp"
 
 #include <caf/test/unit_test.hpp>
 
@@ -39,6 +40,42 @@ CAF_TEST(usage is shown in the terms of the quotas) {
   CAF_CHECK(mentions("10 requests per second; it is throttled"));
   CAF_CHECK(covey::client::keyspaces_json(status)[0]["usage"]["throttled"]
             == true);
+}
+
+CAF_TEST(keyspaces with the same option share a line) {
+  covey::wire::StatusReply status;
+  for (const auto* name : {"a", "b", "c"}) {
+    auto& x = *status.add_keyspaces();
+    x.set_name(name);
+    x.set_stale_reads("auto");
+  }
+  status.mutable_keyspaces(2)->set_stale_reads("off");
+  status.mutable_keyspaces(2)->set_leaders("east,west");
+  auto text = covey::client::keyspaces_text(status);
+  CAF_CHECK_EQUAL(text.substr(text.find("keyspace")),
+                  "keyspace c has leaders east,west\n"
+                  "keyspaces a, b have stale-reads auto\n");
+}
+
+CAF_TEST(a copy loses only the options that its cluster refuses) {
+  auto created = [](bool has_east, bool is_upgraded) {
+    covey::wire::KeyspaceRequest request;
+    request.set_leaders("east");
+    request.set_stale_reads("5s");
+    auto reply = covey::client::add_keyspace_copy(
+      "restore", request, [&](const auto& x) {
+        covey::wire::KeyspaceReply result;
+        if ((!has_east && !x.leaders().empty())
+            || (!is_upgraded && !(x.leaders() + x.stale_reads()).empty()))
+          result.set_code(static_cast<uint32_t>(covey::errc::change_refused));
+        return result;
+      });
+    CAF_CHECK_EQUAL(reply.code(), 0U);
+    return request.leaders() + '/' + request.stale_reads();
+  };
+  CAF_CHECK_EQUAL(created(true, true), "east/5s");
+  CAF_CHECK_EQUAL(created(false, true), "/5s");
+  CAF_CHECK_EQUAL(created(true, false), "/");
 }
 
 } // namespace keyspace_list_test

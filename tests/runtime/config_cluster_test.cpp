@@ -2,7 +2,9 @@
 
 #define CAF_SUITE runtime.config_cluster
 
+#include "covey/core/cluster/ring/stale_reads.hpp"
 #include "covey/runtime/config/config_cluster.hpp"
+#include "covey/runtime/config/ignored_settings.hpp"
 #include "covey/tests/runtime/config_files.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -267,6 +269,27 @@ CAF_TEST(knobs that contradict each other are refused) {
   CAF_CHECK_EQUAL(problems("[storage]\nleaf-page-kb = 5\n"),
                   "storage.leaf-page-kb = 5 is not a multiple of 4 "
                   "(kilobytes)\n");
+}
+
+CAF_TEST(a file names only leaders that have members) {
+  const std::string jobs = "[keyspaces.jobs]\npolicy = \"linearizable\"\n";
+  CAF_CHECK_EQUAL(problems(jobs + "leaders = \"dc1\"\nstale-reads = \"5s\"\n"),
+                  "");
+  CAF_CHECK_EQUAL(
+    problems(jobs + "leaders = \"east\"\n"),
+    "keyspace jobs: data centre east cannot lead, because it has no members; "
+    "add members there, or omit it from the leaders\n");
+}
+
+CAF_TEST(a file that omits the staleness limit agrees with any epoch) {
+  core::keyspace in_file;
+  in_file.name = "jobs";
+  core::epoch current;
+  current.keyspaces = {in_file};
+  current.keyspaces[0].stale_reads_ms = core::automatic_stale_reads;
+  CAF_CHECK(ignored_settings({in_file}, current).empty());
+  in_file.stale_reads_ms = core::no_stale_reads;
+  CAF_CHECK_EQUAL(ignored_settings({in_file}, current).size(), 1U);
 }
 
 } // namespace config_cluster_test

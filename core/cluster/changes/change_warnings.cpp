@@ -2,7 +2,9 @@
 
 #include "covey/core/cluster/changes/data_loss.hpp"
 #include "covey/core/cluster/changes/given_up.hpp"
+#include "covey/core/cluster/changes/keyspace_change.hpp"
 #include "covey/core/cluster/ring/partition_ranges.hpp"
+#include "covey/core/cluster/ring/stale_reads.hpp"
 
 #include <algorithm>
 #include <set>
@@ -106,20 +108,36 @@ void warn_of_replication(const epoch& x, const keyspace& from,
                   + " replicas, so "
                   + (n == 1 ? "the loss of a single disk loses data"
                             : "fewer nodes or disks may fail"));
-  auto has_replicas = [](const keyspace& ks, const std::string& data_centre) {
-    return ks.replication.total != 0
-           || ks.replication.per_data_centre.count(data_centre) != 0;
-  };
   std::set<std::string> dropped;
   for (const auto& m : x.members)
-    if (holds_slots(m) && has_replicas(from, m.data_centre)
-        && !has_replicas(to, m.data_centre))
+    if (holds_slots(m) && may_have_replicas(from, m.data_centre)
+        && !may_have_replicas(to, m.data_centre))
       dropped.insert(m.data_centre);
+  auto leaders
+    = parse_name_list(to.leaders).value_or(std::vector<std::string>{});
+  for (const auto& name : leaders)
+    if (dropped.count(name) != 0)
+      out.push_back("data centre " + name
+                    + " can no longer lead, although --leaders lists it");
   for (const auto& name : dropped)
     out.push_back("the replicas in data centre " + name + " are deleted"
                   + (to.is_linearizable()
                        ? ""
                        : ", so LOCAL levels no longer work for its clients"));
+}
+
+void warn_of_stale_reads(const keyspace& from, const keyspace& to,
+                         warning_list& out) {
+  auto limit_ms = worst_staleness_ms(to);
+  // Founding gives a new keyspace its default.
+  if (limit_ms > worst_staleness_ms(from) && from.instance == to.instance)
+    out.push_back(
+      "DynamoDB reads without ConsistentRead, Redis reads after READONLY and "
+      "native reads at ONE or LOCAL_ONE can miss the writes of the last "
+      + stale_reads_text(limit_ms)
+      + (to.stale_reads_ms == automatic_stale_reads
+           ? ", if the leader is in another data centre"
+           : ""));
 }
 
 void warn_of_cache(const keyspace& from, const keyspace& to,
@@ -262,6 +280,7 @@ void warn_of_settings_change(const epoch& x, const keyspace& from,
     warn_of_replication(x, from, to, out);
   if (is_leaderless_policy(to))
     warn_of_levels(from, to, out);
+  warn_of_stale_reads(from, to, out);
   warn_of_expiry(from, to, out);
   warn_of_quota(from, to, out);
   warn_of_feed(from, to, out);

@@ -141,12 +141,42 @@ void count_cache_placement(const epoch& from, epoch& next) {
       ++k.placements;
 }
 
+bool may_have_replicas(const keyspace& ks, const std::string& data_centre) {
+  return ks.replication.total != 0
+         || ks.replication.per_data_centre.count(data_centre) != 0;
+}
+
+std::string check_leaders(const keyspace& ks,
+                          const std::vector<member>& members) {
+  // `validate` refuses the option for other policies.
+  if (!ks.is_linearizable())
+    return {};
+  auto names = parse_name_list(ks.leaders).value_or(std::vector<std::string>{});
+  for (const auto& name : names) {
+    auto label = "keyspace " + ks.name + ": data centre " + name;
+    if (std::none_of(members.begin(), members.end(), [&name](const member& m) {
+          return m.state != member_state::removed && m.data_centre == name;
+        }))
+      return label
+             + " cannot lead, because it has no members; add members there, or "
+               "omit it from the leaders";
+    if (!may_have_replicas(ks, name))
+      return label + " cannot lead, because the replication "
+             + to_string(ks.replication)
+             + " gives it no replica; add it to the replication, or omit it "
+               "from the leaders";
+  }
+  return {};
+}
+
 std::string describe_closing(const keyspace& x) {
   return "keyspace " + x.name
          + (x.closes_for_good ? " is being removed" : " is being emptied");
 }
 
 std::string change(epoch& next, const add_keyspace& x) {
+  if (auto error = check_leaders(x.what, next.members); !error.empty())
+    return error;
   auto& all = next.keyspaces;
   if (auto* k = find(all, x.what.name)) {
     if (k->closes_for_good)
@@ -245,7 +275,11 @@ std::string alter_settings(epoch& next, const alter_keyspace& x,
 
 std::string change(epoch& next, const alter_keyspace& x) {
   auto is_unchanged = false;
-  return alter_settings(next, x, is_unchanged);
+  auto error = alter_settings(next, x, is_unchanged);
+  if (!error.empty() || !x.leaders)
+    return error;
+  auto target = target_of(next);
+  return check_leaders(*target.find_keyspace(x.name), target.members);
 }
 
 bool changes_nothing(epoch from, const alter_keyspace& x) {

@@ -16,6 +16,14 @@ std::string change(epoch& next, const empty_keyspace& x);
 std::string change(epoch& next, const finish_closing& x);
 std::string change(epoch& next, const cancel_closing& x);
 
+/// False if the keyspace's replication names only other data centres.
+bool may_have_replicas(const keyspace& ks, const std::string& data_centre);
+/// Empty if each data centre in the keyspace's `leaders` has members and may
+/// have its replicas. This is checked only when the list is set, so that it
+/// never keeps a data centre from being retired.
+std::string check_leaders(const keyspace& ks,
+                          const std::vector<member>& members);
+
 /// Whether the keyspace has all the settings of `x` already.
 bool changes_nothing(epoch from, const alter_keyspace& x);
 /// Part of the error for an `alter_keyspace` that would change nothing.

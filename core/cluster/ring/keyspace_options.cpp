@@ -2,6 +2,7 @@
 
 #include "covey/core/base/bytes.hpp"
 #include "covey/core/base/name.hpp"
+#include "covey/core/cluster/ring/stale_reads.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -48,7 +49,9 @@ std::string option_text(const T& x, const option_values& values) {
   else if constexpr (std::is_enum_v<T> || std::is_same_v<T, bool>)
     return values.choices.at(static_cast<size_t>(x));
   else
-    return std::to_string(x);
+    return values.is == option_values::kind::staleness
+             ? stale_reads_text(static_cast<uint32_t>(x))
+             : std::to_string(x);
 }
 
 template <class T>
@@ -60,7 +63,7 @@ bool take_parsed(T& out, const std::optional<T>& x) {
 template <class T>
 bool parse_option(T& out, const option_values& values, std::string_view text) {
   if constexpr (std::is_same_v<T, std::string>) {
-    return (text.empty() || is_name(text)) && take_parsed(out, {T{text}});
+    return parse_name_list(text) && take_parsed(out, {T{text}});
   } else if constexpr (std::is_same_v<T, partition_layout>) {
     out.may_split = text != "off";
     out.limits.is_automatic = text == "auto";
@@ -78,6 +81,8 @@ bool parse_option(T& out, const option_values& values, std::string_view text) {
     return i != values.choices.end()
            && take_parsed(out, {static_cast<T>(i - values.choices.begin())});
   } else {
+    if (values.is == option_values::kind::staleness)
+      return take_parsed<T>(out, parse_stale_reads(text));
     const auto* end = text.data() + text.size();
     auto read = std::from_chars(text.data(), end, out);
     return read.ec == std::errc{} && read.ptr == end;
@@ -141,8 +146,12 @@ std::string keyspace_option::requirement() const {
   auto result = (values.noun.empty() ? key : values.noun) + " must be ";
   if (values.is == kind::flag)
     return result + "on or off";
-  if (values.is == kind::name)
-    return result + "up to 64 characters from A-Z a-z 0-9 . _ -";
+  if (values.is == kind::data_centres)
+    return result
+           + "up to 16 different data centres, separated by commas, such as "
+             "east,west";
+  if (values.is == kind::staleness)
+    return result + "off, auto, or a time from 1s to 1h, such as 5s or 1500ms";
   const auto& xs = values.choices;
   for (size_t i = 0; i < xs.size(); ++i)
     result += (i == 0 ? "" : i + 1 == xs.size() ? " or " : ", ") + xs[i];
@@ -152,6 +161,20 @@ std::string keyspace_option::requirement() const {
 const std::vector<keyspace_option>& keyspace_options() {
   // Not const, because tests append rows.
   static auto result = make_keyspace_options();
+  return result;
+}
+
+std::optional<std::vector<std::string>> parse_name_list(std::string_view text) {
+  std::vector<std::string> result;
+  for (auto more = !text.empty(); more;) {
+    auto name = text.substr(0, text.find(','));
+    if (!is_name(name) || result.size() == max_replicas
+        || std::find(result.begin(), result.end(), name) != result.end())
+      return std::nullopt;
+    result.emplace_back(name);
+    more = name.size() < text.size();
+    text.remove_prefix(name.size() + (more ? 1 : 0));
+  }
   return result;
 }
 

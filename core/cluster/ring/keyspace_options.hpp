@@ -35,7 +35,15 @@ struct alter_keyspace {
 
 /// The values that an option accepts.
 struct option_values {
-  enum class kind : uint8_t { number, flag, choice, name, replication, level };
+  enum class kind : uint8_t {
+    number,
+    flag,
+    choice,
+    data_centres,
+    replication,
+    level,
+    staleness
+  };
 
   kind is = kind::number;
   uint32_t min = 0;
@@ -97,6 +105,10 @@ struct keyspace_option {
 };
 
 const std::vector<keyspace_option>& keyspace_options();
+
+/// Splits "east,west". Nothing if a name is invalid or repeated, or if there
+/// are more than `max_replicas`.
+std::optional<std::vector<std::string>> parse_name_list(std::string_view text);
 
 bool same_options(const keyspace& x, const keyspace& y);
 /// Applies the options that `change` gives, without checking them.

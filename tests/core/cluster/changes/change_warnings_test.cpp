@@ -4,6 +4,7 @@
 
 #include "covey/core/cluster/changes/change_warnings.hpp"
 #include "covey/core/cluster/changes/epoch_change.hpp"
+#include "covey/core/cluster/ring/stale_reads.hpp"
 #include "covey/tests/core/epochs.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -203,6 +204,33 @@ CAF_TEST(only a leaderless keyspace is replaced in one epoch) {
   const auto& replaced = *now.find_keyspace("lww");
   CAF_CHECK(replaced.instance != 0 && replaced.emptied_us != 0);
   CAF_CHECK(!make_next(now, add_keyspace{linearizable, true}).next);
+}
+
+CAF_TEST(staler reads are announced and fresher ones are not ) {
+  auto set_limit = [this](uint32_t stale_reads_ms) {
+    auto change = alter("linearizable");
+    change.stale_reads_ms = stale_reads_ms;
+    decide(change);
+  };
+  set_limit(no_stale_reads);
+  CAF_CHECK_EQUAL(said, "");
+  set_limit(automatic_stale_reads);
+  CAF_CHECK(says("of the last 5s, if the leader is in another data centre"));
+  set_limit(9000);
+  CAF_CHECK(says("can miss the writes of the last 9s\n"));
+  set_limit(2000);
+  CAF_CHECK_EQUAL(said, "");
+}
+
+CAF_TEST(a listed data centre is said to stop leading with its last replica) {
+  auto change = alter("linearizable");
+  change.leaders = "dc2";
+  decide(change);
+  change = alter("linearizable");
+  change.replication = parse_replication("dc1:3");
+  change.together = true;
+  decide(change);
+  CAF_CHECK(says("linearizable: data centre dc2 can no longer lead"));
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -6,6 +6,7 @@
 #include "covey/core/cluster/changes/epoch_change.hpp"
 #include "covey/core/cluster/ring/epoch_codec.hpp"
 #include "covey/core/cluster/ring/keyspace_options.hpp"
+#include "covey/core/cluster/ring/stale_reads.hpp"
 #include "covey/tests/core/epochs.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -79,6 +80,39 @@ struct fixture {
   }
 };
 
+/// Has the linearizable keyspace "jobs", with all its replicas in dc1.
+struct region_fixture {
+  epoch now = covey::core::test::make_epoch();
+  keyspace jobs;
+
+  region_fixture() {
+    jobs.name = "jobs";
+    jobs.policy = conflict_policy::linearizable;
+    jobs.replication = parse_replication("dc1:3").value();
+    CAF_REQUIRE_EQUAL(decide(add_keyspace{jobs}), "");
+  }
+  std::string decide(const epoch_change& change) {
+    auto made = make_next(now, change);
+    now = made.next.value_or(now);
+    return made.error;
+  }
+  std::string alter(const std::map<std::string, std::string>& options) {
+    alter_keyspace change;
+    change.name = "jobs";
+    for (const auto& [key, text] : options)
+      CAF_REQUIRE(row(key).store(change, text));
+    return decide(change);
+  }
+  uint32_t limit_ms() const {
+    cluster_view view{std::make_shared<const epoch>(now)};
+    return staleness_limit_ms(view, *now.find_keyspace("jobs"));
+  }
+};
+
+bool mentions(const std::string& text, const char* words) {
+  return text.find(words) != std::string::npos;
+}
+
 } // namespace
 
 CAF_TEST(keys are unique and tags ascend and need a release with the list) {
@@ -115,6 +149,79 @@ CAF_TEST(every option returns the choices and limits that it is given) {
   CAF_CHECK(!row("read").store(k, "default"));
   CAF_CHECK(same_options(k, {}));
 }
+
+CAF_TEST(a staleness limit needs a unit and has one stored spelling) {
+  auto stored = [](const char* text) {
+    keyspace k;
+    auto option = row("stale-reads");
+    return option.store(k, text) ? option.value_in(k) : "refused";
+  };
+  for (const auto* text : {"", "off", "auto", "1s", "1500ms", "3600s"})
+    CAF_CHECK_EQUAL(stored(text), text);
+  CAF_CHECK_EQUAL(stored("2000ms"), "2s");
+  CAF_CHECK_EQUAL(stored("2m"), "120s");
+  CAF_CHECK_EQUAL(stored("1h"), "3600s");
+  for (const auto* text : {"0s", "1ms", "2ms", "999ms", "3601s", "2000", "s",
+                           "-5s", "1.5s", "on", "4294968s", "99999999999s"})
+    CAF_CHECK_EQUAL(stored(text), "refused");
+}
+
+CAF_TEST(leaders are different names that keep their order) {
+  CAF_CHECK(parse_name_list("west,east") == (std::vector{"west"s, "east"s}));
+  CAF_CHECK(parse_name_list("") == std::vector<std::string>{});
+  for (const auto* text : {",", "a,", ",a", "a,,b", "a, b", "a,b,a", "a:1",
+                           "a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q"})
+    CAF_CHECK(!parse_name_list(text));
+}
+
+CAF_TEST_FIXTURE_SCOPE(region_options_tests, region_fixture)
+
+CAF_TEST(an explicit off is stored and allows no stale read) {
+  CAF_CHECK_EQUAL(alter({{"stale-reads", "off"}}), "");
+  CAF_CHECK_EQUAL(format_of(now), format_of(feature::release_0_5));
+  now = decode_epoch(encode(now)).value();
+  CAF_CHECK_EQUAL(now.find_keyspace("jobs")->stale_reads_ms, no_stale_reads);
+  CAF_CHECK_EQUAL(limit_ms(), 0U);
+  CAF_CHECK_EQUAL(alter({{"stale-reads", "auto"}}), "");
+  CAF_CHECK_EQUAL(limit_ms(), automatic_staleness_ms);
+  now.members[3].data_centre = "dc1";
+  now.keyspaces.pop_back();
+  CAF_CHECK_EQUAL(limit_ms(), 0U);
+  CAF_CHECK_EQUAL(alter({{"stale-reads", "2s"}}), "");
+  CAF_CHECK_EQUAL(limit_ms(), 2000U);
+}
+
+CAF_TEST(a data centre needs members and replicas to be listed as leader) {
+  CAF_CHECK(mentions(alter({{"leaders", "dc1,dc9"}}),
+                     "dc9 cannot lead, because it has no members"));
+  CAF_CHECK(mentions(alter({{"leaders", "dc2"}}), "gives it no replica"));
+  jobs.name = "other";
+  jobs.leaders = "dc2";
+  CAF_CHECK(mentions(decide(add_keyspace{jobs}), "gives it no replica"));
+  jobs.replication = {3, {}};
+  CAF_CHECK_EQUAL(decide(add_keyspace{jobs}), "");
+}
+
+CAF_TEST(leaders are checked against the replication that is to come) {
+  CAF_CHECK(mentions(alter({{"leaders", "dc1"}, {"replication", "dc2:1"}}),
+                     "gives it no replica"));
+  CAF_CHECK_EQUAL(alter({{"leaders", "dc2"}, {"replication", "dc1:3,dc2:1"}}),
+                  "");
+  CAF_CHECK_EQUAL(alter({{"leaders", "dc2,dc1"}}), "");
+  now = decode_epoch(encode(now)).value();
+  CAF_CHECK_EQUAL(now.find_keyspace("jobs")->leaders, "dc2,dc1");
+}
+
+CAF_TEST(
+  a listed data centre can lose its replicas and the list can be cleared) {
+  CAF_CHECK_EQUAL(alter({{"leaders", "dc1"}}), "");
+  CAF_CHECK_EQUAL(alter({{"replication", "dc2:1"}}), "");
+  CAF_CHECK_EQUAL(alter({{"ttl-s", "5"}}), "");
+  CAF_CHECK_EQUAL(alter({{"leaders", ""}}), "");
+  CAF_CHECK_EQUAL(now.find_keyspace("jobs")->leaders, "");
+}
+
+CAF_TEST_FIXTURE_SCOPE_END()
 
 CAF_TEST_FIXTURE_SCOPE(tagged_options_tests, fixture)
 
