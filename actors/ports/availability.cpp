@@ -19,11 +19,12 @@ core::consistency level_or(const keyspace_scope& scope,
 }
 
 template <class Members, class Iterator>
-bool lacks_majority(const Members& host, Iterator first, Iterator last) {
+bool lacks_majority(const Members& host, Iterator first, Iterator last,
+                    size_t voters) {
   auto up = std::count_if(first, last, [&host](core::member_index m) {
     return host.is_up(m);
   });
-  return 2 * up <= std::distance(first, last);
+  return 2 * static_cast<size_t>(up) <= voters;
 }
 
 uint32_t slots_without_majority(const reachable_members& host,
@@ -31,8 +32,12 @@ uint32_t slots_without_majority(const reachable_members& host,
   core::partition_placement placement{host.view};
   uint32_t result = 0;
   for (const auto& [id, slots] : core::partition_ranges(ks)) {
-    auto voters = placement.members(ks, id).voters;
-    if (lacks_majority(host, voters.begin(), voters.end()))
+    auto logged = host.voters.find({ks.id, id});
+    auto is_logged = logged != host.voters.end();
+    auto voters
+      = is_logged ? logged->second.members : placement.members(ks, id).voters;
+    if (lacks_majority(host, voters.begin(), voters.end(),
+                       is_logged ? logged->second.count : voters.size()))
       result
         += ks.layout.is_ordered ? 1 : core::slots_of_partition(ks, id).size();
   }
@@ -73,7 +78,8 @@ bool allows_only_plain_writes(const keyspace_host& host,
       || !core::is_local(write_level(host, scope)))
     return false;
   auto list = ks->at(core::slot_of(key, ks->hash_tags));
-  return lacks_majority(host, list.begin(), list.begin() + list.homes);
+  return lacks_majority(host, list.begin(), list.begin() + list.homes,
+                        list.homes);
 }
 
 uint32_t acknowledged_replicas(const keyspace_host& host,

@@ -5,6 +5,8 @@
 #include "covey/actors/node/keyspace_scope.hpp"
 #include "covey/actors/ports/keyspace_host.hpp"
 
+#include <map>
+
 namespace covey {
 
 /// The level of the scope's writes. The keyspace must exist.
@@ -24,11 +26,21 @@ bool allows_only_plain_writes(const keyspace_host& host,
 uint32_t acknowledged_replicas(const keyspace_host& host,
                                const keyspace_scope& scope);
 
+/// The voters of a partition, by the log of a replica.
+struct logged_voters {
+  /// Also counts those that were removed or have lost their disk.
+  size_t count = 0;
+  std::vector<core::member_index> members;
+};
+
 /// The cluster as one node sees it.
 struct reachable_members {
   const core::cluster_view& view;
   core::member_index self;
   std::function<bool(core::member_index)> is_up;
+  /// By keyspace ID and partition. They differ from the placement while a
+  /// replica moves. Other partitions are judged by their placement.
+  std::map<std::pair<uint32_t, uint32_t>, logged_voters> voters{};
 };
 
 reachable_members reachable_from(const keyspace_host& host);

@@ -140,7 +140,13 @@ std::string operator_port::why_not_serving(const std::string& keyspace) {
                               return m == context->self
                                      || context->cluster.peers[m].up;
                             }};
+  // Probes are frequent, and only a minority needs the list of replicas.
+  if (!is_in_minority(members))
+    return {};
   auto id = core::keyspace_id(keyspace.empty() ? first_database_ : keyspace);
+  for (auto& x : context->cluster.partition_hosts.replicas())
+    if (x.keyspace == id && x.has_copy)
+      members.voters[{id, x.partition}] = {x.voter_count, std::move(x.voters)};
   return is_cut_off(members, {id, {}})
            ? "the node reaches too few members to serve the keyspace"
            : "";
