@@ -2,6 +2,7 @@
 
 #include "covey/core/cluster/ring/slot.hpp"
 
+#include <algorithm>
 #include <tuple>
 
 namespace covey {
@@ -10,13 +11,19 @@ namespace {
 
 /// Why the partition is degraded, or nothing.
 std::string replica_problem(const wire::PartitionStatus& x) {
+  const auto& voters = x.voters();
+  auto lacks_voter = x.voter_count() > static_cast<uint32_t>(voters.size());
   for (const auto& follower : x.followers()) {
+    // A replica that moves keeps its old copy until the new one is complete.
+    auto is_extra = x.reconfiguring() && !lacks_voter
+                    && std::find(voters.begin(), voters.end(), follower.name())
+                         == voters.end();
     if (!follower.responds())
       return follower.name() + " does not respond";
-    if (follower.receives_snapshot())
+    if (follower.receives_snapshot() && !is_extra)
       return follower.name() + " is receiving a snapshot";
   }
-  if (x.voter_count() > static_cast<uint32_t>(x.voters_size()))
+  if (lacks_voter)
     return "a voter was removed or has lost its disk";
   return {};
 }
@@ -63,6 +70,32 @@ std::string partition_state(const wire::PartitionStatus& x) {
 
 std::string partition_problem(const wire::PartitionStatus& x) {
   return x.leader().empty() ? leaderless_text(x) : replica_problem(x);
+}
+
+std::string split_wait(const wire::PartitionStatus& x) {
+  if (x.split_awaits_snapshots())
+    return "waiting for a backup or scan to end, or for five minutes if it was "
+           "killed";
+  return x.split_awaits_locks()
+           ? "waiting for transactions to release their locks"
+           : "";
+}
+
+std::string partition_remarks(const wire::PartitionStatus& x,
+                              const std::string& better_data_centre) {
+  auto result = partition_problem(x);
+  auto add = [&result](const std::string& text) {
+    result += (result.empty() ? "" : "; ") + text;
+  };
+  if (x.oldest_lock_ms() > old_lock_ms)
+    add("a transaction has held its locks for "
+        + std::to_string(x.oldest_lock_ms() / 1000) + " s");
+  if (!x.split_obstacle().empty())
+    add(x.split_obstacle());
+  if (!better_data_centre.empty())
+    add("its leader " + x.leader() + " is not in data centre "
+        + better_data_centre);
+  return result;
 }
 
 partition_table::partition_table(const wire::StatusReply& status) {

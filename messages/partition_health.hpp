@@ -23,6 +23,17 @@ std::string partition_state(const wire::PartitionStatus& x);
 /// Why the partition is degraded or leaderless; otherwise empty.
 std::string partition_problem(const wire::PartitionStatus& x);
 
+/// Transactions hold their locks for a few round trips. The same threshold as
+/// in configs/monitoring/alerts.yml.
+inline constexpr uint64_t old_lock_ms = 30'000;
+
+/// What the last step of the partition's split or merge waits for, if anything.
+std::string split_wait(const wire::PartitionStatus& x);
+/// All that an operator may act on: the `partition_problem`, old locks, the
+/// obstacle to a split, and a leader outside `better_data_centre`.
+std::string partition_remarks(const wire::PartitionStatus& x,
+                              const std::string& better_data_centre);
+
 /// A node reports only its own replicas, and only a leader knows its followers.
 class partition_table {
 public:

@@ -99,15 +99,21 @@ wire::RingReply locate_key(const wire::RingRequest& in,
   if (in.key().empty())
     return admin_error<wire::RingReply>(in.id(), errc::empty_key);
   auto slot = core::reported_slot(*ks, in.key());
-  auto list = ks->at(core::placing_slot(*ks, slot));
   wire::RingReply out;
   out.set_id(in.id());
   out.set_slot(slot);
+  if (ks->is_linearizable()) {
+    auto partition = core::partition_at_reported_slot(*ks, slot);
+    for (auto m : core::partition_placement{view}.holders(*ks, partition))
+      out.add_homes(view.at(m).name);
+    return out;
+  }
+  auto list = ks->at(slot);
   for (uint32_t i = 0; i < list.size; ++i) {
     const auto& member = view.at(list[i]);
     if (i < list.homes)
       out.add_homes(member.name);
-    else if (!ks->is_linearizable() && !ks->is_cache())
+    else if (!ks->is_cache())
       out.add_fallbacks(member.name);
   }
   return out;

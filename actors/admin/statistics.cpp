@@ -1,5 +1,7 @@
 #include "covey/actors/admin/statistics.hpp"
 
+#include "covey/messages/partition_health.hpp"
+
 #include <algorithm>
 #include <cmath>
 #include <optional>
@@ -99,13 +101,9 @@ struct raft_totals {
       if (x.leader() != status.node())
         continue;
       ++leaders;
-      auto is_whole = x.voter_count() == static_cast<uint32_t>(x.voters_size());
-      for (const auto& follower : x.followers()) {
+      for (const auto& follower : x.followers())
         max_lag = std::max(max_lag, follower.lag());
-        is_whole
-          = is_whole && follower.responds() && !follower.receives_snapshot();
-      }
-      degraded += is_whole ? 0 : 1;
+      degraded += partition_problem(x).empty() ? 0 : 1;
     }
   }
 };

@@ -6,6 +6,7 @@
 #include "covey/messages/member_changes.hpp"
 
 #include <algorithm>
+#include <map>
 #include <string>
 
 namespace covey {
@@ -126,6 +127,8 @@ void report_options(const core::keyspace& ks, wire::KeyspaceStatus& out) {
   for (const auto& option : core::keyspace_options())
     if (option.tag != 0 || option.applies_to(ks.policy))
       set_option(out, option, option.value_in(ks));
+  if (ks.is_linearizable() && out.stale_reads().empty())
+    out.set_stale_reads("off");
   if (!ks.feed.is_on())
     out.clear_feed();
   if (!ks.layout.may_split)
@@ -153,6 +156,18 @@ void report_keyspaces(const core::epoch& epoch, keyspace_meters& meters,
   }
 }
 
+/// By keyspace ID and partition, for the replicas that are counted.
+std::map<std::pair<uint32_t, uint32_t>, uint64_t>
+counted_replica_bytes(const cluster_snapshot& cluster) {
+  std::map<std::pair<uint32_t, uint32_t>, uint64_t> result;
+  for (const auto& ks : cluster.view.keyspaces()) {
+    auto counted = cluster.node.cluster.meters.of(ks.id).local.lock();
+    for (const auto& x : counted->partitions)
+      result[{ks.id, x.id}] = x.bytes;
+  }
+  return result;
+}
+
 void report_partitions(const cluster_snapshot& cluster,
                        wire::StatusReply& out) {
   const auto& view = cluster.view;
@@ -161,6 +176,7 @@ void report_partitions(const cluster_snapshot& cluster,
   };
   auto replicas = cluster.node.cluster.partitions();
   auto obstacles = *cluster.node.cluster.partition_hosts.split_obstacles.lock();
+  auto counted_bytes = counted_replica_bytes(cluster);
   for (const auto& x : *replicas) {
     const auto* ks = view.find_keyspace(x.keyspace);
     if (ks == nullptr || ks->removed)
@@ -175,6 +191,15 @@ void report_partitions(const cluster_snapshot& cluster,
     row.set_split_bytes(x.splits.bytes);
     row.set_split_awaits_snapshots(x.splits.awaits_pins);
     row.set_split_obstacle(obstacles[{x.keyspace, x.partition}]);
+    row.set_split_awaits_locks(x.splits.awaits_locks);
+    row.set_cost_us(x.splits.cost_us);
+    row.set_load_is_indivisible(x.splits.load.hot_key.has_value());
+    auto bytes = counted_bytes[{x.keyspace, x.partition}];
+    row.set_bytes(bytes != 0 ? bytes : x.splits.measured_bytes);
+    row.set_prepared_parts(x.locks.parts);
+    row.set_locked_keys(x.locks.keys);
+    row.set_oldest_lock_ms(x.locks.oldest_ms);
+    row.set_aborts(x.locks.aborts);
     row.set_reconfiguring(x.is_reconfiguring);
     row.set_voter_count(x.voter_count);
     for (auto voter : x.voters)
@@ -223,6 +248,8 @@ wire::StatusReply status_report(const cluster_snapshot& cluster,
   report_partitions(cluster, out);
   to_wire(epoch, out);
   report_scaling(*node.cluster.scaling(), out);
+  out.mutable_balance()->MergeFrom(
+    *node.cluster.partition_hosts.balance.lock());
   for (const auto& x : traffic.hot_keys)
     if (const auto* ks = epoch.find_keyspace(x.keyspace)) {
       auto* row = out.add_hot_keys();

@@ -62,6 +62,14 @@ std::optional<data_centre_lags> ask_for_lags(const options& opts,
   return result;
 }
 
+std::vector<std::string> outage_warnings(const wire::StatusReply& s,
+                                         const partition_survey& survey) {
+  std::vector<std::string> result;
+  for (const auto& x : outage_risks(s, survey.partitions()))
+    result.push_back(x.problem + "; " + x.advice + " '" + x.command + '\'');
+  return result;
+}
+
 std::string status_json(const wire::StatusReply& s,
                         const partition_survey& partitions,
                         const std::optional<data_centre_lags>& lags,
@@ -86,8 +94,11 @@ std::string status_json(const wire::StatusReply& s,
   object["data_centres"] = data_centres_json(data_centres_of(s, is_connected));
   if (lags)
     lags->add_to(object);
-  if (!partitions.empty())
+  if (!partitions.empty()) {
     object["partitions"] = partitions.json();
+    object["leaders"] = partitions.leaders_json();
+  }
+  object["warnings"] = outage_warnings(s, partitions);
   return json_text(object, 2) + '\n';
 }
 
@@ -141,6 +152,10 @@ std::string status_text(const wire::StatusReply& s,
   result += members.str() + data_centres_text(data_centres_of(s, is_connected));
   if (lags)
     result += '\n' + lags->str();
+  auto warnings = outage_warnings(s, partitions);
+  result += warnings.empty() ? "" : "\n";
+  for (const auto& line : warnings)
+    result += "warning: " + line + '\n';
   return result + changes_text(s) + obstacles_text(obstacles) + '\n'
          + keyspaces_text(s) + partitions.text() + statistics_text(s);
 }

@@ -6,6 +6,7 @@
 #include "covey/messages/change_obstacles.hpp"
 
 #include <algorithm>
+#include <numeric>
 
 namespace covey::client {
 
@@ -15,6 +16,7 @@ using partition_status = wire::PartitionStatus;
 
 constexpr auto survey_timeout = std::chrono::milliseconds{2000};
 constexpr size_t max_problem_lines = 10;
+constexpr size_t max_load_rows = 10;
 /// A follower that lacks more entries would delay commits if they needed it.
 constexpr uint64_t max_voter_lag = 1000;
 
@@ -38,10 +40,24 @@ void describe_matches(const std::string& keyspace,
   describe_count(keyspace, partitions, what, static_cast<size_t>(n), out);
 }
 
+std::string omitted_line(size_t count, size_t shown) {
+  return count <= shown
+           ? ""
+           : '(' + std::to_string(count - shown) + " more with --json)\n";
+}
+
+/// For the end of a line about a split or merge of `source`, which may be null.
+std::string wait_suffix(const partition_status* source) {
+  auto wait = source != nullptr ? split_wait(*source) : "";
+  return wait.empty() ? wait : "; " + wait;
+}
+
 } // namespace
 
 partition_survey::partition_survey(const wire::StatusReply& first)
-  : table_(first) {
+  : table_(first), locations_(first) {
+  for (const auto& m : first.members())
+    data_centres_.insert(m.data_centre());
   for (const auto& k : first.keyspaces())
     if (k.has_split() || k.has_merge())
       splits_[k.name()] = k;
@@ -102,6 +118,76 @@ std::string partition_survey::member_table() const {
   return result.str();
 }
 
+nlohmann::ordered_json partition_survey::leaders_json() const {
+  auto result = nlohmann::ordered_json::array();
+  for (const auto& [name, partitions] : table_.keyspaces()) {
+    std::map<std::string, size_t> counts;
+    for (const auto& data_centre : data_centres_)
+      counts[data_centre] = 0;
+    size_t misplaced = 0;
+    for (const auto& x : partitions) {
+      if (auto i = counts.find(locations_.data_centre_of(x.leader()));
+          i != counts.end() && !x.leader().empty())
+        ++i->second;
+      misplaced += locations_.better_data_centre(x).empty() ? 0 : 1;
+    }
+    result.push_back({{"keyspace", name},
+                      {"by_data_centre", counts},
+                      {"misplaced", misplaced}});
+  }
+  return result;
+}
+
+std::string partition_survey::leader_table() const {
+  if (data_centres_.size() < 2)
+    return {};
+  std::vector<std::string> head{"LEADERS OF"};
+  head.insert(head.end(), data_centres_.begin(), data_centres_.end());
+  head.emplace_back("MISPLACED");
+  std::vector<size_t> numbers(head.size() - 1);
+  std::iota(numbers.begin(), numbers.end(), size_t{1});
+  table result{head, numbers};
+  for (const auto& keyspace : leaders_json()) {
+    std::vector row{keyspace["keyspace"].get<std::string>()};
+    for (const auto& count : keyspace["by_data_centre"])
+      row.push_back(count.dump());
+    row.push_back(keyspace["misplaced"].dump());
+    result.add(std::move(row));
+  }
+  return '\n' + result.str();
+}
+
+std::string partition_survey::load_table() const {
+  std::vector<const partition_status*> rows;
+  for (const auto& [name, partitions] : table_.keyspaces())
+    for (const auto& x : partitions)
+      if (!x.leader().empty())
+        rows.push_back(&x);
+  if (rows.empty())
+    return {};
+  // A partition whose keys stay locked may be idle for that very reason.
+  auto rank = [](const partition_status* x) {
+    return std::tuple{x->oldest_lock_ms() / 1000, x->cost_us(), x->bytes()};
+  };
+  std::stable_sort(rows.begin(), rows.end(), [&rank](auto* x, auto* y) {
+    return rank(x) > rank(y);
+  });
+  table result{{"PARTITION", "LEADER", "COST", "SIZE", "LOCKED KEYS",
+                "OLDEST LOCK", "ABORTS"},
+               {2, 3, 4, 5, 6}};
+  for (size_t i = 0; i < std::min(rows.size(), max_load_rows); ++i) {
+    const auto& x = *rows[i];
+    result.add({x.keyspace() + '/' + std::to_string(x.partition()), x.leader(),
+                show_microseconds(x.cost_us()) + "/s",
+                show_bytes(x.bytes(), 1024), std::to_string(x.locked_keys()),
+                x.prepared_parts() == 0
+                  ? "-"
+                  : show_microseconds(x.oldest_lock_ms() * 1000),
+                std::to_string(x.aborts())});
+  }
+  return '\n' + result.str() + omitted_line(rows.size(), max_load_rows);
+}
+
 std::string partition_survey::problem_lines() const {
   std::vector<std::string> lines;
   // Partitions that serve nothing come first.
@@ -110,9 +196,7 @@ std::string partition_survey::problem_lines() const {
       for (const auto& x : partitions) {
         if (x.leader().empty() == has_leader)
           continue;
-        auto problem = partition_problem(x);
-        if (problem.empty())
-          problem = x.split_obstacle();
+        auto problem = partition_remarks(x, locations_.better_data_centre(x));
         if (!problem.empty())
           lines.push_back(name + '/' + std::to_string(x.partition()) + ": "
                           + std::move(problem) + '\n');
@@ -120,10 +204,7 @@ std::string partition_survey::problem_lines() const {
   std::string result = lines.empty() ? "" : "\n";
   for (size_t i = 0; i < std::min(lines.size(), max_problem_lines); ++i)
     result += lines[i];
-  if (lines.size() > max_problem_lines)
-    result += '(' + std::to_string(lines.size() - max_problem_lines)
-              + " more with --json)\n";
-  return result;
+  return result + omitted_line(lines.size(), max_problem_lines);
 }
 
 std::string
@@ -135,7 +216,9 @@ partition_survey::split_progress(const std::string& keyspace) const {
     return keyspace + '/' + std::to_string(merge.source())
            + (merge.published() ? ": merged" : ": merging") + " into partition "
            + std::to_string(merge.target())
-           + (merge.published() ? ", and about to be deleted" : "");
+           + (merge.published()
+                ? ", and about to be deleted"
+                : wait_suffix(table_.find(keyspace, merge.source())));
   const auto& split = found->second.split();
   const auto* source = table_.find(keyspace, split.source());
   auto known = source != nullptr ? *source : partition_status{};
@@ -145,10 +228,7 @@ partition_survey::split_progress(const std::string& keyspace) const {
          + (split.restarts() > 0
               ? " in attempt " + std::to_string(split.restarts() + 1)
               : "")
-         + (known.split_awaits_snapshots()
-              ? "; waiting for a backup or scan to end, or for five minutes if "
-                "it was killed"
-              : "");
+         + wait_suffix(source);
 }
 
 std::string partition_survey::split_obstacle(const std::string& keyspace,
@@ -160,8 +240,8 @@ std::string partition_survey::split_obstacle(const std::string& keyspace,
 std::string partition_survey::text() const {
   if (empty())
     return {};
-  auto result
-    = '\n' + keyspace_table() + '\n' + member_table() + problem_lines();
+  auto result = '\n' + keyspace_table() + '\n' + member_table() + leader_table()
+                + load_table() + problem_lines();
   result += splits_.empty() ? "" : "\n";
   for (const auto& [name, split] : splits_)
     result += split_progress(name) + '\n';
@@ -179,18 +259,29 @@ nlohmann::ordered_json partition_survey::json() const {
            {"lag", follower.lag()},
            {"responds", follower.responds()},
            {"receives_snapshot", follower.receives_snapshot()}});
-      result.push_back({{"keyspace", name},
-                        {"partition", x.partition()},
-                        {"state", partition_state(x)},
-                        {"leader", x.leader()},
-                        {"term", x.term()},
-                        {"applied", x.applied()},
-                        {"voter_count", x.voter_count()},
-                        {"voters", std::vector<std::string>{x.voters().begin(),
-                                                            x.voters().end()}},
-                        {"followers", followers},
-                        {"split_bytes", x.split_bytes()},
-                        {"split_obstacle", x.split_obstacle()}});
+      result.push_back(
+        {{"keyspace", name},
+         {"partition", x.partition()},
+         {"state", partition_state(x)},
+         {"leader", x.leader()},
+         {"term", x.term()},
+         {"applied", x.applied()},
+         {"voter_count", x.voter_count()},
+         {"voters",
+          std::vector<std::string>{x.voters().begin(), x.voters().end()}},
+         {"followers", followers},
+         {"split_bytes", x.split_bytes()},
+         {"split_obstacle", x.split_obstacle()},
+         {"split_awaits_snapshots", x.split_awaits_snapshots()},
+         {"split_awaits_locks", x.split_awaits_locks()},
+         {"leader_data_centre", locations_.data_centre_of(x.leader())},
+         {"better_data_centre", locations_.better_data_centre(x)},
+         {"cost_us", x.cost_us()},
+         {"bytes", x.bytes()},
+         {"prepared_parts", x.prepared_parts()},
+         {"locked_keys", x.locked_keys()},
+         {"oldest_lock_ms", x.oldest_lock_ms()},
+         {"aborts", x.aborts()}});
     }
   return result;
 }

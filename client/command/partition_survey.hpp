@@ -5,10 +5,11 @@
 
 #include "covey/client/command/options.hpp"
 #include "covey/messages/client.pb.h"
-#include "covey/messages/partition_health.hpp"
+#include "covey/messages/partition_geography.hpp"
 
 #include <map>
 #include <nlohmann/json.hpp>
+#include <set>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -27,7 +28,8 @@ public:
   bool empty() const {
     return table_.keyspaces().empty();
   }
-  /// A row per keyspace, a row per member, and the first few problems.
+  /// A row per keyspace, a row per member, the busiest partitions, and the
+  /// first few problems.
   std::string text() const;
   /// How far the keyspace's split or merge is; empty if it has none.
   std::string split_progress(const std::string& keyspace) const;
@@ -37,6 +39,11 @@ public:
                              uint32_t partition) const;
   /// One object per partition.
   nlohmann::ordered_json json() const;
+  /// By keyspace: its leaders in each data centre, and how many are misplaced.
+  nlohmann::ordered_json leaders_json() const;
+  const partition_table& partitions() const {
+    return table_;
+  }
 
   /// A line for each keyspace that has partitions without a leader.
   std::vector<std::string> leaderless() const;
@@ -60,9 +67,14 @@ private:
                   const partition_survey& earlier) const;
   std::string keyspace_table() const;
   std::string member_table() const;
+  /// Empty if the cluster has one data centre.
+  std::string leader_table() const;
+  std::string load_table() const;
   std::string problem_lines() const;
 
   partition_table table_;
+  leader_locations locations_;
+  std::set<std::string> data_centres_;
   std::map<std::string, member_totals> members_;
   /// By keyspace, partition and member: the leader that a replica with a copy
   /// follows.

@@ -196,6 +196,28 @@ groups:
             connections, and for slow disks.
           runbook: docs/how-to/troubleshoot.md#elections-are-frequent
 
+      - alert: CoveyLocksOld
+        expr: covey_keyspace_oldest_lock_seconds > 30
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }}: keys of {{ $labels.keyspace }} have been locked for {{ $value | humanizeDuration }}"
+          action: >-
+            Requests for these keys fail. Run 'covey status', and check that every partition of the keyspace has a leader
+            and that the leaders reach each other.
+          runbook: docs/how-to/troubleshoot.md#keys-stay-locked
+
+      - alert: CoveyLeadersMisplaced
+        expr: covey_keyspace_misplaced_leaders > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} leads {{ $value }} partitions of {{ $labels.keyspace }} outside the preferred data centre"
+          action: >-
+            Requests from the preferred data centre are slower. Run 'covey status', and start the replicas there, or check
+            their disks and network.
+          runbook: docs/how-to/troubleshoot.md#leaders-are-in-the-wrong-data-centre
+
       # The gauge is 0 on a node without TLS.
       - alert: CoveyCertificateExpires
         expr: (covey_security_certificate_expiry_timestamp_seconds > 0) - time() < 14 * 86400

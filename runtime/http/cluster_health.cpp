@@ -3,9 +3,10 @@
 #include "covey/core/cluster/gossip/liveness.hpp"
 #include "covey/messages/change_obstacles.hpp"
 #include "covey/messages/data_centres.hpp"
-#include "covey/messages/partition_health.hpp"
+#include "covey/messages/partition_geography.hpp"
 
 #include <algorithm>
+#include <cctype>
 #include <set>
 #include <utility>
 
@@ -169,10 +170,9 @@ unheard_leaders(const cluster_survey& survey,
   return result;
 }
 
-void judge_partitions(const cluster_survey& survey, cluster_health& out) {
-  partition_table table{survey.status};
-  for (const auto& [id, report] : survey.reports)
-    table.add(report.status());
+void judge_partitions(const cluster_survey& survey,
+                      const partition_table& table, cluster_health& out) {
+  leader_locations locations{survey.status};
   std::set<std::string> unheard;
   for (const auto& m : survey.status.members())
     if (m.up() && survey.reports.count(m.id()) == 0)
@@ -180,9 +180,15 @@ void judge_partitions(const cluster_survey& survey, cluster_health& out) {
   auto named_leaders = unheard_leaders(survey, unheard);
   for (const auto& [keyspace, partitions] : table.keyspaces())
     for (const auto& x : partitions) {
-      partition_row row{
-        x.partition(),       partition_state(x), x.leader(), x.term(), 0,
-        partition_problem(x)};
+      auto better = locations.better_data_centre(x);
+      partition_row row{x.partition(),
+                        partition_state(x),
+                        x.leader(),
+                        x.term(),
+                        0,
+                        partition_remarks(x, better),
+                        better,
+                        x};
       if (row.state == "leaderless")
         row.state = no_leader;
       for (const auto& follower : x.followers())
@@ -200,30 +206,59 @@ void judge_partitions(const cluster_survey& survey, cluster_health& out) {
 }
 
 void find_in_partitions(cluster_health& out) {
-  auto add = [&out](const char* state, finding x) {
+  auto in_state = [](const char* state) {
+    return [state](const partition_row& row) {
+      return row.state == state;
+    };
+  };
+  auto add = [&out](auto applies, finding x) {
     std::vector<std::string> counts;
     for (const auto& [keyspace, rows] : out.partitions)
-      if (auto n = std::count_if(rows.begin(), rows.end(),
-                                 [state](const partition_row& row) {
-                                   return row.state == state;
-                                 }))
+      if (auto n = std::count_if(rows.begin(), rows.end(), applies))
         counts.push_back(std::to_string(n) + " of "
                          + std::to_string(rows.size()) + " in " + keyspace);
     x.problem += ": " + list_of_names(counts);
     if (!counts.empty())
       out.findings.push_back(std::move(x));
   };
-  add(no_leader,
+  add(in_state(no_leader),
       {severity::critical, "Partitions without a leader",
        "Requests for these partitions fail. Start the voters that each one "
        "needs, or fix the network between them.",
        "troubleshoot.md#a-partition-has-no-leader"});
   add(
-    "degraded",
+    in_state("degraded"),
     {severity::warning, "Degraded partitions",
      "Another failure could stop these partitions. Start or remove the member "
      "of the missing replica, or check its disk and network.",
      "troubleshoot.md#a-partition-is-degraded"});
+  add(
+    [](const partition_row& row) {
+      return row.report.oldest_lock_ms() > old_lock_ms;
+    },
+    {severity::warning, "Partitions with old locks",
+     "Requests for the locked keys fail. Check that every partition of the "
+     "keyspace has a leader, and that the leaders reach each other.",
+     "troubleshoot.md#keys-stay-locked"});
+  add(
+    [](const partition_row& row) {
+      return !row.better_data_centre.empty();
+    },
+    {severity::notice, "Leaders outside the preferred data centre",
+     "They move back once a replica there is up and has caught up.",
+     "troubleshoot.md#leaders-are-in-the-wrong-data-centre"});
+}
+
+/// Only notices, because a cluster may have two data centres on purpose.
+void find_outage_risks(const wire::StatusReply& status,
+                       const partition_table& table, cluster_health& out) {
+  for (auto& x : outage_risks(status, table)) {
+    x.problem[0] = static_cast<char>(std::toupper(x.problem[0]));
+    out.findings.push_back(
+      {severity::notice, x.problem,
+       "To prevent this, " + x.advice + " `" + x.command + "`.",
+       "keyspaces.md#span-data-centres"});
+  }
 }
 
 void find_in_topology(const wire::StatusReply& status, cluster_health& out) {
@@ -322,13 +357,17 @@ void find_in_backups(const cluster_survey& survey, cluster_health& out) {
 
 cluster_health health_of_cluster(const cluster_survey& survey) {
   cluster_health result;
-  judge_partitions(survey, result);
+  partition_table table{survey.status};
+  for (const auto& [id, report] : survey.reports)
+    table.add(report.status());
+  judge_partitions(survey, table, result);
   find_in_topology(survey.status, result);
   find_in_members(survey, result);
   find_in_partitions(result);
   find_in_changes(survey, result);
   find_in_keyspaces(survey.status, result);
   find_in_backups(survey, result);
+  find_outage_risks(survey.status, table, result);
   std::stable_sort(result.findings.begin(), result.findings.end(),
                    [](const finding& x, const finding& y) {
                      return x.level > y.level;

@@ -21,6 +21,10 @@ struct partition_row {
   /// The most committed entries that a follower lacks.
   uint64_t lag = 0;
   std::string problem;
+  /// Set if the leader should be in this other data centre.
+  std::string better_data_centre;
+  /// The leader's, or else a follower's.
+  wire::PartitionStatus report;
 };
 
 struct finding {

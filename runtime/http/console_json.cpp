@@ -2,6 +2,7 @@
 
 #include "covey/messages/change_obstacles.hpp"
 #include "covey/messages/data_centres.hpp"
+#include "covey/messages/partition_health.hpp"
 #include "covey/runtime/http/cluster_health.hpp"
 #include "covey/runtime/http/report_lists.hpp"
 #include "covey/runtime/http/status_json.hpp"
@@ -74,7 +75,11 @@ json partitions_json(const cluster_health& health) {
   for (const auto& [keyspace, partitions] : health.partitions) {
     auto rows = json::array();
     for (const auto& x : partitions)
-      rows.push_back({x.id, x.state, x.leader, x.term, x.lag, x.problem});
+      rows.push_back({x.id, x.state, x.leader, x.term, x.lag, x.problem,
+                      x.better_data_centre, x.report.cost_us(),
+                      x.report.bytes(), x.report.locked_keys(),
+                      x.report.oldest_lock_ms(), x.report.aborts(),
+                      split_wait(x.report)});
     result.push_back({{"keyspace", keyspace}, {"rows", std::move(rows)}});
   }
   return result;

@@ -2,6 +2,7 @@
 
 #include "covey/actors/admin/statistics.hpp"
 #include "covey/messages/data_centres.hpp"
+#include "covey/messages/partition_geography.hpp"
 
 #include <algorithm>
 #include <map>
@@ -21,6 +22,9 @@ struct metric_family {
   std::string_view labels;
   std::string_view help;
 };
+
+/// Limits the series with the label `partition`, as their help texts say.
+constexpr size_t max_partition_series = 16;
 
 /// The metrics that do not correspond to one declared statistic.
 constexpr metric_family derived_metrics[] = {
@@ -53,6 +57,26 @@ constexpr metric_family derived_metrics[] = {
   {"keyspace_quota_rejections_total", "counter", "keyspace,quota",
    "Requests that this node has refused or delayed for the `size` or `rate` "
    "quota."},
+  {"keyspace_leaders", "gauge", "keyspace,data_centre",
+   "Partitions of a linearizable keyspace that this node leads, with the "
+   "node's data centre."},
+  {"keyspace_misplaced_leaders", "gauge", "keyspace",
+   "Partitions that this node leads although another data centre should."},
+  {"keyspace_cost_ratio", "gauge", "keyspace",
+   "Execution time per second of this node's leaders. 1 is a whole worker."},
+  {"keyspace_locked_keys", "gauge", "keyspace",
+   "Keys that transactions across partitions have locked at this node's "
+   "leaders."},
+  {"keyspace_oldest_lock_seconds", "gauge", "keyspace",
+   "Age of the oldest lock at this node's leaders."},
+  {"keyspace_waiting_splits", "gauge", "keyspace,reason",
+   "Splits and merges at this node's leaders that wait for `locks` or "
+   "`snapshots`, or have an `obstacle` that `covey status` names."},
+  {"partition_cost_ratio", "gauge", "keyspace,partition",
+   "Execution time per second of the 16 busiest partitions that this node "
+   "leads."},
+  {"partition_bytes", "gauge", "keyspace,partition",
+   "Size of the 16 largest partitions that this node leads."},
   {"request_duration_seconds", "histogram", "keyspace,verb,outcome",
    "Latency of client requests inside this node, from admission to response."},
   {"port_request_duration_seconds", "histogram", "protocol,verb,outcome",
@@ -202,6 +226,84 @@ void add_keyspaces(const wire::StatusReply& status, exposition& out) {
     add("keyspace_quota_rejections_total", x.usage().size_rejections(), "size");
     add("keyspace_quota_rejections_total", x.usage().rate_rejections(), "rate");
   }
+}
+
+/// Of the partitions of one keyspace that a node leads.
+struct leader_totals {
+  uint64_t leaders = 0;
+  uint64_t misplaced = 0;
+  uint64_t cost_us = 0;
+  uint64_t locked_keys = 0;
+  uint64_t oldest_lock_ms = 0;
+  uint64_t awaiting_locks = 0;
+  uint64_t awaiting_snapshots = 0;
+  uint64_t obstructed = 0;
+
+  void add(const wire::PartitionStatus& x, const leader_locations& locations) {
+    ++leaders;
+    misplaced += locations.better_data_centre(x).empty() ? 0 : 1;
+    cost_us += x.cost_us();
+    locked_keys += x.locked_keys();
+    oldest_lock_ms = std::max(oldest_lock_ms, x.oldest_lock_ms());
+    awaiting_locks += x.split_awaits_locks() ? 1 : 0;
+    awaiting_snapshots += x.split_awaits_snapshots() ? 1 : 0;
+    obstructed += x.split_obstacle().empty() ? 0 : 1;
+  }
+};
+
+void add_leaders(const wire::StatusReply& status, exposition& out) {
+  leader_locations locations{status};
+  std::map<std::string, leader_totals> totals;
+  for (const auto& x : status.partitions())
+    if (x.leader() == status.node())
+      totals[x.keyspace()].add(x, locations);
+  auto here
+    = ',' + label("data_centre", locations.data_centre_of(status.node()));
+  for (const auto& k : status.keyspaces()) {
+    if (k.partitions() == 0)
+      continue;
+    auto add = [&](const char* metric, uint64_t value,
+                   statistic_unit unit = statistic_units::number,
+                   const std::string& more_labels = {}) {
+      out.add(derived_metric(metric), label("keyspace", k.name()) + more_labels,
+              number(value, unit));
+    };
+    auto add_splits = [&add](const char* reason, uint64_t count) {
+      add("keyspace_waiting_splits", count, statistic_units::number,
+          ',' + label("reason", reason));
+    };
+    const auto& x = totals[k.name()];
+    add("keyspace_leaders", x.leaders, statistic_units::number, here);
+    add("keyspace_misplaced_leaders", x.misplaced);
+    add("keyspace_cost_ratio", x.cost_us, statistic_units::microseconds);
+    add("keyspace_locked_keys", x.locked_keys);
+    add("keyspace_oldest_lock_seconds", x.oldest_lock_ms,
+        statistic_units::milliseconds);
+    if (k.splits().empty())
+      continue;
+    add_splits("locks", x.awaiting_locks);
+    add_splits("snapshots", x.awaiting_snapshots);
+    add_splits("obstacle", x.obstructed);
+  }
+}
+
+/// Adds the highest values of `field` among the partitions that the node leads.
+template <class Field>
+void add_top_partitions(const wire::StatusReply& status, const char* metric,
+                        Field field, statistic_unit unit, exposition& out) {
+  std::vector<const wire::PartitionStatus*> led;
+  for (const auto& x : status.partitions())
+    if (x.leader() == status.node())
+      led.push_back(&x);
+  std::stable_sort(led.begin(), led.end(), [field](auto* x, auto* y) {
+    return (x->*field)() > (y->*field)();
+  });
+  led.resize(std::min(led.size(), max_partition_series));
+  for (const auto* x : led)
+    out.add(derived_metric(metric),
+            label("keyspace", x->keyspace()) + ','
+              + label("partition", std::to_string(x->partition())),
+            number((x->*field)(), unit));
 }
 
 void add_statistic(const wire::Statistic& x, exposition& out) {
@@ -388,6 +490,12 @@ std::string metrics_text(const wire::StatusReply& status,
   add_overview(status, out);
   add_data_centres(status, out);
   add_keyspaces(status, out);
+  add_leaders(status, out);
+  add_top_partitions(status, "partition_cost_ratio",
+                     &wire::PartitionStatus::cost_us,
+                     statistic_units::microseconds, out);
+  add_top_partitions(status, "partition_bytes", &wire::PartitionStatus::bytes,
+                     statistic_units::bytes, out);
   auto merge = [](auto& first, const auto& other) {
     first.set_value(std::max(first.value(), other.value()));
   };

@@ -60,6 +60,18 @@ struct fixture {
     return why_copy_is_needed("n5", state,
                               {replies.begin(), replies.end() - 1});
   }
+  /// Takes a data centre for each member.
+  void locate(std::initializer_list<const char*> data_centres) {
+    auto member = replies[0].mutable_members()->begin();
+    for (const auto* name : data_centres)
+      (member++)->set_data_centre(name);
+  }
+  bool shows(const std::string& words) const {
+    return survey().text().find(words) != std::string::npos;
+  }
+  std::vector<outage_risk> risks() const {
+    return outage_risks(replies[0], survey().partitions());
+  }
   void set_statistic(size_t reply, const char* name) {
     auto& x = *replies[reply].add_statistics();
     x.set_name(name);
@@ -147,6 +159,87 @@ CAF_TEST(a member is not rebuilt if a keyspace has one replica) {
   CAF_CHECK_EQUAL(why_n5_is_needed(), "keyspace logs has only one replica");
   keyspace.set_cache_mb(64);
   CAF_CHECK_EQUAL(why_n5_is_needed(), "");
+}
+
+CAF_TEST(a stop waits for the move of a replica and counts the old voters) {
+  leader().mutable_voters()->DeleteSubrange(3, 2);
+  leader().set_voter_count(3);
+  leader().mutable_followers()->RemoveLast();
+  leader().mutable_followers(2)->set_receives_snapshot(true);
+  leader().set_reconfiguring(true);
+  CAF_CHECK_EQUAL(partition_state(leader()), "reconfiguring");
+  CAF_CHECK_EQUAL(objections("n3", survey()),
+                  "keyspace jobs is changing voters in 1 of 1 partitions");
+  leader().mutable_followers(0)->set_receives_snapshot(true);
+  CAF_CHECK_EQUAL(partition_state(leader()), "degraded");
+  CAF_CHECK(objections("n3", survey()).find("needs n3 for a majority")
+            != std::string::npos);
+}
+
+CAF_TEST(a leader belongs to the first listed data centre or to the majority) {
+  auto better = [this](const char* leaders) {
+    replies[0].mutable_keyspaces(0)->set_leaders(leaders);
+    return survey().json()[0]["better_data_centre"].get<std::string>();
+  };
+  CAF_CHECK(!shows("LEADERS OF"));
+  locate({"west", "east", "east", "north", "north"});
+  CAF_CHECK_EQUAL(better(""), "");
+  CAF_CHECK_EQUAL(better("gone,north,west"), "north");
+  locate({"west", "east", "east", "east", "north"});
+  CAF_CHECK_EQUAL(better("west,east"), "");
+  CAF_CHECK_EQUAL(better("gone"), "east");
+  CAF_CHECK_EQUAL(better(""), "east");
+  CAF_CHECK(shows("LEADERS OF  east  north  west  MISPLACED\n"
+                  "jobs           0      0     1          1\n"));
+  CAF_CHECK(shows("jobs/0: its leader n1 is not in data centre east\n"));
+}
+
+CAF_TEST(the status shows cost and locks and what a split waits for) {
+  leader().set_cost_us(250'000);
+  leader().set_bytes(3 << 20);
+  leader().set_prepared_parts(1);
+  leader().set_locked_keys(4);
+  leader().set_oldest_lock_ms(45'000);
+  leader().set_aborts(7);
+  leader().set_split_awaits_locks(true);
+  replies[0].mutable_keyspaces(0)->mutable_split()->set_slot(5);
+  CAF_CHECK(shows("jobs/0     n1      250.0 ms/s  3.0 MB            4       "
+                  "45.0 s       7\n"));
+  CAF_CHECK(shows("jobs/0: a transaction has held its locks for 45 s\n"));
+  CAF_CHECK(shows("MB read; waiting for transactions to release their locks"));
+}
+
+CAF_TEST(one data centre and three even ones cause no warning) {
+  CAF_CHECK(risks().empty());
+  locate({"east", "east", "west", "west", "north"});
+  CAF_CHECK(risks().empty());
+}
+
+CAF_TEST(two data centres need a third) {
+  locate({"east", "east", "east", "west", "west"});
+  auto found = risks();
+  CAF_REQUIRE_EQUAL(found.size(), 2U);
+  CAF_CHECK_EQUAL(found[0].problem,
+                  "the loss of data centre east would stop keyspace jobs");
+  CAF_CHECK_EQUAL(found[0].advice,
+                  "add a node in a third data centre, and run");
+  CAF_CHECK_EQUAL(
+    found[0].command,
+    "covey keyspace alter jobs --replication NEW_DC:1,east:2,west:2");
+  CAF_CHECK_EQUAL(found[1].advice, "add 2 nodes in a third data centre with");
+  // A joining member has no vote yet.
+  replies[0].mutable_members(2)->set_state(1);
+  CAF_CHECK_EQUAL(risks().at(1).problem.find(
+                    "the loss of data centre east or west would leave"),
+                  0U);
+}
+
+CAF_TEST(the advised replication fits the members of each data centre) {
+  locate({"east", "east", "east", "west", "north"});
+  auto found = risks();
+  CAF_CHECK_EQUAL(
+    found.at(0).command,
+    "covey keyspace alter jobs --replication east:1,north:1,west:1");
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

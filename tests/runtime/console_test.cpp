@@ -96,6 +96,27 @@ CAF_TEST(a follower is not believed once its leader is disconnected) {
   CAF_CHECK_EQUAL(health.partitions.at("jobs").at(0).state, "without a leader");
 }
 
+CAF_TEST(old locks and misplaced leaders and vital data centres are reported) {
+  add_partition_led_by("n1");
+  auto& replica = *survey.reports["n1"].mutable_status()->mutable_partitions(0);
+  for (auto& m : *survey.status.mutable_members()) {
+    replica.add_voters(m.name());
+    m.set_data_centre("of-" + m.name());
+  }
+  survey.status.mutable_keyspaces(0)->set_replication("3");
+  replica.set_oldest_lock_ms(2'000);
+  CAF_CHECK_EQUAL(problems(), "");
+  replica.set_oldest_lock_ms(60'000);
+  CAF_CHECK_EQUAL(problems(), "Partitions with old locks: 1 of 1 in jobs");
+  replica.set_oldest_lock_ms(0);
+  survey.status.mutable_members(2)->set_data_centre("of-n2");
+  CAF_CHECK_EQUAL(problems(),
+                  "Leaders outside the preferred data centre: 1 of 1 in jobs; "
+                  "The loss of data centre of-n2 would stop keyspace jobs; "
+                  "The loss of data centre of-n2 would leave the members "
+                  "without a majority, which stops changes to the cluster");
+}
+
 CAF_TEST(a keyspace is reported for each quota that it has reached) {
   auto& shop = *survey.status.add_keyspaces();
   shop.set_name("shop");

@@ -69,6 +69,49 @@ CAF_TEST(a member and its replacement share one series) {
       CAF_CHECK(series.insert(line.substr(0, line.rfind(' '))).second);
 }
 
+CAF_TEST(
+  leaders are summed by keyspace and only the top partitions have series) {
+  status.set_node("n1");
+  for (const auto* name : {"n1", "n2"}) {
+    auto& member = *status.add_members();
+    member.set_name(name);
+    member.set_data_centre(member.name() == "n1" ? "west" : "east");
+  }
+  auto& jobs = *status.add_keyspaces();
+  jobs.set_name("jobs");
+  jobs.set_partitions(1024);
+  jobs.set_splits("auto");
+  jobs.set_leaders("east");
+  for (uint32_t i = 0; i < jobs.partitions(); ++i) {
+    auto& x = *status.add_partitions();
+    x.set_keyspace("jobs");
+    x.set_partition(i);
+    x.set_leader(i < 1000 ? "n1" : "n2");
+    x.add_voters(i < 3 ? "n2" : "n1");
+    x.set_cost_us(i);
+    x.set_bytes(5000 - i);
+    x.set_locked_keys(2);
+    x.set_oldest_lock_ms(i);
+    x.set_split_awaits_locks(i == 7);
+  }
+  for (const auto* line : {
+         R"(keyspace_leaders{keyspace="jobs",data_centre="west"} 1000)",
+         R"(keyspace_misplaced_leaders{keyspace="jobs"} 3)",
+         R"(keyspace_cost_ratio{keyspace="jobs"} 0.4995)",
+         R"(keyspace_locked_keys{keyspace="jobs"} 2000)",
+         R"(keyspace_oldest_lock_seconds{keyspace="jobs"} 0.999)",
+         R"(keyspace_waiting_splits{keyspace="jobs",reason="locks"} 1)",
+         R"(partition_cost_ratio{keyspace="jobs",partition="999"} 0.000999)",
+         R"(partition_bytes{keyspace="jobs",partition="0"} 5000)",
+       })
+    CAF_CHECK(tells(std::string{"covey_"} + line + '\n'));
+  std::istringstream text{metrics_text(status, workers)};
+  auto series = 0;
+  for (std::string line; std::getline(text, line);)
+    series += line.rfind("covey_partition_", 0) == 0 ? 1 : 0;
+  CAF_CHECK_EQUAL(series, 32);
+}
+
 CAF_TEST(statistics of members are samples of one metric) {
   add("hints.pending", 7);
   add("hints.pending.n.2", 3);

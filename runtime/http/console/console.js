@@ -104,7 +104,8 @@ function member_state(m) {
 }
 
 const partitions_of = ({keyspace, rows}) =>
-  rows.map(([id, state, leader, term, lag, problem]) => ({keyspace, id, state, leader, term, lag, problem}));
+  rows.map(([id, state, leader, term, lag, problem, better_centre, cost_us, size, locked_keys, oldest_lock_ms, aborts, split_wait]) =>
+    ({keyspace, id, state, leader, term, lag, problem, better_centre, cost_us, size, locked_keys, oldest_lock_ms, aborts, split_wait}));
 const all_partitions = cluster => cluster.partitions.flatMap(partitions_of);
 const sorted_members = cluster => [...cluster.members].sort((x, y) => by_name(x.data_centre, y.data_centre) || by_name(x.name, y.name));
 
@@ -198,7 +199,8 @@ function show_changes(cluster) {
     if (x.waiting) return item(describe_change(x), "waiting for all new nodes to be up");
     return item(describe_change(x), `${done} of ${slots} slots copied, ${bytes(size)}`, meter(slots && done / slots, "notice"));
   });
-  items.push(...cluster.keyspace_changes.map(x => item(describe_keyspace_change(x))));
+  const wait = x => all_partitions(cluster).find(p => p.keyspace === x.keyspace && p.id === x.source)?.split_wait;
+  items.push(...cluster.keyspace_changes.map(x => item(describe_keyspace_change(x), wait(x))));
   if (cluster.joins_held) items.push(item("Joins are held", "until 'covey joins start'"));
   at("changes").replaceChildren(...items);
   at("changes").parentElement.hidden = !items.length;
@@ -277,7 +279,17 @@ function show_nodes({overview: cluster}) {
 
 // Partitions.
 
-function partition_map(keyspace) {
+function leaders_by_centre(cluster, partitions) {
+  if (cluster.data_centres.length < 2) return [];
+  const centres = new Map(cluster.members.map(m => [m.name, m.data_centre]));
+  const misplaced = partitions.filter(x => x.better_centre).length;
+  return [element("div", "chips",
+    ...grouped(partitions.filter(x => centres.has(x.leader)), x => centres.get(x.leader))
+      .map(([name, list]) => span("", `${plural(list.length, "leader")} in ${name}`)),
+    misplaced ? span("dot notice", `${misplaced} misplaced`) : "")];
+}
+
+function partition_map(cluster, keyspace) {
   const partitions = partitions_of(keyspace);
   const cell = x => titled(`Partition ${x.id}: ${x.state}${x.leader && ", led by " + x.leader}`, span(partition_styles[x.state]));
   const states = grouped(partitions, x => x.state).map(([state, list]) => span("dot " + partition_styles[state], `${list.length} ${state}`));
@@ -287,28 +299,34 @@ function partition_map(keyspace) {
     ? [`${leaders.length} leaders, with ${Math.min(...counts)} to ${Math.max(...counts)} partitions each`]
     : leaders.map(([name, list]) => `${name} leads ${list.length}`);
   return group(keyspace.keyspace, plural(partitions.length, "partition"), element("div", "cells", ...partitions.map(cell)),
-    element("div", "chips", ...states, ...balance.map(text => span("soft", text))));
+    element("div", "chips", ...states, ...balance.map(text => span("soft", text))), ...leaders_by_centre(cluster, partitions));
 }
 
 function show_partitions({overview: cluster}) {
-  at("partition-maps").replaceChildren(...cluster.partitions.map(partition_map));
+  at("partition-maps").replaceChildren(...cluster.partitions.map(x => partition_map(cluster, x)));
   at("partition-count").parentElement.hidden = !cluster.partitions.length;
   if (!cluster.partitions.length)
     at("partition-maps").append(span("soft", "The cluster has none. Only linearizable keyspaces have partitions and leaders."));
   const order = Object.keys(partition_styles);
   const found = all_partitions(cluster).filter(x => passes("partition-filter", [x.keyspace, x.id, x.state, x.leader]))
-    .sort((x, y) => order.indexOf(x.state) - order.indexOf(y.state));
+    .sort((x, y) => order.indexOf(x.state) - order.indexOf(y.state) || !x.problem - !y.problem || y.cost_us - x.cost_us);
+  const from_leader = value_of => x => x.leader && x.state !== "unknown" ? value_of(x) : null;
   fill("partition-list", [
     ["Keyspace", x => short_name(x.keyspace)],
     ["Partition", x => x.id, "number"],
     ["State", x => span("dot " + partition_styles[x.state], x.state)],
     ["Leader", x => x.leader],
     ["Term", x => x.term, "number"],
-    ["Follower lag", x => x.leader && x.state !== "unknown" ? count(x.lag) : null, "number"],
+    ["Follower lag", from_leader(x => count(x.lag)), "number"],
+    ["Cost", from_leader(x => micros(x.cost_us) + "/s"), "number"],
+    ["Size", from_leader(x => bytes(x.size)), "number"],
+    ["Locked keys", from_leader(x => count(x.locked_keys)), "number"],
+    ["Oldest lock", from_leader(x => x.oldest_lock_ms ? micros(x.oldest_lock_ms * 1000) : null), "number"],
+    ["Aborts", from_leader(x => count(x.aborts)), "number"],
     ["Problem", x => x.problem, "wide"],
   ], found.slice(0, max_partition_rows), "No partition matches.");
   at("partition-count").textContent = found.length > max_partition_rows
-    ? `The first ${max_partition_rows} of ${plural(found.length, "partition")}, problems first. Filter to see others.` : "";
+    ? `The first ${max_partition_rows} of ${plural(found.length, "partition")}, problems first, then by cost. Filter to see others.` : "";
 }
 
 // Hot keys, slow commands and events.

@@ -4,6 +4,7 @@
 
 #include "covey/actors/admin/keyspace_changes.hpp"
 #include "covey/actors/admin/partition_waiters.hpp"
+#include "covey/actors/admin/status_report.hpp"
 #include "covey/core/linearizable/settings_survey.hpp"
 #include "covey/tests/actors/fixture.hpp"
 
@@ -131,6 +132,30 @@ CAF_TEST(a retry that is refused without the keeper waits too) {
   core::liveness_view liveness;
   auto planned = plan_keyspace_change(request, {*node, *view, liveness});
   CAF_CHECK(std::get<epoch_outcome>(planned.plan).is_unchanged);
+}
+
+CAF_TEST(the status has the cost and size and locks of a replica) {
+  replica_report replica;
+  replica.keyspace = keyspace("locks").id;
+  replica.partition = 1;
+  replica.splits.cost_us = 1;
+  replica.splits.awaits_locks = true;
+  replica.locks.parts = 3;
+  replica.locks.keys = 4;
+  replica.locks.oldest_ms = 5;
+  replica.locks.aborts = 6;
+  node->cluster.partition_hosts.replace_replicas(0, {replica});
+  core::partition_size size;
+  size.id = 1;
+  size.bytes = 2;
+  node->cluster.meters.of(replica.keyspace).local.lock()->partitions = {size};
+  core::liveness_view liveness;
+  auto status = status_report({*node, *view, liveness}, {}, {}, 0);
+  CAF_REQUIRE_EQUAL(status.partitions_size(), 1);
+  CAF_CHECK_EQUAL(
+    status.partitions(0).ShortDebugString(),
+    "keyspace: \"locks\" partition: 1 split_awaits_locks: true cost_us: 1 "
+    "bytes: 2 prepared_parts: 3 locked_keys: 4 oldest_lock_ms: 5 aborts: 6");
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -1,4 +1,4 @@
-# When the alerts on quotas and backups fire, for `promtool test rules`.
+# When the alerts on quotas, backups, locks and leaders fire, for `promtool test rules`.
 # It compares ALERTS, so that the wording of an annotation can change.
 rule_files: [../../../configs/monitoring/alerts.yml]
 evaluation_interval: 1m
@@ -73,3 +73,26 @@ tests:
         eval_time: 27h30m
         exp_samples: [{labels: '{alertname="CoveyBackupOverdue",cluster="a"}', value: 1}]
       - {expr: *firing, eval_time: 28h}
+
+  - name: only a lock that stays is reported, until it is released
+    interval: 1m
+    input_series:
+      - {series: 'covey_keyspace_oldest_lock_seconds{instance="n1",keyspace="stuck"}', values: 0 20+60x4 0x5}
+      - {series: 'covey_keyspace_oldest_lock_seconds{instance="n1",keyspace="busy"}', values: 2 2 40 2x8}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 2m}
+      - expr: *firing
+        eval_time: 3m
+        exp_samples: [{labels: '{alertname="CoveyLocksOld",keyspace="stuck"}', value: 1}]
+      - {expr: *firing, eval_time: 6m}
+
+  - name: leaders may leave their data centre during a restart, but not for long
+    interval: 1m
+    input_series:
+      - {series: 'covey_keyspace_misplaced_leaders{instance="n1",keyspace="away"}', values: 2x20}
+      - {series: 'covey_keyspace_misplaced_leaders{instance="n1",keyspace="back"}', values: 2x5 0x14}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 14m}
+      - expr: *firing
+        eval_time: 15m
+        exp_samples: [{labels: '{alertname="CoveyLeadersMisplaced",keyspace="away"}', value: 1}]
