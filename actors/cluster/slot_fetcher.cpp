@@ -80,14 +80,11 @@ void slot_fetcher::copy_all_but(const std::vector<core::group_slot>& recorded) {
   for (const auto& [what, outgoing] : cx_.gained)
     if (verified_.add(what, recorded))
       slots.push_back(what);
-  std::map<uint32_t, std::vector<uint32_t>> keyspaces;
-  for (const auto& ks : cx_.view->keyspaces())
-    keyspaces[ks.group].push_back(ks.id);
   auto window = cx_.config.window;
   for (const auto& m : cx_.view->epoch().members)
     if (m.data_centre != cx_.node->me().data_centre)
       window = cx_.config.far_window;
-  copier_.emplace(slots, std::move(keyspaces), window, cx_.config.retry_ms);
+  copier_.emplace(slots, cx_.copied_keyspaces, window, cx_.config.retry_ms);
   if (!cx_.gained.empty())
     cx_.node->log->info(
       "slot-mover: copying {} newly assigned slots ({} already copied)",

@@ -103,13 +103,18 @@ bool move_view::adopt(std::shared_ptr<const cluster_view> next) {
       && (moves.gone == old.gone || change->kind != change_kind::replication))
     return true;
   gained.clear();
+  copied_keyspaces.clear();
+  for (const auto& ks : view->keyspaces())
+    if (!ks.is_linearizable())
+      copied_keyspaces[ks.group].push_back(ks.id);
   for (const auto& [group, plan] : moves.by_group)
     for (const auto& x : plan)
-      if (x.to == me)
+      if (x.to == me && copied_keyspaces.count(group) != 0)
         gained[{group, x.slot}] = x.displaced;
   if (auto own = moves.handovers.find(me); own != moves.handovers.end())
     for (const auto& [what, from] : own->second)
-      gained.try_emplace(what);
+      if (copied_keyspaces.count(what.group) != 0)
+        gained.try_emplace(what);
   return false;
 }
 

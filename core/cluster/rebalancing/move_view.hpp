@@ -32,6 +32,9 @@ struct move_view {
   /// Those of `view`, by group.
   std::map<uint32_t, const ring*> rings;
   moves_under_way moves;
+  /// The IDs of the keyspaces that store records in slots, by group. Raft moves
+  /// the partitions of linearizable keyspaces, and a cache starts empty.
+  std::map<uint32_t, std::vector<uint32_t>> copied_keyspaces;
   /// The slots that this node must copy, each with its outgoing replica.
   std::map<group_slot, std::optional<member_index>> gained;
   std::shared_ptr<const liveness_view> liveness

@@ -32,9 +32,9 @@ class MembersTest(CounterTest):
         self.check_counters(via)
 
     def test_a_join_is_cancelled(self) -> None:
-        cluster = self.start(3)
+        cluster = self.start(3, KEYSPACES | {"plain": {}})
         self.start_load("n1 n2")
-        # The join cannot finish without the nodes that hand over their slots.
+        # The join cannot finish without the nodes that hand over their slots of "plain".
         joiner = cluster.add_joiner("n4", "n1 n2", **{"redis.port": PORT_POOL.take()})
         cluster["n3"].terminate()
         joiner.start()

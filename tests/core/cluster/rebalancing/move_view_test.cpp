@@ -21,6 +21,24 @@ CAF_TEST(copies stay valid until their change ends) {
   CAF_CHECK(cluster.gained.empty());
 }
 
+CAF_TEST(nothing is copied for linearizable keyspaces and caches) {
+  auto add = [this](const char* name, uint32_t replicas, conflict_policy x) {
+    auto ks = covey::core::test::make_keyspace(name, replicas);
+    ks.policy = x;
+    decide(add_keyspace{ks});
+  };
+  add("beside", 3, conflict_policy::linearizable);
+  add("alone", 2, conflict_policy::linearizable);
+  add("cache", 1, conflict_policy::cache);
+  gain_slots();
+  const auto& carts = *cluster.view->find_keyspace("carts");
+  CAF_CHECK(cluster.copied_keyspaces
+            == (decltype(cluster.copied_keyspaces){{carts.group, {carts.id}}}));
+  CAF_CHECK(!cluster.gained.empty());
+  for (const auto& [what, outgoing] : cluster.gained)
+    CAF_REQUIRE_EQUAL(what.group, carts.group);
+}
+
 CAF_TEST(the outgoing replica is awaited unless it is down) {
   gain_slots();
   auto what = cluster.gained.begin()->first;
