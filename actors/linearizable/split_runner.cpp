@@ -1,7 +1,7 @@
 #include "covey/actors/linearizable/split_runner.hpp"
 
 #include "covey/actors/node/keyspace_scope.hpp"
-#include "covey/core/cluster/changes/split_change.hpp"
+#include "covey/actors/node/member_features.hpp"
 #include "covey/core/cluster/ring/partition_ranges.hpp"
 #include "covey/core/linearizable/host_share.hpp"
 
@@ -43,6 +43,42 @@ bool has_automatic_splits(const core::cluster_view& view) {
   });
 }
 
+bool may_need_split(const core::split_report& x) {
+  return x.advice || x.load.advice || x.load.hot_key;
+}
+
+bool awaits_upgrade(const core::keyspace& ks, const node_context& node) {
+  return core::may_reuse_labels(ks)
+         && !all_support(core::feature::release_0_5, node);
+}
+
+/// A peer reports only its busiest worker.
+core::worker_loads loads_around(uint32_t worker, const core::cluster_view& view,
+                                const node_context& node) {
+  const auto& workers = node.statistics.worker_permille;
+  auto count = node.worker.count();
+  uint32_t busiest = 0;
+  for (uint32_t i = 0; i < count; ++i)
+    busiest = std::max(busiest, workers.at(i).load());
+  // If the node is busier than each worker, its processors limit all of them.
+  auto whole = node.cluster.peers[node.self].told.get().busy_permille;
+  auto permille_of = [&](uint32_t i) {
+    return whole > busiest ? whole : workers.at(i).load();
+  };
+  uint32_t least = 1000;
+  for (uint32_t i = 0; i < count; ++i)
+    if (i != worker)
+      least = std::min(least, permille_of(i));
+  for (core::member_index m = 0; m < view.members(); ++m) {
+    const auto& peer = node.cluster.peers[m];
+    if (auto told = peer.told.get();
+        m != node.self && peer.up && told.known && core::holds_slots(view.at(m))
+        && view.at(m).data_centre == view.at(node.self).data_centre)
+      least = std::min(least, told.busy_permille);
+  }
+  return {count, permille_of(worker) / 1000.0, least / 1000.0};
+}
+
 } // namespace
 
 std::vector<uint64_t>
@@ -69,11 +105,25 @@ uint64_t split_runner::size_of(const core::keyspace& ks,
   return 0;
 }
 
+core::split_decision split_runner::judge(const core::cluster_view& view,
+                                         const core::keyspace& ks,
+                                         const replica_report& leader) const {
+  if (!may_need_split(leader.splits))
+    return {};
+  auto worker
+    = core::worker_of({ks.instance, leader.partition}, node_->worker.count());
+  return core::automatic_split(view.epoch(), ks, leader.partition,
+                               leader.splits,
+                               loads_around(worker, view, *node_));
+}
+
 std::string split_runner::why_split_waits(const core::cluster_view& view,
                                           const core::keyspace& ks,
                                           const replica_report& leader) const {
   if (!view.epoch().changes.empty())
     return "a membership or replication change is in progress";
+  if (awaits_upgrade(ks, *node_))
+    return "not all members are upgraded";
   auto shortage
     = core::shortage_for_split(view, ks, size_of(ks, leader), disk_room(view));
   return shortage ? shortage->reason : std::string{};
@@ -88,7 +138,7 @@ void split_runner::update_obstacles(const core::cluster_view& view) {
   for (const auto& x : replicas) {
     const auto* ks = view.find_keyspace(x.keyspace);
     if (ks == nullptr || x.leader != node_->self
-        || (pauses_.empty() && !x.splits.advice))
+        || (pauses_.empty() && !may_need_split(x.splits)))
       continue;
     std::pair key{x.keyspace, x.partition};
     auto paused = pauses_.find(identity_of_range(*ks, x.partition));
@@ -96,7 +146,10 @@ void split_runner::update_obstacles(const core::cluster_view& view) {
       next[key] = paused->second.reason;
       continue;
     }
-    auto why = x.splits.advice ? why_split_waits(view, *ks, x) : std::string{};
+    auto decision = judge(view, *ks, x);
+    if (!decision.obstacle.empty())
+      next[key] = std::move(decision.obstacle);
+    auto why = decision.split ? why_split_waits(view, *ks, x) : std::string{};
     if (why.empty())
       continue;
     next[key] = "the split waits, because " + why;
@@ -194,7 +247,8 @@ void split_runner::update(const core::cluster_view& view, uint64_t now_ms) {
     }
     auto& split = splits_.at(pending->second);
     const auto& attempt = ks.layout.pending;
-    split.is_copying = attempt && !source->splits.awaits_pins;
+    split.is_copying
+      = attempt && !source->splits.awaits_pins && !source->splits.awaits_locks;
     split.is_last_attempt
       = !attempt || attempt->restarts >= core::max_split_restarts;
     split.copy.expected_bytes = attempt ? size_of(ks, *source) : 0;
@@ -261,20 +315,23 @@ split_runner::advised_split(const core::cluster_view& view) const {
   if (std::any_of(splits_.begin(), splits_.end(), is_copying)
       || !has_automatic_splits(view))
     return std::nullopt;
-  auto replicas = node_->cluster.partitions();
-  for (const auto& x : *replicas) {
-    const auto* ks = x.splits.advice || x.splits.advises_merge
+  auto replicas = node_->cluster.partition_hosts.replicas();
+  // The costliest partition gets the free worker.
+  std::stable_sort(replicas.begin(), replicas.end(),
+                   [](const auto& x, const auto& y) {
+                     return x.splits.load.cost_us > y.splits.load.cost_us;
+                   });
+  for (const auto& x : replicas) {
+    const auto* ks = may_need_split(x.splits) || x.splits.advises_merge
                        ? view.find_keyspace(x.keyspace)
                        : nullptr;
     if (ks == nullptr
         || pauses_.count(identity_of_range(*ks, x.partition)) != 0)
       continue;
-    if (auto split
-        = core::automatic_split(view.epoch(), *ks, x.partition, x.splits.advice,
-                                node_->worker.count());
+    if (auto split = judge(view, *ks, x).split;
         split && why_split_waits(view, *ks, x).empty())
       return std::move(*split);
-    if (auto merge = x.splits.advises_merge
+    if (auto merge = x.splits.advises_merge && !awaits_upgrade(*ks, *node_)
                        ? core::automatic_merge(view.epoch(), *ks, x.partition)
                        : std::nullopt)
       return std::move(*merge);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/actors/node/node_context.hpp"
+#include "covey/core/cluster/changes/split_change.hpp"
 #include "covey/core/linearizable/splits/split_driver.hpp"
 #include "covey/messages/client_operations.hpp"
 
@@ -39,7 +40,7 @@ private:
     core::copy_progress copy{};
     /// Any failure cancels the split or merge.
     bool is_last_attempt = false;
-    /// Otherwise it is a merge, or waits for a backup.
+    /// Otherwise it is a merge, or waits for a backup or a transaction.
     bool is_copying = true;
     /// Of the operation in flight, or 0.
     uint64_t op_id = 0;
@@ -60,6 +61,9 @@ private:
   /// 0 if the size is unknown.
   uint64_t size_of(const core::keyspace& ks,
                    const replica_report& leader) const;
+  core::split_decision judge(const core::cluster_view& view,
+                             const core::keyspace& ks,
+                             const replica_report& leader) const;
   /// Why the split that the leader advises cannot begin, or nothing.
   std::string why_split_waits(const core::cluster_view& view,
                               const core::keyspace& ks,

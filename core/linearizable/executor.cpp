@@ -49,6 +49,7 @@ executor::executor(row_reader& stored, const executor_options& options,
 operation_result executor::run_step(operation x, execution_context& context) {
   if (auto* step = std::get_if<transaction_step>(&x))
     return transactions_.run(std::move(*step), context, now_ms());
+  rows_.notes().is_background = true;
   if (const auto* request = std::get_if<export_request>(&x))
     return splits_.run_export(*request, context);
   return splits_.run_import(std::get<import_request>(x), context);
@@ -129,13 +130,18 @@ std::optional<std::string> executor::run(const uuid& sender, const batch& x,
   if (is_planted(options_.planted, raft::planted_bug::serve_frozen_range))
     context.end_slot += std::exchange(context.frozen_slots, 0);
 
-  runner_.begin_batch(options_.now_us());
+  auto began_us = options_.now_us();
+  runner_.begin_batch(began_us);
+  auto now_us = began_us;
   std::string results;
   kept_results_.clear();
   for (const auto& item : x.items) {
-    if (!results.empty() && runner_.must_stop(results.size()))
-      break;
-    if (!run_item(x, item, context, results))
+    auto has_run = run_item(x, item, context, results);
+    // One reading of the clock both times the item and limits the batch.
+    auto item_began_us = std::exchange(now_us, options_.now_us());
+    splits_.note_item(now_us - item_began_us);
+    if (!has_run || now_us >= began_us + options_.batch_us
+        || results.size() >= options_.batch_bytes || is_entry_full())
       break;
 
     // The other results are probably of the same size.

@@ -131,6 +131,7 @@ transaction_result run_transaction(database& db, transaction x) {
 }
 
 void restore_key(database& db, restore_request x) {
+  db.notes().is_background = true;
   auto old = db.find(x.key);
   if (x.is_part)
     restore_part(db, x, old);

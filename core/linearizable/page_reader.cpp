@@ -150,6 +150,7 @@ void add_values(database& db, const page_request& x, page_builder& page,
 } // namespace
 
 page_result read_page(database& db, const page_request& x) {
+  db.notes().is_background = x.snapshot != 0;
   if (x.element_cursor != 0)
     return read_next_part(db, x);
   auto end_slot = std::min(x.last_slot + 1, db.context().end_slot);
@@ -165,6 +166,7 @@ page_result read_page(database& db, const page_request& x) {
 }
 
 page_result read_range(database& db, const range_request& x) {
+  db.notes().is_background = x.page.snapshot != 0;
   if (x.page.element_cursor != 0) {
     auto result = read_next_part(db, x.page);
     result.next_slot = 0;

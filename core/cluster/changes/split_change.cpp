@@ -1,5 +1,6 @@
 #include "covey/core/cluster/changes/split_change.hpp"
 
+#include "covey/core/base/printable.hpp"
 #include "covey/core/cluster/ring/partition_ranges.hpp"
 
 #include <algorithm>
@@ -9,6 +10,17 @@ namespace covey::core {
 
 namespace {
 
+/// A freed label is not used for the next this many partitions, so that no
+/// request or feed reader takes a new partition for the old one.
+constexpr uint32_t label_reuse_distance = 4096;
+
+// Shares of a worker. A cheaper partition is not worth a split, and it takes
+// more to be worth a partition that has no worker of its own.
+constexpr double min_split_cost = 0.1;
+constexpr double min_surplus_split_cost = 0.25;
+/// A split must leave the other worker this far below the busy one's load.
+constexpr double max_load_after_split = 0.8;
+
 keyspace* keyspace_to_split(epoch& x, const std::string& name) {
   for (auto& ks : x.keyspaces)
     if (ks.name == name && !ks.removed)
@@ -16,11 +28,38 @@ keyspace* keyspace_to_split(epoch& x, const std::string& name) {
   return nullptr;
 }
 
+size_t count_partitions(const keyspace& ks) {
+  return ks.partitions + ks.layout.added.size();
+}
+
+/// In an ordered keyspace, this passes over the IDs whose labels are not free.
+uint32_t take_partition_id(keyspace& ks) {
+  auto& skipped = ks.layout.skipped_labels;
+  for (;;) {
+    auto id = ks.partitions + ks.layout.targets_founded++;
+    auto label = id % slot_count;
+    if (auto i = std::find(skipped.begin(), skipped.end(), label);
+        i != skipped.end())
+      skipped.erase(i);
+    else if (!ks.layout.is_ordered || range_around(ks, label).first != label)
+      return id;
+  }
+}
+
+/// Keeps the label of a merge's source from being reused soon.
+void skip_label(keyspace& ks, uint32_t label) {
+  auto& skipped = ks.layout.skipped_labels;
+  auto next = (ks.partitions + ks.layout.targets_founded) % slot_count;
+  if ((label + slot_count - next) % slot_count < label_reuse_distance
+      && std::find(skipped.begin(), skipped.end(), label) == skipped.end())
+    skipped.push_back(label);
+}
+
 /// `found_partitions` places the target, and avoids the founders that it has.
 added_partition new_split_target(keyspace& ks, uint32_t slot, std::string key,
                                  const epoch_id& founding) {
-  auto id = ks.partitions + ks.layout.targets_founded++;
-  return {id, ks.layout.is_ordered ? id : slot,
+  auto id = take_partition_id(ks);
+  return {id, ks.layout.is_ordered ? id % slot_count : slot,
           0,  founding.number,
           {}, std::move(key)};
 }
@@ -45,23 +84,14 @@ std::string why_ranges_cannot_change(const keyspace& ks) {
   return {};
 }
 
-/// A label must be below the number of slots, also after all restarts.
-bool has_used_all_labels(const keyspace& ks) {
-  return ks.layout.is_ordered
-         && ks.layout.targets_founded + max_split_restarts + 2 >= slot_count;
-}
-
 std::string why_not_splittable(const keyspace& ks) {
-  auto label = "keyspace " + ks.name;
   if (auto why = why_ranges_cannot_change(ks); !why.empty())
     return why;
-  if (has_used_all_labels(ks))
-    return label
-           + " has used all its partition IDs; copy it with 'covey keyspace "
-             "convert --ordered'";
-  if (ks.partitions + ks.layout.added.size() >= max_partitions)
-    return label + " already has the maximum of "
-           + std::to_string(max_partitions) + " partitions";
+  if (count_partitions(ks) >= max_partitions)
+    return "keyspace " + ks.name + " already has the maximum of "
+           + std::to_string(max_partitions)
+           + " partitions, which keep growing; to make room, run 'covey "
+             "keyspace merge' for nearly empty ones";
   return {};
 }
 
@@ -95,6 +125,11 @@ std::string begin_ordered_split(keyspace& ks, const begin_split& x,
            + ks.name + "; omit --partition";
   if (!divides(ks, source, boundary))
     return "keyspace " + ks.name + " is already split after that key";
+  // Only the beginning of a split is checked against the members' versions, so
+  // a restart must not be the first to reuse a label.
+  if (auto& founded = ks.layout.targets_founded;
+      founded + max_split_restarts + 2 >= slot_count)
+    founded = std::max(founded, slot_count);
   ks.layout.pending
     = {source, new_split_target(ks, 0, std::move(boundary), founding)};
   return {};
@@ -136,6 +171,35 @@ std::string merge_difference(const keyspace& from, const keyspace& to) {
     return now->retired && !before->retired ? label + " is merged" + where : "";
   return before->retired ? "the merged " + label + " is deleted"
                          : "the merge of " + label + " is cancelled";
+}
+
+std::string hot_key_obstacle(const epoch& now, const keyspace& ks,
+                             const std::string& key) {
+  constexpr size_t max_shown_bytes = 64;
+  std::string result = ks.layout.is_ordered
+                         ? "one key or {tag}"
+                         : "slot " + std::to_string(slot_of(key, ks.hash_tags));
+  result += " has most of the load, which no split can divide";
+  // Not everyone who may see the status may read keys.
+  if (now.access.empty())
+    result += " ('" + printable_text(key, max_shown_bytes) + "')";
+  return result + "; spread the requests over more keys or tags";
+}
+
+split_decision split_as_advised(const keyspace& ks, uint32_t partition,
+                                const split_advice& advice) {
+  auto range = range_of_partition(ks, partition);
+  auto is_inside = ks.layout.is_ordered
+                     ? !range.empty() && divides(ks, partition, advice.key)
+                     : advice.slot > range.first && advice.slot < range.end;
+  if (!is_inside || !why_ranges_cannot_change(ks).empty())
+    return {};
+  if (auto why = why_not_splittable(ks); !why.empty())
+    return {{}, "it cannot split, because " + why};
+  if (ks.layout.is_ordered)
+    return {
+      begin_split{ks.name, partition, {}, std::string{key_before(advice.key)}}};
+  return {begin_split{ks.name, partition, advice.slot}};
 }
 
 } // namespace
@@ -188,6 +252,8 @@ std::string change(epoch& next, const begin_merge& x) {
   for (const auto& other : partition_ranges(*ks))
     if (other.slots.end == range.first)
       ks->layout.merge = {x.source, other.id, next.id.number};
+  if (ks->layout.is_ordered)
+    skip_label(*ks, range.first);
   return {};
 }
 
@@ -228,26 +294,34 @@ std::string change(epoch& next, const end_split& x) {
   return {};
 }
 
-std::optional<begin_split> automatic_split(const epoch& now, const keyspace& ks,
-                                           uint32_t partition,
-                                           const split_advice& advice,
-                                           uint32_t workers) {
-  auto range = range_of_partition(ks, partition);
-  auto members
-    = std::count_if(now.members.begin(), now.members.end(), holds_slots);
-  auto has_idle_workers = ks.partitions + ks.layout.added.size()
-                          < static_cast<size_t>(members) * workers;
-  auto is_inside = ks.layout.is_ordered
-                     ? !range.empty() && divides(ks, partition, advice.key)
-                     : advice.slot > range.first && advice.slot < range.end;
-  if (!ks.layout.limits.is_automatic || !is_inside
-      || (advice.is_for_load && !has_idle_workers) || !now.changes.empty()
-      || !why_not_splittable(ks).empty())
-    return std::nullopt;
-  if (ks.layout.is_ordered)
-    return begin_split{
-      ks.name, partition, {}, std::string{key_before(advice.key)}};
-  return begin_split{ks.name, partition, advice.slot};
+split_decision automatic_split(const epoch& now, const keyspace& ks,
+                               uint32_t partition, const split_report& report,
+                               const worker_loads& workers) {
+  if (!ks.layout.limits.is_automatic)
+    return {};
+  if (report.advice
+      && report.measured_bytes >> 20
+           >= split_size_mb(ks.layout.limits.max_mb, count_partitions(ks)))
+    return split_as_advised(ks, partition, report.advice);
+  const auto& load = report.load;
+  auto cost = std::min(load.cost_us, report.cost_us) / 1e6;
+  auto busy = std::max(workers.own, cost);
+  // The partition must use half of what gateways and followers leave of its
+  // worker.
+  if (!load.exceeds_ops && (cost < min_split_cost || cost < 1 - busy))
+    return {};
+  if (load.hot_key)
+    return {{}, hot_key_obstacle(now, ks, *load.hot_key)};
+  auto members = static_cast<size_t>(
+    std::count_if(now.members.begin(), now.members.end(), holds_slots));
+  if (count_partitions(ks) < members * workers.per_node)
+    return split_as_advised(ks, partition, load.advice);
+  if (cost < min_surplus_split_cost)
+    return {};
+  if (workers.least + cost / 2 > max_load_after_split * busy)
+    return {{},
+            "it is busy, but no worker is free to take half of it; add nodes"};
+  return split_as_advised(ks, partition, load.advice);
 }
 
 std::optional<begin_merge> automatic_merge(const epoch& now, const keyspace& ks,
@@ -257,6 +331,11 @@ std::optional<begin_merge> automatic_merge(const epoch& now, const keyspace& ks,
       || !why_ranges_cannot_change(ks).empty())
     return std::nullopt;
   return begin_merge{ks.name, partition};
+}
+
+bool may_reuse_labels(const keyspace& ks) {
+  return ks.layout.is_ordered
+         && ks.layout.targets_founded + label_reuse_distance >= slot_count;
 }
 
 std::string split_difference(const keyspace& from, const keyspace& to) {

@@ -13,17 +13,34 @@ std::string change(epoch& next, const begin_split& x);
 std::string change(epoch& next, const begin_merge& x);
 std::string change(epoch& next, const end_split& x);
 
-/// The split to propose on the advice of a partition's leader, whose node has
-/// this many workers. Load splits a keyspace only until each worker of the
-/// cluster could lead a partition. Membership changes go first.
-std::optional<begin_split> automatic_split(const epoch& now, const keyspace& ks,
-                                           uint32_t partition,
-                                           const split_advice& advice,
-                                           uint32_t workers);
+/// What the node that leads a partition knows about workers. Utilisation is
+/// from 0 to 1.
+struct worker_loads {
+  uint32_t per_node = 1;
+  /// Of the worker that runs the partition.
+  double own = 0;
+  /// Of the least busy other worker in the data centre.
+  double least = 1;
+};
 
-/// The same for a leader that advises a merge.
+/// Both are empty if the partition needs no split, or waits for its turn.
+struct split_decision {
+  std::optional<begin_split> split{};
+  /// For operators: why a partition that needs a split does not get one.
+  std::string obstacle{};
+};
+
+/// Judges the report of a partition's leader. Size takes precedence over load.
+split_decision automatic_split(const epoch& now, const keyspace& ks,
+                               uint32_t partition, const split_report& report,
+                               const worker_loads& workers);
+
+/// The merge to propose if the leader advises one. Membership changes go first.
 std::optional<begin_merge> automatic_merge(const epoch& now, const keyspace& ks,
                                            uint32_t partition);
+
+/// Whether the next split or merge might lead to `reuses_labels`.
+bool may_reuse_labels(const keyspace& ks);
 
 /// What has happened to the splits of a keyspace; empty if nothing has.
 std::string split_difference(const keyspace& from, const keyspace& to);

@@ -185,8 +185,6 @@ struct split_settings {
 struct split_advice {
   /// 0 in an ordered keyspace.
   uint32_t slot = 0;
-  /// Otherwise it is for its size.
-  bool is_for_load = false;
   /// Only in an ordered keyspace: a `boundary_after`.
   std::string key{};
 
@@ -212,6 +210,7 @@ struct sustained_load {
 
 /// What the leader of a partition knows about its splits.
 struct split_report {
+  /// Where the size is halved, once it has reached `split_limits::max_mb`.
   split_advice advice;
   /// Of the rows that the pending split has scanned.
   uint64_t bytes = 0;
@@ -221,7 +220,7 @@ struct split_report {
   bool advises_merge = false;
   /// The partition's size; 0 unless it was measured for automatic splits.
   uint64_t measured_bytes = 0;
-  /// The copy is complete, but transactions still hold locks.
+  /// Transactions that hold locks delay the freeze of a split or merge.
   bool awaits_locks = false;
   /// The time that the leader spends on clients' requests, in microseconds per
   /// second, averaged over the last seconds. It is measured in every keyspace.

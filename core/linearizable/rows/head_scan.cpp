@@ -15,7 +15,11 @@ bool scan_heads(database& db, key_span places, bool is_reverse,
   auto from = row_key::head_at(db.totals().generation, places.first);
   auto to = row_key::head_at(db.totals().generation, places.end);
   auto is_empty = true;
+  // The load of a scan counts for its first key.
+  auto& used_key = db.notes().key_buffer;
   auto count_row = [&](std::string_view row, std::string_view value) {
+    if (is_empty)
+      used_key = row;
     is_empty = false;
     return db.count_read(row.size() + value.size()) && visit(row, value);
   };
@@ -23,6 +27,8 @@ bool scan_heads(database& db, key_span places, bool is_reverse,
     db.changes().scan_backwards(from, to, count_row);
   else if (from < to)
     db.changes().scan(from, to, count_row);
+  if (is_empty)
+    used_key = from;
   if (lock && is_empty && !locks.admits(*lock))
     db.fail(operation_status::locked, {});
   return lock.has_value();

@@ -38,27 +38,9 @@ inline uint32_t halving_slot(const slot_weights& weights,
 /// Keys in ascending order, each with the weight of the keys up to it.
 using key_weights = std::vector<std::pair<std::string, uint64_t>>;
 
-/// As `halving_slot`, but returns a `boundary_after`, or an empty string.
-inline std::string halving_key(key_weights weights, uint64_t min_percent) {
-  uint64_t total = 0;
-  for (auto& [key, weight] : weights)
-    weight = total += weight;
-  std::string result;
-  uint64_t best = 0;
-  for (const auto& [key, sum] : weights) {
-    auto boundary = boundary_after(key);
-    auto upper = std::partition_point(weights.begin(), weights.end(),
-                                      [&boundary](const auto& x) {
-                                        return x.first < boundary;
-                                      });
-    auto below = upper == weights.begin() ? 0 : std::prev(upper)->second;
-    if (auto smaller = std::min(below, total - below);
-        smaller > best && !key.empty()) {
-      best = smaller;
-      result = std::move(boundary);
-    }
-  }
-  return best * 100 >= total * min_percent ? result : std::string{};
-}
+/// As `halving_slot`, but returns a `boundary_after`, or an empty string. It
+/// prefers a short boundary near the middle, which keeps keys with a common
+/// prefix together, such as those of one table.
+std::string halving_key(key_weights weights, uint64_t min_percent);
 
 } // namespace covey::core

@@ -1,60 +1,99 @@
 #include "covey/core/linearizable/splits/load_sampler.hpp"
 
-#include "covey/core/linearizable/rows/row_format.hpp"
-#include "covey/core/linearizable/splits/halving_slot.hpp"
-
-#include <map>
+#include <algorithm>
+#include <numeric>
+#include <utility>
 
 namespace covey::core {
 
 namespace {
 
+constexpr uint64_t load_second_us = 1'000'000;
 constexpr uint64_t load_samples_per_second = 100;
-constexpr size_t max_load_samples = 2000;
-constexpr uint64_t min_load_percent = 25;
-
-split_advice halve_load(const std::vector<std::string>& heads,
-                        bool is_ordered) {
-  std::map<uint32_t, uint64_t> slots;
-  std::map<std::string, uint64_t> keys;
-  for (const auto& head : heads)
-    if (is_ordered)
-      ++keys[std::string{row_key::key_at(row_key::place_of_head(head))}];
-    else
-      ++slots[row_key::slot_of_head(head)];
-  return {halving_slot({slots.begin(), slots.end()}, min_load_percent), true,
-          halving_key({keys.begin(), keys.end()}, min_load_percent)};
-}
+constexpr uint64_t seconds_until_cost = 3;
+/// Half of the least cost at which a partition splits, so that a short dip does
+/// not start the ten seconds again.
+constexpr uint32_t min_sampled_cost_us = 50'000;
 
 } // namespace
 
-void load_sampler::note_command(std::string_view head) {
-  if (++commands_ < next_sample_ || head.empty()
-      || samples_.size() >= max_load_samples)
-    return;
-  // A fixed step could always meet the same key of a client that cycles.
-  next_sample_
-    = commands_ + 1
-      + (commands_ * 0x9e3779b97f4a7c15 >> 40) % (2 * commands_per_sample_);
-  samples_.emplace_back(head.substr(0, max_boundary_bytes));
+uint32_t load_sampler::period::cost_us() const {
+  return static_cast<uint32_t>(std::min(busy_us, elapsed_us) * load_second_us
+                               / elapsed_us);
 }
 
-void load_sampler::follow(const split_settings& settings, uint64_t now_ms) {
-  auto elapsed_ms = now_ms - second_began_ms_;
-  if (elapsed_ms < 1000 && range_ == settings.range)
+bool load_sampler::period::reaches(const split_limits& limits) const {
+  return commands * 1000 >= limits.max_ops * (elapsed_us / 1000);
+}
+
+void load_sampler::note_command(std::string& head) {
+  // Reservoir sampling: the nth command is chosen with a probability of 1/n.
+  if (random_below(++item_commands_, random_) == 0)
+    item_head_.swap(head);
+  head.clear();
+}
+
+uint64_t load_sampler::note_item(uint64_t elapsed_us) {
+  auto commands = std::exchange(item_commands_, 0);
+  second_.busy_us += elapsed_us;
+  second_.commands += commands;
+  if (commands != 0 && !item_head_.empty())
+    samples_.offer(
+      item_head_, elapsed_us + commands,
+      1 + std::max(last_weight_, second_.weight()) / load_samples_per_second);
+  return commands;
+}
+
+void load_sampler::end_second(const split_settings& settings,
+                              const period& second) {
+  last_weight_ = second.weight();
+  // A long operation or a pause ends several seconds at once.
+  for (auto n
+       = std::min<uint64_t>(second.elapsed_us / load_second_us, costs_.size());
+       n > 0; --n)
+    costs_.at(seconds_++ % costs_.size()) = second.cost_us();
+  auto is_busy
+    = settings.limits.is_automatic
+      && (cost_us() >= min_sampled_cost_us || second.reaches(settings.limits));
+  busy_ = {busy_.elapsed_us + second.elapsed_us, busy_.busy_us + second.busy_us,
+           busy_.commands + second.commands};
+  if (is_busy && busy_.elapsed_us < sustained_seconds * load_second_us)
     return;
-  auto is_busy = settings.limits.is_automatic && range_ == settings.range
-                 && commands_ * 1000 >= settings.limits.max_ops * elapsed_ms;
-  range_ = settings.range;
-  commands_per_sample_ = 1 + commands_ / load_samples_per_second;
-  second_began_ms_ = now_ms;
-  commands_ = next_sample_ = 0;
-  if (is_busy && ++busy_seconds_ < sustained_seconds)
-    return;
-  advice_
-    = is_busy ? halve_load(samples_, settings.is_ordered) : split_advice{};
+  load_ = {};
+  if (is_busy) {
+    load_ = samples_.divide(settings.is_ordered);
+    load_.cost_us = busy_.cost_us();
+    load_.exceeds_ops = busy_.reaches(settings.limits);
+  }
+  busy_ = {};
   samples_.clear();
-  busy_seconds_ = 0;
+}
+
+void load_sampler::follow(const split_settings& settings, uint64_t now_us) {
+  if (range_ != settings.range) {
+    *this = load_sampler{now_us};
+    range_ = settings.range;
+  }
+  if (now_us < second_began_us_ + load_second_us)
+    return;
+  second_.elapsed_us = now_us - std::exchange(second_began_us_, now_us);
+  end_second(settings, std::exchange(second_, {}));
+}
+
+bool load_sampler::is_due(uint64_t now_us) const {
+  return now_us >= second_began_us_ + load_second_us
+         && (!has_cost() || cost_us() != 0 || last_weight_ != 0
+             || second_.weight() != 0);
+}
+
+uint32_t load_sampler::cost_us() const {
+  return static_cast<uint32_t>(
+    std::accumulate(costs_.begin(), costs_.end(), uint64_t{0})
+    / std::clamp<uint64_t>(seconds_, 1, costs_.size()));
+}
+
+bool load_sampler::has_cost() const {
+  return seconds_ >= seconds_until_cost;
 }
 
 } // namespace covey::core

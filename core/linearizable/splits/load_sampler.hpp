@@ -1,42 +1,77 @@
-// Finds out whether a partition is too busy, and where its load is halved.
+// Measures what a partition costs its leader, and where that load is halved.
 
 #pragma once
 
-#include "covey/core/cluster/ring/partition_layout.hpp"
+#include "covey/core/linearizable/splits/key_samples.hpp"
 
-#include <vector>
+#include <array>
 
 namespace covey::core {
 
-/// Counts the commands of each second at the leader, and samples their keys.
+/// Adds up the leader's execution time for each second. That is elapsed time,
+/// not CPU time: it needs no system call, and it is the share of the worker
+/// however little of a core a CPU quota or a neighbour leaves to the worker.
 class load_sampler {
 public:
-  /// The load must exceed the limit in this many seconds in a row.
-  static constexpr uint32_t sustained_seconds = 10;
+  /// A partition is judged by this many busy seconds in a row.
+  static constexpr uint64_t sustained_seconds = 10;
 
-  /// Called for each batch and each round of chores. `now_ms` is monotonic.
-  void follow(const split_settings& settings, uint64_t now_ms);
-  /// `head` is the row of one of its keys, or empty if it has none.
-  void note_command(std::string_view head);
-  /// The advice must be dropped by `follow`, because no batch has come.
-  bool is_stale(uint64_t now_ms) const {
-    return now_ms >= second_began_ms_ + 2000;
+  /// All times are monotonic.
+  explicit load_sampler(uint64_t now_us) : second_began_us_(now_us) {}
+
+  /// Called for each batch and each round of chores.
+  void follow(const split_settings& settings, uint64_t now_us);
+  /// Called while splits are automatic. `head` is the row of one of the
+  /// command's keys, or empty if it has none. It is left empty.
+  void note_command(std::string& head);
+  /// Ends a batch item, whose commands share its time equally. Returns their
+  /// number.
+  uint64_t note_item(uint64_t elapsed_us);
+  /// Ends an item that does not count.
+  void skip_item() {
+    item_commands_ = 0;
   }
-  const split_advice& advice() const {
-    return advice_;
+
+  /// `follow` must be called although no batch has come.
+  bool is_due(uint64_t now_us) const;
+  /// As in `split_report`.
+  uint32_t cost_us() const;
+  bool has_cost() const;
+  const sustained_load& load() const {
+    return load_;
   }
 
 private:
+  struct period {
+    uint64_t elapsed_us = 0;
+    uint64_t busy_us = 0;
+    uint64_t commands = 0;
+
+    uint32_t cost_us() const;
+    bool reaches(const split_limits& limits) const;
+    /// A command counts even if it is too fast for the clock.
+    uint64_t weight() const {
+      return busy_us + commands;
+    }
+  };
+
+  void end_second(const split_settings& settings, const period& second);
+
   partition_bounds range_;
-  uint64_t commands_per_sample_ = 1;
-  uint64_t second_began_ms_ = 0;
-  /// Both count from the beginning of the second.
-  uint64_t commands_ = 0;
-  uint64_t next_sample_ = 0;
-  uint32_t busy_seconds_ = 0;
-  /// Of the busy seconds since the last decision.
-  std::vector<std::string> samples_;
-  split_advice advice_;
+  uint64_t second_began_us_;
+  period second_;
+  uint64_t last_weight_ = 0;
+  /// The costs of the last seconds, as a ring, and how many it has received.
+  std::array<uint32_t, 5> costs_{};
+  uint64_t seconds_ = 0;
+  /// The head is that of a random command of the current item.
+  uint64_t item_commands_ = 0;
+  std::string item_head_;
+  uint64_t random_ = 0;
+  /// Both cover the busy seconds since the last decision.
+  period busy_;
+  key_samples samples_;
+  sustained_load load_;
 };
 
 } // namespace covey::core

@@ -6,10 +6,11 @@ namespace covey::core {
 
 namespace {
 
-// Both shares are far below what a split leaves on its smaller side, so a
+// These are below what a split leaves on its smaller side, so a
 // partition does not split and merge in turn.
 constexpr uint64_t merge_size_divisor = 16;
 constexpr uint64_t merge_load_divisor = 100;
+constexpr uint64_t max_merged_cost_us = 5'000;
 
 } // namespace
 
@@ -78,7 +79,9 @@ split_chunk merge_source::export_all(const export_request& x,
                                                           : kind::not_ready};
   if (!is_frozen && !rows_.feed().is_silent(context))
     return {kind::broken};
-  if (!rows_.pins().empty() || !rows_.notes().locks.drain())
+  auto is_pinned = !rows_.pins().empty();
+  locked_merge_ = is_pinned || rows_.notes().locks.drain() ? 0 : x.split;
+  if (is_pinned || awaits_locks())
     return {kind::not_ready};
   auto effects = pack(settings, max_bytes);
   if (!effects)
@@ -100,6 +103,8 @@ split_chunk merge_source::export_all(const export_request& x,
 
 void merge_source::follow(const execution_context& context, uint64_t now_ms) {
   const auto& settings = context.split;
+  if (is_behind(settings))
+    locked_merge_ = 0;
   if (!settings.limits.is_automatic || settings.split != 0
       || settings.range.empty() || settings.range.first == context.root_slot) {
     watched_since_ms_.reset();
@@ -107,7 +112,8 @@ void merge_source::follow(const execution_context& context, uint64_t now_ms) {
     return;
   }
   auto is_idle = commands_ * merge_load_divisor
-                 <= settings.limits.max_ops * idle_ms_ / 1000;
+                   <= settings.limits.max_ops * idle_ms_ / 1000
+                 && busy_us_ <= max_merged_cost_us * idle_ms_ / 1000;
   if (watched_since_ms_ && is_idle && !is_due(now_ms))
     return;
   auto bytes
@@ -116,7 +122,7 @@ void merge_source::follow(const execution_context& context, uint64_t now_ms) {
   advises_merge_ = watched_since_ms_ && is_idle
                    && rows_.feed().is_silent(context) && pack(settings, bytes);
   watched_since_ms_ = now_ms;
-  commands_ = 0;
+  commands_ = busy_us_ = 0;
 }
 
 } // namespace covey::core

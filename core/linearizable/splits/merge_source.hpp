@@ -26,8 +26,16 @@ public:
 
   /// Called for each batch and each round of chores. `now_ms` is monotonic.
   void follow(const execution_context& context, uint64_t now_ms);
-  void note_command() {
-    ++commands_;
+  void note_load(uint64_t commands, uint64_t elapsed_us) {
+    commands_ += commands;
+    busy_us_ += elapsed_us;
+  }
+  /// `follow` must forget a merge that has ended.
+  bool is_behind(const split_settings& settings) const {
+    return awaits_locks() && locked_merge_ != settings.split;
+  }
+  bool awaits_locks() const {
+    return locked_merge_ != 0;
   }
   /// `follow` must be called, although no batch has come.
   bool is_due(uint64_t now_ms) const {
@@ -48,6 +56,9 @@ private:
   uint64_t idle_ms_;
   std::optional<uint64_t> watched_since_ms_;
   uint64_t commands_ = 0;
+  uint64_t busy_us_ = 0;
+  /// The era of the merge that waits for transactions, or 0.
+  uint64_t locked_merge_ = 0;
   bool advises_merge_ = false;
 };
 

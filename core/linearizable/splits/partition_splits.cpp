@@ -9,7 +9,7 @@ partition_splits::partition_splits(leader_rows& rows, retry_memory& retries,
   : rows_(rows), retries_(retries), now_us_(options.now_us),
     planted_(options.planted), range_(rows), trimmer_(rows, range_),
     source_(rows, range_, term, options.page_bytes, options.planted),
-    size_(rows, range_),
+    size_(rows, range_), load_(now_us_()),
     merge_source_(rows, range_, retries, options.merge_idle_ms),
     merge_target_(rows, range_, retries, options.planted) {}
 
@@ -18,11 +18,17 @@ void partition_splits::follow(execution_context& context) {
   range_.follow(context);
   source_.follow(context.split);
   size_.follow(context.split.limits);
-  if (!context.split.may_split)
-    return;
-  auto now_ms = now_us_() / 1000;
-  load_.follow(context.split, now_ms);
-  merge_source_.follow(context, now_ms);
+  auto now_us = now_us_();
+  load_.follow(context.split, now_us);
+  if (context.split.may_split)
+    merge_source_.follow(context, now_us / 1000);
+}
+
+void partition_splits::note_item(uint64_t elapsed_us) {
+  if (std::exchange(rows_.notes().is_background, false))
+    load_.skip_item();
+  else
+    merge_source_.note_load(load_.note_item(elapsed_us), elapsed_us);
 }
 
 std::optional<operation_result>
@@ -75,16 +81,25 @@ operation_result partition_splits::run_import(const import_request& x,
 }
 
 split_report partition_splits::report() const {
-  auto advice = size_.advice();
-  return {advice ? advice : load_.advice(), source_.scanned_bytes(),
-          source_.awaits_pins(), merge_source_.advises_merge(), size_.bytes()};
+  split_report result;
+  result.advice = size_.advice();
+  result.bytes = source_.scanned_bytes();
+  result.awaits_pins = source_.awaits_pins();
+  result.advises_merge = merge_source_.advises_merge();
+  result.measured_bytes = size_.bytes();
+  result.awaits_locks = source_.awaits_locks() || merge_source_.awaits_locks();
+  result.cost_us = load_.cost_us();
+  result.has_cost = load_.has_cost();
+  result.load = load_.load();
+  return result;
 }
 
 bool partition_splits::has_chores(const split_settings& settings) const {
+  auto now_us = now_us_();
   return range_.is_behind(settings) || source_.is_behind(settings)
-         || trimmer_.has_work() || size_.has_work(settings.limits)
-         || (load_.advice() && load_.is_stale(now_us_() / 1000))
-         || (settings.may_split && merge_source_.is_due(now_us_() / 1000));
+         || merge_source_.is_behind(settings) || trimmer_.has_work()
+         || size_.has_work(settings.limits) || load_.is_due(now_us)
+         || (settings.may_split && merge_source_.is_due(now_us / 1000));
 }
 
 size_t partition_splits::do_chores(const execution_context& context,

@@ -46,9 +46,9 @@ public:
   /// Called after each command while splits are automatic.
   void note_command() {
     load_.note_command(rows_.notes().key_buffer);
-    rows_.notes().key_buffer.clear();
-    merge_source_.note_command();
   }
+  /// Called after each item of a batch.
+  void note_item(uint64_t elapsed_us);
   /// Called before the rows are sealed as an entry.
   void close_entry() {
     size_.note_written(rows_.open_bytes());

@@ -89,10 +89,12 @@ bool size_survey::has_work(const split_limits& limits) const {
       || rows_.is_damaged())
     return false;
   auto limit = split_size_of(limits);
+  // The reading stays in proportion to the writes, even for a partition that
+  // grows far beyond the limit.
   return pass_ || !last_ || !is_current(*last_)
          || (last_->bytes >= limit && has_shrunk(*last_))
          || (last_->bytes + last_->written_since >= limit
-             && last_->written_since >= limit / 4);
+             && last_->written_since >= std::max(limit, last_->bytes) / 4);
 }
 
 void size_survey::read_heads(pass& x, row_count& room) {
@@ -192,7 +194,7 @@ uint64_t size_survey::bytes() const {
 
 split_advice size_survey::advice() const {
   return last_ && bytes() >= split_size_of(limits_)
-           ? split_advice{last_->halving_slot, false, last_->halving_key}
+           ? split_advice{last_->halving_slot, last_->halving_key}
            : split_advice{};
 }
 

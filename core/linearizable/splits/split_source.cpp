@@ -41,8 +41,9 @@ split_chunk split_source::make_chunk(running_export& from, range_copy& copy,
   if (!copy.is_complete())
     return result;
   // Pins and intents belong to one partition, so its range must not change.
-  if (!rows_.pins().empty() || state.counted_end != 0
-      || !rows_.notes().locks.drain()) {
+  auto may_drain = rows_.pins().empty() && state.counted_end == 0;
+  from.awaits_locks = may_drain && !rows_.notes().locks.drain();
+  if (!may_drain || from.awaits_locks) {
     from.is_waiting = true;
     result.what = split_chunk::kind::waiting;
     return result;

@@ -38,6 +38,9 @@ public:
   bool awaits_pins() const {
     return export_ && export_->is_waiting && !rows_.pins().empty();
   }
+  bool awaits_locks() const {
+    return export_ && export_->awaits_locks;
+  }
   /// Where the scan continues; empty if there is none.
   std::string next_row() const {
     return export_ && export_->copy ? export_->copy->cursor() : std::string{};
@@ -60,6 +63,7 @@ private:
     uint64_t last_request_ms = 0;
     uint64_t scanned_bytes = 0;
     bool is_waiting = false;
+    bool awaits_locks = false;
   };
 
   split_chunk make_chunk(running_export& from, range_copy& copy,

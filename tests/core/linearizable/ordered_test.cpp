@@ -145,9 +145,10 @@ CAF_TEST(a partition splits at the key that halves its size) {
     call({"hset", "k" + std::to_string(i), "f",
           std::string(i < 120 ? 40'000 : 10'000, 'x')});
   do_chores(0);
-  auto advice = sides.at(0).leader->report_splits().advice;
-  CAF_CHECK(advice.key > "k117" && advice.key < "k122");
-  decide(automatic_split(now, ks(), 0, advice, 1).value_or(begin_split{}));
+  auto report = sides.at(0).leader->report_splits();
+  CAF_CHECK(report.advice.key > "k117" && report.advice.key < "k122");
+  decide(
+    automatic_split(now, ks(), 0, report, {}).split.value_or(begin_split{}));
   publish();
   CAF_CHECK_EQUAL(scan({}, false).size(), 100U);
 }
@@ -159,10 +160,39 @@ CAF_TEST(load splits between two busy keys but not within a tag) {
       pass(10);
       call({"get", keys[i % 2]});
     }
-    return sides.at(0).leader->report_splits().advice.key;
+    return sides.at(0).leader->report_splits().load.advice.key;
   };
   CAF_CHECK_EQUAL(advice_for({"a", "b"}), boundary_after("a"));
   CAF_CHECK_EQUAL(advice_for({"{t}a", "{t}b"}), "");
+}
+
+CAF_TEST(splits reuse the labels that have been free for long) {
+  for (const auto* key : {"b", "d", "f"})
+    split_after(key);
+  merge(1);
+  auto reload = [this] {
+    now = decode_epoch(encode(now)).value_or(epoch{});
+    return format_of(now);
+  };
+  now.keyspaces.at(0).layout.targets_founded = slot_count - 5;
+  CAF_CHECK_EQUAL(reload(), transaction_epoch_format);
+  merge(2);
+  CAF_CHECK_EQUAL(reload(), release_0_5_epoch_format);
+  key_list keys{"a", "c", "e", "g", "i"};
+  for (const auto& key : keys)
+    call({"set", key, key});
+  split_after("b");
+  split_after("h");
+  // Label 2 has only just been freed, and label 3 is in use.
+  CAF_CHECK(group_ids(ks())
+            == (std::vector<uint32_t>{0, slot_count + 1, 3, slot_count + 4}));
+  CAF_CHECK(range_of_partition(ks(), slot_count + 1)
+            == (partition_bounds{1, 3}));
+  CAF_CHECK(ks().layout.skipped_labels.empty());
+  CAF_CHECK_EQUAL(reload(), release_0_5_epoch_format);
+  CAF_CHECK(scan({}, false) == keys);
+  merge(slot_count + 4);
+  CAF_CHECK_EQUAL(call({"get", "i"}).text, "i");
 }
 
 CAF_TEST(the longest boundaries fit into the logged settings) {

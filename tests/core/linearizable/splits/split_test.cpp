@@ -518,6 +518,21 @@ CAF_TEST(a large partition is advised to split where its bytes are halved) {
                   0U);
 }
 
+CAF_TEST(a partition far above its limit is measured less often) {
+  source.context.split.limits = {true, 1, 1000};
+  auto grow = [&](int values) {
+    for (int i = 0; i < values; ++i) {
+      run_line(source, {"rpush", staying, std::string(100'000, 'x')});
+      source.commit();
+    }
+    source.finish_chores();
+    return source.leader->report_splits().measured_bytes;
+  };
+  auto bytes = grow(80);
+  CAF_CHECK_EQUAL(grow(5), bytes);
+  CAF_CHECK_GREATER(grow(20), bytes);
+}
+
 CAF_TEST(neither garbage nor deleted keys count toward the size) {
   source.context.split.limits = {true, 1, 1000};
   auto advice = [&] {
@@ -549,10 +564,10 @@ CAF_TEST(each command of a pipeline counts until the load ends) {
            command_list{
              command_mode::pipeline, {}, {{"get", staying}, {"get", moving}}});
   }
-  CAF_CHECK_EQUAL(source.leader->report_splits().advice.slot, 15495U);
+  CAF_CHECK_EQUAL(source.leader->report_splits().load.advice.slot, 15495U);
   source.now_us += 5'000'000;
   source.finish_chores();
-  CAF_CHECK_EQUAL(source.leader->report_splits().advice.slot, 0U);
+  CAF_CHECK_EQUAL(source.leader->report_splits().load.advice.slot, 0U);
 }
 
 CAF_TEST(a reader that has all records crosses a split after the retention) {
@@ -578,7 +593,7 @@ CAF_TEST(only sustained load on several slots is a reason to split) {
       source.now_us += 1'000'000 / rate;
       run_line(source, {"get", keys[i % keys.size()]});
     }
-    return source.leader->report_splits().advice.slot;
+    return source.leader->report_splits().load.advice.slot;
   };
   CAF_CHECK_EQUAL(load(30, 80, {staying, moving}), 0U);
   CAF_CHECK_EQUAL(load(5, 400, {staying, moving}), 0U);
@@ -590,14 +605,18 @@ CAF_TEST(only sustained load on several slots is a reason to split) {
 }
 
 CAF_TEST(
-  load splits a keyspace only while it has fewer partitions than workers) {
+  commands split a keyspace only while it has fewer partitions than workers) {
   alter_keyspace change;
   change.name = "default";
   change.splits.max_mb = 5;
   CAF_CHECK(!make_next(now, change).next);
   auto splits = [&](bool is_for_load, uint32_t workers) {
-    return automatic_split(now, keyspace_now(), 0, {10, is_for_load}, workers)
-      .has_value();
+    split_report report;
+    (is_for_load ? report.load.advice : report.advice).slot = 10;
+    report.load.exceeds_ops = is_for_load;
+    report.measured_bytes = 5 << 20;
+    return automatic_split(now, keyspace_now(), 0, report, {workers})
+      .split.has_value();
   };
   publish();
   CAF_CHECK(!splits(false, 1));
