@@ -46,8 +46,10 @@ void keyspace_store::run(const std::vector<core::dynamodb::store_call>& calls,
   if (x.keys.is_scattered())
     for (const auto& call : calls)
       x.call_keys.emplace_back(call.key);
-  if (calls.size() == 1)
+  if (calls.size() == 1) {
     x.request = request;
+    x.is_bulk = calls.front().is_bulk;
+  }
   client_.call_atomically(std::move(x),
                           [done = std::move(done)](core::reply result) {
                             done(to_store_result(std::move(result)));

@@ -55,10 +55,14 @@ public:
     read.sort = range.sort;
     read.after = position_.after;
     read.limit = wanted_->limit == 0 ? 0 : wanted_->limit - scanned_;
-    read_range(exchange_, table_, read,
-               [self = shared_from_this()](range_page page) {
-                 self->add_page(std::move(page));
-               });
+    read_range(
+      exchange_, table_, read,
+      [self = shared_from_this()](item found) {
+        self->add_match(std::move(found));
+      },
+      [self = shared_from_this()](range_page page) {
+        self->add_page(std::move(page));
+      });
   }
 
 private:
@@ -79,16 +83,17 @@ private:
     finish_range();
   }
 
+  void add_match(item found) {
+    if (plan_.read.fetches_items)
+      bytes_ += size_of(found);
+    write_json(out_, select_columns(select(), std::move(found)));
+  }
+
   void add_page(range_page page) {
     capacity_.add_page(*table_, plan_.read.index, page,
                        wanted_->request.mode());
     scanned_ += page.scanned;
     bytes_ += page.bytes;
-    for (auto& x : page.items) {
-      if (plan_.read.fetches_items)
-        bytes_ += size_of(x);
-      write_json(out_, select_columns(select(), std::move(x)));
-    }
     last_key_ = std::move(page.last_key);
     if (!last_key_ || ends_range(*last_key_))
       return finish_range();

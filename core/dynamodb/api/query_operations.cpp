@@ -207,33 +207,36 @@ range_read plan_page(const table_record& table, const page_request& x) {
   return read;
 }
 
-json_writer page_response(const page_request& x, const range_page& page) {
-  json_writer out;
-  out.begin_object();
-  if (!x.read.counts_only) {
-    out.name("Items").begin_array();
-    for (const auto& found : page.items)
-      write_projected(out, found, x.paths);
+/// `out` has the page's items.
+void finish_page(json_writer& out, const page_request& x,
+                 const range_page& page) {
+  if (!x.read.counts_only)
     out.end_array();
-  }
   out.name("Count").integer(static_cast<int64_t>(page.count));
   out.name("ScannedCount").integer(static_cast<int64_t>(page.scanned));
   if (page.last_key)
     write_json(out.name("LastEvaluatedKey"), *page.last_key);
   x.capacity.write(out);
   out.end_object();
-  return out;
 }
 
 void serve_page(api_exchange& x, const std::shared_ptr<page_request>& wanted) {
   x.with_table(
     wanted->table, table_right::read, [&x, wanted](const table_ptr& table) {
       auto read = plan_page(*table, *wanted);
+      auto out = std::make_shared<json_writer>();
+      out->begin_object();
+      if (!read.counts_only)
+        out->name("Items").begin_array();
       read_range(
         x, table, read,
-        [&x, wanted, table, index = read.index](const range_page& page) {
+        [wanted, out](const item& found) {
+          write_projected(*out, found, wanted->paths);
+        },
+        [&x, wanted, out, table, index = read.index](const range_page& page) {
           wanted->capacity.add_page(*table, index, page, wanted->mode);
-          x.respond(page_response(*wanted, page));
+          finish_page(*out, *wanted, page);
+          x.respond(std::move(*out));
         });
     });
 }

@@ -8,7 +8,7 @@ using job_kind = table_job::kind;
 
 constexpr uint64_t save_interval_ms = 5000;
 /// Counting reads the whole table, and is not urgent.
-constexpr uint64_t count_pause_ms = 20;
+constexpr uint64_t count_pause_ms = 2;
 
 bool is_same_job(const table_job& x, const table_job& y) {
   return x.what == y.what && x.part == y.part;
@@ -143,6 +143,7 @@ void job_runner::run_slice(uint32_t table, const table_job& job) {
   auto call = begin_call(is_purge ? call_kind::purge : call_kind::count,
                          std::move(key));
   arguments_of(call).bytes(end);
+  call.is_bulk = !is_purge;
   auto on_reply = [this, table, is_purge, end](byte_reader reply) {
     std::string next{reply.bytes()};
     auto& x = running_.at(table);

@@ -16,6 +16,9 @@ struct store_call {
   /// The call runs at the partition that has this key.
   std::string key;
   std::string argument;
+  // These apply only to a single call that does not write.
+  /// One slice of a long read. Other calls go first.
+  bool is_bulk = false;
 };
 
 /// The reply of each call, or why none has a known effect.

@@ -13,9 +13,12 @@ struct page_read {
   table_ptr table;
   range_read read;
   key_span keys;
+  std::function<void(item)> on_item;
   std::function<void(range_page)> done;
-  error_handler on_error;
   range_page page{};
+  /// The last slice; empty before the first.
+  std::string reply{};
+  bool is_complete = false;
 };
 
 store_call slice_call(const page_read& x) {
@@ -31,11 +34,15 @@ store_call slice_call(const page_read& x) {
   out.varint(read.limit != 0 ? read.limit - x.page.scanned : UINT32_MAX);
   out.varint(max_page_bytes - x.page.bytes);
   write_condition(out, read.filter);
+  // Most Queries end with their first slice.
+  call.is_bulk = read.partition.empty() || !x.reply.empty();
   return call;
 }
 
-/// Returns whether the page is complete.
-bool add_slice(page_read& x, byte_reader in) {
+/// Returns the slice's items.
+byte_reader add_slice(page_read& x, std::string reply) {
+  x.reply = std::move(reply);
+  byte_reader in{x.reply};
   auto& page = x.page;
   auto next = in.bytes();
   (x.read.is_reverse ? x.keys.end : x.keys.first) = next;
@@ -44,20 +51,34 @@ bool add_slice(page_read& x, byte_reader in) {
     *sum += in.varint();
   page.last_key = read_optional_item(in);
   check_intact(in);
-  while (in.remaining() > 0)
-    page.items.push_back(read_item(in));
-  return next.empty() || page.last_key;
+  x.is_complete = next.empty() || page.last_key;
+  return in;
+}
+
+void read_next_slice(api_exchange& x, const std::shared_ptr<page_read>& read);
+
+/// A distant leader sends long slices, which are converted in several turns.
+void take_items(api_exchange& x, const std::shared_ptr<page_read>& read,
+                byte_reader in) {
+  auto rest = in.remaining() - std::min(in.remaining(), short_slice.bytes);
+  for (size_t i = 0; i < short_slice.rows && in.remaining() > rest; ++i)
+    read->on_item(read_item(in));
+  if (in.remaining() > 0)
+    x.parts().data.after(0, x.guard([&x, read, in] {
+      take_items(x, read, in);
+    }));
+  else if (read->is_complete)
+    read->done(std::move(read->page));
+  else
+    read_next_slice(x, read);
 }
 
 void read_next_slice(api_exchange& x, const std::shared_ptr<page_read>& read) {
-  call_table(
-    x, read->table, slice_call(*read), std::nullopt,
-    [&x, read](std::string_view reply) {
-      if (add_slice(*read, byte_reader{reply}))
-        return read->done(std::move(read->page));
-      read_next_slice(x, read);
-    },
-    read->on_error);
+  auto on_reply = [&x, read](std::string& reply) {
+    take_items(x, read, add_slice(*read, std::move(reply)));
+  };
+  call_table(x, read->table, slice_call(*read), std::nullopt,
+             std::move(on_reply), {});
 }
 
 struct write_in_flight {
@@ -139,10 +160,11 @@ void write_item(api_exchange& x, const table_ptr& table,
 }
 
 void read_range(api_exchange& x, const table_ptr& table, const range_read& read,
-                std::function<void(range_page)> done, error_handler on_error) {
+                std::function<void(item)> on_item,
+                std::function<void(range_page)> done) {
   read_next_slice(x, std::make_shared<page_read>(
                        page_read{table, read, keys_of_read(table->schema, read),
-                                 std::move(done), std::move(on_error)}));
+                                 std::move(on_item), std::move(done)}));
 }
 
 std::string identity_of(const table_record& table, const item& key) {

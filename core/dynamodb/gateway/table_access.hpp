@@ -24,9 +24,11 @@ void write_item(api_exchange& x, const table_ptr& table,
                 error_handler on_error = {});
 
 /// Continues across partitions until the page is full or the range has ended.
+/// `on_item` gets the items that pass the filter, without any projection, and
+/// other requests run between each `short_slice` of them.
 void read_range(api_exchange& x, const table_ptr& table, const range_read& read,
-                std::function<void(range_page)> done,
-                error_handler on_error = {});
+                std::function<void(item)> on_item,
+                std::function<void(range_page)> done);
 
 /// Equal for equal keys of the same table. `key` may be a whole item.
 std::string identity_of(const table_record& table, const item& key);

@@ -12,7 +12,7 @@ namespace covey::core::dynamodb {
 void handle_failure(api_exchange& x, const request_failure& failure,
                     const error_handler& on_error);
 
-/// `done` takes the reply as a `std::string_view`.
+/// `done` takes the reply as a `std::string&`.
 template <class Done>
 void call_table(api_exchange& x, const table_ptr& table, store_call call,
                 std::optional<request_id> write, Done done,
@@ -25,7 +25,7 @@ void call_table(api_exchange& x, const table_ptr& table, store_call call,
              on_error = std::move(on_error)](store_result result) mutable {
       if (const auto* failure = std::get_if<request_failure>(&result))
         return handle_failure(x, *failure, on_error);
-      done(std::string_view{std::get<0>(result).front()});
+      done(std::get<0>(result).front());
     }));
 }
 

@@ -13,6 +13,16 @@ inline constexpr size_t max_transaction_bytes = 4 << 20;
 /// Of one `call_kind::purge`.
 inline constexpr size_t max_purged_keys = 1024;
 
+/// A scan ends with the row that reaches either limit.
+struct slice_size {
+  size_t rows = 0;
+  size_t bytes = 0;
+};
+
+/// Holds an event loop for a fraction of a millisecond.
+inline constexpr slice_size short_slice{256, 64 << 10};
+inline constexpr slice_size longest_slice{2048, 2 << 20};
+
 /// DO NOT REORDER: the numbers travel. The function that runs a call describes
 /// its arguments and its reply.
 enum class call_kind : uint8_t {

@@ -86,8 +86,7 @@ struct range_read {
 };
 
 struct range_page {
-  /// Those that have passed the filter, without any projection.
-  std::vector<item> items{};
+  /// Of the items that have passed the filter.
   uint64_t count = 0;
   uint64_t scanned = 0;
   /// The sum of `size_of` over the scanned items or entries.

@@ -305,16 +305,18 @@ void backfill_items(leader_call& call) {
   const auto& schema = call.table->schema;
   const auto* index = schema.find_index(call.in.u32());
   std::vector<std::string> keys;
-  size_t bytes = 0;
+  // Each item is also written, which takes longer than reading it.
+  auto limit = size_of_bulk_slice(call.db.context());
+  auto max_items = std::min(limit.rows / 2, max_changed_items);
+  limit.bytes = std::min(limit.bytes, max_changed_bytes);
   auto rest = scan_slice(
     call.db, {std::string{call.key}, keys_of_part(schema.id, 0).end}, false,
-    [&](std::string_view key, std::string_view value) {
-      if (holds_item(key) && part_of_key(key) == 0) {
+    [&](std::string_view key, std::string_view) {
+      if (holds_item(key) && part_of_key(key) == 0)
         keys.emplace_back(key);
-        bytes += value.size();
-      }
-      return keys.size() < max_changed_items && bytes < max_changed_bytes;
-    });
+      return keys.size() < max_items;
+    },
+    limit);
   for (const auto& key : keys) {
     auto change = find_item(call.db, key);
     if (index == nullptr) {

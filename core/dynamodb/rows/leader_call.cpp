@@ -7,8 +7,6 @@ namespace covey::core::dynamodb {
 namespace {
 
 constexpr uint64_t lease_ms = 2000;
-constexpr size_t max_slice_rows = 2048;
-constexpr size_t max_slice_bytes = 2 << 20;
 /// Of the marks of keys that a split has moved, which are deleted soon.
 constexpr size_t max_skipped_marks = 4096;
 
@@ -59,8 +57,14 @@ void remove_key(database& db, std::string_view key) {
     db.remove(key, *old);
 }
 
+slice_size size_of_bulk_slice(const execution_context& context) {
+  size_t factor = context.is_stale ? 1 : 1 + size_t{2} * context.round_trip_ms;
+  return {std::min(factor * short_slice.rows, longest_slice.rows),
+          std::min(factor * short_slice.bytes, longest_slice.bytes)};
+}
+
 key_span scan_slice(database& db, key_span keys, bool is_reverse,
-                    const key_visitor& visit) {
+                    const key_visitor& visit, slice_size limit) {
   auto own = intersection(keys, db.context().split.keys);
   if (own.empty())
     return keys;
@@ -72,8 +76,8 @@ key_span scan_slice(database& db, key_span keys, bool is_reverse,
     = scan_heads(db, places_of(own), is_reverse, [&](auto row, auto value) {
         last = row_key::key_at(row_key::place_of_head(row));
         bytes += value.size();
-        goes_on = visit_head(db, row, value, visit) && ++rows < max_slice_rows
-                  && bytes < max_slice_bytes;
+        goes_on = visit_head(db, row, value, visit) && ++rows < limit.rows
+                  && bytes < limit.bytes;
         return goes_on;
       });
   if (goes_on && !has_lock)

@@ -87,11 +87,15 @@ void remove_key(database& db, std::string_view key);
 using key_visitor
   = std::function<bool(std::string_view key, std::string_view value)>;
 
-/// Visits a bounded number of the partition's keys in the range, and stops
-/// before a lock. Returns the rest of the range, which may be empty. A reverse
-/// range must be in one partition.
+/// For the calls that walk a table. It grows with the round trip that each call
+/// may wait for, so that distance does not multiply the time of a page.
+slice_size size_of_bulk_slice(const execution_context& context);
+
+/// Visits the partition's keys in the range up to the limit, and stops before a
+/// lock. Returns the rest of the range, which may be empty. A reverse range
+/// must be in one partition.
 key_span scan_slice(database& db, key_span keys, bool is_reverse,
-                    const key_visitor& visit);
+                    const key_visitor& visit, slice_size limit = longest_slice);
 /// Visits the keys that are stored, whatever transactions are preparing.
 void scan_stored(database& db, const key_span& keys, bool is_reverse,
                  const key_visitor& visit);

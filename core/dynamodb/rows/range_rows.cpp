@@ -11,7 +11,8 @@ constexpr size_t read_unit_bytes = 4096;
 /// Each of them may fetch an item of 400 KB.
 constexpr size_t max_fetches = 16;
 /// Each term of a filter may read the whole item.
-constexpr uint64_t max_filtered_bytes = 4 << 20;
+constexpr size_t max_filtered_bytes = 4 << 20;
+constexpr size_t filter_passes_per_slice = 8;
 
 /// Counts and filters what a slice reads.
 struct page_filler {
@@ -74,20 +75,22 @@ void read_slice(leader_call& call) {
     for_each_path(*filler.filter, [&terms](const document_path&) {
       ++terms;
     });
+  auto limit = size_of_bulk_slice(call.db.context());
+  auto filter_bytes
+    = std::min(filter_passes_per_slice * limit.bytes, max_filtered_bytes);
   std::vector<std::string> fetched;
-  auto rest = scan_slice(call.db, std::move(keys), is_reverse,
-                         [&](std::string_view key, std::string_view value) {
-                           if (!holds_item(key) || part_of_key(key) != part)
-                             return true;
-                           auto x = decode_stored_item(value);
-                           if (fetches_items) {
-                             fetched.push_back(item_key(schema, x.decode()));
-                             return fetched.size() < max_fetches;
-                           }
-                           filler.add(x);
-                           return end_page_at(x)
-                                  && page.bytes * terms < max_filtered_bytes;
-                         });
+  auto visit = [&](std::string_view key, std::string_view value) {
+    if (!holds_item(key) || part_of_key(key) != part)
+      return true;
+    auto x = decode_stored_item(value);
+    if (fetches_items) {
+      fetched.push_back(item_key(schema, x.decode()));
+      return fetched.size() < max_fetches;
+    }
+    filler.add(x);
+    return end_page_at(x) && page.bytes * terms < filter_bytes;
+  };
+  auto rest = scan_slice(call.db, std::move(keys), is_reverse, visit, limit);
   for (const auto& key : fetched) {
     std::string_view value;
     if (!call.db.find(key, value))
@@ -120,17 +123,16 @@ void purge_slice(leader_call& call) {
 
 void count_slice(leader_call& call) {
   std::map<part_number, std::pair<uint64_t, uint64_t>> parts;
-  auto rest
-    = scan_slice(call.db, range_of(call), false,
-                 [&parts](std::string_view key, std::string_view value) {
-                   if (holds_item(key)) {
-                     auto& [items, bytes] = parts[part_of_key(key)];
-                     ++items;
-                     bytes += decode_stored_item(value).size;
-                   }
-                   return true;
-                 });
-  write_next(call, rest);
+  auto visit = [&parts](std::string_view key, std::string_view value) {
+    if (holds_item(key)) {
+      auto& [items, bytes] = parts[part_of_key(key)];
+      ++items;
+      bytes += decode_stored_item(value).size;
+    }
+    return true;
+  };
+  write_next(call, scan_slice(call.db, range_of(call), false, visit,
+                              size_of_bulk_slice(call.db.context())));
   for (const auto& [part, sums] : parts) {
     call.out().u32(part);
     call.out().varint(sums.first);

@@ -111,6 +111,7 @@ public:
   bool has_old_member = false;
   uint64_t size_quota = 0;
   uint64_t era_of_recovery = 0;
+  uint32_t round_trip_ms = 0;
 
 private:
   struct queued {
@@ -125,6 +126,7 @@ private:
       side.options.procedures = &procedures_;
       side.context.now_ms = date_ms();
       side.context.random = random_();
+      side.context.round_trip_ms = round_trip_ms;
       side.context.limits.key_bytes
         = key_limit(side.context.limits.key_bytes, true);
     }
