@@ -1,5 +1,6 @@
 #include "covey/actors/dynamodb/keyspace_store.hpp"
 
+#include "covey/core/cluster/ring/stale_reads.hpp"
 #include "covey/core/dynamodb/rows/procedure.hpp"
 
 namespace covey::dynamodb {
@@ -25,9 +26,11 @@ store_result to_store_result(core::reply&& x) {
 } // namespace
 
 keyspace_store::keyspace_store(port_host& host, std::string keyspace,
-                               std::function<uint64_t()> now_us)
+                               std::function<uint64_t()> now_us,
+                               std::shared_ptr<change_counters> changes)
   : host_(host), name_(std::move(keyspace)),
-    client_(host, {core::keyspace_id(name_), {}}), now_us_(std::move(now_us)) {}
+    client_(host, {core::keyspace_id(name_), {}}), now_us_(std::move(now_us)),
+    changes_(std::move(changes)) {}
 
 void keyspace_store::run(const std::vector<core::dynamodb::store_call>& calls,
                          bool writes, core::request_id request,
@@ -48,6 +51,7 @@ void keyspace_store::run(const std::vector<core::dynamodb::store_call>& calls,
       x.call_keys.emplace_back(call.key);
   if (calls.size() == 1) {
     x.request = request;
+    x.may_be_stale = calls.front().may_be_stale;
     x.is_bulk = calls.front().is_bulk;
   }
   client_.call_atomically(std::move(x),
@@ -64,6 +68,11 @@ std::vector<std::string> keyspace_store::partition_starts() const {
       result.push_back(partition.first_key);
   }
   return result;
+}
+
+bool keyspace_store::allows_stale_reads() const {
+  const auto* ks = usable_keyspace();
+  return ks != nullptr && core::staleness_limit_ms(host_.view(), *ks) != 0;
 }
 
 uint64_t keyspace_store::quota_bytes() const {

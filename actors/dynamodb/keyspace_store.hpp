@@ -6,13 +6,20 @@
 #include "covey/actors/ports/port_host.hpp"
 #include "covey/core/dynamodb/gateway/store.hpp"
 
+#include <array>
+#include <atomic>
+
 namespace covey::dynamodb {
+
+/// The `store::local_changes` of a node, by the table's ID modulo their number.
+using change_counters = std::array<std::atomic<uint32_t>, 256>;
 
 class keyspace_store final : public core::dynamodb::store {
 public:
   /// `now_us` is monotonic. Unlike the host's time, it is never stale.
   keyspace_store(port_host& host, std::string keyspace,
-                 std::function<uint64_t()> now_us);
+                 std::function<uint64_t()> now_us,
+                 std::shared_ptr<change_counters> changes);
 
   void run(const std::vector<core::dynamodb::store_call>& calls, bool writes,
            core::request_id request,
@@ -35,8 +42,18 @@ public:
   uint64_t monotonic_ms() const override {
     return now_us_() / 1000;
   }
+  uint64_t request_ms() const override {
+    return host_.now_us() / 1000;
+  }
   uint64_t random() override {
     return host_.random();
+  }
+  bool allows_stale_reads() const override;
+  uint32_t local_changes(uint32_t table) const override {
+    return (*changes_)[table % changes_->size()];
+  }
+  void count_local_change(uint32_t table) override {
+    ++(*changes_)[table % changes_->size()];
   }
   bool is_upgraded() const override {
     return is_upgraded_;
@@ -56,6 +73,7 @@ private:
   std::string name_;
   keyspace_client client_;
   std::function<uint64_t()> now_us_;
+  std::shared_ptr<change_counters> changes_;
   bool is_upgraded_ = false;
 };
 

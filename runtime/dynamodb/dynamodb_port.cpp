@@ -13,8 +13,10 @@ namespace {
 class dynamodb_worker {
 public:
   dynamodb_worker(const dynamodb_section& settings, port_host& host,
-                  const node_context& node, operation_latencies& latencies)
-    : node_(node), store_(host, settings.keyspace, node.wall_us),
+                  const node_context& node, operation_latencies& latencies,
+                  std::shared_ptr<dynamodb::change_counters> changes)
+    : node_(node),
+      store_(host, settings.keyspace, node.wall_us, std::move(changes)),
       service_(store_), context_{service_,
                                  settings.keyspace,
                                  settings.deduplicate_retries,
@@ -80,11 +82,12 @@ std::shared_ptr<basic_port_config> open_dynamodb_port(const node_config& config,
     return nullptr;
   out->rejection = dynamodb::too_many_connections_response();
   out->connections = &node_counters::dynamodb_clients;
+  auto changes = std::make_shared<dynamodb::change_counters>();
   out->start_protocol
-    = [settings = at](port_host& host, const node_context& node,
-                      request_latencies& latencies) {
-        auto worker = std::make_shared<dynamodb_worker>(settings, host, node,
-                                                        latencies.operations);
+    = [settings = at, changes](port_host& host, const node_context& node,
+                               request_latencies& latencies) {
+        auto worker = std::make_shared<dynamodb_worker>(
+          settings, host, node, latencies.operations, changes);
         basic_protocol result;
         result.open_session = [worker](session_start start) {
           return worker->open_session(std::move(start));

@@ -142,9 +142,12 @@ client_answer leader_response(const std::string& reply) {
 struct fixture {
   test::session_fixture redis_port;
   basic_host host;
-  covey::dynamodb::keyspace_store store{host, "default", [] {
-                                          return uint64_t{0};
-                                        }};
+  covey::dynamodb::keyspace_store store{
+    host, "default",
+    [] {
+      return uint64_t{0};
+    },
+    std::make_shared<covey::dynamodb::change_counters>()};
   core::dynamodb::service service{store};
   covey::dynamodb::session_context context{
     service, "default", true, covey::dynamodb::http_writer{1},

@@ -109,6 +109,7 @@ private:
     ++in_flight_;
     get_item(
       exchange_, tables_[entry.table], entry.key,
+      batch_->reads[entry.table].mode,
       [self = shared_from_this(), i](std::optional<item> found) {
         self->accept(i, std::move(found));
         self->finish_read();

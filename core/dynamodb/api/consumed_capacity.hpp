@@ -9,9 +9,6 @@
 
 namespace covey::core::dynamodb {
 
-/// It sets the price. For a write, the first two are the same.
-enum class access_mode : uint8_t { eventual, consistent, transactional };
-
 /// Does nothing unless the request asks for it. Each attempt of a request
 /// counts in its own copy.
 class consumed_capacity {

@@ -37,7 +37,7 @@ void serve_get_item(api_exchange& x, json_value request) {
     std::move(name), table_right::read, [&x, get](const table_ptr& table) {
       check_key(table->schema.keys, get->key);
       check_scalar_keys(table->schema, get->paths);
-      get_item(x, table, get->key,
+      get_item(x, table, get->key, get->mode,
                [&x, get, table](const std::optional<item>& found) {
                  json_writer out;
                  out.begin_object();

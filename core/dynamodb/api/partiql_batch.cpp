@@ -98,9 +98,10 @@ private:
     auto on_error = [self, &x](const api_error& error) {
       self->fail(x, error);
     };
-    if (batch_->statements[x.position].is_select())
+    if (const auto& request = batch_->statements[x.position];
+        request.is_select())
       get_item(
-        exchange_, x.table, x.write.attributes,
+        exchange_, x.table, x.write.attributes, request.mode(),
         [self, &x](std::optional<item> found) {
           self->finish_read(x, std::move(found));
         },

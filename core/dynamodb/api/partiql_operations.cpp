@@ -46,7 +46,7 @@ public:
     auto key = plan_.index == nullptr ? sole_key(range, table_->schema.keys)
                                       : std::nullopt;
     if (key)
-      return get_item(exchange_, table_, *key,
+      return get_item(exchange_, table_, *key, wanted_->request.mode(),
                       [self = shared_from_this()](std::optional<item> found) {
                         self->add_item(std::move(found));
                       });
@@ -54,6 +54,7 @@ public:
     read.partition = range.partition;
     read.sort = range.sort;
     read.after = position_.after;
+    read.mode = wanted_->request.mode();
     read.limit = wanted_->limit == 0 ? 0 : wanted_->limit - scanned_;
     read_range(
       exchange_, table_, read,

@@ -26,7 +26,6 @@ struct page_request {
   range_read read;
   bool has_legacy_filter = false;
   std::optional<projection> paths;
-  access_mode mode = access_mode::eventual;
   consumed_capacity capacity;
 };
 
@@ -39,7 +38,7 @@ void read_page_parameters(constraints& checks, json_value request,
   x.read.counts_only = x.select == "COUNT";
   x.index = checks.name(request.find("IndexName"), "indexName");
   x.capacity = read_capacity(checks, request, x.table);
-  x.mode = read_access_mode(request);
+  x.read.mode = read_access_mode(request);
   auto limit = request.find("Limit");
   // DynamoDB words this violation differently for a Query.
   if (x.is_query && limit && limit->as_integer() < 1)
@@ -184,7 +183,7 @@ range_read plan_page(const table_record& table, const page_request& x) {
         ? nullptr
         : &readable_index(
           table, x.index,
-          x.mode == access_mode::consistent
+          x.read.mode == access_mode::consistent
             ? "Consistent reads are not supported on global secondary indexes"
             : "");
   auto read = x.read;
@@ -234,7 +233,7 @@ void serve_page(api_exchange& x, const std::shared_ptr<page_request>& wanted) {
           write_projected(*out, found, wanted->paths);
         },
         [&x, wanted, out, table, index = read.index](const range_page& page) {
-          wanted->capacity.add_page(*table, index, page, wanted->mode);
+          wanted->capacity.add_page(*table, index, page, wanted->read.mode);
           finish_page(*out, *wanted, page);
           x.respond(std::move(*out));
         });

@@ -3,6 +3,7 @@
 #include "covey/core/base/sha256.hpp"
 #include "covey/core/dynamodb/api/operations.hpp"
 #include "covey/core/dynamodb/api/tables/table_tags.hpp"
+#include "covey/core/dynamodb/gateway/eventual_reads.hpp"
 #include "covey/core/dynamodb/gateway/poller.hpp"
 
 #include <charconv>
@@ -83,6 +84,7 @@ struct service::state {
   job_runner jobs{data, tables, deliveries};
   stream_trimmer streams{data, tables, stream_limits_of};
   poller polls{data, tables, deliveries, jobs, streams};
+  eventual_reads eventual{data};
   json_document document;
 };
 
@@ -98,7 +100,7 @@ void service::handle(const api_request& request,
   auto attempt = operation->writes ? attempt_of(request, *who) : sdk_attempt{};
   auto x = std::make_shared<api_exchange>(
     service_parts{state_->data, state_->tables, state_->deliveries,
-                  state_->jobs},
+                  state_->jobs, state_->eventual},
     std::move(who), attempt,
     [operation, done = std::move(done)](api_response response) {
       response.operation = operation->name;

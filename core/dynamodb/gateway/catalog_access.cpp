@@ -93,6 +93,7 @@ void await_jobs(api_exchange& x, uint32_t table, std::function<void()> done) {
 /// Publishes the table's schema, and gives its other jobs a moment.
 void settle(api_exchange& x, const table_ptr& table,
             const table_handler& done) {
+  x.parts().data.count_local_change(table->schema.id);
   if (!table->has_job(table_job::kind::publish, 0))
     return done(table);
   auto on_published = [&x, table, done] {

@@ -11,6 +11,7 @@ namespace covey::core::dynamodb {
 
 class catalog;
 class courier;
+class eventual_reads;
 class job_runner;
 class store;
 
@@ -20,6 +21,7 @@ struct service_parts {
   catalog& tables;
   courier& deliveries;
   job_runner& jobs;
+  eventual_reads& eventual;
 };
 
 /// How an SDK marks a request. Both are zero if it does not.

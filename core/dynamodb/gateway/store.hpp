@@ -19,6 +19,9 @@ struct store_call {
   // These apply only to a single call that does not write.
   /// One slice of a long read. Other calls go first.
   bool is_bulk = false;
+  /// A nearby replica may run it. If the procedure refuses the call there, the
+  /// leader runs it.
+  bool may_be_stale = false;
 };
 
 /// The reply of each call, or why none has a known effect.
@@ -49,7 +52,16 @@ public:
   /// Since 1970.
   virtual uint64_t date_ms() const = 0;
   virtual uint64_t monotonic_ms() const = 0;
+  /// Monotonic, as of the latest request or timer. It reads no clock.
+  virtual uint64_t request_ms() const = 0;
   virtual uint64_t random() = 0;
+
+  /// If so, all members run release 0.5 or later.
+  virtual bool allows_stale_reads() const = 0;
+  /// Counts, from 0, the changes of the table through any worker of this node.
+  /// It may count those of other tables too.
+  virtual uint32_t local_changes(uint32_t table) const = 0;
+  virtual void count_local_change(uint32_t table) = 0;
 
   /// Whether a majority of the members runs release 0.5 or later, and none is
   /// known to run an older one.

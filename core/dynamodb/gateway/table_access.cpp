@@ -13,6 +13,8 @@ struct page_read {
   table_ptr table;
   range_read read;
   key_span keys;
+  /// Empty if the leader reads the page with the schema that it has.
+  std::string carried_schema;
   std::function<void(item)> on_item;
   std::function<void(range_page)> done;
   range_page page{};
@@ -21,12 +23,37 @@ struct page_read {
   bool is_complete = false;
 };
 
+bool may_be_stale(const api_exchange& x, access_mode mode) {
+  return mode == access_mode::eventual && x.parts().data.allows_stale_reads();
+}
+
+/// The part of the schema that a replica needs for the read. Empty if the read
+/// must be strong.
+std::string schema_for_replica(const api_exchange& x,
+                               const table_schema& schema,
+                               const range_read& read) {
+  std::string result;
+  const auto* index = schema.find_index(read.index);
+  if (!may_be_stale(x, read.mode)
+      || (index != nullptr && !index->is_local
+          && schema.has_synchronous_indexes))
+    return result;
+  table_schema part{schema.id, schema.version, schema.keys};
+  if (index != nullptr)
+    part.indexes.push_back({index->part, {}, index->is_local, index->keys});
+  byte_writer out{result};
+  write_schema(out, part);
+  return result;
+}
+
 store_call slice_call(const page_read& x) {
   const auto& read = x.read;
-  auto call
-    = begin_call(call_kind::read_slice,
-                 read.is_reverse ? x.keys.end : x.keys.first, x.table.get());
+  const auto& key = read.is_reverse ? x.keys.end : x.keys.first;
+  auto call = x.carried_schema.empty()
+                ? begin_call(call_kind::read_slice, key, x.table.get())
+                : begin_call(call_kind::read_slice_eventually, key);
   auto out = arguments_of(call);
+  out.raw(x.carried_schema);
   out.bytes(read.is_reverse ? x.keys.first : x.keys.end);
   out.u32(read.index);
   for (auto flag : {read.is_reverse, read.counts_only, read.fetches_items})
@@ -77,8 +104,12 @@ void read_next_slice(api_exchange& x, const std::shared_ptr<page_read>& read) {
   auto on_reply = [&x, read](std::string& reply) {
     take_items(x, read, add_slice(*read, std::move(reply)));
   };
-  call_table(x, read->table, slice_call(*read), std::nullopt,
-             std::move(on_reply), {});
+  if (read->carried_schema.empty())
+    call_table(x, read->table, slice_call(*read), std::nullopt,
+               std::move(on_reply), {});
+  else
+    read_eventually(x, *read->table, slice_call(*read), std::move(on_reply),
+                    {});
 }
 
 struct write_in_flight {
@@ -132,16 +163,20 @@ void send_write(api_exchange& x, const std::shared_ptr<write_in_flight>& write,
 } // namespace
 
 void get_item(api_exchange& x, const table_ptr& table, const item& key,
-              std::function<void(std::optional<item>)> done,
+              access_mode mode, std::function<void(std::optional<item>)> done,
               error_handler on_error) {
-  call_table(
-    x, table,
-    begin_call(call_kind::get, item_key(table->schema, key), table.get()),
-    std::nullopt,
-    [done = std::move(done)](std::string_view reply) {
-      done(read_found_item(reply));
-    },
-    std::move(on_error));
+  auto stored_key = item_key(table->schema, key);
+  auto on_reply = [done = std::move(done)](std::string_view reply) {
+    done(read_found_item(reply));
+  };
+  if (may_be_stale(x, mode))
+    read_eventually(
+      x, *table, begin_call(call_kind::get_eventually, std::move(stored_key)),
+      std::move(on_reply), std::move(on_error));
+  else
+    call_table(x, table,
+               begin_call(call_kind::get, std::move(stored_key), table.get()),
+               std::nullopt, std::move(on_reply), std::move(on_error));
 }
 
 void write_item(api_exchange& x, const table_ptr& table,
@@ -164,6 +199,7 @@ void read_range(api_exchange& x, const table_ptr& table, const range_read& read,
                 std::function<void(range_page)> done) {
   read_next_slice(x, std::make_shared<page_read>(
                        page_read{table, read, keys_of_read(table->schema, read),
+                                 schema_for_replica(x, table->schema, read),
                                  std::move(on_item), std::move(done)}));
 }
 

@@ -7,14 +7,15 @@
 
 namespace covey::core::dynamodb {
 
-// Call these within `api_exchange::with_tables`. Every read is strongly
-// consistent. A failure ends the exchange, unless there is an `on_error`.
+// Call these within `api_exchange::with_tables`. A read is strongly consistent
+// unless its mode is `eventual` and the keyspace allows stale reads. A failure
+// ends the exchange, unless there is an `on_error`.
 
 using error_handler = std::function<void(const api_error&)>;
 
 /// `key` has passed `check_key`.
 void get_item(api_exchange& x, const table_ptr& table, const item& key,
-              std::function<void(std::optional<item>)> done,
+              access_mode mode, std::function<void(std::optional<item>)> done,
               error_handler on_error = {});
 
 /// `position` is 0 for a single write, and counts from 1 in a batch.

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/dynamodb/gateway/courier.hpp"
+#include "covey/core/dynamodb/gateway/eventual_reads.hpp"
 #include "covey/core/dynamodb/gateway/table_access.hpp"
 
 namespace covey::core::dynamodb {
@@ -14,6 +15,16 @@ void handle_failure(api_exchange& x, const request_failure& failure,
 
 /// `done` takes the reply as a `std::string&`.
 template <class Done>
+auto with_table_reply(api_exchange& x, Done done, error_handler on_error) {
+  return x.guard([&x, done = std::move(done),
+                  on_error = std::move(on_error)](store_result result) mutable {
+    if (const auto* failure = std::get_if<request_failure>(&result))
+      return handle_failure(x, *failure, on_error);
+    done(std::get<0>(result).front());
+  });
+}
+
+template <class Done>
 void call_table(api_exchange& x, const table_ptr& table, store_call call,
                 std::optional<request_id> write, Done done,
                 error_handler on_error) {
@@ -21,12 +32,16 @@ void call_table(api_exchange& x, const table_ptr& table, store_call call,
   calls.push_back(std::move(call));
   x.parts().tables.run(
     std::move(calls), {table}, write.has_value(), write.value_or(request_id{}),
-    x.guard([&x, done = std::move(done),
-             on_error = std::move(on_error)](store_result result) mutable {
-      if (const auto* failure = std::get_if<request_failure>(&result))
-        return handle_failure(x, *failure, on_error);
-      done(std::get<0>(result).front());
-    }));
+    with_table_reply(x, std::move(done), std::move(on_error)));
+}
+
+/// For a call that any replica can run.
+template <class Done>
+void read_eventually(api_exchange& x, const table_record& table,
+                     store_call call, Done done, error_handler on_error) {
+  x.parts().eventual.run(
+    std::move(call), table.schema,
+    with_table_reply(x, std::move(done), std::move(on_error)));
 }
 
 /// `stamp` is only for `write_mode::stamped`.

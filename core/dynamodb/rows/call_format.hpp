@@ -55,6 +55,10 @@ enum class call_kind : uint8_t {
   // Release 0.4 does not know these.
   record_attempt = 24,
   find_stale_records = 25,
+  // Any replica can run these.
+  get_eventually = 26,
+  read_slice_eventually = 27,
+  check_version = 28,
 };
 
 inline bool needs_schema(call_kind x) {
@@ -70,7 +74,7 @@ inline constexpr std::string_view schema = "dynamodb: schema ";
 inline constexpr std::string_view cancelled = "dynamodb: cancelled";
 inline constexpr std::string_view lagging = "dynamodb: lagging";
 inline constexpr std::string_view too_large = "dynamodb: too large";
-/// Only between the parts of a gateway: the catalog has a newer schema.
+/// The catalog has another version of the schema, or none.
 inline constexpr std::string_view outdated = "dynamodb: outdated";
 
 } // namespace refusal

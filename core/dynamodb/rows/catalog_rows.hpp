@@ -1,5 +1,5 @@
 // The catalog of tables at its partition's leader, which reads only the name
-// in a record.
+// and the schema's version in a record.
 
 #pragma once
 
@@ -37,6 +37,9 @@ void find_by_name(leader_call& call);
 /// Takes a holder (u64). Unless that is 0, the reply is also empty while
 /// another holder runs the table's jobs.
 void find_by_id(leader_call& call);
+/// Takes a version (varint), and refuses the call unless the schema at the
+/// `record_key` has it. A replica that lags thus leaves the call to the leader.
+void check_version(leader_call& call);
 /// Replies with the names after the call's key (bytes).
 void list_names(leader_call& call);
 /// Takes the end of the range (bytes). Replies with the next key, and records

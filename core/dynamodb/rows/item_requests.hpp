@@ -7,6 +7,9 @@
 
 namespace covey::core::dynamodb {
 
+/// For a write, the first two are the same.
+enum class access_mode : uint8_t { eventual, consistent, transactional };
+
 struct item_write {
   /// DO NOT REORDER: the numbers travel.
   enum class kind : uint8_t { put = 0, update = 1, remove = 2, check = 3 };
@@ -83,6 +86,7 @@ struct range_read {
   bool counts_only = false;
   /// Of a local index: filters and returns the table's items, not the entries.
   bool fetches_items = false;
+  access_mode mode = access_mode::consistent;
 };
 
 struct range_page {

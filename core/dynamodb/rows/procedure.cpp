@@ -99,14 +99,36 @@ void poll(leader_call& call) {
 }
 
 /// In the order of `call_kind`.
-constexpr std::array<void (*)(leader_call&), 26> handlers{
-  get_stored_item,  write_stored_item,  read_slice,   expire_items,
-  backfill_items,   take_deliveries,    deliver,      settle_delivery,
-  check_deliveries, read_records,       close_shard,  read_counter,
-  purge_slice,      count_slice,        poll,         install_schema,
-  forget_schema,    use_token,          find_by_name, find_by_id,
-  list_names,       list_stream_tables, allocate_id,  store_record,
-  record_attempt,   find_stale_records};
+constexpr std::array<void (*)(leader_call&), 29> handlers{
+  get_stored_item,
+  write_stored_item,
+  read_slice,
+  expire_items,
+  backfill_items,
+  take_deliveries,
+  deliver,
+  settle_delivery,
+  check_deliveries,
+  read_records,
+  close_shard,
+  read_counter,
+  purge_slice,
+  count_slice,
+  poll,
+  install_schema,
+  forget_schema,
+  use_token,
+  find_by_name,
+  find_by_id,
+  list_names,
+  list_stream_tables,
+  allocate_id,
+  store_record,
+  record_attempt,
+  find_stale_records,
+  get_stored_item,
+  read_slice_with_schema,
+  check_version};
 
 /// The argument has the kind (u8), the key (bytes), and if the call needs a
 /// schema, the table and its version (varint).

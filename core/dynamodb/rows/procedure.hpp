@@ -1,4 +1,5 @@
-// Runs the calls of the DynamoDB service at a partition's leader.
+// Runs the calls of the DynamoDB service at a partition's leader, or for an
+// eventual read at any of its replicas.
 
 #pragma once
 

@@ -48,10 +48,7 @@ key_span range_of(leader_call& call) {
   return {std::string{call.key}, std::string{call.in.bytes()}};
 }
 
-} // namespace
-
-void read_slice(leader_call& call) {
-  const auto& schema = call.table->schema;
+void fill_slice(leader_call& call, const table_schema& schema) {
   auto keys = range_of(call);
   auto part = call.in.u32();
   auto is_reverse = call.in.u8() != 0;
@@ -107,6 +104,18 @@ void read_slice(leader_call& call) {
     out.varint(x);
   write_optional_item(out, page.last_key);
   out.raw(filler.matches);
+}
+
+} // namespace
+
+void read_slice(leader_call& call) {
+  fill_slice(call, call.table->schema);
+}
+
+void read_slice_with_schema(leader_call& call) {
+  auto schema = read_schema(call.in);
+  check_intact(call.in);
+  fill_slice(call, schema);
 }
 
 void purge_slice(leader_call& call) {

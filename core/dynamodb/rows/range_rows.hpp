@@ -14,6 +14,9 @@ namespace covey::core::dynamodb {
 /// the filter. Replies with the numbers of a `range_page` (varint), the key at
 /// which the page is full (optional item), and the matching items.
 void read_slice(leader_call& call);
+/// The same, but a schema with the keys of the table and the index precedes the
+/// range.
+void read_slice_with_schema(leader_call& call);
 /// Deletes keys.
 void purge_slice(leader_call& call);
 /// Replies with a part (u32), its items and their bytes (varint) for each part.

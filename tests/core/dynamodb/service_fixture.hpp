@@ -49,8 +49,20 @@ public:
   uint64_t monotonic_ms() const override {
     return keys.clock_ms;
   }
+  uint64_t request_ms() const override {
+    return keys.clock_ms;
+  }
   uint64_t random() override {
     return random_();
+  }
+  bool allows_stale_reads() const override {
+    return replica.has_value();
+  }
+  uint32_t local_changes(uint32_t) const override {
+    return changes;
+  }
+  void count_local_change(uint32_t) override {
+    ++changes;
   }
   bool is_upgraded() const override {
     return !has_old_member;
@@ -106,12 +118,15 @@ public:
   keyspace_fixture keys{true};
   bool has_memory = true;
   bool is_shuffled = false;
-  /// Null: there are no faults.
+  /// Null: there are no faults. It sees only the calls that reach a leader.
   std::function<fault(const calls&)> inject;
   bool has_old_member = false;
   uint64_t size_quota = 0;
   uint64_t era_of_recovery = 0;
   uint32_t round_trip_ms = 0;
+  /// Set: the keyspace has one partition, and allows stale reads of this copy.
+  std::optional<memory_rows> replica;
+  uint32_t changes = 0;
 
 private:
   struct queued {
@@ -141,7 +156,25 @@ private:
     return replies;
   }
 
+  /// Nothing if the replica refuses the call.
+  std::optional<std::string> read_replica(const dynamodb::store_call& x) {
+    auto context = keys.sides.begin()->second.context;
+    context.is_stale = true;
+    leader_notes notes;
+    database db{*replica, {}, context, notes};
+    std::string bytes;
+    procedures_.call_on_rows(
+      db, {std::string{dynamodb::procedure_name}, x.argument}, bytes);
+    if (db.status() == operation_status::refused)
+      return std::nullopt;
+    CAF_REQUIRE_EQUAL(db.error(), "");
+    return decode_reply(bytes).value_or(reply{}).text;
+  }
+
   void execute(queued x) {
+    if (replica && x.xs.front().may_be_stale)
+      if (auto found = read_replica(x.xs.front()))
+        return x.done(std::vector{std::move(*found)});
     covey::request_failure lost{covey::errc::timed_out, true, "lost"};
     auto what = inject ? inject(x.xs) : fault::none;
     if (what == fault::loses_request)
