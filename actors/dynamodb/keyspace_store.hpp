@@ -60,6 +60,9 @@ public:
   }
   uint64_t recovery_era() const override;
   uint64_t quota_bytes() const override;
+  core::dynamodb::keyspace_regions regions() const override {
+    return {host_.view().epoch(), name_};
+  }
   void set_upgraded(bool x) {
     is_upgraded_ = x;
   }

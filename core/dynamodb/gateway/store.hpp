@@ -4,6 +4,7 @@
 
 #include "covey/core/base/error_code.hpp"
 #include "covey/core/base/request_id.hpp"
+#include "covey/core/dynamodb/gateway/keyspace_regions.hpp"
 
 #include <functional>
 #include <string>
@@ -70,6 +71,7 @@ public:
   virtual uint64_t recovery_era() const = 0;
   /// The keyspace's size quota; 0 if it has none.
   virtual uint64_t quota_bytes() const = 0;
+  virtual keyspace_regions regions() const = 0;
 };
 
 } // namespace covey::core::dynamodb

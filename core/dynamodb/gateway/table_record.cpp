@@ -55,10 +55,12 @@ std::string encode(const table_record& x) {
   out.varint(x.counted_ms);
   out.u64(x.last_request.high);
   out.u64(x.last_request.low);
-  if (x.recovery_era) {
-    out.varint(*x.recovery_era);
+  if (x.recovery_era || !x.replicas.empty()) {
+    out.varint(x.recovery_era.value_or(0));
     out.varint(x.last_rewound_part);
   }
+  if (!x.replicas.empty())
+    out.bytes(x.replicas);
   return result;
 }
 
@@ -83,6 +85,8 @@ table_record decode_table_record(std::string_view bytes) {
     x.recovery_era = in.varint();
     x.last_rewound_part = static_cast<part_number>(in.varint());
   }
+  if (in.remaining() > 0)
+    x.replicas = in.bytes();
   check_intact(in);
   return x;
 }

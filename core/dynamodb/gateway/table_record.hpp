@@ -78,6 +78,9 @@ struct table_record {
   /// The streams up to this part have lost their newest records, whose sequence
   /// numbers must not be used again.
   part_number last_rewound_part = 0;
+  /// The regions of a global table, which only the table operations read and
+  /// edit. Release 0.4 ignores them here, but would refuse longer `settings`.
+  std::string replicas{};
 
   bool has_job(table_job::kind what, part_number part) const;
   /// Whether a stream can still get records.

@@ -54,7 +54,7 @@ std::string encode(const stored_item& x, uint64_t time_ms) {
   result.reserve(max_header_bytes + x.attributes.size());
   byte_writer out{result};
   out.u8(item_format);
-  // Global tables will resolve conflicts by the time and the region.
+  // No release reads the time, or the reserved number after it.
   out.varint(time_ms);
   out.varint(0);
   out.varint(x.size);

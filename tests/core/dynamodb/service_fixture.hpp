@@ -73,6 +73,9 @@ public:
   uint64_t quota_bytes() const override {
     return size_quota;
   }
+  dynamodb::keyspace_regions regions() const override {
+    return {cluster ? *cluster : keys.now, "default"};
+  }
 
   /// Runs one operation or one step of a transaction, in any order if
   /// `is_shuffled`. False if there is none.
@@ -127,6 +130,8 @@ public:
   /// Set: the keyspace has one partition, and allows stale reads of this copy.
   std::optional<memory_rows> replica;
   uint32_t changes = 0;
+  /// Set: the `regions` are those of its keyspace "default".
+  std::optional<epoch> cluster;
 
 private:
   struct queued {

@@ -3,6 +3,7 @@
 #include "covey/core/dynamodb/api/tables/table_description.hpp"
 
 #include "covey/core/base/sha256.hpp"
+#include "covey/core/dynamodb/api/tables/global_table.hpp"
 #include "covey/core/dynamodb/api/tables/key_definitions.hpp"
 #include "covey/core/dynamodb/api/tables/resource_names.hpp"
 #include "covey/core/dynamodb/api/tables/table_parameters.hpp"
@@ -164,7 +165,7 @@ void write_settings(json_writer& out, const table_settings& x,
 
 void write_description(json_writer& out, const table_record& table,
                        const description_context& context) {
-  auto settings = decode_table_settings(table.settings);
+  auto settings = settings_in_region(table, context.region);
   if (context.old_units)
     settings.throughput.provisioned = *context.old_units;
   // The settings of a new table were made before it was.
@@ -185,6 +186,7 @@ void write_description(json_writer& out, const table_record& table,
   write_statistics(out, table, 0);
   write_stream(out, table, context.region);
   write_settings(out, settings, context);
+  write_replicas(out, table, context.region, context.data);
   out.end_object();
 }
 

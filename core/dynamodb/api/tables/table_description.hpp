@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/dynamodb/api/tables/capacity.hpp"
+#include "covey/core/dynamodb/gateway/store.hpp"
 #include "covey/core/dynamodb/gateway/table_record.hpp"
 #include "covey/core/dynamodb/values/json_writer.hpp"
 
@@ -12,7 +13,8 @@ namespace covey::core::dynamodb {
 /// before it responds, but the response shows the change as DynamoDB's does:
 /// as still in progress.
 struct description_context {
-  std::string_view region;
+  const store& data;
+  std::string region;
   uint64_t now_ms = 0;
   std::string_view status = "ACTIVE";
   /// The table before the request, if that has deleted a global index.

@@ -88,7 +88,7 @@ void change(api_exchange& x, const target& table,
 }
 
 description_context context_of(const api_exchange& x, std::string_view status) {
-  return {x.who().region, x.parts().data.date_ms(), status};
+  return {x.parts().data, x.who().region, x.parts().data.date_ms(), status};
 }
 
 member_writer description(const api_exchange& x, std::string_view member,
@@ -100,7 +100,9 @@ member_writer description(const api_exchange& x, std::string_view member,
 
 void handle_create_table(api_exchange& x, json_value request) {
   auto wanted = read_new_table(request, x.parts().data.date_ms());
+  auto replicas = read_replica_update(request);
   x.require(wanted.name, table_right::admin);
+  apply_replica_update(wanted, replicas, x.who().region, x.parts().data);
   auto done = responder(x, by_name(wanted.name),
                         description(x, "TableDescription", "CREATING"));
   create_table(x, std::move(wanted), std::move(done));
@@ -117,7 +119,7 @@ void handle_describe_table(api_exchange& x, json_value request) {
 bool takes_time(const table_update& x) {
   return x.options.is_on_demand || x.options.throughput.provisioned
          || x.options.stream || x.options.table_class || !x.created.empty()
-         || !x.deleted.empty();
+         || !x.deleted.empty() || !x.replicas.actions.empty();
 }
 
 void handle_update_table(api_exchange& x, json_value request) {
@@ -135,7 +137,7 @@ void handle_update_table(api_exchange& x, json_value request) {
     if (auto old = decode_table_settings(table.settings);
         !old.is_on_demand && state->update.options.throughput.provisioned)
       state->old_units = old.throughput.provisioned;
-    apply_table_update(table, state->update, x.parts().data.date_ms());
+    apply_table_update(table, state->update, x.who().region, x.parts().data);
   };
   auto write = [&x, state](json_writer& out, const table_record& table) {
     auto context
@@ -148,8 +150,12 @@ void handle_update_table(api_exchange& x, json_value request) {
 }
 
 void handle_delete_table(api_exchange& x, json_value request) {
-  auto edit = [](table_record& table) {
-    if (decode_table_settings(table.settings).is_protected)
+  auto edit = [region = x.who().region](table_record& table) {
+    // A client may expect to delete only the replica of its own region.
+    if (decode_global_table(table.replicas).has_replica_outside(region))
+      refuse("Deletion of only one table replica is not supported. Delete the "
+             "other replicas with UpdateTable first.");
+    if (settings_in_region(table, region).is_protected)
       refuse("Resource cannot be deleted as it is currently protected against "
              "deletion. Disable deletion protection first.");
     table.schema.is_deleted = true;

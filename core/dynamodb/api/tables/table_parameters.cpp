@@ -9,7 +9,6 @@ namespace {
 /// The longest valid list defines the 167 key attributes of 25 indexes and
 /// their table.
 constexpr size_t max_list_length = 200;
-constexpr size_t max_kms_key_length = 2048;
 
 stream_request read_stream(constraints& check, json_value x) {
   stream_request result;
@@ -60,11 +59,9 @@ std::string read_table_class(json_value x) {
 
 /// Ignoring these would promise replication or access control that is absent.
 void refuse_unsupported(json_value request) {
-  for (const char* name : {"ReplicaUpdates", "GlobalTableWitnessUpdates",
-                           "MultiRegionConsistency", "GlobalTableSourceArn"})
-    if (request.find(name))
-      refuse(std::string{name}
-             + " is not supported: covey has no global tables");
+  if (request.find("GlobalTableSourceArn"))
+    refuse("GlobalTableSourceArn is not supported: covey has one account, so "
+           "add regions with ReplicaUpdates instead");
   if (request.find("ResourcePolicy"))
     refuse("ResourcePolicy is not supported: grant rights on the table to "
            "covey's users instead");
@@ -81,6 +78,12 @@ std::string required_table_name(json_value request) {
   auto result = check.table_name(name, "tableName");
   check.finish();
   return result;
+}
+
+std::string read_index_name(constraints& check, json_value owner,
+                            const std::string& owner_path) {
+  auto path = owner_path + ".indexName";
+  return check.name(check.required(owner.find("IndexName"), path), path);
 }
 
 api_error no_such_table(const std::string& name) {

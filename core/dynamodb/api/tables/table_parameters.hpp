@@ -7,8 +7,13 @@
 
 namespace covey::core::dynamodb {
 
+inline constexpr size_t max_kms_key_length = 2048;
+
 /// DynamoDB checks TableName before all other parameters, and reports it alone.
 std::string required_table_name(json_value request);
+/// Reads the required member IndexName.
+std::string read_index_name(constraints& check, json_value owner,
+                            const std::string& owner_path);
 /// The error of table operations for a missing table.
 api_error no_such_table(const std::string& name);
 

@@ -12,12 +12,6 @@ namespace {
 
 constexpr std::string_view limit_error = "LimitExceededException";
 
-std::string read_index_name(constraints& check, json_value action,
-                            const std::string& action_path) {
-  auto path = action_path + ".indexName";
-  return check.name(check.required(action.find("IndexName"), path), path);
-}
-
 /// Reads an element of GlobalSecondaryIndexUpdates. Returns the name of the
 /// index for each of its actions.
 std::vector<std::string> read_actions(constraints& check, json_value x,
@@ -60,8 +54,8 @@ void check_actions(const std::vector<std::vector<std::string>>& elements) {
   }
 }
 
-void check_options(const table_options& x, bool has_index_actions) {
-  if (!has_index_actions && !x.is_on_demand && x.throughput.empty() && !x.stream
+void check_options(const table_options& x, bool has_actions) {
+  if (!has_actions && !x.is_on_demand && x.throughput.empty() && !x.stream
       && !x.kms_key && !x.table_class && !x.is_protected)
     refuse(
       "At least one of ProvisionedThroughput, BillingMode, "
@@ -202,19 +196,26 @@ table_update read_table_update(json_value request) {
               actions.push_back(read_actions(check, x, at, result));
             });
   result.options = read_options(check, request);
-  check_options(result.options, !actions.empty());
+  result.replicas = read_replica_update(request);
+  check_options(result.options,
+                !actions.empty() || !result.replicas.actions.empty());
   check_actions(actions);
   return result;
 }
 
 void apply_table_update(table_record& table, const table_update& update,
-                        uint64_t now_ms) {
+                        const std::string& region, const store& data) {
   if (update.created.size() + update.deleted.size() > 1)
     throw api_error{limit_error,
                     "Subscriber limit exceeded: Only 1 online index can be "
                     "created or deleted simultaneously per table"};
   auto settings = decode_table_settings(table.settings);
-  apply_options(settings, update.options, now_ms);
+  auto now_ms = data.date_ms();
+  auto options = update.options;
+  if (options.is_protected
+      && protect_replica(table, region, *options.is_protected))
+    options.is_protected.reset();
+  apply_options(settings, options, now_ms);
   for (const auto& name : update.deleted)
     delete_index(table, settings, name);
   update_indexes(table, settings, update, now_ms);
@@ -228,6 +229,7 @@ void apply_table_update(table_record& table, const table_update& update,
   else if (bytes == table.settings)
     check_needless(settings, update);
   table.settings = std::move(bytes);
+  apply_replica_update(table, update.replicas, region, data);
 }
 
 } // namespace covey::core::dynamodb

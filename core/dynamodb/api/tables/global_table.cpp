@@ -1,0 +1,152 @@
+// The contents of `table_record::replicas`.
+
+#include "covey/core/dynamodb/api/tables/global_table.hpp"
+
+#include "covey/core/dynamodb/rows/call_format.hpp"
+
+namespace covey::core::dynamodb {
+
+namespace {
+
+constexpr uint8_t global_table_format = 1;
+
+void encode_override(byte_writer& out, const throughput_override& x) {
+  out.varint(static_cast<uint64_t>(x.provisioned));
+  out.varint(static_cast<uint64_t>(x.on_demand));
+}
+
+throughput_override decode_override(byte_reader& in) {
+  return {static_cast<int64_t>(in.varint()), static_cast<int64_t>(in.varint())};
+}
+
+void write_override(json_writer& out, const throughput_override& x) {
+  if (x.provisioned != 0) {
+    out.name("ProvisionedThroughputOverride").begin_object();
+    out.name("ReadCapacityUnits").integer(x.provisioned).end_object();
+  }
+  if (x.on_demand != 0) {
+    out.name("OnDemandThroughputOverride").begin_object();
+    out.name("MaxReadRequestUnits").integer(x.on_demand).end_object();
+  }
+}
+
+void write_overrides(json_writer& out, const table_replica& x,
+                     const table_schema& schema) {
+  if (!x.kms_key.empty())
+    out.name("KMSMasterKeyId").string(x.kms_key);
+  if (!x.table_class.empty()) {
+    out.name("ReplicaTableClassSummary").begin_object();
+    out.name("TableClass").string(x.table_class).end_object();
+  }
+  write_override(out, x.throughput);
+  if (x.index_throughput.empty())
+    return;
+  out.name("GlobalSecondaryIndexes").begin_array();
+  for (const auto& [name, throughput] : x.index_throughput) {
+    if (schema.find_index(name) == nullptr)
+      continue;
+    write_override(out.begin_object().name("IndexName").string(name),
+                   throughput);
+    out.end_object();
+  }
+  out.end_array();
+}
+
+/// An operator may have dropped the data centre, or restored the table
+/// elsewhere.
+void write_replica_status(json_writer& out, const std::string& region,
+                          const keyspace_regions& regions) {
+  out.name("ReplicaStatus");
+  if (regions.is_planned(region)) {
+    out.string(regions.is_replicated(region) ? "ACTIVE" : "CREATING");
+    return;
+  }
+  out.string("REGION_DISABLED");
+  out.name("ReplicaStatusDescription").string(regions.advice({region}));
+}
+
+} // namespace
+
+std::string encode(const global_table& x) {
+  std::string result;
+  byte_writer out{result};
+  out.u8(global_table_format);
+  out.u8(x.is_strong ? 1 : 0);
+  out.bytes(x.witness);
+  out.varint(x.replicas.size());
+  for (const auto& [region, replica] : x.replicas) {
+    out.bytes(region);
+    out.u8(replica.is_protected ? 1 : 0);
+    out.bytes(replica.kms_key);
+    out.bytes(replica.table_class);
+    encode_override(out, replica.throughput);
+    out.varint(replica.index_throughput.size());
+    for (const auto& [name, throughput] : replica.index_throughput) {
+      out.bytes(name);
+      encode_override(out, throughput);
+    }
+  }
+  return result;
+}
+
+global_table decode_global_table(std::string_view bytes) {
+  if (bytes.empty())
+    return {};
+  auto in = reader_of_format(bytes, global_table_format);
+  global_table result{in.u8() != 0, std::string{in.bytes()}};
+  for (auto n = in.varint(); n > 0 && in.ok(); --n) {
+    auto& replica = result.replicas[std::string{in.bytes()}];
+    replica = {in.u8() != 0, std::string{in.bytes()}, std::string{in.bytes()},
+               decode_override(in)};
+    for (auto m = in.varint(); m > 0 && in.ok(); --m) {
+      auto name = in.bytes();
+      replica.index_throughput.emplace(name, decode_override(in));
+    }
+  }
+  check_intact(in);
+  return result;
+}
+
+table_settings settings_in_region(const table_record& table,
+                                  const std::string& region) {
+  auto result = decode_table_settings(table.settings);
+  auto replicas = decode_global_table(table.replicas).replicas;
+  auto own = replicas.find(region);
+  if (own == replicas.end())
+    return result;
+  result.is_protected = own->second.is_protected;
+  if (!own->second.kms_key.empty())
+    result.kms_key = own->second.kms_key;
+  if (!own->second.table_class.empty())
+    result.table_class = own->second.table_class;
+  return result;
+}
+
+void write_replicas(json_writer& out, const table_record& table,
+                    const std::string& region, const store& data) {
+  auto global = decode_global_table(table.replicas);
+  if (!global.has_replica_outside(region))
+    return;
+  auto regions = data.regions();
+  out.name("GlobalTableVersion").string("2019.11.21");
+  if (global.is_strong)
+    out.name("MultiRegionConsistency").string("STRONG");
+  out.name("Replicas").begin_array();
+  for (const auto& [name, replica] : global.replicas) {
+    if (name == region)
+      continue;
+    out.begin_object().name("RegionName").string(name);
+    write_replica_status(out, name, regions);
+    write_overrides(out, replica, table.schema);
+    out.end_object();
+  }
+  out.end_array();
+  if (global.witness.empty())
+    return;
+  out.name("GlobalTableWitnesses").begin_array().begin_object();
+  out.name("RegionName").string(global.witness).name("WitnessStatus");
+  out.string(regions.is_replicated(global.witness) ? "ACTIVE" : "CREATING");
+  out.end_object().end_array();
+}
+
+} // namespace covey::core::dynamodb

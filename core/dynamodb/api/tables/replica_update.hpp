@@ -1,0 +1,37 @@
+// The change of a table's regions that a request asks for.
+
+#pragma once
+
+#include "covey/core/dynamodb/api/tables/global_table.hpp"
+
+namespace covey::core::dynamodb {
+
+struct replica_action {
+  enum class kind : uint8_t { create, update, remove };
+
+  kind what = kind::create;
+  bool is_for_witness = false;
+  std::string region{};
+  table_replica overrides{};
+};
+
+struct replica_update {
+  /// Each names another region.
+  std::vector<replica_action> actions{};
+  /// MultiRegionConsistency, if it is given.
+  std::optional<bool> is_strong{};
+};
+
+/// Reads ReplicaUpdates, GlobalTableWitnessUpdates and MultiRegionConsistency.
+/// Throws the errors that do not depend on the table.
+replica_update read_replica_update(json_value request);
+/// Throws the others. `region` is the caller's.
+void apply_replica_update(table_record& table, const replica_update& update,
+                          const std::string& region, const store& data);
+
+/// Each region of a global table has its own deletion protection. False if the
+/// table has no replica in this one.
+bool protect_replica(table_record& table, const std::string& region,
+                     bool is_protected);
+
+} // namespace covey::core::dynamodb

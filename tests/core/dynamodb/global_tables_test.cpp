@@ -1,0 +1,210 @@
+// Tables with replicas in several regions.
+
+#define CAF_SUITE dynamodb.global_tables
+
+#include "covey/core/dynamodb/gateway/table_record.hpp"
+#include "covey/tests/core/dynamodb/table_fixture.hpp"
+
+namespace global_tables_test {
+
+using namespace covey::core;
+using namespace covey::core::test;
+
+namespace {
+
+struct fixture : table_fixture {
+  fixture() {
+    cluster().members.clear();
+    for (std::string name : {"east1", "east2", "west1", "north1"}) {
+      cluster().members.push_back(make_member(name));
+      name.pop_back();
+      cluster().members.back().data_centre = name;
+    }
+    replicate("east:2,north:1,west:1");
+    who.region = "east";
+    create("items");
+  }
+
+  epoch& cluster() {
+    return store.cluster ? *store.cluster
+                         : store.cluster.emplace(store.keys.now);
+  }
+  static replication_spec spec(const char* text) {
+    return parse_replication(text).value_or(replication_spec{});
+  }
+  void replicate(const char* text) {
+    cluster().keyspaces.front().replication = spec(text);
+  }
+
+  static json request(const char* action,
+                      std::initializer_list<const char*> regions,
+                      const char* more = "{}") {
+    auto result = request_for("items", more);
+    for (const auto* region : regions) {
+      json element;
+      element[action]["RegionName"] = region;
+      result["ReplicaUpdates"].push_back(element);
+    }
+    return result;
+  }
+  bool is_refused(const json& update, std::string_view text) {
+    auto message = message_of("UpdateTable", update);
+    CAF_MESSAGE(message);
+    return message.find(text) != std::string::npos;
+  }
+
+  /// Such as "north ACTIVE, west CREATING".
+  std::string replicas_seen_in(const std::string& region) {
+    auto own = std::exchange(who.region, region);
+    std::string result;
+    for (const auto& x : describe("items").value("Replicas", json::array()))
+      result += (result.empty() ? "" : ", ") + x.value("RegionName", "") + ' '
+                + x.value("ReplicaStatus", "");
+    who.region = own;
+    return result;
+  }
+
+  const json items{{"TableName", "items"}};
+};
+
+} // namespace
+
+CAF_TEST_FIXTURE_SCOPE(global_tables_tests, fixture)
+
+CAF_TEST(each region sees the replicas of the others) {
+  auto ordinary = describe("items");
+  auto updated = ok("UpdateTable", request("Create", {"west", "north"}, R"({
+    "MultiRegionConsistency": "STRONG"})"))["TableDescription"];
+  CAF_CHECK(updated["TableStatus"] == "UPDATING");
+  CAF_CHECK(updated["GlobalTableVersion"] == "2019.11.21");
+  CAF_CHECK(updated["MultiRegionConsistency"] == "STRONG");
+  restart();
+  CAF_CHECK_EQUAL(replicas_seen_in("east"), "north ACTIVE, west ACTIVE");
+  CAF_CHECK_EQUAL(replicas_seen_in("west"), "east ACTIVE, north ACTIVE");
+  CAF_CHECK_EQUAL(error_of("DeleteTable", items), "ValidationException");
+  ok("UpdateTable", request("Delete", {"west"}));
+  CAF_CHECK_EQUAL(replicas_seen_in("east"), "north ACTIVE");
+  ok("UpdateTable", request("Delete", {"north"}));
+  CAF_CHECK_EQUAL(replicas_seen_in("west"), "");
+  CAF_CHECK(describe("items") == ordinary);
+  ok("DeleteTable", items);
+}
+
+CAF_TEST(a signature need not name a data centre) {
+  ok("DeleteTable", items);
+  who.region = "us-east-1";
+  auto table = create("items", R"({
+    "ReplicaUpdates": [{"Create": {"RegionName": "west"}}]})");
+  CAF_CHECK(!table.contains("MultiRegionConsistency"));
+  CAF_CHECK_EQUAL(replicas_seen_in("us-east-1"), "west ACTIVE");
+  CAF_CHECK_EQUAL(replicas_seen_in("west"), "");
+}
+
+CAF_TEST(the error for a missing region names the command) {
+  replicate("east:2");
+  CAF_CHECK(is_refused(request("Create", {"west", "north"}),
+                       "to north, west; run 'covey keyspace alter default "
+                       "--replication east:2,north:1,west:1'"));
+  replicate("2");
+  CAF_CHECK(is_refused(request("Create", {"west"}), "east:1,north:1,west:1'"));
+  replicate("4");
+  CAF_CHECK(is_refused(request("Create", {"west", "south"}),
+                       "node.data-centre is south, and then run 'covey "
+                       "keyspace alter default --replication "
+                       "east:2,north:1,south:1,west:1'"));
+  auto other = cluster().keyspaces.front();
+  other.name = "other";
+  cluster().keyspaces.push_back(other);
+  CAF_CHECK(is_refused(request("Create", {"south"}),
+                       " --together', which also changes other"));
+  CAF_CHECK_EQUAL(replicas_seen_in("east"), "");
+  ok("UpdateTable", request("Create", {"west"}));
+}
+
+CAF_TEST(the status of a replica follows the keyspace) {
+  replicate("east:2");
+  auto group = id_of_group(group_of(cluster().keyspaces.front()));
+  cluster().changes.push_back({change_kind::replication,
+                               group,
+                               {},
+                               0,
+                               cluster().id,
+                               spec("east:2,west:1")});
+  ok("UpdateTable", request("Create", {"west"}));
+  CAF_CHECK_EQUAL(replicas_seen_in("east"), "west CREATING");
+  cluster() = target_of(cluster());
+  CAF_CHECK_EQUAL(replicas_seen_in("east"), "west ACTIVE");
+  replicate("east:2");
+  CAF_CHECK_EQUAL(replicas_seen_in("east"), "west REGION_DISABLED");
+  ok("UpdateTable", request("Delete", {"west"}));
+}
+
+CAF_TEST(a witness belongs to a strongly consistent table) {
+  auto create_both = request("Create", {"west"}, R"({
+    "GlobalTableWitnessUpdates": [{"Create": {"RegionName": "north"}}]})");
+  CAF_CHECK(is_refused(create_both, "set to STRONG"));
+  create_both["MultiRegionConsistency"] = "STRONG";
+  ok("UpdateTable", create_both);
+  CAF_CHECK(describe("items")["GlobalTableWitnesses"] == R"([
+    {"RegionName": "north", "WitnessStatus": "ACTIVE"}])"_json);
+  CAF_CHECK(is_refused(request("Create", {"north"}), "already exists"));
+  CAF_CHECK(is_refused(request("Delete", {"west"}), "witness needs a replica"));
+  ok("UpdateTable", request("Delete", {"west"}, R"({
+    "GlobalTableWitnessUpdates": [{"Delete": {"RegionName": "north"}}]})"));
+  CAF_CHECK(!describe("items").contains("GlobalTableWitnesses"));
+}
+
+CAF_TEST(invalid actions are refused) {
+  ok("UpdateTable", request("Create", {"west"}));
+  for (const auto& [update, text] : {
+         std::pair{request("Create", {"west"}), "already exists"},
+         {request("Create", {"east"}), "the local region"},
+         {request("Create", {"north", "north"}), "one action is allowed"},
+         {request("Create", {""}), "regionName"},
+         {request("Update", {"north"}), "was not found"},
+         {request("Delete", {"north"}), "was not found"},
+         {request("Rename", {"north"}), "Exactly one action"},
+         {request_for("items", R"({"ReplicaUpdates": []})"), "length"},
+         {request("", {}, R"({"MultiRegionConsistency": "STRONG"})"), "Create"},
+         {request("Create", {"north"},
+                  R"({"MultiRegionConsistency": "STRONG"})"),
+          "existing global table"},
+       })
+    CAF_CHECK(is_refused(update, text));
+  store.has_old_member = true;
+  CAF_CHECK(is_refused(request("Create", {"north"}), "finish the upgrade"));
+  CAF_CHECK_EQUAL(replicas_seen_in("east"), "west ACTIVE");
+}
+
+CAF_TEST(a region has its own overrides and deletion protection) {
+  update("items", R"({"DeletionProtectionEnabled": true, "ReplicaUpdates": [
+    {"Create": {"RegionName": "west", "KMSMasterKeyId": "arn:key"}}]})");
+  auto table = update("items", R"({"ReplicaUpdates": [{"Update": {
+    "RegionName": "west", "TableClassOverride": "STANDARD",
+    "OnDemandThroughputOverride": {"MaxReadRequestUnits": 7}}}]})");
+  CAF_CHECK(table["Replicas"] == R"([{
+    "RegionName": "west", "ReplicaStatus": "ACTIVE",
+    "KMSMasterKeyId": "arn:key",
+    "ReplicaTableClassSummary": {"TableClass": "STANDARD"},
+    "OnDemandThroughputOverride": {"MaxReadRequestUnits": 7}}])"_json);
+  who.region = "west";
+  table = update("items", R"({"DeletionProtectionEnabled": false})");
+  CAF_CHECK(table["SSEDescription"]["KMSMasterKeyArn"] == "arn:key");
+  CAF_CHECK(table["DeletionProtectionEnabled"] == false);
+  CAF_CHECK(is_refused(request("Delete", {"east"}), "is protected"));
+  who.region = "east";
+  ok("UpdateTable", request("Delete", {"west"}));
+  CAF_CHECK(describe("items")["DeletionProtectionEnabled"] == true);
+}
+
+CAF_TEST(the replicas follow all that release 0.4 reads of a record) {
+  dynamodb::table_record x{"items"};
+  auto ordinary = encode(x);
+  x.replicas = "regions";
+  CAF_CHECK_EQUAL(encode(x).substr(0, ordinary.size()), ordinary);
+  CAF_CHECK_EQUAL(dynamodb::decode_table_record(encode(x)).replicas, "regions");
+}
+
+CAF_TEST_FIXTURE_SCOPE_END()
+
+} // namespace global_tables_test
