@@ -130,6 +130,13 @@ constexpr std::array<void (*)(leader_call&), 29> handlers{
   read_slice_with_schema,
   check_version};
 
+/// Whether the call does a gateway's own work, and not a client's.
+bool is_background(call_kind x) {
+  return x == call_kind::expire || x == call_kind::backfill
+         || x == call_kind::purge || x == call_kind::count
+         || x == call_kind::poll || x == call_kind::find_stale_records;
+}
+
 /// The argument has the kind (u8), the key (bytes), and if the call needs a
 /// schema, the table and its version (varint).
 void run_call(database& db, std::string_view argument, std::string& reply) {
@@ -154,6 +161,7 @@ void run_call(database& db, std::string_view argument, std::string& reply) {
   }
   if (db.reads().rows == 0)
     call.notes.transaction_bytes = 0;
+  db.notes().is_background = is_background(static_cast<call_kind>(kind));
   handlers[kind](call);
 }
 
