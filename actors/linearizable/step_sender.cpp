@@ -52,6 +52,10 @@ void step_sender::on_answer(const client_answer& x) {
 }
 
 void step_sender::tick() {
+  round_trip_ms_ = 0;
+  for (core::member_index m = 0; m < view_->members(); ++m)
+    if (const auto& peer = node_->cluster.peers[m]; peer.up)
+      round_trip_ms_ = std::max(round_trip_ms_, peer.distance_us / 1000);
   for (auto& f : std::exchange(later_, {}))
     f();
   while (!open_.empty() && open_.begin()->second.lost_at_ms <= now_ms())

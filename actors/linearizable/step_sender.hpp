@@ -29,6 +29,9 @@ public:
   uint64_t now_ms() const override {
     return clock_();
   }
+  uint32_t round_trip_ms() const override {
+    return round_trip_ms_;
+  }
   core::request_id new_attempt_id() override {
     return {random_() | 1, random_()};
   }
@@ -42,7 +45,7 @@ public:
   void adopt(view_ptr view) {
     view_ = std::move(view);
   }
-  /// Ends pauses.
+  /// Ends pauses, and follows the round trip.
   void tick();
   /// Finishes the overdue parts of these replicas.
   void resolve(const std::vector<replica_report>& replicas);
@@ -64,6 +67,7 @@ private:
   view_ptr view_;
   std::mt19937_64 random_;
   uint64_t next_op_id_;
+  uint32_t round_trip_ms_ = 0;
   std::map<uint64_t, open_step> open_;
   std::map<uint32_t, std::vector<client_op>> outgoing_;
   std::vector<std::function<void()>> later_;

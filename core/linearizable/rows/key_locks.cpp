@@ -9,8 +9,6 @@ namespace covey::core {
 
 namespace {
 
-/// An operation that has not come again for this long loses its seniority.
-constexpr uint64_t waiter_memory_ms = 2000;
 /// Further waiters reserve nothing.
 constexpr size_t max_reserving_waiters = 10'000;
 /// An operation that meets more locks than this might never find all its keys
@@ -19,15 +17,29 @@ constexpr size_t max_reserved_places = 3;
 
 } // namespace
 
+void key_locks::retry_pace::note_try(uint64_t now_ms) {
+  pause_ms = std::max(pause_ms, now_ms - seen_ms);
+  seen_ms = now_ms;
+}
+
+bool key_locks::retry_pace::is_expected(uint64_t now_ms,
+                                        const lock_timeouts& timeouts) const {
+  return now_ms < seen_ms + std::min(pause_ms, timeouts.abort_ms())
+                    + timeouts.contact_ms();
+}
+
 void key_locks::begin_operation(uint64_t id, uint32_t member, bool writes,
                                 uint64_t now_ms) {
   current_ = {id, member, writes};
   now_ms_ = now_ms;
   if (now_ms < next_purge_ms_)
     return;
-  next_purge_ms_ = now_ms + waiter_memory_ms / 4;
+  auto memory_ms = timeouts_.lost_ms();
+  next_purge_ms_ = now_ms + memory_ms / 4;
+  if (drain_ && drain_->seen_ms + memory_ms <= now_ms)
+    drain_.reset();
   for (const auto& [other, x] : waiters_)
-    if (other != id && x.seen_ms + waiter_memory_ms <= now_ms)
+    if (other != id && x.tries.seen_ms + memory_ms <= now_ms)
       served_.push_back(other);
 }
 
@@ -69,10 +81,10 @@ key_locks::rank key_locks::seniority() const {
 
 key_locks::waiter& key_locks::wait() {
   refused_members_.insert(current_.member);
-  auto& x
-    = waiters_.try_emplace(current_.id, waiter{seniority()}).first->second;
+  auto& x = waiters_.try_emplace(current_.id, waiter{seniority(), {now_ms_}})
+              .first->second;
   sequence_ = std::max(sequence_, x.seniority.second);
-  x.seen_ms = now_ms_;
+  x.tries.note_try(now_ms_);
   return x;
 }
 
@@ -87,7 +99,7 @@ void key_locks::reserve(waiter& x, std::string_view place) {
 }
 
 bool key_locks::is_stuck(uint64_t holder) const {
-  return holders_.at(holder) + stuck_ms <= now_ms_;
+  return holders_.at(holder).renewed_ms + timeouts_.stuck_ms() <= now_ms_;
 }
 
 bool key_locks::is_reserved(std::string_view place) const {
@@ -98,7 +110,7 @@ bool key_locks::is_reserved(std::string_view place) const {
   for (auto i = queue->second.begin();
        i != queue->second.end() && i->first < own; ++i)
     if (const auto& x = waiters_.at(i->second);
-        !x.is_served && x.seen_ms + reservation_ms > now_ms_
+        !x.is_served && x.tries.is_expected(now_ms_, timeouts_)
         && (!x.stuck_at || *x.stuck_at == place))
       return true;
   return false;
@@ -123,7 +135,8 @@ bool key_locks::admits(std::string_view place) {
     return true;
   auto& x = wait();
   x.stuck_at.reset();
-  if (lock != held_.end() && is_stuck(lock->second))
+  current_.has_met_stuck_holder = lock != held_.end() && is_stuck(lock->second);
+  if (current_.has_met_stuck_holder)
     x.stuck_at = place;
   reserve(x, place);
   return false;
@@ -153,18 +166,23 @@ bool key_locks::admits_count() {
   return false;
 }
 
-bool key_locks::drain() {
-  drains_until_ms_ = holders_.empty() || is_stuck(holders_.begin()->first)
-                       ? 0
-                       : now_ms_ + reservation_ms;
-  if (holders_.empty())
-    return true;
-  wait();
-  return false;
+bool key_locks::drain(drained what) {
+  auto is_drained = what == drained::locks ? held_.empty() : holders_.empty();
+  current_.has_met_stuck_holder
+    = !is_drained && is_stuck(holders_.begin()->first);
+  if (is_drained || current_.has_met_stuck_holder)
+    drain_.reset();
+  else if (drain_)
+    drain_->note_try(now_ms_);
+  else
+    drain_ = retry_pace{now_ms_};
+  if (!is_drained)
+    wait();
+  return is_drained;
 }
 
 bool key_locks::admits_prepare() {
-  if (!is_in_use() || now_ms_ >= drains_until_ms_)
+  if (!drain_ || !drain_->is_expected(now_ms_, timeouts_))
     return admits_any();
   wait();
   return false;
@@ -172,12 +190,16 @@ bool key_locks::admits_prepare() {
 
 uint64_t key_locks::hold(const std::vector<std::string>& places,
                          uint64_t now_ms) {
-  holders_.emplace(++sequence_, now_ms);
+  holders_.emplace(++sequence_, holder_times{now_ms, now_ms});
   for (const auto& place : places) {
     auto is_new = held_.emplace(place, sequence_).second;
     COVEY_CHECK(is_new);
   }
   return sequence_;
+}
+
+void key_locks::renew(uint64_t holder, uint64_t now_ms) {
+  holders_.at(holder).renewed_ms = now_ms;
 }
 
 void key_locks::unlock(const std::vector<std::string>& places) {

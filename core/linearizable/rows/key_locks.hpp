@@ -2,6 +2,8 @@
 
 #pragma once
 
+#include "covey/core/linearizable/rows/lock_timeouts.hpp"
+
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -16,23 +18,28 @@ namespace covey::core {
 /// A key is named by its `row_key::place`. An operation that meets a lock is
 /// refused and sent again. It keeps its seniority meanwhile, and reserves the
 /// key against the locks of younger operations, so that none starves. The
-/// leader keeps this in memory, and rebuilds the locks from its rows.
+/// leader keeps this in memory, and rebuilds the locks from its rows. Waiting
+/// for a stuck lock reserves no other key, so that a failure blocks only the
+/// keys that it has locked.
 class key_locks {
 public:
-  /// A reservation ends this long after the last attempt of its operation.
-  static constexpr uint64_t reservation_ms = 250;
-  /// Waiting for an older lock reserves no other key, so that a failure blocks
-  /// only the keys that it has locked.
-  static constexpr uint64_t stuck_ms = 500;
   /// Of the keys that one part of a transaction uses.
   static constexpr size_t max_collected_keys = 20'000;
   static constexpr size_t max_collected_bytes = 4 << 20;
   /// The place that stands for the whole partition.
   static constexpr std::string_view whole{};
 
+  /// The record of a commit is a holder without locks.
+  enum class drained : uint8_t { holders, locks };
+
   /// While this is false, nothing else needs to be called for an operation.
   bool is_in_use() const {
-    return touched_ != nullptr || !holders_.empty() || !waiters_.empty();
+    return touched_ != nullptr || !holders_.empty() || !waiters_.empty()
+           || drain_.has_value();
+  }
+  /// Steps and chores set these from the measured round trip.
+  lock_timeouts& timeouts() {
+    return timeouts_;
   }
   /// `id` is the same for all attempts of the operation. `now_ms` is monotonic.
   void begin_operation(uint64_t id, uint32_t member, bool writes,
@@ -52,13 +59,17 @@ public:
   bool admits_any();
   /// Waits for the transactions that had prepared when the operation came.
   bool admits_count();
-  /// Waits until there is no transaction, and keeps new ones out meanwhile.
-  bool drain();
+  /// Waits until `what` is gone, and keeps new transactions out meanwhile.
+  bool drain(drained what = drained::holders);
   /// False while the partition is locked or drains.
   bool admits_prepare();
   /// Makes the operation obey reservations. False while an older operation with
   /// many keys waits for their locks.
   bool admits_new_locks();
+  /// The current operation was refused because of a stuck holder.
+  bool has_met_stuck_holder() const {
+    return current_.has_met_stuck_holder;
+  }
 
   /// `admits` adds each place to `to`, until this is called with null.
   /// Returns false if the last set has exceeded its limits, and is incomplete.
@@ -69,12 +80,21 @@ public:
   }
   /// Returns the number of the new holder.
   uint64_t hold(const std::vector<std::string>& places, uint64_t now_ms);
+  /// The holder's driver is alive, so the holder is not stuck.
+  void renew(uint64_t holder, uint64_t now_ms);
   /// The holder remains, and still delays `drain`.
   void unlock(const std::vector<std::string>& places);
   void remove_holder(uint64_t holder);
 
   bool is_locked(std::string_view place) const {
     return held_.count(place) != 0;
+  }
+  size_t locked_places() const {
+    return held_.size();
+  }
+  /// The age of the oldest holder; 0 if there is none.
+  uint64_t oldest_ms(uint64_t now_ms) const {
+    return holders_.empty() ? 0 : now_ms - holders_.begin()->second.since_ms;
   }
   /// The least or greatest locked place with `from <= place < to`.
   std::optional<std::string_view>
@@ -93,10 +113,24 @@ private:
     bool writes = false;
     uint64_t age_ms = 0;
     bool takes_locks = false;
+    bool has_met_stuck_holder = false;
+  };
+  struct holder_times {
+    uint64_t since_ms = 0;
+    uint64_t renewed_ms = 0;
+  };
+  /// When a refused operation last came, and the longest pause before a try.
+  struct retry_pace {
+    uint64_t seen_ms = 0;
+    uint64_t pause_ms = 0;
+
+    void note_try(uint64_t now_ms);
+    /// The next try is not overdue, so the operation's claims still count.
+    bool is_expected(uint64_t now_ms, const lock_timeouts& timeouts) const;
   };
   struct waiter {
     rank seniority{};
-    uint64_t seen_ms = 0;
+    retry_pace tries{};
     /// Set while it waits for a lock that is stuck.
     std::optional<std::string> stuck_at{};
     std::vector<std::string> places{};
@@ -113,8 +147,8 @@ private:
 
   /// The holder of each place.
   std::map<std::string, uint64_t, std::less<>> held_;
-  /// Since when each exists. Holders and waiters share one sequence.
-  std::map<uint64_t, uint64_t> holders_;
+  /// Holders and waiters share one sequence.
+  std::map<uint64_t, holder_times> holders_;
   uint64_t sequence_ = 0;
   std::unordered_map<uint64_t, waiter> waiters_;
   /// For each place: the IDs of its waiters, by seniority.
@@ -126,7 +160,9 @@ private:
   size_t touched_bytes_ = 0;
   attempt current_;
   uint64_t now_ms_ = 0;
-  uint64_t drains_until_ms_ = 0;
+  lock_timeouts timeouts_;
+  /// Set while an operation waits for a drain that can succeed.
+  std::optional<retry_pace> drain_;
   uint64_t next_purge_ms_ = 0;
 };
 

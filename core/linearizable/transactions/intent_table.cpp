@@ -45,6 +45,11 @@ const intent* intent_table::find(const part_id& id) const {
   return i != all_.end() ? &i->second.stored : nullptr;
 }
 
+bool intent_table::has_part_of(const request_id& attempt) const {
+  auto i = all_.lower_bound({attempt, 0});
+  return i != all_.end() && i->first.attempt == attempt;
+}
+
 void intent_table::hold(intent x, size_t bytes, uint64_t now_ms) {
   auto holder = rows_.notes().locks.hold(x.places, now_ms);
   auto id = x.header.id;
@@ -58,6 +63,18 @@ void intent_table::add(intent x, uint64_t now_ms) {
   auto bytes = row.size();
   rows_.put(intent_row(x.header.id), std::move(row));
   hold(std::move(x), bytes, now_ms);
+}
+
+void intent_table::renew(const part_id& id, uint64_t now_ms) {
+  if (auto i = all_.find(id); i != all_.end()) {
+    i->second.renewed_ms = now_ms;
+    rows_.notes().locks.renew(i->second.holder, now_ms);
+  }
+}
+
+void intent_table::abort(const part_id& id) {
+  aborts_ += all_.count(id);
+  remove(id);
 }
 
 void intent_table::remove(const part_id& id) {
@@ -119,13 +136,22 @@ void intent_table::commit(const part_id& id, std::vector<part_address> others,
   auto row = encode(stored);
   bytes_ += row.size();
   bytes_ -= std::exchange(x.bytes, row.size());
-  x.since_ms = now_ms;
+  renew(id, now_ms);
   rows_.put(intent_row(id), std::move(row));
 }
 
+lock_report intent_table::report(uint64_t now_ms) const {
+  const auto& locks = rows_.notes().locks;
+  return {all_.size(), locks.locked_places(), locks.oldest_ms(now_ms), aborts_};
+}
+
+bool intent_table::is_overdue(const entry& x, uint64_t now_ms) const {
+  return x.renewed_ms + rows_.notes().locks.timeouts().stuck_ms() <= now_ms;
+}
+
 bool intent_table::has_overdue(uint64_t now_ms) const {
-  return std::any_of(all_.begin(), all_.end(), [now_ms](const auto& x) {
-    return x.second.since_ms + overdue_ms <= now_ms;
+  return std::any_of(all_.begin(), all_.end(), [this, now_ms](const auto& x) {
+    return is_overdue(x.second, now_ms);
   });
 }
 
@@ -133,27 +159,29 @@ void intent_table::expire(const execution_context& context, uint64_t now_ms) {
   // The context then does not have the range.
   if (rows_.is_damaged())
     return;
+  const lock_timeouts timeouts{context.round_trip_ms};
+  rows_.notes().locks.timeouts() = timeouts;
   std::vector<part_id> doomed;
   for (const auto& [id, x] : all_) {
     const auto& own = x.stored.header.own;
     auto is_pending = id.index == 0 && !x.stored.is_committed();
-    auto age_ms = now_ms - x.since_ms;
+    auto silent_ms = now_ms - x.renewed_ms;
+    auto limit_ms = std::max(x.stored.patience_ms, timeouts.abort_ms());
     // A backup fails if it lacks a pin, so its lock need not wait for the home.
-    if ((is_pending && age_ms >= x.stored.patience_ms)
-        || (x.stored.snapshot != 0 && age_ms >= 2 * x.stored.patience_ms)
+    if ((is_pending && silent_ms >= limit_ms)
+        || (x.stored.snapshot != 0 && silent_ms >= 2 * limit_ms)
         || !context.serves(own.slot, own.key))
       doomed.push_back(id);
   }
   for (const auto& id : doomed)
-    remove(id);
+    abort(id);
 }
 
 std::vector<part_header> intent_table::overdue(uint64_t now_ms) const {
   std::vector<part_header> result;
   size_t seen = 0;
   for (const auto& [id, x] : all_) {
-    if (x.since_ms + overdue_ms > now_ms
-        || (id.index == 0 && !x.stored.is_committed()))
+    if (!is_overdue(x, now_ms) || (id.index == 0 && !x.stored.is_committed()))
       continue;
     // A random sample, so that parts that cannot finish do not hide the others.
     if (++seen <= max_reported_parts)

@@ -4,6 +4,7 @@
 
 #include "covey/core/linearizable/leader_rows.hpp"
 #include "covey/core/linearizable/transactions/intent.hpp"
+#include "covey/core/linearizable/transactions/lock_report.hpp"
 
 namespace covey::core {
 
@@ -13,8 +14,6 @@ class intent_table {
 public:
   static constexpr size_t max_intents = 10'000;
   static constexpr size_t max_bytes = 64 << 20;
-  /// A part that is older asks for help in finishing.
-  static constexpr uint64_t overdue_ms = 500;
 
   /// `rows` outlives this object.
   intent_table(leader_rows& rows, uint64_t now_ms);
@@ -24,18 +23,24 @@ public:
   }
   /// Null if there is none.
   const intent* find(const part_id& id) const;
+  bool has_part_of(const request_id& attempt) const;
   /// None of its places is locked.
   void add(intent x, uint64_t now_ms);
+  /// The driver of the part is alive. Does nothing if the part is unknown.
+  void renew(const part_id& id, uint64_t now_ms);
   /// Applies the intent, and keeps a record of it if there are `others`. No
   /// limit applies, and the disk may be full.
   void commit(const part_id& id, std::vector<part_address> others,
               const execution_context& context, uint64_t now_ms);
+  /// As `remove`, for a part that has not committed. It is counted.
+  void abort(const part_id& id);
   void remove(const part_id& id);
 
+  lock_report report(uint64_t now_ms) const;
+  /// A part is overdue once it is stuck, and then needs help to finish.
   bool has_overdue(uint64_t now_ms) const;
-  /// Aborts the attempts whose home this is and whose gateway is too slow, ends
-  /// the lock of a backup whose home is, and
-  /// drops those parts that forced recovery has left in another's range.
+  /// Aborts the homes and the locks of backups whose driver has fallen silent,
+  /// and the parts that forced recovery has left in another's range.
   void expire(const execution_context& context, uint64_t now_ms);
   /// Some of the overdue parts that need another partition to finish.
   std::vector<part_header> overdue(uint64_t now_ms) const;
@@ -44,11 +49,12 @@ private:
   struct entry {
     intent stored;
     uint64_t holder = 0;
-    uint64_t since_ms = 0;
+    uint64_t renewed_ms = 0;
     size_t bytes = 0;
   };
 
   void hold(intent x, size_t bytes, uint64_t now_ms);
+  bool is_overdue(const entry& x, uint64_t now_ms) const;
   void apply_effects(const intent& x, execution_context context);
 
   leader_rows& rows_;
@@ -56,6 +62,7 @@ private:
   /// locks until it is committed or removed.
   std::map<part_id, entry> all_;
   size_t bytes_ = 0;
+  uint64_t aborts_ = 0;
 };
 
 } // namespace covey::core

@@ -7,11 +7,12 @@
 namespace covey::core {
 
 struct lock_report {
-  /// Prepared parts of transactions, and the keys that they hold.
+  /// Unfinished parts of transactions, and the keys that they hold. A home that
+  /// has committed holds no key, but counts until its other parts have.
   uint64_t parts = 0;
   uint64_t keys = 0;
   uint64_t oldest_ms = 0;
-  /// Prepared parts that were aborted during this leader's term.
+  /// Prepared parts that have ended without a commit during this leader's term.
   uint64_t aborts = 0;
 };
 

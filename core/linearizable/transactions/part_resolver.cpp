@@ -4,14 +4,17 @@ namespace covey::core {
 
 namespace {
 
-constexpr uint64_t finish_timeout_ms = 2000;
 constexpr size_t max_running_resolutions = 10'000;
+
+uint64_t resolution_deadline_ms(const step_channel& channel) {
+  return channel.now_ms() + channel.timeouts().lost_ms();
+}
 
 void send_finish(step_channel& channel, uint32_t keyspace, const part_id& id,
                  const part_address& to, bool commits,
                  std::function<void(step_outcome)> done) {
   channel.send(keyspace, to, {transaction_step::kind::finish, {id}, commits},
-               channel.now_ms() + finish_timeout_ms, std::move(done));
+               resolution_deadline_ms(channel), std::move(done));
 }
 
 } // namespace
@@ -31,7 +34,7 @@ void commit_parts(step_channel& channel, uint32_t keyspace,
        token = std::move(token)](const step_outcome& x) {
         if (std::holds_alternative<step_reply>(x) && --*unconfirmed == 0)
           channel.send(keyspace, home, {transaction_step::kind::forget, {id}},
-                       channel.now_ms() + finish_timeout_ms,
+                       resolution_deadline_ms(channel),
                        [token](const step_outcome&) {});
       };
   for (uint32_t i = 0; i < record.others.size(); ++i)
@@ -52,7 +55,7 @@ void part_resolver::resolve(uint32_t keyspace, const part_header& part) {
   channel_.send(
     keyspace, part.others.empty() ? part.home : part.own,
     {transaction_step::kind::inquire, {{part.id.attempt, 0}}},
-    channel_.now_ms() + finish_timeout_ms,
+    resolution_deadline_ms(channel_),
     [&channel = channel_, keyspace, part, token](const step_outcome& x) {
       const auto* reply = std::get_if<step_reply>(&x);
       auto verdict = reply != nullptr ? reply->what : step_reply::kind::pending;

@@ -154,13 +154,23 @@ step_reply participant::prepare_pin(const pin_request& x, intent& out,
     rows_.pins().take(x.snapshot, rows_.totals(), now_ms);
     return {};
   }
-  if (!rows_.notes().locks.drain())
+  if (!rows_.notes().locks.drain(key_locks::drained::locks))
     return reply_with_status(operation_status::locked);
   out.places.emplace_back(key_locks::whole);
   out.snapshot = x.snapshot;
   return {verdict_type::done, rows_.pins().can_take(x.snapshot)
                                 ? operation_result{}
                                 : too_many_pins()};
+}
+
+step_reply participant::refuse_prepare(const part_id& id, bool may_wait) const {
+  // Any part but the home keeps earlier parts locked while it waits. They would
+  // spread a failure, and after a merge it could be waiting for one of them.
+  auto waits = id.index == 0
+               || (may_wait && !rows_.notes().locks.has_met_stuck_holder()
+                   && !intents_.has_part_of(id.attempt));
+  return waits ? reply_with_status(operation_status::locked)
+               : step_reply{verdict_type::conflict};
 }
 
 step_reply participant::prepare(transaction_step& x, operation& body,
@@ -176,16 +186,14 @@ step_reply participant::prepare(transaction_step& x, operation& body,
   // A backup locks the partitions in no order, so only a part that holds
   // nothing may wait for it.
   if (pin == nullptr && !rows_.notes().locks.admits_prepare())
-    return x.part.id.index == 0 ? reply_with_status(operation_status::locked)
-                                : step_reply{verdict_type::conflict};
+    return refuse_prepare(x.part.id, false);
   if (pin == nullptr && !rows_.notes().locks.admits_new_locks())
-    return x.may_wait ? reply_with_status(operation_status::locked)
-                      : step_reply{verdict_type::conflict};
+    return refuse_prepare(x.part.id, x.may_wait);
   intent prepared{std::move(x.part), x.patience_ms};
   auto reply = pin != nullptr ? prepare_pin(*pin, prepared, now_ms)
                               : prepare_body(x, body, context, prepared);
-  if (reply.result.status == operation_status::locked && !x.may_wait)
-    return {verdict_type::conflict};
+  if (reply.result.status == operation_status::locked)
+    return refuse_prepare(prepared.header.id, x.may_wait);
   if (reply.what == verdict_type::done && !refuses_step(reply.result.status)
       && !(std::holds_alternative<command_list>(body) && reply.fails_watch()))
     intents_.add(std::move(prepared), now_ms);
@@ -216,7 +224,7 @@ step_reply participant::decide(transaction_step& x,
   if (x.commits)
     intents_.commit(x.part.id, std::move(x.part.others), context, now_ms);
   else
-    intents_.remove(x.part.id);
+    intents_.abort(x.part.id);
   return {verdict_type::committed};
 }
 
@@ -228,6 +236,8 @@ step_reply participant::run_step(transaction_step& x,
     case step_type::decide:
       return decide(x, context, now_ms);
     case step_type::inquire:
+      if (x.patience_ms != 0)
+        intents_.renew(x.part.id, now_ms);
       return {found == nullptr ? verdict_type::aborted
               : is_committed   ? verdict_type::committed
                                : verdict_type::pending};
@@ -235,7 +245,7 @@ step_reply participant::run_step(transaction_step& x,
       if (found != nullptr && !is_committed && x.commits)
         intents_.commit(x.part.id, {}, context, now_ms);
       else if (!is_committed)
-        intents_.remove(x.part.id);
+        intents_.abort(x.part.id);
       return {};
     case step_type::forget:
       if (is_committed)
@@ -268,6 +278,7 @@ operation_result participant::run(transaction_step x, execution_context context,
     return {
       operation_status::storage_failed, {}, std::string{damaged_rows_text}};
   rows_.notes().locks.set_age(x.age_ms);
+  rows_.notes().locks.timeouts() = lock_timeouts{context.round_trip_ms};
   auto reply = run_step(x, context, now_ms);
   if (refuses_step(reply.result.status))
     return std::move(reply.result);

@@ -5,7 +5,6 @@
 #include "covey/core/linearizable/operation.hpp"
 #include "covey/core/linearizable/retry_memory.hpp"
 #include "covey/core/linearizable/transactions/intent_table.hpp"
-#include "covey/core/linearizable/transactions/lock_report.hpp"
 #include "covey/core/raft/group_state.hpp"
 
 namespace covey::core {
@@ -32,8 +31,8 @@ public:
   operation_result run(transaction_step x, execution_context context,
                        uint64_t now_ms);
 
-  lock_report report(uint64_t /*now_ms*/) const {
-    return {};
+  lock_report report(uint64_t now_ms) const {
+    return intents_.report(now_ms);
   }
   intent_table& intents() {
     return intents_;
@@ -53,6 +52,8 @@ private:
                       const std::function<void(database&)>& on_success);
   step_reply read(const transaction_step& x, operation& body,
                   execution_context& context);
+  /// The reply to a prepare that has met a lock or a reservation.
+  step_reply refuse_prepare(const part_id& id, bool may_wait) const;
   step_reply prepare(transaction_step& x, operation& body,
                      execution_context& context, uint64_t now_ms);
   step_reply prepare_body(const transaction_step& x, operation& body,

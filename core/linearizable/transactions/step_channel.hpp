@@ -21,6 +21,13 @@ public:
   virtual const keyspace* find_keyspace(uint32_t id) const = 0;
   /// Monotonic.
   virtual uint64_t now_ms() const = 0;
+  /// From this node to the most distant member that it is connected to.
+  virtual uint32_t round_trip_ms() const {
+    return 0;
+  }
+  lock_timeouts timeouts() const {
+    return lock_timeouts{round_trip_ms()};
+  }
   virtual request_id new_attempt_id() = 0;
   /// Runs the step at most once. It waits for locks, and follows splits and
   /// merges, until the deadline.

@@ -1,9 +1,11 @@
 #include "covey/core/linearizable/transactions/transaction_driver.hpp"
 
+#include "covey/core/linearizable/transactions/part_renewer.hpp"
 #include "covey/core/linearizable/transactions/part_resolver.hpp"
 
 #include <algorithm>
 #include <memory>
+#include <set>
 
 namespace covey::core {
 
@@ -11,11 +13,10 @@ namespace {
 
 /// A read takes locks after this many rounds have met a change.
 constexpr uint32_t max_unlocked_reads = 2;
-/// How long the home waits for the decision of a first attempt. It doubles for
-/// each attempt that was too slow.
-constexpr uint64_t first_patience_ms = 1000;
-constexpr uint64_t max_patience_ms = 8000;
-/// Leaves time to say that nothing was written.
+/// The home's timeout doubles for each attempt that it has aborted, because
+/// renewals may be delayed, and release 0.4 ignores them.
+constexpr uint32_t max_timeout_doublings = 3;
+/// With the time of one step, it leaves time to say that nothing was written.
 constexpr uint64_t decision_margin_ms = 200;
 /// Of the results of one part, and of all parts together.
 constexpr uint64_t max_part_result_bytes = 16 << 20;
@@ -33,8 +34,8 @@ public:
       planted_(planted), began_ms_(channel.now_ms()) {
     auto left_ms
       = request_.deadline_ms - std::min(request_.deadline_ms, channel.now_ms());
-    give_up_ms_
-      = request_.deadline_ms - std::min(decision_margin_ms, left_ms / 4);
+    auto margin_ms = decision_margin_ms + 2 * uint64_t{channel.round_trip_ms()};
+    give_up_ms_ = request_.deadline_ms - std::min(margin_ms, left_ms / 4);
   }
 
   void begin_attempt() {
@@ -62,13 +63,14 @@ public:
     else if (list != nullptr && list->mode == command_mode::watch)
       send_round(kind::check, 0, parts_.size(), &transaction_driver::end_reads);
     else if (list != nullptr && request_.writes && !list->watched.empty()
+             && channel_.round_trip_ms() < raft::distant_round_trip_ms
              && !std::exchange(has_probed_, true))
       probe_watches(*list, *ks);
     else if (!request_.writes && unlocked_reads_++ < max_unlocked_reads)
       send_round(kind::read, 0, parts_.size(),
                  &transaction_driver::check_reads);
     else
-      send_round(kind::prepare, 0, 1, &transaction_driver::continue_prepare);
+      prepare_home();
   }
 
 private:
@@ -83,32 +85,50 @@ private:
     return step;
   }
 
+  /// Only the last part of a round may wait, because no later part holds locks.
+  /// A backup waits everywhere: transactions that hold locks never wait for it.
+  bool may_wait(size_t i) const {
+    return i + 1 >= prepared_end_
+           || std::holds_alternative<pin_request>(request_.body);
+  }
+
+  void send_step(size_t i, transaction_step step, continuation then) {
+    ++open_steps_;
+    channel_.send(request_.keyspace, parts_[i].address, std::move(step),
+                  give_up_ms_,
+                  [self = shared_from_this(), i, then](step_outcome x) {
+                    self->take(i, std::move(x), then);
+                  });
+  }
+
   /// Sends the bodies of the parts from `first` to `end`. `then` is called once
   /// all have an outcome, unless the attempt has ended.
   void send_round(kind what, size_t first, size_t end, continuation then) {
-    open_steps_ = end - first;
     gathered_bytes_ = first == 0 ? 0 : gathered_bytes_;
     prepared_end_ = what == kind::prepare ? end : 0;
-    // The parts wait for a backup's locks, but not the other way round.
-    is_round_parallel_ = open_steps_ > 1 && what == kind::prepare
-                         && !std::holds_alternative<pin_request>(request_.body);
+    auto patience_ms = channel_.timeouts().abort_ms()
+                       << std::min(aborted_attempts_, max_timeout_doublings);
     for (auto i = first; i < end; ++i) {
       auto step = step_for(what, i);
-      step.may_wait = !is_round_parallel_;
-      step.patience_ms = patience_ms_;
+      step.may_wait = may_wait(i);
+      step.patience_ms = patience_ms;
       step.age_ms = channel_.now_ms() - began_ms_;
       step.request = i == 0 ? request_.request : request_id{};
-      step.keys = std::move(parts_[i].keys);
       step.range = parts_[i].range;
       step.max_result_bytes = std::min(
         max_part_result_bytes,
         std::max<uint64_t>(max_gathered_bytes / parts_.size(), 1 << 20));
-      step.body = std::move(parts_[i].body);
-      channel_.send(request_.keyspace, parts_[i].address, std::move(step),
-                    give_up_ms_,
-                    [self = shared_from_this(), i, then](step_outcome x) {
-                      self->take(i, std::move(x), then);
-                    });
+      // After a conflict in this round, the part may have to prepare again.
+      if (!may_wait(first)) {
+        step.keys = parts_[i].keys;
+        step.body = parts_[i].body;
+      } else {
+        step.keys = std::move(parts_[i].keys);
+        step.body = std::move(parts_[i].body);
+      }
+      if (what == kind::prepare)
+        renewer_->add(i, parts_[i].address);
+      send_step(i, std::move(step), then);
     }
   }
 
@@ -143,26 +163,56 @@ private:
       abort_parts(0);
       return done_(operation_result{operation_status::ok, {}, encode(reply{})});
     }
-    if (std::all_of(replies_.begin(), replies_.end(), [](const auto& y) {
-          return y.what == step_reply::kind::done;
-        }))
+    end_round(then);
+  }
+
+  void end_round(continuation then) {
+    std::optional<size_t> first_conflict;
+    // Waiting does not help such a part, as when its range has changed.
+    auto must_restart = false;
+    for (size_t i = 0; i < replies_.size(); ++i)
+      if (replies_[i].what != step_reply::kind::done) {
+        first_conflict = first_conflict.value_or(i);
+        must_restart = must_restart || may_wait(i);
+      }
+    if (!first_conflict)
       return (this->*then)();
+    if (!must_restart
+        && !is_planted(planted_, raft::planted_bug::reuse_attempt_id))
+      return wait_at(*first_conflict);
     abort_parts(0);
-    // From now on, each part can wait for its locks.
-    if (is_round_parallel_ && !std::exchange(is_sequential_, true))
-      return begin_attempt();
     channel_.later([self = shared_from_this()] {
       self->begin_attempt();
     });
   }
 
+  /// Keeps the earlier parts, releases the later ones, and waits for the locks
+  /// of `first`. The round includes the releases, since a late one would drop
+  /// the next intent of its part.
+  void wait_at(size_t first) {
+    for (auto i = first; i < prepared_end_; ++i) {
+      if (std::exchange(replies_[i], {}).what != step_reply::kind::done)
+        contested_.insert(i);
+      else
+        send_step(i, step_for(kind::finish, i),
+                  &transaction_driver::continue_prepare);
+    }
+    gathered_bytes_ = 0;
+    for (size_t i = 0; i < first; ++i)
+      gathered_bytes_ += replies_[i].result.bytes.size();
+    send_round(kind::prepare, first, first + 1,
+               &transaction_driver::continue_prepare);
+  }
+
   void abort_parts(size_t first) {
+    auto renewer = std::exchange(renewer_, nullptr);
     for (auto i = first; i < prepared_end_; ++i)
       finish_part(channel_, request_.keyspace, step_for(kind::finish, i).part,
-                  false, {});
+                  false, renewer);
   }
 
   /// Under contention most watches fail, and must not hold locks meanwhile.
+  /// Between distant members, this round would cost more than it saves.
   void probe_watches(const command_list& x, const keyspace& ks) {
     parts_
       = divide({request_.keyspace, command_list{x.mode, x.watched, {}}}, ks);
@@ -204,11 +254,23 @@ private:
     begin_attempt();
   }
 
+  void prepare_home() {
+    renewer_
+      = std::make_shared<part_renewer>(channel_, request_.keyspace, attempt_);
+    contested_.clear();
+    send_round(kind::prepare, 0, 1, &transaction_driver::continue_prepare);
+  }
+
   void continue_prepare() {
-    if (prepared_end_ < parts_.size())
-      return send_round(kind::prepare, prepared_end_,
-                        is_sequential_ ? prepared_end_ + 1 : parts_.size(),
-                        &transaction_driver::continue_prepare);
+    if (prepared_end_ == parts_.size())
+      return decide();
+    auto last = contested_.lower_bound(prepared_end_);
+    send_round(kind::prepare, prepared_end_,
+               last != contested_.end() ? *last + 1 : parts_.size(),
+               &transaction_driver::continue_prepare);
+  }
+
+  void decide() {
     result_ = combine(request_, parts_, replies_);
     replies_.clear();
     auto step = step_for(kind::decide, 0);
@@ -249,12 +311,12 @@ private:
     auto is_decided
       = std::get<step_reply>(x).what == step_reply::kind::committed;
     if (is_decided && !record.others.empty())
-      commit_parts(channel_, request_.keyspace, record, {});
+      commit_parts(channel_, request_.keyspace, record, renewer_);
     else
       abort_parts(1);
     if (is_decided)
       return done_(std::move(result_.result));
-    patience_ms_ = std::min(2 * patience_ms_, max_patience_ms);
+    ++aborted_attempts_;
     begin_attempt();
   }
 
@@ -264,9 +326,8 @@ private:
   raft::planted_bug planted_;
   uint64_t began_ms_;
   uint64_t give_up_ms_ = 0;
-  uint64_t patience_ms_ = first_patience_ms;
+  uint32_t aborted_attempts_ = 0;
   uint32_t unlocked_reads_ = 0;
-  bool is_sequential_ = false;
   bool has_probed_ = false;
   // These belong to the current attempt.
   request_id attempt_;
@@ -276,7 +337,10 @@ private:
   size_t prepared_end_ = 0;
   size_t open_steps_ = 0;
   uint64_t gathered_bytes_ = 0;
-  bool is_round_parallel_ = false;
+  /// The parts that have met a lock. Each ends a round, so that it may wait.
+  std::set<size_t> contested_;
+  /// The steps that finish the attempt keep it, too.
+  std::shared_ptr<part_renewer> renewer_;
   std::optional<step_failure> failure_;
   combined_result result_;
 };

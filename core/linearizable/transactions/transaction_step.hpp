@@ -49,7 +49,8 @@ struct transaction_step {
     decide = 3,
     /// Applies or drops an intent, if there is one.
     finish = 4,
-    /// At the home: how has the attempt ended?
+    /// At the home: how has the attempt ended? With a `patience_ms`, it comes
+    /// from the driver, and renews any part. Release 0.4 only answers it.
     inquire = 5,
     /// At the home: all parts have committed.
     forget = 6,
@@ -63,7 +64,8 @@ struct transaction_step {
   bool commits = false;
   /// Of `prepare`. False: a lock is a conflict, because waiting could deadlock.
   bool may_wait = true;
-  /// Of `prepare`: the home aborts the attempt after this time.
+  /// Of `prepare`: the home aborts the attempt if it is not renewed for at
+  /// least this long.
   uint64_t patience_ms = 0;
   /// Since the transaction began. Older ones get contested keys first.
   uint64_t age_ms = 0;

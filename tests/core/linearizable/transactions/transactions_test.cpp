@@ -168,7 +168,7 @@ CAF_TEST(a waiter that is gone or waits for a stuck lock reserves nothing) {
   run_steps(2);
   line both{"mset", "{a}x", "1", "a", "1"};
   CAF_CHECK(run_line(both).status == operation_status::locked);
-  pass(key_locks::stuck_ms);
+  pass(lock_timeouts{}.stuck_ms());
   CAF_CHECK(run_line({"flushdb"}).status == operation_status::locked);
   CAF_CHECK(
     transact({{}, {put_step("{b}x", "1"), put_step("c", "1")}}).applied);
