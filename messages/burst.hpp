@@ -14,6 +14,8 @@ namespace covey {
 
 /// What a frame of a burst holds. DO NOT REORDER: the numbers travel.
 enum class frame_kind : uint8_t {
+  /// Only as the kind of a `piece`: the pieces form a sequence of frames.
+  batch = 0,
   ping = 1,
   pong = 2,
   replica_request = 3,
@@ -46,6 +48,11 @@ enum class frame_kind : uint8_t {
   bus = 45,
   /// The frames of a whole burst, packed.
   packed = 48,
+  /// A core::frame_piece.
+  piece = 49,
+  /// Each is the number of a mark (core::transfer_window), as a varint.
+  mark = 50,
+  mark_ack = 51,
   survey_request = 52,
   member_report = 53,
   /// The newest wire::BackupRecord that the sender has.

@@ -2,12 +2,12 @@
 
 #include "covey/actors/cluster/packed_burst.hpp"
 #include "covey/actors/node/clock_ms.hpp"
+#include "covey/core/base/bytes.hpp"
 #include "covey/core/base/spare_batches.hpp"
 #include "covey/messages/convert.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
 
-#include <algorithm>
 #include <random>
 #include <utility>
 
@@ -26,16 +26,6 @@ core::shared_bytes response_in(const core::shared_bytes& batch,
            ? core::shared_bytes::copy_of(bytes)
            : batch.slice(bytes);
 }
-
-/// Received bytes are acknowledged in an otherwise empty batch after this many,
-/// or after an eighth of the peer's credit.
-constexpr uint64_t max_unacknowledged_bytes = 1 << 20;
-
-/// A larger buffer is freed once its batch has been sent.
-constexpr size_t max_kept_batch_bytes = 16 << 10;
-
-/// A partition frame of this size ends its batch, and is not copied into it.
-constexpr size_t min_uncopied_frame_bytes = 8 << 10;
 
 /// Without this, a batch of large values is copied each time its buffer grows.
 void reserve_for(const std::vector<replica_op>& ops, std::string& buffer,
@@ -59,41 +49,37 @@ peer_channel::peer_channel(channel_owner self, const peer_link_config& config,
                            frame_handler on_frame)
   : self_(self), config_(config), node_(std::move(node)),
     view_(node_->newest_view()), on_frame_(std::move(on_frame)),
-    credit_(config.max_bytes_under_way, config.max_requests,
-            node_->worker.links_under_way),
+    sender_(self, config, node_),
     heartbeat_(config.heartbeat_ms, config.timeout_ms),
     outstanding_(first_correlation_id(config.seed)),
     incoming_(self, std::move(servers), node_->worker.index) {}
 
 void peer_channel::open(channel_session session) {
-  session_ = std::move(session);
-  proxy_
-    = worker_proxy::of(caf::actor_cast<caf::strong_actor_ptr>(session_.remote));
-  received_ = reported_ = 0;
+  sender_.open(std::move(session),
+               peer().data_centre != node_->me().data_centre);
   clock_.reset();
-  clock_.assume(node_->wall_us(), session_.peer_clock_us);
+  clock_.assume(node_->wall_us(), sender_.session().peer_clock_us);
   heartbeat_.start(clock_ms(self_->system().clock()));
   append_ping();
 }
 
 void peer_channel::close() {
-  session_ = {};
-  proxy_ = nullptr;
+  sender_.close();
+  pieces_ = {};
   outstanding_.take_all([this](const auto& x) {
     responses_.add(x.from, refusal(x.id, errc::connection_lost));
   });
-  credit_.reset();
   flush();
 }
 
 void peer_channel::send(replica_ops& ops) {
   auto now_us = node_->wall_us();
   auto add = [&](uint64_t id, uint64_t deadline_us) {
-    credit_.opened();
+    sender_.credit().opened();
     return outstanding_.add({ops.from, id, deadline_us});
   };
   heartbeat_.note_use();
-  reserve_for(ops.ops, batch_, config_.burst_bytes);
+  reserve_for(ops.ops, sender_.requests(), config_.burst_bytes);
   for (auto& op : ops.ops) {
     auto* transfer = op.find<record_transfer>();
     auto code = errc::none;
@@ -101,8 +87,8 @@ void peer_channel::send(replica_ops& ops) {
       code = errc::unavailable;
     else if (op.deadline_us < now_us)
       code = errc::deadline_expired;
-    else if (!credit_.admits(batch_.size() + op.key.size()
-                             + op.payload().size()))
+    else if (!sender_.credit().admits(sender_.requests().size() + op.key.size()
+                                      + op.payload().size()))
       code = errc::overloaded;
     if (code != errc::none) {
       responses_.add(ops.from, refusal(op.id, code));
@@ -116,7 +102,7 @@ void peer_channel::send(replica_ops& ops) {
       for (auto& near : transfer->relay_to)
         near.second = add(near.second, op.deadline_us);
     append_request(op, correlation);
-    if (batch_.size() >= config_.burst_bytes)
+    if (sender_.requests().size() >= config_.burst_bytes)
       flush();
   }
   recycle(ops.ops);
@@ -127,9 +113,9 @@ void peer_channel::append_request(const replica_op& op, uint64_t correlation) {
     to_wire_without_record(op, request_);
     request_.set_id(correlation);
     request_.set_deadline_us(clock_.to_peer(op.deadline_us));
-    append_frame(batch_, frame_kind::replica_request, request_,
-                 {wire::ReplicaRequest::kRecordFieldNumber, op.payload()});
-    ++batch_frames_;
+    sender_.append_request(
+      frame_kind::replica_request, request_,
+      {wire::ReplicaRequest::kRecordFieldNumber, op.payload()});
     return;
   }
   forward_.Clear();
@@ -141,7 +127,7 @@ void peer_channel::append_request(const replica_op& op, uint64_t correlation) {
   put.set_asked_us(clock_.to_peer(put.asked_us()));
   if (put.begin_by_us() != 0)
     put.set_begin_by_us(clock_.to_peer(put.begin_by_us()));
-  append(frame_kind::forward, forward_);
+  sender_.append_request(frame_kind::forward, forward_);
 }
 
 void peer_channel::send(replica_answers& answers) {
@@ -149,7 +135,8 @@ void peer_channel::send(replica_answers& answers) {
     return;
   for (auto& a : answers.answers) {
     if (!a.bytes.empty()
-        && !credit_.admits_answer(batch_.size() + a.bytes.size())) {
+        && !sender_.credit().admits_answer(sender_.requests().size()
+                                           + a.bytes.size())) {
       ++node_->worker.counters.peer_answers_refused;
       a = refusal(a.id, errc::overloaded,
                   node_->me().name
@@ -158,11 +145,11 @@ void peer_channel::send(replica_answers& answers) {
     }
     to_wire_without_bytes(a, answer_);
     a.charge = {};
-    append_frame(batch_, frame_kind::replica_answer, answer_,
-                 {wire::ReplicaAnswer::kBytesFieldNumber, a.bytes.view()});
-    ++batch_frames_;
+    sender_.append_request(
+      frame_kind::replica_answer, answer_,
+      {wire::ReplicaAnswer::kBytesFieldNumber, a.bytes.view()});
     a.bytes = {};
-    if (batch_.size() >= config_.burst_bytes)
+    if (sender_.requests().size() >= config_.burst_bytes)
       flush();
   }
   recycle(answers.answers);
@@ -173,32 +160,13 @@ void peer_channel::send(const client_answers& answers) {
     forwarded_.Clear();
     forwarded_.set_id(a.id);
     to_wire(a, view_->id(), *forwarded_.mutable_reply());
-    append(frame_kind::forwarded, forwarded_);
+    sender_.append_request(frame_kind::forwarded, forwarded_);
   }
 }
 
 void peer_channel::send(const partition_frame& frame) {
-  // Raft and the batch router send again what is lost. Small frames always go,
-  // so that a backlog does not look like a failed host.
-  constexpr size_t small_frame_bytes = 4 << 10;
-  if (!is_open()
-      || (frame.bytes.size() > small_frame_bytes
-          && credit_.bytes_under_way() > config_.max_bytes_under_way))
-    return;
   heartbeat_.note_use();
-  ++batch_frames_;
-  if (proxy_ == nullptr || frame.bytes.size() < min_uncopied_frame_bytes)
-    return append_frame(batch_, frame_kind::partitions, frame.bytes.view());
-  append_frame_header(batch_, frame_kind::partitions, frame.bytes.size());
-  send_batch(batch_, std::exchange(batch_frames_, 0), frame.bytes);
-}
-
-void peer_channel::append(frame_kind kind,
-                          const google::protobuf::MessageLite& message) {
-  if (!is_open())
-    return;
-  append_frame(batch_, kind, message);
-  ++batch_frames_;
+  sender_.send(frame);
 }
 
 void peer_channel::append_ping() {
@@ -207,43 +175,8 @@ void peer_channel::append_ping() {
   append(frame_kind::ping, ping);
 }
 
-void peer_channel::send_now(frame_kind kind, std::string_view message) {
-  if (!is_open())
-    return;
-  std::string bytes;
-  append_frame(bytes, kind, message);
-  send_batch(bytes, 1);
-}
-
-void peer_channel::send_batch(std::string& bytes, uint32_t frames,
-                              std::string_view more_bytes) {
-  // Flow control counts the uncompressed size.
-  credit_.sent(bytes.size() + more_bytes.size());
-  reported_ = received_;
-  auto& counters = node_->worker.counters;
-  ++counters.bursts_sent;
-  counters.frames_sent += frames;
-  if (session_.compresses)
-    pack(bytes.append(std::exchange(more_bytes, {})));
-  if (peer().data_centre != node_->me().data_centre)
-    counters.far_bytes += bytes.size() + more_bytes.size();
-  if (proxy_ == nullptr
-      || !proxy_->try_send({self_.get()->id(), proxy_->id(), session_.id,
-                            received_, bytes, more_bytes}))
-    self_->send(session_.remote, burst_atom::value, session_.id, received_,
-                std::exchange(bytes.append(more_bytes), {}));
-  bytes.clear();
-  if (bytes.capacity() > max_kept_batch_bytes)
-    bytes.shrink_to_fit();
-}
-
 void peer_channel::flush() {
-  auto threshold = std::clamp<uint64_t>(config_.max_bytes_under_way / 8, 1,
-                                        max_unacknowledged_bytes);
-  if (is_open() && (!batch_.empty() || received_ - reported_ >= threshold))
-    send_batch(batch_, batch_frames_);
-  batch_.clear();
-  batch_frames_ = 0;
+  sender_.flush();
   incoming_.dispatch();
   responses_.take_all([this](const auto& to, auto answers) {
     self_->send(to, replica_answers{config_.peer, std::move(answers)});
@@ -252,7 +185,7 @@ void peer_channel::flush() {
 
 std::string peer_channel::receive(uint64_t acknowledged, std::string bytes) {
   heartbeat_.heard(clock_ms(self_->system().clock()));
-  credit_.acknowledged(acknowledged);
+  sender_.credit().acknowledged(acknowledged);
   if (is_packed(bytes)) {
     auto unpacked = unpack(bytes);
     if (!unpacked)
@@ -260,16 +193,40 @@ std::string peer_channel::receive(uint64_t acknowledged, std::string bytes) {
     bytes = std::move(*unpacked);
   }
   core::shared_bytes burst{std::move(bytes)};
-  received_ += burst.size();
+  sender_.note_received(burst.size());
+  if (!receive_frames(burst, true))
+    return "received an invalid piece of a large frame";
+  return {};
+}
+
+bool peer_channel::receive_frames(const core::shared_bytes& burst,
+                                  bool may_have_pieces) {
   burst_reader frames{burst.view()};
   frame_kind kind{};
   std::string_view message;
   while (frames.next(kind, message))
-    receive_frame(burst, kind, message);
+    if (kind != frame_kind::piece)
+      receive_frame(burst, kind, message);
+    else if (!may_have_pieces || !receive_piece(message))
+      return false;
   if (!frames.ok())
     node_->log->warn("peer-link: dropped the rest of a malformed batch from {}",
                      peer().name);
-  return {};
+  return true;
+}
+
+bool peer_channel::receive_piece(std::string_view message) {
+  auto frame = pieces_.add(message);
+  if (!frame)
+    return false;
+  ++node_->cluster.peers[config_.peer].transfer_progress;
+  if (!frame->is_whole())
+    return true;
+  auto kind = static_cast<frame_kind>(frame->kind);
+  if (kind == frame_kind::batch)
+    return receive_frames(frame->bytes, false);
+  receive_frame(frame->bytes, kind, frame->bytes);
+  return true;
 }
 
 void peer_channel::receive_frame(const core::shared_bytes& burst,
@@ -279,7 +236,7 @@ void peer_channel::receive_frame(const core::shared_bytes& burst,
       if (auto invalid = incoming_.add_replica_request(burst, message)) {
         auto answer = refusal(*invalid, errc::bad_message);
         to_wire(answer, answer_);
-        append(frame_kind::replica_answer, answer_);
+        sender_.append_request(frame_kind::replica_answer, answer_);
       }
       return;
     case frame_kind::replica_answer:
@@ -314,6 +271,14 @@ void peer_channel::receive_frame(const core::shared_bytes& burst,
     case frame_kind::partitions:
       incoming_.send_partition_frame({config_.peer, burst.slice(message)});
       return;
+    case frame_kind::mark:
+      sender_.acknowledge_mark(core::byte_reader{message}.varint());
+      return;
+    case frame_kind::mark_ack:
+      if (sender_.window().acknowledged(core::byte_reader{message}.varint(),
+                                        node_->wall_us()))
+        ++node_->cluster.peers[config_.peer].transfer_progress;
+      return;
     default:
       receive_heartbeat(kind, message);
       if (on_frame_)
@@ -331,8 +296,12 @@ void peer_channel::receive_heartbeat(frame_kind kind,
                         + static_cast<uint64_t>(node_->machine_ahead_us()));
     append(frame_kind::pong, pong);
   }
-  if (wire::Pong pong; kind == frame_kind::pong && parse(message, pong))
-    clock_.sample(pong.echo_us(), node_->wall_us(), pong.clock_us());
+  if (wire::Pong pong; kind == frame_kind::pong && parse(message, pong)) {
+    auto now_us = node_->wall_us();
+    clock_.sample(pong.echo_us(), now_us, pong.clock_us());
+    if (now_us >= pong.echo_us())
+      sender_.window().note_round_trip(now_us - pong.echo_us(), now_us);
+  }
 }
 
 void peer_channel::charge(replica_answer& answer) {
@@ -352,7 +321,7 @@ void peer_channel::charge(replica_answer& answer) {
 void peer_channel::complete(uint64_t correlation, replica_answer&& answer) {
   // Unknown IDs belong to requests that have expired.
   if (auto request = outstanding_.take(correlation)) {
-    credit_.closed();
+    sender_.credit().closed();
     answer.id = request->id;
     responses_.add(request->from, std::move(answer));
   }
@@ -363,14 +332,16 @@ std::string peer_channel::tick(uint64_t idle_ms) {
   auto now_ms = clock_ms(self_->system().clock());
   if (!outstanding_.empty())
     heartbeat_.note_use();
-  auto next = heartbeat_.tick(now_ms, idle_ms);
+  auto next = heartbeat_.tick(now_ms, ping_ms(idle_ms));
   if (next == action::time_out)
     return "no message received for "
            + std::to_string(heartbeat_.silence_ms(now_ms)) + " ms";
-  if (next == action::ping)
+  if (next == action::ping) {
     append_ping();
+    sender_.repeat_mark();
+  }
   outstanding_.take_expired(node_->wall_us(), [this](const auto& x) {
-    credit_.closed();
+    sender_.credit().closed();
     responses_.add(x.from, refusal(x.id, errc::timed_out));
   });
   return {};

@@ -3,30 +3,17 @@
 
 #pragma once
 
+#include "covey/actors/cluster/link_sender.hpp"
 #include "covey/actors/cluster/outstanding_requests.hpp"
-#include "covey/actors/cluster/peer_link_config.hpp"
-#include "covey/actors/cluster/peer_requests.hpp"
 #include "covey/actors/node/grouped.hpp"
 #include "covey/core/flow/clock_offset.hpp"
-#include "covey/core/flow/credit_window.hpp"
 #include "covey/core/flow/link_heartbeat.hpp"
-#include "covey/messages/burst.hpp"
-#include "covey/messages/worker_proxy.hpp"
 
 #include <functional>
 #include <string>
 #include <string_view>
 
 namespace covey {
-
-struct channel_session {
-  peer_link_actor remote;
-  uint64_t id = 0;
-  /// The peer's clock during the handshake.
-  uint64_t peer_clock_us = 0;
-  /// The peer is in another data centre and reads compressed batches.
-  bool compresses = false;
-};
 
 /// While closed, it refuses requests and drops everything else. The owning
 /// actor calls `flush` when its mailbox is empty.
@@ -44,16 +31,20 @@ public:
   /// Fails the requests in flight with `connection_lost`.
   void close();
   bool is_open() const {
-    return session_.remote != nullptr;
+    return sender_.is_open();
   }
   const channel_session& session() const {
-    return session_;
+    return sender_.session();
   }
   const core::credit_window& credit() const {
-    return credit_;
+    return sender_.credit();
   }
   const core::clock_offset& clock() const {
     return clock_;
+  }
+  /// The lowest recent round trip; 0 before the first.
+  uint64_t distance_us() const {
+    return sender_.window().distance_us();
   }
   const view_ptr& view() const {
     return view_;
@@ -67,9 +58,13 @@ public:
   void send(const client_answers& answers);
   void send(const partition_frame& frame);
   /// Adds a frame to the next batch. It needs no credit.
-  void append(frame_kind kind, const google::protobuf::MessageLite& message);
-  /// Sends a frame in a batch of its own, ahead of what is queued.
-  void send_now(frame_kind kind, std::string_view message);
+  void append(frame_kind kind, const google::protobuf::MessageLite& message) {
+    sender_.append(kind, message);
+  }
+  /// Sends a frame without waiting for `flush`. It needs no credit.
+  void send_now(frame_kind kind, std::string_view message) {
+    sender_.send_now(kind, message);
+  }
   void flush();
 
   /// `acknowledged` is the peer's count of received bytes. The following two
@@ -79,18 +74,22 @@ public:
   std::string tick(uint64_t idle_ms);
   /// `tick` has nothing to do before this time.
   uint64_t tick_due_ms(uint64_t idle_ms) const {
-    return outstanding_.empty() ? heartbeat_.due_ms(idle_ms) : 0;
+    return outstanding_.empty() ? heartbeat_.due_ms(ping_ms(idle_ms)) : 0;
   }
 
 private:
   const core::member& peer() const {
     return view_->at(config_.peer);
   }
+  /// The distance must be known soon, even if the first ping was lost.
+  uint64_t ping_ms(uint64_t idle_ms) const {
+    return distance_us() == 0 ? config_.heartbeat_ms : idle_ms;
+  }
   void append_request(const replica_op& op, uint64_t correlation);
   void append_ping();
-  /// Sends `bytes` and `more_bytes` as one batch, and leaves `bytes` empty.
-  void send_batch(std::string& bytes, uint32_t frames,
-                  std::string_view more_bytes = {});
+  /// Both return false if a piece is invalid.
+  bool receive_frames(const core::shared_bytes& burst, bool may_have_pieces);
+  bool receive_piece(std::string_view message);
   void receive_frame(const core::shared_bytes& burst, frame_kind kind,
                      std::string_view message);
   void receive_heartbeat(frame_kind kind, std::string_view message);
@@ -103,20 +102,13 @@ private:
   node_context_ptr node_;
   view_ptr view_;
   frame_handler on_frame_;
-  channel_session session_;
-  /// Of `session_.remote`; null in a system without workers.
-  const worker_proxy* proxy_ = nullptr;
-  core::credit_window credit_;
+  link_sender sender_;
+  core::piece_assembler pieces_;
   core::clock_offset clock_;
   core::link_heartbeat heartbeat_;
   outstanding_requests outstanding_;
   peer_requests incoming_;
   grouped<replica_asker_actor, replica_answer> responses_;
-  /// The bytes received, and the count that the peer was last told.
-  uint64_t received_ = 0;
-  uint64_t reported_ = 0;
-  std::string batch_;
-  uint32_t batch_frames_ = 0;
   // Reused to avoid allocations.
   wire::ReplicaRequest request_;
   wire::ReplicaAnswer answer_;

@@ -43,8 +43,8 @@ void peer_lane_state::accept() {
 void peer_lane_state::open(const peer_link_actor& remote,
                            uint64_t peer_clock_us) {
   self_->monitor(remote);
-  channel_->open(
-    {remote, config_.session.id, peer_clock_us, config_.session.compresses});
+  channel_->open({remote, config_.session.id, peer_clock_us,
+                  config_.session.compresses, config_.session.reads_pieces});
   channel_->flush();
 }
 

@@ -132,6 +132,8 @@ void peer_link_state::take_frame(frame_kind kind, std::string_view message) {
 void peer_link_state::publish_clock(const wire::Pong& pong) {
   const auto& clock = channel_.clock();
   cx_.signals().round_trip_us = static_cast<uint32_t>(clock.round_trip_us());
+  cx_.signals().distance_us = static_cast<uint32_t>(
+    std::min<uint64_t>(channel_.distance_us(), UINT32_MAX));
   if (clock.most_us() == INT64_MAX)
     return;
   auto set = pong.machine_us() == 0
@@ -243,7 +245,8 @@ void peer_link_state::begin_session(const peer_link_actor& remote,
   redial_.on_connected();
   self_->monitor(remote);
   channel_.open({remote, session_, in.clock_us(),
-                 cx_.crosses_data_centres() && in.unpacks()});
+                 cx_.crosses_data_centres() && in.unpacks(),
+                 in.reads_pieces()});
   announce_up(in.run(), in.has_surveyor(), in.has_bus());
   schedule_flush();
   if (handshake_.detect_data_loss(in))

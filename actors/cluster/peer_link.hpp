@@ -54,7 +54,7 @@ private:
   void on_batch(uint64_t session, uint64_t acknowledged, std::string& bytes);
   /// Passes a control frame to the actor that it is for.
   void take_frame(frame_kind kind, std::string_view message);
-  /// Publishes the round-trip time and the clock of the peer's machine.
+  /// Publishes the round-trip times and the clock of the peer's machine.
   void publish_clock(const wire::Pong& pong);
   /// The ping interval while there are no requests.
   uint64_t idle_ping_ms() const;

@@ -39,6 +39,7 @@ struct link_fixture : node_fixture {
     with.servers.replicas = {replica.handle};
     with.shards = {shard.handle};
     with.servers.coordinators.assign(node->worker.count(), coordinator.handle);
+    with.servers.partitions = partition_hosts;
     with.start_lane = [this](const peer_lane_config& lane, uint32_t,
                              std::optional<uint32_t>) {
       return started_lanes.emplace_back(keep(
@@ -177,6 +178,8 @@ struct link_fixture : node_fixture {
   played_asker& asker;
   played_anti_entropy& repairs;
   played_epoch_keeper& keeper;
+  /// Empty, or one for each worker.
+  std::vector<partition_host_actor> partition_hosts;
   local_peer_link_actor aut;
   std::vector<peer_lane_actor> started_lanes;
   uint64_t session = 0;
