@@ -22,14 +22,16 @@ auto added_after(const keyspace& ks, uint32_t slot) {
 partition_range ordered_partition(const keyspace& ks, size_t count) {
   const auto& added = ks.layout.added;
   auto id = count == 0 ? 0 : added[count - 1].id;
-  return {id, {id, count < added.size() ? added[count].id : slot_count}};
+  return {id,
+          {id % slot_count,
+           count < added.size() ? added[count].first_slot : slot_count}};
 }
 
 /// How many partitions of an ordered keyspace precede that with this label.
 size_t rank_of_label(const keyspace& ks, uint32_t label) {
   const auto& added = ks.layout.added;
   for (size_t i = 0; i < added.size(); ++i)
-    if (added[i].id == label)
+    if (added[i].first_slot == label)
       return i + 1;
   return 0;
 }
@@ -47,7 +49,7 @@ partition_range last_ordered_partition(const keyspace& ks, Test test) {
 
 bool has_valid_start(const keyspace& ks, const added_partition& x) {
   if (ks.layout.is_ordered)
-    return x.first_slot == x.id
+    return x.first_slot != 0 && x.first_slot == x.id % slot_count
            && x.first_key == boundary_after(key_before(x.first_key));
   return x.first_slot % (slot_count / ks.partitions) != 0;
 }
@@ -108,7 +110,7 @@ key_span keys_of_partition(const keyspace& ks, uint32_t id) {
   if (!ks.layout.is_ordered)
     return {};
   const auto& added = ks.layout.added;
-  auto rank = rank_of_label(ks, id);
+  auto rank = rank_of_label(ks, id % slot_count);
   return {rank > 0 ? added[rank - 1].first_key : std::string{},
           rank < added.size() ? added[rank].first_key : std::string{}};
 }
@@ -154,7 +156,7 @@ uint16_t reported_slot(const keyspace& ks, std::string_view key) {
   if (!ks.layout.is_ordered)
     return slot_of(key, ks.hash_tags);
   auto count = 1 + ks.layout.added.size();
-  auto rank = rank_of_label(ks, partition_with_key(ks, key).id);
+  auto rank = rank_of_label(ks, partition_with_key(ks, key).slots.first);
   return static_cast<uint16_t>((rank * slot_count + count - 1) / count);
 }
 
@@ -200,7 +202,8 @@ bool has_valid_layout(const keyspace& ks) {
   auto is_valid = [&](const added_partition& x) {
     return x.id >= ks.partitions
            && x.id - ks.partitions < layout.targets_founded
-           && ids.insert(x.id).second && x.placing_slot < slot_count
+           && ids.insert(layout.is_ordered ? x.first_slot : x.id).second
+           && x.placing_slot < slot_count
            && x.founders.size() <= max_replicas && x.first_slot < slot_count
            && has_valid_start(ks, x);
   };
