@@ -25,6 +25,7 @@ settings_survey::find_or_start(const keyspace& ks, const epoch_id& epoch,
     auto added = std::make_shared<survey>();
     added->instance = ks.instance;
     added->wanted = epoch;
+    added->places = ks.places;
     added->until_ms = now_ms + survey_lifetime_ms;
     for (const auto& x : partition_ranges(ks))
       added->partitions.push_back(x.id);
@@ -64,7 +65,8 @@ void settings_survey::note_logged(const partition_id& partition,
   for (const auto& x : *known) {
     const auto& ids = x->partitions;
     auto i = std::lower_bound(ids.begin(), ids.end(), partition.index);
-    if (x->instance == partition.instance && !(epoch < x->wanted)
+    if (x->instance == partition.instance
+        && !(epoch < x->places.changed_in(partition.index, x->wanted))
         && i != ids.end() && *i == partition.index)
       x->confirmed[static_cast<size_t>(i - ids.begin())] = true;
   }

@@ -16,7 +16,8 @@ namespace covey::core {
 class settings_survey {
 public:
   /// The number of partitions of `ks` that are not known to have committed the
-  /// settings of `epoch` or a later one. Starts or prolongs the survey.
+  /// settings of `epoch` or a later one. `ks` is of that epoch or a later one.
+  /// Starts or prolongs the survey.
   uint32_t count_missing(const keyspace& ks, const epoch_id& epoch,
                          uint64_t now_ms);
   /// The partitions of `share` to query. A survey that nobody polls has none.
@@ -29,6 +30,8 @@ private:
   struct survey {
     uint64_t instance = 0;
     epoch_id wanted;
+    /// A partition logs only the epochs that concern it.
+    partition_places places;
     std::atomic<uint64_t> until_ms{0};
     /// Sorted. The target of a pending split is not asked, because it serves
     /// only under the settings of a later epoch.

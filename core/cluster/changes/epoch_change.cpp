@@ -4,6 +4,7 @@
 #include "covey/core/cluster/changes/given_up.hpp"
 #include "covey/core/cluster/changes/keyspace_change.hpp"
 #include "covey/core/cluster/changes/partition_placement.hpp"
+#include "covey/core/cluster/changes/place_change.hpp"
 #include "covey/core/cluster/changes/room.hpp"
 #include "covey/core/cluster/changes/scaling_change.hpp"
 #include "covey/core/cluster/changes/split_change.hpp"
@@ -450,6 +451,23 @@ std::string run_change(changer& with, const epoch_change& change) {
     change);
 }
 
+/// Returns what is wrong, or nothing.
+std::string update_places(const epoch& from, const epoch_change& change,
+                          bool is_upgraded, changer& made) {
+  drop_unused_places(from, made.next);
+  const auto* balancing = std::get_if<set_balancing>(&change);
+  if (balancing != nullptr && balancing->what == set_balancing::mode::end)
+    return {};
+  if ((is_upgraded || uses_places(from))
+      && has_feature(made.joiner_format, feature::release_0_5))
+    turn_places_on(from, made.next);
+  else if (balancing != nullptr
+           || std::holds_alternative<move_partitions>(change))
+    return "balancing is off; upgrade and start all members, and run 'covey "
+           "balance resume' if it was ended";
+  return {};
+}
+
 changed_epoch refused_change(const epoch& from, const epoch_change& change,
                              std::string error) {
   const auto* alter = std::get_if<alter_keyspace>(&change);
@@ -466,9 +484,13 @@ changed_epoch draft_next(const epoch& from, const epoch_change& change) {
   return {std::move(with.next), {}};
 }
 
-changed_epoch make_next(const epoch& from, const epoch_change& change) {
+changed_epoch make_next(const epoch& from, const epoch_change& change,
+                        bool is_upgraded) {
   changer with{from};
   if (auto error = run_change(with, change); !error.empty())
+    return refused_change(from, change, std::move(error));
+  if (auto error = update_places(from, change, is_upgraded, with);
+      !error.empty())
     return refused_change(from, change, std::move(error));
   changed_epoch result;
   result.error = why_unreadable(from, with);
@@ -499,6 +521,7 @@ changed_epoch make_next(const epoch& from, const epoch_change& change) {
     return result;
   }
   found_partitions(with.next);
+  note_changed_partitions(from, with.next);
   count_cache_placement(from, with.next);
   COVEY_CHECK(continues(from, with.next));
   result.next = std::move(with.next);

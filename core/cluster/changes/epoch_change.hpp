@@ -235,13 +235,42 @@ struct replace_voter {
   uint64_t voter = 0;
 };
 
-using epoch_change = std::variant<
-  add_keyspace, alter_keyspace, empty_keyspace, add_member, leave_member,
-  remove_member, replace_member, set_weight, set_addresses, begin_votes_anew,
-  finish_change, make_way, cancel_change, force_generation, accept_loss,
-  name_scaler, pause_scaling, order_scaling, end_scaling, found_keyspace,
-  replace_voter, access_change, change_members, hold_joins, start_joins,
-  finish_closing, cancel_closing, begin_split, end_split, begin_merge>;
+struct partition_move {
+  std::string keyspace;
+  uint32_t partition = 0;
+  /// Nothing: the default leader.
+  std::optional<member_index> leader{};
+  /// The partition moves to the replicas of this slot. Nothing: it stays.
+  std::optional<uint16_t> slot{};
+};
+
+/// Counts only on top of the epoch `base`, in which it was planned.
+struct move_partitions {
+  epoch_id base;
+  std::vector<partition_move> moves;
+};
+
+struct set_balancing {
+  enum class mode : uint8_t {
+    pause,
+    resume,
+    /// Removes the places and the keyspace options that release 0.4 cannot
+    /// read.
+    end,
+  };
+
+  mode what = mode::pause;
+};
+
+using epoch_change
+  = std::variant<add_keyspace, alter_keyspace, empty_keyspace, add_member,
+                 leave_member, remove_member, replace_member, set_weight,
+                 set_addresses, begin_votes_anew, finish_change, make_way,
+                 cancel_change, force_generation, accept_loss, name_scaler,
+                 pause_scaling, order_scaling, end_scaling, found_keyspace,
+                 replace_voter, access_change, change_members, hold_joins,
+                 start_joins, finish_closing, cancel_closing, begin_split,
+                 end_split, begin_merge, move_partitions, set_balancing>;
 
 /// The next epoch, or one line that says why there is none.
 struct changed_epoch {
@@ -254,8 +283,11 @@ struct changed_epoch {
 };
 
 /// Pure. `from` is sound (`validate`); then `next` is, and so is what it will
-/// be once its changes are finished, and it continues `from`.
-changed_epoch make_next(const epoch& from, const epoch_change& change);
+/// be once its changes are finished, and it continues `from`. With
+/// `is_upgraded`, the caller knows that every member runs release 0.5 or later,
+/// and the epoch turns `partition_places` on.
+changed_epoch make_next(const epoch& from, const epoch_change& change,
+                        bool is_upgraded = false);
 
 /// As `make_next`, but cheap: it neither validates the epoch nor places data.
 changed_epoch draft_next(const epoch& from, const epoch_change& change);

@@ -2,6 +2,7 @@
 
 #include "covey/core/cluster/changes/epoch_change.hpp"
 #include "covey/core/cluster/changes/keyspace_change.hpp"
+#include "covey/core/cluster/changes/place_change.hpp"
 #include "covey/core/cluster/changes/split_change.hpp"
 #include "covey/core/cluster/ring/member_address.hpp"
 #include "covey/core/cluster/ring/partition_ranges.hpp"
@@ -204,6 +205,8 @@ std::string difference(const epoch& from, const epoch& to) {
     add("partitions without a majority continue from their best copy");
   if (auto scales = scaling_difference(from, to); !scales.empty())
     add(scales);
+  if (auto places = places_difference(from, to); !places.empty())
+    add(places);
   if (auto users = difference(from.access, to.access); !users.empty())
     add(users);
   auto recovered = !from.changes.empty()

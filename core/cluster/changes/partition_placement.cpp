@@ -2,19 +2,20 @@
 
 #include "covey/core/base/hash.hpp"
 #include "covey/core/cluster/changes/given_up.hpp"
+#include "covey/core/cluster/changes/partition_planner.hpp"
 
-#include <array>
+#include <algorithm>
 
 namespace covey::core {
 
 namespace {
 
-uint16_t placement_slot(const keyspace& ks, uint32_t keyspace_id,
-                        uint32_t index) {
+uint16_t default_slot(const keyspace& ks, uint32_t index) {
   if (const auto* added = find_added_partition(ks, index))
     return static_cast<uint16_t>(added->placing_slot);
   return static_cast<uint16_t>(first_slot_of_partition(ks, index)
-                               + keyspace_id % (slot_count / ks.partitions));
+                               + keyspace_id(ks.name)
+                                   % (slot_count / ks.partitions));
 }
 
 void add_member_once(std::vector<member_index>& members, member_index m) {
@@ -22,53 +23,89 @@ void add_member_once(std::vector<member_index>& members, member_index m) {
     members.push_back(m);
 }
 
-/// Prefers a slot with few of the target's current founders, then one whose
-/// first replica leads the fewest of the keyspace's partitions, and then one
-/// whose replicas have the fewest.
-void place_split_target(const epoch& x, const std::string& keyspace,
-                        added_partition& target) {
-  constexpr uint32_t candidates = 256;
-  cluster_view view{std::make_shared<const epoch>(x)};
-  partition_placement placement{view};
-  auto ks = *view.find_keyspace(keyspace);
-  std::vector<uint32_t> leads(view.members());
-  std::vector<uint32_t> replicas(view.members());
-  for (const auto& partition : partition_ranges(ks)) {
-    auto voters = placement.members(ks, partition.id).voters;
-    for (auto m : voters) {
-      leads[m] += m == voters.front() ? 1 : 0;
-      ++replicas[m];
-    }
+/// The position of a data centre in a list with commas, if it is there.
+std::optional<size_t> position_in_list(std::string_view list,
+                                       std::string_view data_centre) {
+  for (size_t position = 0; !list.empty(); ++position) {
+    auto name = list.substr(0, list.find(','));
+    if (name == data_centre)
+      return position;
+    list.remove_prefix(std::min(list.size(), name.size() + 1));
   }
-  auto& trial = ks.layout.pending.value().target;
-  auto avoided = target.founders;
-  std::array least{UINT32_MAX, UINT32_MAX, UINT32_MAX};
-  for (uint32_t i = 0; i < candidates; ++i) {
-    trial.placing_slot
-      = static_cast<uint32_t>(hash64({}, target.era << 8 | i) % slot_count);
-    auto voters = placement.members(ks, target.id).voters;
-    if (voters.empty())
-      continue;
-    std::array load{0U, leads[voters.front()], 0U};
-    for (auto m : voters) {
-      load[0] += raft::contains(avoided, voter_of(view.at(m))) ? 1 : 0;
-      load[2] += replicas[m];
-    }
-    if (load < least) {
-      least = load;
-      target.placing_slot = trial.placing_slot;
-      target.founders = placement.target(ks, target.id).voters;
-    }
+  return std::nullopt;
+}
+
+/// The sort is stable, so leaders stay spread within a data centre.
+void rank_voters(const cluster_view& view, const keyspace& ks,
+                 partition_members& x) {
+  constexpr size_t first_unlisted = UINT8_MAX - 1;
+  std::vector<std::pair<uint8_t, member_index>> ranked;
+  for (auto voter : x.voters) {
+    const auto& data_centre = view.at(voter).data_centre;
+    auto there = std::count_if(x.voters.begin(), x.voters.end(), [&](auto m) {
+      return view.at(m).data_centre == data_centre;
+    });
+    auto has_majority = 2 * static_cast<size_t>(there) > x.voters.size();
+    auto listed = position_in_list(ks.leaders, data_centre);
+    ranked.emplace_back(listed ? std::min(*listed, first_unlisted - 1)
+                               : first_unlisted + (has_majority ? 0 : 1),
+                        voter);
   }
-  std::sort(target.founders.begin(), target.founders.end());
+  std::stable_sort(ranked.begin(), ranked.end(), [](auto a, auto b) {
+    return a.first < b.first;
+  });
+  if (ranked.empty() || ranked.front().first == ranked.back().first)
+    return;
+  uint8_t rank = 0;
+  for (size_t i = 0; i < ranked.size(); ++i) {
+    if (i > 0 && ranked[i].first != ranked[i - 1].first)
+      ++rank;
+    x.voters[i] = ranked[i].second;
+    x.ranks.push_back(rank);
+  }
+}
+
+std::vector<raft::voter_id> founders_at(const cluster_view& view,
+                                        const placed_keyspace& ks,
+                                        uint16_t slot) {
+  std::vector<raft::voter_id> result;
+  for (auto m : partition_placement{view}.members_at(ks, slot).voters)
+    result.push_back(voter_of(view.at(m)));
+  std::sort(result.begin(), result.end());
+  return result;
 }
 
 } // namespace
 
+uint16_t slot_of_partition(const keyspace& ks, uint32_t index) {
+  auto slot = ks.places.of(index).slot;
+  return slot ? *slot : default_slot(ks, index);
+}
+
+void set_place(keyspace& ks, const partition_move& x) {
+  auto& place = ks.places.edit(x.partition);
+  place.leader = x.leader;
+  if (x.slot)
+    place.slot
+      = x.slot != default_slot(ks, x.partition) ? x.slot : std::nullopt;
+}
+
 uint16_t placing_slot(const keyspace& ks, uint32_t slot) {
-  return ks.is_linearizable() ? placement_slot(
-           ks, keyspace_id(ks.name), partition_at_reported_slot(ks, slot))
-                              : static_cast<uint16_t>(slot);
+  return ks.is_linearizable()
+           ? slot_of_partition(ks, partition_at_reported_slot(ks, slot))
+           : static_cast<uint16_t>(slot);
+}
+
+size_t partition_members::count_preferred() const {
+  return ranks.empty()
+           ? voters.size()
+           : static_cast<size_t>(std::count(ranks.begin(), ranks.end(), 0));
+}
+
+void partition_members::prefer(member_index leader) {
+  auto end = voters.begin() + static_cast<ptrdiff_t>(count_preferred());
+  if (auto i = std::find(voters.begin(), end, leader); i != end)
+    std::rotate(voters.begin(), i, i + 1);
 }
 
 raft::voter_id voter_of(const member& x) {
@@ -82,9 +119,8 @@ partition_placement::partition_placement(const cluster_view& view)
     gone_.insert(view.member_of(id).value());
 }
 
-partition_members partition_placement::members(const placed_keyspace& ks,
-                                               uint32_t index) const {
-  auto slot = placement_slot(ks, ks.id, index);
+partition_members partition_placement::members_at(const placed_keyspace& ks,
+                                                  uint16_t slot) const {
   const auto& changes = view_.epoch().changes;
   auto joins
     = !changes.empty()
@@ -109,13 +145,24 @@ partition_members partition_placement::members(const placed_keyspace& ks,
       result.learners.push_back(after[i]);
   if (result.voters.empty())
     result.voters.swap(result.learners);
+  // A leader of release 0.4 would hand back to the first replica of the slot.
+  if (view_.spans_data_centres() && (ks.places.is_on() || !ks.leaders.empty()))
+    rank_voters(view_, ks, result);
+  return result;
+}
+
+partition_members partition_placement::members(const placed_keyspace& ks,
+                                               uint32_t index) const {
+  auto result = members_at(ks, slot_of_partition(ks, index));
+  if (auto leader = ks.places.of(index).leader)
+    result.prefer(*leader);
   return result;
 }
 
 std::vector<member_index>
 partition_placement::holders(const placed_keyspace& ks, uint32_t index) const {
   auto result = members(ks, index).voters;
-  auto homes = ks.at(placement_slot(ks, ks.id, index));
+  auto homes = ks.at(slot_of_partition(ks, index));
   for (uint32_t i = 0; i < homes.homes; ++i)
     add_member_once(result, homes[i]);
   return result;
@@ -125,8 +172,9 @@ raft::target partition_placement::target(const placed_keyspace& ks,
                                          uint32_t index) const {
   const auto& now = view_.epoch();
   raft::target result;
-  result.epoch = now.id.number;
+  result.epoch = changed_in(ks, index).number;
   auto wanted = members(ks, index);
+  result.ranks = std::move(wanted.ranks);
   for (auto m : wanted.voters)
     result.voters.push_back(voter_of(view_.at(m)));
   for (auto m : wanted.learners)
@@ -161,19 +209,25 @@ bool partition_placement::all_partitions_have(
 void found_partitions(epoch& x) {
   for (auto& ks : x.keyspaces)
     if (auto& split = ks.layout.pending;
-        split && split->target.era == x.id.number)
-      place_split_target(x, ks.name, split->target);
-  if (std::none_of(x.keyspaces.begin(), x.keyspaces.end(), awaits_founding))
-    return;
-  cluster_view view{std::make_shared<const epoch>(x)};
-  partition_placement placement{view};
+        split && split->target.era == x.id.number) {
+      cluster_view view{std::make_shared<const epoch>(x)};
+      const auto& placed = *view.find_keyspace(ks.name);
+      auto slot = place_split_target(view, placed);
+      split->target.placing_slot = slot;
+      split->target.founders = founders_at(view, placed, slot);
+    }
   // Instances must be unique, so each epoch founds one keyspace.
-  auto* chosen
-    = &*std::find_if(x.keyspaces.begin(), x.keyspaces.end(), awaits_founding);
+  auto chosen
+    = std::find_if(x.keyspaces.begin(), x.keyspaces.end(), awaits_founding);
+  if (chosen == x.keyspaces.end())
+    return;
   chosen->instance = x.id.number;
-  chosen->founders
-    = placement.target(*view.find_keyspace(chosen->name), 0).voters;
-  std::sort(chosen->founders.begin(), chosen->founders.end());
+  cluster_view view{std::make_shared<const epoch>(x)};
+  const auto& placed = *view.find_keyspace(chosen->name);
+  if (chosen->places.is_on() && x.changes.empty())
+    for (const auto& move : place_new_partitions(view, placed))
+      set_place(*chosen, move);
+  chosen->founders = founders_at(view, placed, slot_of_partition(*chosen, 0));
 }
 
 void accept_partition_loss(epoch& x) {

@@ -44,7 +44,7 @@ uint32_t format_of(const epoch& x) {
     uses(feature::emptied_keyspaces, ks.emptied_us != 0);
     uses(feature::replication_changes, ks.own_group != 0);
     uses(feature::linearizable, ks.is_linearizable() || ks.read_only);
-    uses(feature::release_0_5, reuses_labels(ks.layout));
+    uses(feature::release_0_5, reuses_labels(ks.layout) || ks.places.is_on());
     uses(feature::mergeable, ks.is_mergeable());
     uses(feature::closing_keyspaces, ks.is_closing());
     uses(feature::caches, ks.is_cache());
@@ -62,6 +62,7 @@ uint32_t format_of(const epoch& x) {
   uses(feature::autoscaling, bool{x.scales.who});
   uses(feature::users, !x.access.empty());
   uses(feature::batches, uses_batches(x));
+  uses(feature::release_0_5, x.pauses_balancing);
   return format_of(newest);
 }
 

@@ -10,6 +10,7 @@
 #include "covey/core/cluster/ring/feed_settings.hpp"
 #include "covey/core/cluster/ring/level.hpp"
 #include "covey/core/cluster/ring/partition_layout.hpp"
+#include "covey/core/cluster/ring/partition_places.hpp"
 #include "covey/core/cluster/ring/scaling_duty.hpp"
 
 #include <cstddef>
@@ -215,6 +216,7 @@ struct keyspace {
   feed_settings feed{};
   partition_layout layout{};
   keyspace_quota quota{};
+  partition_places places{};
 #define COVEY_RELEASED_OPTION(...)
 #define COVEY_KEYSPACE_OPTION(tag, type, member, initial, ...)                 \
   type member = initial;
@@ -274,6 +276,8 @@ struct epoch {
   access_policy access{};
   /// An operator keeps new members waiting, so that they join as one batch.
   bool holds_joins = false;
+  /// An operator keeps the balancer from moving partitions.
+  bool pauses_balancing = false;
 
   const keyspace* find_keyspace(std::string_view name) const;
   const keyspace* find_keyspace(uint32_t id) const;

@@ -19,6 +19,8 @@ constexpr uint8_t scaled_format = 2;
 constexpr uint8_t with_users = 2;
 /// Added to the format if joins are held.
 constexpr uint8_t with_held_joins = 4;
+/// Added to the format if balancing is paused.
+constexpr uint8_t with_paused_balancing = 8;
 constexpr uint8_t delta_format = 128;
 /// In the kind of a change: it is in the batch of the previous entry. Releases
 /// that would run the entries one by one reject it as an unknown kind.
@@ -41,6 +43,8 @@ constexpr uint8_t flag_layout = 64;
 constexpr uint8_t flag_quota = 32;
 /// In a keyspace's policy: tagged options follow.
 constexpr uint8_t flag_options = 16;
+/// In a keyspace's policy: `partition_places` follow.
+constexpr uint8_t flag_places = 8;
 /// In a member's state: a voter id follows.
 constexpr uint8_t flag_voter = 128;
 
@@ -96,6 +100,8 @@ void append_flagged(byte_writer& out, const keyspace& x) {
     out.u32(x.quota.max_rate);
   }
   out.raw(encode_tagged_options(x));
+  if (x.places.is_on())
+    write_places(out, x.places);
 }
 
 void append(byte_writer& out, const keyspace& x) {
@@ -104,7 +110,8 @@ void append(byte_writer& out, const keyspace& x) {
   out.u8(static_cast<uint8_t>(x.policy) | (x.feed.is_on() ? flag_feed : 0)
          | (x.layout.may_split ? flag_layout : 0)
          | (x.quota.is_set() ? flag_quota : 0)
-         | (encode_tagged_options(x).empty() ? 0 : flag_options));
+         | (encode_tagged_options(x).empty() ? 0 : flag_options)
+         | (x.places.is_on() ? flag_places : 0));
   append_flagged(out, x);
   append(out, x.default_read);
   append(out, x.default_write);
@@ -287,7 +294,8 @@ bool read(byte_reader& in, keyspace& x) {
     return false;
   auto policy = in.u8();
   x.policy = static_cast<conflict_policy>(
-    policy & ~(flag_feed | flag_layout | flag_quota | flag_options));
+    policy
+    & ~(flag_feed | flag_layout | flag_quota | flag_options | flag_places));
   if ((policy & flag_feed) != 0)
     x.feed = read_feed_settings(in);
   if ((policy & flag_layout) != 0)
@@ -296,6 +304,8 @@ bool read(byte_reader& in, keyspace& x) {
     x.quota = {in.u32(), in.u32()};
   if ((policy & flag_options) != 0 && !read_tagged_options(in, x))
     return false;
+  if ((policy & flag_places) != 0)
+    x.places = read_places(in);
   x.default_read = read_consistency(in);
   x.default_write = read_consistency(in);
   x.default_ttl_s = in.u64();
@@ -379,6 +389,8 @@ std::optional<epoch> parse(std::string_view bytes) {
   byte_reader in{bytes};
   epoch result;
   int version = in.u8();
+  result.pauses_balancing = version > with_paused_balancing;
+  version -= result.pauses_balancing ? with_paused_balancing : 0;
   result.holds_joins = version > with_held_joins;
   version -= result.holds_joins ? with_held_joins : 0;
   auto has_users = version > scaled_format;
@@ -412,7 +424,8 @@ std::string encode(const epoch& x) {
   byte_writer out{result};
   out.u8((x.scales.who ? scaled_format : epoch_format)
          + (x.access.empty() ? 0 : with_users)
-         + (x.holds_joins ? with_held_joins : 0));
+         + (x.holds_joins ? with_held_joins : 0)
+         + (x.pauses_balancing ? with_paused_balancing : 0));
   append(out, x.id);
   out.bytes(x.cluster);
   out.varint(x.members.size());
@@ -465,6 +478,8 @@ uint64_t epoch_hash(const epoch& x) {
     write_policy(out, x.access);
   if (x.holds_joins)
     out.u8(1);
+  if (x.pauses_balancing)
+    out.u8(2);
   return hash64(text);
 }
 

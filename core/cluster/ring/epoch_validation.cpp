@@ -349,6 +349,9 @@ private:
       problem(label + ": invalid partition ranges; the epoch is damaged");
     if (x.founders.size() > max_replicas || x.instance > epoch_.id.number)
       problem(label + ": invalid Raft founders; the epoch is damaged");
+    if (!x.places.is_valid(epoch_.id)
+        || (x.places.is_on() && !x.is_linearizable()))
+      problem(label + ": invalid places of partitions; the epoch is damaged");
     if (x.is_closing() ? x.instance == 0 || epoch_.id < x.closing_since
                        : x.closes_for_good)
       problem(label + ": invalid closing state; the epoch is damaged");

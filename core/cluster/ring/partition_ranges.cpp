@@ -203,9 +203,8 @@ bool has_valid_layout(const keyspace& ks) {
     return x.id >= ks.partitions
            && x.id - ks.partitions < layout.targets_founded
            && ids.insert(layout.is_ordered ? x.first_slot : x.id).second
-           && x.placing_slot < slot_count
-           && x.founders.size() <= max_replicas && x.first_slot < slot_count
-           && has_valid_start(ks, x);
+           && x.placing_slot < slot_count && x.founders.size() <= max_replicas
+           && x.first_slot < slot_count && has_valid_start(ks, x);
   };
   auto is_misplaced = [&](const added_partition& x, const added_partition& y) {
     return layout.is_ordered ? x.first_key >= y.first_key

@@ -40,6 +40,7 @@ load_after_joins(const scaling_look& x,
     result.back().who = m;
     result.back().busy = work / weight;
     result.back().disk_used = 0;
+    result.back().leaders = {};
   }
   for (auto& n : result)
     n.busy *= weight / new_weight;

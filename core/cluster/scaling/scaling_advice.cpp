@@ -1,6 +1,6 @@
 #include "covey/core/cluster/scaling/scaling_advice.hpp"
 
-#include "covey/core/cluster/changes/epoch_change.hpp"
+#include "covey/core/cluster/changes/partition_planner.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -18,6 +18,8 @@ constexpr double hot = 2;
 constexpr double to_spare = 0.75;
 /// Of the goal: with less to do, latencies come from something else.
 constexpr double least_busy = 0.5;
+/// Of a node's utilisation: with this much in leaders, moving them relieves it.
+constexpr double least_in_leaders = 0.25;
 /// For a machine to be had, on top of what joining takes.
 constexpr uint64_t hour_s = 3'600;
 /// Orders for a rack that has lost its nodes.
@@ -129,7 +131,35 @@ private:
            + " minutes";
   }
 
+  /// Nothing unless leaders keep some member above the target.
+  std::optional<scaling_advice> by_planned_load() const {
+    std::optional<scaling_advice> result;
+    for (const auto& x : load_) {
+      const auto& leaders = x.leaders;
+      auto cost = static_cast<double>(leaders.cost_us);
+      if (x.busy <= goals_.busy || leaders.cost_us == 0
+          || (leaders.obstacle.empty()
+              && cost < least_in_leaders * x.busy * worker_capacity_us))
+        continue;
+      auto figure = member_of(x).name + " is at " + percent(x.busy) + " CPU";
+      if (x.busy * leaders.planned_us / cost <= goals_.busy)
+        result = result.value_or(
+          stay(figure + ", and some of its partitions are being moved"));
+      else if (!leaders.obstacle.empty())
+        result = stay(figure
+                      + ", but more nodes would not help: " + leaders.obstacle);
+      else
+        return add(figure
+                   + ", and the other nodes have no room for its "
+                     "partitions; the target is "
+                   + percent(goals_.busy));
+    }
+    return result;
+  }
+
   scaling_advice by_load() const {
+    if (auto advice = by_planned_load())
+      return *advice;
     if (busy_ > goals_.busy)
       return add("CPU usage on most nodes is " + percent(busy_)
                  + " or more; the target is " + percent(goals_.busy));

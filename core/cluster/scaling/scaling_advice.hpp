@@ -11,6 +11,16 @@
 
 namespace covey::core {
 
+/// What the leaders of partitions cost a member's busiest worker, in
+/// microseconds per second.
+struct leader_load {
+  uint32_t cost_us = 0;
+  /// After the moves that are planned or running.
+  uint32_t planned_us = 0;
+  /// Why no new node could take a part of the planned load, or nothing.
+  std::string obstacle{};
+};
+
 /// What one member has done lately.
 struct node_load {
   member_index who = 0;
@@ -27,6 +37,7 @@ struct node_load {
   uint64_t disk_free = 0;
   /// It could have nodes added and retired.
   bool may_scale = true;
+  leader_load leaders{};
 };
 
 struct scaling_goals {
@@ -74,11 +85,12 @@ std::string percent(double share);
 const member* standby_scaler(const epoch& x,
                              const std::vector<node_load>& load);
 
-/// Pure. `load` has the members of `x` that hold slots, each once. Goes by what
-/// most nodes say, so that one that is slow, or lies, moves nothing. A retired
-/// member is one whose going leaves every keyspace its replicas on as many
-/// racks, and whose load the others can take with some to spare: so that none
-/// has to be added at once.
+/// Pure. `load` has the members of `x` that hold slots, each once. A member
+/// that is busy with leading partitions is judged by its planned load.
+/// Otherwise the median counts, so that one node that is slow, or lies, moves
+/// nothing. A retired member is one whose going leaves every keyspace its
+/// replicas on as many racks, and whose load the others can take with some to
+/// spare: so that none has to be added at once.
 scaling_advice advise(const epoch& x, const std::vector<node_load>& load,
                       const scaling_goals& goals,
                       const scaling_outlook& outlook = {});
