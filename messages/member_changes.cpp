@@ -158,6 +158,12 @@ std::optional<core::epoch_change> change_of(const wire::MemberRequest& in,
     return core::pause_scaling{in.verb() == verb::PAUSE_SCALING};
   if (in.verb() == verb::END_SCALING)
     return core::name_scaler{{}, now.scales.who};
+  if (in.verb() == verb::PAUSE_BALANCING)
+    return core::set_balancing{core::set_balancing::mode::pause};
+  if (in.verb() == verb::RESUME_BALANCING)
+    return core::set_balancing{core::set_balancing::mode::resume};
+  if (in.verb() == verb::END_BALANCING)
+    return core::set_balancing{core::set_balancing::mode::end};
   if (in.verb() == verb::HOLD_JOINS || in.verb() == verb::START_JOINS)
     return core::hold_joins{in.verb() == verb::HOLD_JOINS, now.id};
   auto named = members_named(in, now, error);
@@ -303,6 +309,7 @@ void to_wire(const core::epoch& x, wire::StatusReply& out) {
       add_name(*row, x.members[m].name);
   }
   out.set_joins_held(x.holds_joins);
+  out.mutable_balance()->set_paused(x.pauses_balancing);
   if (!x.scales.who)
     return;
   auto* scales = out.mutable_scaling();

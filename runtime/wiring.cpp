@@ -1,6 +1,7 @@
 #include "covey/runtime/wiring.hpp"
 
 #include "covey/actors/cache/cache_host.hpp"
+#include "covey/actors/scaling/balancer.hpp"
 #include "covey/actors/survey/surveyor.hpp"
 #include "covey/actors/usage/usage_counter.hpp"
 #include "covey/core/base/hash.hpp"
@@ -37,6 +38,9 @@ public:
 
   uint32_t count() const {
     return static_cast<uint32_t>(contexts_.size());
+  }
+  bool is_last(uint32_t worker) const {
+    return worker + 1 == count();
   }
   const node_context_ptr& context(uint32_t worker) const {
     return contexts_[worker];
@@ -183,7 +187,7 @@ public:
     auto& hosts = servers_.partitions;
     hosts[worker]
       = workers_->spawn(worker, partition_host, config, flusher_, keeper_);
-    if (is_last(worker))
+    if (workers_->is_last(worker))
       for (const auto& host : hosts)
         caf::anon_send(host, all_of_kind(hosts));
     return hosts[worker];
@@ -210,7 +214,7 @@ public:
                          : options_.latencies[worker];
     gateways_[worker]
       = workers_->spawn(worker, gateway, config, servers_.coordinators, admin_);
-    if (is_last(worker))
+    if (workers_->is_last(worker))
       caf::anon_send(admin_, all_of_kind(gateways_));
     return gateways_[worker];
   }
@@ -253,7 +257,7 @@ public:
     redis_ports_[worker]
       = options_.redis_port(workers_->context(worker), workers_->loop(worker),
                             gateways_[worker], authenticator_);
-    if (is_last(worker))
+    if (workers_->is_last(worker))
       introduce(redis_ports_);
     return redis_ports_[worker];
   }
@@ -271,7 +275,7 @@ public:
       basic_port_worker{{node, gateways_[worker], starting_port_.budget},
                         authenticator_,
                         options_.cache})));
-    if (is_last(worker))
+    if (workers_->is_last(worker))
       introduce(brokers);
     return brokers.back();
   }
@@ -284,6 +288,10 @@ public:
     surveyor_ = sys_.spawn(surveyor, node_, with);
     caf::anon_send(admin_, survey_atom::value, surveyor_);
     return surveyor_;
+  }
+
+  ticked_actor start_balancer() {
+    return sys_.spawn(balancer, node_, surveyor_, keeper_);
   }
 
   local_peer_link_actor start_link(core::member_index peer) {
@@ -326,10 +334,6 @@ public:
   }
 
 private:
-  bool is_last(uint32_t worker) const {
-    return worker + 1 == workers_->count();
-  }
-
   /// Links call the result on their own threads.
   lane_starter make_lane_starter() const {
     return [workers = workers_, connector = options_.connector,
@@ -512,6 +516,7 @@ supervisor_config wire_node(caf::actor_system& sys,
     add_group(options.ports[i]->protocol + std::string{"-gateway"},
               &node_actors::start_port, role::port, i);
   add("surveyor", &node_actors::start_surveyor);
+  add("balancer", &node_actors::start_balancer);
 
   tree.make_link = [actors, node](core::member_index peer) {
     auto link

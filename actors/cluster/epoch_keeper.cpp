@@ -8,6 +8,8 @@ namespace covey {
 
 namespace {
 
+constexpr uint64_t founding_delay_ms = 5000;
+
 epoch_outcome refusal(const core::changed_epoch& x) {
   auto result = epoch_failure(
     x.is_temporary ? errc::unavailable : errc::change_refused, x.error);
@@ -57,6 +59,11 @@ void epoch_keeper_state::on_adopted(const core::epoch& before) {
   const auto* proposer = rounds_.find_proposer();
   auto announces
     = (proposer != nullptr && proposer->decided()) || claims_.is_claiming();
+  for (const auto& ks : store_.newest()->keyspaces)
+    if (const auto* old = before.find_keyspace(ks.name);
+        old != nullptr && ks.instance != 0
+        && old->places.is_on() != ks.places.is_on())
+      awaits_rollback_ = old->places.is_on();
   note_offered();
   rounds_.start();
   peers_.on_adopted(before);
@@ -96,6 +103,37 @@ void epoch_keeper_state::receive(const gossip_frame& in) {
   rounds_.flush();
 }
 
+core::feature_support epoch_keeper_state::support_for_places() const {
+  return core::support_of(
+    core::feature::release_0_5, *store_.newest(), cx_.node->self,
+    [this](core::member_index m) {
+      return cx_.node->cluster.peers[m].epoch_format.load();
+    });
+}
+
+bool epoch_keeper_state::is_upgraded(const core::epoch_change& change) const {
+  if (!support_for_places().by_all())
+    return false;
+  if (std::holds_alternative<core::set_balancing>(change))
+    return true;
+  if (awaits_rollback_)
+    return false;
+  if (const auto* added = std::get_if<core::add_keyspace>(&change);
+      added != nullptr && added->what.is_linearizable())
+    return true;
+  // A member that is away may come back with an older release.
+  return rounds_.reachable_voters() == rounds_.voters().size();
+}
+
+bool epoch_keeper_state::awaits_versions() {
+  if (support_for_places().older || is_upgraded(core::found_keyspace{})
+      || rounds_.reachable_voters() <= rounds_.voters().size() / 2)
+    return false;
+  if (founding_due_ms_ == 0)
+    founding_due_ms_ = cx_.now_ms() + founding_delay_ms;
+  return cx_.now_ms() < founding_due_ms_;
+}
+
 void epoch_keeper_state::propose(epoch_proposal& what, epoch_promise done) {
   if (!ready_ || queue_.size() >= cx_.config.max_waiting) {
     done.deliver(
@@ -106,8 +144,14 @@ void epoch_keeper_state::propose(epoch_proposal& what, epoch_promise done) {
                         cx_.node->me().name + " is still starting"));
     return;
   }
+  if (std::holds_alternative<core::found_keyspace>(what.change)
+      && awaits_versions()) {
+    done.deliver(epoch_failure(
+      errc::unavailable, "some members have not reported their versions yet"));
+    return;
+  }
   const auto& newest = store_.newest();
-  auto made = core::make_next(*newest, what.change);
+  auto made = core::make_next(*newest, what.change, is_upgraded(what.change));
   if (!made.next || what.dry_run) {
     auto out = made.next ? epoch_success(
                  newest, std::make_shared<core::epoch>(std::move(*made.next)))
@@ -141,7 +185,8 @@ std::optional<epoch_outcome> epoch_keeper_state::advance(queued_proposal& x) {
   if (x.before && x.bytes == core::encode(*newest))
     return epoch_success(x.before, newest);
   if (x.before != newest) {
-    auto made = core::make_next(*newest, x.what.change);
+    auto made
+      = core::make_next(*newest, x.what.change, is_upgraded(x.what.change));
     // If this node has skipped epochs, one of them may have made the change.
     if (!made.next && x.offered && x.before
         && x.before->id.number + 1 != newest->id.number)

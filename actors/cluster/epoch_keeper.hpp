@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/actors/cluster/epoch_claims.hpp"
+#include "covey/core/cluster/ring/feature_support.hpp"
 
 #include <caf/stateful_actor.hpp>
 
@@ -33,6 +34,12 @@ private:
   void on_adopted(const core::epoch& before);
   void publish(const epoch_sink_actor& sink) const;
   void receive(const gossip_frame& in);
+  core::feature_support support_for_places() const;
+  /// Whether the epoch with this change may turn on `core::partition_places`.
+  bool is_upgraded(const core::epoch_change& change) const;
+  /// Whether a keyspace should be founded a little later, because it gets its
+  /// defaults only if the versions of all members are known.
+  bool awaits_versions();
   void propose(epoch_proposal& what, epoch_promise done);
   /// Answers or proposes the changes at the front of the queue.
   void work_queue();
@@ -56,6 +63,10 @@ private:
   /// 0 until a read of the rows has failed.
   uint64_t reload_at_ms_ = 0;
   uint64_t next_own_change_ms_ = 0;
+  /// 0 until a majority could have founded a keyspace.
+  uint64_t founding_due_ms_ = 0;
+  /// An operator has ended balancing, in order to roll the members back.
+  bool awaits_rollback_ = false;
 };
 
 /// CAF 0.17 constructs the state of an actor without arguments.

@@ -4,6 +4,7 @@
 #include "covey/actors/scaling/utilisation.hpp"
 #include "covey/core/cluster/scaling/hot_worker.hpp"
 #include "covey/core/cluster/scaling/scaling_basis.hpp"
+#include "covey/messages/balance_status.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -178,6 +179,8 @@ std::vector<core::node_load> autoscaler_state::loads() const {
     x.down = is_down(m);
     result.push_back(x);
   }
+  add_leader_loads(*node->cluster.partition_hosts.balance.lock(), view->epoch(),
+                   result);
   return result;
 }
 

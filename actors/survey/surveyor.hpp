@@ -1,5 +1,5 @@
-// The surveyor: collects a report from every member for the console. It sends
-// nothing while no console is open (docs/internals/design/console.md).
+// The surveyor: collects a report from every member for the console and the
+// balancer, when they ask (docs/internals/design/console.md).
 
 #pragma once
 

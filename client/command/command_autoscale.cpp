@@ -10,6 +10,7 @@
 #include "covey/core/cluster/scaling/hot_worker.hpp"
 #include "covey/core/cluster/scaling/scaler.hpp"
 #include "covey/core/cluster/scaling/scaling_basis.hpp"
+#include "covey/messages/balance_status.hpp"
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
@@ -239,6 +240,8 @@ std::string basis_text(const core::scaling_basis& x) {
 int plan(const options& opts, const wire::StatusReply& s) {
   auto now = load_of(s);
   auto all = ask_all(opts, now);
+  for (const auto& x : all)
+    add_leader_loads(x.balance(), now.epoch, now.nodes);
   auto basis = basis_of(opts.scaling.goals, s, all);
   core::scaling_outlook outlook;
   outlook.hours = basis.hours;
@@ -246,7 +249,8 @@ int plan(const options& opts, const wire::StatusReply& s) {
   if (!opts.json) {
     print(loads_text(now) + hot_text(all)
           + hot_workers_text(all, basis.goals.busy) + '\n' + basis_text(basis)
-          + advice_text(now.epoch, advice) + ": " + advice.why + '\n');
+          + advice_text(now.epoch, advice) + ": " + for_terminal(advice.why)
+          + '\n');
     return exits::done;
   }
   ordered_json object{{"advice", word_of(advice.what)}};

@@ -33,6 +33,7 @@ int run_repair(const options& opts, client& kv);
 int run_moves(const options& opts, client& kv);
 int run_clients(const options& opts, client& kv);
 int run_autoscale(const options& opts, client& kv);
+int run_balance(const options& opts, client& kv);
 int run_backup(const options& opts, client& kv);
 int run_restore(const options& opts, client& kv);
 int run_changes(const options& opts, client& kv);

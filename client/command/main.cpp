@@ -63,6 +63,7 @@ int run(const options& opts) {
     {"moves", run_moves},
     {"clients", run_clients},
     {"autoscale", run_autoscale},
+    {"balance", run_balance},
     {"backup", run_backup},
     {"restore", run_restore},
     {"may-stop", run_may_stop},

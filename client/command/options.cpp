@@ -455,6 +455,7 @@ void add_commands(CLI::App& app, options& out, raw_options& raw) {
   add_changes(app, out);
   add_watch(app, out);
   add_autoscale(app, out);
+  add_balance(app, out);
 }
 
 void check_slots(options& out, const std::string& text) {

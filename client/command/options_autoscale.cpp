@@ -1,4 +1,4 @@
-// Options of covey autoscale.
+// Options of covey autoscale and covey balance.
 
 #include "covey/client/command/option_groups.hpp"
 
@@ -69,6 +69,26 @@ void add_autoscale(CLI::App& app, options& out) {
   add("pause", "Stop adding and retiring nodes until 'resume'");
   add("resume", "Resume autoscaling after 'pause'");
   add("end", "Clear the autoscaler's leader before a downgrade");
+}
+
+void add_balance(CLI::App& app, options& out) {
+  auto& cmd = add_command(
+    app, "balance", "Show the load of each partition, and the next moves",
+    "The leaders and replicas of linearizable keyspaces move automatically. "
+    "CPU is\n"
+    "the time that a leader spends on requests, as a share of one worker.\n"
+    "Examples:\n"
+    "  covey balance\n"
+    "  covey balance pause");
+  cmd.require_subcommand(0, 1);
+  auto add = [&](const char* name, const char* help) {
+    cmd.add_subcommand(name, help)->fallthrough()->callback([&out, name] {
+      out.verb = name;
+    });
+  };
+  add("pause", "Begin no moves until 'resume'");
+  add("resume", "Resume balancing after 'pause' or 'end'");
+  add("end", "Undo all moves, --leaders and --stale-reads before a downgrade");
 }
 
 } // namespace covey::client

@@ -37,6 +37,7 @@ COMMANDS = {
     "status": [],
     "members": [],
     "repair": ["--slot"],
+    "balance": ["pause", "resume", "end"],
     "ring": ["KEY", "--key64"],
     "keyspace": ["add", "alter", "empty", "remove", "list"],
     "decommission": ["NAME", "--dry-run", "--no-wait"],

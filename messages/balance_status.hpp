@@ -1,0 +1,26 @@
+// Translates between the balancer and the members' status replies.
+
+#pragma once
+
+#include "covey/core/cluster/changes/partition_planner.hpp"
+#include "covey/core/cluster/scaling/scaling_advice.hpp"
+#include "covey/messages/survey.hpp"
+
+#include <vector>
+
+namespace covey {
+
+/// The rooms of the disks are not in a survey, and stay unknown.
+core::balance_input balance_input_of(const cluster_survey& survey,
+                                     const core::cluster_view& view);
+
+/// Adds the plan that was made for `view` and `in`.
+void describe_plan(const core::balance_plan& plan,
+                   const core::cluster_view& view,
+                   const core::balance_input& in, wire::BalanceStatus& out);
+
+/// Sets `node_load::leaders` of the members of `x` that the status names.
+void add_leader_loads(const wire::BalanceStatus& status, const core::epoch& x,
+                      std::vector<core::node_load>& loads);
+
+} // namespace covey
