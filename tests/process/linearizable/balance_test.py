@@ -1,11 +1,16 @@
 """Leaders spread over new nodes while clients write, and `covey balance` shows and pauses that."""
 
 import json
+import threading
 import unittest
 from typing import Any
 
-from tests.harness.cluster import PORT_POOL
+from tests.harness.cluster import COMMAND_SECONDS, PORT_POOL
 from tests.harness.counter_load import CounterTest
+from tests.harness.resp import Connection
+
+BUSY_SCRIPT = "for i = 1, 2000000 do end"
+SLOTS_PER_PARTITION = 16384 // 8
 
 
 class BalanceTest(CounterTest):
@@ -40,6 +45,47 @@ class BalanceTest(CounterTest):
         self.wait(lambda: self.led() == [1, 2, 2, 2, 2], "the leaders are even again")
         self.check_counters()
         self.assertEqual([x.errors for x in self.clients], [[], [], []])
+
+    def keep_busy(self, key: str) -> None:
+        """Runs a script on a key of the keyspace with eight partitions, until the test ends."""
+        stopping = threading.Event()
+
+        def run() -> None:
+            with Connection(self.cluster["n1"].knobs["redis.port"], COMMAND_SECONDS) as connection:
+                connection.run(["SELECT", 1])
+                while not stopping.is_set():
+                    connection.run(["EVAL", BUSY_SCRIPT, 1, key])
+
+        thread = threading.Thread(target=run)
+        thread.start()
+        self.addCleanup(thread.join)
+        self.addCleanup(stopping.set)
+
+    def test_two_busy_partitions_of_one_worker_are_separated(self) -> None:
+        self.start(3, workers=(1, 1, 1))
+        self.wait(lambda: self.led() == [3, 3, 3], "the leaders are even")
+
+        def leaders() -> list[str]:
+            return [x["leader"] for x in self.balance()["partitions"] if x["keyspace"] == "wide"]
+
+        first = leaders()
+        keys: dict[int, str] = {}
+        for key in map(str, range(100)):
+            place = json.loads(self.succeed("--keyspace", "wide", "ring", key, "--json"))
+            if first[partition := place["slot"] // SLOTS_PER_PARTITION] == "n2":
+                keys[partition] = key
+            if len(keys) == 2:
+                break
+        for key in keys.values():
+            self.keep_busy(key)
+        self.wait(
+            lambda: len({x for i, x in enumerate(leaders()) if x and i in keys}) == 2,
+            "a leader moves",
+        )
+        self.wait(
+            lambda: b"covey keyspace alter wide --splits auto" in self.succeed("balance"),
+            "the keyspace whose splits are off is named",
+        )
 
     def test_balancing_ends_until_it_is_resumed(self) -> None:
         cluster = self.start(3)
