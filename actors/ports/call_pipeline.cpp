@@ -96,8 +96,10 @@ client_op call_pipeline::request_for_leader(lane& from) {
   core::operation operation;
   auto& calls = std::get<core::command_list>(operation).commands;
   auto writes = false;
+  auto may_be_stale = true;
   for (size_t i = 0; i < from.sent; ++i) {
     writes = writes || from.calls[i].writes;
+    may_be_stale = may_be_stale && from.calls[i].may_be_stale;
     add_to_batch(calls, std::move(from.calls[i].arguments));
   }
   auto& buffer = host_.calls().buffer;
@@ -107,9 +109,11 @@ client_op call_pipeline::request_for_leader(lane& from) {
     from.calls[i].arguments = std::move(calls[i]);
   recycle(calls);
   const auto& first = from.calls.front();
-  return from.scope.at_leader(first.key ? *first.key : from.keys.first(),
-                              {core::shared_bytes::take(buffer), first.slot},
-                              writes);
+  auto op = from.scope.at_leader(first.key ? *first.key : from.keys.first(),
+                                 {core::shared_bytes::take(buffer), first.slot},
+                                 writes);
+  op.may_be_stale = may_be_stale;
+  return op;
 }
 
 client_op call_pipeline::request_for_key(lane& from) {

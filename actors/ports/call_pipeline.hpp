@@ -25,6 +25,8 @@ public:
     core::argument_list arguments;
     reply_to done;
     bool writes = false;
+    /// A request may be stale only if all of its calls may.
+    bool may_be_stale = false;
     /// In a linearizable keyspace.
     uint16_t slot = 0;
     /// In an ordered keyspace, in place of the slot.

@@ -340,8 +340,9 @@ void keyspace_client::call(procedure_call&& x, reply_to done) const {
   COVEY_CHECK(!x.keys.is_scattered());
   auto writes = x.access > call_access::reads;
   auto add_to = [&](call_pipeline& pipeline, const core::keyspace* ks) {
-    pipeline.add(scope_, ks, x.keys,
-                 {std::move(x.arguments), std::move(done), writes});
+    pipeline.add(
+      scope_, ks, x.keys,
+      {std::move(x.arguments), std::move(done), writes, x.may_be_stale});
   };
   if (x.keys.has_leader()) {
     const auto& ks = *keyspace();

@@ -35,6 +35,8 @@ struct procedure_call {
   call_access access;
   /// Must not be scattered.
   key_group keys;
+  /// A read that a nearby replica of a linearizable keyspace may serve.
+  bool may_be_stale = false;
 };
 
 /// What `keyspace_client::watch` has seen.

@@ -75,7 +75,8 @@ std::string describe_session(redis_host& host, const redis_session& session) {
                + (state.multi.is_open() ? "x" : "")
                + (host.blocked().contains(x.id) ? "b" : "")
                + (host.monitor().commands.contains(x.id) ? "O" : "")
-               + (tracking != nullptr ? "t" : "");
+               + (tracking != nullptr ? "t" : "")
+               + (x.accepts_stale_reads ? "r" : "");
   const auto& output = session.replies().output;
   return "id=" + to_string(x.id) + " addr=" + x.address
          + " laddr=" + host.redis_address(host.self()) + ":"

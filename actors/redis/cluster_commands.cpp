@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <initializer_list>
+#include <set>
 
 namespace covey::redis {
 
@@ -17,7 +18,7 @@ using core::member_index;
 using core::reply;
 
 std::vector<slot_run> runs_of(const redis_call& call) {
-  return slot_map(call.host, scope_of(call.host, call.client));
+  return slot_map(call.host, call.client);
 }
 
 void append(std::string& out, std::initializer_list<std::string_view> parts) {
@@ -25,61 +26,113 @@ void append(std::string& out, std::initializer_list<std::string_view> parts) {
     out += x;
 }
 
+/// Like Valkey, this omits a zone that is of no use, because some clients
+/// reject fields that they do not know.
+reply with_zone(const redis_host& host, member_index m, reply fields) {
+  if (!host.view().spans_data_centres())
+    return fields;
+  fields.items.push_back(reply::bulk("availability-zone"));
+  fields.items.push_back(reply::bulk(host.view().at(m).data_centre));
+  return reply::map(std::move(fields.items));
+}
+
 reply node_of(const redis_host& host, member_index m) {
-  return reply::array({reply::bulk(host.redis_address(m)),
-                       reply::integer(host.redis_port(m)),
-                       reply::bulk(node_id(host, m)), reply::array()});
+  return reply::array(
+    {reply::bulk(host.redis_address(m)), reply::integer(host.redis_port(m)),
+     reply::bulk(node_id(host, m)), with_zone(host, m, reply::array())});
+}
+
+/// redis-py takes a node's role from its first or last entry, depending on the
+/// version, and loads scripts only on masters. A master that is also a replica
+/// therefore gets entries for single slots before and after all others.
+std::vector<slot_run> with_clear_roles(std::vector<slot_run> runs) {
+  std::set<member_index> replicas;
+  for (const auto& run : runs)
+    replicas.insert(run.replicas.begin(), run.replicas.end());
+  std::vector<slot_run> before;
+  std::vector<slot_run> after;
+  for (auto& run : runs)
+    if (run.last - run.first >= 2 && replicas.erase(run.home) > 0) {
+      before.push_back({run.first, run.first, run.home});
+      after.push_back({run.last, run.last, run.home});
+      ++run.first;
+      --run.last;
+    }
+  runs.insert(runs.begin(), before.begin(), before.end());
+  runs.insert(runs.end(), after.begin(), after.end());
+  return runs;
 }
 
 void slots(const redis_call& call) {
-  std::vector<reply> result;
-  for (const auto& run : runs_of(call))
-    result.push_back(
+  auto result = reply::array();
+  for (const auto& run : with_clear_roles(runs_of(call))) {
+    auto& entry = result.items.emplace_back(
       reply::array({reply::integer(run.first), reply::integer(run.last),
                     node_of(call.host, run.home)}));
-  call.done(reply::array(std::move(result)));
+    for (auto m : run.replicas)
+      entry.items.push_back(node_of(call.host, m));
+  }
+  call.done(std::move(result));
 }
 
+reply shard_node_of(const redis_host& host, member_index m, const char* role) {
+  auto address = host.redis_address(m);
+  return with_zone(
+    host, m,
+    reply::map({reply::bulk("id"), reply::bulk(node_id(host, m)),
+                reply::bulk("port"), reply::integer(host.redis_port(m)),
+                reply::bulk("ip"), reply::bulk(address),
+                reply::bulk("endpoint"), reply::bulk(address),
+                reply::bulk("role"), reply::bulk(role),
+                reply::bulk("replication-offset"), reply::integer(0),
+                reply::bulk("health"), reply::bulk("online")}));
+}
+
+/// A shard consists of all partitions with the same leader.
 void shards(const redis_call& call) {
   std::map<member_index, std::vector<reply>> by_home;
+  std::map<member_index, std::set<member_index>> replicas;
   for (const auto& run : runs_of(call)) {
     by_home[run.home].push_back(reply::integer(run.first));
     by_home[run.home].push_back(reply::integer(run.last));
+    replicas[run.home].insert(run.replicas.begin(), run.replicas.end());
   }
   std::vector<reply> result;
-  for (auto& [m, ranges] : by_home) {
-    auto address = call.host.redis_address(m);
-    auto node = reply::map(
-      {reply::bulk("id"), reply::bulk(node_id(call.host, m)),
-       reply::bulk("port"), reply::integer(call.host.redis_port(m)),
-       reply::bulk("ip"), reply::bulk(address), reply::bulk("endpoint"),
-       reply::bulk(address), reply::bulk("role"), reply::bulk("master"),
-       reply::bulk("replication-offset"), reply::integer(0),
-       reply::bulk("health"), reply::bulk("online")});
+  for (auto& [home, ranges] : by_home) {
+    auto members = reply::array({shard_node_of(call.host, home, "master")});
+    for (auto m : replicas[home])
+      members.items.push_back(shard_node_of(call.host, m, "replica"));
     result.push_back(
       reply::map({reply::bulk("slots"), reply::array(std::move(ranges)),
-                  reply::bulk("nodes"), reply::array({std::move(node)})}));
+                  reply::bulk("nodes"), std::move(members)}));
   }
   call.done(reply::array(std::move(result)));
 }
 
+/// This format gives a node one role and one master, so a node that leads any
+/// partition is not listed as a replica.
 void nodes(const redis_call& call) {
   std::map<member_index, std::string> ranges;
+  std::map<member_index, member_index> masters;
   for (auto m : redis_members(call.host))
     ranges[m];
   for (const auto& run : runs_of(call)) {
     append(ranges[run.home], {" ", std::to_string(run.first)});
     if (run.first != run.last)
       append(ranges[run.home], {"-", std::to_string(run.last)});
+    for (auto m : run.replicas)
+      masters.emplace(m, run.home);
   }
   std::string result;
   for (const auto& [m, slots] : ranges) {
     auto port = std::to_string(call.host.redis_port(m));
-    append(result,
-           {node_id(call.host, m), " ", call.host.redis_address(m), ":", port,
-            "@", port, m == call.host.self() ? " myself,master" : " master",
-            " - 0 0 ", std::to_string(call.host.view().id().number),
-            " connected", slots, "\n"});
+    auto role = slots.empty() && masters.count(m) > 0
+                  ? "slave " + node_id(call.host, masters[m])
+                  : "master -";
+    append(result, {node_id(call.host, m), " ", call.host.redis_address(m), ":",
+                    port, "@", port, m == call.host.self() ? " myself," : " ",
+                    role, " 0 0 ", std::to_string(call.host.view().id().number),
+                    " connected", slots, "\n"});
   }
   call.done(reply::bulk(std::move(result)));
 }
@@ -89,19 +142,23 @@ void cluster_info(const redis_call& call) {
   std::vector<bool> seen(call.host.view().members());
   for (const auto& run : runs)
     seen[run.home] = true;
-  auto n = std::to_string(std::count(seen.begin(), seen.end(), true));
+  auto masters = std::to_string(std::count(seen.begin(), seen.end(), true));
+  for (const auto& run : runs)
+    for (auto m : run.replicas)
+      seen[m] = true;
+  auto known = std::to_string(std::count(seen.begin(), seen.end(), true));
   auto epoch = std::to_string(call.host.view().id().number);
-  auto failed
-    = failed_slots(reachable_from(call.host), scope_of(call.host, call.client));
+  auto scope = scope_of(call.host, call.client);
+  auto failed = failed_slots(reachable_for(call.host, scope.keyspace), scope);
   call.done(
     reply::bulk(std::string{"cluster_enabled:1\r\ncluster_state:"}
                 + (failed > 0 ? "fail" : "ok")
                 + "\r\ncluster_slots_assigned:16384\r\ncluster_slots_ok:"
                 + std::to_string(core::slot_count - failed)
                 + "\r\ncluster_slots_pfail:0\r\ncluster_slots_fail:"
-                + std::to_string(failed) + "\r\ncluster_known_nodes:" + n
-                + "\r\ncluster_size:" + n + "\r\ncluster_current_epoch:" + epoch
-                + "\r\ncluster_my_epoch:" + epoch + "\r\n"));
+                + std::to_string(failed) + "\r\ncluster_known_nodes:" + known
+                + "\r\ncluster_size:" + masters + "\r\ncluster_current_epoch:"
+                + epoch + "\r\ncluster_my_epoch:" + epoch + "\r\n"));
 }
 
 /// A client that gets a map of the minority forgets the other nodes for good,
@@ -110,7 +167,7 @@ bool lacks_full_map(const redis_call& call) {
   auto scope = scope_of(call.host, call.client);
   return call.host.failover().closes_connections
          && has_leaders(call.host, scope.keyspace)
-         && is_cut_off(reachable_from(call.host), scope);
+         && is_cut_off(reachable_for(call.host, scope.keyspace), scope);
 }
 
 void cluster(redis_call& call) {

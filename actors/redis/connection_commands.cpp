@@ -44,6 +44,12 @@ void ok(redis_call& call) {
   call.done(reply::ok());
 }
 
+template <bool AcceptsStale>
+void set_read_mode(redis_call& call) {
+  call.client.accepts_stale_reads = AcceptsStale;
+  call.done(reply::ok());
+}
+
 void select(redis_call& call) {
   auto index = core::to_integer(call.arguments[1]);
   if (!index) {
@@ -129,7 +135,8 @@ reply greet(redis_host& host, redis_client& client,
      reply::integer(client.protocol), reply::bulk("id"),
      reply::integer(static_cast<int64_t>(client.id)), reply::bulk("mode"),
      reply::bulk("standalone"), reply::bulk("role"), reply::bulk("master"),
-     reply::bulk("modules"), reply::array()});
+     reply::bulk("modules"), reply::array(), reply::bulk("availability_zone"),
+     reply::bulk(host.view().at(host.self()).data_centre)});
 }
 
 bool serves_no_database(redis_host& host) {
@@ -217,6 +224,7 @@ void reset(redis_call& call) {
   x.database = 0;
   x.name.clear();
   x.level = {};
+  x.accepts_stale_reads = false;
   x.rights
     = call.host.access().rights_of(x.rights->identity().cluster.transport);
   update_labels(call.host, x);
@@ -241,8 +249,8 @@ void add_connection_commands(command_rows& out) {
       reset},
      {"quit", -1, flag::no_auth | flag::no_queue | flag::while_subscribed,
       quit},
-     {"readonly", 1, flag::read, ok},
-     {"readwrite", 1, flag::read, ok},
+     {"readonly", 1, flag::read, set_read_mode<true>},
+     {"readwrite", 1, flag::read, set_read_mode<false>},
      {"asking", 1, flag::read, ok},
      {"covey.consistency", 2, flag::exclusive | flag::no_watch, consistency},
      {"post", -1, flag::no_queue | flag::hidden, reject_http},

@@ -20,10 +20,19 @@ constexpr uint64_t min_connection_us = 1'000'000;
 
 } // namespace
 
+reachable_members reachable_for(const redis_host& host, uint32_t keyspace) {
+  auto result = reachable_from(host);
+  for (auto& [partition, x] : host.roles(keyspace))
+    if (x.voters.count != 0)
+      result.voters[{keyspace, partition}] = std::move(x.voters);
+  return result;
+}
+
 bool is_cut_off(redis_host& host, size_t database) {
-  return host.failover().is_in_minority()
-         && is_cut_off(reachable_from(host),
-                       keyspace_of(host, database).scope());
+  if (!host.failover().is_in_minority())
+    return false;
+  auto scope = keyspace_of(host, database).scope();
+  return is_cut_off(reachable_for(host, scope.keyspace), scope);
 }
 
 bool must_leave(redis_host& host, size_t database) {
@@ -59,6 +68,12 @@ void failover_watch::tick() {
     announce_master();
 }
 
+bool failover_watch::tolerates_minority(const redis_client& client) const {
+  uint64_t limit_ms = staleness_limit_ms(host_, client);
+  return limit_ms != 0
+         && host_.now_us() < trusted_until_us_.value_or(0) + limit_ms * 1000;
+}
+
 void failover_watch::close_connections() {
   std::vector<std::optional<bool>> leaves(host_.databases().size());
   std::vector<std::shared_ptr<port_session>> closed;
@@ -69,7 +84,8 @@ void failover_watch::close_connections() {
     if (!verdict)
       verdict = must_leave(host_, state.client.database);
     if (*verdict && !state.closing
-        && now_us >= state.opened_us + min_connection_us)
+        && now_us >= state.opened_us + min_connection_us
+        && !tolerates_minority(state.client))
       closed.push_back(session->shared_from_this());
   }
   for (const auto& session : closed)

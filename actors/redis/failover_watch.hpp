@@ -17,6 +17,9 @@ public:
   bool is_in_minority() const {
     return is_in_minority_;
   }
+  /// Whether the client's reads may still be served, although they are stale by
+  /// the time that the node has spent in the minority.
+  bool tolerates_minority(const redis_client& client) const;
 
   /// redis.close-when-cut-off.
   bool closes_connections = true;
@@ -35,6 +38,10 @@ private:
   /// The address and port of the master, if any client has subscriptions.
   std::string master_;
 };
+
+/// Judges the keyspace's partitions by their real voters, where those are
+/// known.
+reachable_members reachable_for(const redis_host& host, uint32_t keyspace);
 
 /// Whether this node cannot serve the database, and other nodes may.
 bool is_cut_off(redis_host& host, size_t database);

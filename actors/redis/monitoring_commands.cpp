@@ -73,10 +73,12 @@ info_sections(redis_host& host, const worker_figures& total,
   auto channels = [&](core::channel_kind kind) {
     return host.shared().subscriptions.lock()->names(kind);
   };
-  result["Server"].insert(0,
-                          info_line("redis_version", redis_version)
-                            + info_line("redis_mode", "standalone")
-                            + info_line("covey_version", core::build_version));
+  result["Server"].insert(
+    0, info_line("redis_version", redis_version)
+         + info_line("redis_mode", "standalone")
+         + info_line("covey_version", core::build_version)
+         + info_line("availability_zone",
+                     host.view().at(host.self()).data_centre));
   result["Clients"]
     += info_line("blocked_clients", host.blocked().commands.size())
        + info_line("tracking_clients", host.shared().tracking_clients.load());

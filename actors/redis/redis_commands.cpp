@@ -3,8 +3,10 @@
 #include "covey/actors/ports/availability.hpp"
 #include "covey/actors/redis/blocked_clients.hpp"
 #include "covey/actors/redis/connection_state.hpp"
+#include "covey/actors/redis/pubsub_hub.hpp"
 #include "covey/actors/redis/scripts.hpp"
 #include "covey/actors/redis/spanning_commands.hpp"
+#include "covey/core/cluster/ring/stale_reads.hpp"
 #include "covey/core/redis/arguments.hpp"
 #include "covey/core/redis/linearizable/row_commands.hpp"
 #include "covey/core/redis/merge_commands.hpp"
@@ -39,9 +41,13 @@ void call_procedure(redis_call& call, const keyspace_client& keyspace,
   spec.for_each_key(call.arguments, [&x](std::string_view key) {
     x.keys.add(key);
   });
+  x.may_be_stale = call.connection != nullptr
+                   && may_be_stale(call.host, *call.connection, spec);
   if (x.keys.is_scattered()
       && spans_slots(spec, call.arguments, keyspace.group_keys()))
-    return run_spanning(call, keyspace);
+    return x.may_be_stale && call.arguments.size() - 1 <= max_separate_reads
+             ? read_separately(call, keyspace, x.procedure)
+             : run_spanning(call, keyspace);
   if (x.keys.is_scattered())
     return call.done(reply::error(cross_slot_error));
   if (spec.has(flag::blocking))
@@ -173,6 +179,24 @@ access_of(const redis_host& host, const keyspace_client& keyspace,
                                   : call_access::updates;
 }
 
+uint32_t staleness_limit_ms(const redis_host& host,
+                            const redis_client& client) {
+  if (!client.accepts_stale_reads)
+    return 0;
+  const auto* ks = host.view().find_keyspace(scope_of(host, client).keyspace);
+  return ks != nullptr ? core::staleness_limit_ms(host.view(), *ks) : 0;
+}
+
+bool may_be_stale(redis_host& host, const connection_state& connection,
+                  const core::command_spec& spec) {
+  // EXEC would not notice that a read after WATCH was older than the WATCH, and
+  // no invalidation would follow a tracked read that was already outdated.
+  return staleness_limit_ms(host, connection.client) != 0 && !spec.writes
+         && !spec.has(flag::script | flag::blocking | flag::watches)
+         && !connection.multi.is_open() && connection.watched.size() == 0
+         && host.pubsub().tracking().find(connection.client.id) == nullptr;
+}
+
 bool can_be_merged(const core::command_spec& spec,
                    const std::vector<std::string>& arguments) {
   return !needs_merging(spec) || core::can_merge(spec, arguments);
@@ -248,7 +272,13 @@ reply needs_linearizable(const core::command_spec& spec) {
 }
 
 keyspace_scope scope_of(const redis_host& host, const redis_client& client) {
-  return {core::keyspace_id(host.databases()[client.database]), client.level};
+  keyspace_scope result{core::keyspace_id(host.databases()[client.database]),
+                        client.level};
+  // There, ONE would let commands such as MOVE read a stale value.
+  if (result.level.level != core::consistency_level::keyspace_default
+      && has_leaders(host, result.keyspace))
+    result.level = {};
+  return result;
 }
 
 keyspace_client keyspace_of(redis_host& host, size_t database) {

@@ -88,6 +88,15 @@ std::optional<call_access> access_of(const redis_host& host,
                                      const core::command_spec& spec,
                                      const std::vector<std::string>& arguments);
 
+/// The bound on the staleness of the client's reads in its database. 0 unless
+/// it has sent READONLY, and the keyspace allows stale reads.
+uint32_t staleness_limit_ms(const redis_host& host, const redis_client& client);
+
+/// Whether a nearby replica may serve the connection's next command, provided
+/// that it runs as a procedure call.
+bool may_be_stale(redis_host& host, const connection_state& connection,
+                  const core::command_spec& spec);
+
 /// Whether a mergeable keyspace has this command of the leaderless policies.
 /// `arguments` must hold at least its name.
 bool can_be_merged(const core::command_spec& spec,

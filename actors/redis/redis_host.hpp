@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/actors/node/ended_request.hpp"
+#include "covey/actors/ports/availability.hpp"
 #include "covey/actors/ports/keyspace_host.hpp"
 #include "covey/core/flow/time_slicer.hpp"
 #include "covey/core/flow/user_accounts.hpp"
@@ -46,8 +47,17 @@ struct redis_client {
   core::user_login login;
   /// The keyspace's, unless the client has chosen another one.
   core::consistency level;
+  /// After READONLY.
+  bool accepts_stale_reads = false;
   /// False once it has gone: what takes long is to end then.
   std::shared_ptr<bool> is_there = std::make_shared<bool>(true);
+};
+
+/// They differ from the placement while a partition moves.
+struct partition_roles {
+  std::optional<core::member_index> leader;
+  /// Empty until the replica has a copy.
+  logged_voters voters;
 };
 
 /// One worker of the port; tests use a fake. Only its own thread may call it.
@@ -86,9 +96,9 @@ public:
   virtual std::string redis_address(core::member_index m) const {
     return view().at(m).host;
   }
-  /// The leaders that this node's replicas know, by partition.
-  virtual std::map<uint32_t, core::member_index>
-  leaders(uint32_t /*keyspace*/) const {
+  /// What this node's replicas know, by partition.
+  virtual std::map<uint32_t, partition_roles>
+  roles(uint32_t /*keyspace*/) const {
     return {};
   }
   /// Whether clients are told of the slots.

@@ -281,6 +281,8 @@ std::optional<reply> redis_session::intercept(const redis_request& request) {
   }
   // Some clients look for other nodes only after a lost connection.
   if (request.spec->keys.first != 0 && host_.failover().is_in_minority()
+      && !(may_be_stale(host_, *state_, *request.spec)
+           && host_.failover().tolerates_minority(client))
       && must_leave(host_, database)) {
     state_->closing = true;
     return no_reply();

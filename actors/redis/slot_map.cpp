@@ -1,6 +1,7 @@
 #include "covey/actors/redis/slot_map.hpp"
 
 #include "covey/actors/ports/availability.hpp"
+#include "covey/actors/redis/redis_commands.hpp"
 #include "covey/core/cluster/changes/partition_placement.hpp"
 
 #include <algorithm>
@@ -64,26 +65,46 @@ std::vector<slot_run> runs_of(const redis_host& host,
   return result;
 }
 
+/// The partition's leader and other voters, as far as the node's own replica
+/// knows them.
+std::vector<member_index> leader_and_voters(std::vector<member_index> placed,
+                                            const partition_roles& own) {
+  auto result = own.voters.members.empty() ? placed : own.voters.members;
+  auto move_to_front = [&result](member_index m) {
+    auto found = std::find(result.begin(), result.end(), m);
+    if (found != result.end())
+      std::rotate(result.begin(), found, found + 1);
+    return found != result.end();
+  };
+  // The placement says which voter is most likely to be elected.
+  std::for_each(placed.rbegin(), placed.rend(), move_to_front);
+  if (own.leader && !move_to_front(*own.leader))
+    result.insert(result.begin(), *own.leader);
+  return result;
+}
+
 /// One run for each partition, with its leader or the replica most likely to
 /// be.
 std::vector<slot_run> partition_runs(const redis_host& host,
-                                     const core::placed_keyspace& ks) {
+                                     const core::placed_keyspace& ks,
+                                     bool lists_replicas) {
   std::vector<slot_run> result;
   core::partition_placement placement{host.view()};
-  auto leaders = host.leaders(ks.id);
+  auto roles = host.roles(ks.id);
   for (const auto& [id, slots] : core::partition_ranges(ks)) {
-    auto candidates = placement.members(ks, id).voters;
-    if (auto known = leaders.find(id); known != leaders.end())
-      candidates.insert(candidates.begin(), known->second);
-    auto chosen
-      = std::find_if(candidates.begin(), candidates.end(), [&](auto m) {
-          return m < host.view().members() && host.redis_port(m) != 0;
-        });
-    result.push_back({slots.first, slots.end - 1,
-                      chosen != candidates.end() ? *chosen : host.self()});
+    std::vector<member_index> reachable;
+    for (auto m :
+         leader_and_voters(placement.members(ks, id).voters, roles[id]))
+      if (m < host.view().members() && host.redis_port(m) != 0)
+        reachable.push_back(m);
+    auto& run = result.emplace_back();
+    run = {slots.first, slots.end - 1,
+           reachable.empty() ? host.self() : reachable.front()};
+    if (lists_replicas && !reachable.empty())
+      run.replicas.assign(reachable.begin() + 1, reachable.end());
     // Hash slots say nothing about the partitions of an ordered keyspace.
     if (ks.layout.is_ordered)
-      return {{0, core::slot_count - 1, result.front().home}};
+      return {{0, core::slot_count - 1, run.home, run.replicas}};
   }
   return result;
 }
@@ -92,16 +113,19 @@ std::vector<slot_run> partition_runs(const redis_host& host,
 /// members after a failure, so each gets the last slot of the longest run.
 void add_spare_slots(std::vector<slot_run>& runs,
                      const std::vector<member_index>& members) {
-  std::vector<bool> has_slots(core::max_members);
-  for (const auto& run : runs)
-    has_slots[run.home] = true;
+  std::vector<bool> is_listed(core::max_members);
+  for (const auto& run : runs) {
+    is_listed[run.home] = true;
+    for (auto m : run.replicas)
+      is_listed[m] = true;
+  }
   for (auto m : members) {
-    if (has_slots[m])
+    if (is_listed[m])
       continue;
-    auto longest
-      = std::max_element(runs.begin(), runs.end(), [](auto x, auto y) {
-          return x.last - x.first < y.last - y.first;
-        });
+    auto longest = std::max_element(
+      runs.begin(), runs.end(), [](const auto& x, const auto& y) {
+        return x.last - x.first < y.last - y.first;
+      });
     auto slot = longest->last--;
     runs.insert(longest + 1, {slot, slot, m});
   }
@@ -124,13 +148,16 @@ std::vector<member_index> redis_members(const redis_host& host) {
 }
 
 std::vector<slot_run> slot_map(const redis_host& host,
-                               const keyspace_scope& scope) {
+                               const redis_client& client) {
+  auto scope = scope_of(host, client);
   const auto* ks = host.view().find_keyspace(scope.keyspace);
   if (ks == nullptr)
     return {};
   auto is_local = !ks->is_linearizable() && uses_local_level(host, scope);
-  auto result = has_leaders(host, ks->id) ? partition_runs(host, *ks)
-                                          : runs_of(host, *ks, is_local);
+  auto result
+    = has_leaders(host, ks->id)
+        ? partition_runs(host, *ks, staleness_limit_ms(host, client) != 0)
+        : runs_of(host, *ks, is_local);
   auto members = redis_members(host);
   auto is_far = [&](member_index m) {
     return is_local && !is_in_same_centre(host, m);
@@ -144,7 +171,9 @@ std::vector<slot_run> slot_map(const redis_host& host,
 member_index sentinel_master(const redis_host& host) {
   auto id = core::keyspace_id(host.databases().front());
   if (has_leaders(host, id))
-    return partition_runs(host, *host.view().find_keyspace(id)).front().home;
+    return partition_runs(host, *host.view().find_keyspace(id), false)
+      .front()
+      .home;
   auto members = redis_members(host);
   return *std::find_if(members.begin(), members.end(), [&](member_index m) {
     return is_in_same_centre(host, m);

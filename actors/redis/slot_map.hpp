@@ -2,7 +2,6 @@
 
 #pragma once
 
-#include "covey/actors/node/keyspace_scope.hpp"
 #include "covey/actors/redis/redis_host.hpp"
 
 namespace covey::redis {
@@ -12,12 +11,14 @@ struct slot_run {
   uint32_t first = 0;
   uint32_t last = 0;
   core::member_index home = 0;
+  /// The other voters of the partition, if the client may read from them.
+  std::vector<core::member_index> replicas{};
 };
 
 /// Covers all slots in order, unless the keyspace does not exist. Every member
-/// that clients may use has at least one slot.
+/// that clients may use has at least one slot, or is listed as a replica.
 std::vector<slot_run> slot_map(const redis_host& host,
-                               const keyspace_scope& scope);
+                               const redis_client& client);
 
 /// This node, and the connected members that have a Redis port.
 std::vector<core::member_index> redis_members(const redis_host& host);

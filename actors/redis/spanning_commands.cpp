@@ -74,4 +74,40 @@ void run_spanning(redis_call& call, const keyspace_client& keyspace) {
     });
 }
 
+void read_separately(redis_call& call, const keyspace_client& keyspace,
+                     const core::procedure& procedure) {
+  struct progress {
+    const core::command_spec& spec;
+    reply_to done;
+    size_t max_bytes;
+    std::vector<reply> replies;
+    size_t missing = replies.size();
+    size_t bytes = 0;
+
+    void add(size_t index, reply x) {
+      bytes += core::approximate_size(x);
+      replies[index]
+        = bytes <= max_bytes
+            ? std::move(x)
+            : reply::error("ERR the reply is too large: request fewer keys");
+      if (--missing == 0)
+        done(join_replies(spec, replies.data(), replies.size()));
+    }
+  };
+  auto count = call.arguments.size() - 1;
+  auto all = std::make_shared<progress>(
+    progress{*call.spec, std::move(call.done), call.host.most_answer_bytes(),
+             std::vector<reply>(count)});
+  for (size_t i = 0; i < count; ++i) {
+    const auto& key = call.arguments[i + 1];
+    auto keys = keyspace.group_keys();
+    keys.add(key);
+    keyspace.call(
+      {procedure, {call.arguments[0], key}, call_access::reads, keys, true},
+      [all, i](reply x) {
+        all->add(i, std::move(x));
+      });
+  }
+}
+
 } // namespace covey::redis

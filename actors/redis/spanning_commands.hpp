@@ -21,4 +21,12 @@ core::reply join_replies(const core::command_spec& spec, core::reply* first,
 /// Runs such a command by itself.
 void run_spanning(redis_call& call, const keyspace_client& keyspace);
 
+/// Of the keys of a command that `read_separately` runs.
+inline constexpr size_t max_separate_reads = 1024;
+
+/// Runs a read that `spans_slots` as a stale read of each key. Unlike
+/// `run_spanning`, this is not atomic and needs no leader.
+void read_separately(redis_call& call, const keyspace_client& keyspace,
+                     const core::procedure& procedure);
+
 } // namespace covey::redis

@@ -35,13 +35,17 @@ void redis_node::end_request(size_t database, const ended_request& x) {
                                   : worker.counters.gets);
 }
 
-std::map<uint32_t, core::member_index>
-redis_node::leaders(uint32_t keyspace) const {
-  std::map<uint32_t, core::member_index> result;
-  auto replicas = node_->cluster.partitions();
-  for (const auto& x : *replicas)
-    if (x.keyspace == keyspace && x.leader)
-      result.emplace(x.partition, *x.leader);
+std::map<uint32_t, redis::partition_roles>
+redis_node::roles(uint32_t keyspace) const {
+  std::map<uint32_t, redis::partition_roles> result;
+  for (auto& x : node_->cluster.partition_hosts.replicas()) {
+    if (x.keyspace != keyspace)
+      continue;
+    auto& known = result[x.partition];
+    known.leader = x.leader;
+    if (x.has_copy)
+      known.voters = {x.voter_count, std::move(x.voters)};
+  }
   return result;
 }
 

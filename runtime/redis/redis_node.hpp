@@ -55,8 +55,8 @@ public:
   bool is_up(core::member_index m) const override {
     return m == self() || node_->cluster.peers[m].up;
   }
-  std::map<uint32_t, core::member_index>
-  leaders(uint32_t keyspace) const override;
+  std::map<uint32_t, redis::partition_roles>
+  roles(uint32_t keyspace) const override;
   uint16_t redis_port(core::member_index m) const override;
   std::string redis_address(core::member_index m) const override;
   bool is_cluster() const override {

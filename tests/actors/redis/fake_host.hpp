@@ -62,6 +62,9 @@ public:
       respond();
   }
 
+  void set_epoch(const core::epoch& x) {
+    view_ = make_view(x);
+  }
   /// Gives each of these users the password "secret", in redis.users-file.
   void set_file_users(const std::vector<std::string>& names) {
     auto file = std::make_shared<core::users_file>();
@@ -138,15 +141,16 @@ public:
     return sessions_;
   }
   const core::cluster_view& view() const override {
-    static const core::cluster_view result{
-      std::make_shared<core::epoch>(core::test::make_epoch())};
-    return result;
+    return *view_;
+  }
+  std::map<uint32_t, redis::partition_roles> roles(uint32_t) const override {
+    return known_roles;
   }
   core::member_index self() const override {
     return 0;
   }
-  bool is_up(core::member_index) const override {
-    return true;
+  bool is_up(core::member_index m) const override {
+    return m == self() || !is_cut_off;
   }
   uint16_t redis_port(core::member_index) const override {
     return 6379;
@@ -190,10 +194,24 @@ public:
   uint64_t clock_us = 0;
   uint64_t last_client = 0;
   bool is_fan_out_busy = false;
+  bool is_cut_off = false;
+  std::map<uint32_t, redis::partition_roles> known_roles;
   /// How far the slicer's clock advances each time it is read.
   uint64_t slicer_step_us = 0;
 
 private:
+  using shared_view = std::shared_ptr<const core::cluster_view>;
+
+  static shared_view make_view(const core::epoch& x) {
+    return std::make_shared<core::cluster_view>(
+      std::make_shared<core::epoch>(x));
+  }
+  static const shared_view& default_view() {
+    static const auto result = make_view(core::test::make_epoch());
+    return result;
+  }
+
+  shared_view view_ = default_view();
   redis::command_slots slots_;
 
   redis::port_access::services access_services() {

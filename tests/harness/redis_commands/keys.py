@@ -82,6 +82,9 @@ def normalize(words: Line, reply: Any) -> Any:
         return reply
     if words[0].endswith("SCAN"):
         return reply[0], sorted(reply[1])
-    if words[0] in ("SPOP", "SRANDMEMBER", "RANDOMKEY", "TIME", "HELLO"):
+    if words[0] == "HELLO":
+        # Only Valkey has this field.
+        return [x for x in reply[::2] if x != b"availability_zone"]
+    if words[0] in ("SPOP", "SRANDMEMBER", "RANDOMKEY", "TIME"):
         return len(reply) if isinstance(reply, list) else "one element"
     return reply
