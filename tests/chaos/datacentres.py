@@ -4,7 +4,8 @@
 Prints what is injected and when, the requests of each second and data centre, and how long
 recovery took. Exit code 1 if something must not be: a request that fails in another data centre,
 nodes that do not become equal, an answer that the history of a key cannot explain, or a counter,
-set or map that merged wrongly. 77 if this machine cannot have networks of its own. See
+set or map that merged wrongly. Linearizable keyspaces must keep serving the connected data centres,
+and count exactly. 77 if this machine cannot have networks of its own. See
 docs/internals/chaos.md.
 """
 
@@ -20,11 +21,13 @@ import time
 import checkout  # noqa: F401
 import far_report
 import merge_checks
+import raft_checks
 import wide_area
 from clients import Load
 from far_cluster import CENTRES, FarCluster
 from far_faults import KINDS, FarFault
 from merge_load import MergeLoad
+from raft_load import RaftLoad
 from tests.harness import skips
 from tests.harness.cluster import be_quick, wait_until
 
@@ -40,6 +43,7 @@ class Run:
         self.random = random.Random(options.seed)
         self.loads: dict[str, Load] = {}
         self.merging = MergeLoad(cluster, options.seed)
+        self.counting = RaftLoad(cluster, options.seed)
         self.isolations: list[merge_checks.Period] = []
         self.outages: list[merge_checks.Period] = []
         self.windows: list[far_report.Window] = []
@@ -66,6 +70,7 @@ class Run:
 
     def run(self) -> list[str]:
         """What must not be."""
+        self.counting.start()
         self.start_loads()
         wait_until(self.is_served, RECOVERY_SECONDS, "the clients have their connections")
         self.began = self.times()
@@ -78,10 +83,17 @@ class Run:
                 self.hold(self.options.calm_s)
         self.times("pause")
         self.merging.stop()
+        self.counting.wait_for_progress(CENTRES)
+        self.counting.stop()
         began = time.monotonic()
         wait_until(self.cluster.is_equal, EQUAL_SECONDS, "all nodes have the same")
         tell(f"all nodes have the same, {time.monotonic() - began:.1f} s after the last request")
-        return [*self.failures(), *self.merge_violations(), *self.verdicts()]
+        return [
+            *self.failures(),
+            *self.merge_violations(),
+            *self.raft_violations(),
+            *self.verdicts(),
+        ]
 
     def is_served(self) -> bool:
         return all(x and x[-1]["ok"] and not x[-1]["failed"] for x in self.seconds.values())
@@ -93,6 +105,7 @@ class Run:
         fault.inject()
         in_effect = time.monotonic()
         self.hold(self.options.hold_s)
+        self.counting.wait_for_progress(fault.connected)
         self.merging.use_new_collections()
         if fault.isolates:
             self.isolations.append(merge_checks.Period(fault.centre, in_effect, time.monotonic()))
@@ -170,6 +183,13 @@ class Run:
             *merge_checks.failures(commands, self.outages, self.options.refused_percent),
         ]
 
+    def raft_violations(self) -> list[str]:
+        self.counting.read_final_values()
+        operations = self.counting.operations
+        failed = sum(x.result is None for x in operations)
+        print(f"linearizable: {len(operations)} commands, {failed} failed")
+        return raft_checks.violations(operations)
+
     def verdicts(self) -> list[str]:
         """Has each load read all of its keys at ALL, and check them."""
         for load in self.loads.values():
@@ -237,6 +257,10 @@ def main() -> int:
         print(cluster.tails())
     finally:
         run.merging.stop()
+        run.counting.stop()
+        (cluster.home / "history-linearizable.txt").write_text(
+            "".join(f"{x}\n" for x in run.counting.operations)
+        )
         (cluster.home / "history-mergeable.txt").write_text(
             "".join(f"{x}\n" for x in [*run.isolations, *run.merging.commands])
         )

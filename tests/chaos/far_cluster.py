@@ -19,6 +19,8 @@ REDIS_PORT = 6379
 # One way, in milliseconds.
 DELAYS_MS = {("dc1", "dc2"): 20, ("dc1", "dc3"): 40, ("dc2", "dc3"): 75}
 CENTRES = "dc1", "dc2", "dc3"
+# The keyspaces in the order of their Redis database numbers.
+DATABASES = "merged", "ranked", "spread"
 
 
 class OwnCertificates(Certificates):
@@ -40,7 +42,7 @@ class FarNode(Node):
 
 
 class FarCluster(Cluster):
-    """As many nodes in each data centre, each a home of every key."""
+    """As many nodes in each data centre, each a replica of every leaderless key."""
 
     node_type: Any
     common_knobs: dict[str, Any] = {}
@@ -58,8 +60,14 @@ class FarCluster(Cluster):
             {
                 "default": {"policy": "siblings", "replication": replication},
                 "merged": {"policy": "mergeable", "replication": replication},
+                "ranked": {"policy": "linearizable", "replication": replication},
+                "spread": {
+                    "policy": "linearizable",
+                    "replication": ",".join(f"{x}:1" for x in CENTRES),
+                    "partitions": 4,
+                },
             },
-            {"redis.port": REDIS_PORT, "redis.databases": '["merged"]'} | knobs,
+            {"redis.port": REDIS_PORT, "redis.databases": json.dumps(DATABASES)} | knobs,
             self.certificates,
         )
 

@@ -36,6 +36,11 @@ class FarFault:
     def text(self) -> str:
         return self.words.format(self.centre)
 
+    @property
+    def connected(self) -> set[str]:
+        """The data centres that reach every leader that a majority can elect."""
+        return set(CENTRES) - {self.centre}
+
     def inject(self) -> None:
         raise NotImplementedError
 
@@ -111,6 +116,11 @@ class LineFault(FarFault):
     @property
     def text(self) -> str:
         return self.words.format(" and ".join(x.name for x in self.line.ends))
+
+    @property
+    def connected(self) -> set[str]:
+        ends = self.line.ends if self.loss_percent == 100 else ()
+        return set(CENTRES) - {x.name for x in ends}
 
     def inject(self) -> None:
         self.line.set(self.line.delay_ms * self.delay_factor, self.loss_percent)

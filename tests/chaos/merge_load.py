@@ -6,6 +6,7 @@ import ssl
 import threading
 import time
 from collections.abc import Iterator
+from typing import Any
 
 import checkout  # noqa: F401
 from far_cluster import CENTRES, REDIS_PORT, FarCluster, FarNode
@@ -51,8 +52,6 @@ class Client(threading.Thread):
         self.centre = centre
         self.random = random.Random(f"{seed} {centre}")
         self.connections: dict[str, FarConnection] = {}
-        self.commands: list[Command] = []
-        self.generation = 0
         self.paused = False
         # Held while a command is in flight.
         self.sending = threading.Lock()
@@ -64,7 +63,37 @@ class Client(threading.Thread):
                 return
             with self.sending:
                 if not self.paused:
-                    self.send(node, *self.draw())
+                    self.send(node)
+
+    def send(self, node: FarNode) -> None:
+        raise NotImplementedError
+
+    def last_reply(self, node: FarNode, *commands: list[str]) -> Any:
+        """Sends a pipeline. A failure of the connection is returned as text."""
+        try:
+            if node.name not in self.connections:
+                self.connections[node.name] = FarConnection(self.cluster, node, "LOCAL_QUORUM")
+            return self.connections[node.name].run_pipeline(commands)[-1]
+        except (OSError, AssertionError) as failure:
+            self.disconnect()
+            return repr(failure)
+
+    def disconnect(self) -> None:
+        while self.connections:
+            self.connections.popitem()[1].close()
+
+    def pause(self) -> None:
+        """Returns when no command is in flight."""
+        self.paused = True
+        with self.sending:
+            self.disconnect()
+
+
+class MergeClient(Client):
+    def __init__(self, cluster: FarCluster, centre: str, seed: int) -> None:
+        super().__init__(cluster, centre, seed)
+        self.commands: list[Command] = []
+        self.generation = 0
 
     def draw(self) -> tuple[str, Element, str]:
         counter, amount = str(self.random.randrange(COUNTERS)), str(self.random.randint(1, 1000))
@@ -81,28 +110,13 @@ class Client(threading.Thread):
             ]
         )
 
-    def send(self, node: FarNode, name: str, element: Element, value: str) -> None:
+    def send(self, node: FarNode) -> None:
+        name, element, value = self.draw()
         start = time.monotonic()
-        try:
-            if node.name not in self.connections:
-                self.connections[node.name] = FarConnection(self.cluster, node, "LOCAL_QUORUM")
-            reply = self.connections[node.name].run([x for x in (name, *element, value) if x])
-        except (OSError, AssertionError) as failure:
-            reply = repr(failure)
-            self.disconnect()
+        reply = self.last_reply(node, [x for x in (name, *element, value) if x])
         error = "" if reply.startswith(":") else reply
         end = time.monotonic()
         self.commands.append(Command(self.centre, name, element, value, start, end, error))
-
-    def disconnect(self) -> None:
-        while self.connections:
-            self.connections.popitem()[1].close()
-
-    def pause(self) -> None:
-        """Returns when no command is in flight."""
-        self.paused = True
-        with self.sending:
-            self.disconnect()
 
 
 class MergeLoad:
@@ -110,7 +124,7 @@ class MergeLoad:
 
     def __init__(self, cluster: FarCluster, seed: int) -> None:
         self.cluster = cluster
-        self.clients = [Client(cluster, centre, seed) for centre in CENTRES]
+        self.clients = [MergeClient(cluster, centre, seed) for centre in CENTRES]
 
     @property
     def commands(self) -> list[Command]:

@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from tests.harness.apps import App
-from tests.harness.cluster import BIN, PORT_POOL, Cluster, wait_until
+from tests.harness.cluster import PORT_POOL, Cluster, wait_until
 from tests.harness.links import Links
 from tests.harness.programs import ROOT
 from tests.harness.redis_case import with_redis
@@ -39,11 +39,7 @@ class FailoverCluster(Cluster):
         for node in self:
             self.links.listen(node.name, True)
             node.knobs["http.port"] = PORT_POOL.take()
-            node.environment = {
-                "LD_PRELOAD": str(BIN / "tests/chaos/libcovey_hindrance.so"),
-                "COVEY_CHAOS_LINKS": self.links.redirections(node.name),
-                "ASAN_OPTIONS": "verify_asan_link_order=0:detect_leaks=0",
-            }
+            node.environment = self.links.environment(node.name, self.links.flows)
 
     def leader_first(self) -> list[Any]:
         """The nodes, once the database has three current replicas."""

@@ -88,6 +88,16 @@ class Links:
             f"{self.ports[to]}={port}" for (by, to), port in self.entries.items() if by == name
         )
 
+    def environment(self, name, pairs):
+        """Sends those of the node's connections through the proxies that are among `pairs`."""
+        return {
+            "LD_PRELOAD": str(HINDRANCE),
+            "COVEY_CHAOS_LINKS": ",".join(
+                f"{self.ports[to]}={self.entries[by, to]}" for by, to in pairs if by == name
+            ),
+            "ASAN_OPTIONS": "verify_asan_link_order=0:detect_leaks=0",
+        }
+
     def cut(self, *pairs):
         self.change(pairs, "cut", True)
 

@@ -5,7 +5,7 @@ from typing import Any
 
 from tests.harness.centres import spread
 from tests.harness.cluster import PORT_POOL, Cluster, wait_until
-from tests.harness.links import HINDRANCE, Links
+from tests.harness.links import Links
 
 NOTICE_SECONDS = 60
 
@@ -27,14 +27,7 @@ class SplitCluster(Cluster):
         for node in self:
             self.links.listen(node.name, True)
             node.knobs["redis.port"] = PORT_POOL.take()
-            far = [pair for pair in self.far_pairs if pair[0] == node.name]
-            node.environment = {
-                "LD_PRELOAD": str(HINDRANCE),
-                "COVEY_CHAOS_LINKS": ",".join(
-                    f"{self[pair[1]].port}={self.links.entries[pair]}" for pair in far
-                ),
-                "ASAN_OPTIONS": "verify_asan_link_order=0:detect_leaks=0",
-            }
+            node.environment = self.links.environment(node.name, self.far_pairs)
 
     def cut(self) -> None:
         self.links.cut(*self.far_pairs)

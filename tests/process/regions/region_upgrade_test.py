@@ -1,0 +1,46 @@
+"""A keyspace from before stale reads keeps its strong reads until its operator opts in."""
+
+from tests.harness import releases, skips
+from tests.harness.cluster import ProcessTest, wait_until
+from tests.harness.regions import CENTRES, EVERYWHERE, WAIT_SECONDS, RegionCluster
+
+LAST_WITHOUT_STALE_READS = "19a2068"
+
+
+class UpgradeTest(ProcessTest):
+    def test_an_existing_keyspace_stays_strong_until_it_opts_in(self) -> None:
+        cluster = RegionCluster(CENTRES, {"default": EVERYWHERE})
+        self.own(cluster)
+        try:
+            releases.install(LAST_WITHOUT_STALE_READS, cluster.home / "release")
+        except releases.NotInHistory as missing:
+            self.skipTest(str(missing))
+        current = cluster["n1"].program
+        for node in cluster:
+            node.program = str(cluster.home / "release/coveyd")
+        cluster.start()
+        for node in cluster:
+            node.terminate()
+            node.program = current
+            cluster.restart(node)
+        # This is refused until n1 knows that all members have been upgraded.
+        rank = "keyspace", "alter", "default", "--leaders", "east"
+        wait_until(lambda: cluster.covey(*rank).code == 0, WAIT_SECONDS, "the upgrade is known")
+        cluster.wait_for_leaders("default", "east")
+
+        writer, reader = (self.enterContext(cluster.connect(x)) for x in ("east", "north"))
+        reader.run(["READONLY"])
+        for value in range(1, 21):
+            self.assertEqual(writer.run(["INCR", "key"]), f":{value}")
+            self.assertEqual(reader.run(["GET", "key"]), b"%d" % value)
+        self.assertEqual(sum(map(cluster.stale_reads, CENTRES)), 0)
+        cluster.alter("default", "--stale-reads", "5s")
+        wait_until(
+            lambda: reader.run(["GET", "key"]) == b"20" and cluster.stale_reads("north") > 0,
+            WAIT_SECONDS,
+            "the northern replica serves the read",
+        )
+
+
+if __name__ == "__main__":
+    skips.main()
