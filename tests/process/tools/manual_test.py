@@ -11,16 +11,19 @@ import shutil
 import subprocess
 import tempfile
 import textwrap
-import unittest
 from pathlib import Path
 
+from tests.harness import skips
+from tests.harness.apps import node_home, require_node_packages
 from tests.harness.cluster import Certificates, ProcessTest
 from tests.harness.node import PORT_POOL
 from tests.harness.programs import BIN, COVEYD, ROOT, run_program
 
-DOCUMENTED_PORTS = "7101", "7102", "7103", "7201", "7202", "7203"
+DOCUMENTED_PORTS = "7101", "7102", "7103", "7201", "7202", "7203", "8000", "8001", "8002"
 MAKE_REDIS_PORTS = "7111", "7112", "7113", "7379", "7380", "7381"
 SESSION_SECONDS = 120
+# It needs packages from npm, so it has a test of its own.
+REGIONS_PAGE = ROOT / "docs/tutorial/three-data-centres.md"
 
 # The programs are already built, and redis-cli should format replies as on a terminal.
 PRELUDE = r"""
@@ -57,7 +60,8 @@ class Checkout:
             for name, value in os.environ.items()
             if not name.startswith(("COVEY_", "MAKE"))
         } | {"COVEY_NODES": self.with_free_ports("127.0.0.1:7101")}
-        for pattern in "Makefile", "scripts/cluster.sh", "configs/*/n?.conf", "examples/*.py":
+        examples = "examples/*.py", "examples/*.js"
+        for pattern in "Makefile", "scripts/cluster.sh", "configs/*/n?.conf", *examples:
             for source in ROOT.glob(pattern):
                 copy = self.home / source.relative_to(ROOT)
                 copy.parent.mkdir(parents=True, exist_ok=True)
@@ -91,9 +95,12 @@ class Checkout:
 
 
 class CommandsTest(ProcessTest):
-    def follow(self, pages):
+    def follow(self, pages, node_modules=None):
         checkout = Checkout()
         self.addCleanup(checkout.close)
+        if node_modules:
+            (checkout.home / "data").mkdir()
+            (checkout.home / "data/node_modules").symlink_to(node_modules)
         steps = console_steps(checkout.with_free_ports("".join(x.read_text() for x in pages)))
         self.assertTrue(steps, "the pages have no commands")
         commands = [command for command, _ in steps]
@@ -111,7 +118,11 @@ class CommandsTest(ProcessTest):
         index = ROOT / "docs/tutorial/README.md"
         pages = [index.parent / x for x in re.findall(r"\(([\w-]+\.md)\)", index.read_text())]
         self.assertCountEqual([index, *pages], index.parent.glob("*.md"))
-        self.follow(pages)
+        self.follow([x for x in pages if x != REGIONS_PAGE])
+
+    def test_the_page_on_three_data_centres_prints_what_it_shows(self):
+        require_node_packages()
+        self.follow([REGIONS_PAGE], node_home() / "node_modules")
 
     def test_the_guide_to_a_second_application_prints_what_it_shows(self):
         self.follow([ROOT / "docs/how-to/sharing.md"])
@@ -149,4 +160,4 @@ class ConfigurationsTest(ProcessTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    skips.main()
