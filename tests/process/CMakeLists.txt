@@ -28,7 +28,7 @@ foreach(file IN LISTS files)
   string(REPLACE "_test.py" "" name ${name})
   set(python ${Python3_EXECUTABLE})
   # Debian's interpreter finds Debian's boto3.
-  if(name MATCHES "^dynamodb_(access|backup|clients|faults)$" AND EXISTS /usr/bin/python3)
+  if(name MATCHES "^dynamodb_(access|backup|clients|faults|regions)$" AND EXISTS /usr/bin/python3)
     set(python /usr/bin/python3)
   endif()
   if(name STREQUAL released_data)
@@ -50,7 +50,7 @@ add_test(NAME process.release_from_git_history
   COMMAND ${low_priority} ${Python3_EXECUTABLE} -B ${PROJECT_SOURCE_DIR}/tests/harness/releases.py)
 set_tests_properties(process.release_from_git_history PROPERTIES
   LABELS process TIMEOUT 3000 ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR})
-set_tests_properties(process.upgrade process.upgrade_backup process.conversion PROPERTIES
+set_tests_properties(process.upgrade process.upgrade_backup process.conversion process.region_upgrade PROPERTIES
   DEPENDS process.release_from_git_history TIMEOUT 900)
 # It compares what is served in one phase with another one.
 set_tests_properties(process.overload PROPERTIES RUN_SERIAL ON)
@@ -81,16 +81,18 @@ endforeach()
 covey_test_slots(1 process.release_from_git_history process.purge process.mergeable_purge
   process.forming process.linearizable_disaster process.startup)
 covey_test_slots(4 process.autoscale process.dynamodb_faults process.kill process.moves
-  process.redis_apps process.redis_failover process.split process.upgrade)
+  process.redis_apps process.redis_failover process.region_apps process.slow_links process.split process.upgrade)
 
 # They need the programs of an earlier release.
-covey_slow_tests(process.release_from_git_history process.conversion process.upgrade process.upgrade_backup)
+covey_slow_tests(process.release_from_git_history process.conversion process.region_upgrade process.upgrade
+  process.upgrade_backup)
 # The longest scenarios, and those that leave little of the machine to other tests.
-foreach(name autoscale availability batches clocks data_centres disaster durability dynamodb_faults
-        failing_files forming join kill linearizable_backup linearizable_disaster linearizable_members
+foreach(name autoscale availability balance batches clocks data_centres disaster durability dynamodb_faults
+        dynamodb_regions failing_files forming join kill linearizable_backup linearizable_disaster linearizable_members
         linearizable_recovery linearizable_redis long_operations memcached_clients membership merge
         mergeable_purge moves ordered overload package purge quota_faults quotas redis_apps
-        redis_failover released_data_shards replication reshard restored split ${port_tests})
+        redis_failover region_apps region_leaders released_data_shards replication reshard restored
+        slow_links split ${port_tests})
   covey_slow_tests(process.${name})
 endforeach()
 covey_default_test_slots()
