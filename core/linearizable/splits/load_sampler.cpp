@@ -53,7 +53,7 @@ void load_sampler::end_second(const split_settings& settings,
        n > 0; --n)
     costs_.at(seconds_++ % costs_.size()) = second.cost_us();
   auto is_busy
-    = settings.limits.is_automatic
+    = settings.limits.is_automatic && settings.split == 0
       && (cost_us() >= min_sampled_cost_us || second.reaches(settings.limits));
   busy_ = {busy_.elapsed_us + second.elapsed_us, busy_.busy_us + second.busy_us,
            busy_.commands + second.commands};
@@ -74,6 +74,9 @@ void load_sampler::follow(const split_settings& settings, uint64_t now_us) {
     *this = load_sampler{now_us};
     range_ = settings.range;
   }
+  // The node must not find advice for the old range when the split ends.
+  if (settings.split != 0)
+    load_ = {};
   if (now_us < second_began_us_ + load_second_us)
     return;
   second_.elapsed_us = now_us - std::exchange(second_began_us_, now_us);

@@ -134,6 +134,16 @@ CAF_TEST(half a worker for ten seconds splits where the time is halved) {
   CAF_CHECK(!run_for(5, {}).load.advice);
 }
 
+CAF_TEST(a partition that is splitting gives no advice for its old range) {
+  allow_automatic_splits();
+  workload load{{"b", 30'000}, {"a", 30'000}};
+  CAF_CHECK(run_for(12, load).load.advice.slot != 0);
+  decide(begin_split{"default"});
+  call({"work", "a", "1"});
+  CAF_CHECK(!sides.at(0).leader->report_splits().load.advice);
+  CAF_CHECK(!run_for(12, load).load.advice);
+}
+
 CAF_TEST(a cheaper partition splits if its worker has little time to spare) {
   allow_automatic_splits();
   auto report = run_for(12, {{"b", 10'000}, {"a", 10'000}});

@@ -557,6 +557,8 @@ CAF_TEST(neither garbage nor deleted keys count toward the size) {
 }
 
 CAF_TEST(each command of a pipeline counts until the load ends) {
+  decide(
+    end_split{"default", keyspace_now().layout.pending.value().target.era});
   source.context.split.limits = {true, 1024, 100};
   for (int i = 0; i < 2400; ++i) {
     source.now_us += 5000;
@@ -587,6 +589,8 @@ CAF_TEST(a reader that has all records crosses a split after the retention) {
 }
 
 CAF_TEST(only sustained load on several slots is a reason to split) {
+  decide(
+    end_split{"default", keyspace_now().layout.pending.value().target.era});
   source.context.split.limits = {true, 1024, 100};
   auto load = [&](uint64_t seconds, uint64_t rate, const line& keys) {
     for (uint64_t i = 0; i < seconds * rate; ++i) {
