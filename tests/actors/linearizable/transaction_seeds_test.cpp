@@ -4,9 +4,7 @@
 
 #define CAF_SUITE consensus.transaction_seeds
 
-#include "covey/tests/actors/linearizable/cluster_faults.hpp"
-#include "covey/tests/actors/linearizable/feed_client.hpp"
-#include "covey/tests/actors/linearizable/range_clients.hpp"
+#include "covey/tests/actors/linearizable/spanning_workload.hpp"
 #include "covey/tests/core/random_cases.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -15,36 +13,20 @@ namespace transaction_seeds_test {
 
 using namespace covey;
 using core::raft::planted_bug;
-using test::append_history;
 using test::seed_setting;
+using test::verdict;
 
 namespace {
 
 using tally = std::map<std::string, size_t>;
-
-core::partition_layout layout_with_transactions(bool is_ordered) {
-  core::partition_layout result;
-  result.may_split = result.has_transactions = true;
-  result.is_ordered = is_ordered;
-  return result;
-}
-
-struct verdict {
-  /// Of the history.
-  std::string anomaly{};
-  /// Something has not finished after the faults have ended.
-  std::string stall{};
-};
 
 class scenario {
 public:
   scenario(uint64_t seed, bool is_ordered, planted_bug bug)
     : cluster_(seed, 3 + seed % 3, 3, !is_ordered && seed % 4 == 0 ? 2 : 1,
                test::options_for(seed, bug),
-               layout_with_transactions(is_ordered)),
-      faults_(cluster_, bug), clients_(cluster_, history_),
-      scans_(cluster_, history_, clients_),
-      feed_(cluster_, history_, clients_) {
+               test::layout_with_transactions(is_ordered)),
+      faults_(cluster_, bug), load_(cluster_, faults_) {
     cluster_.cpu_us_per_check = seed % 7 < 2 ? 8'000 : 0;
     for (auto& x : cluster_.nodes)
       x.rows_are_cached = cluster_.chance(50);
@@ -65,181 +47,64 @@ public:
   }
 
   verdict run() {
-    if (!split_twice())
+    if (!load_.split_twice())
       return {{}, "a split without faults does not finish"};
     for (int i = 0; i < 4000; ++i) {
       if (i % 100 == 0)
-        faults_.change(clients_.any_key());
+        faults_.change(load_.clients.any_key());
       if (i % 20 == 0)
-        change_ranges();
+        load_.change_ranges(change_percent_);
       // Pauses in the workload let the groups fall asleep.
       if (i % 1000 < 750 && cluster_.chance(load_percent_))
-        begin_request();
-      clients_.send_duplicates();
-      step();
+        load_.begin_request();
+      load_.clients.send_duplicates();
+      load_.step();
     }
     faults_.heal();
-    return finish();
+    return load_.finish();
   }
 
   /// Without faults: the feed is read, falls silent, and is read again after a
   /// merge and further writes.
   verdict run_merge_with_feed() {
-    if (!split_twice())
+    if (!load_.split_twice())
       return {{}, "a split does not finish"};
     run_requests();
-    feed_.catch_up();
-    cluster_.run(clients_.keyspace().feed.retention_s * 1000);
-    cluster_.decide(
-      core::begin_merge{"default", layout().added[cluster_.random() % 2].id});
-    if (!settle() || layout().merges != 1)
+    load_.feed.catch_up();
+    cluster_.run(load_.clients.keyspace().feed.retention_s * 1000);
+    cluster_.decide(core::begin_merge{
+      "default", load_.layout().added[cluster_.random() % 2].id});
+    if (!load_.settle() || load_.layout().merges != 1)
       return {{}, "a silent partition does not merge"};
     run_requests();
-    return finish();
+    return load_.finish();
   }
 
   void add_counts(tally& out) const {
-    out["spanning writes"] += clients_.spanning_writes;
-    out["spanning reads"] += clients_.spanning_reads;
-    out["failed conditions"] += clients_.failed_conditions;
-    out["repeated replies"] += clients_.repeated_replies;
-    out["pages"] += scans_.pages;
-    out["snapshots"] += scans_.snapshots;
+    out["spanning writes"] += load_.clients.spanning_writes;
+    out["spanning reads"] += load_.clients.spanning_reads;
+    out["failed conditions"] += load_.clients.failed_conditions;
+    out["repeated replies"] += load_.clients.repeated_replies;
+    out["pages"] += load_.scans.pages;
+    out["snapshots"] += load_.scans.snapshots;
     // Two splits precede the faults.
-    out["splits"] += layout().added.size() + layout().merges - 2;
-    out["merges"] += layout().merges;
+    out["splits"] += load_.layout().added.size() + load_.layout().merges - 2;
+    out["merges"] += load_.layout().merges;
   }
 
 private:
-  const core::partition_layout& layout() const {
-    return clients_.keyspace().layout;
-  }
-  void step() {
-    scans_.release_snapshot();
-    cluster_.step();
-  }
-  bool run_until(const std::function<bool()>& condition) {
-    for (int i = 0; i < 1200 && !condition(); ++i)
-      for (int j = 0; j < 10; ++j)
-        step();
-    return condition();
-  }
-  bool settle() {
-    return run_until([this] {
-      return faults_.is_settled() && !scans_.has_snapshot()
-             && clients_.is_idle();
-    });
-  }
-
-  void begin_split() {
-    core::begin_split x{"default"};
-    if (layout().is_ordered)
-      x.after_key = clients_.any_key();
-    else
-      x.slot = core::slot_of(clients_.any_key(), true) + cluster_.random() % 2;
-    cluster_.decide(x);
-  }
-
-  bool split_twice() {
-    do
-      begin_split();
-    while (settle() && layout().added.size() < 2);
-    return layout().added.size() == 2;
-  }
-
   void run_requests() {
     for (int i = 0; i < 100; ++i) {
-      begin_request();
+      load_.begin_request();
       cluster_.run(20);
     }
-    settle();
+    load_.settle();
     cluster_.run(test::append_clients::timeout_ms);
-  }
-
-  void change_ranges() {
-    const auto& now = layout();
-    if (now.pending || now.merge) {
-      auto era = now.pending ? now.pending->target.era : 0;
-      if (cluster_.chance(2))
-        cluster_.decide(
-          core::end_split{"default", now.merge ? now.merge->era : era});
-    } else if (cluster_.chance(change_percent_)) {
-      if (now.added.size() < 2 + cluster_.random() % 2)
-        return begin_split();
-      cluster_.decide(core::begin_merge{
-        "default", now.added[cluster_.random() % now.added.size()].id});
-    }
-  }
-
-  void begin_request() {
-    auto draw = cluster_.random() % 100;
-    auto count = cluster_.chance(25) ? 1 : 2 + cluster_.random() % 3;
-    if (draw < 55)
-      clients_.begin_commands(count, cluster_.chance(65));
-    else if (draw < 80)
-      clients_.begin_native(count, cluster_.chance(60));
-    else if (draw < 98)
-      scans_.begin_scan();
-    else
-      scans_.begin_snapshot();
-  }
-
-  bool has_overdue_parts() {
-    for (auto& node : cluster_.nodes)
-      for (auto& worker : node.workers)
-        if (auto* replicas = worker.host->replicas())
-          for (const auto& x : replicas->report())
-            if (!x.overdue_parts.empty())
-              return true;
-    return false;
-  }
-
-  bool remove_all_keys() {
-    auto keys = clients_.all_keys();
-    core::transaction body;
-    for (const auto& key : keys)
-      body.steps.push_back({core::key_step::kind::remove, key});
-    auto has_succeeded = std::make_shared<bool>();
-    clients_.any_gateway()->transact(
-      {0, body, {}, {}, true, cluster_.now_ms + 30'000}, keys,
-      [has_succeeded](const core::transaction_outcome& x) {
-        const auto* result = std::get_if<core::operation_result>(&x);
-        *has_succeeded
-          = result != nullptr && result->status == core::operation_status::ok;
-      });
-    return run_until([has_succeeded] {
-      return *has_succeeded;
-    });
-  }
-
-  verdict finish() {
-    if (!settle())
-      return {{},
-              "a request, membership change, split or merge does not finish"};
-    // The parts that are left become overdue meanwhile.
-    cluster_.run(10'000);
-    if (!run_until([this] {
-          return !has_overdue_parts();
-        }))
-      return {{}, "an intent or a record is left"};
-    const auto& last = history_.at(clients_.read_all());
-    if (!run_until([&last] {
-          return last.ended != 0;
-        }))
-      return {{}, "a read fails after the faults have ended"};
-    if (clients_.keyspace().feed.is_on())
-      feed_.check(last.reads);
-    if (auto anomaly = history_.check(last.reads); !anomaly.empty())
-      return {anomaly};
-    return {{}, remove_all_keys() ? "" : "a lock is left"};
   }
 
   test::partition_cluster cluster_;
   test::cluster_faults faults_;
-  append_history history_;
-  test::append_clients clients_;
-  test::range_clients scans_;
-  test::feed_client feed_;
+  test::spanning_workload load_;
   /// The chance that a step begins a request.
   uint64_t load_percent_ = 0;
   /// The chance that a split or merge begins within 100 ms of the last one.
