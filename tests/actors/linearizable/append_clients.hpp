@@ -13,7 +13,6 @@ namespace covey::test {
 class append_clients {
 public:
   static constexpr size_t chain_count = 8;
-  static constexpr uint64_t timeout_ms = 3000;
 
   /// The references outlive this object.
   append_clients(partition_cluster& cluster, append_history& history)
@@ -31,6 +30,9 @@ public:
   }
   const std::string& any_key() {
     return newest_[cluster_.random() % chain_count];
+  }
+  const std::string& hot_key() const {
+    return newest_.front();
   }
   /// Every key so far, with the longest value that was seen.
   const append_history::values& known() const {
@@ -79,6 +81,42 @@ public:
     x->request.body = std::move(body);
     begin(x, writes);
   }
+  /// Gets one key from a nearby replica. An old key shows a false miss best.
+  void begin_stale_get() {
+    auto key = cluster_.chance(70)
+                 ? any_key()
+                 : all_keys()[cluster_.random() % known_.size()];
+    auto* gateway = any_gateway();
+    if (gateway == nullptr)
+      return;
+    auto x = make_call("stale get", {key});
+    if (cluster_.chance(50))
+      x->request.body = gets_of(x->keys);
+    else
+      x->request.body
+        = core::command_list{core::command_mode::pipeline, {}, {{"get", key}}};
+    core::routed_request request{0,
+                                 false,
+                                 cluster_.now_ms + timeout_ms,
+                                 {{}, encode_operation(x->request.body)}};
+    request.may_be_stale = true;
+    gateway->route({{core::slot_in(keyspace(), key), key}}, request,
+                   [this, x](const core::routed_completion& y) {
+                     if (y.what != core::routed_completion::kind::done) {
+                       ++failures;
+                       return;
+                     }
+                     note_stale(x->number);
+                     take_result(*x, {y.result.status, y.result.version,
+                                      y.result.bytes.str()});
+                   });
+  }
+  /// Call it when a stale read has its reply.
+  void note_stale(size_t number) {
+    auto& record = history_.at(number);
+    record.horizon_ms = cluster_.stale_horizon_ms(record.began_ms);
+    ++stale_reads;
+  }
   /// Returns the number of a transaction that gets all keys.
   size_t read_all() {
     auto x = make_call("last read", all_keys());
@@ -93,9 +131,10 @@ public:
       result.push_back(key);
     return result;
   }
-  /// Each request has had its outcome, or has died with its node.
-  bool is_idle() const {
-    return in_flight_.use_count() == 1;
+  /// The transactions that have neither had an outcome nor died with their
+  /// node.
+  size_t in_flight() const {
+    return static_cast<size_t>(in_flight_.use_count() - 1);
   }
   /// Sends the copies of requests that are due.
   void send_duplicates() {
@@ -110,6 +149,12 @@ public:
     history_.at(number).reads[key] = std::move(value);
   }
 
+  uint64_t timeout_ms = 3000;
+  /// The chance that a transaction has the `hot_key`, apart from random draws.
+  uint64_t hot_percent = 0;
+  /// Attempts that have ended without a result.
+  size_t failures = 0;
+  size_t stale_reads = 0;
   /// Of the transactions with a reply whose keys were in several partitions.
   size_t spanning_writes = 0;
   size_t spanning_reads = 0;
@@ -138,6 +183,8 @@ private:
         cluster_.chance(chain % 2 == 0 ? 3 : 40))
       renew(chain);
     std::vector<std::string> result;
+    if (hot_percent != 0 && cluster_.chance(hot_percent))
+      result.push_back(hot_key());
     while (result.size() < count)
       if (const auto& key = any_key();
           std::find(result.begin(), result.end(), key) == result.end())
@@ -189,8 +236,9 @@ private:
         auto* result = std::get_if<core::operation_result>(&y);
         if (result != nullptr
             && result->status != core::operation_status::locked)
-          take_result(*x, *result);
-        else if (!x->request.request)
+          return take_result(*x, *result);
+        ++failures;
+        if (!x->request.request)
           history_.at(x->number).is_refused
             = result != nullptr
               || !std::get<core::step_failure>(y).maybe_written;

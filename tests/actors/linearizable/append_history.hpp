@@ -1,5 +1,5 @@
 // What transactions on append-only keys have seen, and the check that it is
-// strictly serializable.
+// strictly serializable, and that stale reads keep their bound.
 
 #pragma once
 
@@ -8,6 +8,7 @@
 
 #include <deque>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -39,7 +40,15 @@ public:
     uint64_t began = 0;
     /// 0: no reply has come.
     uint64_t ended = 0;
+    uint64_t began_ms = 0;
+    uint64_t ended_ms = 0;
+    /// Set for a stale read, which has no place in the serial order. It must
+    /// reflect the writes that were acknowledged before this time.
+    std::optional<uint64_t> horizon_ms{};
   };
+
+  /// The clock outlives the history.
+  explicit append_history(const uint64_t& now_ms) : now_ms_(now_ms) {}
 
   static std::string label(size_t number) {
     auto text = std::to_string(number);
@@ -50,14 +59,17 @@ public:
   size_t begin(const char* kind) {
     all_.push_back({kind});
     all_.back().began = ++clock_;
+    all_.back().began_ms = now_ms_;
     return all_.size() - 1;
   }
   record& at(size_t number) {
     return all_[number];
   }
   void end(size_t number) {
-    if (all_[number].ended == 0)
-      all_[number].ended = ++clock_;
+    if (all_[number].ended != 0)
+      return;
+    all_[number].ended = ++clock_;
+    all_[number].ended_ms = now_ms_;
   }
   void note_version(const std::string& key, size_t size,
                     core::write_version version) {
@@ -80,6 +92,10 @@ public:
     for (const auto& [key, value] : last)
       order_writes(key, value, applied, graph);
     for (size_t i = 0; i < all_.size() && violation_.empty(); ++i) {
+      if (auto horizon_ms = all_[i].horizon_ms) {
+        check_stale_reads(i, *horizon_ms, last);
+        continue;
+      }
       check_writes(i, applied[i], last);
       order_reads(i, all_[i].reads, last, graph);
       if (!applied[i].empty())
@@ -91,6 +107,11 @@ public:
     if (auto cycle = graph.find_cycle(); !cycle.empty())
       fail(describe(cycle));
     return violation_;
+  }
+
+  /// After `check`: the stale reads that have missed an acknowledged write.
+  size_t outdated_reads() const {
+    return outdated_.size();
   }
 
 private:
@@ -146,6 +167,28 @@ private:
              + " was lost or moved");
   }
 
+  void check_stale_reads(size_t number, uint64_t horizon_ms,
+                         const values& last) {
+    const auto& x = all_[number];
+    for (const auto& [key, seen] : x.reads) {
+      const auto& value = last.at(key);
+      if (value.compare(0, seen.size(), seen) != 0)
+        return fail(name(number) + " saw an uncommitted write to " + key);
+      for (auto at = seen.size(); at < value.size(); at += label_bytes) {
+        const auto& missed = all_[writer_at(value, at)];
+        if (missed.ended == 0 || missed.ended > x.began)
+          continue;
+        outdated_.insert(number);
+        if (missed.ended_ms < horizon_ms)
+          return fail(name(number) + " at " + std::to_string(x.began_ms)
+                      + " ms has missed " + (seen.empty() ? "" : "a write to ")
+                      + key + ", acknowledged "
+                      + std::to_string(x.began_ms - missed.ended_ms)
+                      + " ms earlier");
+      }
+    }
+  }
+
   void order_reads(size_t number, const values& reads, const values& last,
                    dependency_graph& graph) {
     for (const auto& [key, seen] : reads) {
@@ -159,7 +202,9 @@ private:
     }
   }
 
+  const uint64_t& now_ms_;
   std::deque<record> all_;
+  std::set<size_t> outdated_;
   /// By key and size of the value.
   std::map<std::string, std::map<size_t, core::write_version>> versions_;
   /// Orders beginnings and ends in real time.

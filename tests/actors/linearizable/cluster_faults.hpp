@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/tests/actors/linearizable/partition_cluster.hpp"
+#include "covey/tests/core/random_cases.hpp"
 
 #include <cstdlib>
 
@@ -11,6 +12,13 @@ namespace covey::test {
 inline uint64_t seed_setting(const char* name, uint64_t otherwise) {
   const auto* text = std::getenv(name);
   return text != nullptr ? std::strtoull(text, nullptr, 10) : otherwise;
+}
+
+/// The first seed of a sweep, and how many it has.
+inline std::pair<uint64_t, uint64_t> chosen_seeds(uint64_t by_default) {
+  auto first = seed_setting("COVEY_SEED", 1);
+  return {first,
+          seed_setting("COVEY_SEEDS", first == 1 ? long_cases(by_default) : 1)};
 }
 
 /// Small limits make snapshots and partial batches frequent.
@@ -29,6 +37,15 @@ inline partition_node_options options_for(uint64_t seed,
   // Transactions of more than a few rows are long.
   replicas.execution.work.units_per_check = 2;
   replicas.long_operations = 1;
+  return result;
+}
+
+/// One cluster in five begins as if a member ran release 0.4.
+inline cluster_shape shape_for(uint64_t seed, uint32_t partitions,
+                               const core::partition_layout& layout = {}) {
+  auto result = in_one_data_centre(3 + seed % 3, 3, partitions);
+  result.layout = layout;
+  result.is_upgraded = seed % 5 != 3;
   return result;
 }
 
@@ -53,8 +70,21 @@ public:
     cluster_.loss_percent = 0;
     for (node_index i = 0; i < cluster_.nodes.size(); ++i) {
       cluster_.nodes[i].side = 0;
+      cluster_.nodes[i].hears_epochs = true;
       if (!cluster_.is_up(i) && cluster_.is_member(i) && i != lost_)
         cluster_.start(i);
+    }
+  }
+
+  /// Its nodes crash, or else are cut off from the others and from epochs.
+  void fail_data_centre(std::string_view name, bool crashes) {
+    for (node_index i = 0; i < cluster_.nodes.size(); ++i) {
+      if (cluster_.newest().at(i).data_centre != name)
+        continue;
+      cluster_.nodes[i].side = 1;
+      cluster_.nodes[i].hears_epochs = false;
+      if (crashes)
+        cluster_.crash(i);
     }
   }
 
@@ -113,6 +143,9 @@ public:
         cluster_.worker_of(victim, key).paused_until_ms
           = cluster_.now_ms + cluster_.random() % 3000;
         break;
+      case 14:
+        cluster_.is_upgraded = true;
+        break;
       default:
         break;
     }
@@ -122,9 +155,10 @@ private:
   const core::keyspace& keyspace() const {
     return cluster_.newest().keyspaces().front();
   }
-  core::member newcomer() {
+  core::member newcomer(node_index neighbour) {
     return core::test::make_member("new"
-                                   + std::to_string(cluster_.views.size()));
+                                     + std::to_string(cluster_.views.size()),
+                                   cluster_.newest().at(neighbour).data_centre);
   }
 
   void change_members(node_index victim) {
@@ -136,7 +170,7 @@ private:
     if (change != nullptr && change->kind != core::change_kind::replace)
       cluster_.decide(core::cancel_change{change->member});
     else if (draw == 0)
-      cluster_.decide(core::add_member{newcomer()});
+      cluster_.decide(core::add_member{newcomer(victim)});
     else if (draw == 1)
       cluster_.decide(core::leave_member{cluster_.newest().at(victim).id});
     else
@@ -152,7 +186,7 @@ private:
     if (cluster_.chance(25)) {
       cluster_.crash(victim);
       lost_ = victim;
-      COVEY_CHECK(cluster_.decide(core::replace_member{id, newcomer()}));
+      COVEY_CHECK(cluster_.decide(core::replace_member{id, newcomer(victim)}));
     } else if (auto copy = old_disks_.extract(victim)) {
       cluster_.crash(victim);
       *node.disk = copy.mapped();

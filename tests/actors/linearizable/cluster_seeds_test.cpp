@@ -18,7 +18,6 @@ using core::raft::planted_bug;
 using test::lock_history;
 using test::options_for;
 using test::partition_cluster;
-using test::seed_setting;
 using test::serial_history;
 
 namespace {
@@ -26,7 +25,7 @@ namespace {
 class scenario {
 public:
   scenario(uint64_t seed, planted_bug bug)
-    : cluster_(seed, 3 + seed % 3, 3, seed % 4 == 0 ? 4 : 1,
+    : cluster_(seed, test::shape_for(seed, seed % 4 == 0 ? 4 : 1),
                options_for(seed, bug)),
       faults_(cluster_, bug),
       bug_(bug), histories_{serial_history{"a"}, serial_history{"b"}} {
@@ -274,9 +273,7 @@ bool is_found_in_splits(planted_bug bug) {
 } // namespace
 
 CAF_TEST(transactions are strictly serializable) {
-  auto first = seed_setting("COVEY_SEED", 1);
-  auto count
-    = seed_setting("COVEY_SEEDS", first == 1 ? covey::test::long_cases(60) : 1);
+  auto [first, count] = test::chosen_seeds(60);
   size_t successes = 0;
   size_t epochs = 0;
   for (auto seed = first; seed < first + count; ++seed) {
@@ -291,9 +288,7 @@ CAF_TEST(transactions are strictly serializable) {
 }
 
 CAF_TEST(a follower of the feed gets every committed write once and in order) {
-  auto first = seed_setting("COVEY_SEED", 1);
-  auto count
-    = seed_setting("COVEY_SEEDS", first == 1 ? covey::test::long_cases(30) : 1);
+  auto [first, count] = test::chosen_seeds(30);
   size_t successes = 0;
   for (auto seed = first; seed < first + count; ++seed) {
     scenario x{seed, planted_bug::none};
@@ -305,9 +300,7 @@ CAF_TEST(a follower of the feed gets every committed write once and in order) {
 }
 
 CAF_TEST(transactions and the feed stay correct while partitions split) {
-  auto first = seed_setting("COVEY_SEED", 1);
-  auto count
-    = seed_setting("COVEY_SEEDS", first == 1 ? covey::test::long_cases(30) : 1);
+  auto [first, count] = test::chosen_seeds(30);
   size_t successes = 0;
   size_t splits = 0;
   for (auto seed = first; seed < first + count; ++seed) {

@@ -24,7 +24,8 @@ struct cluster : test::partition_cluster {
   explicit cluster(size_t members = 3, uint32_t partitions = 1,
                    uint32_t replicas = 3, uint64_t seed = 1,
                    partition_node_options options = {})
-    : partition_cluster(seed, members, replicas, partitions,
+    : partition_cluster(seed,
+                        test::in_one_data_centre(members, replicas, partitions),
                         std::move(options)) {
     run(5000);
   }

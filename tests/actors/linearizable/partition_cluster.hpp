@@ -4,25 +4,43 @@
 
 #include "covey/actors/linearizable/partition_node.hpp"
 #include "covey/core/cluster/changes/epoch_change.hpp"
+#include "covey/core/cluster/ring/stale_reads.hpp"
 #include "covey/core/linearizable/frame_routing.hpp"
 #include "covey/core/linearizable/splits/split_driver.hpp"
 #include "covey/core/redis/procedures.hpp"
 #include "covey/tests/actors/linearizable/simulated_gateway.hpp"
+#include "covey/tests/actors/linearizable/simulated_network.hpp"
 #include "covey/tests/core/epochs.hpp"
 #include "covey/tests/storage/memory_engine.hpp"
 
 namespace covey::test {
 
-/// Epochs are decided at once, and reach each node after a random delay. Each
-/// link delivers frames in order.
+/// The members and the only keyspace of a `partition_cluster`.
+struct cluster_shape {
+  /// One for each member.
+  std::vector<std::string> data_centres;
+  core::replication_spec replication;
+  uint32_t partitions = 1;
+  core::partition_layout layout{};
+  std::string leaders{};
+  uint32_t stale_reads_ms = 0;
+  /// False: the cluster behaves as while a member runs release 0.4.
+  bool is_upgraded = true;
+};
+
+inline cluster_shape in_one_data_centre(size_t members, uint32_t replicas,
+                                        uint32_t partitions) {
+  return {std::vector<std::string>(members, "dc1"), {replicas, {}}, partitions};
+}
+
+/// Epochs are decided at once, and reach each node after a random delay.
 class partition_cluster {
 public:
   using index = core::member_index;
-  static constexpr uint64_t step_ms = 5;
 
   struct worker {
     std::unique_ptr<partition_node> host;
-    std::deque<std::pair<index, core::shared_bytes>> mailbox;
+    std::deque<std::pair<index, timed_frame>> mailbox;
     /// What the host's helpers have not run yet, and what they have not
     /// reported.
     std::vector<partition_job> jobs;
@@ -61,10 +79,10 @@ public:
     uint64_t split = 0;
   };
 
-  partition_cluster(uint64_t seed, size_t members, uint32_t replicas,
-                    uint32_t partitions, partition_node_options options,
-                    const core::partition_layout& layout = {})
-    : random(seed), options_(std::move(options)) {
+  partition_cluster(uint64_t seed, const cluster_shape& shape,
+                    partition_node_options options)
+    : random(seed), is_upgraded(shape.is_upgraded),
+      options_(std::move(options)) {
     if (options_.replicas.execution.procedures == nullptr)
       options_.replicas.execution.procedures = &core::redis_data_procedures();
     options_.replicas.execution.now_us = [this] {
@@ -80,21 +98,23 @@ public:
     core::epoch first;
     first.id = {1, 1};
     first.cluster = "test";
-    for (size_t i = 0; i < members; ++i)
-      first.members.push_back(core::test::make_member("n" + std::to_string(i)));
+    for (const auto& data_centre : shape.data_centres)
+      first.members.push_back(core::test::make_member(
+        "n" + std::to_string(first.members.size()), data_centre));
     auto& ks = first.keyspaces.emplace_back();
     ks.name = "default";
-    ks.replication.total = replicas;
+    ks.replication = shape.replication;
     ks.policy = core::conflict_policy::linearizable;
-    ks.partitions = partitions;
+    ks.partitions = shape.partitions;
     ks.hash_tags = true;
-    ks.layout = layout;
+    ks.layout = shape.layout;
+    ks.leaders = shape.leaders;
+    ks.stale_reads_ms = shape.stale_reads_ms;
     views.push_back(std::make_shared<const core::cluster_view>(
       std::make_shared<const core::epoch>(
-        *core::make_next(first, core::found_keyspace{}).next)));
-    nodes.resize(members);
-    for (index i = 0; i < members; ++i)
-      start(i);
+        core::make_next(first, core::found_keyspace{}, is_upgraded)
+          .next.value())));
+    add_nodes();
   }
 
   const core::cluster_view& newest() const {
@@ -122,6 +142,28 @@ public:
           if (x.partition == partition_of(key).index && x.leader == i)
             return i;
     return std::nullopt;
+  }
+  /// By partition: the report of its leader with the highest term.
+  std::map<uint32_t, replica_report> leader_reports() {
+    std::map<uint32_t, replica_report> result;
+    for (index i = 0; i < nodes.size(); ++i)
+      for (auto& w : nodes[i].workers)
+        if (auto* replicas = w.host->replicas())
+          for (const auto& x : replicas->report())
+            if (x.leader == i && result[x.partition].term < x.term)
+              result[x.partition] = x;
+    return result;
+  }
+  /// A stale read that began at `began_ms`, and has just ended, must reflect
+  /// the writes that were acknowledged before the result.
+  uint64_t stale_horizon_ms(uint64_t began_ms) const {
+    auto raft = options_.replicas.raft;
+    raft.round_trip_ms = network.longest_round_trip_ms();
+    auto since_ms
+      = began_ms
+        - core::staleness_limit_ms(newest(), newest().keyspaces().front())
+        - uint64_t{2} * raft.timeout_ticks() * core::raft::tick_ms;
+    return since_ms - network.longest_transit_ms(since_ms);
   }
 
   void start(index i) {
@@ -157,7 +199,7 @@ public:
   /// Drops the frames in flight, as the end of a link's session does.
   void disconnect(index x, index y) {
     for (auto [from, to] : {std::pair{x, y}, std::pair{y, x}}) {
-      links_.erase({from, to});
+      network.reset(from, to);
       if (from != to)
         for (auto& w : nodes[from].workers)
           w.host->disconnected(to);
@@ -165,15 +207,13 @@ public:
   }
   /// Returns false if the change is not valid now.
   bool decide(const core::epoch_change& change) {
-    auto made = core::make_next(newest().epoch(), change);
+    auto made = core::make_next(newest().epoch(), change, is_upgraded);
     if (!made.next)
       return false;
     views.push_back(std::make_shared<const core::cluster_view>(
       newest(), std::make_shared<const core::epoch>(std::move(*made.next))));
-    while (nodes.size() < newest().members()) {
-      nodes.emplace_back().view = views.size() - 1;
-      start(static_cast<index>(nodes.size() - 1));
-    }
+    decided_ms_ = now_ms;
+    add_nodes();
     return true;
   }
   bool is_configured() {
@@ -186,6 +226,18 @@ public:
                     return replicas != nullptr && replicas->is_configured();
                   });
       });
+  }
+
+  /// Each partition has the leader that the epoch prefers, and no move is due.
+  bool is_as_placed() {
+    const auto& ks = newest().keyspaces().front();
+    core::partition_placement placement{newest()};
+    auto reports = leader_reports();
+    auto ids = core::group_ids(ks);
+    return std::all_of(ids.begin(), ids.end(), [&](uint32_t id) {
+      return !reports[id].is_reconfiguring
+             && reports[id].leader == placement.members(ks, id).voters.front();
+    });
   }
 
   /// Whether a running node has heard that all partitions have logged `epoch`.
@@ -225,9 +277,9 @@ public:
     const auto& ks = newest().keyspaces().front();
     if (ks.is_closing() && is_up(0) && is_logged(0, ks.closing_since))
       decide(core::finish_closing{ks.name, ks.closing_since, now_ms * 1000});
-    // Often earlier than on a real node, so that more requests meet it.
     if (const auto& merge = ks.layout.merge;
-        merge && merge->retired && now_ms % 100 == 0 && chance(10))
+        merge && merge->retired && now_ms >= decided_ms_ + retirement_delay_ms
+        && now_ms % 100 == 0 && chance(10))
       decide(
         core::end_split{ks.name, merge->era, core::end_split::outcome::retire});
   }
@@ -241,17 +293,53 @@ public:
 
   std::mt19937_64 random;
   uint64_t now_ms = 1'000'000;
+  /// Must divide 50.
+  uint64_t step_ms = 5;
+  simulated_network network;
   std::deque<node> nodes;
   std::vector<replica_set::view_handle> views;
   uint64_t loss_percent = 0;
   uint64_t bytes_sent = 0;
   uint64_t cpu_us_per_check = 0;
+  /// Real nodes keep the source of a merge for 3 s. Without a delay, more
+  /// requests meet its deletion.
+  uint64_t retirement_delay_ms = 0;
+  /// Frames, flushes and jobs have no random delays.
+  bool is_prompt = false;
+  /// As in `cluster_shape`. It may only become true.
+  bool is_upgraded;
   /// Of the requests that are submitted.
   bool is_patient = false;
   /// A planted bug: membership changes do not wait for the partitions.
   bool finishes_early = false;
 
 private:
+  bool is_done_now(uint64_t percent) {
+    return is_prompt || chance(percent);
+  }
+
+  void add_nodes() {
+    while (nodes.size() < newest().members()) {
+      auto i = static_cast<index>(nodes.size());
+      network.add_node(newest().at(i).data_centre);
+      nodes.emplace_back().view = views.size() - 1;
+      start(i);
+    }
+  }
+
+  core::link_state link_state(index self, index peer) {
+    auto result = network.state(self, peer);
+    result.is_down = !is_up(peer);
+    return result;
+  }
+  uint32_t longest_round_trip_ms(index self) {
+    uint32_t result = 0;
+    for (index peer = 0; peer < nodes.size(); ++peer)
+      if (is_up(peer))
+        result = std::max(result, link_state(self, peer).round_trip_ms);
+    return result;
+  }
+
   worker& host_of(index i, const core::partition_id& partition) {
     auto& all = nodes[i].workers;
     return all[core::worker_of(partition, static_cast<uint32_t>(all.size()))];
@@ -305,16 +393,22 @@ private:
     auto& x = nodes[i];
     const auto& ks = views[x.view]->keyspaces().front();
     auto [source, era] = undecided_change(ks.layout);
-    if (era == 0 || !leads(i, {ks.instance, source}))
-      return x.driver.reset();
-    if (std::exchange(x.split, era) != era || !x.driver)
+    // As on a real node, only a tick notices a change of the leader.
+    auto is_tick = now_ms % 50 == 0;
+    if (std::exchange(x.split, era) != era || era == 0)
+      x.driver.reset();
+    if (era != 0 && is_tick && !leads(i, {ks.instance, source}))
+      x.driver.reset();
+    else if (era != 0 && is_tick && !x.driver)
       x.driver = std::make_shared<core::split_driver>(ks);
+    if (!x.driver)
+      return;
     if (const auto& decision = x.driver->decision(); decision && chance(20))
       decide(*decision);
     if (auto next = x.driver->next_request(now_ms))
       x.gateway->submit(
         {ks.instance, next->partition},
-        {0, next->writes, now_ms + 3000, {{}, std::move(next->operation)}},
+        {0, next->writes, now_ms + 5000, {{}, std::move(next->operation)}},
         [this, driver = x.driver](const core::routed_completion& outcome) {
           if (outcome.what == core::routed_completion::kind::done
               && outcome.result.status == core::operation_status::ok)
@@ -334,6 +428,20 @@ private:
     }
   }
 
+  void receive_frames(index from, index to) {
+    auto& workers = nodes[to].workers;
+    auto& link = network.link(from, to);
+    link.run_receiver(now_ms);
+    for (; !link.arrived.empty() && is_done_now(80); link.arrived.pop_front()) {
+      auto& frame = link.arrived.front();
+      for (auto& part : core::route_frame(
+             std::move(frame.bytes), static_cast<uint32_t>(workers.size())))
+        workers.at(part.worker)
+          .mailbox.emplace_back(
+            from, timed_frame{std::move(part.bytes), frame.sent_ms});
+    }
+  }
+
   void run_node(index i) {
     auto& x = nodes[i];
     if (x.view + 1 < views.size() && chance(5) && x.hears_epochs)
@@ -343,27 +451,25 @@ private:
       return;
     }
     for (index from = 0; from < nodes.size(); ++from)
-      for (auto& queue = links_[{from, i}]; !queue.empty() && chance(80);
-           queue.pop_front())
-        for (auto& part :
-             core::route_frame(std::move(queue.front()),
-                               static_cast<uint32_t>(x.workers.size())))
-          x.workers.at(part.worker)
-            .mailbox.emplace_back(from, std::move(part.bytes));
+      receive_frames(from, i);
     drive_split(i);
     if (now_ms % 50 == 0)
-      x.gateway->tick();
+      x.gateway->tick(longest_round_trip_ms(i));
     for (auto& w : x.workers)
       if (w.paused_until_ms <= now_ms)
         run_worker(i, w);
+    // Transfers stall during a network partition, and continue after it.
+    for (index to = 0; to < nodes.size(); ++to)
+      if (nodes[to].side == x.side)
+        network.link(i, to).run_sender(now_ms);
   }
 
   void run_jobs(node& x, worker& w) {
-    if (!w.finished_jobs.empty() && chance(70))
+    if (!w.finished_jobs.empty() && is_done_now(70))
       for (auto id : std::exchange(w.finished_jobs, {}))
         w.host->job_done(id);
     for (auto& job : std::exchange(w.jobs, {})) {
-      if (!chance(job.is_upkeep ? x.upkeep_speed : x.helper_speed)) {
+      if (!is_done_now(job.is_upkeep ? x.upkeep_speed : x.helper_speed)) {
         w.jobs.push_back(std::move(job));
         continue;
       }
@@ -376,12 +482,14 @@ private:
     auto& x = nodes[i];
     node_conditions conditions{now_ms + x.clock_ahead_ms, true, x.disk_full};
     conditions.rows_are_cached = x.rows_are_cached;
+    conditions.has_failure_codes = is_upgraded;
     run_jobs(x, w);
     for (; !w.mailbox.empty(); w.mailbox.pop_front()) {
       auto& [from, frame] = w.mailbox.front();
-      COVEY_CHECK(w.host->receive(from, frame));
+      network.note_delivery(frame.sent_ms, now_ms);
+      COVEY_CHECK(w.host->receive(from, frame.bytes));
     }
-    if (w.unflushed != 0 && chance(50)) {
+    if (w.unflushed != 0 && is_done_now(50)) {
       x.engine->sync();
       w.host->flushed(std::exchange(w.unflushed, 0));
     }
@@ -391,6 +499,9 @@ private:
         w.host->start_replicas();
         w.unflushed = 0;
       }
+      conditions.link_to = [this, i](index peer) {
+        return link_state(i, peer);
+      };
       w.host->tick(conditions);
       if (views[x.view]->keyspaces().front().layout.has_transactions)
         resolve_parts(x, w);
@@ -399,17 +510,19 @@ private:
     w.unflushed = std::max(w.unflushed, out.flush);
     for (auto& job : out.jobs)
       w.jobs.push_back(std::move(job));
-    for (auto& [to, frame] : out.frames) {
-      bytes_sent += frame.size();
+    for (auto& frame : out.frames) {
+      auto to = frame.peer;
+      bytes_sent += frame.bytes.size();
       if (is_up(to) && nodes[to].side == x.side && !chance(loss_percent))
-        links_[{i, to}].push_back(std::move(frame));
+        network.link(i, to).send(std::move(frame), now_ms);
     }
     for (auto& done : out.completions)
       x.gateway->complete(std::move(done));
   }
 
   partition_node_options options_;
-  std::map<std::pair<index, index>, std::deque<core::shared_bytes>> links_;
+  /// Of the newest epoch.
+  uint64_t decided_ms_ = 0;
   uint64_t cpu_us_ = 0;
 };
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/tests/actors/linearizable/append_clients.hpp"
+#include "covey/tests/actors/linearizable/large_values.hpp"
 
 namespace covey::test {
 
@@ -15,7 +16,7 @@ public:
                 append_clients& keys)
     : cluster_(cluster), history_(history), keys_(keys) {}
 
-  void begin_scan() {
+  void begin_scan(bool may_be_stale = false) {
     auto chain = cluster_.random() % append_clients::chain_count;
     scan x;
     x.spans = {core::keys_with_prefix(keys_.prefix_of(chain))};
@@ -23,6 +24,7 @@ public:
       x.spans = {{keys_.any_key(), cluster_.chance(50) ? keys_.any_key() : ""}};
     x.is_reverse = cluster_.chance(50);
     x.limit = cluster_.chance(50) ? 0 : 5;
+    x.may_be_stale = may_be_stale;
     if (!x.spans.front().empty())
       read_page(x);
   }
@@ -37,7 +39,7 @@ public:
     x.spans.resize(is_ordered() ? 1 : append_clients::chain_count);
     for (size_t i = 0; !is_ordered() && i < x.spans.size(); ++i)
       x.spans[i] = core::keys_with_prefix(keys_.prefix_of(i));
-    release_at_ms_ = cluster_.now_ms + 2 * append_clients::timeout_ms;
+    release_at_ms_ = cluster_.now_ms + 2 * keys_.timeout_ms;
     is_releasing_ = false;
     use_pins(core::snapshot_action::pin_all, [this, x](bool is_pinned) {
       if (!is_pinned)
@@ -71,6 +73,7 @@ private:
     /// What is left to read, beginning with the last.
     std::vector<core::key_span> spans;
     bool is_reverse = false;
+    bool may_be_stale = false;
     uint32_t limit = 0;
     uint64_t snapshot = 0;
     /// In the history.
@@ -94,7 +97,7 @@ private:
     if (action == core::snapshot_action::pin_all)
       x.request = {snapshot_, static_cast<uint64_t>(action)};
     x.writes = true;
-    x.deadline_ms = cluster_.now_ms + append_clients::timeout_ms;
+    x.deadline_ms = cluster_.now_ms + keys_.timeout_ms;
     if (auto* gateway = keys_.any_gateway())
       gateway->transact(x, {}, [done](const core::transaction_outcome& y) {
         const auto* result = std::get_if<core::operation_result>(&y);
@@ -113,13 +116,15 @@ private:
     request.page.slot = core::slot_in(keys_.keyspace(), span.first);
     request.page.max_bytes = 1 << 20;
     request.page.snapshot = x.snapshot;
+    core::routed_request routed{0,
+                                false,
+                                cluster_.now_ms + keys_.timeout_ms,
+                                {{}, encode_operation(request)}};
+    routed.may_be_stale = x.may_be_stale;
+    routed.is_bulk = x.limit == 0;
     gateway->route(
       {{request.page.slot, x.is_reverse ? span.end : span.first}, x.is_reverse},
-      {0,
-       false,
-       cluster_.now_ms + append_clients::timeout_ms,
-       {{}, encode_operation(request)}},
-      [this, x](const core::routed_completion& y) {
+      routed, [this, x](const core::routed_completion& y) {
         if (y.what != core::routed_completion::kind::done)
           end_scan(x);
         else if (y.result.status == core::operation_status::ok)
@@ -141,6 +146,8 @@ private:
     if (!x.spans.empty() && x.spans.back().empty())
       x.spans.pop_back();
     history_.end(x.number);
+    if (x.may_be_stale)
+      keys_.note_stale(x.number);
     note_entries(x, covered, page);
     ++pages;
     if (!x.spans.empty())
@@ -160,7 +167,8 @@ private:
           || (previous != nullptr
               && (x.is_reverse ? *previous <= key : *previous >= key)))
         history_.fail("a page has " + key + " out of its range or order");
-      keys_.note_read(x.number, key, state);
+      if (key != large_values::key)
+        keys_.note_read(x.number, key, state);
       previous = &key;
     }
   }

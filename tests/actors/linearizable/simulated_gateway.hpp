@@ -43,6 +43,9 @@ public:
   uint64_t now_ms() const override {
     return node_.now_ms();
   }
+  uint32_t round_trip_ms() const override {
+    return round_trip_ms_;
+  }
   core::request_id new_attempt_id() override {
     return {node_.random() | 1, node_.random()};
   }
@@ -104,8 +107,9 @@ public:
     if (auto entry = waiting_.extract(x.ticket))
       entry.mapped()(std::move(x));
   }
-  /// Ends pauses.
-  void tick() {
+  /// Ends pauses. The round trip is that to the most distant running node.
+  void tick(uint32_t round_trip_ms) {
+    round_trip_ms_ = round_trip_ms;
     for (auto& f : std::exchange(later_, {}))
       f();
   }
@@ -150,6 +154,7 @@ private:
   core::raft::planted_bug planted_;
   std::map<uint64_t, callback> waiting_;
   uint64_t last_ticket_ = 0;
+  uint32_t round_trip_ms_ = 0;
   std::vector<std::function<void()>> later_;
   core::part_resolver resolver_{*this};
 };

@@ -27,8 +27,9 @@ class spanning_workload {
 public:
   /// The references outlive this object.
   spanning_workload(partition_cluster& cluster, cluster_faults& faults)
-    : clients(cluster, history), scans(cluster, history, clients),
-      feed(cluster, history, clients), cluster_(cluster), faults_(faults) {}
+    : history(cluster.now_ms), clients(cluster, history),
+      scans(cluster, history, clients), feed(cluster, history, clients),
+      cluster_(cluster), faults_(faults) {}
 
   const core::partition_layout& layout() const {
     return clients.keyspace().layout;
@@ -45,13 +46,24 @@ public:
   }
   bool settle() {
     return run_until([this] {
-      return faults_.is_settled() && !scans.has_snapshot() && clients.is_idle();
+      return faults_.is_settled() && !scans.has_snapshot()
+             && clients.in_flight() == 0;
     });
+  }
+
+  /// Splits beside `key`. Returns false if that is not possible now.
+  bool begin_split(const std::string& key) {
+    core::begin_split x{"default"};
+    if (layout().is_ordered)
+      x.after_key = key;
+    else
+      x.slot = core::slot_of(key, true) + cluster_.random() % 2;
+    return cluster_.decide(x);
   }
 
   bool split_twice() {
     do
-      begin_split();
+      begin_split(clients.any_key());
     while (settle() && layout().added.size() < 2);
     return layout().added.size() == 2;
   }
@@ -66,9 +78,10 @@ public:
           core::end_split{"default", now.merge ? now.merge->era : era});
     } else if (cluster_.chance(change_percent)) {
       if (now.added.size() < 2 + cluster_.random() % 2)
-        return begin_split();
-      cluster_.decide(core::begin_merge{
-        "default", now.added[cluster_.random() % now.added.size()].id});
+        begin_split(clients.any_key());
+      else
+        cluster_.decide(core::begin_merge{
+          "default", now.added[cluster_.random() % now.added.size()].id});
     }
   }
 
@@ -114,15 +127,6 @@ public:
   feed_client feed;
 
 private:
-  void begin_split() {
-    core::begin_split x{"default"};
-    if (layout().is_ordered)
-      x.after_key = clients.any_key();
-    else
-      x.slot = core::slot_of(clients.any_key(), true) + cluster_.random() % 2;
-    cluster_.decide(x);
-  }
-
   bool has_overdue_parts() {
     for (auto& node : cluster_.nodes)
       for (auto& worker : node.workers)

@@ -13,7 +13,6 @@ namespace transaction_seeds_test {
 
 using namespace covey;
 using core::raft::planted_bug;
-using test::seed_setting;
 using test::verdict;
 
 namespace {
@@ -23,9 +22,10 @@ using tally = std::map<std::string, size_t>;
 class scenario {
 public:
   scenario(uint64_t seed, bool is_ordered, planted_bug bug)
-    : cluster_(seed, 3 + seed % 3, 3, !is_ordered && seed % 4 == 0 ? 2 : 1,
-               test::options_for(seed, bug),
-               test::layout_with_transactions(is_ordered)),
+    : cluster_(seed,
+               test::shape_for(seed, !is_ordered && seed % 4 == 0 ? 2 : 1,
+                               test::layout_with_transactions(is_ordered)),
+               test::options_for(seed, bug)),
       faults_(cluster_, bug), load_(cluster_, faults_) {
     cluster_.cpu_us_per_check = seed % 7 < 2 ? 8'000 : 0;
     for (auto& x : cluster_.nodes)
@@ -99,7 +99,7 @@ private:
       cluster_.run(20);
     }
     load_.settle();
-    cluster_.run(test::append_clients::timeout_ms);
+    cluster_.run(load_.clients.timeout_ms);
   }
 
   test::partition_cluster cluster_;
@@ -114,9 +114,7 @@ private:
 /// Returns the counts per ten seeds.
 tally run_seeds(uint64_t seeds, const std::function<bool(uint64_t)>& is_ordered,
                 bool has_feed) {
-  auto first = seed_setting("COVEY_SEED", 1);
-  auto count = seed_setting("COVEY_SEEDS",
-                            first == 1 ? covey::test::long_cases(seeds) : 1);
+  auto [first, count] = test::chosen_seeds(seeds);
   tally counts;
   for (auto seed = first; seed < first + count; ++seed) {
     scenario x{seed, is_ordered(seed), planted_bug::none};

@@ -2,6 +2,7 @@
 
 #include "covey/core/base/check.hpp"
 #include "covey/tests/simulation/checks/duplicates.hpp"
+#include "covey/tests/simulation/checks/frames.hpp"
 
 #include <caf/actor_registry.hpp>
 #include <caf/all.hpp>
@@ -17,6 +18,14 @@ namespace {
 
 /// Many times what any seed needs within one millisecond.
 constexpr uint64_t most_steps_at_once = 1'000'000;
+
+bool has_piece(const caf::message& content) {
+  auto result = false;
+  visit_frames(content, [&result](frame_kind kind, std::string_view) {
+    result = result || kind == frame_kind::piece;
+  });
+  return result;
+}
 
 } // namespace
 
@@ -134,13 +143,17 @@ void sim_net::send(host from, host to, uint64_t life,
   }
   if (observer_)
     observer_(from, to, content);
+  // A gap among the pieces of a frame ends the session, so they travel as on
+  // TCP. Only a cut drops them.
+  auto is_reliable = has_piece(content);
   // Between a client and its gateway lies one TCP connection, which repeats
   // nothing; what its own retries repeat, the client knows.
   auto twice = to < first_client && from < first_client
-               && chance(weather_.duplicates) && may_come_twice(content);
+               && chance(weather_.duplicates) && !is_reliable
+               && may_come_twice(content);
   auto copies = twice ? 2 : 1;
   for (int i = 0; i < copies; ++i) {
-    if (chance(weather_.loss)) {
+    if (chance(weather_.loss) && !is_reliable) {
       note_packet(" lost", from, to, p.bytes.size());
       continue;
     }
@@ -153,7 +166,7 @@ void sim_net::send(host from, host to, uint64_t life,
       due += lag->second;
     if (auto far = distances_.find({from, to}); far != distances_.end())
       due += far->second;
-    if (weather_.ordered) {
+    if (weather_.ordered || is_reliable) {
       auto& last = last_due_[{from, to}];
       due = last = std::max(due, last);
     }

@@ -1,0 +1,314 @@
+// Round trips, failover and stale reads among three data centres, in virtual
+// time.
+
+#define CAF_SUITE consensus.regions
+
+#include "covey/tests/actors/linearizable/cluster_faults.hpp"
+#include "covey/tests/actors/linearizable/large_values.hpp"
+
+#include <caf/test/unit_test.hpp>
+
+namespace regions_test {
+
+using namespace covey;
+using node_index = test::partition_cluster::index;
+using command_lines = std::vector<std::vector<std::string>>;
+using names = std::set<std::string>;
+
+namespace {
+
+constexpr uint32_t round_trip_ms = 200;
+
+/// Nodes 0 and 1 are in the east, 2 and 3 in the west, and 4 in the north.
+test::cluster_shape shape_of(std::string_view replication,
+                             const std::string& leaders, uint32_t partitions) {
+  test::cluster_shape result{{"east", "east", "west", "west", "north"},
+                             core::parse_replication(replication).value(),
+                             partitions};
+  result.layout.may_split = result.layout.has_transactions = true;
+  result.leaders = leaders;
+  return result;
+}
+
+test::cluster_shape led_from_the_east(uint32_t partitions) {
+  return shape_of("east:1,west:1,north:1", "east", partitions);
+}
+
+partition_node_options with_large_values() {
+  partition_node_options result;
+  result.replicas.limits.value_bytes = 4 << 20;
+  return result;
+}
+
+struct response {
+  uint64_t elapsed_ms = 0;
+  /// Of the first command; nothing if the request has failed.
+  std::optional<core::reply> reply;
+};
+
+struct cluster : test::partition_cluster {
+  explicit cluster(const test::cluster_shape& shape,
+                   const test::link_quality& quality = {round_trip_ms / 2})
+    : partition_cluster(1, shape, with_large_values()) {
+    is_prompt = true;
+    network.set_quality("east", "west", quality);
+    network.set_quality("east", "north", quality);
+    network.set_quality("west", "north", quality);
+    for (int i = 0; i < 30 && !is_as_placed(); ++i)
+      run(1000);
+    CAF_REQUIRE(is_as_placed());
+    run(2000);
+  }
+
+  /// The commands are atomic. Only a single one may be stale.
+  void begin(node_index via, const command_lines& lines, bool may_be_stale,
+             const std::function<void(response)>& done) {
+    core::command_list list{core::command_mode::atomic, {}, lines};
+    auto finish = [this, done, began_ms = now_ms](bool has_result,
+                                                  std::string_view bytes) {
+      response x{now_ms - began_ms, std::nullopt};
+      if (has_result)
+        x.reply = core::decode_reply(bytes).value().items.at(0);
+      done(std::move(x));
+    };
+    auto writes = lines[0][0] != "get";
+    if (may_be_stale) {
+      core::routed_request x{
+        0, writes, now_ms + 5000, {{}, encode_operation(list)}};
+      x.may_be_stale = true;
+      return nodes[via].gateway->route(
+        {{core::slot_of(lines[0][1], true)}}, x,
+        [finish](const core::routed_completion& y) {
+          finish(y.what == core::routed_completion::kind::done,
+                 y.result.bytes.view());
+        });
+    }
+    core::spanning_request x{0, list, {}, {}, writes, now_ms + 5000};
+    std::vector<std::string> keys;
+    for (const auto& line : lines)
+      x.call_keys.emplace_back(keys.emplace_back(line[1]));
+    nodes[via].gateway->transact(
+      x, keys, [finish](const core::transaction_outcome& y) {
+        const auto* result = std::get_if<core::operation_result>(&y);
+        auto is_ok
+          = result != nullptr && result->status == core::operation_status::ok;
+        finish(is_ok, is_ok ? result->bytes : "");
+      });
+  }
+  response call(node_index via, const std::vector<std::string>& line,
+                bool may_be_stale = false) {
+    std::optional<response> result;
+    begin(via, {line}, may_be_stale, [&result](response x) {
+      result = std::move(x);
+    });
+    while (!result)
+      step();
+    return std::move(*result);
+  }
+  /// "failed" if there is no reply.
+  std::string stale_get(node_index via) {
+    auto reply = call(via, {"get", "k"}, true).reply;
+    return reply ? reply->text : "failed";
+  }
+
+  /// The mean of ten requests by each of twenty clients, which pause for up to
+  /// 100 ms. `request` gets a new number each time.
+  double round_trips(node_index via,
+                     const std::function<command_lines(size_t)>& request) {
+    constexpr size_t total = 200;
+    step_ms = 1;
+    std::multiset<uint64_t> starts_ms;
+    while (starts_ms.size() < 20)
+      starts_ms.insert(now_ms + random() % 100);
+    size_t begun = 0;
+    size_t ended = 0;
+    uint64_t sum_ms = 0;
+    for (; ended < total; step())
+      for (;
+           begun < total && !starts_ms.empty() && *starts_ms.begin() <= now_ms;
+           starts_ms.erase(starts_ms.begin()))
+        begin(via, request(begun++), false, [&](const response& x) {
+          CAF_CHECK(x.reply.has_value());
+          ++ended;
+          sum_ms += x.elapsed_ms;
+          starts_ms.insert(now_ms + random() % 100);
+        });
+    auto result = static_cast<double>(sum_ms) / total / round_trip_ms;
+    CAF_MESSAGE(result << " round trips");
+    return result;
+  }
+
+  /// A hash tag in each partition.
+  std::vector<std::string> tags() const {
+    std::vector<std::string> result(newest().keyspaces().front().partitions);
+    for (int i = 0; std::count(result.begin(), result.end(), "") != 0; ++i) {
+      auto tag = "{" + std::to_string(i) + "}";
+      result[partition_of(tag).index] = tag;
+    }
+    return result;
+  }
+  /// Has "none" if a partition has no leader.
+  names leading_data_centres() {
+    names result;
+    auto reports = leader_reports();
+    for (auto id : core::group_ids(newest().keyspaces().front())) {
+      auto leader = reports[id].leader;
+      result.insert(leader ? newest().at(*leader).data_centre : "none");
+    }
+    return result;
+  }
+};
+
+} // namespace
+
+CAF_TEST(a write or strong read waits once for the nearest majority) {
+  cluster x{led_from_the_east(1)};
+  // One of these nodes leads.
+  for (node_index via : {0, 1})
+    for (const auto& line : command_lines{{"set", "k", "v"}, {"get", "k"}})
+      CAF_CHECK_LESS_OR_EQUAL(x.round_trips(via,
+                                            [&line](size_t) {
+                                              return command_lines{line};
+                                            }),
+                              1.1);
+}
+
+CAF_TEST(a transaction over four partitions takes three round trips) {
+  cluster x{led_from_the_east(4)};
+  auto tags = x.tags();
+  auto request = [&tags](size_t number) {
+    command_lines result;
+    result.reserve(tags.size());
+    for (const auto& tag : tags)
+      result.push_back({"incr", tag + std::to_string(number)});
+    return result;
+  };
+  // Each of the three steps may take as long as a write.
+  CAF_CHECK_LESS_OR_EQUAL(x.round_trips(0, request), 3 * 1.1);
+}
+
+CAF_TEST(an eventual read stays in its data centre) {
+  cluster x{led_from_the_east(1)};
+  x.call(0, {"set", "k", "v"});
+  // First the group is awake, and then it has slept for longer than the limit.
+  for (uint64_t pause_ms : {300, 10'000}) {
+    x.run(pause_ms);
+    for (node_index via = 0; via < 5; ++via) {
+      auto read = x.call(via, {"get", "k"}, true);
+      CAF_CHECK_EQUAL(read.reply.value().text, "v");
+      CAF_CHECK_LESS(read.elapsed_ms, round_trip_ms / 10);
+    }
+  }
+}
+
+CAF_TEST(a keyspace from before the upgrade keeps its strong reads) {
+  auto shape = shape_of("east:1,west:1,north:1", "", 1);
+  shape.is_upgraded = false;
+  cluster x{shape};
+  x.is_upgraded = true;
+  core::alter_keyspace change;
+  change.name = "default";
+  change.leaders = "east";
+  CAF_REQUIRE(x.decide(change));
+  x.run(10'000);
+  CAF_CHECK(x.leading_data_centres() == names{"east"});
+  x.call(0, {"set", "k", "v"});
+  CAF_CHECK_EQUAL(x.stale_get(4), "v");
+  CAF_CHECK_GREATER(x.call(4, {"get", "k"}, true).elapsed_ms, round_trip_ms);
+}
+
+CAF_TEST(a replica that is cut off serves eventual reads until the limit) {
+  cluster x{led_from_the_east(1)};
+  x.call(0, {"set", "k", "old"});
+  x.run(3000);
+  x.nodes[4].side = 1;
+  x.call(0, {"set", "k", "new"});
+  auto acknowledged_ms = x.now_ms;
+  x.run(core::automatic_staleness_ms - 1000);
+  CAF_CHECK_EQUAL(x.stale_get(4), "old");
+  while (x.stale_horizon_ms(x.now_ms) <= acknowledged_ms)
+    x.step();
+  CAF_CHECK_EQUAL(x.stale_get(4), "failed");
+  x.nodes[4].side = 0;
+  x.run(2000);
+  CAF_CHECK_EQUAL(x.stale_get(4), "new");
+}
+
+CAF_TEST(the data centre with a majority leads and never waits for the other) {
+  cluster x{shape_of("east:2,west:1", "", 8)};
+  CAF_CHECK(x.leading_data_centres() == names{"east"});
+  for (const auto& tag : x.tags())
+    CAF_CHECK_LESS(x.call(0, {"set", tag, "v"}).elapsed_ms, round_trip_ms / 4);
+}
+
+CAF_TEST(leaders move down the list of data centres and return ) {
+  cluster x{shape_of("east:2,west:2,north:1", "east,north", 8)};
+  CAF_CHECK(x.leading_data_centres() == names{"east"});
+  x.crash(0);
+  x.run(10'000);
+  CAF_CHECK(x.leading_data_centres() == names{"east"});
+  x.crash(1);
+  x.run(10'000);
+  CAF_CHECK(x.leading_data_centres() == names{"north"});
+  x.start(1);
+  x.run(10'000);
+  CAF_CHECK(x.leading_data_centres() == names{"east"});
+}
+
+CAF_TEST(two data centres carry on within five seconds without the third) {
+  cluster x{led_from_the_east(1)};
+  test::cluster_faults faults{x, core::raft::planted_bug::none};
+  int64_t writes = 0;
+  for (const auto& [lost, via] : std::map<std::string, node_index>{
+         {"east", 2}, {"north", 0}, {"west", 4}}) {
+    CAF_CHECK_EQUAL(x.call(via, {"incr", "k"}).reply.value().number, ++writes);
+    faults.fail_data_centre(lost, false);
+    auto write = x.call(via, {"incr", "k"});
+    CAF_CHECK_EQUAL(write.reply.value().number, ++writes);
+    CAF_CHECK_LESS(write.elapsed_ms, 5000U);
+    faults.heal();
+    x.run(6000);
+  }
+}
+
+CAF_TEST(a large value on a slow link causes no election and holds up nothing) {
+  for (uint64_t mbit_per_s : {20, 4}) {
+    cluster x{led_from_the_east(2), {40, mbit_per_s}};
+    auto before = x.leader_reports();
+    auto other = x.tags().at(1 - x.partition_of(test::large_values::key).index);
+    test::large_values large{x};
+    uint64_t slowest_ms = 0;
+    auto await_large_value = [&] {
+      while (!large.is_idle()) {
+        auto small = x.call(0, {"incr", other});
+        CAF_CHECK(small.reply.has_value());
+        slowest_ms = std::max(slowest_ms, small.elapsed_ms);
+      }
+    };
+    large.begin_write(4, 3'000'000);
+    await_large_value();
+    large.begin_read(4, false);
+    await_large_value();
+    CAF_CHECK_EQUAL(large.successes, 2U);
+    CAF_CHECK_EQUAL(large.read_bytes, 3'000'000U);
+    CAF_CHECK(!large.has_seen_damage);
+    // One transfer takes 1.2 s even at the higher rate.
+    CAF_CHECK_LESS(slowest_ms, 600U);
+    for (const auto& [id, report] : x.leader_reports())
+      CAF_CHECK_EQUAL(report.term, before[id].term);
+  }
+}
+
+CAF_TEST(a split logs nothing in the other partitions) {
+  cluster x{led_from_the_east(128)};
+  auto before = x.leader_reports();
+  CAF_REQUIRE_EQUAL(before.size(), 128U);
+  CAF_REQUIRE(x.decide(core::begin_split{"default", 7}));
+  x.run(8000);
+  auto after = x.leader_reports();
+  CAF_REQUIRE_EQUAL(x.newest().keyspaces().front().layout.added.size(), 1U);
+  for (const auto& [id, report] : before)
+    CAF_CHECK_EQUAL(after[id].applied > report.applied, id == 7);
+}
+
+} // namespace regions_test
