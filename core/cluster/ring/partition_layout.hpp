@@ -223,11 +223,9 @@ struct split_report {
   /// Transactions that hold locks delay the freeze of a split or merge.
   bool awaits_locks = false;
   /// The time that the leader spends on clients' requests, in microseconds per
-  /// second, averaged over the last seconds. It is measured in every keyspace.
+  /// second, averaged over the last seconds. It is measured in every keyspace,
+  /// and is 0 for a second after an election, a split or a merge.
   uint32_t cost_us = 0;
-  /// False while `cost_us` says too little: for the first three seconds of a
-  /// leader, and after a split or merge.
-  bool has_cost = false;
   sustained_load load{};
 };
 

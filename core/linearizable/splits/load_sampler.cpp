@@ -10,7 +10,6 @@ namespace {
 
 constexpr uint64_t load_second_us = 1'000'000;
 constexpr uint64_t load_samples_per_second = 100;
-constexpr uint64_t seconds_until_cost = 3;
 /// Half of the least cost at which a partition splits, so that a short dip does
 /// not start the ten seconds again.
 constexpr uint32_t min_sampled_cost_us = 50'000;
@@ -85,18 +84,13 @@ void load_sampler::follow(const split_settings& settings, uint64_t now_us) {
 
 bool load_sampler::is_due(uint64_t now_us) const {
   return now_us >= second_began_us_ + load_second_us
-         && (!has_cost() || cost_us() != 0 || last_weight_ != 0
-             || second_.weight() != 0);
+         && (cost_us() != 0 || last_weight_ != 0 || second_.weight() != 0);
 }
 
 uint32_t load_sampler::cost_us() const {
   return static_cast<uint32_t>(
     std::accumulate(costs_.begin(), costs_.end(), uint64_t{0})
     / std::clamp<uint64_t>(seconds_, 1, costs_.size()));
-}
-
-bool load_sampler::has_cost() const {
-  return seconds_ >= seconds_until_cost;
 }
 
 } // namespace covey::core

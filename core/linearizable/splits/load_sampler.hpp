@@ -36,7 +36,6 @@ public:
   bool is_due(uint64_t now_us) const;
   /// As in `split_report`.
   uint32_t cost_us() const;
-  bool has_cost() const;
   const sustained_load& load() const {
     return load_;
   }

@@ -89,7 +89,6 @@ split_report partition_splits::report() const {
   result.measured_bytes = size_.bytes();
   result.awaits_locks = source_.awaits_locks() || merge_source_.awaits_locks();
   result.cost_us = load_.cost_us();
-  result.has_cost = load_.has_cost();
   result.load = load_.load();
   return result;
 }

@@ -81,9 +81,8 @@ CAF_TEST_FIXTURE_SCOPE(load_tests, timed_keyspace)
 CAF_TEST(a leader reports its cost in a keyspace without splits) {
   auto& side = sides.at(0);
   side.context.split = {};
-  CAF_CHECK(!run_for(2, {{"a", 30'000}}).has_cost);
   auto report = run_for(20, {{"a", 30'000}});
-  CAF_CHECK(report.has_cost && !report.load.advice && !report.load.hot_key);
+  CAF_CHECK(!report.load.advice && !report.load.hot_key);
   CAF_CHECK_EQUAL(report.cost_us, 300'000U);
   CAF_CHECK_EQUAL(run_for(2, {}).cost_us, 180'000U);
   CAF_CHECK_EQUAL(run_for(3, {}).cost_us, 0U);
@@ -91,15 +90,10 @@ CAF_TEST(a leader reports its cost in a keyspace without splits) {
   CAF_CHECK(!side.leader->has_chores(side.context.now_ms, true));
 }
 
-CAF_TEST(the cost is unknown for a moment after an election or a split) {
-  CAF_CHECK(run_for(4, {}).has_cost);
-  sides.at(0).elect();
-  CAF_CHECK(!run_for(1, {}).has_cost);
-  CAF_CHECK(run_for(3, {{"a", 1000}}).has_cost);
+CAF_TEST(a split resets the cost) {
+  CAF_CHECK_EQUAL(run_for(4, {{"a", 1000}}).cost_us, 10'000U);
   split_at(8192);
-  CAF_CHECK(!run_for(1, {}).has_cost);
-  auto report = run_for(3, {});
-  CAF_CHECK(report.has_cost && report.cost_us == 0);
+  CAF_CHECK_EQUAL(sides.at(0).leader->report_splits().cost_us, 0U);
 }
 
 CAF_TEST(backups and restores and copies cost nothing) {
