@@ -92,8 +92,7 @@ void write_layout(byte_writer& out, const partition_layout& x) {
   out.u8(static_cast<uint8_t>(
     (x.pending ? layout_has_split : 0) | (x.is_ordered ? layout_is_ordered : 0)
     | (x.has_transactions ? layout_has_transactions : 0)
-    | (x.merge ? layout_has_merge : 0)
-    | (x.merges != 0 ? layout_has_merged : 0)
+    | (x.merge ? layout_has_merge : 0) | (x.merges != 0 ? layout_has_merged : 0)
     | (x.skipped_labels.empty() ? 0 : layout_skips_labels)));
   if (x.pending) {
     out.u32(x.pending->source);
