@@ -122,8 +122,9 @@ std::vector<keyspace_option> make_keyspace_options() {
   COVEY_OPTION_ROW(tag, member, member, __VA_ARGS__)
 #include "covey/core/cluster/ring/keyspace_options.def"
 #undef COVEY_OPTION_ROW
+  const keyspace defaults;
   for (auto& option : result)
-    option.initial = option.value_in({});
+    option.initial = option.value_in(defaults);
   return result;
 }
 

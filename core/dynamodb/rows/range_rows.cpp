@@ -54,11 +54,11 @@ void fill_slice(leader_call& call, const table_schema& schema) {
   auto is_reverse = call.in.u8() != 0;
   auto counts_only = call.in.u8() != 0;
   auto fetches_items = call.in.u8() != 0;
-  page_filler filler{{},
-                     call.in.varint(),
-                     call.in.varint(),
-                     counts_only,
-                     read_condition(call.in)};
+  page_filler filler;
+  filler.item_room = call.in.varint();
+  filler.byte_room = call.in.varint();
+  filler.counts_only = counts_only;
+  filler.filter = read_condition(call.in);
   auto& page = filler.page;
   auto end_page_at = [&](const stored_item& x) {
     if (filler.is_full())
