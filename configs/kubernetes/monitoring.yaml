@@ -230,6 +230,28 @@ spec:
         for: 15m
         labels:
           severity: ticket
+      - alert: CoveyLocksOld
+        annotations:
+          action: Requests for these keys fail. Run 'covey status', and check that every
+            partition of the keyspace has a leader and that the leaders reach each other.
+          runbook: docs/how-to/troubleshoot.md#keys-stay-locked
+          summary: '{{ $labels.instance }}: keys of {{ $labels.keyspace }} have been locked
+            for {{ $value | humanizeDuration }}'
+        expr: covey_keyspace_oldest_lock_seconds > 30
+        for: 1m
+        labels:
+          severity: page
+      - alert: CoveyLeadersMisplaced
+        annotations:
+          action: Requests from the preferred data centre are slower. Run 'covey status',
+            and start the replicas there, or check their disks and network.
+          runbook: docs/how-to/troubleshoot.md#leaders-are-in-the-wrong-data-centre
+          summary: '{{ $labels.instance }} leads {{ $value }} partitions of {{ $labels.keyspace
+            }} outside the preferred data centre'
+        expr: covey_keyspace_misplaced_leaders > 0
+        for: 15m
+        labels:
+          severity: ticket
       - alert: CoveyCertificateExpires
         annotations:
           action: Check the dates of the node's certificate and of the CA, and replace
