@@ -38,7 +38,7 @@ void call_table(api_exchange& x, const table_ptr& table, store_call call,
 /// For a call that any replica can run.
 template <class Done>
 void read_eventually(api_exchange& x, const table_record& table,
-                     store_call call, Done done, error_handler on_error) {
+                     store_call&& call, Done done, error_handler on_error) {
   x.parts().eventual.run(
     std::move(call), table.schema,
     with_table_reply(x, std::move(done), std::move(on_error)));
