@@ -58,7 +58,7 @@ CAF_TEST(a login replaces the certificate until RESET) {
   CAF_CHECK_EQUAL(code("AUTH writer wrong"), "-WRONGPASS");
   CAF_CHECK_EQUAL(code("AUTH secret"), "-WRONGPASS");
   CAF_CHECK_EQUAL(run("ACL WHOAMI"), "$6 reader");
-  CAF_CHECK_EQUAL(code("HELLO 3 AUTH writer secret"), "%7");
+  CAF_CHECK_EQUAL(code("HELLO 3 AUTH writer secret"), "%8");
   CAF_CHECK_EQUAL(run("ACL WHOAMI", "SET k v", "RESET"),
                   "$6 writer +OK +RESET");
   CAF_CHECK_EQUAL(code("SET k v"), "-NOPERM");

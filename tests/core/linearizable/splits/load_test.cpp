@@ -1,6 +1,6 @@
 // What a partition costs its leader, and the splits and merges that follow.
 
-#define CAF_SUITE core.partition_load
+#define CAF_SUITE core.load
 
 #include "covey/core/linearizable/rows/head_scan.hpp"
 #include "covey/tests/core/cluster/changes/keyspace_fixture.hpp"
