@@ -89,7 +89,7 @@ covey_slow_tests(process.release_from_git_history process.conversion process.reg
 # The longest scenarios, and those that leave little of the machine to other tests.
 foreach(name autoscale availability balance batches clocks data_centres disaster durability dynamodb_faults
         dynamodb_regions failing_files forming join kill linearizable_backup linearizable_disaster linearizable_members
-        linearizable_recovery linearizable_redis long_operations memcached_clients membership merge
+        linearizable_recovery linearizable_redis load_split long_operations memcached_clients membership merge
         mergeable_purge moves ordered overload package purge quota_faults quotas redis_apps
         redis_failover region_apps region_leaders released_data_shards replication reshard restored
         slow_links split ${port_tests})
