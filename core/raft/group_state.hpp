@@ -89,7 +89,7 @@ struct options {
 };
 
 /// Whether a peer's silence during a tick has a known, harmless cause. An empty
-/// function excuses nobody.
+/// function excuses no peer.
 using silence_excuse = std::function<bool(voter_id)>;
 
 struct group_state {

@@ -6,8 +6,8 @@
 
 namespace covey::core {
 
-// The values of `keyspace::stale_reads_ms` that are no limit. With 0, nobody
-// has chosen one, and all reads are strong.
+// The values of `keyspace::stale_reads_ms` that are no limit. With 0, the
+// option is not set, and all reads are strong.
 /// "auto": a read may be stale only if it would otherwise wait for another data
 /// centre.
 inline constexpr uint32_t automatic_stale_reads = 1;
