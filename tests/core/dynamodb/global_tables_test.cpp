@@ -197,6 +197,39 @@ CAF_TEST(a region has its own overrides and deletion protection) {
   CAF_CHECK(describe("items")["DeletionProtectionEnabled"] == true);
 }
 
+CAF_TEST(protection from a region without a replica holds in the others) {
+  who.region = "elsewhere";
+  update("items", R"({"DeletionProtectionEnabled": true})");
+  ok("UpdateTable", request("Create", {"west"}));
+  who.region = "west";
+  CAF_CHECK(
+    message_of("DeleteTable", request_for("items", "{}")).find("protected")
+    != std::string::npos);
+  update("items", R"({"DeletionProtectionEnabled": false})");
+  ok("DeleteTable", request_for("items", "{}"));
+}
+
+CAF_TEST(protection outlasts the removal of the other replicas) {
+  ok("UpdateTable", request("Create", {"west"}));
+  who.region = "elsewhere";
+  update("items", R"({"DeletionProtectionEnabled": true})");
+  who.region = "east";
+  ok("UpdateTable", request("Delete", {"west"}));
+  CAF_CHECK(describe("items")["DeletionProtectionEnabled"] == true);
+}
+
+CAF_TEST(an update in a region replaces its override) {
+  update("items", R"({"ReplicaUpdates": [{"Create": {"RegionName": "west",
+    "TableClassOverride": "STANDARD_INFREQUENT_ACCESS"}}]})");
+  who.region = "west";
+  update("items", R"({"TableClass": "STANDARD"})");
+  CAF_CHECK(describe("items").dump().find("INFREQUENT") == std::string::npos);
+}
+
+CAF_TEST(only a valid name of a region is put into a command) {
+  CAF_CHECK(is_refused(request("Create", {"x'; ls"}), "name of a data centre"));
+}
+
 CAF_TEST(the replicas follow all that release 0.4 reads of a record) {
   dynamodb::table_record x{"items"};
   auto ordinary = encode(x);

@@ -110,11 +110,15 @@ global_table decode_global_table(std::string_view bytes) {
 table_settings settings_in_region(const table_record& table,
                                   const std::string& region) {
   auto result = decode_table_settings(table.settings);
-  auto replicas = decode_global_table(table.replicas).replicas;
-  auto own = replicas.find(region);
-  if (own == replicas.end())
+  auto global = decode_global_table(table.replicas);
+  auto own = global.replicas.find(region);
+  if (own == global.replicas.end())
     return result;
-  result.is_protected = own->second.is_protected;
+  // The last replica stands for the table, which a client in a region without a
+  // replica may have protected.
+  result.is_protected
+    = own->second.is_protected
+      || (result.is_protected && !global.has_replica_outside(region));
   if (!own->second.kms_key.empty())
     result.kms_key = own->second.kms_key;
   if (!own->second.table_class.empty())

@@ -2,7 +2,9 @@
 
 #include "covey/core/dynamodb/api/tables/replica_update.hpp"
 
-#include "covey/core/dynamodb/api/tables/table_parameters.hpp"
+#include "covey/core/base/name.hpp"
+
+#include <utility>
 
 namespace covey::core::dynamodb {
 
@@ -121,8 +123,13 @@ void check_regions(const replica_update& update, const std::string& own,
       refuse("Cannot add or delete the local region " + own
              + " through ReplicaUpdates. It is the region of the request's "
                "signature; list only the others.");
-    if (x.what == replica_verb::create)
-      added.insert(x.region);
+    if (x.what != replica_verb::create)
+      continue;
+    // The advice below puts the name into a command.
+    if (!is_name(x.region))
+      refuse_parameter("RegionName must be the name of a data centre; 'covey "
+                       "status' lists them");
+    added.insert(x.region);
   }
   if (auto advice = regions.advice(added); !advice.empty())
     refuse(advice);
@@ -168,9 +175,13 @@ void apply_replica_update(table_record& table, const replica_update& update,
   check_regions(update, region, regions);
   auto settings = decode_table_settings(table.settings);
   auto global = decode_global_table(table.replicas);
-  // Clients that do not care about regions sign with an arbitrary one.
-  if (global.replicas.empty() && regions.is_planned(region))
-    global.replicas[region].is_protected = settings.is_protected;
+  // Clients that do not care about regions sign with an arbitrary one. Their
+  // protection stays in the table's settings.
+  if (global.replicas.empty() && regions.is_planned(region)) {
+    global.replicas[region].is_protected
+      = std::exchange(settings.is_protected, false);
+    table.settings = encode(settings);
+  }
   if (!global.has_replica_outside(region))
     global.is_strong = update.is_strong.value_or(false);
   else if (update.is_strong.value_or(global.is_strong) != global.is_strong)
@@ -189,15 +200,22 @@ void apply_replica_update(table_record& table, const replica_update& update,
   table.replicas.clear();
 }
 
-bool protect_replica(table_record& table, const std::string& region,
-                     bool is_protected) {
+void apply_replica_options(table_record& table, const std::string& region,
+                           table_options& options) {
   auto global = decode_global_table(table.replicas);
-  auto own = global.replicas.find(region);
-  if (own == global.replicas.end())
-    return false;
-  own->second.is_protected = is_protected;
+  auto found = global.replicas.find(region);
+  if (found == global.replicas.end())
+    return;
+  auto& own = found->second;
+  own.is_protected = options.is_protected.value_or(own.is_protected);
+  if (global.has_replica_outside(region))
+    options.is_protected.reset();
+  // The table's new value would not show through an override.
+  if (options.table_class)
+    own.table_class.clear();
+  if (options.kms_key)
+    own.kms_key.clear();
   table.replicas = encode(global);
-  return true;
 }
 
 } // namespace covey::core::dynamodb

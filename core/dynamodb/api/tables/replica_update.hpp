@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/core/dynamodb/api/tables/global_table.hpp"
+#include "covey/core/dynamodb/api/tables/table_parameters.hpp"
 
 namespace covey::core::dynamodb {
 
@@ -29,9 +30,9 @@ replica_update read_replica_update(json_value request);
 void apply_replica_update(table_record& table, const replica_update& update,
                           const std::string& region, const store& data);
 
-/// Each region of a global table has its own deletion protection. False if the
-/// table has no replica in this one.
-bool protect_replica(table_record& table, const std::string& region,
-                     bool is_protected);
+/// Each region of a global table has its own deletion protection, which is
+/// then taken out of `options`, and may override other options.
+void apply_replica_options(table_record& table, const std::string& region,
+                           table_options& options);
 
 } // namespace covey::core::dynamodb

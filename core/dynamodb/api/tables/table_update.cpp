@@ -212,9 +212,7 @@ void apply_table_update(table_record& table, const table_update& update,
   auto settings = decode_table_settings(table.settings);
   auto now_ms = data.date_ms();
   auto options = update.options;
-  if (options.is_protected
-      && protect_replica(table, region, *options.is_protected))
-    options.is_protected.reset();
+  apply_replica_options(table, region, options);
   apply_options(settings, options, now_ms);
   for (const auto& name : update.deleted)
     delete_index(table, settings, name);
