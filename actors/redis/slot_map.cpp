@@ -3,6 +3,7 @@
 #include "covey/actors/ports/availability.hpp"
 #include "covey/actors/redis/redis_commands.hpp"
 #include "covey/core/cluster/changes/partition_placement.hpp"
+#include "covey/core/cluster/ring/stale_reads.hpp"
 
 #include <algorithm>
 
@@ -111,13 +112,15 @@ std::vector<slot_run> partition_runs(const redis_host& host,
 
 /// Some clients learn only of masters that have slots. They need the other
 /// members after a failure, so each gets the last slot of the longest run.
+/// A client that has sent READONLY also learns of replicas.
 void add_spare_slots(std::vector<slot_run>& runs,
-                     const std::vector<member_index>& members) {
+                     const std::vector<member_index>& members,
+                     bool knows_replicas) {
   std::vector<bool> is_listed(core::max_members);
   for (const auto& run : runs) {
     is_listed[run.home] = true;
     for (auto m : run.replicas)
-      is_listed[m] = true;
+      is_listed[m] = is_listed[m] || knows_replicas;
   }
   for (auto m : members) {
     if (is_listed[m])
@@ -154,17 +157,16 @@ std::vector<slot_run> slot_map(const redis_host& host,
   if (ks == nullptr)
     return {};
   auto is_local = !ks->is_linearizable() && uses_local_level(host, scope);
-  auto result
-    = has_leaders(host, ks->id)
-        ? partition_runs(host, *ks, staleness_limit_ms(host, client) != 0)
-        : runs_of(host, *ks, is_local);
+  auto result = has_leaders(host, ks->id) ? partition_runs(
+                  host, *ks, core::staleness_limit_ms(host.view(), *ks) != 0)
+                                          : runs_of(host, *ks, is_local);
   auto members = redis_members(host);
   auto is_far = [&](member_index m) {
     return is_local && !is_in_same_centre(host, m);
   };
   members.erase(std::remove_if(members.begin(), members.end(), is_far),
                 members.end());
-  add_spare_slots(result, members);
+  add_spare_slots(result, members, client.accepts_stale_reads);
   return result;
 }
 

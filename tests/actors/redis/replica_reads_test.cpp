@@ -134,12 +134,13 @@ CAF_TEST(a node in the minority keeps a stale reader until the limit) {
   CAF_CHECK(session->ends());
 }
 
-CAF_TEST(only a client that reads from replicas is told of them) {
+CAF_TEST(every client is told of replicas that may serve reads) {
   host.known_roles[0] = {core::member_index{3}, {3, {0, 1, 3}}};
   auto runs = slot_map();
   CAF_REQUIRE_EQUAL(runs.size(), 4u);
   CAF_CHECK_EQUAL(runs[0].home, 3);
-  CAF_CHECK(runs[0].replicas.empty());
+  CAF_CHECK_EQUAL(runs[0].replicas.size(), 2u);
+  // Until READONLY, each node also remains a master.
   CAF_CHECK(!says("CLUSTER NODES", "slave"));
   run("READONLY");
   runs = slot_map();
