@@ -47,13 +47,14 @@ void cost_history::update(const cluster_view& view, balance_input& in,
 
 void cost_history::note_moves(const cluster_view& view,
                               const balance_plan& plan, uint64_t now_ms) {
-  // A move for the numbers of leaders must not delay one for load.
+  // A move for the numbers of leaders must not delay one for load. After a
+  // cancelled move, the partition still needs another place.
   for (const auto& x : plan.moves)
     if (x.reason != move_reason::running && x.reason != move_reason::leaders)
       entries_[{view.find_keyspace(x.change.keyspace)->instance,
                 x.change.partition}]
         .rests_until_ms
-        = now_ms + rest_ms;
+        = now_ms + (x.reason == move_reason::cancel ? rest_ms / 10 : rest_ms);
 }
 
 } // namespace covey::core

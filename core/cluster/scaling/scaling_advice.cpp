@@ -158,7 +158,13 @@ private:
   }
 
   scaling_advice by_load() const {
-    if (auto advice = by_planned_load())
+    // No move or split relieves the load that is not the leaders'.
+    auto other_load = median(load_, [](const node_load& x) {
+      return x.busy
+             - static_cast<double>(x.leaders.cost_us) / worker_capacity_us;
+    });
+    if (auto advice
+        = other_load <= goals_.busy ? by_planned_load() : std::nullopt)
       return *advice;
     if (busy_ > goals_.busy)
       return add("CPU usage on most nodes is " + percent(busy_)

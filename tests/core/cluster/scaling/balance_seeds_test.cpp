@@ -274,6 +274,11 @@ CAF_TEST(a node is added only if moves or splits can use it) {
   CAF_CHECK(mentions(advice_for(1, false, 0.9).why,
                      "run 'covey keyspace alter default --splits auto'"));
   CAF_CHECK(mentions(advice_for(1, true, 0.9).why, "has yet to split"));
+  // All nodes are above the target without that leader.
+  auto loaded = three_nodes(1, false);
+  loaded.costs[0] = 0.9;
+  loaded.run(3);
+  CAF_CHECK(loaded.advice(0.95).what == scaling::add);
   // The median node is below the target.
   CAF_CHECK(advice_for(4, false, 0.4).what == scaling::add);
   auto x = three_nodes(8);
