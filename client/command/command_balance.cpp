@@ -4,6 +4,7 @@
 #include "covey/client/command/commands.hpp"
 #include "covey/client/command/report.hpp"
 #include "covey/client/command/table.hpp"
+#include "covey/client/command/warnings.hpp"
 #include "covey/client/import/json_lines.hpp"
 #include "covey/core/cluster/changes/partition_planner.hpp"
 #include "covey/messages/partition_health.hpp"
@@ -149,7 +150,21 @@ void pause_all_members(const options& opts, client& kv,
   }
 }
 
-int switch_balancing(const options& opts, client& kv) {
+/// The end of balancing resets the options that older releases do not have.
+void warn_of_reset_options(const wire::StatusReply& before) {
+  for (const auto& k : before.keyspaces()) {
+    auto flags = k.leaders().empty() ? "" : " --leaders " + k.leaders();
+    flags += k.stale_reads().empty() ? "" : " --stale-reads " + k.stale_reads();
+    if (!flags.empty())
+      print_warning("balance", "options of keyspace " + k.name()
+                                 + " were reset; after 'covey balance resume', "
+                                   "restore them with 'covey keyspace alter "
+                                 + k.name() + flags + '\'');
+  }
+}
+
+int switch_balancing(const options& opts, client& kv,
+                     const wire::StatusReply& before) {
   using request = wire::MemberRequest;
   request in;
   in.set_verb(opts.verb == "pause"    ? request::PAUSE_BALANCING
@@ -158,6 +173,8 @@ int switch_balancing(const options& opts, client& kv) {
   auto reply = kv.change_members(in, opts.request);
   if (auto code = static_cast<errc>(reply.code()); code != errc::none)
     return report(opts.command, {code, reply.text(), false, false});
+  if (opts.verb == "end")
+    warn_of_reset_options(before);
   std::string change = opts.verb == "pause"    ? "balancing is paused"
                        : opts.verb == "resume" ? "balancing is resumed"
                                                : "balancing has ended";
@@ -179,7 +196,7 @@ int run_balance(const options& opts, client& kv) {
   if (opts.verb == "end")
     pause_all_members(opts, kv, status);
   if (!opts.verb.empty())
-    return switch_balancing(opts, kv);
+    return switch_balancing(opts, kv, status);
   auto overview = survey_balance(opts, status);
   print(opts.json ? json_text(balance_json(overview), 2) + '\n'
                   : balance_text(status, overview));

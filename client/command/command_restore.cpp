@@ -64,6 +64,16 @@ wire::KeyspaceRequest request_to_create(const wire::KeyspaceStatus& s,
   return request;
 }
 
+/// Whether the cluster has all data centres of a `--leaders` list.
+bool can_lead(const std::string& leaders, const wire::StatusReply& status) {
+  auto names
+    = core::parse_name_list(leaders).value_or(std::vector<std::string>{});
+  for (const auto& m : status.members())
+    names.erase(std::remove(names.begin(), names.end(), m.data_centre()),
+                names.end());
+  return names.empty();
+}
+
 class restore_run {
 public:
   restore_run(const options& opts, client& kv) : opts_(opts), kv_(kv) {}
@@ -96,7 +106,8 @@ private:
   /// Replaces the empty keyspace `here`, and updates `here`.
   int recreate(const backup_keyspace& ks, wire::KeyspaceStatus& here);
   void warn_of_settings(const backup_keyspace& ks,
-                        const wire::KeyspaceStatus& here) const;
+                        const wire::KeyspaceStatus& here,
+                        bool has_leaders) const;
   int replace(const wire::KeyspaceStatus& next);
   int set_read_only(const std::string& name, bool is_on);
   int check_empty(const std::string& name, const core::consistency& level,
@@ -218,8 +229,9 @@ int restore_run::recreate(const backup_keyspace& ks,
   print_warning(
     "restore",
     "keyspace " + here.name() + " is empty and has the policy " + here.policy()
-      + "; it refuses writes until it is created again with the backup's "
-        "settings and the policy linearizable");
+      + "; it refuses writes until it is created again with the policy "
+        "linearizable and the backup's settings, except replication, hash "
+        "tags and quotas");
   // The records of deleted keys are stored by these two settings.
   auto next = ks.settings;
   next.set_replication(here.replication());
@@ -282,7 +294,8 @@ int restore_run::check_target(const backup_keyspace& ks,
 
 /// An existing keyspace keeps its settings: its operator may have chosen them.
 void restore_run::warn_of_settings(const backup_keyspace& ks,
-                                   const wire::KeyspaceStatus& here) const {
+                                   const wire::KeyspaceStatus& here,
+                                   bool has_leaders) const {
   const auto& saved = ks.settings;
   if (here.policy() != saved.policy())
     print_warning("restore", "keyspace " + here.name() + " has the policy "
@@ -309,7 +322,8 @@ void restore_run::warn_of_settings(const backup_keyspace& ks,
         && (option.rules.is_quota
             || (option.tag != 0 && find_option(here, option)
                 && here.policy() == saved.policy()))
-        && option.rules.why_fixed.empty())
+        && option.rules.why_fixed.empty()
+        && (has_leaders || option.key != std::string_view{"leaders"}))
       compare(option.key, find_option(here, option).value_or(option.initial),
               *then);
   if (!is_linearizable(here) && !is_linearizable(saved)) {
@@ -515,7 +529,7 @@ int restore_run::run() {
       return code;
   for (const auto* ks : wanted) {
     if (const auto* here = find_keyspace(status, name_of(*ks)))
-      warn_of_settings(*ks, *here);
+      warn_of_settings(*ks, *here, can_lead(ks->settings.leaders(), status));
     note_begin(*ks);
   }
   catch_interrupt();

@@ -62,11 +62,14 @@ std::optional<data_centre_lags> ask_for_lags(const options& opts,
   return result;
 }
 
-std::vector<std::string> outage_warnings(const wire::StatusReply& s,
+std::vector<std::string> status_warnings(const wire::StatusReply& s,
                                          const partition_survey& survey) {
   std::vector<std::string> result;
   for (const auto& x : outage_risks(s, survey.partitions()))
     result.push_back(x.problem + "; " + x.advice + " '" + x.command + '\'');
+  if (s.balance().paused())
+    result.emplace_back(
+      "balancing is paused; run 'covey balance resume' to continue");
   return result;
 }
 
@@ -98,7 +101,7 @@ std::string status_json(const wire::StatusReply& s,
     object["partitions"] = partitions.json();
     object["leaders"] = partitions.leaders_json();
   }
-  object["warnings"] = outage_warnings(s, partitions);
+  object["warnings"] = status_warnings(s, partitions);
   return json_text(object, 2) + '\n';
 }
 
@@ -152,7 +155,7 @@ std::string status_text(const wire::StatusReply& s,
   result += members.str() + data_centres_text(data_centres_of(s, is_connected));
   if (lags)
     result += '\n' + lags->str();
-  auto warnings = outage_warnings(s, partitions);
+  auto warnings = status_warnings(s, partitions);
   result += warnings.empty() ? "" : "\n";
   for (const auto& line : warnings)
     result += "warning: " + line + '\n';

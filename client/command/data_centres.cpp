@@ -53,6 +53,9 @@ data_centre_lags::data_centre_lags(const wire::StatusReply& members) {
   for (const auto& m : members.members())
     silent_.emplace_back(m.data_centre(), m.name());
   auto all = data_centres_of(members, is_connected);
+  has_lost_one_ = std::any_of(all.begin(), all.end(), [](const auto& x) {
+    return x.up.empty();
+  });
   for (const auto& x : all)
     for (const auto& y : all)
       if (x.name != y.name)
@@ -107,8 +110,12 @@ std::string data_centre_lags::str() const {
     result += std::to_string(marked_slots_)
               + " slots are marked for repair: replicas are missing writes "
                 "that hints do not cover\n";
-  return result.empty() ? "all data centres are up to date with each other\n"
-                        : result;
+  if (!result.empty())
+    return result;
+  // Linearizable keyspaces keep no hints.
+  return has_lost_one_
+           ? "no hints are pending, but a data centre is unreachable\n"
+           : "all data centres are up to date with each other\n";
 }
 
 void data_centre_lags::add_to(ordered_json& object) const {

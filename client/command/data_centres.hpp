@@ -45,6 +45,7 @@ private:
   /// Data centres of the members that have not answered.
   std::vector<std::pair<std::string, std::string>> silent_;
   uint64_t marked_slots_ = 0;
+  bool has_lost_one_ = false;
 };
 
 } // namespace covey::client

@@ -7,6 +7,7 @@
 #include "covey/messages/keyspace_fields.hpp"
 #include "covey/messages/partition_health.hpp"
 
+#include <algorithm>
 #include <cstdio>
 #include <map>
 #include <nlohmann/json.hpp>
@@ -126,6 +127,25 @@ std::string option_lines(const wire::StatusReply& s,
       .append("\n");
   }
   return result;
+}
+
+/// A keyspace lacks the option if it is older than an upgrade, or if it was
+/// founded before all members had started.
+std::string strong_reads_line(const wire::StatusReply& s) {
+  const auto& members = s.members();
+  auto is_elsewhere = [&members](const auto& m) {
+    return m.data_centre() != members.begin()->data_centre();
+  };
+  std::string names;
+  for (const auto& k : s.keyspaces())
+    if (k.partitions() != 0 && k.stale_reads().empty())
+      names += (names.empty() ? "" : ", ") + k.name();
+  if (names.empty()
+      || std::none_of(members.begin(), members.end(), is_elsewhere))
+    return {};
+  return "stale-reads is not set for " + names
+         + ", so eventual reads go to the leader; see 'covey keyspace alter "
+           "--help'\n";
 }
 
 } // namespace
@@ -248,6 +268,7 @@ std::string keyspaces_text(const wire::StatusReply& s) {
       text += "keyspace " + k.name() + " allows manual splits\n";
   for (const auto& option : core::keyspace_options())
     text += option_lines(s, option);
+  text += strong_reads_line(s);
   for (const auto& k : s.keyspaces())
     if (!k.closing().empty())
       text += "keyspace " + k.name() + " is being " + k.closing()

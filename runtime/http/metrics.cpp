@@ -57,6 +57,8 @@ constexpr metric_family derived_metrics[] = {
   {"keyspace_quota_rejections_total", "counter", "keyspace,quota",
    "Requests that this node has refused or delayed for the `size` or `rate` "
    "quota."},
+  {"balancing_paused", "gauge", "",
+   "1 after `covey balance pause`, otherwise 0."},
   {"keyspace_leaders", "gauge", "keyspace,data_centre",
    "Partitions of a linearizable keyspace that this node leads, with the "
    "node's data centre."},
@@ -252,6 +254,8 @@ struct leader_totals {
 };
 
 void add_leaders(const wire::StatusReply& status, exposition& out) {
+  out.add(derived_metric("balancing_paused"), {},
+          status.balance().paused() ? "1" : "0");
   leader_locations locations{status};
   std::map<std::string, leader_totals> totals;
   for (const auto& x : status.partitions())

@@ -71,6 +71,15 @@ CAF_TEST(hints are added up over the nodes that keep them) {
   CAF_CHECK_EQUAL(object["unanswered"].size(), 2u);
 }
 
+CAF_TEST(a data centre that is cut off is not called up to date) {
+  auto s = seen_from("n1");
+  s.mutable_members(2)->set_up(false);
+  data_centre_lags x{s};
+  for (const auto* name : {"n1", "n2", "n3", "n4"})
+    x.add(seen_from(name));
+  CAF_CHECK(x.str().find("is unreachable") != std::string::npos);
+}
+
 CAF_TEST(nothing waits and all have answered) {
   data_centre_lags x{seen_from("n1")};
   for (auto name : {"n1", "n2", "n3", "n4"})

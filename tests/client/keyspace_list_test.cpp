@@ -57,6 +57,22 @@ CAF_TEST(keyspaces with the same option share a line) {
                   "keyspaces a, b have stale-reads auto\n");
 }
 
+CAF_TEST(a keyspace without local reads is named if there are data centres) {
+  covey::wire::StatusReply status;
+  status.add_keyspaces()->set_name("a");
+  status.mutable_keyspaces(0)->set_partitions(1);
+  auto is_named = [&status] {
+    return covey::client::keyspaces_text(status).find("is not set for a,")
+           != std::string::npos;
+  };
+  status.add_members()->set_data_centre("east");
+  CAF_CHECK(!is_named());
+  status.add_members()->set_data_centre("west");
+  CAF_CHECK(is_named());
+  status.mutable_keyspaces(0)->set_stale_reads("off");
+  CAF_CHECK(!is_named());
+}
+
 CAF_TEST(a copy loses only the options that its cluster refuses) {
   auto created = [](bool has_east, bool is_upgraded) {
     covey::wire::KeyspaceRequest request;

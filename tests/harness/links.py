@@ -90,6 +90,8 @@ class Links:
 
     def environment(self, name, pairs):
         """Sends those of the node's connections through the proxies that are among `pairs`."""
+        # Without the library, the nodes would run with no delay and no cut.
+        assert HINDRANCE.exists(), f"{HINDRANCE} is missing; run 'make everything'"
         return {
             "LD_PRELOAD": str(HINDRANCE),
             "COVEY_CHAOS_LINKS": ",".join(

@@ -136,7 +136,7 @@ void warn_of_stale_reads(const keyspace& from, const keyspace& to,
       "native reads at ONE or LOCAL_ONE can miss the writes of the last "
       + stale_reads_text(limit_ms)
       + (to.stale_reads_ms == automatic_stale_reads
-           ? ", if the leader is in another data centre"
+           ? ", if a strong read would wait for another data centre"
            : ""));
 }
 

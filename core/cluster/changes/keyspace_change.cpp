@@ -4,6 +4,7 @@
 #include "covey/core/cluster/ring/partition_ranges.hpp"
 
 #include <algorithm>
+#include <set>
 
 namespace covey::core {
 
@@ -141,8 +142,14 @@ void count_cache_placement(const epoch& from, epoch& next) {
       ++k.placements;
 }
 
-bool may_have_replicas(const keyspace& ks, const std::string& data_centre) {
-  return ks.replication.total != 0
+/// A plain replication factor reaches every data centre, or none for certain.
+bool has_replicas(const keyspace& ks, const std::string& data_centre,
+                  const std::vector<member>& members) {
+  std::set<std::string_view> data_centres;
+  for (const auto& m : members)
+    if (m.state != member_state::removed)
+      data_centres.insert(m.data_centre);
+  return ks.replication.total >= data_centres.size()
          || ks.replication.per_data_centre.count(data_centre) != 0;
 }
 
@@ -160,11 +167,12 @@ std::string check_leaders(const keyspace& ks,
       return label
              + " cannot lead, because it has no members; add members there, or "
                "omit it from the leaders";
-    if (!may_have_replicas(ks, name))
+    if (!has_replicas(ks, name, members))
       return label + " cannot lead, because the replication "
              + to_string(ks.replication)
-             + " gives it no replica; add it to the replication, or omit it "
-               "from the leaders";
+             + " gives it no replica of each partition; add it to the "
+               "replication, as in "
+             + name + ":1, or omit it from the leaders";
   }
   return {};
 }

@@ -25,6 +25,7 @@ class BalanceTest(CounterTest):
         cluster = self.start(3)
         self.wait(lambda: self.led() == [3, 3, 3], "the leaders are even")
         self.assertIn(b"balancing is paused", self.done(cluster.covey("balance", "pause")))
+        self.assertIn(b"warning: balancing is paused", self.done(cluster.covey("status")))
         self.start_load("n1 n2 n3")
         for name in "n4", "n5":
             cluster.add_joiner(name, **{"redis.port": PORT_POOL.take()}).start()
@@ -89,7 +90,8 @@ class BalanceTest(CounterTest):
 
     def test_balancing_ends_until_it_is_resumed(self) -> None:
         cluster = self.start(3)
-        self.done(cluster.covey("balance", "end"))
+        self.done(cluster.covey("keyspace", "alter", "default", "--stale-reads", "7s"))
+        self.assertIn("alter default --stale-reads 7s'", cluster.covey("balance", "end").err)
         self.wait(lambda: "balancing is off" in self.balance()["waiting"], "moves are refused")
         self.wait(lambda: self.led() != [3, 3, 3], "the default leaders are back")
         self.done(cluster.covey("balance", "resume"))

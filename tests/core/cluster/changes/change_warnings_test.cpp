@@ -215,7 +215,7 @@ CAF_TEST(staler reads are announced and fresher ones are not ) {
   set_limit(no_stale_reads);
   CAF_CHECK_EQUAL(said, "");
   set_limit(automatic_stale_reads);
-  CAF_CHECK(says("of the last 5s, if the leader is in another data centre"));
+  CAF_CHECK(says("of the last 5s, if a strong read would wait for another"));
   set_limit(9000);
   CAF_CHECK(says("can miss the writes of the last 9s\n"));
   set_limit(2000);

@@ -198,6 +198,8 @@ CAF_TEST(a data centre needs members and replicas to be listed as leader) {
   jobs.name = "other";
   jobs.leaders = "dc2";
   CAF_CHECK(mentions(decide(add_keyspace{jobs}), "gives it no replica"));
+  jobs.replication = {1, {}};
+  CAF_CHECK(mentions(decide(add_keyspace{jobs}), "as in dc2:1"));
   jobs.replication = {3, {}};
   CAF_CHECK_EQUAL(decide(add_keyspace{jobs}), "");
 }
