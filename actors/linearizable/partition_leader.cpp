@@ -41,20 +41,17 @@ void queue_batch(std::vector<received_batch>& queue, received_batch x) {
 void take_runnable(std::vector<received_batch>& queue,
                    std::vector<received_batch>& out, turn_budget& budget) {
   size_t kept = 0;
+  // A bulk batch keeps its position, or it would be left over in every turn
+  // that runs out of time.
   for (auto& x : queue)
-    if (!x.batch.is_bulk && (budget.may_write || !x.batch.writes))
+    if (x.batch.is_bulk ? budget.bulk_batches > 0
+                        : budget.may_write || !x.batch.writes) {
+      budget.bulk_batches -= x.batch.is_bulk ? 1 : 0;
       out.push_back(std::move(x));
-    else
+    } else {
       std::swap(queue[kept++], x);
+    }
   queue.resize(kept);
-  auto bulk = std::find_if(queue.begin(), queue.end(), [](const auto& x) {
-    return x.batch.is_bulk;
-  });
-  if (bulk != queue.end() && budget.bulk_batches > 0) {
-    --budget.bulk_batches;
-    out.push_back(std::move(*bulk));
-    queue.erase(bulk);
-  }
 }
 
 void apply_settings(const core::partition_settings& settings,

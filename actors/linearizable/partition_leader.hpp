@@ -34,7 +34,7 @@ struct turn_budget {
 
 /// Queues a batch, replacing an earlier one of the same sender and lane.
 void queue_batch(std::vector<received_batch>& queue, received_batch x);
-/// Moves the batches that may start now to `out`, a bulk batch last.
+/// Moves the batches that may start now to `out`, in their order.
 void take_runnable(std::vector<received_batch>& queue,
                    std::vector<received_batch>& out, turn_budget& budget);
 /// Sets the part of the context that follows from the logged settings.

@@ -115,6 +115,8 @@ void partition_node::take_response(core::member_index from,
     return feed_notices_.push_back(x.partition);
   if (results == core::notice::unlocked)
     return router_.on_unlocked(x.partition);
+  if (results == core::notice::stale_load && replicas_)
+    return replicas_->delay_merge(x.partition);
   if (results == core::notice::large_entry)
     monitor_.expect_stall(x.number.sequence);
   if (results == core::notice::large_entry || results == core::notice::busy)

@@ -15,7 +15,7 @@ partition_replica::partition_replica(const partition_leader::services& host,
 void partition_replica::submit(received_batch x) {
   if (x.batch.may_be_stale) {
     if (!stale_)
-      stale_ = std::make_unique<stale_reader>(host_, id_, space_);
+      stale_ = std::make_unique<stale_reader>(host_, id_, space_, stale_load_);
     stale_->submit(std::move(x));
   } else if (!leader_ || !leader_->has(x)) {
     queue_batch(queue_, std::move(x));

@@ -32,6 +32,9 @@ public:
   core::replica_freshness& freshness() {
     return freshness_;
   }
+  core::stale_load& stale_load() {
+    return stale_load_;
+  }
 
   void submit(received_batch x);
   bool has_batches() const {
@@ -49,7 +52,9 @@ public:
     return leader_ ? leader_->expiry_lag_ms(date_ms) : 0;
   }
   core::split_report splits() const {
-    return leader_ ? leader_->splits() : core::split_report{};
+    auto result = leader_ ? leader_->splits() : core::split_report{};
+    stale_load_.amend(result);
+    return result;
   }
   core::lock_report locks() const {
     return leader_ ? leader_->locks() : core::lock_report{};
@@ -97,6 +102,7 @@ private:
   std::optional<partition_leader> leader_;
   uint64_t leader_term_ = 0;
   core::replica_freshness freshness_;
+  core::stale_load stale_load_;
   /// Of the current copy; null until the first stale read.
   std::unique_ptr<stale_reader> stale_;
 };

@@ -34,6 +34,43 @@ bool lags_behind(const core::raft::node& raft, core::raft::voter_id id) {
          || i->second.match() < raft.group().entries.last_index();
 }
 
+core::execution_context context_of(const core::placed_keyspace& ks,
+                                   const core::partition_id& id,
+                                   const replica_set_options& options,
+                                   const node_conditions& now) {
+  core::execution_context result;
+  result.now_ms = now.date_ms;
+  result.clock_doubt_ms = now.clock_doubt_ms;
+  result.logs_expiry = !is_planted(options.raft.planted,
+                                   core::raft::planted_bug::expire_unlogged);
+  result.hash_tags = ks.hash_tags;
+  const auto* added = core::find_added_partition(ks, id.index);
+  result.first_slot = result.root_slot = core::first_slot_of_partition(
+    ks, added != nullptr ? core::initial_partition_of(ks, added->first_slot)
+                         : id.index);
+  result.end_slot = added != nullptr
+                      ? result.first_slot
+                      : core::first_slot_of_partition(ks, id.index + 1);
+  result.limits = options.limits;
+  result.limits.key_bytes
+    = core::key_limit(result.limits.key_bytes, ks.layout.is_ordered);
+  if (now.quotas != nullptr) {
+    result.over_quota = now.quotas->size_rejections(ks);
+    result.is_far_over_quota
+      = result.over_quota != nullptr && now.quotas->is_far_over(ks);
+  }
+  result.may_defer = now.is_upgraded;
+  result.has_failure_codes = now.has_failure_codes;
+  result.may_split_strings = options.splits_strings && now.is_upgraded;
+  return result;
+}
+
+core::batch_response notice_of(const core::partition_id& id,
+                               std::string_view what, uint64_t number) {
+  return {id, 0,  {0, number},      core::batch_response::kind::leader_report,
+          0,  {}, std::string{what}};
+}
+
 std::string interrupt_result(bool has_killed) {
   auto replies = core::reply::array({core::reply::integer(has_killed ? 1 : 0)});
   std::string result;
@@ -220,6 +257,12 @@ void replica_set::submit(core::member_index from, core::batch x) {
   }
 }
 
+void replica_set::delay_merge(const core::partition_id& id) {
+  if (auto i = replicas_.find(id); i != replicas_.end())
+    i->second.replica->stale_load().delay_merge(
+      options_.execution.merge_idle_ms);
+}
+
 void replica_set::peer_changed(const core::peer_host& peer,
                                core::host_monitor::news what) {
   using news = core::host_monitor::news;
@@ -255,6 +298,14 @@ void replica_set::tick_replica(const core::partition_id& id, hosted& x,
   const auto& group = raft.group();
   auto& freshness = x.replica->freshness();
   auto contact_ms = contacts_.now_ms();
+  auto heard_ms = [&](core::raft::voter_id voter) {
+    auto now_ms = contact_ms.value_or(0);
+    auto member = member_of(voter);
+    auto silence_ms = voter == voter_ ? 0
+                      : member        ? hosts.silence_ms(*member, id)
+                                      : UINT64_MAX;
+    return now_ms - std::min(now_ms, silence_ms);
+  };
   if (!raft.is_asleep()) {
     auto excuses = [&](core::raft::voter_id voter) {
       auto member = member_of(voter);
@@ -275,12 +326,12 @@ void replica_set::tick_replica(const core::partition_id& id, hosted& x,
     if (!leader || !hosts.is_alive(*leader, id))
       raft.peer_lost(raft.leader_id());
     // A full disk may drop the message that would wake this replica.
-    else if (contact_ms && !now.disk_full
-             && !hosts.excuses_silence(*leader, id))
-      freshness.renew(*contact_ms);
+    else if (contact_ms && !now.disk_full)
+      freshness.renew(heard_ms(raft.leader_id()));
   }
   if (contact_ms && raft.as_leader() != nullptr)
-    freshness.note_commit(group.term, group.commit, *contact_ms);
+    freshness.note_commit(group.term, group.commit,
+                          group.entries.config().agreed(heard_ms));
   // A turn does this for the others, once their rows are written.
   if (raft.is_asleep() && group.applied == group.commit)
     freshness.note_applied(group);
@@ -306,6 +357,12 @@ void replica_set::tick(
     auto& lag_ms = budget_.activity.expiry_lag_ms;
     lag_ms = std::max(lag_ms, x.replica->expiry_lag_ms(now.date_ms));
     tick_replica(id, x, now, hosts);
+    auto& load = x.replica->stale_load();
+    changed_ = changed_ || load.affects_report();
+    if (load.tick())
+      if (auto leader = member_of(x.replica->raft().leader_id()))
+        reports_.emplace_back(*leader,
+                              notice_of(id, core::notice::stale_load, 0));
   }
   // A full disk gets its space back only from the table.
   store_.rows().tick(
@@ -366,38 +423,6 @@ bool replica_set::trusts_clock(const hosted& x,
          || x.replica->raft().group().entries.config().has_quorum(vouches);
 }
 
-core::execution_context replica_set::context_for(const core::partition_id& id,
-                                                 const node_conditions& now) {
-  const auto& ks = *keyspace_of(id);
-  core::execution_context result;
-  result.now_ms = now.date_ms;
-  result.clock_doubt_ms = now.clock_doubt_ms;
-  result.logs_expiry = !is_planted(options_.raft.planted,
-                                   core::raft::planted_bug::expire_unlogged);
-  result.round_trip_ms = round_trip_ms_;
-  result.random = random_();
-  result.hash_tags = ks.hash_tags;
-  const auto* added = core::find_added_partition(ks, id.index);
-  result.first_slot = result.root_slot = core::first_slot_of_partition(
-    ks, added != nullptr ? core::initial_partition_of(ks, added->first_slot)
-                         : id.index);
-  result.end_slot = added != nullptr
-                      ? result.first_slot
-                      : core::first_slot_of_partition(ks, id.index + 1);
-  result.limits = options_.limits;
-  result.limits.key_bytes
-    = core::key_limit(result.limits.key_bytes, ks.layout.is_ordered);
-  if (now.quotas != nullptr) {
-    result.over_quota = now.quotas->size_rejections(ks);
-    result.is_far_over_quota
-      = result.over_quota != nullptr && now.quotas->is_far_over(ks);
-  }
-  result.may_defer = now.is_upgraded;
-  result.has_failure_codes = now.has_failure_codes;
-  result.may_split_strings = options_.splits_strings && now.is_upgraded;
-  return result;
-}
-
 void replica_set::describe_leader(core::batch_response& x) const {
   if (auto i = replicas_.find(x.partition); i != replicas_.end()) {
     const auto& raft = i->second.replica->raft();
@@ -442,13 +467,7 @@ void replica_set::send_page(uint32_t space, core::member_index to,
 }
 
 void replica_set::announce_stall(const core::partition_id& id, uint64_t ms) {
-  core::batch_response x{id,
-                         0,
-                         {0, ms},
-                         core::batch_response::kind::leader_report,
-                         0,
-                         {},
-                         std::string{core::notice::large_entry}};
+  auto x = notice_of(id, core::notice::large_entry, ms);
   reports_.emplace_back(self_, x);
   for (const auto& [voter, stream] :
        replicas_.at(id).replica->raft().as_leader()->replicas())
@@ -497,19 +516,30 @@ turn_output replica_set::run_turn(const node_conditions& now) {
   budget_.rows_are_cached = now.rows_are_cached;
   budget_.bulk_batches = 1;
   for (auto [id, x] : active) {
-    auto leads = x->replica->raft().as_leader() != nullptr;
-    if (!leads && !x->replica->has_stale_reads())
+    auto& replica = *x->replica;
+    auto leads = replica.raft().as_leader() != nullptr;
+    if (!leads && !replica.has_stale_reads())
       continue;
     // An unchecked clock could end a time to live early, or start it early.
     auto has_date = trusts_clock(*x, now);
     const auto& ks = *keyspace_of(id);
-    if (x->replica->has_stale_reads())
-      x->replica->serve_stale_reads(
-        has_date ? core::staleness_limit_ms(*view_, ks) : 0, start_us / 1000,
-        context_for(id, now), budget_);
+    auto context = context_of(ks, id, options_, now);
+    context.round_trip_ms = round_trip_ms_;
+    context.random = random_();
+    auto serve_stale_reads = [&] {
+      replica.serve_stale_reads(has_date ? core::staleness_limit_ms(*view_, ks)
+                                         : 0,
+                                start_us / 1000, context, budget_);
+    };
+    // Neither kind of batch is always last either.
+    auto serves_last = replica.has_stale_reads() && context.random % 2 == 0;
+    if (replica.has_stale_reads() && !serves_last)
+      serve_stale_reads();
     if (leads && has_date)
-      x->replica->execute(core::settings_of(ks, id.index, x->epoch),
-                          context_for(id, now), budget_);
+      replica.execute(core::settings_of(ks, id.index, x->epoch), context,
+                      budget_);
+    if (serves_last)
+      serve_stale_reads();
   }
   out.has_run_bulk = budget_.bulk_batches == 0;
   out.responses = std::exchange(reports_, {});

@@ -104,6 +104,8 @@ public:
   // The partition must be in the share.
   void receive(core::member_index from, core::group_message x);
   void submit(core::member_index from, core::batch x);
+  /// A replica of the partition has reported that it serves many stale reads.
+  void delay_merge(const core::partition_id& id);
   void peer_changed(const core::peer_host& peer, core::host_monitor::news what);
   /// `in_transit`: the large messages that their links are still delivering.
   void tick(const node_conditions& now, const core::host_monitor& hosts,
@@ -160,8 +162,6 @@ private:
   hosted& add(partition_store::stored_replica stored);
   hosted& create(const core::partition_id& id, const core::placed_keyspace& ks);
   bool trusts_clock(const hosted& x, const node_conditions& now) const;
-  core::execution_context context_for(const core::partition_id& id,
-                                      const node_conditions& now);
   void finish(const core::partition_id& id, hosted& x, turn_output& out);
   /// Reads the page of a snapshot step, and then sends it.
   void send_page(uint32_t space, core::member_index to, core::group_message x);

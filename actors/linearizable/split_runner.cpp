@@ -6,6 +6,7 @@
 #include "covey/core/linearizable/host_share.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace covey {
 
@@ -16,6 +17,10 @@ constexpr uint64_t split_op_timeout_ms = 5000;
 constexpr uint64_t split_op_lost_ms = 3 * split_op_timeout_ms;
 
 constexpr uint64_t pause_after_cancel_ms = 600'000;
+
+/// Members measure their utilisation over ten seconds, and then gossip it. The
+/// balancer's next moves also come within this time.
+constexpr uint64_t loads_settle_ms = 25'000;
 
 /// Nodes take turns, so that they do not preempt each other's proposals.
 constexpr uint64_t retirement_delay_ms = 3000;
@@ -44,7 +49,8 @@ bool has_automatic_splits(const core::cluster_view& view) {
 }
 
 bool may_need_split(const core::split_report& x) {
-  return x.advice || x.load.advice || x.load.hot_key;
+  return x.advice || x.load.advice || x.load.hot_key || x.stale_load.advice
+         || x.stale_load.hot_key;
 }
 
 bool awaits_upgrade(const core::keyspace& ks, const node_context& node) {
@@ -112,9 +118,10 @@ core::split_decision split_runner::judge(const core::cluster_view& view,
     return {};
   auto worker
     = core::worker_of({ks.instance, leader.partition}, node_->worker.count());
+  auto loads = loads_around(worker, view, *node_);
+  loads.are_current = settled_ms_ == 0 && epoch_ == view.id();
   return core::automatic_split(view.epoch(), ks, leader.partition,
-                               leader.splits,
-                               loads_around(worker, view, *node_));
+                               leader.splits, loads);
 }
 
 std::string split_runner::why_split_waits(const core::cluster_view& view,
@@ -216,6 +223,10 @@ void split_runner::update_retirements(const core::cluster_view& view,
 }
 
 void split_runner::update(const core::cluster_view& view, uint64_t now_ms) {
+  if (std::exchange(epoch_, view.id()) != view.id())
+    settled_ms_ = now_ms + loads_settle_ms;
+  else if (now_ms >= settled_ms_)
+    settled_ms_ = 0;
   update_retirements(view, now_ms);
   for (auto i = pauses_.begin(); i != pauses_.end();)
     i = i->second.until_ms <= now_ms ? pauses_.erase(i) : std::next(i);

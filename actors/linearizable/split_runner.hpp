@@ -26,8 +26,8 @@ public:
   void on_answer(const client_answer& x, uint64_t now_ms);
   /// What the node must propose to end a split or merge.
   std::optional<core::epoch_change> due_change() const;
-  /// A split or merge that a partition needs which this node leads. A node
-  /// begins none while it copies another.
+  /// A split or merge that one of this node's replicas advises. A node begins
+  /// none while it copies another.
   std::optional<core::epoch_change>
   advised_split(const core::cluster_view& view) const;
 
@@ -85,6 +85,9 @@ private:
   /// By instance, source and its last slot.
   std::map<std::tuple<uint64_t, uint32_t, uint32_t>, pause> pauses_;
   uint64_t last_op_id_ = 0;
+  core::epoch_id epoch_;
+  /// When the members' reports of load will reflect that epoch; 0 once they do.
+  uint64_t settled_ms_ = 0;
 };
 
 } // namespace covey

@@ -22,9 +22,10 @@ void stale_reader::work::run(storage::session& session, leader_work::task x,
 }
 
 stale_reader::stale_reader(const partition_leader::services& host,
-                           core::partition_id id, uint32_t space)
-  : host_(host), id_(id), work_(std::make_shared<work>(host.execution, space)) {
-}
+                           core::partition_id id, uint32_t space,
+                           core::stale_load& load)
+  : host_(host), id_(id), load_(load),
+    work_(std::make_shared<work>(host.execution, space)) {}
 
 stale_reader::~stale_reader() {
   work_->meter.cancel();
@@ -41,6 +42,7 @@ bool stale_reader::has_work(const turn_budget& budget) const {
 void stale_reader::collect(turn_budget& budget) {
   auto& batches = work_->batches;
   host_.store.check(work_->rows.failure());
+  load_.note_reads(work_->executor.load());
   needs_long_run_ = work_->meter.has_met_long_operation()
                     && work_->results.size() < batches.size();
   auto next = batches.begin();

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "covey/actors/linearizable/partition_leader.hpp"
+#include "covey/core/linearizable/splits/stale_load.hpp"
 #include "covey/core/linearizable/stale_reads.hpp"
 
 namespace covey {
@@ -11,9 +12,9 @@ namespace covey {
 /// helper, while the replica goes on applying entries.
 class stale_reader {
 public:
-  /// `host` outlives the reader.
+  /// `host` and `load` outlive the reader.
   stale_reader(const partition_leader::services& host, core::partition_id id,
-               uint32_t space);
+               uint32_t space, core::stale_load& load);
   ~stale_reader();
   stale_reader(const stale_reader&) = delete;
   stale_reader& operator=(const stale_reader&) = delete;
@@ -56,6 +57,7 @@ private:
 
   const partition_leader::services& host_;
   core::partition_id id_;
+  core::stale_load& load_;
   std::shared_ptr<work> work_;
   std::vector<received_batch> queue_;
   std::vector<addressed_response> responses_;

@@ -103,6 +103,8 @@ inline constexpr std::string_view large_entry = "l";
 inline constexpr std::string_view feed = "f";
 /// A lock has ended, which an operation of the receiver may have met.
 inline constexpr std::string_view unlocked = "u";
+/// To the leader: the sender serves too many stale reads for a merge.
+inline constexpr std::string_view stale_load = "s";
 } // namespace notice
 
 struct group_message {

@@ -46,6 +46,12 @@ bool host_monitor::is_alive(member_index peer,
   return find(peer, partition) != nullptr;
 }
 
+uint64_t host_monitor::silence_ms(member_index peer,
+                                  const partition_id& partition) const {
+  const auto* last = find(peer, partition);
+  return last != nullptr ? (ticks_ - last->tick) * raft::tick_ms : UINT64_MAX;
+}
+
 void host_monitor::expect_stall(uint64_t ms) {
   stalls_until_
     = std::max(stalls_until_,

@@ -50,6 +50,8 @@ public:
   void disconnected(member_index peer);
   /// Whether the host that drives `partition` at `peer` is sending frames.
   bool is_alive(member_index peer, const partition_id& partition) const;
+  /// How long ago that host was last heard. UINT64_MAX unless it is alive.
+  uint64_t silence_ms(member_index peer, const partition_id& partition) const;
   /// A large entry may stall this host and its peers for this long.
   void expect_stall(uint64_t ms);
   /// `links` has the state of each member's link. Returns the hosts that have

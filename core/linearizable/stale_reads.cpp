@@ -81,9 +81,9 @@ std::string stale_executor::run(row_reader& stored, const batch& x,
   leader_rows rows{stored, now_us / 1000};
   context.is_stale = true;
   context.logs_expiry = false;
-  context.split.limits.is_automatic = false;
   owned_range range{rows};
   range.follow(context);
+  load_.follow(context.split, now_us);
   auto ignores_range
     = is_planted(options_.planted, raft::planted_bug::stale_read_ignores_range);
   if (ignores_range) {
@@ -100,7 +100,9 @@ std::string stale_executor::run(row_reader& stored, const batch& x,
                           {[&](const operation&, execution_context&) {
                              return for_leader();
                            },
-                           {}}};
+                           [&] {
+                             load_.note_command(rows.notes().key_buffer);
+                           }}};
   runner.begin_batch(now_us);
   rows.notes().protocol.swap(protocol_);
   std::string results;
@@ -126,6 +128,7 @@ std::string stale_executor::run(row_reader& stored, const batch& x,
       break;
   }
   rows.notes().protocol.swap(protocol_);
+  load_.note_item(options_.now_us() - now_us);
   return results;
 }
 

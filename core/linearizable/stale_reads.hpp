@@ -6,6 +6,7 @@
 #include "covey/core/cluster/ring/cluster_view.hpp"
 #include "covey/core/linearizable/batch.hpp"
 #include "covey/core/linearizable/operation_runner.hpp"
+#include "covey/core/linearizable/splits/load_sampler.hpp"
 
 namespace covey::core {
 
@@ -84,13 +85,16 @@ class stale_executor {
 public:
   /// `options` outlives the executor.
   explicit stale_executor(const executor_options& options)
-    : options_(options) {}
+    : options_(options), load_(options.now_us()) {}
 
   /// Returns the encoded results of the first items. An item that only the
   /// leader can run gets the status `deferred`. The results are empty if the
   /// context's meter has postponed the first item.
   std::string run(row_reader& stored, const batch& x, execution_context context,
                   read_horizon horizon);
+  const load_sampler& load() const {
+    return load_;
+  }
 
 private:
   /// A transaction may be acknowledged while its part here is still an intent.
@@ -98,6 +102,7 @@ private:
   uint64_t settled_ms(row_reader& stored, uint64_t current_ms);
 
   const executor_options& options_;
+  load_sampler load_;
   /// The replica's `leader_notes::protocol`.
   std::any protocol_;
   /// The rows of the intents that existed as of `intents_ms_`.

@@ -78,6 +78,9 @@ struct target {
   /// Empty, or one for each of the `voters`, in ascending order. A leader hands
   /// over to a voter with a lower rank than its own.
   std::vector<uint8_t> ranks{};
+  /// Followers that serve reads must learn of a commit as early as its client.
+  /// Others learn of it with the next message.
+  bool announces_commits = false;
 
   bool includes(voter_id id) const {
     return contains(voters, id) || contains(learners, id);
@@ -93,7 +96,7 @@ struct target {
 inline bool operator==(const target& x, const target& y) {
   return x.epoch == y.epoch && x.voters == y.voters && x.learners == y.learners
          && x.recovery_era == y.recovery_era && x.survivors == y.survivors
-         && x.ranks == y.ranks;
+         && x.announces_commits == y.announces_commits && x.ranks == y.ranks;
 }
 
 void write_configuration(byte_writer& out, const configuration& x);

@@ -270,6 +270,10 @@ void leader::hand_over() {
       && (should_leave()
           || preferred_ticks_ >= group_.settings.rebalance_ticks)) {
     handover_to_ = successor();
+    // Requests pause until the successor has the whole log.
+    if (handover_to_ != 0 && !should_leave()
+        && replicas_.at(handover_to_).match() < earlier_last_index_)
+      handover_to_ = 0;
     handover_sent_ = false;
     handover_ticks_ = handover_to_ != 0 ? group_.settings.timeout_ticks() : 0;
   }
@@ -282,9 +286,12 @@ void leader::hand_over() {
 
 bool leader::may_sleep() const {
   const auto& log = group_.entries;
+  // Each replica must respond or time out first, or a leader that is cut off
+  // would fall asleep again before it resigns.
   auto is_done = [&](const auto& replica) {
-    return replica.second.match() == log.last_index()
-           || !replica.second.is_responsive(group_.settings);
+    const auto& x = replica.second;
+    return (x.match() == log.last_index() && x.is_live(group_.settings))
+           || !x.is_responsive(group_.settings);
   };
   return idle_ticks_ >= group_.settings.election_ticks
          && group_.applied == log.last_index() && !round_wanted_
@@ -313,10 +320,14 @@ bool leader::tick(const silence_excuse& excuses) {
     preferred_ticks_ = 0;
     handover_ticks_ = settings.election_ticks;
   }
+  if (ticks_ % std::max(settings.timeout_ticks() / 2, 1U) == 0)
+    earlier_last_index_
+      = std::exchange(recent_last_index_, group_.entries.last_index());
   ++idle_ticks_;
+  ++ticks_;
   asleep_ = may_sleep();
   heartbeat_due_
-    = heartbeat_due_ || asleep_ || ++ticks_ % settings.heartbeat_ticks == 0;
+    = heartbeat_due_ || asleep_ || ticks_ % settings.heartbeat_ticks == 0;
   return true;
 }
 
@@ -359,6 +370,9 @@ void leader::flush(bool may_send_pages) {
     round_wanted_ = false;
     heartbeat_due_ = true;
   }
+  if (std::exchange(sent_commit_, group_.commit) != group_.commit
+      && group_.wanted.announces_commits)
+    heartbeat_due_ = true;
   append_request header;
   header.era = group_.era();
   header.round = round_;

@@ -90,6 +90,11 @@ private:
   bool round_wanted_ = false;
   bool heartbeat_due_ = true;
   bool asleep_ = false;
+  uint64_t sent_commit_ = 0;
+  /// The end of the log is sampled every half timeout. These are the last two
+  /// samples.
+  uint64_t recent_last_index_ = 0;
+  uint64_t earlier_last_index_ = 0;
   uint32_t ticks_ = 0;
   uint32_t idle_ticks_ = 0;
   /// For how long the preferred leader has been able to take over.

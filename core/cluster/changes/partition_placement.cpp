@@ -3,6 +3,7 @@
 #include "covey/core/base/hash.hpp"
 #include "covey/core/cluster/changes/given_up.hpp"
 #include "covey/core/cluster/changes/partition_planner.hpp"
+#include "covey/core/cluster/ring/stale_reads.hpp"
 
 #include <algorithm>
 
@@ -175,6 +176,7 @@ raft::target partition_placement::target(const placed_keyspace& ks,
   result.epoch = changed_in(ks, index).number;
   auto wanted = members(ks, index);
   result.ranks = std::move(wanted.ranks);
+  result.announces_commits = staleness_limit_ms(view_, ks) != 0;
   for (auto m : wanted.voters)
     result.voters.push_back(voter_of(view_.at(m)));
   for (auto m : wanted.learners)

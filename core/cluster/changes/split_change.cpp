@@ -303,8 +303,10 @@ split_decision automatic_split(const epoch& now, const keyspace& ks,
       && report.measured_bytes >> 20
            >= split_size_mb(ks.layout.limits.max_mb, count_partitions(ks)))
     return split_as_advised(ks, partition, report.advice);
-  const auto& load = report.load;
-  auto cost = std::min(load.cost_us, report.cost_us) / 1e6;
+  const auto& stale = report.stale_load;
+  const auto& load = stale.cost_us > report.load.cost_us ? stale : report.load;
+  auto cost
+    = (std::min(report.load.cost_us, report.cost_us) + stale.cost_us) / 1e6;
   auto busy = std::max(workers.own, cost);
   // The partition must use half of what gateways and followers leave of its
   // worker.
@@ -316,7 +318,7 @@ split_decision automatic_split(const epoch& now, const keyspace& ks,
     std::count_if(now.members.begin(), now.members.end(), holds_slots));
   if (count_partitions(ks) < members * workers.per_node)
     return split_as_advised(ks, partition, load.advice);
-  if (cost < min_surplus_split_cost)
+  if (cost < min_surplus_split_cost || !workers.are_current)
     return {};
   if (workers.least + cost / 2 > max_load_after_split * busy)
     return {{},

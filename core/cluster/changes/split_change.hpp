@@ -21,6 +21,8 @@ struct worker_loads {
   double own = 0;
   /// Of the least busy other worker in the data centre.
   double least = 1;
+  /// False while the figures may be older than the last split or move.
+  bool are_current = true;
 };
 
 /// Both are empty if the partition needs no split, or waits for its turn.
@@ -30,7 +32,7 @@ struct split_decision {
   std::string obstacle{};
 };
 
-/// Judges the report of a partition's leader. Size takes precedence over load.
+/// Judges the report of a partition's replica. Size takes precedence over load.
 split_decision automatic_split(const epoch& now, const keyspace& ks,
                                uint32_t partition, const split_report& report,
                                const worker_loads& workers);

@@ -227,6 +227,8 @@ struct split_report {
   /// and is 0 for a second after an election, a split or a merge.
   uint32_t cost_us = 0;
   sustained_load load{};
+  /// Of the stale reads that this replica serves. A follower reports only this.
+  sustained_load stale_load{};
 };
 
 } // namespace covey::core

@@ -8,6 +8,10 @@
 
 namespace covey::core {
 
+/// A partition with a higher cost does not merge. A split leaves more on its
+/// smaller side, so a partition does not split and merge in turn.
+inline constexpr uint64_t max_merged_cost_us = 5'000;
+
 /// Adds up the leader's execution time for each second. That is elapsed time,
 /// not CPU time: it needs no system call, and it is the share of the worker
 /// however little of a core a CPU quota or a neighbour leaves to the worker.

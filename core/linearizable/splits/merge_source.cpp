@@ -1,6 +1,7 @@
 #include "covey/core/linearizable/splits/merge_source.hpp"
 
 #include "covey/core/linearizable/place_spans.hpp"
+#include "covey/core/linearizable/splits/load_sampler.hpp"
 
 namespace covey::core {
 
@@ -10,7 +11,6 @@ namespace {
 // partition does not split and merge in turn.
 constexpr uint64_t merge_size_divisor = 16;
 constexpr uint64_t merge_load_divisor = 100;
-constexpr uint64_t max_merged_cost_us = 5'000;
 
 } // namespace
 

@@ -234,6 +234,28 @@ CAF_TEST(a replica that is cut off serves eventual reads until the limit) {
   CAF_CHECK_EQUAL(x.stale_get(4), "new");
 }
 
+CAF_TEST(an idle leader in the minority stops serving eventual reads) {
+  cluster x{shape_of("east:2,west:2,north:1", "east", 1)};
+  x.call(0, {"set", "k", "old"});
+  x.run(5000);
+  x.nodes[0].side = x.nodes[1].side = 1;
+  x.call(2, {"set", "k", "new"});
+  auto acknowledged_ms = x.now_ms;
+  while (x.stale_horizon_ms(x.now_ms) <= acknowledged_ms)
+    x.step();
+  for (node_index via : {0, 1})
+    CAF_CHECK_EQUAL(x.stale_get(via), "failed");
+}
+
+CAF_TEST(a follower learns of a commit together with its client) {
+  cluster x{led_from_the_east(1)};
+  x.step_ms = 1;
+  for (const auto* value : {"1", "2", "3", "4", "5"}) {
+    x.call(4, {"set", "k", value});
+    CAF_CHECK_EQUAL(x.stale_get(4), value);
+  }
+}
+
 CAF_TEST(the data centre with a majority leads and never waits for the other) {
   cluster x{shape_of("east:2,west:1", "", 8)};
   CAF_CHECK(x.leading_data_centres() == names{"east"});
@@ -297,6 +319,20 @@ CAF_TEST(a large value on a slow link causes no election and holds up nothing) {
     for (const auto& [id, report] : x.leader_reports())
       CAF_CHECK_EQUAL(report.term, before[id].term);
   }
+}
+
+CAF_TEST(a turn takes one bulk batch and keeps the order of arrival) {
+  std::vector<received_batch> queue(4);
+  for (size_t i = 0; i < queue.size(); ++i)
+    queue[i].batch.lane = static_cast<uint8_t>(i);
+  queue[1].batch.is_bulk = queue[2].batch.is_bulk = true;
+  turn_budget budget;
+  budget.bulk_batches = 1;
+  std::vector<received_batch> taken;
+  take_runnable(queue, taken, budget);
+  CAF_REQUIRE_EQUAL(taken.size(), 3U);
+  CAF_CHECK_EQUAL(int{taken[1].batch.lane}, 1);
+  CAF_CHECK_EQUAL(int{queue.at(0).batch.lane}, 2);
 }
 
 CAF_TEST(a split logs nothing in the other partitions) {

@@ -6,6 +6,8 @@
 
 #include <caf/test/unit_test.hpp>
 
+#include <deque>
+
 namespace raft_test {
 
 using namespace covey::core;
@@ -565,6 +567,36 @@ CAF_TEST(a leader hands over to a better rank while the preferred one is down) {
     world.run(100);
     CAF_CHECK_EQUAL(world.leader(), rank == 0 ? 1U : 2U);
   }
+}
+
+CAF_TEST(
+  a preferred replica that lags by more than a timeout gets no handover) {
+  raft_world world{1, 3, 3, {}};
+  world.run(5);
+  std::deque<std::vector<raft::message>> delayed;
+  for (int tick = 0; tick < 200; ++tick) {
+    if (tick == 50)
+      set_targets(world, {2, {2, 1, 3}, {}, 0, {}});
+    CAF_REQUIRE(world.write(1) != 0);
+    delayed.emplace_back();
+    for (voter_id id : {1, 2, 3}) {
+      world.tick(id);
+      world.flush(id);
+    }
+    for (const auto& x : std::exchange(world.network, {}))
+      if (x.to == 2)
+        delayed.back().push_back(x);
+      else
+        world.deliver(x);
+    // The delay grows slowly, so that replica 2 is never silent.
+    if (delayed.size() < 20 && tick % 2 == 0)
+      continue;
+    for (const auto& x : delayed.front())
+      world.deliver(x);
+    delayed.pop_front();
+  }
+  world.run(100);
+  CAF_CHECK_EQUAL(world.leader(), 2U);
 }
 
 CAF_TEST(read rounds overlap only if a replica is distant) {

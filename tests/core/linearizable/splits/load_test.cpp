@@ -3,6 +3,8 @@
 #define CAF_SUITE core.load
 
 #include "covey/core/linearizable/rows/head_scan.hpp"
+#include "covey/core/linearizable/splits/stale_load.hpp"
+#include "covey/core/linearizable/stale_reads.hpp"
 #include "covey/tests/core/cluster/changes/keyspace_fixture.hpp"
 
 namespace load_test {
@@ -152,6 +154,42 @@ CAF_TEST(partitions outnumber the workers only if one is idle enough) {
   auto report = run_for(12, {{"b", 30'000}, {"a", 30'000}});
   CAF_CHECK(judge(report, {1, 1, 0.4}).split.has_value());
   CAF_CHECK(mentions(judge(report, {1, 1, 0.6}), "no worker is free"));
+  CAF_CHECK(!judge(report, {1, 1, 0.4, false}).split);
+}
+
+CAF_TEST(stale reads split a partition and keep it from merging) {
+  allow_automatic_splits();
+  auto& side = sides.at(0);
+  side.options.procedures = &procedures;
+  run_for(1, {{"a", 1}});
+  stale_executor reader{side.options};
+  stale_load follower;
+  int notices = 0;
+  for (int tick = 0; tick < 240; ++tick) {
+    auto end_us = side.now_us + 50'000;
+    for (const auto* key : {"a", "b"})
+      reader.run(side.stored,
+                 side.batch_of(command_list{
+                   command_mode::pipeline, {}, {{"work", key, "15000"}}}),
+                 side.context, {});
+    side.now_us = end_us;
+    follower.note_reads(reader.load());
+    notices += follower.tick() ? 1 : 0;
+  }
+  CAF_CHECK_EQUAL(notices, 2);
+  auto report_of = [](const stale_load& x) {
+    split_report result;
+    result.advises_merge = true;
+    x.amend(result);
+    return result;
+  };
+  CAF_CHECK(judge(report_of(follower), {2}).split.has_value());
+  follower.delay_merge(3000);
+  CAF_CHECK(!report_of(follower).advises_merge);
+  while (follower.affects_report())
+    CAF_CHECK(!follower.tick());
+  CAF_CHECK(report_of(follower).advises_merge);
+  CAF_CHECK(!judge(report_of(follower), {2}).split);
 }
 
 CAF_TEST(a hot slot is the obstacle and its key is named) {
