@@ -298,13 +298,15 @@ void replica_set::tick_replica(const core::partition_id& id, hosted& x,
   const auto& group = raft.group();
   auto& freshness = x.replica->freshness();
   auto contact_ms = contacts_.now_ms();
+  auto silence_ms = [&](core::raft::voter_id voter) -> uint64_t {
+    if (voter == voter_)
+      return 0;
+    auto member = member_of(voter);
+    return member ? hosts.silence_ms(*member, id) : UINT64_MAX;
+  };
   auto heard_ms = [&](core::raft::voter_id voter) {
     auto now_ms = contact_ms.value_or(0);
-    auto member = member_of(voter);
-    auto silence_ms = voter == voter_ ? 0
-                      : member        ? hosts.silence_ms(*member, id)
-                                      : UINT64_MAX;
-    return now_ms - std::min(now_ms, silence_ms);
+    return now_ms - std::min(now_ms, silence_ms(voter));
   };
   if (!raft.is_asleep()) {
     auto excuses = [&](core::raft::voter_id voter) {
@@ -317,6 +319,11 @@ void replica_set::tick_replica(const core::partition_id& id, hosted& x,
     raft.tick(round_trip_ms_, std::ref(excuses));
     dirty_.insert(id);
   } else if (raft.as_leader() != nullptr) {
+    // Only a leader that is awake can resign.
+    if (!group.entries.config().has_quorum([&](core::raft::voter_id voter) {
+          return silence_ms(voter) != UINT64_MAX;
+        }))
+      raft.wake();
     if (x.replica->has_batches()
         || x.replica->has_chores(now.date_ms, trusts_clock(x, now)))
       dirty_.insert(id);
@@ -326,7 +333,8 @@ void replica_set::tick_replica(const core::partition_id& id, hosted& x,
     if (!leader || !hosts.is_alive(*leader, id))
       raft.peer_lost(raft.leader_id());
     // A full disk may drop the message that would wake this replica.
-    else if (contact_ms && !now.disk_full)
+    else if (contact_ms && !now.disk_full
+             && !hosts.excuses_silence(*leader, id))
       freshness.renew(heard_ms(raft.leader_id()));
   }
   if (contact_ms && raft.as_leader() != nullptr)
@@ -625,6 +633,9 @@ std::vector<replica_report> replica_set::report() const {
     row.leader = member_of(raft.leader_id());
     row.has_copy = has_copy;
     row.splits = x.replica->splits();
+    // A follower that lags may have measured a range that has split since.
+    if (store_.settings(row.space).epoch < x.epoch)
+      row.splits.stale_load = {};
     row.locks = x.replica->locks();
     row.overdue_parts = x.replica->overdue_parts();
     row.is_reconfiguring

@@ -88,7 +88,7 @@ std::vector<member_index> leader_and_voters(std::vector<member_index> placed,
 /// be.
 std::vector<slot_run> partition_runs(const redis_host& host,
                                      const core::placed_keyspace& ks,
-                                     bool lists_replicas) {
+                                     bool with_replicas) {
   std::vector<slot_run> result;
   core::partition_placement placement{host.view()};
   auto roles = host.roles(ks.id);
@@ -101,7 +101,7 @@ std::vector<slot_run> partition_runs(const redis_host& host,
     auto& run = result.emplace_back();
     run = {slots.first, slots.end - 1,
            reachable.empty() ? host.self() : reachable.front()};
-    if (lists_replicas && !reachable.empty())
+    if (with_replicas && !reachable.empty())
       run.replicas.assign(reachable.begin() + 1, reachable.end());
     // Hash slots say nothing about the partitions of an ordered keyspace.
     if (ks.layout.is_ordered)
@@ -112,15 +112,13 @@ std::vector<slot_run> partition_runs(const redis_host& host,
 
 /// Some clients learn only of masters that have slots. They need the other
 /// members after a failure, so each gets the last slot of the longest run.
-/// A client that has sent READONLY also learns of replicas.
 void add_spare_slots(std::vector<slot_run>& runs,
-                     const std::vector<member_index>& members,
-                     bool knows_replicas) {
+                     const std::vector<member_index>& members) {
   std::vector<bool> is_listed(core::max_members);
   for (const auto& run : runs) {
     is_listed[run.home] = true;
     for (auto m : run.replicas)
-      is_listed[m] = is_listed[m] || knows_replicas;
+      is_listed[m] = true;
   }
   for (auto m : members) {
     if (is_listed[m])
@@ -132,6 +130,15 @@ void add_spare_slots(std::vector<slot_run>& runs,
     auto slot = longest->last--;
     runs.insert(longest + 1, {slot, slot, m});
   }
+}
+
+/// Most clients ask for the map without READONLY. A listed replica gets no
+/// spare slot, which some need to fail over, so the operator must have set a
+/// limit.
+bool lists_replicas(const redis_host& host, const redis_client& client,
+                    const core::keyspace& ks) {
+  return ks.stale_reads_ms >= core::min_staleness_ms
+         || staleness_limit_ms(host, client) != 0;
 }
 
 bool is_in_same_centre(const redis_host& host, member_index m) {
@@ -157,16 +164,16 @@ std::vector<slot_run> slot_map(const redis_host& host,
   if (ks == nullptr)
     return {};
   auto is_local = !ks->is_linearizable() && uses_local_level(host, scope);
-  auto result = has_leaders(host, ks->id) ? partition_runs(
-                  host, *ks, core::staleness_limit_ms(host.view(), *ks) != 0)
-                                          : runs_of(host, *ks, is_local);
+  auto result = has_leaders(host, ks->id)
+                  ? partition_runs(host, *ks, lists_replicas(host, client, *ks))
+                  : runs_of(host, *ks, is_local);
   auto members = redis_members(host);
   auto is_far = [&](member_index m) {
     return is_local && !is_in_same_centre(host, m);
   };
   members.erase(std::remove_if(members.begin(), members.end(), is_far),
                 members.end());
-  add_spare_slots(result, members, client.accepts_stale_reads);
+  add_spare_slots(result, members);
   return result;
 }
 

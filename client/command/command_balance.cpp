@@ -154,7 +154,8 @@ void pause_all_members(const options& opts, client& kv,
 void warn_of_reset_options(const wire::StatusReply& before) {
   for (const auto& k : before.keyspaces()) {
     auto flags = k.leaders().empty() ? "" : " --leaders " + k.leaders();
-    flags += k.stale_reads().empty() ? "" : " --stale-reads " + k.stale_reads();
+    if (!k.stale_reads().empty() && k.stale_reads() != "off")
+      flags += " --stale-reads " + k.stale_reads();
     if (!flags.empty())
       print_warning("balance", "options of keyspace " + k.name()
                                  + " were reset; after 'covey balance resume', "

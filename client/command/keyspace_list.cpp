@@ -129,8 +129,8 @@ std::string option_lines(const wire::StatusReply& s,
   return result;
 }
 
-/// A keyspace lacks the option if it is older than an upgrade, or if it was
-/// founded before all members had started.
+/// An operator may not have chosen this: the keyspace may be older than an
+/// upgrade, or have been founded before all members had started.
 std::string strong_reads_line(const wire::StatusReply& s) {
   const auto& members = s.members();
   auto is_elsewhere = [&members](const auto& m) {
@@ -138,12 +138,12 @@ std::string strong_reads_line(const wire::StatusReply& s) {
   };
   std::string names;
   for (const auto& k : s.keyspaces())
-    if (k.partitions() != 0 && k.stale_reads().empty())
+    if (k.stale_reads() == "off")
       names += (names.empty() ? "" : ", ") + k.name();
   if (names.empty()
       || std::none_of(members.begin(), members.end(), is_elsewhere))
     return {};
-  return "stale-reads is not set for " + names
+  return "stale-reads is off for " + names
          + ", so eventual reads go to the leader; see 'covey keyspace alter "
            "--help'\n";
 }

@@ -60,16 +60,16 @@ CAF_TEST(keyspaces with the same option share a line) {
 CAF_TEST(a keyspace without local reads is named if there are data centres) {
   covey::wire::StatusReply status;
   status.add_keyspaces()->set_name("a");
-  status.mutable_keyspaces(0)->set_partitions(1);
+  status.mutable_keyspaces(0)->set_stale_reads("off");
   auto is_named = [&status] {
-    return covey::client::keyspaces_text(status).find("is not set for a,")
+    return covey::client::keyspaces_text(status).find("is off for a,")
            != std::string::npos;
   };
   status.add_members()->set_data_centre("east");
   CAF_CHECK(!is_named());
   status.add_members()->set_data_centre("west");
   CAF_CHECK(is_named());
-  status.mutable_keyspaces(0)->set_stale_reads("off");
+  status.mutable_keyspaces(0)->set_stale_reads("auto");
   CAF_CHECK(!is_named());
 }
 

@@ -142,14 +142,8 @@ void count_cache_placement(const epoch& from, epoch& next) {
       ++k.placements;
 }
 
-/// A plain replication factor reaches every data centre, or none for certain.
-bool has_replicas(const keyspace& ks, const std::string& data_centre,
-                  const std::vector<member>& members) {
-  std::set<std::string_view> data_centres;
-  for (const auto& m : members)
-    if (m.state != member_state::removed)
-      data_centres.insert(m.data_centre);
-  return ks.replication.total >= data_centres.size()
+bool may_have_replicas(const keyspace& ks, const std::string& data_centre) {
+  return ks.replication.total != 0
          || ks.replication.per_data_centre.count(data_centre) != 0;
 }
 
@@ -159,15 +153,20 @@ std::string check_leaders(const keyspace& ks,
   if (!ks.is_linearizable())
     return {};
   auto names = parse_name_list(ks.leaders).value_or(std::vector<std::string>{});
+  std::set<std::string_view> data_centres;
+  for (const auto& m : members)
+    if (m.state != member_state::removed)
+      data_centres.insert(m.data_centre);
+  // A plain replication factor reaches every data centre, or none for certain.
+  auto total = ks.replication.total;
+  auto misses_some = total != 0 && total < data_centres.size();
   for (const auto& name : names) {
     auto label = "keyspace " + ks.name + ": data centre " + name;
-    if (std::none_of(members.begin(), members.end(), [&name](const member& m) {
-          return m.state != member_state::removed && m.data_centre == name;
-        }))
+    if (data_centres.count(name) == 0)
       return label
              + " cannot lead, because it has no members; add members there, or "
                "omit it from the leaders";
-    if (!has_replicas(ks, name, members))
+    if (misses_some || !may_have_replicas(ks, name))
       return label + " cannot lead, because the replication "
              + to_string(ks.replication)
              + " gives it no replica of each partition; add it to the "

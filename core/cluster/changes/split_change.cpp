@@ -318,8 +318,12 @@ split_decision automatic_split(const epoch& now, const keyspace& ks,
     std::count_if(now.members.begin(), now.members.end(), holds_slots));
   if (count_partitions(ks) < members * workers.per_node)
     return split_as_advised(ks, partition, load.advice);
-  if (cost < min_surplus_split_cost || !workers.are_current)
+  if (cost < min_surplus_split_cost)
     return {};
+  if (!workers.are_current)
+    return {{},
+            "it is busy, and waits for the members' load after the last "
+            "cluster change"};
   if (workers.least + cost / 2 > max_load_after_split * busy)
     return {{},
             "it is busy, but no worker is free to take half of it; add nodes"};

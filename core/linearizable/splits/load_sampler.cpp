@@ -51,6 +51,11 @@ void load_sampler::end_second(const split_settings& settings,
        = std::min<uint64_t>(second.elapsed_us / load_second_us, costs_.size());
        n > 0; --n)
     costs_.at(seconds_++ % costs_.size()) = second.cost_us();
+  forbids_merge_
+    = settings.limits.is_automatic
+      && (second.cost_us() > max_merged_cost_us
+          || period{second.elapsed_us, 0, second.commands * merge_load_divisor}
+               .reaches(settings.limits));
   auto is_busy
     = settings.limits.is_automatic && settings.split == 0
       && (cost_us() >= min_sampled_cost_us || second.reaches(settings.limits));

@@ -8,9 +8,11 @@
 
 namespace covey::core {
 
-/// A partition with a higher cost does not merge. A split leaves more on its
-/// smaller side, so a partition does not split and merge in turn.
+// A partition does not merge above this cost, or this part of `max_ops`. A
+// split leaves more on its smaller side, so it does not split and merge in
+// turn.
 inline constexpr uint64_t max_merged_cost_us = 5'000;
+inline constexpr uint64_t merge_load_divisor = 100;
 
 /// Adds up the leader's execution time for each second. That is elapsed time,
 /// not CPU time: it needs no system call, and it is the share of the worker
@@ -40,6 +42,10 @@ public:
   bool is_due(uint64_t now_us) const;
   /// As in `split_report`.
   uint32_t cost_us() const;
+  /// Whether the last second was too busy for a merge.
+  bool forbids_merge() const {
+    return forbids_merge_;
+  }
   const sustained_load& load() const {
     return load_;
   }
@@ -75,6 +81,7 @@ private:
   period busy_;
   key_samples samples_;
   sustained_load load_;
+  bool forbids_merge_ = false;
 };
 
 } // namespace covey::core

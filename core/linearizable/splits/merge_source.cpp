@@ -7,10 +7,9 @@ namespace covey::core {
 
 namespace {
 
-// These are below what a split leaves on its smaller side, so a
+// This is below what a split leaves on its smaller side, so a
 // partition does not split and merge in turn.
 constexpr uint64_t merge_size_divisor = 16;
-constexpr uint64_t merge_load_divisor = 100;
 
 } // namespace
 

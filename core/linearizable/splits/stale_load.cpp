@@ -14,16 +14,16 @@ constexpr uint64_t stale_load_notice_ms = 10'000;
 } // namespace
 
 void stale_load::note_reads(const load_sampler& x) {
-  cost_us_ = x.cost_us();
+  forbids_merge_ = x.forbids_merge();
   load_ = x.load();
-  load_.cost_us = std::min(load_.cost_us, cost_us_);
+  load_.cost_us = std::min(load_.cost_us, x.cost_us());
   read_ticks_ = stale_load_lifetime_ms / raft::tick_ms;
 }
 
 bool stale_load::tick() {
   for (auto* ticks : {&read_ticks_, &notice_ticks_, &merge_ticks_})
     *ticks -= *ticks > 0 ? 1 : 0;
-  if (read_ticks_ == 0 || notice_ticks_ > 0 || cost_us_ <= max_merged_cost_us)
+  if (read_ticks_ == 0 || notice_ticks_ > 0 || !forbids_merge_)
     return false;
   notice_ticks_ = stale_load_notice_ms / raft::tick_ms;
   return true;

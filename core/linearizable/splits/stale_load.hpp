@@ -23,7 +23,7 @@ public:
   void amend(split_report& x) const;
 
 private:
-  uint32_t cost_us_ = 0;
+  bool forbids_merge_ = false;
   sustained_load load_;
   // The ticks until the figures are outdated, until the next notice is due, and
   // until the partition may merge.

@@ -1,6 +1,7 @@
 #define CAF_SUITE redis.replica_reads
 
 #include "covey/actors/redis/slot_map.hpp"
+#include "covey/core/cluster/ring/stale_reads.hpp"
 #include "covey/tests/actors/redis/fake_host.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -134,13 +135,14 @@ CAF_TEST(a node in the minority keeps a stale reader until the limit) {
   CAF_CHECK(session->ends());
 }
 
-CAF_TEST(every client is told of replicas that may serve reads) {
+CAF_TEST(by default only a client that reads from replicas is told of them) {
+  carts().stale_reads_ms = core::automatic_stale_reads;
+  host.set_epoch(epoch);
   host.known_roles[0] = {core::member_index{3}, {3, {0, 1, 3}}};
   auto runs = slot_map();
   CAF_REQUIRE_EQUAL(runs.size(), 4u);
   CAF_CHECK_EQUAL(runs[0].home, 3);
-  CAF_CHECK_EQUAL(runs[0].replicas.size(), 2u);
-  // Until READONLY, each node also remains a master.
+  CAF_CHECK(runs[0].replicas.empty());
   CAF_CHECK(!says("CLUSTER NODES", "slave"));
   run("READONLY");
   runs = slot_map();
@@ -151,6 +153,11 @@ CAF_TEST(every client is told of replicas that may serve reads) {
   CAF_CHECK(says("CLUSTER NODES", "myself,slave " + redis::node_id(host, 3)));
   CAF_CHECK(says("CLUSTER SHARDS", "role $7 replica"));
   CAF_CHECK(says("CLUSTER INFO", "cluster_known_nodes:4 cluster_size:2"));
+}
+
+CAF_TEST(every client is told of replicas if the operator has set a limit) {
+  host.known_roles[0] = {core::member_index{3}, {3, {0, 1, 3}}};
+  CAF_CHECK_EQUAL(slot_map().at(0).replicas.size(), 2u);
 }
 
 CAF_TEST(the state of the cluster follows the real voters) {

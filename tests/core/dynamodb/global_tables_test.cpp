@@ -226,6 +226,14 @@ CAF_TEST(an update in a region replaces its override) {
   CAF_CHECK(describe("items").dump().find("INFREQUENT") == std::string::npos);
 }
 
+CAF_TEST(a region returns from its own key to the default) {
+  update("items", R"({"ReplicaUpdates": [
+    {"Create": {"RegionName": "west", "KMSMasterKeyId": "arn:key"}}]})");
+  who.region = "west";
+  update("items", R"({"SSESpecification": {"Enabled": false}})");
+  CAF_CHECK(!describe("items").contains("SSEDescription"));
+}
+
 CAF_TEST(only a valid name of a region is put into a command) {
   CAF_CHECK(is_refused(request("Create", {"x'; ls"}), "name of a data centre"));
 }

@@ -208,8 +208,11 @@ void apply_replica_options(table_record& table, const std::string& region,
     return;
   auto& own = found->second;
   own.is_protected = options.is_protected.value_or(own.is_protected);
-  if (global.has_replica_outside(region))
-    options.is_protected.reset();
+  // The flag of the only replica replaces that of the table.
+  if (options.is_protected)
+    options.is_protected = global.has_replica_outside(region)
+                             ? std::nullopt
+                             : std::optional{false};
   // The table's new value would not show through an override.
   if (options.table_class)
     own.table_class.clear();

@@ -212,6 +212,7 @@ void apply_table_update(table_record& table, const table_update& update,
   auto settings = decode_table_settings(table.settings);
   auto now_ms = data.date_ms();
   auto options = update.options;
+  auto replicas = table.replicas;
   apply_replica_options(table, region, options);
   apply_options(settings, options, now_ms);
   for (const auto& name : update.deleted)
@@ -224,7 +225,7 @@ void apply_table_update(table_record& table, const table_update& update,
   auto bytes = encode(settings);
   if (update.options.stream)
     change_stream(table, *update.options.stream, settings.tags);
-  else if (bytes == table.settings)
+  else if (bytes == table.settings && replicas == table.replicas)
     check_needless(settings, update);
   table.settings = std::move(bytes);
   apply_replica_update(table, update.replicas, region, data);
