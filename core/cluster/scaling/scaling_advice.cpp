@@ -158,10 +158,15 @@ private:
   }
 
   scaling_advice by_load() const {
-    // No move or split relieves the load that is not the leaders'.
-    auto other_load = median(load_, [](const node_load& x) {
+    // More nodes relieve the load that has nothing to do with leaders. A
+    // follower is assumed to cost up to half as much as its leader.
+    uint32_t follower_us = 0;
+    for (const auto& x : load_)
+      follower_us = std::max(follower_us, x.leaders.cost_us / 2);
+    auto other_load = median(load_, [follower_us](const node_load& x) {
       return x.busy
-             - static_cast<double>(x.leaders.cost_us) / worker_capacity_us;
+             - static_cast<double>(std::max(x.leaders.cost_us, follower_us))
+                 / worker_capacity_us;
     });
     if (auto advice
         = other_load <= goals_.busy ? by_planned_load() : std::nullopt)

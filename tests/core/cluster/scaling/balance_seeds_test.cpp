@@ -276,7 +276,7 @@ CAF_TEST(a node is added only if moves or splits can use it) {
   CAF_CHECK(mentions(advice_for(1, true, 0.9).why, "has yet to split"));
   // All nodes are above the target without that leader.
   auto loaded = three_nodes(1, false);
-  loaded.costs[0] = 0.9;
+  loaded.costs[0] = 0.4;
   loaded.run(3);
   CAF_CHECK(loaded.advice(0.95).what == scaling::add);
   // The median node is below the target.
