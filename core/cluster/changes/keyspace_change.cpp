@@ -167,11 +167,12 @@ std::string check_leaders(const keyspace& ks,
              + " cannot lead, because it has no members; add members there, or "
                "omit it from the leaders";
     if (misses_some || !may_have_replicas(ks, name))
-      return label + " cannot lead, because the replication "
-             + to_string(ks.replication)
-             + " gives it no replica of each partition; add it to the "
-               "replication, as in "
-             + name + ":1, or omit it from the leaders";
+      return label.append(" cannot lead, because the replication ")
+        .append(to_string(ks.replication))
+        .append(" gives it no replica of each partition; omit it from the "
+                "leaders, or add it to the replication, as in ")
+        .append(name)
+        .append(":1");
   }
   return {};
 }
