@@ -539,7 +539,7 @@ turn_output replica_set::run_turn(const node_conditions& now) {
                                          : 0,
                                 start_us / 1000, context, budget_);
     };
-    // Neither kind of batch is always last either.
+    // The order is random, so that stale reads cannot starve strong ones.
     auto serves_last = replica.has_stale_reads() && context.random % 2 == 0;
     if (replica.has_stale_reads() && !serves_last)
       serve_stale_reads();
