@@ -61,9 +61,14 @@ class RegionOptionsTest(ProcessTest):
             return cluster.status("n1") or {}
 
         wait_until(lambda: status().get("warnings"), WAIT_SECONDS, "the status warns")
-        text = self.done(cluster.covey("status")).decode()
-        (command,) = re.findall(r"warning: the loss of data centre dc1 .* run 'covey (.*)'", text)
-        self.assertRegex(text, r"LEADERS OF +dc1 +dc2 +dc3 +MISPLACED\ndefault +1 +0 +0 +0\n")
+
+        def text() -> str:
+            return self.done(cluster.covey("status")).decode()
+
+        # A replica reports its role on a tick, which can follow its first write.
+        leaders = r"LEADERS OF +dc1 +dc2 +dc3 +MISPLACED\ndefault +1 +0 +0 +0\n"
+        wait_until(lambda: re.search(leaders, text()), WAIT_SECONDS, "the status shows the leader")
+        (command,) = re.findall(r"warning: the loss of data centre dc1 .* run 'covey (.*)'", text())
         self.done(cluster.covey(*shlex.split(command)))
 
         def is_safe() -> bool:
