@@ -109,11 +109,13 @@ endforeach()
 
 # Sources that no request runs through. They compile faster with less optimization.
 string(JOIN "|" cold_sources
-  "actors/(access|admin|scaling|survey)/" "actors/node/[^/]*$"
+  "actors/(access|admin|scaling|survey)/"
+  "actors/node/(address_book|disk_trust|kinship|latency_publisher|supervisor|ticker)"
   "actors/cluster/(epoch_|gossiper|peer_handshake|redial_planner|slot_)"
   "client/(backup|command|dynamodb|import|migration)/"
   "core/cluster/(changes|rebalancing|scaling)/" "core/redis/migration/"
-  "runtime/(config/|http/|startup/|[^/]*$)")
+  "runtime/(config/|http/|startup/)"
+  "runtime/(allocator_watch|control_groups|disk_repair|logging|node\\.|security|systemd|w[ai])")
 
 # Each unit parses and instantiates the same library templates, so a release build has large ones.
 # A sanitizer build has the same ones, so that it finds no missing include that a release build hides.

@@ -16,6 +16,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -33,7 +34,11 @@ struct client_read {
 };
 
 /// Reads one key.
-struct client_get : client_read {};
+struct client_get : client_read {
+  /// With `latest_only`: the caller needs only the value and its expiry, so the
+  /// response may be `client_answer::is_plain`.
+  bool accepts_plain = false;
+};
 
 struct scan_range {
   core::key_span keys;
@@ -173,6 +178,8 @@ struct client_op
   uint64_t deadline_us = 0;
   core::epoch_id epoch;
   core::key_bytes key;
+  /// The slot of `key` in this keyspace, if the sender has computed it.
+  std::optional<uint16_t> key_slot;
   /// The data centre that LOCAL levels refer to. Empty: that of this node.
   std::string local;
   /// A `client_query` that a nearby replica may serve from its applied rows, if
@@ -222,6 +229,11 @@ struct client_answer {
   uint32_t needed = 0;
   /// put: homes alone met the level.
   bool homes = false;
+  /// For `client_get::accepts_plain`: the key exists, `reply` is its value, and
+  /// `context`, `values`, `expires_at_ms` and `version` are not set.
+  bool is_plain = false;
+  /// With `is_plain`. 0: never.
+  uint64_t plain_expires_at_ms = 0;
   /// Of an update: what its command answers.
   core::shared_bytes reply;
   std::string context;
