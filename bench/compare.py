@@ -132,7 +132,9 @@ class Contestant(Protocol):
 def covey_cluster(asked: argparse.Namespace, nodes: Any, variant: Variant) -> Any:
     policy = variant.policy or asked.policy
     keyspace = {"policy": policy} | ({} if policy == "cache" else {"replication": NODES})
-    cluster = nodes.Cluster(NODES, {"default": keyspace})
+    # The nodes share the default of one node: a worker for every two cores.
+    workers = max(1, len(os.sched_getaffinity(0)) // 2 // NODES)
+    cluster = nodes.Cluster(NODES, {"default": keyspace}, {"runtime.workers": workers})
     if variant.baseline:
         program = asked.baseline.resolve() / "coveyd"
         for node in cluster:

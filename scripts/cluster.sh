@@ -140,8 +140,9 @@ start_all() {
     done
   done
   mkdir -p "$run"
-  # The nodes share the cores. More workers than cores would only make batches smaller.
-  local workers=$((($(nproc) + ${#nodes[@]} - 1) / ${#nodes[@]}))
+  # The nodes share the default of one node: a worker for every two cores.
+  local workers=$(($(nproc) / 2 / ${#nodes[@]}))
+  [ "$workers" -ge 1 ] || workers=1
   [ "$workers" -le 64 ] || workers=64
   for node in "${nodes[@]}"; do
     [ -z "$certs" ] || security=(--security.certificate="$certs/$node.crt"

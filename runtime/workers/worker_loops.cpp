@@ -12,8 +12,9 @@ namespace covey::runtime {
 uint32_t worker_count(uint32_t configured, double usable_cores) {
   if (configured != 0)
     return configured;
+  // The other half is for the network stack, the log's syncs and compaction.
   return static_cast<uint32_t>(
-    std::clamp<double>(std::ceil(usable_cores), 1, core::max_workers));
+    std::clamp<double>(std::round(usable_cores / 2), 1, core::max_workers));
 }
 
 worker_loops::worker_loops(caf::actor_system& sys, uint32_t count) {

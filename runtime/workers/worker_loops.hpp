@@ -14,7 +14,8 @@
 
 namespace covey::runtime {
 
-/// `configured` is `runtime.workers`; 0 gives one for each usable processor.
+/// `configured` is `runtime.workers`; 0 gives one for every two usable
+/// processors.
 uint32_t worker_count(uint32_t configured, double usable_cores);
 
 /// Worker 0 is the middleman's own loop. Destroy this object after all actors

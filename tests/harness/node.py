@@ -46,6 +46,9 @@ class Node:
     """One coveyd, which may be started more than once."""
 
     stop_seconds = STOP_SECONDS
+    # The default of a machine with four cores. A smaller machine would not test what passes
+    # between workers. Settings on the command line take precedence, and 0 is the node's default.
+    workers = 2
 
     def __init__(self, name, port, home):
         self.name = name
@@ -71,13 +74,15 @@ class Node:
         assert self.process is None, f"{self.name} runs already"
         with open(self.log, "ab") as log:
             self.log_start = log.tell()
+            command = self.command()
+            workers = {"COVEYD_RUNTIME_WORKERS": str(self.workers)} if COVEYD in command else {}
             # The nodes go when the test is killed, too.
             self.process = subprocess.Popen(
-                ["setpriv", "--pdeathsig", "KILL", *self.command(), *flags],
+                ["setpriv", "--pdeathsig", "KILL", *command, *flags],
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,
-                env=os.environ | self.environment,
+                env=workers | dict(os.environ) | self.environment,
             )
 
     def start_refused(self, **replaced):

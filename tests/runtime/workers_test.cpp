@@ -13,9 +13,10 @@ namespace workers_test {
 
 using namespace covey::runtime;
 
-CAF_TEST(the default number of workers follows the usable processors) {
-  CAF_CHECK_EQUAL(worker_count(0, 8), 8U);
-  CAF_CHECK_EQUAL(worker_count(0, 2.5), 3U);
+CAF_TEST(the default number of workers is half of the usable processors) {
+  CAF_CHECK_EQUAL(worker_count(0, 8), 4U);
+  CAF_CHECK_EQUAL(worker_count(0, 3), 2U);
+  CAF_CHECK_EQUAL(worker_count(0, 2), 1U);
   CAF_CHECK_EQUAL(worker_count(0, 0.1), 1U);
   CAF_CHECK_EQUAL(worker_count(0, 256), 64U);
   CAF_CHECK_EQUAL(worker_count(5, 2), 5U);

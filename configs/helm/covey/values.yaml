@@ -36,7 +36,7 @@ settings:
     # Alerts tell clusters apart by this name. It cannot change after the installation.
     name: covey
   runtime:
-    # Raise it with the CPU request. Without a CPU limit, covey's default is every core of the machine.
+    # Raise it with the CPU request. Without a CPU limit, covey's default is half of the machine's cores.
     workers: 2
   redis:
     # Clients see a standalone server behind the Service.
