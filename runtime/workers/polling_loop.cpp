@@ -1,5 +1,6 @@
 #include "covey/runtime/workers/polling_loop.hpp"
 
+#include "covey/messages/network/socket_activity.hpp"
 #include "covey/runtime/few_threads.hpp"
 #include "covey/runtime/process_time.hpp"
 
@@ -60,29 +61,45 @@ bool polling_loop::turn(bool may_sleep) {
   return true;
 }
 
+bool polling_loop::poll_for_response() {
+  using clock = std::chrono::steady_clock;
+  // An empty poll takes about a microsecond. If it takes this long, another
+  // thread had the processor.
+  constexpr clock::duration longest_poll = std::chrono::microseconds(5);
+  auto polled = clock::now();
+  for (auto n = most_.count(); n > 0; --n) {
+    if (turn(false))
+      return true;
+    ::sched_yield();
+    auto now = clock::now();
+    auto taken = now - std::exchange(polled, now);
+    note_idle_poll(worker_, std::min(taken, longest_poll));
+    if (taken > longest_poll)
+      break;
+  }
+  return false;
+}
+
 void polling_loop::run() {
   using clock = std::chrono::steady_clock;
-  // Later than that others may have had the processor meanwhile.
+  // After a longer sleep, the node counts as idle.
   constexpr auto soon = std::chrono::milliseconds(1);
-  // If an empty poll takes longer, another thread had the processor.
-  constexpr clock::duration longest_poll = std::chrono::microseconds(5);
   ::pthread_setname_np(::pthread_self(),
                        ("covey.worker." + std::to_string(worker_)).c_str());
   note_event_loop_thread(worker_);
   auto is_busy = false;
   while (num_socket_handlers() > 0) {
-    auto found = false;
-    // Each look takes about a microsecond, of this thread alone.
-    for (auto n = most_.count(); is_busy && !found && n > 0; --n) {
-      auto polled = clock::now();
-      found = turn(false);
-      if (!found) {
-        ::sched_yield();
-        note_idle_poll(worker_, std::min(clock::now() - polled, longest_poll));
-      }
-    }
-    if (found)
+    if (!ready_.empty() || !inbox_.empty()) {
+      turn(false);
       continue;
+    }
+    if (std::exchange(network::has_written_to_socket, false) && is_busy
+        && poll_for_response())
+      continue;
+    if (most_.count() == 0) {
+      turn(true);
+      continue;
+    }
     auto begin = clock::now();
     turn(true);
     is_busy = clock::now() < begin + soon;

@@ -14,9 +14,9 @@
 namespace covey::runtime {
 
 /// Falling asleep, and being woken by whoever sends something, costs more than
-/// most of what the loop does. So a busy one looks again for a moment, and lets
-/// other threads run meanwhile. One that has had to wait for long sleeps at
-/// once, the next time as well.
+/// most of what the loop does. So a busy loop that has written to a socket
+/// polls for the response for a moment, unless another thread needs the
+/// processor. A loop that only waits for a sync or a tick sleeps at once.
 ///
 /// Actors that wake each other run without a poll in between. Requests that
 /// arrive meanwhile form one batch, instead of a small one for each hop. Waking
@@ -32,6 +32,9 @@ public:
 private:
   /// Runs the ready actors, then polls. False if there was nothing to do.
   bool turn(bool may_sleep);
+
+  /// Polls without sleeping. False if no work has arrived in time.
+  bool poll_for_response();
 
   /// Polls the sockets, and waits for them unless another thread has work.
   bool sleep();
