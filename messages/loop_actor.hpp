@@ -2,16 +2,26 @@
 
 #pragma once
 
+#include <caf/io/basp_broker.hpp>
 #include <caf/io/middleman.hpp>
 #include <caf/stateful_actor.hpp>
 
 #include <atomic>
+#include <cstddef>
+#include <optional>
 #include <type_traits>
 #include <utility>
 
 namespace covey {
 
 using event_loop = caf::io::network::multiplexer;
+
+/// As `scheduled_actor::resume`, without its locks, clock readings and rounds
+/// over four queues, and with a `message_clock` for each message. Nothing: the
+/// remaining messages need CAF's implementation.
+std::optional<caf::resumable::resume_result>
+handle_normal_messages(caf::scheduled_actor& self, caf::execution_unit* loop,
+                       size_t max_messages);
 
 /// An actor whose messages are handled by an event loop, if the system has one:
 /// what arrives from the network then goes through the actors of the data path,
@@ -42,6 +52,15 @@ public:
     // NOLINTNEXTLINE(bugprone-parent-virtual-call)
     caf::scheduled_actor::enqueue(std::move(what),
                                   own != nullptr ? own : where);
+  }
+
+  caf::resumable::resume_result resume(caf::execution_unit* where,
+                                       size_t max_messages) override {
+    // The broker of CAF's protocol prepares the loop in its own `resume`.
+    if (!std::is_base_of_v<caf::io::basp_broker, Base> && where == loop())
+      if (auto result = handle_normal_messages(*this, where, max_messages))
+        return *result;
+    return Base::resume(where, max_messages);
   }
 
   /// The loop keeps what brokers are, and hands everything else on.

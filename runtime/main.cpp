@@ -18,6 +18,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <cerrno>
 #include <chrono>
 #include <csignal>
 #include <cstdio>
@@ -169,7 +170,7 @@ sequel wait_for_end(const covey::runtime::node_config& config,
   for (;;) {
     auto signal = sigtimedwait(&signals, nullptr, &check_period);
     if (signal < 0) {
-      if (repair.check(node))
+      if (errno == EAGAIN && repair.check(node))
         return sequel::restart;
       continue;
     }

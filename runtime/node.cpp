@@ -209,9 +209,9 @@ void node::impl::start_actors(node_events events) {
   context->announced_redis_port = announced_port(config.redis);
   context->build = core::build_id();
   context->wall_us = [begun_us = wall_us() - uptime_us()] {
-    return begun_us + uptime_us();
+    return begun_us + message_uptime_us();
   };
-  context->machine_us = wall_us;
+  context->machine_us = message_wall_us;
   context->process = measure_process;
   context->cluster.clocks.max_drift_us
     = static_cast<uint64_t>(config.limits.clock_drift.count()) * 1'000;

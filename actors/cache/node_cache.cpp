@@ -53,7 +53,7 @@ node_cache::newest_view(const node_context& node) {
     return current->view;
   auto next = std::make_shared<cache_view>();
   next->cluster = cluster;
-  auto leases_end_us = node.wall_us() + core::lease_wait_us(cluster->epoch());
+  auto leases_end_us = node.exact_us() + core::lease_wait_us(cluster->epoch());
   for (const auto& ks : cluster->caches()) {
     if (ks.removed)
       continue;

@@ -10,6 +10,7 @@
 #include "covey/actors/node/shared_node_state.hpp"
 #include "covey/core/base/check.hpp"
 #include "covey/core/cluster/ring/cluster_view.hpp"
+#include "covey/messages/message_clock.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -34,7 +35,8 @@ public:
 
   /// Microseconds since 1970, for deadlines and for how long things take: what
   /// the machine's clock said when the process began, and counted on from there
-  /// whatever that is set to. Injected, as the next is.
+  /// whatever that is set to. Injected, as the next is. On an event loop both
+  /// stand still while a message is handled (`message_clock`).
   std::function<uint64_t()> wall_us;
   /// The machine's clock, which may be wrong, and may be set. Empty: the same.
   std::function<uint64_t()> machine_us;
@@ -75,20 +77,27 @@ public:
   const core::member& me() const {
     return me_;
   }
+  /// `wall_us` at this moment, for a handler that measures its own work.
+  uint64_t exact_us() const {
+    message_clock::expire();
+    return wall_us();
+  }
   /// By how much the machine's clock is ahead of `wall_us`.
   int64_t machine_ahead_us() const {
-    return machine_us ? static_cast<int64_t>(machine_us() - wall_us()) : 0;
+    return machine_ahead_of(wall_us());
   }
   /// The date, for stamps and whatever else is compared across machines or kept
   /// over restarts, microseconds since 1970.
   uint64_t date_us() const {
-    auto ours = machine_ahead_us();
-    return wall_us() + static_cast<uint64_t>(cluster.clocks.time(ours));
+    auto now_us = wall_us();
+    auto ours = machine_ahead_of(now_us);
+    return now_us + static_cast<uint64_t>(cluster.clocks.time(ours));
   }
   /// What expires before this has expired.
   uint64_t expired_us() const {
-    auto ours = machine_ahead_us();
-    return wall_us() + static_cast<uint64_t>(cluster.clocks.earliest(ours));
+    auto now_us = wall_us();
+    auto ours = machine_ahead_of(now_us);
+    return now_us + static_cast<uint64_t>(cluster.clocks.earliest(ours));
   }
   /// How far the clock of a member, or of this node, is ahead of the date.
   int64_t clock_ahead_us(core::member_index m) const {
@@ -142,6 +151,9 @@ public:
   }
 
 private:
+  int64_t machine_ahead_of(uint64_t now_us) const {
+    return machine_us ? static_cast<int64_t>(machine_us() - now_us) : 0;
+  }
   bool is_outvoted() const {
     auto view = newest_view();
     size_t others = 0;
