@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -51,6 +52,12 @@ struct write_pace {
   bool stopped = false;
 };
 
+/// A key and its core::hash64, which is computed once for all layers.
+struct hashed_key {
+  std::string_view bytes;
+  uint64_t hash = 0;
+};
+
 /// One user of the engine: used by one actor at a time, never shared.
 /// A session outlives no engine. Keys are not empty. A transaction in which a
 /// call failed must be rolled back: its commit does so, and returns the
@@ -73,8 +80,20 @@ public:
   virtual status get(table_id table, std::string_view key,
                      std::string_view& value)
     = 0;
-  /// The same for a row that is known without a look at the table. False says
-  /// nothing of it.
+  virtual status get_hashed(table_id table, const hashed_key& key,
+                            std::string_view& value) {
+    return get(table, key.bytes, value);
+  }
+  /// Like `get`, but returns nothing if the read `needs_disk`.
+  virtual std::optional<status> get_in_memory(table_id table,
+                                              const hashed_key& key,
+                                              std::string_view& value) {
+    if (needs_disk(table, key.bytes))
+      return std::nullopt;
+    return get(table, key.bytes, value);
+  }
+  /// Like `get`, for a row in a cache in front of the table. False does not
+  /// mean that the key is absent.
   virtual bool recall(table_id, std::string_view /*key*/,
                       std::string_view& /*value*/) {
     return false;
@@ -97,6 +116,10 @@ public:
   virtual status put(table_id table, std::string_view key,
                      std::string_view value)
     = 0;
+  virtual status put_hashed(table_id table, const hashed_key& key,
+                            std::string_view value) {
+    return put(table, key.bytes, value);
+  }
   /// Removes `key`; ok if it was not there. Only in a transaction.
   virtual status remove(table_id table, std::string_view key) = 0;
 
