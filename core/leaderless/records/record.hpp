@@ -166,4 +166,16 @@ std::optional<record> decode_record(std::string_view bytes);
 /// after a failure.
 bool decode_into(record& out, std::string_view bytes);
 
+/// The start of an encoded record that has one sibling.
+struct single_value {
+  /// Without its lineage.
+  sibling value;
+  /// The encoded `record::seen`.
+  std::string_view context;
+};
+
+/// Nothing unless the record has exactly one sibling. Allocates nothing, and
+/// checks only what it needs to find the sibling. Views point into `bytes`.
+std::optional<single_value> read_single_value(std::string_view bytes);
+
 } // namespace covey::core

@@ -54,32 +54,40 @@ void encode_sibling(const sibling& s, const context& seen, byte_writer& out) {
   out.bytes(s.value);
 }
 
+/// Reads what follows the dot of a sibling into `out`, which has its defaults.
+bool decode_after_dot(byte_reader& in, sibling& out) {
+  out.stamp = in.varint();
+  auto flags = in.u8();
+  out.entry = static_cast<entry_kind>(flags >> entry_shift);
+  out.tombstone = (flags & tombstone_bit) != 0;
+  if ((flags & request_bit) != 0) {
+    out.request = decode_request(in);
+    if (!out.request)
+      return false;
+  }
+  if ((flags & expiry_bit) != 0) {
+    out.expires_at_ms = in.varint();
+    if (out.expires_at_ms == 0)
+      return false;
+  }
+  out.value = in.bytes();
+  return in.ok() && out.entry <= entry_kind::expiry;
+}
+
 std::optional<sibling> decode_sibling(byte_reader& in, const context& seen) {
   sibling result;
   auto id = decode_dot(in, seen.vector());
-  if (!id || !seen.covers(*id))
+  if (!id || !seen.covers(*id) || !decode_after_dot(in, result))
     return std::nullopt;
   result.id = *id;
-  result.stamp = in.varint();
-  auto flags = in.u8();
-  result.entry = static_cast<entry_kind>(flags >> entry_shift);
-  if (result.entry > entry_kind::expiry)
-    return std::nullopt;
-  result.tombstone = (flags & tombstone_bit) != 0;
-  if ((flags & request_bit) != 0) {
-    result.request = decode_request(in);
-    if (!result.request)
-      return std::nullopt;
-  }
-  if ((flags & expiry_bit) != 0) {
-    result.expires_at_ms = in.varint();
-    if (result.expires_at_ms == 0)
-      return std::nullopt;
-  }
-  result.value = in.bytes();
-  if (!in.ok())
-    return std::nullopt;
   return result;
+}
+
+void skip_vector_entries(byte_reader& in, uint64_t count) {
+  for (; count > 0 && in.ok(); --count) {
+    in.u64();
+    in.varint();
+  }
 }
 
 /// Index of the sibling that `e` executed; the number of siblings if none.
@@ -213,6 +221,33 @@ bool decode_into(record& out, std::string_view bytes) {
         break;
       }
   return in.done();
+}
+
+[[gnu::flatten]] std::optional<single_value>
+read_single_value(std::string_view bytes) {
+  byte_reader in{bytes};
+  if (in.u8() != record_format)
+    return std::nullopt;
+  auto entries = in.varint();
+  auto vector = in;
+  skip_vector_entries(in, entries);
+  for (auto singles = in.varint(); singles > 0 && in.ok(); --singles) {
+    if (in.varint() == 0)
+      in.u64();
+    in.varint();
+  }
+  std::optional<single_value> result{std::in_place};
+  result->context = bytes.substr(1, bytes.size() - 1 - in.remaining());
+  auto siblings = in.varint();
+  auto index = in.varint();
+  auto& value = result->value;
+  if (index != 0)
+    skip_vector_entries(vector, index - 1);
+  value.id.inc = index != 0 ? vector.u64() : in.u64();
+  value.id.counter = in.varint();
+  if (siblings != 1 || index > entries || !decode_after_dot(in, value))
+    result.reset();
+  return result;
 }
 
 std::optional<record> decode_record(std::string_view bytes) {
