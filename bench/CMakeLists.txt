@@ -26,12 +26,13 @@ target_link_libraries(covey_peer_load PRIVATE covey_dynamodb covey_options)
 add_executable(covey_storm storm.cpp)
 target_link_libraries(covey_storm PRIVATE covey_client CLI11::CLI11 covey_options)
 
-# For bench/costs.py. The compiler must not turn its functions into calls of themselves.
-add_library(covey_cost_counter MODULE cost_counter.c)
-target_compile_options(covey_cost_counter PRIVATE -fno-builtin -fno-sanitize=all)
-target_link_options(covey_cost_counter PRIVATE -fno-sanitize=all)
-target_link_libraries(covey_cost_counter PRIVATE ${CMAKE_DL_LIBS})
-set_target_properties(covey_cost_counter PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+# For bench/counts.py.
+add_library(covey_counts_shim MODULE counts_shim.c)
+target_include_directories(covey_counts_shim SYSTEM PRIVATE ${WIREDTIGER_INCLUDE_DIR})
+target_compile_options(covey_counts_shim PRIVATE -fno-sanitize=all)
+target_link_options(covey_counts_shim PRIVATE -fno-sanitize=all)
+target_link_libraries(covey_counts_shim PRIVATE ${CMAKE_DL_LIBS})
+set_target_properties(covey_counts_shim PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
 # Micro-benchmarks of core and storage (docs/internals/adr/0003-dependencies.md).
 find_package(benchmark QUIET)

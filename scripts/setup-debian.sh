@@ -16,7 +16,7 @@ packages=(
 if [[ ${1:-} == @(all|ci) ]]; then
   packages+=(libbenchmark-dev clang clang-format clang-tidy shellcheck flake8 mypy faketime vde2
              redis-tools python3-redis libhiredis-dev libclang-rt-dev iproute2 procps xz-utils mount
-             python3-boto3 awscli chromium)
+             python3-boto3 awscli chromium valgrind)
 fi
 if [ "${1:-}" = ci ]; then
   packages+=(prometheus prometheus-redis-exporter)

@@ -240,11 +240,15 @@ elseif(CMAKE_BUILD_TYPE STREQUAL Release AND NOT COVEY_SLOTS)
 endif()
 
 if(CMAKE_BUILD_TYPE STREQUAL Release AND NOT COVEY_SANITIZE)
-  # Other tests, or the gate's background build, would change the sizes of its batches.
-  add_test(NAME bench.costs COMMAND ${Python3_EXECUTABLE} -B ${PROJECT_SOURCE_DIR}/bench/costs.py)
-  set_tests_properties(bench.costs PROPERTIES LABELS bench TIMEOUT 600 RUN_SERIAL ON
+  set(counts ${Python3_EXECUTABLE} -B ${PROJECT_SOURCE_DIR}/bench/counts.py)
+  add_test(NAME bench.counts COMMAND ${counts} --loads alone,trickle)
+  add_test(NAME bench.counts_of_instructions COMMAND ${counts} --valgrind)
+  add_test(NAME bench.counts_of_two_workers COMMAND ${counts} --workers 2 --loads batch)
+  set(counts bench.counts bench.counts_of_instructions bench.counts_of_two_workers)
+  # Other tests would change the batches that two threads of a node form.
+  set_tests_properties(${counts} PROPERTIES LABELS bench TIMEOUT 900 RUN_SERIAL ON
     ENVIRONMENT "COVEY_BIN=$<TARGET_FILE_DIR:coveyd>")
-  covey_slow_tests(bench.costs)
+  covey_slow_tests(${counts})
 endif()
 
 add_test(NAME bench.dynamodb
