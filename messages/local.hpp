@@ -46,24 +46,24 @@ struct replica_answer {
   uint64_t id = 0;
   answer_kind kind = answer_kind::failed;
   errc code = errc::none;
-  /// failed: one line about why, empty if the code says it all.
-  /// committed: the encoded reply to a command in a mergeable keyspace.
-  std::string text;
+  /// read, put, write: core::is_contested. prepare: an earlier round is open.
+  bool contested = false;
+  /// The same request was before: nothing was written now.
+  bool executed = false;
   /// What `kind` says.
   core::shared_bytes bytes;
   /// Counts `bytes` among the answers that the node has in memory.
   core::answer_charge charge;
+  /// failed: one line about why, empty if the code says it all.
+  /// committed: the encoded reply to a command in a mergeable keyspace.
+  std::string text;
+  /// prepare: the requests that were proposed before, with their ballots as
+  /// stamps.
+  std::vector<core::executed_request> known_requests;
   // committed only: the version that the put was given.
   core::dot dot;
   /// With ballot_too_low: the ballot to exceed.
   uint64_t stamp = 0;
-  /// read, put, write: core::is_contested. prepare: an earlier round is open.
-  bool contested = false;
-  /// prepare: the requests that were proposed before, with their ballots as
-  /// stamps.
-  std::vector<core::executed_request> known_requests;
-  /// The same request was before: nothing was written now.
-  bool executed = false;
   /// digest: core::version_hash of the record.
   uint64_t digest = 0;
   // Background scans only: clients ask the node for something, and how often

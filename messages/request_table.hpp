@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <utility>
 #include <vector>
 
 namespace covey {
@@ -51,53 +52,49 @@ public:
 
   /// Null when full.
   Request* add(ticket& out) {
-    uint32_t index;
-    if (!free_.empty()) {
-      index = free_.back();
-      free_.pop_back();
-    } else if (rows_.size() < capacity) {
-      index = static_cast<uint32_t>(rows_.size());
-      rows_.emplace_back();
-    } else {
+    if (first_spare_ == none && !add_spare())
       return nullptr;
-    }
+    auto index = first_spare_;
     auto& row = rows_[index];
-    if (spare_.empty()) {
-      row.request = std::make_unique<storage>();
-    } else {
-      row.request = std::move(spare_.back());
-      spare_.pop_back();
-    }
-    out = {index, row.generation, 0, 0, 0};
+    first_spare_ = std::exchange(row.next, in_use);
+    --spare_;
     ++size_;
+    out = {index, row.generation, 0, 0, 0};
     return &row.request->emplace();
   }
 
   Request* find(const ticket& t) {
-    if (t.index >= rows_.size() || rows_[t.index].generation != t.generation)
+    if (t.index >= rows_.size())
       return nullptr;
-    const auto& request = rows_[t.index].request;
-    return request ? &**request : nullptr;
+    auto& row = rows_[t.index];
+    return row.generation == t.generation && row.next == in_use ? &**row.request
+                                                                : nullptr;
   }
 
   void remove(const ticket& t) {
     if (find(t) == nullptr)
       return;
-    auto& row = rows_[t.index];
-    auto removed = std::move(row.request);
-    row.generation = (row.generation + 1) & 0xffffff;
-    free_.push_back(t.index);
+    auto index = t.index;
+    rows_[index].generation = (t.generation + 1) & 0xffffff;
+    rows_[index].next = none;
     --size_;
-    removed->reset();
-    if (spare_.size() < max_spare)
-      spare_.push_back(std::move(removed));
+    // The destructor may add and remove other requests.
+    rows_[index].request->reset();
+    auto& row = rows_[index];
+    if (spare_ < max_spare) {
+      row.next = std::exchange(first_spare_, index);
+      ++spare_;
+    } else {
+      row.request.reset();
+      row.next = std::exchange(first_empty_, index);
+    }
   }
 
   /// Calls `f(ticket, request)` for each; `f` may remove the one it is given.
   template <class F>
   void each(F f) {
     for (uint32_t i = 0; i < rows_.size(); ++i)
-      if (rows_[i].request)
+      if (rows_[i].next == in_use)
         f(ticket{i, rows_[i].generation, 0, 0, 0}, **rows_[i].request);
   }
 
@@ -107,18 +104,38 @@ public:
 
 private:
   /// The memory of this many removed requests is kept for later ones.
-  static constexpr size_t max_spare = 4096;
+  static constexpr uint32_t max_spare = 4096;
+  static constexpr uint32_t none = UINT32_MAX;
+  static constexpr uint32_t in_use = none - 1;
 
-  using storage = std::optional<Request>;
   struct entry {
-    std::unique_ptr<storage> request;
+    std::unique_ptr<std::optional<Request>> request;
     uint32_t generation = 1;
+    /// `in_use`, or the next free row in the same list.
+    uint32_t next = none;
   };
 
+  /// Gives a free row memory. The list of spare rows must be empty.
+  [[gnu::noinline]] bool add_spare() {
+    if (first_empty_ == none) {
+      if (rows_.size() == capacity)
+        return false;
+      first_empty_ = static_cast<uint32_t>(rows_.size());
+      rows_.emplace_back();
+    }
+    auto& row = rows_[first_empty_];
+    row.request = std::make_unique<std::optional<Request>>();
+    first_spare_ = std::exchange(first_empty_, std::exchange(row.next, none));
+    ++spare_;
+    return true;
+  }
+
   std::vector<entry> rows_;
-  std::vector<uint32_t> free_;
-  std::vector<std::unique_ptr<storage>> spare_;
-  size_t size_ = 0;
+  /// The lists of free rows with and without memory for a request.
+  uint32_t first_spare_ = none;
+  uint32_t first_empty_ = none;
+  uint32_t spare_ = 0;
+  uint32_t size_ = 0;
 };
 
 } // namespace covey

@@ -65,4 +65,18 @@ Item& add_to_batch(std::vector<Item>& batch, From&& item) {
   return batch.emplace_back(std::forward<From>(item));
 }
 
+/// Adds a default-initialized item, for the caller to fill in. That costs less
+/// than a move, and than `emplace_back()`, which first clears every byte.
+template <class Item>
+Item& add_to_batch(std::vector<Item>& batch) {
+  // The conversion constructs its result directly in the vector.
+  struct default_item {
+    operator Item() const {
+      Item result;
+      return result;
+    }
+  };
+  return add_to_batch(batch, default_item{});
+}
+
 } // namespace covey
