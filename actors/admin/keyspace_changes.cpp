@@ -1,5 +1,6 @@
 #include "covey/actors/admin/keyspace_changes.hpp"
 
+#include "covey/actors/admin/clock_skew.hpp"
 #include "covey/core/cluster/changes/change_moves.hpp"
 #include "covey/core/cluster/changes/partition_placement.hpp"
 #include "covey/core/cluster/ring/feature_support.hpp"
@@ -20,7 +21,7 @@ constexpr uint64_t normal_clock_skew_us = 200'000;
 uint64_t after_all_clocks_us(const cluster_snapshot& cluster) {
   int64_t skew = 0;
   for (core::member_index m = 0; m < cluster.view.members(); ++m)
-    skew = std::max(skew, std::abs(cluster.node.clock_ahead_us(m)));
+    skew = std::max(skew, std::abs(clock_ahead_us(cluster.node, m)));
   return cluster.node.date_us() + normal_clock_skew_us
          + 2 * static_cast<uint64_t>(skew);
 }

@@ -1,5 +1,6 @@
 #include "covey/actors/admin/statistics.hpp"
 
+#include "covey/actors/admin/clock_skew.hpp"
 #include "covey/messages/partition_health.hpp"
 
 #include <algorithm>
@@ -143,7 +144,7 @@ void add_statistics(const cluster_snapshot& cluster,
   const raft_totals raft{out};
   const node_totals totals{cluster};
   const auto process = node.process ? node.process() : process_time{};
-  const auto clock_ahead_ms = node.clock_ahead_us(node.self) / 1000;
+  const auto clock_ahead_ms = clock_ahead_us(node, node.self) / 1000;
 
   auto add = [&out](std::string_view prefix, std::string_view suffix,
                     statistic_value value) {

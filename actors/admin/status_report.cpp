@@ -1,5 +1,6 @@
 #include "covey/actors/admin/status_report.hpp"
 
+#include "covey/actors/admin/clock_skew.hpp"
 #include "covey/actors/admin/statistics.hpp"
 #include "covey/core/cluster/ring/partition_ranges.hpp"
 #include "covey/messages/keyspace_fields.hpp"
@@ -25,7 +26,7 @@ void report_health(const cluster_snapshot& cluster, core::member_index m,
   row.set_slots_copied(gossip.slots_copied);
   row.set_bytes_copied(gossip.bytes_copied);
   row.set_copy_mb_per_s(gossip.copy_mb_per_s);
-  auto ahead_us = node.clock_ahead_us(m);
+  auto ahead_us = clock_ahead_us(node, m);
   row.set_clock_ahead_us(ahead_us);
   row.set_clock_off(node.cluster.clocks.is_off(ahead_us));
   auto load = node.cluster.peers[m].told.get();

@@ -33,10 +33,9 @@ public:
   /// There is room for them: members are added while the node runs.
   static constexpr size_t max_members = core::max_members;
 
-  /// Microseconds since 1970, for deadlines and for how long things take: what
-  /// the machine's clock said when the process began, and counted on from there
-  /// whatever that is set to. Injected, as the next is. On an event loop both
-  /// stand still while a message is handled (`message_clock`).
+  /// Microseconds since 1970, for deadlines and durations: the machine's clock
+  /// at the start, counted on monotonically. Injected, as the next is. On an
+  /// event loop both stand still while a message is handled (`message_clock`).
   std::function<uint64_t()> wall_us;
   /// The machine's clock, which may be wrong, and may be set. Empty: the same.
   std::function<uint64_t()> machine_us;
@@ -84,26 +83,18 @@ public:
   }
   /// By how much the machine's clock is ahead of `wall_us`.
   int64_t machine_ahead_us() const {
-    return machine_ahead_of(wall_us());
+    return machine_us ? static_cast<int64_t>(machine_us() - wall_us()) : 0;
   }
   /// The date, for stamps and whatever else is compared across machines or kept
   /// over restarts, microseconds since 1970.
   uint64_t date_us() const {
-    auto now_us = wall_us();
-    auto ours = machine_ahead_of(now_us);
-    return now_us + static_cast<uint64_t>(cluster.clocks.time(ours));
+    auto ours = machine_ahead_us();
+    return wall_us() + static_cast<uint64_t>(cluster.clocks.time(ours));
   }
   /// What expires before this has expired.
   uint64_t expired_us() const {
-    auto now_us = wall_us();
-    auto ours = machine_ahead_of(now_us);
-    return now_us + static_cast<uint64_t>(cluster.clocks.earliest(ours));
-  }
-  /// How far the clock of a member, or of this node, is ahead of the date.
-  int64_t clock_ahead_us(core::member_index m) const {
     auto ours = machine_ahead_us();
-    return m == self ? cluster.clocks.ahead(ours)
-                     : cluster.clocks.ahead_of(cluster.clocks.time(ours), m);
+    return wall_us() + static_cast<uint64_t>(cluster.clocks.earliest(ours));
   }
   /// Of any thread. On the data path, actors use the view that they hold.
   std::shared_ptr<const core::cluster_view> newest_view() const {
@@ -151,9 +142,6 @@ public:
   }
 
 private:
-  int64_t machine_ahead_of(uint64_t now_us) const {
-    return machine_us ? static_cast<int64_t>(machine_us() - now_us) : 0;
-  }
   bool is_outvoted() const {
     auto view = newest_view();
     size_t others = 0;
