@@ -115,7 +115,7 @@ string(JOIN "|" cold_sources
   "client/(backup|command|dynamodb|import|migration)/"
   "core/cluster/(changes|rebalancing|scaling)/" "core/redis/migration/"
   "runtime/(config/|http/|startup/)"
-  "runtime/(allocator_watch|control_groups|disk_repair|logging|node\\.|security|systemd|w[ai])")
+  "runtime/(allocator_watch|control_groups|disk_repair|logging|node\\.|security|systemd|warning)")
 
 # Each unit parses and instantiates the same library templates, so a release build has large ones.
 # A sanitizer build has the same ones, so that it finds no missing include that a release build hides.
