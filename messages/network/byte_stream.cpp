@@ -1,5 +1,7 @@
 #include "covey/messages/network/byte_stream.hpp"
 
+#include "covey/messages/network/socket_activity.hpp"
+
 #include <caf/io/network/default_multiplexer.hpp>
 
 #include <algorithm>
@@ -88,34 +90,32 @@ void byte_stream::flush() {
   if (overfull() || shaking_hands_ || state_.writing || output_.empty()
       || !reader_)
     return;
-  state_.writing = true;
-  next_write();
   // Most of what is sent fits: then the loop need not be asked. Whatever calls
   // our manager back is left to the loop.
   size_t moved = 0;
-  if (!state_.ack_writes && !state_.shutting_down
-      && send(sending_.data(), sending_.size(), moved) == io_step::done) {
-    sent_ = moved;
-    if (sent_ == sending_.size())
-      next_write();
-  }
-  if (state_.writing)
-    want_writable(true);
+  if (state_.ack_writes || state_.shutting_down
+      || send(output_.data(), output_.size(), moved) != io_step::done)
+    moved = 0;
+  if (moved == output_.size())
+    return clear(output_);
+  state_.writing = true;
+  next_write();
+  sent_ = moved;
+  want_writable(true);
 }
 
 void byte_stream::write(const pieces& bytes) {
-  std::array<iovec, std::tuple_size_v<pieces>> parts{};
-  size_t size = 0;
-  for (size_t i = 0; i < parts.size(); ++i) {
-    parts[i] = {const_cast<char*>(bytes[i].data()), bytes[i].size()};
-    size += bytes[i].size();
-  }
+  auto size = bytes[0].size() + bytes[1].size() + bytes[2].size();
   size_t moved = 0;
   if (size >= min_uncopied_bytes && !session_ && reader_ && output_.empty()
       && !state_.writing && !state_.ack_writes && !state_.shutting_down) {
+    std::array<iovec, std::tuple_size_v<pieces>> parts{};
+    for (size_t i = 0; i < parts.size(); ++i)
+      parts[i] = {const_cast<char*>(bytes[i].data()), bytes[i].size()};
     msghdr message{};
     message.msg_iov = parts.data();
     message.msg_iovlen = parts.size();
+    has_written_to_socket = true;
     // After a failure, `flush` fails too, and the loop ends the connection.
     plain_result(::sendmsg(fd(), &message, MSG_NOSIGNAL), moved,
                  io_step::wants_write);
@@ -123,7 +123,8 @@ void byte_stream::write(const pieces& bytes) {
   for (auto piece : bytes) {
     auto sent = std::min(moved, piece.size());
     moved -= sent;
-    output_.insert(output_.end(), piece.begin() + sent, piece.end());
+    if (sent < piece.size())
+      output_.insert(output_.end(), piece.begin() + sent, piece.end());
   }
   flush();
 }
@@ -400,6 +401,7 @@ io_step byte_stream::receive(char* to, size_t size, size_t& moved) {
 }
 
 io_step byte_stream::send(const char* from, size_t size, size_t& moved) {
+  has_written_to_socket = true;
   if (session_)
     return session_->write(from, size, moved);
   return plain_result(::send(fd(), from, size, MSG_NOSIGNAL), moved,

@@ -1,5 +1,7 @@
 #include "covey/messages/network/connection.hpp"
 
+#include "covey/messages/message_clock.hpp"
+
 #include <caf/io/abstract_broker.hpp>
 #include <caf/io/network/default_multiplexer.hpp>
 
@@ -108,6 +110,7 @@ void connection::remove_from_loop() {
 
 bool connection::consume(caf::execution_unit* loop, const void* bytes,
                          size_t size) {
+  message_clock clock;
   using verdict = connection_guard::verdict;
   using caf::io::receive_policy;
   if (!guard_ || detached())
