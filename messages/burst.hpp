@@ -30,6 +30,9 @@ enum class frame_kind : uint8_t {
   /// Each is a core::usage_list.
   usage_report = 12,
   usage_totals = 13,
+  /// Many requests or responses each (messages/compact_frames.hpp).
+  compact_requests = 14,
+  compact_answers = 15,
   put_request = 16,
   put_reply = 17,
   get_request = 18,

@@ -4,6 +4,7 @@
 
 #include "covey/messages/burst_message.hpp"
 
+#include <caf/execution_unit.hpp>
 #include <caf/io/connection_handle.hpp>
 #include <caf/node_id.hpp>
 
@@ -20,6 +21,18 @@ public:
 
 protected:
   ~burst_carrier() = default;
+};
+
+/// An actor that can handle a burst from a node without a message.
+class burst_receiver {
+public:
+  /// Handles `x` at once if the actor is idle and runs on the loop `current`.
+  /// Otherwise returns false, and `x` must be sent as a message.
+  virtual bool try_receive(caf::execution_unit& current, const burst_message& x)
+    = 0;
+
+protected:
+  ~burst_receiver() = default;
 };
 
 } // namespace covey

@@ -35,12 +35,23 @@ public:
            && std::this_thread::get_id() == loop->thread_id()
            && !getf(is_terminated_flag) && carrier_->send_burst(node(), x);
   }
+  /// Gives a burst of the remote actor to `to`, as in `burst_receiver`. Only
+  /// for the thread of `loop`.
+  bool try_deliver(caf::abstract_actor& to, const burst_message& x) {
+    // The cast is slow, and actor IDs are never reused.
+    if (std::exchange(receiver_id_, to.id()) != to.id())
+      receiver_ = dynamic_cast<burst_receiver*>(&to);
+    return receiver_ != nullptr && receiver_->try_receive(*loop, x);
+  }
 
   const uint32_t worker;
   event_loop* const loop;
 
 private:
   burst_carrier* carrier_;
+  /// The last argument of `try_deliver`.
+  caf::actor_id receiver_id_ = caf::invalid_actor_id;
+  burst_receiver* receiver_ = nullptr;
 };
 
 /// Sends `(burst_atom, bytes)`.

@@ -55,8 +55,7 @@ void link_lanes::dial_lane(uint32_t number) {
   auto& x = lanes_[number];
   x.session = random_();
   auto config
-    = lane_config({peer_link_actor{}, x.session, 0, link_session_.compresses,
-                   link_session_.reads_pieces});
+    = lane_config({peer_link_actor{}, x.session, 0, link_session_.features});
   config.address = address_;
   config.hello.set_member_high(node_->me().id.high);
   config.hello.set_member_low(node_->me().id.low);
@@ -86,10 +85,9 @@ std::string link_lanes::accept(const channel_session& link_session,
     return "the peer has lost a lane";
   stop(x);
   x.session = in.session();
-  x.handle
-    = start_(lane_config({from, x.session, in.clock_us(),
-                          link_session.compresses, link_session.reads_pieces}),
-             ours_.worker_of(in.lane()), std::nullopt);
+  x.handle = start_(
+    lane_config({from, x.session, in.clock_us(), link_session.features}),
+    ours_.worker_of(in.lane()), std::nullopt);
   link_->monitor(x.handle);
   return {};
 }

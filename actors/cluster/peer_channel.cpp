@@ -4,10 +4,12 @@
 #include "covey/actors/node/clock_ms.hpp"
 #include "covey/core/base/bytes.hpp"
 #include "covey/core/base/spare_batches.hpp"
+#include "covey/messages/compact_frames.hpp"
 #include "covey/messages/convert.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
 
+#include <algorithm>
 #include <random>
 #include <utility>
 
@@ -28,14 +30,18 @@ core::shared_bytes response_in(const core::shared_bytes& batch,
 }
 
 /// Without this, a batch of large values is copied each time its buffer grows.
-void reserve_for(const std::vector<replica_op>& ops, std::string& buffer,
+/// The first of the `count` values stands for all.
+void reserve_for(std::string& buffer, size_t count, size_t first_bytes,
                  size_t max_batch_bytes) {
   constexpr size_t usual_header_bytes = 48;
-  auto size = buffer.size();
-  for (auto i = ops.begin(); i != ops.end() && size < max_batch_bytes; ++i)
-    size += usual_header_bytes + i->key.size() + i->payload().size();
+  auto each = usual_header_bytes + first_bytes;
+  auto size = std::min(buffer.size() + count * each, max_batch_bytes + each);
   if (size > buffer.capacity())
     buffer.reserve(size);
+}
+
+size_t bytes_of_request(const replica_op& op) {
+  return op.key.size() + op.payload().size();
 }
 
 uint64_t first_correlation_id(uint64_t seed) {
@@ -66,20 +72,23 @@ void peer_channel::open(channel_session session) {
 void peer_channel::close() {
   sender_.close();
   pieces_ = {};
-  outstanding_.take_all([this](const auto& x) {
-    responses_.add(x.from, refusal(x.id, errc::connection_lost));
-  });
+  outstanding_.fail_until(UINT64_MAX, errc::connection_lost);
   flush();
 }
 
 void peer_channel::send(replica_ops& ops) {
   auto now_us = node_->wall_us();
+  auto offset_us = static_cast<uint64_t>(clock_.offset_us());
+  auto& batch = sender_.requests();
+  compact_writer compact{batch};
   auto add = [&](uint64_t id, uint64_t deadline_us) {
     sender_.credit().opened();
-    return outstanding_.add({ops.from, id, deadline_us});
+    return outstanding_.add(ops.from, id, deadline_us);
   };
   heartbeat_.note_use();
-  reserve_for(ops.ops, sender_.requests(), config_.burst_bytes);
+  if (ops.ops.size() > 1)
+    reserve_for(batch, ops.ops.size(), bytes_of_request(ops.ops.front()),
+                config_.burst_bytes);
   for (auto& op : ops.ops) {
     auto* transfer = op.find<record_transfer>();
     auto code = errc::none;
@@ -87,24 +96,30 @@ void peer_channel::send(replica_ops& ops) {
       code = errc::unavailable;
     else if (op.deadline_us < now_us)
       code = errc::deadline_expired;
-    else if (!sender_.credit().admits(sender_.requests().size() + op.key.size()
-                                      + op.payload().size()))
+    else if (!sender_.credit().admits(batch.size() + bytes_of_request(op)))
       code = errc::overloaded;
     if (code != errc::none) {
-      responses_.add(ops.from, refusal(op.id, code));
+      outstanding_.refuse(ops.from, op.id, code);
       if (transfer != nullptr)
         for (const auto& near : transfer->relay_to)
-          responses_.add(ops.from, refusal(near.second, code));
+          outstanding_.refuse(ops.from, near.second, code);
       continue;
     }
     auto correlation = add(op.id, op.deadline_us);
     if (transfer != nullptr)
       for (auto& near : transfer->relay_to)
         near.second = add(near.second, op.deadline_us);
-    append_request(op, correlation);
-    if (sender_.requests().size() >= config_.burst_bytes)
+    if (session().features.reads_compact
+        && compact.append(op, correlation, op.deadline_us + offset_us))
+      sender_.count_frame();
+    else
+      append_request(op, correlation);
+    if (batch.size() >= config_.burst_bytes) {
+      compact.finish();
       flush();
+    }
   }
+  compact.finish();
   recycle(ops.ops);
 }
 
@@ -133,25 +148,38 @@ void peer_channel::append_request(const replica_op& op, uint64_t correlation) {
 void peer_channel::send(replica_answers& answers) {
   if (!is_open())
     return;
+  auto& batch = sender_.requests();
+  compact_writer compact{batch};
+  if (answers.answers.size() > 1)
+    reserve_for(batch, answers.answers.size(),
+                answers.answers.front().bytes.size(), config_.burst_bytes);
   for (auto& a : answers.answers) {
     if (!a.bytes.empty()
-        && !sender_.credit().admits_answer(sender_.requests().size()
-                                           + a.bytes.size())) {
+        && !sender_.credit().admits_answer(batch.size() + a.bytes.size())) {
       ++node_->worker.counters.peer_answers_refused;
       a = refusal(a.id, errc::overloaded,
                   node_->me().name
                     + " has too many response bytes in flight to " + peer().name
                     + "; try again later");
     }
-    to_wire_without_bytes(a, answer_);
-    a.charge = {};
-    sender_.append_request(
-      frame_kind::replica_answer, answer_,
-      {wire::ReplicaAnswer::kBytesFieldNumber, a.bytes.view()});
-    a.bytes = {};
-    if (sender_.requests().size() >= config_.burst_bytes)
+    if (session().features.reads_compact && compact.append(a)) {
+      sender_.count_frame();
+    } else {
+      to_wire_without_bytes(a, answer_);
+      sender_.append_request(
+        frame_kind::replica_answer, answer_,
+        {wire::ReplicaAnswer::kBytesFieldNumber, a.bytes.view()});
+    }
+    if (!a.bytes.empty()) {
+      a.charge = {};
+      a.bytes = {};
+    }
+    if (batch.size() >= config_.burst_bytes) {
+      compact.finish();
       flush();
+    }
   }
+  compact.finish();
   recycle(answers.answers);
 }
 
@@ -178,12 +206,13 @@ void peer_channel::append_ping() {
 void peer_channel::flush() {
   sender_.flush();
   incoming_.dispatch();
-  responses_.take_all([this](const auto& to, auto answers) {
+  outstanding_.take_responses([this](const auto& to, auto answers) {
     self_->send(to, replica_answers{config_.peer, std::move(answers)});
   });
 }
 
-std::string peer_channel::receive(uint64_t acknowledged, std::string bytes) {
+std::string peer_channel::receive(uint64_t acknowledged,
+                                  core::shared_bytes bytes) {
   heartbeat_.heard(clock_ms(self_->system().clock()));
   sender_.credit().acknowledged(acknowledged);
   if (is_packed(bytes)) {
@@ -192,9 +221,8 @@ std::string peer_channel::receive(uint64_t acknowledged, std::string bytes) {
       return "received a corrupt compressed batch";
     bytes = std::move(*unpacked);
   }
-  core::shared_bytes burst{std::move(bytes)};
-  sender_.note_received(burst.size());
-  if (!receive_frames(burst, true))
+  sender_.note_received(bytes.size());
+  if (!receive_frames(bytes, true))
     return "received an invalid piece of a large frame";
   return {};
 }
@@ -204,12 +232,13 @@ bool peer_channel::receive_frames(const core::shared_bytes& burst,
   burst_reader frames{burst.view()};
   frame_kind kind{};
   std::string_view message;
-  while (frames.next(kind, message))
+  auto is_intact = true;
+  while (is_intact && frames.next(kind, message))
     if (kind != frame_kind::piece)
-      receive_frame(burst, kind, message);
+      is_intact = receive_frame(burst, kind, message);
     else if (!may_have_pieces || !receive_piece(message))
       return false;
-  if (!frames.ok())
+  if (!is_intact || !frames.ok())
     node_->log->warn("peer-link: dropped the rest of a malformed batch from {}",
                      peer().name);
   return true;
@@ -229,27 +258,33 @@ bool peer_channel::receive_piece(std::string_view message) {
   return true;
 }
 
-void peer_channel::receive_frame(const core::shared_bytes& burst,
+bool peer_channel::receive_frame(const core::shared_bytes& burst,
                                  frame_kind kind, std::string_view message) {
+  auto refuse = [this](uint64_t id) {
+    auto answer = refusal(id, errc::bad_message);
+    to_wire(answer, answer_);
+    sender_.append_request(frame_kind::replica_answer, answer_);
+  };
   switch (kind) {
+    case frame_kind::compact_requests:
+      return incoming_.add_compact_requests(burst, message, refuse);
+    case frame_kind::compact_answers:
+      return receive_compact_answers(burst, message);
     case frame_kind::replica_request:
-      if (auto invalid = incoming_.add_replica_request(burst, message)) {
-        auto answer = refusal(*invalid, errc::bad_message);
-        to_wire(answer, answer_);
-        sender_.append_request(frame_kind::replica_answer, answer_);
-      }
-      return;
+      if (auto invalid = incoming_.add_replica_request(burst, message))
+        refuse(*invalid);
+      break;
     case frame_kind::replica_answer:
       if (raw_field bytes{wire::ReplicaAnswer::kBytesFieldNumber, {}};
-          parse(message, answer_, bytes)) {
-        auto answer = from_wire(answer_);
-        if (answer.bytes.empty())
-          answer.bytes = response_in(burst, bytes.bytes);
-        charge(answer);
-        auto id = answer.id;
-        complete(id, std::move(answer));
-      }
-      return;
+          parse(message, answer_, bytes))
+        if (auto* answer = complete(answer_.id())) {
+          answer_.set_id(answer->id);
+          *answer = from_wire(answer_);
+          if (answer->bytes.empty())
+            answer->bytes = response_in(burst, bytes.bytes);
+          charge(*answer);
+        }
+      break;
     case frame_kind::forward:
       if (auto invalid = incoming_.add_forward(message, *view_)) {
         client_answers refused;
@@ -259,31 +294,47 @@ void peer_channel::receive_frame(const core::shared_bytes& burst,
         answer.code = errc::bad_message;
         send(refused);
       }
-      return;
+      break;
     case frame_kind::forwarded:
-      if (parse(message, forwarded_)) {
-        replica_answer answer;
-        answer.kind = answer_kind::forwarded;
-        answer.bytes = forwarded_.reply().SerializeAsString();
-        complete(forwarded_.id(), std::move(answer));
-      }
-      return;
+      if (parse(message, forwarded_))
+        if (auto* answer = complete(forwarded_.id())) {
+          answer->kind = answer_kind::forwarded;
+          answer->bytes = forwarded_.reply().SerializeAsString();
+        }
+      break;
     case frame_kind::partitions:
       incoming_.send_partition_frame({config_.peer, burst.slice(message)});
-      return;
+      break;
     case frame_kind::mark:
       sender_.acknowledge_mark(core::byte_reader{message}.varint());
-      return;
+      break;
     case frame_kind::mark_ack:
       if (sender_.window().acknowledged(core::byte_reader{message}.varint(),
                                         node_->wall_us()))
         ++node_->cluster.peers[config_.peer].transfer_progress;
-      return;
+      break;
     default:
       receive_heartbeat(kind, message);
       if (on_frame_)
         on_frame_(kind, message);
   }
+  return true;
+}
+
+bool peer_channel::receive_compact_answers(const core::shared_bytes& burst,
+                                           std::string_view message) {
+  compact_answer_reader in{message};
+  while (in.next()) {
+    auto* answer = complete(in.id());
+    if (answer == nullptr)
+      continue;
+    in.read(*answer);
+    if (!in.record().empty()) {
+      answer->bytes = response_in(burst, in.record());
+      charge(*answer);
+    }
+  }
+  return in.ok();
 }
 
 void peer_channel::receive_heartbeat(frame_kind kind,
@@ -318,13 +369,12 @@ void peer_channel::charge(replica_answer& answer) {
                        "(limits.answers-mb); try again later");
 }
 
-void peer_channel::complete(uint64_t correlation, replica_answer&& answer) {
+replica_answer* peer_channel::complete(uint64_t correlation) {
   // Unknown IDs belong to requests that have expired.
-  if (auto request = outstanding_.take(correlation)) {
+  auto* result = outstanding_.complete(correlation);
+  if (result != nullptr)
     sender_.credit().closed();
-    answer.id = request->id;
-    responses_.add(request->from, std::move(answer));
-  }
+  return result;
 }
 
 std::string peer_channel::tick(uint64_t idle_ms) {
@@ -340,10 +390,8 @@ std::string peer_channel::tick(uint64_t idle_ms) {
     append_ping();
     sender_.repeat_mark();
   }
-  outstanding_.take_expired(node_->wall_us(), [this](const auto& x) {
-    sender_.credit().closed();
-    responses_.add(x.from, refusal(x.id, errc::timed_out));
-  });
+  sender_.credit().closed(
+    outstanding_.fail_until(node_->wall_us() - 1, errc::timed_out));
   return {};
 }
 

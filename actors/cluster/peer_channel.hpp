@@ -5,7 +5,6 @@
 
 #include "covey/actors/cluster/link_sender.hpp"
 #include "covey/actors/cluster/outstanding_requests.hpp"
-#include "covey/actors/node/grouped.hpp"
 #include "covey/core/flow/clock_offset.hpp"
 #include "covey/core/flow/link_heartbeat.hpp"
 
@@ -69,7 +68,7 @@ public:
 
   /// `acknowledged` is the peer's count of received bytes. The following two
   /// return an empty string, or the reason why the session must end.
-  std::string receive(uint64_t acknowledged, std::string bytes);
+  std::string receive(uint64_t acknowledged, core::shared_bytes bytes);
   /// Expires requests and pings. `idle_ms` is the interval without requests.
   std::string tick(uint64_t idle_ms);
   /// `tick` has nothing to do before this time.
@@ -85,17 +84,22 @@ private:
   uint64_t ping_ms(uint64_t idle_ms) const {
     return distance_us() == 0 ? config_.heartbeat_ms : idle_ms;
   }
+  /// Appends a Protobuf frame.
   void append_request(const replica_op& op, uint64_t correlation);
   void append_ping();
   /// Both return false if a piece is invalid.
   bool receive_frames(const core::shared_bytes& burst, bool may_have_pieces);
   bool receive_piece(std::string_view message);
-  void receive_frame(const core::shared_bytes& burst, frame_kind kind,
+  /// Both return false if the rest of a compact frame is malformed.
+  bool receive_frame(const core::shared_bytes& burst, frame_kind kind,
                      std::string_view message);
+  bool receive_compact_answers(const core::shared_bytes& burst,
+                               std::string_view message);
   void receive_heartbeat(frame_kind kind, std::string_view message);
   /// Refuses a response that this node has no memory for.
   void charge(replica_answer& answer);
-  void complete(uint64_t correlation, replica_answer&& answer);
+  /// As `outstanding_requests::complete`.
+  replica_answer* complete(uint64_t correlation);
 
   channel_owner self_;
   peer_link_config config_;
@@ -108,7 +112,6 @@ private:
   core::link_heartbeat heartbeat_;
   outstanding_requests outstanding_;
   peer_requests incoming_;
-  grouped<replica_asker_actor, replica_answer> responses_;
   // Reused to avoid allocations.
   wire::ReplicaRequest request_;
   wire::ReplicaAnswer answer_;

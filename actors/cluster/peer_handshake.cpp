@@ -32,6 +32,7 @@ Message handshake_message(const link_context& cx, uint64_t session) {
   out.set_configured_hash(node.configured_hash);
   out.set_unpacks(true);
   out.set_reads_pieces(true);
+  out.set_reads_compact(true);
   out.set_workers(node.worker.count());
   out.set_has_bus(node.redis_port != 0);
   out.set_has_surveyor(true);

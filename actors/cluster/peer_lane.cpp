@@ -43,18 +43,24 @@ void peer_lane_state::accept() {
 void peer_lane_state::open(const peer_link_actor& remote,
                            uint64_t peer_clock_us) {
   self_->monitor(remote);
-  channel_->open({remote, config_.session.id, peer_clock_us,
-                  config_.session.compresses, config_.session.reads_pieces});
+  channel_->open(
+    {remote, config_.session.id, peer_clock_us, config_.session.features});
   channel_->flush();
 }
 
-void peer_lane_state::receive(uint64_t acknowledged, std::string& bytes) {
+bool peer_lane_state::receive(uint64_t session, uint64_t acknowledged,
+                              core::shared_bytes bytes) {
+  if (!channel_->is_open() || session != config_.session.id)
+    return false;
   if (auto why = channel_->receive(acknowledged, std::move(bytes));
-      !why.empty())
-    return fail(why);
+      !why.empty()) {
+    fail(why);
+    return true;
+  }
   if (!std::exchange(ready_, true))
     self_->send(config_.owner, lane_up_atom::value);
   schedule_flush();
+  return true;
 }
 
 void peer_lane_state::tick() {
@@ -83,8 +89,7 @@ peer_lane_actor::behavior_type peer_lane_state::handlers() {
   return {
     [this](burst_atom, uint64_t session, uint64_t acknowledged,
            std::string& bytes) {
-      if (channel_->is_open() && session == config_.session.id)
-        receive(acknowledged, bytes);
+      receive(session, acknowledged, std::move(bytes));
     },
     [](const wire::PeerHello&) {},
     [this](const wire::PeerWelcome& in) {
@@ -144,7 +149,7 @@ peer_lane_state::start(const peer_lane_config& config,
 }
 
 peer_lane_actor::behavior_type
-peer_lane(loop_pointer<peer_lane_actor, peer_lane_state> self,
+peer_lane(link_actor<peer_lane_state, peer_lane_actor>* self,
           const peer_lane_config& config, const node_context_ptr& node,
           const connector_actor& connector) {
   return self->state.start(config, node, connector);

@@ -2,9 +2,9 @@
 
 #pragma once
 
+#include "covey/actors/cluster/link_actor.hpp"
 #include "covey/actors/cluster/peer_channel.hpp"
 #include "covey/core/cluster/ring/member_address.hpp"
-#include "covey/messages/loop_actor.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
 
@@ -34,6 +34,9 @@ public:
   peer_lane_actor::behavior_type start(const peer_lane_config& config,
                                        const node_context_ptr& node,
                                        const connector_actor& connector);
+  /// False if the batch belongs to no open session.
+  bool receive(uint64_t session, uint64_t acknowledged,
+               core::shared_bytes bytes);
 
   static inline constexpr const char* name = "peer-lane";
 
@@ -42,7 +45,6 @@ private:
   void dial(const connector_actor& connector);
   void accept();
   void open(const peer_link_actor& remote, uint64_t peer_clock_us);
-  void receive(uint64_t acknowledged, std::string& bytes);
   void tick();
   void fail(const std::string& why);
   void schedule_flush();
@@ -62,7 +64,7 @@ private:
 /// `connector` is null for a lane that the peer has dialled. Otherwise it ends
 /// with the lane.
 peer_lane_actor::behavior_type
-peer_lane(loop_pointer<peer_lane_actor, peer_lane_state> self,
+peer_lane(link_actor<peer_lane_state, peer_lane_actor>* self,
           const peer_lane_config& config, const node_context_ptr& node,
           const connector_actor& connector);
 

@@ -65,12 +65,18 @@ void peer_link_state::flush() {
   schedule_tick();
 }
 
-void peer_link_state::on_batch(uint64_t session, uint64_t acknowledged,
-                               std::string& bytes) {
-  if (phase_ == phase::up && session == session_) {
-    auto why = channel_.receive(acknowledged, std::move(bytes));
-    return why.empty() ? schedule_flush() : end_session(why);
-  }
+bool peer_link_state::receive(uint64_t session, uint64_t acknowledged,
+                              core::shared_bytes bytes) {
+  if (phase_ != phase::up || session != session_)
+    return false;
+  if (auto why = channel_.receive(acknowledged, std::move(bytes)); why.empty())
+    schedule_flush();
+  else
+    end_session(why);
+  return true;
+}
+
+void peer_link_state::on_stray_batch(uint64_t session) {
   // A batch may overtake its own welcome. Any other sender is told that its
   // session has ended, so that it need not wait for a timeout.
   auto from = caf::actor_cast<peer_link_actor>(self_->current_sender());
@@ -244,9 +250,9 @@ void peer_link_state::begin_session(const peer_link_actor& remote,
   session_ = in.session();
   redial_.on_connected();
   self_->monitor(remote);
-  channel_.open({remote, session_, in.clock_us(),
-                 cx_.crosses_data_centres() && in.unpacks(),
-                 in.reads_pieces()});
+  session_features features{cx_.crosses_data_centres() && in.unpacks(),
+                            in.reads_pieces(), in.reads_compact()};
+  channel_.open({remote, session_, in.clock_us(), features});
   announce_up(in.run(), in.has_surveyor(), in.has_bus());
   schedule_flush();
   if (handshake_.detect_data_loss(in))
@@ -428,7 +434,8 @@ local_peer_link_actor::behavior_type peer_link_state::start() {
   });
   return {
     [this](burst_atom, uint64_t session, uint64_t acked, std::string& bytes) {
-      on_batch(session, acked, bytes);
+      if (!receive(session, acked, std::move(bytes)))
+        on_stray_batch(session);
     },
     [this](const wire::PeerHello& in) {
       on_hello(in);

@@ -33,7 +33,7 @@ struct peer_link_collaborators {
 };
 
 struct peer_link_holder;
-using peer_link_pointer = loop_pointer<local_peer_link_actor, peer_link_holder>;
+using peer_link_pointer = link_actor<peer_link_holder, local_peer_link_actor>*;
 
 /// A session begins with a hello and its welcome. Batches of other sessions are
 /// dropped. When a session ends, all requests in flight fail at once.
@@ -43,6 +43,9 @@ public:
                   const node_context_ptr& node, peer_link_collaborators with);
 
   local_peer_link_actor::behavior_type start();
+  /// False if the batch belongs to no open session.
+  bool receive(uint64_t session, uint64_t acknowledged,
+               core::shared_bytes bytes);
 
 private:
   enum class phase : uint8_t { down, dialling, handshake, up };
@@ -51,7 +54,7 @@ private:
   void set_view(view_ptr next);
   void schedule_flush();
   void flush();
-  void on_batch(uint64_t session, uint64_t acknowledged, std::string& bytes);
+  void on_stray_batch(uint64_t session);
   /// Passes a control frame to the actor that it is for.
   void take_frame(frame_kind kind, std::string_view message);
   /// Publishes the round-trip times and the clock of the peer's machine.
@@ -103,6 +106,11 @@ private:
 
 /// CAF 0.17 constructs the state of an actor without arguments.
 struct peer_link_holder {
+  bool receive(uint64_t session, uint64_t acknowledged,
+               core::shared_bytes bytes) {
+    return value->receive(session, acknowledged, std::move(bytes));
+  }
+
   std::optional<peer_link_state> value;
 
   static inline constexpr const char* name = "peer-link";

@@ -2,6 +2,7 @@
 
 #include "covey/core/base/spare_batches.hpp"
 #include "covey/messages/burst.hpp"
+#include "covey/messages/compact_frames.hpp"
 #include "covey/messages/convert.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
@@ -28,6 +29,7 @@ peer_requests::add_replica_request(const core::shared_bytes& burst,
                     : from_wire(request_, op);
   if (!is_valid || (op.is<replica_cache>() && servers_.caches.empty()))
     return request_.id();
+  has_requests_ = true;
   if (op.is<replica_cache>()) {
     add_to_batch(to_cache_, std::move(op));
     return std::nullopt;
@@ -38,10 +40,27 @@ peer_requests::add_replica_request(const core::shared_bytes& burst,
       to_neighbours_.back().id = near.second;
       to_neighbours_.back().as<record_transfer>().relay_to = {near};
     }
-  auto shard
-    = core::shard_of(op.slot, static_cast<uint32_t>(to_replicas_.size()));
-  add_to_batch(to_replicas_[shard], std::move(op));
+  auto& batch = batch_of_slot(op.slot);
+  add_to_batch(batch, std::move(op));
   return std::nullopt;
+}
+
+bool peer_requests::add_compact_requests(
+  const core::shared_bytes& burst, std::string_view message,
+  const std::function<void(uint64_t)>& refuse) {
+  has_requests_ = true;
+  compact_request_reader in{message};
+  while (in.next())
+    if (in.slot() < core::slot_count)
+      in.read(burst, add_to_batch(batch_of_slot(in.slot())));
+    else
+      refuse(in.id());
+  return in.ok();
+}
+
+std::vector<replica_op>& peer_requests::batch_of_slot(uint16_t slot) {
+  auto shards = static_cast<uint32_t>(to_replicas_.size());
+  return to_replicas_[core::shard_of(slot, shards)];
 }
 
 std::optional<uint64_t>
@@ -73,6 +92,7 @@ peer_requests::add_forward(std::string_view message,
   auto slot = core::slot_of(op.key, ks != nullptr && ks->hash_tags);
   auto worker
     = core::shard_of(slot, static_cast<uint32_t>(to_coordinators_.size()));
+  has_requests_ = true;
   add_to_batch(to_coordinators_[worker], std::move(op));
   return std::nullopt;
 }
@@ -83,6 +103,8 @@ void peer_requests::send_partition_frame(partition_frame frame) {
 }
 
 void peer_requests::dispatch() {
+  if (!std::exchange(has_requests_, false))
+    return;
   auto me = caf::actor_cast<replica_asker_actor>(self_);
   for (size_t i = 0; i < to_replicas_.size(); ++i)
     if (!to_replicas_[i].empty())

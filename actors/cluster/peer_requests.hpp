@@ -9,6 +9,7 @@
 #include <caf/typed_actor_pointer.hpp>
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string_view>
 #include <vector>
@@ -39,14 +40,23 @@ public:
                                               std::string_view message);
   std::optional<uint64_t> add_forward(std::string_view message,
                                       const core::cluster_view& view);
+  /// Calls `refuse` with each ID that must be refused as `bad_message`. Returns
+  /// false if the rest of the frame is malformed.
+  bool add_compact_requests(const core::shared_bytes& burst,
+                            std::string_view message,
+                            const std::function<void(uint64_t)>& refuse);
   void send_partition_frame(partition_frame frame);
   /// Sends one batch to each server. Responses go to the owning actor.
   void dispatch();
 
 private:
+  std::vector<replica_op>& batch_of_slot(uint16_t slot);
+
   channel_owner self_;
   request_servers servers_;
   uint32_t worker_;
+  /// If false, all of the following batches are empty.
+  bool has_requests_ = false;
   std::vector<std::vector<replica_op>> to_replicas_;
   std::vector<std::vector<client_op>> to_coordinators_;
   /// Writes for other replicas in this data centre.

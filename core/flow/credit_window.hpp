@@ -45,9 +45,8 @@ public:
   void opened() {
     ++requests_;
   }
-  void closed() {
-    if (requests_ > 0)
-      --requests_;
+  void closed(uint32_t count = 1) {
+    requests_ -= std::min(count, requests_);
   }
   /// A new session: nothing is under way.
   void reset() {

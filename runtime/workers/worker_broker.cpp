@@ -74,6 +74,12 @@ public:
       return false;
     // Restarts the connection's timeout.
     set_context(from);
+    // A gateway gets messages instead, because it forms one batch of the bursts
+    // in its mailbox.
+    if (x.session
+        && static_cast<worker_proxy*>(source->get())
+             ->try_deliver(*receiver->get(), x))
+      return true;
     auto deliver = [&](auto... numbers) {
       receiver->enqueue(caf::make_mailbox_element(
                           std::move(source), caf::make_message_id(), {},

@@ -1,5 +1,6 @@
 #include "covey/tests/simulation/faults/far_puts.hpp"
 
+#include "covey/messages/compact_frames.hpp"
 #include "covey/messages/peer.pb.h"
 #include "covey/tests/simulation/checks/frames.hpp"
 #include "covey/tests/simulation/faults/strict_workload.hpp"
@@ -49,6 +50,15 @@ std::vector<std::string> far_puts::count_copies() {
       if (kind == frame_kind::replica_request && parse(message, request)
           && request.verb() == static_cast<uint32_t>(replica_verb::write))
         ++copies[request.key()];
+      if (kind != frame_kind::compact_requests)
+        return;
+      auto frame = core::shared_bytes::copy_of(message);
+      for (compact_request_reader in{frame}; in.next();) {
+        replica_op op;
+        in.read(frame, op);
+        if (op.is<replica_write>())
+          ++copies[op.key.str()];
+      }
     });
   });
   for (int i = 0; i < keys_counted; ++i) {
