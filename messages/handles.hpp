@@ -139,7 +139,8 @@ using partition_host_actor = caf::typed_actor<
   // Comes again with another handle when a lane opens within the session.
   caf::reacts_to<peer_up_atom, uint16_t, partition_link_actor>,
   caf::reacts_to<peer_down_atom, uint16_t>, caf::reacts_to<view_atom, view_ptr>,
-  caf::reacts_to<go_atom>, caf::reacts_to<tick_atom>,
+  caf::reacts_to<go_atom>, caf::reacts_to<hurry_atom>,
+  caf::reacts_to<tick_atom>,
   // Responds once other replicas have taken over all leadership.
   caf::replies_to<drain_atom>::with<bool>>;
 

@@ -29,8 +29,8 @@ uint64_t partition_host_state::now_us() const {
   return read_us(self_->clock());
 }
 
-node_conditions partition_host_state::conditions() const {
-  node_conditions result;
+const node_conditions& partition_host_state::conditions() {
+  auto& result = conditions_;
   // Read first: the times then include the clocks that have made it true.
   result.clock_is_trusted = node_->cluster.clocks.known();
   result.date_ms = node_->expired_us() / 1000;
@@ -40,15 +40,6 @@ node_conditions partition_host_state::conditions() const {
   result.rows_are_cached = config_.engine->partition_tables_are_cached();
   result.is_upgraded = is_upgraded_;
   result.has_failure_codes = has_failure_codes_;
-  result.quotas = quotas_.get();
-  result.vouches_for_clock = [node = node_.get()](core::member_index m) {
-    return node->cluster.clocks.vouches(m, node->self);
-  };
-  result.link_to = [node = node_.get()](core::member_index m) {
-    const auto& peer = node->cluster.peers[m];
-    return core::link_state{peer.distance_us / 1000, peer.transfer_progress,
-                            !peer.up};
-  };
   return result;
 }
 
@@ -218,12 +209,12 @@ void partition_host_state::publish() {
 void partition_host_state::receive(partition_frame frame) {
   auto size = frame.bytes.size();
   auto is_valid = true;
-  auto is_from_host
-    = std::any_of(hosts_.begin(), hosts_.end(), [this](const auto& x) {
-        return self_->current_sender().get()
-               == caf::actor_cast<caf::actor_control_block*>(x);
-      });
-  if (is_from_host) {
+  auto is_sender = [this](const auto& x) {
+    return self_->current_sender().get()
+           == caf::actor_cast<caf::actor_control_block*>(x);
+  };
+  if (node_->worker.count() == 1
+      || std::any_of(hosts_.begin(), hosts_.end(), is_sender)) {
     is_valid = partitions_->receive(frame.peer, frame.bytes);
   } else {
     auto parts
@@ -241,6 +232,14 @@ void partition_host_state::receive(partition_frame frame) {
     node_->log->warn(
       "partition-host: dropped a malformed frame of {} bytes from {}", size,
       view_->at(frame.peer).name);
+}
+
+void partition_host_state::flushed(uint64_t sequence) {
+  // The total may not include this sync yet, so only a new maximum counts.
+  auto others = static_cast<int64_t>(node_->disk.written - sequence);
+  conditions_.shares_flusher = others > other_commits_;
+  other_commits_ = std::max(other_commits_, others);
+  partitions_->flushed(sequence);
 }
 
 void partition_host_state::tick() {
@@ -302,6 +301,10 @@ void partition_host_state::run_turn() {
     if (auto link = links_.find(peer); link != links_.end())
       self_->send(link->second,
                   partition_frame{peer, std::move(bytes), stream});
+  if (out.needs_timer)
+    self_->delayed_send(self_,
+                        std::chrono::milliseconds{core::raft::max_deferral_ms},
+                        hurry_atom::value);
   for (auto& x : out.completions)
     clients_->complete(std::move(x), *view_, start_us / 1000);
   for (const auto& partition : out.feed_notices)
@@ -377,7 +380,7 @@ partition_host_actor::behavior_type partition_host_state::handlers() {
       schedule_turn();
     },
     [this](flushed_atom, uint64_t sequence) {
-      partitions_->flushed(sequence);
+      flushed(sequence);
       schedule_turn();
     },
     [this](const worker_actors& all) {
@@ -398,6 +401,9 @@ partition_host_actor::behavior_type partition_host_state::handlers() {
     [this](go_atom) {
       turn_scheduled_ = false;
       run_turn();
+    },
+    [this](hurry_atom) {
+      schedule_turn();
     },
     [this](tick_atom) {
       tick();
@@ -421,6 +427,15 @@ partition_host_actor::behavior_type partition_host_state::start(
   config_ = config;
   node_ = node;
   quotas_ = std::make_unique<quota_gate>(node);
+  conditions_.quotas = quotas_.get();
+  conditions_.vouches_for_clock = [node = node_.get()](core::member_index m) {
+    return node->cluster.clocks.vouches(m, node->self);
+  };
+  conditions_.link_to = [node = node_.get()](core::member_index m) {
+    const auto& peer = node->cluster.peers[m];
+    return core::link_state{peer.distance_us / 1000, peer.transfer_progress,
+                            !peer.up};
+  };
   flusher_ = flusher;
   keeper_ = keeper;
   view_ = node->newest_view();
@@ -439,6 +454,8 @@ partition_host_actor::behavior_type partition_host_state::start(
   };
   if (is_planted(config.planted, planted_bug::keep_effects_at_limit))
     execution.planted = core::raft::planted_bug::keep_effects_at_limit;
+  if (is_planted(config.planted, planted_bug::reuse_stale_term))
+    replicas.raft.planted = core::raft::planted_bug::reuse_stale_term;
   // The first host that this process starts chooses for all.
   uint64_t unset = 0;
   if (!is_planted(config.planted, planted_bug::share_boot_generation))
@@ -471,7 +488,7 @@ partition_host_actor::behavior_type partition_host_state::start(
     random_());
   clients_.emplace(
     node, execution.request_retention_ms * 1000 / 2, *steps_,
-    [this](const core::partition_id& partition, core::routed_request x) {
+    [this](const core::partition_id& partition, core::routed_request&& x) {
       partitions_->submit(partition, std::move(x));
     });
   adopt(view_);

@@ -52,7 +52,7 @@ public:
 private:
   partition_host_actor::behavior_type handlers();
   uint64_t now_us() const;
-  node_conditions conditions() const;
+  const node_conditions& conditions();
   void adopt(view_ptr next);
   /// Starts or stops the replicas as the voter id and the disk require.
   void supervise_replicas();
@@ -63,6 +63,7 @@ private:
   void advance_splits();
   void send_steps();
   void receive(partition_frame frame);
+  void flushed(uint64_t sequence);
   void tick();
   void publish();
   void schedule_turn();
@@ -92,6 +93,9 @@ private:
   std::optional<partition_clients> clients_;
   std::optional<helper_pool> helpers_;
   std::map<core::member_index, partition_link_actor> links_;
+  node_conditions conditions_;
+  /// The most durable commits of other hosts and of shards that were seen.
+  int64_t other_commits_ = INT64_MIN;
   /// Monotonic times, in milliseconds.
   struct {
     uint64_t started = 0;

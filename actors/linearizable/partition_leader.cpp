@@ -28,6 +28,12 @@ addressed_response response_to(const received_batch& x, response_kind what) {
           {x.batch.partition, x.batch.lane, x.batch.number, what, 0, {}, {}}};
 }
 
+core::batch_response notice_of(const core::partition_id& id,
+                               std::string_view what, uint64_t number) {
+  return {id, 0,  {0, number},      response_kind::leader_report,
+          0,  {}, std::string{what}};
+}
+
 void queue_batch(std::vector<received_batch>& queue, received_batch x) {
   for (auto& waiting : queue)
     if (waiting.member == x.member && waiting.batch.lane == x.batch.lane) {
@@ -39,13 +45,14 @@ void queue_batch(std::vector<received_batch>& queue, received_batch x) {
 }
 
 void take_runnable(std::vector<received_batch>& queue,
-                   std::vector<received_batch>& out, turn_budget& budget) {
+                   std::vector<received_batch>& out, turn_budget& budget,
+                   bool may_write) {
   size_t kept = 0;
   // A bulk batch keeps its position, or it would be left over in every turn
   // that runs out of time.
   for (auto& x : queue)
     if (x.batch.is_bulk ? budget.bulk_batches > 0
-                        : budget.may_write || !x.batch.writes) {
+                        : may_write || !x.batch.writes) {
       budget.bulk_batches -= x.batch.is_bulk ? 1 : 0;
       out.push_back(std::move(x));
     } else {
@@ -93,17 +100,32 @@ bool partition_leader::is_log_congested() const {
          >= max_unapplied_bytes;
 }
 
+bool partition_leader::may_write(const std::vector<received_batch>& queue,
+                                 const turn_budget& budget) const {
+  const auto& settings = raft_.group().settings;
+  if (!budget.may_write || !budget.may_await_sync || !raft_.awaits_flush()
+      || !settings.may_gather() || needs_long_run_)
+    return budget.may_write;
+  size_t bytes = 0;
+  for (const auto& x : queue)
+    for (const auto& item : x.batch.items)
+      bytes += item.operation.size();
+  return bytes >= settings.gathered_bytes;
+}
+
 bool partition_leader::has_work(const std::vector<received_batch>& queue,
                                 const turn_budget& budget) const {
   if (*phase_ != phase::idle)
     return *phase_ == phase::done && announced_us_ == 0;
-  if (is_closed() || is_log_congested()
+  if (queue.empty() || is_closed() || is_log_congested()
       || (needs_long_run_ && budget.long_operations == 0)
       || (awaited_memory_ && !awaited_memory_->is_admitted()))
     return false;
-  return std::any_of(queue.begin(), queue.end(), [&](const auto& x) {
-    return budget.may_write || !x.batch.writes;
-  });
+  auto reads = [](const received_batch& x) {
+    return !x.batch.writes;
+  };
+  return std::any_of(queue.begin(), queue.end(), reads)
+         || may_write(queue, budget);
 }
 
 bool partition_leader::has_chores(uint64_t date_ms, bool may_expire) const {
@@ -134,15 +156,18 @@ void partition_leader::start(std::vector<received_batch>& queue,
                              const core::execution_context& context,
                              turn_budget& budget) {
   auto& batches = work_->batches;
+  auto writes = may_write(queue, budget);
   if (has_work(queue, budget))
-    take_runnable(queue, batches, budget);
-  leader_work::task x{host_.store.rows().view(), context, budget.end_us, {}};
+    take_runnable(queue, batches, budget, writes);
+  std::optional<size_t> chores;
   if (!is_log_congested())
-    x.chores = budget.may_write ? budget.chores : 0;
+    chores = writes ? budget.chores : 0;
   if (batches.empty()
-      && (x.chores.value_or(0) == 0
+      && (chores.value_or(0) == 0
           || !has_chores(context.now_ms, context.may_expire)))
     return;
+  leader_work::task x{host_.store.rows().view(), context, budget.end_us,
+                      chores};
   may_run_long_
     = !batches.empty() && budget.long_operations > 0
       && (needs_long_run_ || host_.execution.now_us() < expects_long_until_us_);
@@ -165,7 +190,11 @@ bool partition_leader::announce_large_entry() {
   if (announced_us_ != 0)
     return now_us < announced_us_ + announcement_us;
   announced_us_ = now_us + 1;
-  host_.announce_stall(id_, min_stall_ms + bytes / stalled_bytes_per_ms);
+  auto notice = notice_of(id_, core::notice::large_entry,
+                          min_stall_ms + bytes / stalled_bytes_per_ms);
+  host_.notify(raft_.group().self, notice);
+  for (const auto& replica : raft_.as_leader()->replicas())
+    host_.notify(replica.first, notice);
   return true;
 }
 
@@ -202,18 +231,18 @@ void partition_leader::propose(std::vector<received_batch>& queue,
   overdue_parts_ = work_->executor()->overdue_parts();
   next_expiry_ms_ = work_->executor()->backlog().next_expiry_ms;
   // A committed entry also proves that this replica led after the execution.
-  uint64_t round = 0;
-  if (!effects.empty())
+  auto has_entry = !effects.empty();
+  if (has_entry)
     raft_.as_leader()->propose(std::move(effects));
-  else if (!results.empty())
-    round = raft_.as_leader()->request_round();
   auto reads_uncommitted
-    = round != 0
+    = !has_entry
       && is_planted(group.settings.planted,
                     core::raft::planted_bug::read_uncommitted);
   auto next = batches.begin();
   for (auto& result : results) {
     if (result) {
+      auto round
+        = has_entry ? 0 : raft_.as_leader()->request_round(next->batch.witness);
       held_.push_back({reads_uncommitted ? 0 : group.entries.last_index(),
                        round, response_to(*next, response_kind::executed),
                        memory_});
@@ -271,20 +300,16 @@ void partition_leader::release(std::vector<addressed_response>& out) {
   // does.
   auto notify = [&](std::set<uint32_t>& members, std::string_view notice) {
     for (auto member : members)
-      out.push_back({static_cast<core::member_index>(member),
-                     {id_,
-                      0,
-                      {},
-                      response_kind::leader_report,
-                      0,
-                      {},
-                      std::string{notice}}});
+      out.emplace_back(static_cast<core::member_index>(member),
+                       notice_of(id_, notice));
     members.clear();
   };
   notify(feed_waiters_, core::notice::feed);
   notify(lock_waiters_, core::notice::unlocked);
-  auto confirmed = held_.empty() ? 0 : raft_.as_leader()->confirmed_round();
+  uint64_t confirmed = 0;
   for (auto i = held_.begin(); i != held_.end();) {
+    if (i->round > confirmed)
+      confirmed = raft_.as_leader()->confirmed_round();
     if (i->index > group.applied || i->round > confirmed) {
       ++i;
       continue;

@@ -26,6 +26,9 @@ struct turn_budget {
   size_t bulk_batches = 0;
   /// False while writes wait for the write-out.
   bool may_write = true;
+  /// Writes may wait for a running sync, because the next one begins only when
+  /// this host asks for it.
+  bool may_await_sync = false;
   /// Reading a row does not wait for the disk.
   bool rows_are_cached = true;
   /// Adds up over turns.
@@ -36,7 +39,8 @@ struct turn_budget {
 void queue_batch(std::vector<received_batch>& queue, received_batch x);
 /// Moves the batches that may start now to `out`, in their order.
 void take_runnable(std::vector<received_batch>& queue,
-                   std::vector<received_batch>& out, turn_budget& budget);
+                   std::vector<received_batch>& out, turn_budget& budget,
+                   bool may_write);
 /// Sets the part of the context that follows from the logged settings.
 void apply_settings(const core::partition_settings& settings,
                     core::execution_context& context);
@@ -51,8 +55,8 @@ public:
     const core::executor_options& execution;
     /// Called on the host after a helper's run, even if the leader is gone.
     std::function<void(core::partition_id, bool was_long)> on_returned;
-    /// Tells the partition's replicas that they may stall for this long.
-    std::function<void(core::partition_id, uint64_t ms)> announce_stall;
+    /// Sends a notice to the host of a replica.
+    std::function<void(core::raft::voter_id, core::batch_response)> notify;
     std::shared_ptr<change_queue> changes;
     /// The ID of the partition's keyspace.
     std::function<uint32_t(core::partition_id)> keyspace_of;
@@ -123,6 +127,9 @@ private:
   };
 
   bool is_log_congested() const;
+  /// False while writes wait for the write-out, or gather for the next sync.
+  bool may_write(const std::vector<received_batch>& queue,
+                 const turn_budget& budget) const;
   void lend(leader_work::task x, bool is_long);
   void start(std::vector<received_batch>& queue,
              const core::execution_context& context, turn_budget& budget);
@@ -161,5 +168,8 @@ private:
 
 addressed_response response_to(const received_batch& x,
                                core::batch_response::kind what);
+/// `what` is a `core::notice`.
+core::batch_response notice_of(const core::partition_id& id,
+                               std::string_view what, uint64_t number = 0);
 
 } // namespace covey

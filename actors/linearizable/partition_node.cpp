@@ -101,7 +101,7 @@ void partition_node::adopt(replica_set::view_handle view) {
 }
 
 void partition_node::submit(const core::partition_id& partition,
-                            core::routed_request x) {
+                            core::routed_request&& x) {
   COVEY_CHECK(options_.replicas.share.has(partition));
   router_.submit(partition, std::move(x), now_ms());
 }
@@ -116,7 +116,9 @@ void partition_node::take_response(core::member_index from,
   if (results == core::notice::unlocked)
     return router_.on_unlocked(x.partition);
   if (results == core::notice::stale_load && replicas_)
-    return replicas_->delay_merge(x.partition);
+    if (auto* replica = replicas_->find(x.partition))
+      return replica->stale_load().delay_merge(
+        options_.replicas.execution.merge_idle_ms);
   if (results == core::notice::large_entry)
     monitor_.expect_stall(x.number.sequence);
   if (results == core::notice::large_entry || results == core::notice::busy)
@@ -130,6 +132,11 @@ void partition_node::send_batch(core::member_index to, core::batch x) {
     return take_batch(self_, std::move(x));
   if (is_upgraded_)
     core::share_sources(x.items);
+  // Each copy of a batch reads the term anew, after its requests have arrived.
+  if (sends_witnesses_ && replicas_ && !x.writes && !x.may_be_stale
+      && !x.items.empty() && view_->at(to).state != core::member_state::removed)
+    if (const auto* replica = replicas_->find(x.partition))
+      x.witness = witness_for(replica->raft(), core::voter_of(view_->at(to)));
   outbox_.add(to, std::move(x));
 }
 
@@ -221,6 +228,7 @@ void partition_node::job_done(uint64_t id) {
 }
 
 void partition_node::tick(const node_conditions& now) {
+  now_ms_.reset();
   std::vector<core::link_state> links(now.link_to ? view_->members() : 0);
   for (core::member_index m = 0; m < links.size(); ++m)
     if (m != self_)
@@ -256,10 +264,15 @@ void partition_node::flushed(uint64_t sequence) {
 
 void partition_node::run_replicas(const node_conditions& now, output& out) {
   auto turn = replicas_->run_turn(now);
+  now_ms_.reset();
   if (replicas_->store().failed())
     return;
+  if (turn.needs_hurry && !hurry_ms_) {
+    hurry_ms_ = now_ms() + core::raft::max_deferral_ms;
+    out.needs_timer = true;
+  }
   peers_are_stale_ = true;
-  out.exhausted = std::move(turn.exhausted);
+  out.exhausted.swap(turn.exhausted);
   out.has_run_bulk = turn.has_run_bulk;
   for (auto& [to, message] : turn.messages)
     outbox_.add(to, std::move(message));
@@ -277,7 +290,16 @@ void partition_node::run_replicas(const node_conditions& now, output& out) {
 partition_node::output partition_node::run_turn(const node_conditions& now) {
   output out;
   is_upgraded_ = now.is_upgraded;
+  sends_witnesses_ = now.has_failure_codes;
+  now_ms_.reset();
+  if (hurry_ms_ && now_ms() >= *hurry_ms_) {
+    hurry_ms_.reset();
+    if (replicas_)
+      replicas_->hurry();
+  }
   auto send_batches = [this] {
+    if (!router_.has_batches())
+      return;
     auto batches = router_.take_batches(now_ms());
     for (auto& [to, batch] : batches)
       send_batch(to, std::move(batch));
@@ -291,14 +313,17 @@ partition_node::output partition_node::run_turn(const node_conditions& now) {
     stop_replicas();
   }
   send_batches();
-  out.jobs = jobs_.take();
+  if (jobs_.has_jobs())
+    out.jobs = jobs_.take();
   out.completions = router_.take_completions();
   out.feed_notices.swap(feed_notices_);
   core::frame_header header{life_, view_->id().number, options_.replicas.share};
-  for (auto to : std::exchange(heartbeats_, {}))
+  for (auto to : heartbeats_)
     add_to_batch(out.frames,
                  {to, core::encode(core::host_frame{header, {}, {}, {}})});
+  heartbeats_.clear();
   outbox_.take(header, out.frames);
+  now_ms_.reset();
   return out;
 }
 

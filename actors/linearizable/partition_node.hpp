@@ -33,6 +33,8 @@ public:
     /// These two are as in `turn_output`.
     std::vector<core::partition_id> exhausted;
     bool has_run_bulk = false;
+    /// Another turn must run after `raft::max_deferral_ms`.
+    bool needs_timer = false;
     /// Not 0: call `flushed` with it once the engine has been synced.
     uint64_t flush = 0;
     /// Not `ok`: the replicas have stopped because of this.
@@ -58,7 +60,7 @@ public:
   /// The caller must stop the replicas first if the voter id changes.
   void adopt(replica_set::view_handle view);
   /// `partition` must be in the share.
-  void submit(const core::partition_id& partition, core::routed_request x);
+  void submit(const core::partition_id& partition, core::routed_request&& x);
   /// Takes a result of `core::route_frame`. Returns false if the frame is
   /// malformed or concerns a partition outside the share.
   bool receive(core::member_index from, const core::shared_bytes& frame);
@@ -74,8 +76,11 @@ public:
   }
 
 private:
-  uint64_t now_ms() const {
-    return options_.replicas.execution.now_us() / 1000;
+  /// The events between two turns share one reading of the clock.
+  uint64_t now_ms() {
+    if (!now_ms_)
+      now_ms_ = options_.replicas.execution.now_us() / 1000;
+    return *now_ms_;
   }
   /// Null if the epoch has no such partition.
   const core::placed_keyspace* keyspace_of(const core::partition_id& id) const;
@@ -104,6 +109,10 @@ private:
   /// The large messages that their links were delivering at the last tick.
   std::vector<core::frame_outbox::transit> in_transit_;
   bool is_upgraded_ = false;
+  bool sends_witnesses_ = false;
+  std::optional<uint64_t> now_ms_;
+  /// When the leaders must send what they have deferred.
+  std::optional<uint64_t> hurry_ms_;
   uint64_t life_ = 0;
   uint64_t requested_flush_ = 0;
   /// Who gets heartbeats, and whether that may be out of date.

@@ -66,18 +66,16 @@ void partition_replica::serve_stale_reads(uint64_t limit_ms, uint64_t now_ms,
   stale_->execute(std::move(context), horizon, budget);
 }
 
-void partition_replica::write(bool may_send_pages) {
-  output_ = raft_.take_output(may_send_pages);
+void partition_replica::write(bool may_send_pages, bool may_postpone) {
+  output_ = raft_.take_output(may_send_pages, may_postpone);
   host_.store.write(space_, output_);
 }
 
-uint64_t partition_replica::finish(std::vector<core::group_message>& messages,
-                                   std::vector<addressed_response>& responses,
-                                   turn_budget& budget) {
-  auto out = std::exchange(output_, {});
-  for (auto& x : out.messages)
-    add_to_batch(messages, {id_, std::move(x)});
-  recycle(out.messages);
+core::raft::output&
+partition_replica::finish(std::vector<addressed_response>& responses,
+                          turn_budget& budget) {
+  auto& out = output_;
+  out.copy.steps.clear();
   recycle(out.appended);
   recycle(out.committed);
   auto leads = raft_.as_leader() != nullptr;
@@ -104,7 +102,7 @@ uint64_t partition_replica::finish(std::vector<core::group_message>& messages,
     freshness_ = {};
   }
   freshness_.note_applied(group);
-  return out.write;
+  return out;
 }
 
 } // namespace covey

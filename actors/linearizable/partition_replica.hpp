@@ -81,13 +81,12 @@ public:
   /// the monotonic `now_ms`, and otherwise refuses them. 0 refuses all.
   void serve_stale_reads(uint64_t limit_ms, uint64_t now_ms,
                          core::execution_context context, turn_budget& budget);
-  void write(bool may_send_pages);
-  /// Appends the messages and responses that may leave now, except that
-  /// snapshot steps lack their pages. Returns the Raft write that waits for a
-  /// flush, or 0.
-  uint64_t finish(std::vector<core::group_message>& messages,
-                  std::vector<addressed_response>& responses,
-                  turn_budget& budget);
+  /// The arguments are those of `raft::node::take_output`.
+  void write(bool may_send_pages, bool may_postpone);
+  /// Appends the responses that may leave now. Returns Raft's output, of which
+  /// the owner must carry out the steps after the first.
+  core::raft::output& finish(std::vector<addressed_response>& responses,
+                             turn_budget& budget);
 
 private:
   bool is_serving() const;

@@ -65,12 +65,6 @@ core::execution_context context_of(const core::placed_keyspace& ks,
   return result;
 }
 
-core::batch_response notice_of(const core::partition_id& id,
-                               std::string_view what, uint64_t number) {
-  return {id, 0,  {0, number},      core::batch_response::kind::leader_report,
-          0,  {}, std::string{what}};
-}
-
 std::string interrupt_result(bool has_killed) {
   auto replies = core::reply::array({core::reply::integer(has_killed ? 1 : 0)});
   std::string result;
@@ -85,8 +79,8 @@ std::string interrupt_result(bool has_killed) {
 replica_set::replica_set(storage::engine& engine, job_queue& jobs,
                          const replica_set_options& options, view_handle view,
                          core::member_index self, uint64_t seed)
-  : options_(options), self_(self), voter_(core::voter_of(view->at(self))),
-    random_(seed), store_(engine, options.share, options.rows),
+  : options_(options), voter_(core::voter_of(view->at(self))), random_(seed),
+    store_(engine, options.share, options.rows),
     services_{store_,
               jobs,
               options.execution,
@@ -94,8 +88,9 @@ replica_set::replica_set(storage::engine& engine, job_queue& jobs,
                 budget_.long_operations += was_long ? 1 : 0;
                 waiting_.insert(id);
               },
-              [this](core::partition_id id, uint64_t ms) {
-                announce_stall(id, ms);
+              [this](core::raft::voter_id to, core::batch_response x) {
+                if (auto member = member_of(to))
+                  reports_.emplace_back(*member, std::move(x));
               },
               options.changes,
               [this](core::partition_id id) {
@@ -229,10 +224,14 @@ void replica_set::report_disk(const core::partition_id& id) {
   }
 }
 
+partition_replica* replica_set::find(const core::partition_id& id) {
+  auto i = replicas_.find(id);
+  return i != replicas_.end() ? i->second.replica.get() : nullptr;
+}
+
 void replica_set::submit(core::member_index from, core::batch x) {
   using kind = core::batch_response::kind;
-  auto i = replicas_.find(x.partition);
-  auto* replica = i != replicas_.end() ? i->second.replica.get() : nullptr;
+  auto* replica = find(x.partition);
   auto report = [&](kind what, std::string results) {
     reports_.push_back(
       {from, {x.partition, x.lane, x.number, what, 0, {}, std::move(results)}});
@@ -252,15 +251,12 @@ void replica_set::submit(core::member_index from, core::batch x) {
              && replica->raft().as_leader() != nullptr) {
     report(kind::executed, interrupt_result(replica->kill_script()));
   } else {
+    // A replaced voter id belongs to a disk that may have forgotten its votes.
+    if (x.witness.voter != 0 && member_of(x.witness.voter) != from)
+      x.witness = {};
     dirty_.insert(x.partition);
     replica->submit({from, view_->at(from).id, std::move(x)});
   }
-}
-
-void replica_set::delay_merge(const core::partition_id& id) {
-  if (auto i = replicas_.find(id); i != replicas_.end())
-    i->second.replica->stale_load().delay_merge(
-      options_.execution.merge_idle_ms);
 }
 
 void replica_set::peer_changed(const core::peer_host& peer,
@@ -369,8 +365,7 @@ void replica_set::tick(
     changed_ = changed_ || load.affects_report();
     if (load.tick())
       if (auto leader = member_of(x.replica->raft().leader_id()))
-        reports_.emplace_back(*leader,
-                              notice_of(id, core::notice::stale_load, 0));
+        reports_.emplace_back(*leader, notice_of(id, core::notice::stale_load));
   }
   // A full disk gets its space back only from the table.
   store_.rows().tick(
@@ -419,6 +414,18 @@ void replica_set::drain() {
     x.replica->raft().drain();
     dirty_.insert(id);
   }
+}
+
+void replica_set::hurry() {
+  for (const auto& id : deferring_) {
+    auto* replica = find(id);
+    if (auto* leader
+        = replica != nullptr ? replica->raft().as_leader() : nullptr) {
+      leader->hurry();
+      dirty_.insert(id);
+    }
+  }
+  deferring_.clear();
 }
 
 bool replica_set::trusts_clock(const hosted& x,
@@ -474,31 +481,26 @@ void replica_set::send_page(uint32_t space, core::member_index to,
   send();
 }
 
-void replica_set::announce_stall(const core::partition_id& id, uint64_t ms) {
-  auto x = notice_of(id, core::notice::large_entry, ms);
-  reports_.emplace_back(self_, x);
-  for (const auto& [voter, stream] :
-       replicas_.at(id).replica->raft().as_leader()->replicas())
-    if (auto member = member_of(voter))
-      reports_.emplace_back(*member, x);
-}
-
 void replica_set::finish(const core::partition_id& id, hosted& x,
                          turn_output& out) {
-  std::vector<core::group_message> messages;
-  if (auto write = x.replica->finish(messages, out.responses, budget_);
-      write != 0)
-    unflushed_.push_back({store_.sequence(), id, write});
-  for (auto& message : messages) {
-    auto to = member_of(message.body.to);
-    const auto* step
-      = std::get_if<core::raft::snapshot_step>(&message.body.body);
-    if (to && step != nullptr && step->has_page)
-      send_page(x.replica->space(), *to, std::move(message));
-    else if (to)
-      add_to_batch(out.messages, {*to, std::move(message)});
+  auto& rest = x.replica->finish(out.responses, budget_);
+  if (rest.write != 0)
+    unflushed_.push_back({store_.sequence(), id, rest.write});
+  if (rest.has_postponed)
+    waiting_.insert(id);
+  if (rest.needs_hurry) {
+    deferring_.insert(id);
+    out.needs_hurry = true;
   }
-  recycle(messages);
+  for (auto& message : rest.messages) {
+    auto to = member_of(message.to);
+    const auto* step = std::get_if<core::raft::snapshot_step>(&message.body);
+    if (to && step != nullptr && step->has_page)
+      send_page(x.replica->space(), *to, {id, std::move(message)});
+    else if (to)
+      add_to_batch(out.messages, {*to, {id, std::move(message)}});
+  }
+  recycle(rest.messages);
   const auto& raft = x.replica->raft();
   budget_.activity.elections
     += raft.elections() - std::exchange(x.elections, raft.elections());
@@ -510,7 +512,7 @@ void replica_set::finish(const core::partition_id& id, hosted& x,
 
 turn_output replica_set::run_turn(const node_conditions& now) {
   turn_output out;
-  out.exhausted = std::exchange(newly_exhausted_, {});
+  out.exhausted.swap(newly_exhausted_);
   std::vector<std::pair<core::partition_id, hosted*>> active;
   for (const auto& id : dirty_)
     add_to_batch(active, {id, &replicas_.at(id)});
@@ -522,6 +524,7 @@ turn_output replica_set::run_turn(const node_conditions& now) {
   budget_.end_us = start_us + options_.turn_us;
   budget_.may_write = store_.rows().may_write(start_us);
   budget_.rows_are_cached = now.rows_are_cached;
+  budget_.may_await_sync = !now.shares_flusher;
   budget_.bulk_batches = 1;
   for (auto [id, x] : active) {
     auto& replica = *x->replica;
@@ -550,19 +553,25 @@ turn_output replica_set::run_turn(const node_conditions& now) {
       serve_stale_reads();
   }
   out.has_run_bulk = budget_.bulk_batches == 0;
-  out.responses = std::exchange(reports_, {});
+  out.responses.swap(reports_);
   auto may_send_pages = options_.budget->may_send_snapshot_page(start_us)
                         && !store_.rows().awaits_write_out();
   // A page for each of many partitions at once would exceed the budget.
   auto max_senders
     = std::max<size_t>(1, max_pages_per_turn / options_.share.workers);
   size_t senders = 0;
+  // If a second sync has been asked for, new entries may still be part of it.
+  auto awaits_one_sync = [this] {
+    return !unflushed_.empty()
+           && unflushed_.front().sequence == unflushed_.back().sequence;
+  };
+  auto may_postpone = budget_.may_await_sync && awaits_one_sync();
   for (auto [id, x] : active) {
     const auto& raft = x->replica->raft();
     const auto* leader = raft.as_leader();
     senders += leader != nullptr && leader->has_snapshot_step_due() ? 1 : 0;
     auto applied = raft.group().applied;
-    x->replica->write(may_send_pages && senders <= max_senders);
+    x->replica->write(may_send_pages && senders <= max_senders, may_postpone);
     log_has_grown_ = log_has_grown_ || raft.group().applied > applied;
   }
   store_.commit();
@@ -573,8 +582,11 @@ turn_output replica_set::run_turn(const node_conditions& now) {
     else if (x->replica->has_batches())
       waiting_.insert(id);
   }
-  for (auto& page : std::exchange(pages_, {}))
+  if (may_postpone && !awaits_one_sync())
+    resume();
+  for (auto& page : pages_)
     add_to_batch(out.messages, std::move(page));
+  pages_.clear();
   store_.schedule_upkeep(services_.jobs);
   for (auto& [member, response] : out.responses)
     describe_leader(response);

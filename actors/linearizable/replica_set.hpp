@@ -70,6 +70,9 @@ struct node_conditions {
   quota_gate* quotas = nullptr;
   /// Only ticks call it. Empty: all members are near and connected.
   std::function<core::link_state(core::member_index)> link_to = nullptr;
+  /// Other hosts or shards start syncs too. Writes that waited for the end of
+  /// one sync would then miss the next.
+  bool shares_flusher = false;
 };
 
 struct turn_output {
@@ -86,10 +89,12 @@ struct turn_output {
   std::vector<core::partition_id> exhausted;
   /// New requests should arrive before the next turn.
   bool has_run_bulk = false;
+  /// Call `hurry` within `raft::max_deferral_ms`.
+  bool needs_hurry = false;
 };
 
 /// Creates and removes replicas as epochs require, and runs those that have
-/// work in turns. Each turn is one engine transaction.
+/// work in turns. A turn has at most one engine transaction.
 class replica_set {
 public:
   using view_handle = std::shared_ptr<const core::cluster_view>;
@@ -104,8 +109,8 @@ public:
   // The partition must be in the share.
   void receive(core::member_index from, core::group_message x);
   void submit(core::member_index from, core::batch x);
-  /// A replica of the partition has reported that it serves many stale reads.
-  void delay_merge(const core::partition_id& id);
+  /// Null if the partition has no replica here.
+  partition_replica* find(const core::partition_id& id);
   void peer_changed(const core::peer_host& peer, core::host_monitor::news what);
   /// `in_transit`: the large messages that their links are still delivering.
   void tick(const node_conditions& now, const core::host_monitor& hosts,
@@ -115,6 +120,8 @@ public:
   /// The store is durable up to this sequence.
   void flushed(uint64_t sequence);
   void drain();
+  /// Lets the leaders send what they have deferred.
+  void hurry();
 
   bool has_work() const {
     return !dirty_.empty() || !reports_.empty() || !pages_.empty();
@@ -165,7 +172,6 @@ private:
   void finish(const core::partition_id& id, hosted& x, turn_output& out);
   /// Reads the page of a snapshot step, and then sends it.
   void send_page(uint32_t space, core::member_index to, core::group_message x);
-  void announce_stall(const core::partition_id& id, uint64_t ms);
   void tick_replica(const core::partition_id& id, hosted& x,
                     const node_conditions& now,
                     const core::host_monitor& hosts);
@@ -174,7 +180,6 @@ private:
   void report_disk(const core::partition_id& id);
 
   const replica_set_options& options_;
-  core::member_index self_;
   core::raft::voter_id voter_;
   std::mt19937_64 random_;
   partition_store store_;
@@ -188,8 +193,10 @@ private:
   /// Responses that need no replica.
   std::vector<addressed_response> reports_;
   std::vector<std::pair<core::member_index, core::group_message>> pages_;
-  /// These wait for the write-out, or for another long operation to end.
+  /// These wait for a sync, the write-out, or another long operation to end.
   core::flat_set<core::partition_id> waiting_;
+  /// These have deferred a message since the last `hurry`.
+  core::flat_set<core::partition_id> deferring_;
   std::deque<pending_flush> unflushed_;
   core::log_retention retention_;
   core::reserve_guard reserve_;

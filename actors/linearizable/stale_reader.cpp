@@ -71,7 +71,7 @@ void stale_reader::execute(core::execution_context context,
     collect(budget);
   if (!has_work(budget))
     return;
-  take_runnable(queue_, work_->batches, budget);
+  take_runnable(queue_, work_->batches, budget, false);
   if (work_->batches.empty())
     return;
   auto& rows = host_.store.rows();

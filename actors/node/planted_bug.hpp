@@ -131,6 +131,9 @@ enum class planted_bug : uint8_t {
   trust_slow_clock,
   /// A restore refuses a record that grew beyond the write limit by merging.
   limit_restores,
+  /// A Raft leader takes the term that a follower has reported with earlier
+  /// reads as proof for later ones.
+  reuse_stale_term,
 };
 
 } // namespace covey

@@ -13,6 +13,7 @@ constexpr unsigned batch_flag_writes = 1;
 constexpr unsigned batch_flag_slots = 2;
 constexpr unsigned batch_flag_stale = 4;
 constexpr unsigned batch_flag_bulk = 8;
+constexpr unsigned batch_flag_witness = 16;
 
 void write_partition(byte_writer& out, const partition_id& x) {
   out.varint(x.instance);
@@ -45,10 +46,16 @@ void write_batch(byte_writer& out, const batch& x) {
     = std::any_of(x.items.begin(), x.items.end(), [](const batch_item& item) {
         return item.slot != batch_item::no_slot;
       });
+  auto has_witness = x.witness.voter != 0;
   out.u8(static_cast<uint8_t>((x.writes ? batch_flag_writes : 0)
                               | (has_slots ? batch_flag_slots : 0)
                               | (x.may_be_stale ? batch_flag_stale : 0)
-                              | (x.is_bulk ? batch_flag_bulk : 0)));
+                              | (x.is_bulk ? batch_flag_bulk : 0)
+                              | (has_witness ? batch_flag_witness : 0)));
+  if (has_witness) {
+    out.u64(x.witness.voter);
+    out.varint(x.witness.term);
+  }
   out.varint(x.items.size());
   for (const auto& item : x.items) {
     out.varint(item.request.high);
@@ -67,15 +74,19 @@ void read_batch(byte_reader& in, const shared_bytes& buffer, batch& x) {
   x.writes = (flags & batch_flag_writes) != 0;
   x.may_be_stale = !x.writes && (flags & batch_flag_stale) != 0;
   x.is_bulk = (flags & batch_flag_bulk) != 0;
+  if ((flags & batch_flag_witness) != 0)
+    x.witness = {in.u64(), in.varint()};
   auto n = in.varint();
   x.items = spare_batch<batch_item>();
   // An item takes at least three bytes.
   x.items.reserve(std::min<uint64_t>({n, in.remaining() / 3, 1024}));
   for (; n > 0 && in.ok(); --n) {
-    x.items.push_back({{in.varint(), in.varint()}, buffer.slice(in.bytes())});
+    auto& item = x.items.emplace_back();
+    item.request = {in.varint(), in.varint()};
+    item.operation = buffer.slice(in.bytes());
     if ((flags & batch_flag_slots) != 0) {
-      x.items.back().slot = in.u16();
-      x.items.back().end_slot = static_cast<uint16_t>(in.varint());
+      item.slot = in.u16();
+      item.end_slot = static_cast<uint16_t>(in.varint());
     }
   }
 }

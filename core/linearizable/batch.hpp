@@ -65,6 +65,8 @@ struct batch {
   bool may_be_stale = false;
   /// A slice of a long read, which runs after the other batches.
   bool is_bulk = false;
+  /// Of this copy of a batch of strong reads. Needs `feature::release_0_5`.
+  raft::witness witness{};
 };
 
 struct batch_response {

@@ -55,12 +55,23 @@ struct configuration {
 private:
   template <class F>
   static uint64_t majority_value(const std::vector<voter_id>& ids, F value_of) {
-    std::array<uint64_t, max_voters> values{};
-    auto* end = std::transform(ids.begin(), ids.end(), values.data(), value_of);
-    auto* middle = values.data() + ids.size() / 2;
-    std::nth_element(values.data(), middle, end, std::greater<>{});
-    return *middle;
+    std::array<uint64_t, max_voters> descending{};
+    for (size_t count = 0; count < ids.size(); ++count) {
+      auto value = static_cast<uint64_t>(value_of(ids[count]));
+      auto i = count;
+      for (; i > 0 && descending[i - 1] < value; --i)
+        descending[i] = descending[i - 1];
+      descending[i] = value;
+    }
+    return descending[ids.size() / 2];
   }
+};
+
+/// Says that a replica followed the receiver in this term at some time after
+/// the reads that carry it had begun. The default says nothing.
+struct witness {
+  voter_id voter = 0;
+  uint64_t term = 0;
 };
 
 /// Where the cluster's newest known epoch wants the replicas of a group.

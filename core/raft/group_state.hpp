@@ -29,6 +29,7 @@ enum class planted_bug : uint8_t {
   only_voters_campaign,
   snapshot_after_noop,
   late_snapshot,
+  reuse_stale_term,
   // Execution (core/linearizable).
   keep_overlay,
   read_uncommitted,
@@ -62,6 +63,9 @@ inline constexpr uint32_t tick_ms = 50;
 /// From this round trip on, waiting for an earlier message costs more than
 /// sending another one.
 inline constexpr uint32_t distant_round_trip_ms = 5;
+/// A follower that the majority does not need gets its messages this much
+/// later at most.
+inline constexpr uint32_t max_deferral_ms = 5;
 
 struct options {
   uint32_t heartbeat_ticks = 2;
@@ -78,7 +82,14 @@ struct options {
   planted_bug planted = planted_bug::none;
   /// As measured to the most distant peer.
   uint32_t round_trip_ms = 0;
+  /// Less than this may wait for more writes, to share their message or their
+  /// commit. With 0, nothing waits.
+  uint64_t gathered_bytes = 32 << 10;
 
+  /// Between data centres, a write must take one round trip and nothing more.
+  bool may_gather() const {
+    return gathered_bytes != 0 && round_trip_ms < distant_round_trip_ms;
+  }
   uint32_t round_trip_ticks() const {
     return round_trip_ms / tick_ms;
   }

@@ -10,6 +10,14 @@ bool must_leave(const group_state& group) {
   return group.draining || !group.entries.config().has_voter(group.self);
 }
 
+bool target_is_newer(const group_state& group) {
+  auto epoch = group.entries.config().epoch;
+  return !group.wanted.voters.empty()
+         && (is_planted(group.settings.planted, planted_bug::stale_target)
+               ? group.wanted.epoch != epoch
+               : group.wanted.epoch > epoch);
+}
+
 } // namespace
 
 leader::leader(group_state& group, disk_state disk)
@@ -76,8 +84,15 @@ uint64_t leader::propose(shared_bytes effects) {
   return group_.entries.last_index();
 }
 
-uint64_t leader::request_round() {
+uint64_t leader::request_round(witness proof) {
   wake();
+  if (is_planted(group_.settings.planted, planted_bug::reuse_stale_term))
+    proof = last_witness_ = proof.voter != 0 ? proof : last_witness_;
+  if (proof.term == group_.term
+      && group_.entries.config().has_quorum([&](voter_id id) {
+           return id == group_.self || id == proof.voter;
+         }))
+    return 0;
   round_wanted_ = true;
   return is_planted(group_.settings.planted, planted_bug::reuse_read_round)
            ? round_
@@ -99,6 +114,9 @@ void leader::on_reply(voter_id from, const append_reply& x) {
   if (x.disk != i->second.disk())
     wake();
   i->second.on_reply(x, group_);
+  const auto& config = group_.entries.config();
+  for_entries_.on_reply(from, i->second.match(), group_.self, config);
+  for_rounds_.on_reply(from, i->second.round(), group_.self, config);
 }
 
 void leader::on_refusal(voter_id from, const append_refusal& x) {
@@ -118,6 +136,8 @@ void leader::on_campaign(voter_id from) {
 }
 
 void leader::advance_commit() {
+  if (group_.commit == group_.entries.last_index())
+    return;
   auto index = group_.entries.config().agreed([this](voter_id id) {
     return id == group_.self ? group_.durable : replicas_.at(id).match();
   });
@@ -131,7 +151,7 @@ void leader::advance_commit() {
 void leader::update_replicas() {
   const auto& config = group_.entries.config();
   const auto& wanted = group_.wanted;
-  auto follows_target = wanted.epoch >= config.epoch || target_is_newer();
+  auto follows_target = wanted.epoch >= config.epoch || target_is_newer(group_);
   for (auto i = replicas_.begin(); i != replicas_.end();)
     if (config.has_voter(i->first)
         || (follows_target && wanted.includes(i->first)))
@@ -151,17 +171,11 @@ void leader::update_replicas() {
   }
 }
 
-bool leader::target_is_newer() const {
-  auto epoch = group_.entries.config().epoch;
-  return !group_.wanted.voters.empty()
-         && (is_planted(group_.settings.planted, planted_bug::stale_target)
-               ? group_.wanted.epoch != epoch
-               : group_.wanted.epoch > epoch);
-}
-
 void leader::append_configuration(configuration x) {
   entry change;
   change.config = std::make_shared<const configuration>(std::move(x));
+  for_entries_.race(group_.entries.last_index());
+  for_rounds_.race(round_);
   append(std::move(change));
   update_replicas();
 }
@@ -218,7 +232,7 @@ void leader::reconfigure() {
     append_configuration({now.era, now.epoch, now.voters, {}});
     return;
   }
-  if (!target_is_newer())
+  if (!target_is_newer(group_))
     return;
   update_replicas();
   auto all_ready
@@ -296,7 +310,7 @@ bool leader::may_sleep() const {
   return idle_ticks_ >= group_.settings.election_ticks
          && group_.applied == log.last_index() && !round_wanted_
          && confirmed_round() == round_ && trim_index() <= log.base().index
-         && !target_is_newer() && log.config().has_voter(group_.self)
+         && !target_is_newer(group_) && log.config().has_voter(group_.self)
          && preferred_ticks_ == 0 && handover_ticks_ == 0 && !group_.draining
          && std::all_of(replicas_.begin(), replicas_.end(), is_done);
 }
@@ -326,8 +340,11 @@ bool leader::tick(const silence_excuse& excuses) {
   ++idle_ticks_;
   ++ticks_;
   asleep_ = may_sleep();
-  heartbeat_due_
-    = heartbeat_due_ || asleep_ || ticks_ % settings.heartbeat_ticks == 0;
+  if (asleep_ || ticks_ % settings.heartbeat_ticks == 0) {
+    heartbeat_due_ = true;
+    for_entries_.race(group_.entries.last_index());
+    for_rounds_.race(round_);
+  }
   return true;
 }
 
@@ -358,17 +375,30 @@ void leader::release(voter_id id) {
     group_.send(id, retirement{{group_.era(), log.term_at(index), index}});
 }
 
-void leader::flush(bool may_send_pages) {
+void leader::hurry() {
+  is_hurried_ = true;
+  heartbeat_due_ = heartbeat_due_ || confirmed_round() < round_;
+  for_entries_.check(
+    group_.entries.last_index(), group_.self, [this](voter_id id) {
+      return id == group_.self ? group_.durable : replicas_.at(id).match();
+    });
+  for_rounds_.check(round_, group_.self, [this](voter_id id) {
+    return id == group_.self ? round_ : replicas_.at(id).round();
+  });
+}
+
+bool leader::flush(bool may_send_pages) {
   reconfigure();
   hand_over();
+  const auto& settings = group_.settings;
   // Reads that arrive during a round share the next one, unless that would make
   // them wait for a distant replica twice.
-  if (round_wanted_
-      && (heartbeat_due_ || confirmed_round() == round_
-          || group_.settings.round_trip_ms >= distant_round_trip_ms)) {
+  auto starts_round = round_wanted_
+                      && (heartbeat_due_ || confirmed_round() == round_
+                          || settings.round_trip_ms >= distant_round_trip_ms);
+  if (starts_round) {
     ++round_;
     round_wanted_ = false;
-    heartbeat_due_ = true;
   }
   if (std::exchange(sent_commit_, group_.commit) != group_.commit
       && group_.wanted.announces_commits)
@@ -379,16 +409,29 @@ void leader::flush(bool may_send_pages) {
   header.commit = group_.commit;
   header.trim = std::max(trim_index(), group_.entries.base().index);
   header.sleep = asleep_;
+  auto may_defer = !std::exchange(is_hurried_, false) && !heartbeat_due_
+                   && handover_to_ == 0 && settings.may_gather();
+  auto has_deferred = false;
   for (auto& [id, replica] : replicas_) {
     auto is_spared = replica.is_exhausted() && quorum_has_room();
     if (is_spared && heartbeat_due_)
       release(id);
-    replica.send(header, heartbeat_due_,
-                 is_spared ? 0 : group_.entries.last_index(), group_);
+    auto defers_round = starts_round && may_defer && !for_rounds_.includes(id);
+    auto defers_entries = false;
+    if (may_defer && !group_.wanted.announces_commits
+        && !for_entries_.includes(id)) {
+      auto bytes = replica.unsent_bytes(group_.entries);
+      defers_entries = bytes > 0 && bytes < settings.gathered_bytes;
+    }
+    has_deferred = has_deferred || defers_round || defers_entries;
+    replica.send(header, heartbeat_due_ || (starts_round && !defers_round),
+                 is_spared || defers_entries ? 0 : group_.entries.last_index(),
+                 group_);
     if (may_send_pages && is_step_due(replica))
       replica.send_snapshot_steps(group_, streams_);
   }
   heartbeat_due_ = false;
+  return has_deferred;
 }
 
 } // namespace covey::core::raft

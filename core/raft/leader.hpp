@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "covey/core/raft/bare_majority.hpp"
 #include "covey/core/raft/replication.hpp"
 
 #include <map>
@@ -22,8 +23,9 @@ public:
   bool may_grow() const;
   void set_disk(disk_state x);
   uint64_t propose(shared_bytes effects);
-  /// Returns a read round that starts after this call.
-  uint64_t request_round();
+  /// Returns a read round that starts after this call, or 0 if the reads need
+  /// none, because this leader and their witness are a quorum.
+  uint64_t request_round(witness proof = {});
   /// A quorum has acknowledged this leader since that round started.
   uint64_t confirmed_round() const;
 
@@ -40,7 +42,11 @@ public:
       i->second.note_transit();
   }
   /// Sends everything that is due. Snapshot steps need `may_send_pages`.
-  void flush(bool may_send_pages);
+  /// Returns true if it has deferred a message.
+  bool flush(bool may_send_pages);
+  /// The next flush defers nothing. Calls are about `max_deferral_ms` apart, or
+  /// more.
+  void hurry();
 
   bool is_asleep() const {
     return asleep_;
@@ -62,7 +68,6 @@ private:
   void append(entry x);
   void append_configuration(configuration x);
   void update_replicas();
-  bool target_is_newer() const;
   bool is_ready(voter_id id) const;
   /// The current voters, with lost and unwanted ones replaced by wanted ones
   /// that are ready.
@@ -89,6 +94,12 @@ private:
   uint64_t round_ = 0;
   bool round_wanted_ = false;
   bool heartbeat_due_ = true;
+  bool is_hurried_ = false;
+  /// A follower may be near and still have a slow disk.
+  bare_majority for_entries_;
+  bare_majority for_rounds_;
+  /// Only `planted_bug::reuse_stale_term` uses it.
+  witness last_witness_;
   bool asleep_ = false;
   uint64_t sent_commit_ = 0;
   /// The end of the log is sampled every half timeout. These are the last two

@@ -65,7 +65,7 @@ public:
   }
   /// The newest configuration, committed or not, and its index.
   const configuration& config() const {
-    return config_at(last_index());
+    return config_indexes_.empty() ? base_.config : config_at(last_index());
   }
   uint64_t config_index() const {
     return config_indexes_.empty() ? base_.index : config_indexes_.back();

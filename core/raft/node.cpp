@@ -355,38 +355,41 @@ void node::trim_log() {
   log.trim_to(std::min(index, limit));
 }
 
-void node::collect_writes(output& out) {
+void node::collect_writes(output& out, bool may_postpone) {
   const auto& log = group_.entries;
   auto base = log.base().index;
+  auto last = log.last_index();
   auto valid = std::min(stored_.last, follower_.take_truncation());
+  auto copied = out.copy.discard || !out.copy.steps.empty();
+  auto must_flush = vote_changed_ || copied || !held_.empty();
+  // The rows must never have effects that the stored log lacks.
+  out.has_postponed
+    = may_postpone && !must_flush && valid == stored_.last && valid < last
+      && group_.applied <= valid && group_.settings.may_gather()
+      && log.bytes_between(valid, last) < group_.settings.gathered_bytes;
+  if (out.has_postponed)
+    last = valid;
   if (base > stored_.base && stored_.last > stored_.base)
     out.erased.emplace_back(stored_.base + 1, std::min(base, stored_.last));
-  if (stored_.last > log.last_index())
-    out.erased.emplace_back(log.last_index() + 1, stored_.last);
-  for (auto i = std::max(valid, base) + 1; i <= log.last_index(); ++i)
+  if (stored_.last > last)
+    out.erased.emplace_back(last + 1, stored_.last);
+  for (auto i = std::max(valid, base) + 1; i <= last; ++i)
     add_to_batch(out.appended, log.at(i));
-  auto copied = out.copy.discard || !out.copy.steps.empty();
   if (vote_changed_ || copied || base != stored_.base
       || (group_.applied != stored_.applied
           && !is_planted(group_.settings.planted,
                          planted_bug::apply_without_index)))
     out.state = stored_state{group_.term, vote_, log.base(), group_.applied,
                              follower_.missing()};
-  if (vote_changed_ || copied || !held_.empty() || !out.appended.empty()) {
+  if (must_flush || !out.appended.empty()) {
     out.write = ++writes_;
-    pending_.push_back({writes_, log.last_index(), std::exchange(held_, {})});
+    pending_.push_back({writes_, last, std::exchange(held_, {})});
   }
   vote_changed_ = false;
-  stored_ = {base, log.last_index(), group_.applied};
+  stored_ = {base, last, group_.applied};
 }
 
-void node::check_invariants() {
-  if (const auto* broken
-      = invariants_.violation(group_, vote_, leader_.has_value()))
-    check_failed(broken, __FILE__, __LINE__);
-}
-
-output node::take_output(bool may_send_pages) {
+output node::take_output(bool may_send_pages, bool may_postpone) {
   output out;
   out.copy = follower_.take_changes();
   if (out.copy.discard) {
@@ -395,16 +398,19 @@ output node::take_output(bool may_send_pages) {
   }
   if (leader_)
     leader_->advance_commit();
-  check_invariants();
+  // Ends the process before a broken state reaches the disk or a peer.
+  if (const auto* broken
+      = invariants_.violation(group_, vote_, leader_.has_value()))
+    check_failed(broken, __FILE__, __LINE__);
   while (group_.applied < group_.commit)
     add_to_batch(out.committed, group_.entries.at(++group_.applied));
   trim_log();
   if (leader_)
-    leader_->flush(may_send_pages);
+    out.needs_hurry = leader_->flush(may_send_pages);
   else
     follower_.flush();
-  collect_writes(out);
-  out.messages = std::exchange(group_.outbox, {});
+  collect_writes(out, may_postpone);
+  out.messages.swap(group_.outbox);
   return out;
 }
 

@@ -32,6 +32,9 @@ bool read_state(byte_reader& in, stored_state& x);
 ///    the rows as they are now, and send the messages.
 /// 3. If `write` is not 0, call `node::flushed` with it once the transaction is
 ///    durable.
+/// 4. With `needs_hurry`, call `leader::hurry` within `max_deferral_ms` if the
+///    replica still leads, and take its output.
+/// 5. With `has_postponed`, take the output again once the running sync ends.
 struct output {
   copy_changes copy;
   /// First and last index of stored entries to delete.
@@ -42,6 +45,8 @@ struct output {
   std::optional<stored_state> state;
   uint64_t write = 0;
   std::vector<message> messages;
+  bool needs_hurry = false;
+  bool has_postponed = false;
 };
 
 /// Owns the term, the vote and elections, and passes other messages to its
@@ -70,9 +75,15 @@ public:
   /// Restarts a sleeping leader's timers.
   void wake();
   void flushed(uint64_t write);
-  output take_output(bool may_send_pages);
+  /// With `may_postpone`, a sync is running that new entries have missed
+  /// anyway. They are sent, but may be stored by a later output.
+  output take_output(bool may_send_pages, bool may_postpone = false);
 
   bool is_asleep() const;
+  /// Whether a stored entry is neither durable here nor committed.
+  bool awaits_flush() const {
+    return stored_.last > std::max(group_.durable, group_.commit);
+  }
   /// Null unless this replica leads.
   leader* as_leader() {
     return leader_ ? &*leader_ : nullptr;
@@ -117,9 +128,7 @@ private:
   void on_vote_reply(voter_id from, const vote_reply& x);
   void on_leader_message(message& x);
   void trim_log();
-  /// Ends the process before a broken state reaches the disk or a peer.
-  void check_invariants();
-  void collect_writes(output& out);
+  void collect_writes(output& out, bool may_postpone);
 
   group_state group_;
   follower follower_;
@@ -144,5 +153,13 @@ private:
     uint64_t applied = 0;
   } stored_;
 };
+
+/// For reads that have begun, and that the replica's node now sends to `leader`
+/// (docs/internals/design/linearizable.md#strong-reads).
+inline witness witness_for(const node& replica, voter_id leader) {
+  const auto& group = replica.group();
+  return replica.leader_id() == leader ? witness{group.self, group.term}
+                                       : witness{};
+}
 
 } // namespace covey::core::raft

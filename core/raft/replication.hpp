@@ -20,6 +20,9 @@ public:
   uint64_t round() const {
     return round_;
   }
+  uint64_t unsent_bytes(const log& entries) const {
+    return entries.bytes_between(sent_, entries.last_index());
+  }
   /// The replica needs the entries after this index.
   uint64_t needed_after() const {
     if (state_ == state::entries)

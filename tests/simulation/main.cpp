@@ -68,6 +68,7 @@ const std::map<std::string, planted_bug> bugs{
   {"share-boot-generation", planted_bug::share_boot_generation},
   {"trust-slow-clock", planted_bug::trust_slow_clock},
   {"limit-restores", planted_bug::limit_restores},
+  {"reuse-stale-term", planted_bug::reuse_stale_term},
   {"repair-backwards", planted_bug::repair_backwards},
 };
 

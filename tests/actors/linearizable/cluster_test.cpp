@@ -124,7 +124,108 @@ bool survives_decommission(bool finishes_early) {
          && x.get(successor) == "kept";
 }
 
+bool deposed_leader_serves_old_value(core::raft::planted_bug bug) {
+  partition_node_options options;
+  options.replicas.raft.planted = bug;
+  cluster x{3, 1, 3, 1, options};
+  auto old = x.leader();
+  auto via = x.follower();
+  x.call(via, {"set", "k", "old"});
+  CAF_CHECK_EQUAL(x.get(via), "old");
+  x.nodes[old].side = 1;
+  x.nodes[old].paused_until_ms = UINT64_MAX;
+  CAF_REQUIRE(x.succeeds(via, {"set", "k", "new"}));
+  x.network.reset(via, old);
+  x.nodes[old].paused_until_ms = 0;
+  return x.succeeds(old, {"get", "k"});
+}
+
+core::command_list increment() {
+  return {core::command_mode::atomic, {}, {{"incr", "k"}}};
+}
+
 } // namespace
+
+CAF_TEST(a read through a follower needs no round once all members can tell) {
+  cluster x;
+  x.call(0, {"set", "k", "v"});
+  uint64_t round = 0;
+  size_t witnesses = 0;
+  x.on_frame = [&](const core::host_frame& frame) {
+    for (const auto& item : frame.messages)
+      if (const auto* append
+          = std::get_if<core::raft::append_request>(&item.body.body))
+        round = std::max(round, append->round);
+    for (const auto& batch : frame.batches)
+      witnesses += batch.witness.voter != 0 ? 1 : 0;
+  };
+  CAF_CHECK_EQUAL(x.get(x.follower()), "v");
+  CAF_CHECK(round == 0 && witnesses == 1);
+  CAF_CHECK_EQUAL(x.get(x.leader()), "v");
+  CAF_CHECK_EQUAL(round, 1U);
+  x.is_upgraded = false;
+  CAF_CHECK_EQUAL(x.get(x.follower()), "v");
+  CAF_CHECK(round == 2 && witnesses == 1);
+}
+
+CAF_TEST(a witness with a replaced voter id proves nothing) {
+  cluster x;
+  auto via = x.follower();
+  auto leader = x.leader();
+  x.call(via, {"set", "k", "v"});
+  x.nodes[x.follower(2)].paused_until_ms = UINT64_MAX;
+  x.nodes[via].hears_epochs = false;
+  CAF_REQUIRE(x.decide(core::replace_voter{x.newest().at(via).id, 77}));
+  while (x.nodes[leader].view + 1 < x.views.size())
+    x.step();
+  CAF_REQUIRE(x.leader_of("k") == leader);
+  CAF_CHECK(!x.succeeds(via, {"get", "k"}));
+}
+
+CAF_TEST(a witness proves nothing for later reads) {
+  using core::raft::planted_bug;
+  CAF_CHECK(!deposed_leader_serves_old_value(planted_bug::none));
+  CAF_CHECK(deposed_leader_serves_old_value(planted_bug::reuse_stale_term));
+}
+
+CAF_TEST(writes that arrive during a sync share the next entry) {
+  cluster x;
+  x.is_prompt = true;
+  x.call(0, {"set", "k", "0"});
+  x.run(200);
+  auto before = x.leader_reports().at(0).applied;
+  for (auto& node : x.nodes)
+    node.is_sync_stalled = true;
+  for (node_index i = 0; i < 6; ++i) {
+    x.begin(i % 3, "k", increment());
+    x.run(10);
+  }
+  for (auto& node : x.nodes)
+    node.is_sync_stalled = false;
+  x.run(200);
+  CAF_CHECK_EQUAL(x.get(0), "6");
+  CAF_CHECK_EQUAL(x.leader_reports().at(0).applied, before + 2);
+}
+
+CAF_TEST(a stalled disk of any replica delays a write by one short wait) {
+  for (node_index stalled = 0; stalled < 3; ++stalled) {
+    cluster x;
+    x.is_prompt = true;
+    x.step_ms = 1;
+    auto longest_ms = [&] {
+      uint64_t result = 0;
+      for (int i = 0; i < 50; ++i)
+        result = std::max(result, x.call(x.leader(), {"incr", "k"}).elapsed_ms);
+      return result;
+    };
+    auto usual_ms = longest_ms();
+    x.nodes[stalled].is_sync_stalled = true;
+    // Either follower may be one step ahead of the other.
+    CAF_CHECK_LESS_OR_EQUAL(longest_ms(),
+                            usual_ms + core::raft::max_deferral_ms + 1);
+    CAF_CHECK_EQUAL(x.get(x.leader()), "100");
+  }
+}
 
 CAF_TEST(a member leaves only after its replicas have moved) {
   CAF_CHECK(survives_decommission(false));

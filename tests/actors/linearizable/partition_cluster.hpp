@@ -69,6 +69,7 @@ public:
     /// The side of the network partition.
     int side = 0;
     bool disk_full = false;
+    bool is_sync_stalled = false;
     bool hears_epochs = true;
     bool rows_are_cached = true;
     /// The chance that a job runs in a step, in percent.
@@ -300,6 +301,7 @@ public:
   std::vector<replica_set::view_handle> views;
   uint64_t loss_percent = 0;
   uint64_t bytes_sent = 0;
+  std::function<void(const core::host_frame&)> on_frame;
   uint64_t cpu_us_per_check = 0;
   /// Real nodes keep the source of a merge for 3 s. Without a delay, more
   /// requests meet its deletion.
@@ -483,13 +485,14 @@ private:
     node_conditions conditions{now_ms + x.clock_ahead_ms, true, x.disk_full};
     conditions.rows_are_cached = x.rows_are_cached;
     conditions.has_failure_codes = is_upgraded;
+    conditions.shares_flusher = x.workers.size() > 2;
     run_jobs(x, w);
     for (; !w.mailbox.empty(); w.mailbox.pop_front()) {
       auto& [from, frame] = w.mailbox.front();
       network.note_delivery(frame.sent_ms, now_ms);
       COVEY_CHECK(w.host->receive(from, frame.bytes));
     }
-    if (w.unflushed != 0 && is_done_now(50)) {
+    if (w.unflushed != 0 && !x.is_sync_stalled && is_done_now(50)) {
       x.engine->sync();
       w.host->flushed(std::exchange(w.unflushed, 0));
     }
@@ -513,6 +516,8 @@ private:
     for (auto& frame : out.frames) {
       auto to = frame.peer;
       bytes_sent += frame.bytes.size();
+      if (on_frame)
+        on_frame(core::decode_host_frame(frame.bytes).value());
       if (is_up(to) && nodes[to].side == x.side && !chance(loss_percent))
         network.link(i, to).send(std::move(frame), now_ms);
     }

@@ -329,7 +329,7 @@ CAF_TEST(a turn takes one bulk batch and keeps the order of arrival) {
   turn_budget budget;
   budget.bulk_batches = 1;
   std::vector<received_batch> taken;
-  take_runnable(queue, taken, budget);
+  take_runnable(queue, taken, budget, true);
   CAF_REQUIRE_EQUAL(taken.size(), 3U);
   CAF_CHECK_EQUAL(int{taken[1].batch.lane}, 1);
   CAF_CHECK_EQUAL(int{queue.at(0).batch.lane}, 2);

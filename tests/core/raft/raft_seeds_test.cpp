@@ -19,6 +19,11 @@ using raft::voter_id;
 
 namespace {
 
+/// The other planted bugs have known seeds, which these choices would change.
+bool takes_shortcuts(planted_bug bug) {
+  return bug == planted_bug::none || bug == planted_bug::reuse_stale_term;
+}
+
 /// Small limits make trimming, snapshots and elections frequent.
 raft::options options_for(uint64_t seed, planted_bug bug) {
   raft::options result;
@@ -28,6 +33,7 @@ raft::options options_for(uint64_t seed, planted_bug bug) {
   result.message_bytes = seed % 2 == 0 ? 1 : 1000;
   result.window_bytes = seed % 3 == 0 ? 1 : 2000;
   result.retained_bytes = seed % 4 == 0 ? 100'000 : 600;
+  result.gathered_bytes = takes_shortcuts(bug) ? seed % 13 * 200 : 0;
   result.planted = bug;
   return result;
 }
@@ -37,8 +43,11 @@ public:
   scenario(uint64_t seed, planted_bug bug)
     : count_(3 + seed % 4), reconfigures_(seed % 5 != 0),
       fills_disks_(bug == planted_bug::none && seed % 11 < 5),
+      takes_shortcuts_(takes_shortcuts(bug)),
       world_(seed, count_, seed % 7 == 0 ? 1 : 3, options_for(seed, bug)),
-      targets_{world_.replicas[1].wanted}, side_(count_ + 1) {}
+      targets_{world_.replicas[1].wanted}, side_(count_ + 1) {
+    world_.postpones = seed % 17 < 12;
+  }
 
   void run() {
     for (int step = 0; step < 4000; ++step) {
@@ -46,6 +55,8 @@ public:
         inject_fault();
       else
         work();
+      if (takes_shortcuts_)
+        take_shortcut();
     }
     heal();
     expect_progress();
@@ -109,6 +120,20 @@ private:
       world_.start(id);
     } else if (world_.replicas[id].wanted.epoch < targets_.size()) {
       world_.set_target(id, targets_[world_.replicas[id].wanted.epoch]);
+    }
+  }
+
+  /// Reads with a witness may arrive late, and more than once.
+  void take_shortcut() {
+    auto draw = world_.random() % 100;
+    auto id = any();
+    if (draw < 10) {
+      world_.hurry(id);
+    } else if (draw < 14) {
+      reads_.push_back(world_.send_read(id, any()));
+    } else if (draw < 20 && !reads_.empty()) {
+      world_.deliver_read(
+        chance(700) ? reads_.back() : reads_[world_.random() % reads_.size()]);
     }
   }
 
@@ -209,11 +234,13 @@ private:
   size_t count_;
   bool reconfigures_;
   bool fills_disks_;
+  bool takes_shortcuts_;
   raft_world world_;
   std::vector<raft::target> targets_;
   /// The side of the network partition that each replica is on.
   std::vector<bool> side_;
   std::vector<raft::message> late_;
+  std::vector<raft_world::sent_read> reads_;
 };
 
 uint64_t from_environment(const char* name, uint64_t otherwise) {
@@ -240,6 +267,7 @@ CAF_TEST(committed entries survive and the group converges) {
   auto count = from_environment("COVEY_SEEDS", covey::test::long_cases(1500));
   size_t committed = 0;
   size_t reads = 0;
+  size_t witnessed = 0;
   size_t snapshots = 0;
   for (auto seed = std::max<uint64_t>(first, 1);
        seed <= (first != 0 ? first : count); ++seed) {
@@ -251,13 +279,14 @@ CAF_TEST(committed entries survive and the group converges) {
     }
     committed += x.world().committed();
     reads += x.world().confirmed_reads;
+    witnessed += x.world().reads_without_round;
     snapshots += x.world().snapshots;
   }
   CAF_MESSAGE(committed << " entries, " << reads << " reads, " << snapshots
                         << " snapshots");
-  CAF_CHECK(
-    first != 0
-    || (committed > 20 * count && reads > 5 * count && snapshots > count));
+  CAF_CHECK(first != 0
+            || (committed > 20 * count && reads > 5 * count && witnessed > count
+                && snapshots > count));
 }
 
 COVEY_FULL_RUN_TEST(the seeds find planted bugs) {
@@ -267,6 +296,7 @@ COVEY_FULL_RUN_TEST(the seeds find planted bugs) {
   CAF_CHECK(is_found(planted_bug::stale_target));
   CAF_CHECK(is_found(planted_bug::read_without_quorum));
   CAF_CHECK(is_found(planted_bug::reuse_read_round));
+  CAF_CHECK(is_found(planted_bug::reuse_stale_term));
   CAF_CHECK(is_found(planted_bug::serve_before_noop));
   CAF_CHECK(is_found(planted_bug::pages_without_entries));
   CAF_CHECK(is_found(planted_bug::learner_never_votes));

@@ -174,6 +174,37 @@ bool commits_a_write(raft_world& world) {
   return index != 0 && world.committed() >= index;
 }
 
+/// Delivers messages and flushes, but fires no timer. Returns the receivers.
+std::set<voter_id> exchange(raft_world& world, voter_id failed = 0) {
+  std::set<voter_id> result;
+  for (int i = 0; i < 5; ++i) {
+    for (const auto& x : std::exchange(world.network, {})) {
+      result.insert(x.to);
+      if (x.to != failed)
+        world.deliver(x);
+    }
+    for (voter_id id = 1; id < world.replicas.size(); ++id)
+      world.flush(id);
+  }
+  return result;
+}
+
+/// Replica 1 leads, and has chosen the first followers that reply.
+raft_world chosen_majority(size_t voters = 3, const raft::options& x = {}) {
+  raft_world world{1, voters, voters, x};
+  world.run(5);
+  world.write(1);
+  world.start_read(1);
+  exchange(world);
+  return world;
+}
+
+bool needs_round(raft_world& world, const raft_world::sent_read& x) {
+  auto before = world.reads_without_round;
+  world.deliver_read(x);
+  return world.reads_without_round == before;
+}
+
 std::string encoded(const raft::message& x) {
   std::string result;
   byte_writer out{result};
@@ -611,6 +642,134 @@ CAF_TEST(read rounds overlap only if a replica is distant) {
       world.start_read(1);
     CAF_CHECK_EQUAL(world.network.size(), round_trip_ms == 0 ? 2U : 6U);
   }
+}
+
+CAF_TEST(a witness replaces the round only in a quorum of the same term) {
+  raft_world world{1, 4, 3, {}};
+  world.run(5);
+  auto read = world.send_read(2, 1);
+  CAF_CHECK(!needs_round(world, read));
+  CAF_CHECK_EQUAL(world.confirmed_reads, 1U);
+  CAF_CHECK(world.network.empty());
+  --read.witness.term;
+  CAF_CHECK(needs_round(world, read));
+  CAF_CHECK_EQUAL(world.send_read(2, 3).witness.voter, 0U);
+  set_targets(world, {2, {1, 2, 3}, {4}, 0, {}});
+  world.run(10);
+  CAF_REQUIRE_EQUAL(world.send_read(4, 1).witness.voter, 4U);
+  CAF_CHECK(needs_round(world, world.send_read(4, 1)));
+  world.set_target(1, {3, {1, 2, 4}, {}, 0, {}});
+  CAF_REQUIRE(world.group(1).entries.config().is_joint());
+  for (voter_id id : {2, 3, 4})
+    CAF_CHECK_EQUAL(needs_round(world, world.send_read(id, 1)), id != 2);
+  auto five = chosen_majority(5);
+  CAF_CHECK(needs_round(five, five.send_read(2, 1)));
+}
+
+CAF_TEST(a follower that has voted again is no witness for its old leader) {
+  raft_world world{1, 3, 3, {}};
+  world.run(5);
+  CAF_REQUIRE(elect(world, 3, votes_among({2, 3})));
+  CAF_REQUIRE(world.serving(1) != nullptr);
+  CAF_CHECK(needs_round(world, world.send_read(2, 1)));
+}
+
+CAF_TEST(a round goes to a bare majority and then to all) {
+  auto world = chosen_majority();
+  world.start_read(1);
+  CAF_CHECK(exchange(world) == std::set<voter_id>({1, 2}));
+  CAF_CHECK_EQUAL(world.confirmed_reads, 2U);
+  world.hurry(1);
+  CAF_CHECK(world.network.empty());
+  // The second read waits for the round of the first.
+  world.start_read(1);
+  world.start_read(1);
+  exchange(world, 2);
+  CAF_CHECK_EQUAL(world.confirmed_reads, 2U);
+  world.hurry(1);
+  exchange(world, 2);
+  CAF_CHECK_EQUAL(world.confirmed_reads, 4U);
+  auto five = chosen_majority(5);
+  five.start_read(1);
+  CAF_CHECK(exchange(five) == std::set<voter_id>({1, 2, 3}));
+}
+
+CAF_TEST(a follower outside the majority gets its entries in batches) {
+  auto world = chosen_majority();
+  for (int i = 0; i < 3; ++i) {
+    auto index = world.write(1);
+    CAF_CHECK(exchange(world) == std::set<voter_id>({1, 2}));
+    CAF_CHECK_EQUAL(world.committed(), index);
+  }
+  world.hurry(1);
+  CAF_CHECK_EQUAL(world.network.size(), 1U);
+  exchange(world);
+  CAF_CHECK_EQUAL(world.group(3).applied, world.committed());
+  world.act(1, [](raft::node& x) {
+    x.as_leader()->propose(std::string(x.group().settings.gathered_bytes, 'a'));
+  });
+  CAF_CHECK_EQUAL(world.network.size(), 2U);
+}
+
+CAF_TEST(a failed follower of the majority delays two writes by one wait each) {
+  auto world = chosen_majority();
+  auto waits = [&] {
+    auto index = world.write(1);
+    exchange(world, 2);
+    auto result = world.committed() < index;
+    world.hurry(1);
+    exchange(world, 2);
+    CAF_CHECK_EQUAL(world.committed(), index);
+    return result;
+  };
+  CAF_CHECK(waits() && waits() && !waits());
+  world.run(2, among({1, 3}));
+  CAF_CHECK(!waits() && !waits());
+  world.write(1);
+  CAF_CHECK(exchange(world) == std::set<voter_id>({1, 3}));
+}
+
+CAF_TEST(no entry is deferred with stale reads or a distant member) {
+  auto stale = chosen_majority();
+  auto wanted = stale.replicas[1].wanted;
+  wanted.announces_commits = true;
+  stale.set_target(1, wanted);
+  stale.write(1);
+  CAF_CHECK_EQUAL(stale.network.size(), 2U);
+  raft_world distant{1, 3, 3, {}};
+  distant.run(5);
+  distant.act(1, [](raft::node& x) {
+    x.tick(raft::distant_round_trip_ms);
+  });
+  for (int i = 0; i < 3; ++i) {
+    distant.write(1);
+    CAF_CHECK_EQUAL(exchange(distant).size(), 3U);
+  }
+}
+
+CAF_TEST(entries that have missed a sync are sent at once and stored later) {
+  auto world = chosen_majority();
+  world.postpones = true;
+  const auto& stored = world.replicas[1].cached.entries;
+  auto first = world.write(1);
+  CAF_CHECK(world.replicas[1].raft->awaits_flush());
+  world.write(1);
+  CAF_CHECK_EQUAL(world.network.size(), 2U);
+  CAF_CHECK_EQUAL(stored.rbegin()->first, first);
+  world.flush(1);
+  CAF_CHECK_EQUAL(stored.rbegin()->first, first + 1);
+  // The followers commit without the leader's disk.
+  auto last = world.write(1);
+  world.hurry(1);
+  for (int i = 0; i < 3; ++i) {
+    for (const auto& x : std::exchange(world.network, {}))
+      world.deliver(x);
+    world.flush(2);
+    world.flush(3);
+  }
+  CAF_CHECK_EQUAL(world.committed(), last);
+  CAF_CHECK_EQUAL(stored.rbegin()->first, last);
+  CAF_CHECK(!world.replicas[1].raft->awaits_flush());
 }
 
 } // namespace raft_test

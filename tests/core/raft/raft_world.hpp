@@ -30,11 +30,18 @@ public:
     uint64_t applied;
     uint64_t committed;
   };
+  /// A read on its way from a replica's node to a leader.
+  struct sent_read {
+    raft::voter_id to;
+    raft::witness witness;
+    uint64_t committed;
+  };
   struct replica {
     std::unique_ptr<raft::node> raft;
     disk cached;
     disk durable;
     uint64_t unflushed = 0;
+    bool needs_hurry = false;
     raft::target wanted;
     std::vector<read> reads;
   };
@@ -100,6 +107,13 @@ public:
         x.tick();
     });
   }
+  void hurry(raft::voter_id id) {
+    if (std::exchange(replicas[id].needs_hurry, false))
+      act(id, [](raft::node& x) {
+        if (auto* leader = x.as_leader())
+          leader->hurry();
+      });
+  }
   /// Goes through the wire format.
   void deliver(const raft::message& x) {
     std::string bytes;
@@ -124,11 +138,19 @@ public:
     return index;
   }
   void start_read(raft::voter_id id) {
-    if (auto* leader = serving(id)) {
-      const auto& group = replicas[id].raft->group();
-      replicas[id].reads.push_back(
-        {group.term, leader->request_round(), group.applied, committed()});
-      turn(id);
+    deliver_read({id, {}, committed()});
+  }
+  sent_read send_read(raft::voter_id from, raft::voter_id to) const {
+    const auto& x = replicas[from].raft;
+    return {to, x ? witness_for(*x, to) : raft::witness{}, committed()};
+  }
+  void deliver_read(const sent_read& x) {
+    if (auto* leader = serving(x.to)) {
+      auto round = leader->request_round(x.witness);
+      reads_without_round += round == 0 ? 1 : 0;
+      replicas[x.to].reads.push_back(
+        {group(x.to).term, round, group(x.to).applied, x.committed});
+      turn(x.to);
     }
   }
   raft::leader* serving(raft::voter_id id) {
@@ -175,6 +197,8 @@ public:
       for (raft::voter_id id = 1; id < replicas.size(); ++id)
         if (replicas[id].unflushed != 0)
           flush(id);
+      for (raft::voter_id id = 1; network.empty() && id < replicas.size(); ++id)
+        hurry(id);
       if (network.empty())
         return;
       for (const auto& x : std::exchange(network, {}))
@@ -191,7 +215,10 @@ public:
   std::vector<replica> replicas;
   std::vector<raft::message> network;
   size_t confirmed_reads = 0;
+  size_t reads_without_round = 0;
   size_t snapshots = 0;
+  /// Replicas may postpone new entries while they wait for a flush.
+  bool postpones = false;
 
 private:
   struct committed_entry {
@@ -270,7 +297,8 @@ private:
 
   void turn(raft::voter_id id) {
     auto& x = replicas[id];
-    auto out = x.raft->take_output(true);
+    auto out = x.raft->take_output(true, postpones && x.unflushed != 0);
+    x.needs_hurry = x.needs_hurry || out.needs_hurry;
     auto& to = x.cached;
     store_copy(out.copy, to);
     for (auto [first, last] : out.erased)
@@ -279,6 +307,8 @@ private:
     for (const auto& item : out.appended)
       to.entries[item.index] = item;
     for (const auto& item : out.committed) {
+      require(to.entries.count(item.index) != 0,
+              "an entry is applied before it is stored");
       check_committed(item);
       apply(item, to.data, "z");
     }

@@ -68,6 +68,8 @@ feature_set features_needed_by(planted_bug bug) {
       return {feature::linearizable, feature::slow_clock};
     case planted_bug::limit_restores:
       return {feature::mergeable, feature::split};
+    case planted_bug::reuse_stale_term:
+      return {feature::linearizable, feature::split, feature::freeze};
     default:
       return {};
   }

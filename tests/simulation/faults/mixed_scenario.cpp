@@ -2,6 +2,7 @@
 
 #include "covey/tests/simulation/checks/leftovers.hpp"
 #include "covey/tests/simulation/faults/change_operator.hpp"
+#include "covey/tests/simulation/faults/deposed_leader.hpp"
 #include "covey/tests/simulation/faults/disk_mishaps.hpp"
 #include "covey/tests/simulation/faults/filled_disks.hpp"
 #include "covey/tests/simulation/faults/merged_backup.hpp"
@@ -258,6 +259,10 @@ private:
         return false;
       if (has(feature::split) && has(feature::empty_keyspace) && is_linearizable
           && !survives(empty_during_split(net_, cluster_, caller_, x.name())))
+        return false;
+      if (has(feature::split) && has(feature::freeze) && is_linearizable
+          && !survives(
+            read_at_deposed_leader(net_, cluster_, caller_, x.name())))
         return false;
       if (has(feature::clean_copy) && (is_mergeable || is_linearizable)
           && !survives(is_mergeable
