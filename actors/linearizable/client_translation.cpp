@@ -1,6 +1,7 @@
 #include "covey/actors/linearizable/client_translation.hpp"
 
 #include "covey/actors/node/operation_slot.hpp"
+#include "covey/actors/node/ttl_clock.hpp"
 #include "covey/core/base/spare_batches.hpp"
 #include "covey/core/leaderless/mergeable/visible_entries.hpp"
 #include "covey/core/values/procedure_table.hpp"
@@ -239,8 +240,8 @@ bool read_page_answer(std::string_view bytes, bool records,
 }
 
 /// Returns false if the result is malformed.
-bool read_answer(core::shared_result& x, result_form form, client_answer& out) {
-  out.written = x.version;
+bool decode_answer(const core::shared_result& x, result_form form,
+                   client_answer& out) {
   switch (form) {
     case result_form::value: {
       auto result = core::decode_transaction_result(x.bytes.view());
@@ -274,10 +275,6 @@ bool read_answer(core::shared_result& x, result_form form, client_answer& out) {
                               form == result_form::page_of_records, out);
     case result_form::encoded:
     case result_form::step:
-      out.reply = std::move(x.bytes);
-      if (!x.events.empty())
-        out.values.push_back(std::move(x.events));
-      break;
     case result_form::write:
       break;
   }
@@ -312,26 +309,25 @@ request_failure routing_failure(const core::routed_completion& x) {
   return result;
 }
 
-} // namespace
+client_answer failure_answer(const core::routed_completion& x,
+                             result_form form) {
+  // Only its driver knows whether a step leaves the transaction in doubt.
+  if (x.what != core::routed_completion::kind::done)
+    return form == result_form::step ? error_response(routing_failure(x))
+                                     : to_answer(routing_failure(x));
+  if (x.result.status != core::operation_status::ok)
+    return error_response(
+      core::failure_of(x.result.status, x.result.bytes.str()));
+  return error_response(errc::bad_message,
+                        "the stored result does not fit the request; use a "
+                        "new request ID for each request");
+}
 
-std::variant<translated_op, client_answer>
-translate(client_op& op, const core::keyspace& ks, uint64_t date_ms,
-          const core::procedure_table& procedures) {
-  translated_op result;
-  const auto* write = op.find<client_write>();
-  result.request.writes = write != nullptr;
-  if (const auto* encoded = op.find<partition_operation>()) {
-    result.request.item.operation = encoded->operation;
-    if (core::is_transaction_step(encoded->operation.view()))
-      result.form = result_form::step;
-    if (write != nullptr)
-      result.request.item.request = write->request;
-    // The clients of ports have no deadline of their own.
-    result.request.is_patient = true;
-    result.request.may_be_stale = write == nullptr && op.may_be_stale;
-    result.request.is_bulk = write == nullptr && op.is_bulk;
-    return result;
-  }
+/// As `translate`, for the operations that no protocol has encoded.
+std::optional<client_answer> translate_native(client_op& op,
+                                              const core::keyspace& ks,
+                                              const node_context& node,
+                                              translated_op& result) {
   if (const auto* transact = op.find<client_transact>()) {
     if (ks.has_slot_rules() && !ks.layout.has_transactions
         && crosses_slots(op, ks))
@@ -344,12 +340,17 @@ translate(client_op& op, const core::keyspace& ks, uint64_t date_ms,
     result.request.writes = transact->body.writes();
   }
   result.request.may_be_stale = is_eventual_read(op);
-  auto operation = operation_of(op, ks, date_ms, procedures, result.form);
+  // A restore drops what has expired; other writes start a time to live.
+  auto date_us = op.is<client_restore>() ? node.expired_us()
+                 : op.is<value_write>()  ? ttl_start_us(node)
+                                         : 0;
+  auto operation
+    = operation_of(op, ks, date_us / 1000, *node.procedures, result.form);
   if (auto* error = std::get_if<client_answer>(&operation))
     return std::move(*error);
   // Repeating a restore is harmless, so its id need not be remembered.
   if (result.request.writes && !op.is<client_restore>())
-    result.request.item.request = write->request;
+    result.request.item.request = op.as<client_write>().request;
   if (const auto* pin = op.find<client_pin>()) {
     result.request.writes = true;
     // A late copy must not pin a later instant under the same number.
@@ -360,7 +361,30 @@ translate(client_op& op, const core::keyspace& ks, uint64_t date_ms,
   if (auto* x
       = std::get_if<core::transaction>(&std::get<core::operation>(operation)))
     recycle(x->steps);
-  return result;
+  return std::nullopt;
+}
+
+} // namespace
+
+std::optional<client_answer> translate(client_op& op, const core::keyspace& ks,
+                                       const node_context& node,
+                                       translated_op& out) {
+  const auto* write = op.find<client_write>();
+  auto* encoded = op.find<partition_operation>();
+  auto& request = out.request;
+  request.writes = write != nullptr;
+  if (encoded == nullptr)
+    return translate_native(op, ks, node, out);
+  if (core::is_transaction_step(encoded->operation.view()))
+    out.form = result_form::step;
+  request.item.operation = std::move(encoded->operation);
+  if (write != nullptr)
+    request.item.request = write->request;
+  // The clients of ports have no deadline of their own.
+  request.is_patient = true;
+  request.may_be_stale = write == nullptr && op.may_be_stale;
+  request.is_bulk = write == nullptr && op.is_bulk;
+  return std::nullopt;
 }
 
 key_spread spread_of(const client_op& op, const core::keyspace& ks) {
@@ -425,21 +449,19 @@ client_answer to_answer(const request_failure& x) {
     errc::timed_out, x.text + "; the write may or may not take effect", true);
 }
 
-client_answer to_answer(core::routed_completion x, result_form form) {
-  // Only its driver knows whether a step leaves the transaction in doubt.
-  if (x.what != core::routed_completion::kind::done)
-    return form == result_form::step ? error_response(routing_failure(x))
-                                     : to_answer(routing_failure(x));
-  if (x.result.status != core::operation_status::ok)
-    return error_response(
-      core::failure_of(x.result.status, x.result.bytes.str()));
-  client_answer result;
-  result.homes = true;
-  if (read_answer(x.result, form, result))
-    return result;
-  return error_response(errc::bad_message,
-                        "the stored result does not fit the request; use a "
-                        "new request ID for each request");
+void read_completion(core::routed_completion& x, result_form form,
+                     client_answer& out) {
+  auto is_ok = x.what == core::routed_completion::kind::done
+               && x.result.status == core::operation_status::ok;
+  out.homes = true;
+  out.written = x.result.version;
+  if (is_ok && (form == result_form::encoded || form == result_form::step)) {
+    out.reply = std::move(x.result.bytes);
+    if (!x.result.events.empty())
+      out.values.push_back(x.result.events.str());
+  } else if (!is_ok || !decode_answer(x.result, form, out)) {
+    out = failure_answer(x, form);
+  }
 }
 
 } // namespace covey

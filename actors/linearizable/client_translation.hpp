@@ -2,10 +2,10 @@
 
 #pragma once
 
+#include "covey/actors/node/node_context.hpp"
 #include "covey/core/linearizable/batch_router.hpp"
 #include "covey/core/linearizable/transactions/step_channel.hpp"
 #include "covey/core/linearizable/transactions/transaction_plan.hpp"
-#include "covey/core/values/procedure_table.hpp"
 #include "covey/messages/client_operations.hpp"
 
 namespace covey {
@@ -33,11 +33,11 @@ struct translated_op {
   core::routed_request request;
 };
 
-/// Returns the operation for `ks`, or the error response. `date_ms` is the time
-/// from which the gateway has computed expiry times.
-std::variant<translated_op, client_answer>
-translate(client_op& op, const core::keyspace& ks, uint64_t date_ms,
-          const core::procedure_table& procedures);
+/// Fills the empty `out` with the operation for `ks`, or returns the response
+/// if there is nothing to run. It may take the body of `op`.
+std::optional<client_answer> translate(client_op& op, const core::keyspace& ks,
+                                       const node_context& node,
+                                       translated_op& out);
 
 /// How an operation's keys lie in a keyspace with transactions.
 enum class key_spread : uint8_t {
@@ -53,8 +53,10 @@ key_spread spread_of(const client_op& op, const core::keyspace& ks);
 /// For an operation on several partitions. The result has no deadline yet.
 core::spanning_request to_spanning_request(client_op& op, result_form& form);
 
-/// Fills in everything but the id and the verb.
-client_answer to_answer(core::routed_completion x, result_form form);
+/// Fills the empty `out` with everything but the id and the verb. It may take
+/// the bytes of `x`.
+void read_completion(core::routed_completion& x, result_form form,
+                     client_answer& out);
 /// An unknown outcome becomes `timed_out`, whatever its cause.
 client_answer to_answer(const request_failure& x);
 

@@ -5,10 +5,10 @@
 #include "covey/actors/linearizable/client_translation.hpp"
 #include "covey/actors/node/grouped.hpp"
 #include "covey/actors/node/node_context.hpp"
-#include "covey/core/base/flat_table.hpp"
 #include "covey/core/linearizable/feed_waits.hpp"
 #include "covey/core/linearizable/transactions/step_channel.hpp"
 #include "covey/messages/handles.hpp"
+#include "covey/messages/request_table.hpp"
 
 #include <map>
 
@@ -19,7 +19,7 @@ namespace covey {
 class partition_clients {
 public:
   using submit_function
-    = std::function<void(const core::partition_id&, core::routed_request)>;
+    = std::function<void(const core::partition_id&, core::routed_request&&)>;
 
   /// A retry whose first attempt is older than `max_retry_age_us` is not
   /// executed, because its request id may have been forgotten. `steps`
@@ -37,7 +37,7 @@ public:
   /// Submits or fails the requests that wait for their keyspace to be founded,
   /// for a newer view, or for a split to end.
   void retry_waiting(const core::cluster_view& view, uint64_t now_ms);
-  void complete(core::routed_completion x, const core::cluster_view& view,
+  void complete(core::routed_completion&& x, const core::cluster_view& view,
                 uint64_t now_ms);
   void wake_feed_waits(const core::partition_id& partition);
   void expire_feed_waits(uint64_t now_ms);
@@ -74,29 +74,39 @@ private:
     /// again until this time.
     uint64_t give_up_us = 0;
   };
+  /// Where and when `route` sends a request.
+  struct destination {
+    core::partition_id partition;
+    /// Both are on the router's clock.
+    uint64_t now_ms = 0;
+    uint64_t deadline_ms = 0;
+    uint64_t give_up_us = 0;
+  };
 
   void route(const client_asker_actor& from, client_op&& op,
              const core::cluster_view& view, uint64_t now_ms,
              uint64_t give_up_us);
-  void submit(open_request request, client_op&& op, const core::keyspace& ks,
-              const core::partition_id& partition, uint64_t now_ms,
-              uint64_t give_up_us);
-  void begin_transaction(open_request request, client_op&& op,
-                         uint64_t deadline_ms);
-  void refuse(const open_request& to, errc code, const char* text,
-              bool maybe_written = false);
-  void respond(const open_request& to, client_answer&& x);
-  void finish(uint64_t ticket, client_answer&& x);
-  void finish_wait(uint64_t ticket, const core::feed_page& page);
+  void submit(uint64_t id, open_request& request, client_op&& op,
+              const core::keyspace& ks, const destination& to);
+  void begin_transaction(uint64_t id, client_op&& op, uint64_t deadline_ms);
+  void route_again(uint64_t id, const core::cluster_view& view,
+                   uint64_t now_ms);
+  void refuse(const client_asker_actor& from, const client_op& op, errc code,
+              const char* text, bool maybe_written = false);
+  /// `id` is a packed ticket of `open_`, here and in the router.
+  open_request& request_of(uint64_t id);
+  /// Adds the fields that every response has.
+  void address(const open_request& to, client_answer& x) const;
+  void finish(uint64_t id, client_answer&& x);
+  void finish_wait(uint64_t id, const core::feed_page& page);
 
   node_context_ptr node_;
   uint64_t max_retry_age_us_;
   core::step_channel& steps_;
   submit_function submit_;
-  core::flat_table<open_request> open_;
+  request_table<open_request> open_;
   std::vector<waiting_request> waiting_;
   core::feed_waits feed_waits_;
-  uint64_t last_ticket_ = 0;
 };
 
 } // namespace covey

@@ -11,6 +11,8 @@ namespace {
 
 /// Of the rows that one entry deletes to make up for writes.
 constexpr size_t max_owed_chores_per_entry = 16'384;
+/// Of the memory that is kept for the results of later batches.
+constexpr size_t max_idle_result_bytes = 4 << 10;
 
 /// What a retry gets in place of a reply that would double its log entry.
 operation_result without_reply(operation_result x, bool has_codes) {
@@ -67,27 +69,26 @@ bool executor::run_item(const batch& x, const batch_item& item,
     }
   auto first = results.size();
   byte_writer out{results};
-  std::string expanded;
-  auto outcome = splits_.refusal(x, item, context);
-  if (!outcome) {
-    auto bytes = expand_sources(x.items, item, expanded);
-    auto& locks = rows_.notes().locks;
-    if (locks.is_in_use())
-      locks.begin_operation(hash64(bytes, context.sender), context.sender,
-                            x.writes, now_ms());
-    outcome = runner_.run_encoded(bytes, context);
-    if (locks.is_in_use() && outcome
-        && outcome->status != operation_status::locked
-        && outcome->status != operation_status::postponed)
-      locks.end_operation();
+  auto& result = result_;
+  if (auto refusal = splits_.refusal(x, item, context);
+      refusal != operation_status::ok) {
+    write_result(out, {refusal, {}, {}});
+    return true;
   }
-  if (!outcome) {
+  std::string expanded;
+  auto bytes = expand_sources(x.items, item, expanded);
+  auto& locks = rows_.notes().locks;
+  if (locks.is_in_use())
+    locks.begin_operation(hash64(bytes, context.sender), context.sender,
+                          x.writes, now_ms());
+  if (!runner_.run_encoded(bytes, context, result)) {
     write_result(out, {operation_status::invalid, {}, "malformed operation"});
     return true;
   }
-  auto& result = *outcome;
   if (result.status == operation_status::postponed)
     return false;
+  if (locks.is_in_use() && result.status != operation_status::locked)
+    locks.end_operation();
   write_result(out, result);
   if (x.writes && !item.request
       && result.bytes.size()
@@ -98,7 +99,6 @@ bool executor::run_item(const batch& x, const batch_item& item,
                  without_reply(std::move(result), context.has_failure_codes));
     return true;
   }
-  runner_.reuse(result.bytes);
   if (is_planted(options_.planted, raft::planted_bug::forget_failed_cas)
       && !result.version)
     return true;
@@ -107,7 +107,6 @@ bool executor::run_item(const batch& x, const batch_item& item,
       && result.status != operation_status::deferred
       && result.status != operation_status::locked
       && result.status != operation_status::refused
-
       && result.status != operation_status::wrong_range)
     retries_.remember_request(item.request, results.substr(first));
   return true;
@@ -130,24 +129,33 @@ std::optional<std::string> executor::run(const uuid& sender, const batch& x,
   if (is_planted(options_.planted, raft::planted_bug::serve_frozen_range))
     context.end_slot += std::exchange(context.frozen_slots, 0);
 
-  auto began_us = options_.now_us();
-  runner_.begin_batch(began_us);
-  auto now_us = began_us;
+  auto timed_until_us = options_.now_us();
+  auto end_us = timed_until_us + options_.batch_us;
+  runner_.begin_batch(timed_until_us);
   std::string results;
   kept_results_.clear();
   for (const auto& item : x.items) {
-    auto has_run = run_item(x, item, context, results);
-    // One reading of the clock both times the item and limits the batch.
-    auto item_began_us = std::exchange(now_us, options_.now_us());
-    splits_.note_item(now_us - item_began_us);
-    if (!has_run || now_us >= began_us + options_.batch_us
-        || results.size() >= options_.batch_bytes || is_entry_full())
+    auto is_last = !run_item(x, item, context, results)
+                   || &item == &x.items.back()
+                   || results.size() >= options_.batch_bytes || is_entry_full();
+    // One reading of the clock both times the items and limits the batch. Small
+    // items share a reading, unless the load of their keys is sampled.
+    auto is_exact = is_last || context.split.limits.is_automatic
+                    || rows_.notes().is_background;
+    auto now_us = runner_.recent_us(is_exact);
+    if (is_exact || now_us != timed_until_us)
+      splits_.note_item(now_us - std::exchange(timed_until_us, now_us));
+    if (is_last || now_us >= end_us)
       break;
-
     // The other results are probably of the same size.
-    if (&item == &x.items.front() && x.items.size() > 1)
+    if (&item == &x.items.front())
       results.reserve(
         std::min((results.size() + 1) * x.items.size(), options_.batch_bytes));
+  }
+  if (result_.bytes.capacity() + result_.events.capacity()
+      > max_idle_result_bytes) {
+    std::string{}.swap(result_.bytes);
+    std::string{}.swap(result_.events);
   }
   rows_.notes().locks.end_batch();
   if (is_remembered && !results.empty())
@@ -159,10 +167,11 @@ std::optional<std::string> executor::run(const uuid& sender, const batch& x,
 bool executor::has_chores(uint64_t date_ms, bool may_expire,
                           const feed_settings& feed,
                           const split_settings& split) const {
+  auto monotonic_ms = now_ms();
   return (splits_.may_sweep() && sweeper_.has_work(date_ms, may_expire))
-         || splits_.has_chores(split) || retries_.has_chores(now_ms())
-         || rows_.pins().find_idle(now_ms())
-         || transactions_.intents().has_overdue(now_ms())
+         || splits_.has_chores(split) || retries_.has_chores(monotonic_ms)
+         || rows_.pins().find_idle(monotonic_ms)
+         || transactions_.intents().has_overdue(monotonic_ms)
          || rows_.feed().has_chores(feed, date_ms, may_expire);
 }
 

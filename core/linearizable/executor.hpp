@@ -99,6 +99,8 @@ private:
   partition_splits splits_;
   participant transactions_;
   operation_runner runner_;
+  /// Of the current item. The next one reuses its memory.
+  operation_result result_;
   size_t owed_chores_ = 0;
   /// Not empty: the results of the batch for a retry, without its last reply.
   std::string kept_results_;

@@ -167,12 +167,20 @@ struct operation_writer {
   }
 };
 
+void overwrite_string(std::string& x, std::string_view bytes) {
+  // Consecutive commands are often alike, and a copy is cheaper than `assign`.
+  if (bytes.size() == x.size())
+    bytes.copy(x.data(), x.size());
+  else
+    x = bytes;
+}
+
 /// Overwrites what it reads into, and reuses its memory.
 struct operation_reader {
   byte_reader& in;
 
   void get(std::string& x) const {
-    x = in.bytes();
+    overwrite_string(x, in.bytes());
   }
   void get(std::optional<std::string>& x) const {
     if (in.u8() != 0)
@@ -284,6 +292,52 @@ bool transaction::writes() const {
   });
 }
 
+[[gnu::flatten]] bool pipeline_view::decode(std::string_view encoded) {
+  words_.clear();
+  lines_.clear();
+  byte_reader in{encoded};
+  if (in.u8() != 0
+      || static_cast<command_mode>(in.varint()) != command_mode::pipeline)
+    return false;
+  // A pipeline ignores watched keys.
+  for (auto watched = in.varint(); watched > 0 && in.ok(); --watched) {
+    in.bytes();
+    in.bytes();
+  }
+  auto commands = in.varint();
+  constexpr size_t usual_words = 3;
+  lines_.reserve(std::min<uint64_t>(commands, 1024));
+  words_.reserve(usual_words * lines_.capacity());
+  for (; commands > 0 && in.ok(); --commands) {
+    auto reference = in.varint();
+    auto first = words_.size();
+    auto count = in.varint();
+    for (auto left = count; left > 0 && in.ok(); --left)
+      words_.push_back(in.bytes());
+    if (count == 0 || !in.ok() || reference > lines_.size())
+      return false;
+    if (reference != 0) {
+      const auto& original = lines_[reference - 1];
+      if (count < 2 || original.count < 2 || original.is_reference)
+        return false;
+      words_[first + 1] = words_[original.first + 1];
+    }
+    lines_.push_back({first, count, reference != 0});
+  }
+  waiter_ = in.varint();
+  // The default TTL is unused, too.
+  in.varint();
+  return in.done();
+}
+
+[[gnu::flatten]] void
+pipeline_view::copy_command(size_t index, std::vector<std::string>& out) const {
+  const auto* word = &words_[lines_[index].first];
+  out.resize(lines_[index].count);
+  for (auto& x : out)
+    overwrite_string(x, *word++);
+}
+
 void append_operation(const operation& x, std::string& out) {
   if (const auto* list = std::get_if<command_list>(&x))
     out.reserve(out.size() + usual_encoded_size(*list));
@@ -313,7 +367,7 @@ bool decode_into(command_list& out, std::string_view bytes) {
 }
 
 bool has_mode(std::string_view encoded, command_mode mode) {
-  return encoded.size() > 1 && encoded[0] == 0
+  return encoded.size() > 1 && is_command_list(encoded)
          && encoded[1] == static_cast<char>(mode);
 }
 
@@ -433,14 +487,12 @@ operation_result read_result(byte_reader& in) {
   return result;
 }
 
-shared_result read_result(byte_reader& in, const shared_bytes& buffer) {
-  shared_result result;
-  operation_reader reader{in};
-  reader.get(result.status);
-  reader.get(result.version);
-  result.bytes = buffer.slice(in.bytes());
-  reader.get(result.events);
-  return result;
+[[gnu::flatten]] shared_result read_result(byte_reader& in,
+                                           const shared_bytes& buffer) {
+  return {static_cast<operation_status>(in.varint()),
+          {in.varint(), in.varint()},
+          buffer.slice(in.bytes()),
+          buffer.slice(in.bytes())};
 }
 
 request_failure failure_of(operation_status status, const std::string& bytes) {

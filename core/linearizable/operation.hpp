@@ -56,6 +56,39 @@ struct command_list {
   std::vector<uint32_t> references{};
 };
 
+/// An encoded `command_list` in the mode `pipeline`, as views of its bytes.
+class pipeline_view {
+public:
+  /// Reuses its memory. False if `encoded` is another operation, is malformed,
+  /// or has an empty command.
+  bool decode(std::string_view encoded);
+
+  size_t size() const {
+    return lines_.size();
+  }
+  uint64_t waiter() const {
+    return waiter_;
+  }
+  /// Whether the command's first argument is that of an earlier command.
+  bool is_reference(size_t index) const {
+    return lines_[index].is_reference;
+  }
+  /// Overwrites `out` with the whole command, and reuses its memory.
+  void copy_command(size_t index, std::vector<std::string>& out) const;
+
+private:
+  /// A range of `words_`.
+  struct line {
+    size_t first = 0;
+    size_t count = 0;
+    bool is_reference = false;
+  };
+
+  std::vector<std::string_view> words_;
+  std::vector<line> lines_;
+  uint64_t waiter_ = 0;
+};
+
 /// Reads a page of keys in the order of slot and key.
 struct page_request {
   uint32_t slot = 0;
@@ -137,6 +170,9 @@ void append_operation(const operation& x, std::string& out);
 std::optional<operation> decode_operation(std::string_view bytes);
 /// Reuses the memory of `out`. False for other operations, too.
 bool decode_into(command_list& out, std::string_view bytes);
+inline bool is_command_list(std::string_view encoded) {
+  return !encoded.empty() && encoded[0] == 0;
+}
 /// Whether the operation is a `command_list` in that mode.
 bool has_mode(std::string_view encoded, command_mode mode);
 /// Whether it is an `export_request` or `import_request`.
@@ -202,7 +238,7 @@ struct shared_result {
   operation_status status = operation_status::ok;
   write_version version;
   shared_bytes bytes;
-  std::string events;
+  shared_bytes events;
 };
 
 std::string encode(const operation_events& x);

@@ -15,9 +15,11 @@ namespace {
 
 constexpr size_t min_restored_value_bytes = 2 << 20;
 
-/// Of the operations and results whose memory an executor keeps.
+/// Of the operations whose memory a runner keeps.
 constexpr size_t max_reused_bytes = 4 << 10;
 constexpr size_t max_decoded_bytes = 256 << 10;
+/// Parsing this much of an operation counts as one unit of work.
+constexpr size_t operation_bytes_per_unit = 256;
 
 size_t written_bytes(database& db) {
   size_t result = 0;
@@ -84,6 +86,12 @@ uint64_t snapshot_of(const operation& x) {
   return pin != nullptr ? pin->snapshot : 0;
 }
 
+/// The argument has not counted in the size of the request.
+void count_shared_argument(database& db, const argument_list& line) {
+  if (auto* meter = db.context().meter)
+    obey(meter->count(line[1].size()), db);
+}
+
 bool has_empty_command(const command_list& x) {
   return std::any_of(x.commands.begin(), x.commands.end(),
                      std::mem_fn(&std::vector<std::string>::empty));
@@ -110,33 +118,49 @@ void operation_runner::defer_if_overtaking(database& db,
   notes.takes.clear();
 }
 
-/// `run` returns the encoded result. `on_success` is called after all limits
-/// have been checked, and only if the changes are kept.
+/// `run` appends the encoded result to `out.bytes`, where the text of a failure
+/// replaces it. `on_success` is called after all limits have been checked, and
+/// only if the changes are kept.
+template <class Run, class Then>
+void operation_runner::run_into(operation_result& out,
+                                execution_context& context, Run run,
+                                Then on_success) {
+  auto start = out.bytes.size();
+  auto* meter = context.meter;
+  context.random = hash64({}, context.random);
+  rows_.atomically(context, [&](database& db) {
+    auto counter = db.totals().counter;
+    if (meter != nullptr)
+      meter->begin_operation();
+    run(db);
+    if (meter != nullptr)
+      obey(meter->end_operation(), db);
+    limit_result(db, out.bytes.size() - start);
+    out.status = db.status();
+    if (out.status != operation_status::ok) {
+      out.bytes.erase(start).append(db.error());
+      return;
+    }
+    if (db.totals().counter != counter)
+      out.version = {context.era, db.totals().counter};
+    on_success(db);
+  });
+  untimed_units_ += meter != nullptr ? meter->units() : max_untimed_units();
+  if (context.split.limits.is_automatic)
+    owner_.note_command();
+}
+
+/// `run` returns the encoded result.
 template <class Run, class Then>
 operation_result operation_runner::run_atomically(execution_context& context,
                                                   Run run, Then on_success) {
   operation_result result;
-  context.random = hash64({}, context.random);
-
-  rows_.atomically(context, [&](database& db) {
-    auto counter = db.totals().counter;
-    if (context.meter != nullptr)
-      context.meter->begin_operation();
-    result.bytes = run(db);
-    if (context.meter != nullptr)
-      obey(context.meter->end_operation(), db);
-    limit_result(db, result.bytes.size());
-    result.status = db.status();
-    if (result.status != operation_status::ok) {
-      result.bytes = db.error();
-      return;
-    }
-    if (db.totals().counter != counter)
-      result.version = {context.era, db.totals().counter};
-    on_success(db);
-  });
-  if (context.split.limits.is_automatic)
-    owner_.note_command();
+  run_into(
+    result, context,
+    [&](database& db) {
+      result.bytes = run(db);
+    },
+    on_success);
   if (is_planted(options_.planted, raft::planted_bug::keep_effects_at_limit)
       && result.status == operation_status::ok
       && result.bytes.size() > context.limits.bytes_returned)
@@ -158,9 +182,7 @@ void operation_runner::call(database& db, command_list& x, size_t index,
     return options_.procedures->call_on_rows(db, line, replies);
   auto& shared = x.commands[x.references[index] - 1][1];
   line[1].swap(shared);
-  // The argument has not counted in the size of the request.
-  if (auto* meter = db.context().meter)
-    obey(meter->count(line[1].size()), db);
+  count_shared_argument(db, line);
   options_.procedures->call_on_rows(db, line, replies);
   line[1].swap(shared);
 }
@@ -192,59 +214,66 @@ std::string operation_runner::run_atomic(database& db, command_list& x) const {
   return encode_array(count, replies);
 }
 
-bool operation_runner::must_stop(size_t result_bytes) const {
-  return result_bytes >= options_.batch_bytes
-         || rows_.open_bytes() >= options_.batch_bytes
-         || options_.now_us() >= batch_end_us_;
-}
-
-operation_result operation_runner::run_pipeline(command_list& x,
-                                                execution_context& context) {
-  auto replies = std::exchange(result_buffer_, {});
+void operation_runner::run_pipeline(execution_context& context,
+                                    operation_result& out) {
+  command_list x;
+  x.waiter = pipeline_.waiter();
+  auto& replies = out.bytes;
   replies.clear();
-  append_array_header(x.commands.size(), replies);
+  out.events.clear();
+  append_array_header(pipeline_.size(), replies);
   auto header_bytes = replies.size();
   operation_events events;
   size_t event_bytes = 0;
   size_t count = 0;
-  for (; count < x.commands.size()
+  for (; count < pipeline_.size()
          && (count == 0 || !must_stop(replies.size() + event_bytes));
        ++count) {
     auto start = replies.size();
     auto& has_left_range = rows_.notes().has_left_range;
     has_left_range = false;
-    auto result = run_atomically(
-      context,
+    pipeline_.copy_command(count, line_);
+    run_into(
+      out, context,
       [&](database& db) {
-        call(db, x, count, replies);
+        if (pipeline_.is_reference(count))
+          count_shared_argument(db, line_);
+        options_.procedures->call_on_rows(db, line_, replies);
         limit_result(db, replies.size() - start);
-        defer_if_overtaking(db, x);
-        return std::string{};
+        if (!db.notes().takes.empty())
+          defer_if_overtaking(db, x);
       },
       [&](database& db) {
-        event_bytes += take_events(db, x, events);
+        if (!db.events().empty())
+          event_bytes += take_events(db, x, events);
       });
-    if (result.status == operation_status::ok)
+    if (out.status == operation_status::ok)
       continue;
+    auto text = replies.substr(start);
     replies.resize(start);
-    auto runs_later = result.status == operation_status::postponed
-                      || result.status == operation_status::deferred
-                      || result.status == operation_status::locked;
-    if (runs_later && count == 0)
-      return result;
+    auto runs_later = out.status == operation_status::postponed
+                      || out.status == operation_status::deferred
+                      || out.status == operation_status::locked;
+    if (runs_later && count == 0) {
+      out = {out.status, {}, std::move(text)};
+      return;
+    }
     // The request was routed by its first command, so the next request will be
     // routed by this one.
     if ((runs_later || (has_left_range && count > 0 && context.split.may_split))
         && !is_planted(options_.planted,
                        raft::planted_bug::overtake_refused_command))
       break;
-    append_failed_call(failure_of(result.status, result.bytes),
-                       context.has_failure_codes, replies);
+    append_failed_call(failure_of(out.status, text), context.has_failure_codes,
+                       replies);
   }
-  if (count < x.commands.size())
+  if (count < pipeline_.size())
     replies
       = encode_array(count, std::string_view{replies}.substr(header_bytes));
-  return {operation_status::ok, {}, std::move(replies), encode_if_any(events)};
+  out.status = operation_status::ok;
+  out.version = {};
+  if (!events.empty())
+    out.events = encode(events);
 }
 
 operation_result operation_runner::run_page(const operation& x,
@@ -317,8 +346,6 @@ operation_runner::run_part(operation& x, execution_context& context,
 
 operation_result operation_runner::run_commands(command_list& x,
                                                 execution_context& context) {
-  if (x.mode == command_mode::pipeline)
-    return run_pipeline(x, context);
   operation_events events;
   auto keyspace_ttl_ms = context.default_ttl_ms;
   if (x.default_ttl_ms != 0)
@@ -336,29 +363,41 @@ operation_result operation_runner::run_commands(command_list& x,
   return result;
 }
 
-std::optional<operation_result>
-operation_runner::run_encoded(std::string_view bytes,
-                              execution_context& context) {
+bool operation_runner::run_encoded(std::string_view bytes,
+                                   execution_context& context,
+                                   operation_result& out) {
+  untimed_units_ += bytes.size() / operation_bytes_per_unit;
+  if (!is_command_list(bytes)) {
+    auto x = decode_operation(bytes);
+    if (x)
+      out = run_operation(std::move(*x), context);
+    return x.has_value();
+  }
+  auto is_valid = true;
+  if (pipeline_.decode(bytes))
+    run_pipeline(context, out);
+  else if (decode_into(commands_, bytes) && !has_empty_command(commands_))
+    out = run_commands(commands_, context);
+  else
+    is_valid = false;
   decoded_bytes_ += bytes.size();
-  if (decoded_bytes_ > max_decoded_bytes) {
+  if (bytes.size() > max_reused_bytes || decoded_bytes_ > max_decoded_bytes) {
     commands_ = {};
+    pipeline_ = {};
+    line_ = argument_list{};
     decoded_bytes_ = 0;
   }
-
-  command_list large;
-  auto& list = bytes.size() <= max_reused_bytes ? commands_ : large;
-  if (decode_into(list, bytes)) {
-    if (has_empty_command(list))
-      return std::nullopt;
-    return run_commands(list, context);
-  }
-  auto x = decode_operation(bytes);
-  return x ? std::optional{run_operation(std::move(*x), context)}
-           : std::nullopt;
+  return is_valid;
 }
 
 operation_result operation_runner::run_operation(operation x,
                                                  execution_context& context) {
+  if (auto* steps = std::get_if<transaction>(&x))
+    return run_atomically(context, [steps](database& db) {
+      return encode(run_transaction(db, std::move(*steps)));
+    });
+  // The meter does not see all work of the other operations.
+  untimed_units_ += max_untimed_units();
   // The pin of a backup is taken when its lock on the partition ends.
   if (snapshot_of(x) != 0 && !rows_.notes().locks.admits_any())
     return {operation_status::locked, {}, {}};
@@ -378,18 +417,11 @@ operation_result operation_runner::run_operation(operation x,
     own.limits.value_bytes
       = std::max(own.limits.value_bytes, min_restored_value_bytes);
   return run_atomically(own, [&](database& db) {
-    if (auto* steps = std::get_if<transaction>(&x))
-      return encode(run_transaction(db, std::move(*steps)));
     if (const auto* pin = std::get_if<pin_request>(&x))
       return run_pin_request(db, rows_, *pin, now_ms());
     restore_key(db, std::get<restore_request>(std::move(x)));
     return std::string{};
   });
-}
-
-void operation_runner::reuse(std::string& result) {
-  if (result.capacity() <= max_reused_bytes)
-    result_buffer_ = std::move(result);
 }
 
 } // namespace covey::core

@@ -44,23 +44,43 @@ public:
     : rows_(rows), options_(options), term_(term), owner_(std::move(owner)) {}
 
   void begin_batch(uint64_t now_us) {
+    clock_us_ = now_us;
+    untimed_units_ = 0;
     batch_end_us_ = now_us + options_.batch_us;
   }
+  /// Called between operations. Unless `is_exact`, it returns an earlier
+  /// reading of the clock while little work has been done since.
+  uint64_t recent_us(bool is_exact) {
+    if (is_exact || ++untimed_units_ > max_untimed_units()) {
+      clock_us_ = options_.now_us();
+      untimed_units_ = 0;
+    }
+    return clock_us_;
+  }
   /// Whether a batch with this many bytes of results must end.
-  bool must_stop(size_t result_bytes) const;
-  /// Nothing if the operation is malformed.
-  std::optional<operation_result> run_encoded(std::string_view bytes,
-                                              execution_context& context);
+  bool must_stop(size_t result_bytes) {
+    return result_bytes >= options_.batch_bytes
+           || rows_.open_bytes() >= options_.batch_bytes
+           || recent_us(false) >= batch_end_us_;
+  }
+  /// Overwrites `out`, and reuses its memory. False if the operation is
+  /// malformed.
+  bool run_encoded(std::string_view bytes, execution_context& context,
+                   operation_result& out);
   /// The `body_runner` of transactions across partitions.
   operation_result run_part(operation& x, execution_context& context,
                             const std::function<void(database&)>& on_success);
-  /// Keeps the memory of a small result for the next one.
-  void reuse(std::string& result);
 
 private:
   uint64_t now_ms() const {
     return options_.now_us() / 1000;
   }
+  size_t max_untimed_units() const {
+    return options_.work.units_per_check / 4;
+  }
+  template <class Run, class Then>
+  void run_into(operation_result& out, execution_context& context, Run run,
+                Then on_success);
   template <class Run, class Then>
   operation_result run_atomically(execution_context& context, Run run,
                                   Then on_success);
@@ -74,7 +94,8 @@ private:
             std::string& replies) const;
   operation_result run_operation(operation x, execution_context& context);
   operation_result run_commands(command_list& x, execution_context& context);
-  operation_result run_pipeline(command_list& x, execution_context& context);
+  /// Runs `pipeline_`.
+  void run_pipeline(execution_context& context, operation_result& out);
   /// For a `page_request` or `range_request`.
   operation_result run_page(const operation& x, execution_context context);
   operation_result run_feed(const feed_request& x, execution_context context);
@@ -86,10 +107,14 @@ private:
   uint64_t term_;
   hooks owner_;
   uint64_t batch_end_us_ = 0;
-  // Small operations and their results reuse this memory.
+  /// The last reading of the clock, and the `work_meter` units since then.
+  uint64_t clock_us_ = 0;
+  size_t untimed_units_ = 0;
+  /// Small operations reuse this memory.
   command_list commands_;
-  std::string result_buffer_;
-  /// What `commands_` has decoded, which bounds the memory that it keeps.
+  pipeline_view pipeline_;
+  argument_list line_;
+  /// What these have decoded, which bounds the memory that they keep.
   size_t decoded_bytes_ = 0;
 };
 

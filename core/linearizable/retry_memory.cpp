@@ -14,7 +14,14 @@ constexpr uint64_t deadline_step_ms = 1000;
 constexpr uint64_t clock_stores_per_retention = 8;
 
 std::string id_row(std::string_view prefix, uint64_t high, uint64_t low) {
-  return row_key::numbered(row_key::numbered(prefix, high), low);
+  std::string result;
+  // With room for a lane.
+  result.reserve(prefix.size() + id_bytes + 1);
+  byte_writer out{result};
+  out.raw(prefix);
+  out.u64(high);
+  out.u64(low);
+  return result;
 }
 
 std::string session_row(const uuid& sender, uint8_t lane) {

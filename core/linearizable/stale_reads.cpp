@@ -108,14 +108,14 @@ std::string stale_executor::run(row_reader& stored, const batch& x,
   std::string results;
   std::string expanded;
   byte_writer out{results};
+  operation_result result;
   for (const auto& item : x.items) {
     if (!results.empty() && runner.must_stop(results.size()))
       break;
-    std::optional<operation_result> result;
-    if (is_usable && (range.admits(item, context) || ignores_range))
-      result
-        = runner.run_encoded(expand_sources(x.items, item, expanded), context);
-    auto status = result ? result->status : operation_status::deferred;
+    auto has_run = is_usable && (range.admits(item, context) || ignores_range)
+                   && runner.run_encoded(
+                     expand_sources(x.items, item, expanded), context, result);
+    auto status = has_run ? result.status : operation_status::deferred;
     // Only a leader admits large operations.
     if (status == operation_status::postponed
         && !context.meter->has_postponed_large_operation())
@@ -123,7 +123,9 @@ std::string stale_executor::run(row_reader& stored, const batch& x,
     auto is_served = status == operation_status::ok
                      || status == operation_status::invalid
                      || status == operation_status::too_large;
-    write_result(out, is_served ? *result : for_leader());
+    if (!is_served)
+      result = for_leader();
+    write_result(out, result);
     if (status == operation_status::postponed)
       break;
   }

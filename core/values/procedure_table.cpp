@@ -3,6 +3,8 @@
 #include "covey/core/base/check.hpp"
 #include "covey/core/base/text.hpp"
 
+#include <algorithm>
+
 namespace covey::core {
 
 namespace {
@@ -11,7 +13,25 @@ reply unknown_procedure(const std::string& name) {
   return reply::error("ERR unknown command '" + name + "'");
 }
 
+char lower_letter(char c) {
+  return c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c;
+}
+
 } // namespace
+
+size_t procedure_table::any_case::operator()(std::string_view name) const {
+  size_t result = 0;
+  for (auto c : name)
+    result = result * 31 + (static_cast<uint8_t>(c) | ('a' - 'A'));
+  return result;
+}
+
+bool procedure_table::any_case::operator()(std::string_view x,
+                                           std::string_view y) const {
+  return std::equal(x.begin(), x.end(), y.begin(), y.end(), [](char a, char b) {
+    return a == b || lower_letter(a) == lower_letter(b);
+  });
+}
 
 void procedure_table::add(procedure x) {
   auto name = x.name;
@@ -20,7 +40,7 @@ void procedure_table::add(procedure x) {
 }
 
 const procedure* procedure_table::find(std::string_view name) const {
-  auto i = by_name_.find(lower(name));
+  auto i = by_name_.find(name);
   return i != by_name_.end() ? &i->second : nullptr;
 }
 

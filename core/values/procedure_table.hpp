@@ -66,7 +66,13 @@ public:
                     std::string& result) const;
 
 private:
-  std::unordered_map<std::string_view, procedure> by_name_;
+  /// A hash function and an equality that ignore case.
+  struct any_case {
+    size_t operator()(std::string_view name) const;
+    bool operator()(std::string_view x, std::string_view y) const;
+  };
+
+  std::unordered_map<std::string_view, procedure, any_case, any_case> by_name_;
 };
 
 /// The error text for a call that a mergeable keyspace cannot run. `detail`

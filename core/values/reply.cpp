@@ -4,6 +4,7 @@
 
 #include <array>
 #include <charconv>
+#include <cmath>
 
 namespace covey::core {
 
@@ -62,6 +63,10 @@ bool read(byte_reader& in, reply& out, int depth) {
 } // namespace
 
 reply reply::real(double x) {
+  // Scripts mostly pass whole numbers, which are much cheaper to format.
+  constexpr double max_whole = 1e15;
+  if (x != 0 && std::abs(x) < max_whole && std::trunc(x) == x)
+    return {kind::real, 0, std::to_string(static_cast<int64_t>(x)), {}};
   std::array<char, 32> text{};
   auto* end = std::to_chars(text.data(), text.data() + text.size(), x,
                             std::chars_format::general, 17)

@@ -15,6 +15,8 @@ namespace {
 using core::reply;
 
 constexpr const char* wrong_arguments = "ERR wrong number or type of arguments";
+/// The next call of a script reuses the memory of an argument up to this size.
+constexpr size_t max_reused_argument_bytes = 256;
 
 script_client& client_of(lua_State* lua) {
   return *static_cast<script_client*>(lua_touserdata(lua, lua_upvalueindex(1)));
@@ -28,14 +30,19 @@ int raise(lua_State* lua, const char* text) {
 /// Copies the arguments as a client would send them. Returns an error or null.
 const char* read_line(lua_State* lua, std::vector<std::string>& out) {
   auto count = lua_gettop(lua);
-  out.clear();
+  out.resize(static_cast<size_t>(count));
   for (int i = 1; i <= count; ++i) {
     auto type = lua_type(lua, i);
     if (type != LUA_TNUMBER && type != LUA_TSTRING)
       return "ERR Lua redis lib command arguments must be strings or integers";
+    auto& argument = out[static_cast<size_t>(i) - 1];
+    if (argument.capacity() > max_reused_argument_bytes)
+      std::string{}.swap(argument);
     // Lua would round a number to 14 digits.
-    out.push_back(type == LUA_TNUMBER ? reply::real(lua_tonumber(lua, i)).text
-                                      : text_at(lua, i));
+    if (type == LUA_TNUMBER)
+      argument = reply::real(lua_tonumber(lua, i)).text;
+    else
+      argument = string_argument(lua, i);
   }
   return count > 0
            ? nullptr

@@ -15,6 +15,26 @@ size_t memory_of_rows(const row_count& x) {
   return x.bytes + x.rows * row_overhead_bytes;
 }
 
+// Building these texts inline would slow down the checks that pass.
+
+[[gnu::noinline]] void fail_read_limit(database& db) {
+  const auto& limits = db.context().limits;
+  db.fail(operation_status::too_large,
+          "the operation reads more than " + std::to_string(limits.rows_read)
+            + " rows or " + std::to_string(limits.bytes_read >> 20)
+            + " MB and was not applied; split it, or read in ranges or with a "
+              "SCAN command");
+}
+
+[[gnu::noinline]] void fail_write_limit(database& db) {
+  const auto& limits = db.context().limits;
+  db.fail(operation_status::too_large,
+          "the operation writes more than "
+            + std::to_string(limits.rows_written) + " rows or "
+            + std::to_string(limits.bytes_written >> 20)
+            + " MB and was not applied; split it");
+}
+
 } // namespace
 
 std::string reply_too_large_text(const operation_limits& limits) {
@@ -70,7 +90,9 @@ uint64_t count_keys(database& db) {
 database::database(row_reader& rows, const partition_totals& totals,
                    const execution_context& context, leader_notes& notes)
   : layer_(rows), totals_(totals), context_(context), notes_(notes),
-    first_counter_(totals.counter) {}
+    first_counter_(totals.counter) {
+  notes.is_key_checked = false;
+}
 
 void database::fail(operation_status status, std::string text) {
   if (status_ != operation_status::ok)
@@ -93,11 +115,7 @@ bool database::count_read(size_t bytes) {
   const auto& limits = context_.limits;
   read_.bytes += bytes;
   if (++read_.rows > limits.rows_read || read_.bytes > limits.bytes_read)
-    fail(operation_status::too_large,
-         "the operation reads more than " + std::to_string(limits.rows_read)
-           + " rows or " + std::to_string(limits.bytes_read >> 20)
-           + " MB and was not applied; split it, or read in ranges or with a "
-             "SCAN command");
+    fail_read_limit(*this);
   else if (context_.meter != nullptr)
     obey(context_.meter->count(bytes), *this);
   return status_ == operation_status::ok;
@@ -138,10 +156,7 @@ void database::change_row(std::string_view key, Write write) {
   notes_.written_bytes = written_.bytes;
   if (written_.rows > limits.rows_written
       || written_.bytes > limits.bytes_written)
-    fail(operation_status::too_large,
-         "the operation writes more than " + std::to_string(limits.rows_written)
-           + " rows or " + std::to_string(limits.bytes_written >> 20)
-           + " MB and was not applied; split it");
+    fail_write_limit(*this);
   else if (auto* meter = context_.meter) {
     // `count` also returns the verdict of `hold`.
     meter->hold(memory_of_rows(written_));
@@ -156,8 +171,9 @@ void database::put_row(std::string_view key, std::optional<std::string> value) {
 }
 
 std::string database::rows_of(const key_head& head, uint8_t tag) const {
-  return row_key::elements(totals_.generation, head.collection)
-         + static_cast<char>(tag);
+  auto result = row_key::elements(totals_.generation, head.collection);
+  result += static_cast<char>(tag);
+  return result;
 }
 
 void database::publish(published_message x) {
@@ -185,6 +201,10 @@ void database::note_change(std::string_view key, key_change::action what,
 
 const std::string& database::head_key(std::string_view key) {
   auto& result = notes_.key_buffer;
+  // A command usually writes the key that it has just read.
+  if (notes_.is_key_checked
+      && row_key::key_at(row_key::place_of_head(result)) == key)
+    return result;
   result.clear();
   auto slot = context_.slot_for(key);
   auto is_served = context_.serves(slot, key);
@@ -204,6 +224,8 @@ const std::string& database::head_key(std::string_view key) {
       && status_ == operation_status::ok
       && !notes_.locks.admits(row_key::place_of_head(result)))
     fail(operation_status::locked, {});
+  notes_.is_key_checked
+    = status_ == operation_status::ok && !notes_.locks.is_in_use();
   return result;
 }
 
@@ -225,12 +247,10 @@ std::optional<key_head> database::find(std::string_view key) {
 std::optional<key_head> database::find(std::string_view key,
                                        std::string_view& value) {
   auto row = get_row(head_key(key));
-  if (!row)
-    return std::nullopt;
-  auto head = decode_head(*row, value);
-  if (!head) {
+  auto head = row ? decode_head(*row, value) : std::nullopt;
+  if (row && !head) {
     fail_damaged();
-  } else if (has_expired(*head)) {
+  } else if (head && has_expired(*head)) {
     if (context_.logs_expiry)
       remove(key, *head);
     head.reset();
@@ -321,6 +341,7 @@ void database::clear() {
   if (totals_.keys == 0)
     return;
   add_garbage(row_key::data(totals_.generation++));
+  notes_.is_key_checked = false;
   totals_.keys = 0;
   next_version();
   notes_.watches.flushed();

@@ -197,6 +197,8 @@ struct leader_notes {
   bool is_background = false;
   /// The head row of the last key that was used; empty if it was invalid.
   std::string key_buffer;
+  /// The current operation may use that key again without any checks.
+  bool is_key_checked = false;
   /// What the procedures of the keyspace's protocol keep about the partition's
   /// keys. It is dropped before a merge adds keys.
   std::any protocol;

@@ -17,6 +17,7 @@ bool scan_heads(database& db, key_span places, bool is_reverse,
   auto is_empty = true;
   // The load of a scan counts for its first key.
   auto& used_key = db.notes().key_buffer;
+  db.notes().is_key_checked = false;
   auto count_row = [&](std::string_view row, std::string_view value) {
     if (is_empty)
       used_key = row;

@@ -25,8 +25,8 @@ std::string ranked_index::row_of(uint64_t id) const {
   return row_key::numbered(prefix_, id);
 }
 
-ranked_index::node& ranked_index::load(uint64_t id,
-                                       std::optional<uint8_t> level) {
+[[gnu::flatten]] ranked_index::node&
+ranked_index::load(uint64_t id, std::optional<uint8_t> level) {
   auto [position, is_new] = nodes_.try_emplace(id);
   auto& result = position->second;
   if (!is_new)
@@ -107,8 +107,10 @@ void ranked_index::release_key(entry& x) {
 }
 
 std::vector<ranked_index::step> ranked_index::find(std::string_view key) {
-  std::vector<step> path{{0, &load(0), 0}};
-  path.reserve(path.front().at->level + 1U);
+  auto& root = load(0);
+  std::vector<step> path;
+  path.reserve(root.level + 1U);
+  path.push_back({0, &root, 0});
   for (;;) {
     auto& here = path.back();
     auto& xs = here.at->entries;
@@ -276,7 +278,11 @@ void ranked_index::save() {
       continue;
     std::optional<std::string> row;
     if (!x.entries.empty()) {
-      byte_writer out{row.emplace()};
+      // The keys of one node usually have similar sizes.
+      constexpr size_t usual_number_bytes = 8;
+      row.emplace().reserve(
+        x.entries.size() * (x.entries.back().key.size() + usual_number_bytes));
+      byte_writer out{*row};
       out.u8(x.level);
       if (id == 0)
         out.varint(last_id_);

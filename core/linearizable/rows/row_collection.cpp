@@ -7,6 +7,8 @@ namespace covey::core {
 namespace {
 
 constexpr uint64_t bucket_count = uint64_t{1} << 63;
+/// Of the lengths of a field and its value.
+constexpr size_t usual_length_bytes = 4;
 
 uint64_t bucket_of(std::string_view field) {
   return hash64(field) % bucket_count;
@@ -26,7 +28,7 @@ auto find_field(collection_items& items, std::string_view field) {
 
 row_collection::row_collection(database& db, value_kind kind,
                                const std::optional<key_head>& head)
-  : db_(db) {
+  : db_(db), was_empty_(!head || head->size == 0) {
   head_.kind = kind;
   if (head)
     head_ = *head;
@@ -58,8 +60,11 @@ collection_items& row_collection::read_bucket(std::string_view field) {
   if (std::exchange(last_bucket_, bucket) == bucket)
     return last_items_;
   last_items_.clear();
-  if (head_.size > 0)
-    if (auto row = db_.get_row(key_of(bucket)))
+  if (head_.size == 0)
+    return last_items_;
+  auto key = key_of(bucket);
+  if (!was_empty_ || db_.changes().changes().count(key) != 0)
+    if (auto row = db_.get_row(key))
       decode_bucket(*row, last_items_);
   return last_items_;
 }
@@ -70,7 +75,10 @@ void row_collection::write_bucket() {
   changed_ = true;
   std::optional<std::string> row;
   if (!last_items_.empty()) {
-    byte_writer out{row.emplace()};
+    const auto& first = last_items_.front();
+    row.emplace().reserve(first.first.size() + first.second.size()
+                          + usual_length_bytes);
+    byte_writer out{*row};
     for (const auto& [name, value] : last_items_) {
       out.bytes(name);
       out.bytes(value);

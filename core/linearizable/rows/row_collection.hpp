@@ -51,6 +51,8 @@ private:
 
   database& db_;
   key_head head_;
+  /// The collection had no elements, so only this operation has rows of it.
+  bool was_empty_;
   bool changed_ = false;
   /// The bucket that was read last, unless there has been a write since. A
   /// change usually follows a lookup of the same field.

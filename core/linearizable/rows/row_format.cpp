@@ -9,6 +9,13 @@ namespace {
 // DO NOT CHANGE: stored in place of the `value_kind` of a string in pieces.
 constexpr uint8_t string_in_pieces = 0x80;
 
+/// Writes `row_key::kind_prefix_bytes` bytes.
+void write_kind_prefix(byte_writer& out, uint32_t generation, uint8_t kind) {
+  out.u8('d');
+  out.u32(generation);
+  out.u8(kind);
+}
+
 } // namespace
 
 std::string encode(const key_head& x) {
@@ -19,7 +26,8 @@ std::string encode(const key_head& x) {
 
 void encode(const key_head& x, std::string_view value, std::string& result) {
   result.clear();
-  result.reserve(value.size() + 15);
+  if (auto size = value.size() + 15; size > result.capacity())
+    result.reserve(size);
   byte_writer out{result};
   out.u8(x.has_pieces() ? string_in_pieces : static_cast<uint8_t>(x.kind));
   out.varint(x.version.era);
@@ -40,22 +48,22 @@ std::optional<key_head> decode_head(std::string_view bytes) {
   return result;
 }
 
-std::optional<key_head> decode_head(std::string_view bytes,
-                                    std::string_view& value) {
+[[gnu::flatten]] std::optional<key_head> decode_head(std::string_view bytes,
+                                                     std::string_view& value) {
   byte_reader in{bytes};
-  key_head result;
+  std::optional<key_head> result{std::in_place};
   auto type = in.u8();
-  result.kind = type == string_in_pieces ? value_kind::string
-                                         : static_cast<value_kind>(type);
-  result.version = {in.varint(), in.varint()};
-  result.expires_at_ms = in.varint();
-  if (result.kind != value_kind::string || type == string_in_pieces) {
-    result.collection = in.varint();
-    result.size = in.varint();
+  result->kind = type == string_in_pieces ? value_kind::string
+                                          : static_cast<value_kind>(type);
+  result->version = {in.varint(), in.varint()};
+  result->expires_at_ms = in.varint();
+  if (result->kind != value_kind::string || type == string_in_pieces) {
+    result->collection = in.varint();
+    result->size = in.varint();
   }
   value = in.raw(in.remaining());
-  if (!in.done() || result.kind > value_kind::stream)
-    return std::nullopt;
+  if (!in.done() || result->kind > value_kind::stream)
+    result.reset();
   return result;
 }
 
@@ -82,8 +90,8 @@ bool is_valid_row(std::string_view key, std::string_view value) {
   if (key.size() <= row_key::kind_prefix_bytes || key.front() != 'd')
     return !key.empty();
   auto kind = key[row_key::kind_prefix_bytes - 1];
-  if (kind == 'h')
-    return decode_head(value).has_value();
+  if (std::string_view unused; kind == 'h')
+    return decode_head(value, unused).has_value();
   byte_reader name{key.substr(row_key::kind_prefix_bytes)};
   name.u64();
   if (kind != 'e' || name.u8() >= 0x80)
@@ -122,16 +130,19 @@ std::string head_at(uint32_t generation, std::string_view place) {
 
 void assign_head(std::string& result, uint32_t generation, uint32_t slot,
                  std::string_view key) {
-  result.assign(data(generation));
-  result.reserve(kind_prefix_bytes + 2 + key.size());
+  result.clear();
   byte_writer out{result};
-  out.u8('h');
+  write_kind_prefix(out, generation, 'h');
   out.u16(static_cast<uint16_t>(slot));
   out.raw(key);
 }
 
 std::string elements(uint32_t generation, uint64_t collection) {
-  return numbered(data(generation) + 'e', collection);
+  std::string result;
+  byte_writer out{result};
+  write_kind_prefix(out, generation, 'e');
+  out.u64(collection);
+  return result;
 }
 
 std::string expiry(uint32_t generation, uint64_t at_ms, std::string_view key) {
@@ -153,8 +164,10 @@ uint32_t slot_of_head(std::string_view key) {
 }
 
 std::string numbered(std::string_view prefix, uint64_t number) {
-  std::string result{prefix};
-  byte_writer{result}.u64(number);
+  std::string result(prefix.size() + sizeof(number), '\0');
+  auto big_endian = htobe64(number);
+  std::memcpy(result.data() + prefix.copy(result.data(), prefix.size()),
+              &big_endian, sizeof(big_endian));
   return result;
 }
 

@@ -4,6 +4,7 @@
 
 #include "covey/core/base/bytes.hpp"
 
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <optional>
@@ -38,6 +39,31 @@ public:
 /// than 0xff.
 std::string prefix_end(std::string prefix);
 
+/// The order of std::string_view. Row keys are short, so comparing them word by
+/// word costs much less than a call of memcmp.
+struct row_order {
+  using is_transparent = void;
+
+  [[gnu::always_inline]] bool operator()(std::string_view x,
+                                         std::string_view y) const {
+    constexpr size_t word = sizeof(uint64_t);
+    auto common = std::min(x.size(), y.size());
+    if (common < word)
+      return x < y;
+    // The last word may overlap the one before it.
+    for (size_t i = 0;; i = std::min(i + word, common - word)) {
+      uint64_t left = 0;
+      uint64_t right = 0;
+      std::memcpy(&left, x.data() + i, word);
+      std::memcpy(&right, y.data() + i, word);
+      if (left != right)
+        return be64toh(left) < be64toh(right);
+      if (i == common - word)
+        return x.size() < y.size();
+    }
+  }
+};
+
 /// Puts and deletes that hide the rows of another reader.
 class row_layer : public row_reader {
 public:
@@ -47,7 +73,7 @@ public:
     /// The log entry that last changed the row; 0 if there is none yet.
     uint64_t entry = 0;
   };
-  using change_map = std::map<std::string, change, std::less<>>;
+  using change_map = std::map<std::string, change, row_order>;
 
   /// `below` outlives the layer.
   explicit row_layer(row_reader& below) : below_(below) {}

@@ -50,6 +50,10 @@ public:
     return bytes <= small_bytes_ ? verdict::proceed : note_large_operation();
   }
   verdict end_operation();
+  /// The work of the last operation, up to `work_limits::units_per_check`.
+  size_t units() const {
+    return has_started_ ? limits_.units_per_check : units_;
+  }
   /// The error text for `too_long` or `killed`.
   std::string explain(verdict x) const;
 

@@ -31,16 +31,16 @@ void partition_splits::note_item(uint64_t elapsed_us) {
     merge_source_.note_load(load_.note_item(elapsed_us), elapsed_us);
 }
 
-std::optional<operation_result>
+operation_status
 partition_splits::refusal(const batch& x, const batch_item& item,
                           const execution_context& context) const {
   if (!range_.admits(item, context)
       && !is_split_operation(item.operation.view()))
-    return operation_result{operation_status::wrong_range, {}, {}};
+    return operation_status::wrong_range;
   if (x.writes && source_.is_exporting()
       && source_.holds_writes(now_us_() / 1000))
-    return operation_result{operation_status::deferred, {}, {}};
-  return std::nullopt;
+    return operation_status::deferred;
+  return operation_status::ok;
 }
 
 operation_result partition_splits::run_export(const export_request& x,

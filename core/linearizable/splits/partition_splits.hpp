@@ -34,10 +34,9 @@ public:
   /// Applies the context's split settings, and sets its slots. It must be
   /// called before each batch and each round of chores.
   void follow(execution_context& context);
-  /// The result of an item that must be sent again without having run.
-  std::optional<operation_result>
-  refusal(const batch& x, const batch_item& item,
-          const execution_context& context) const;
+  /// Not `ok`: the item must be sent again without having run.
+  operation_status refusal(const batch& x, const batch_item& item,
+                           const execution_context& context) const;
   operation_result run_export(const export_request& x,
                               execution_context& context);
   operation_result run_import(const import_request& x,
@@ -47,7 +46,8 @@ public:
   void note_command() {
     load_.note_command(rows_.notes().key_buffer);
   }
-  /// Called after each item of a batch.
+  /// Called after one or more items of a batch: after each one while splits are
+  /// automatic.
   void note_item(uint64_t elapsed_us);
   /// Called before the rows are sealed as an entry.
   void close_entry() {

@@ -13,6 +13,7 @@ namespace covey::core::test {
 class memory_rows final : public row_reader {
 public:
   std::optional<std::string_view> get(std::string_view key) override {
+    ++lookups;
     auto i = rows.find(key);
     return i != rows.end() ? std::optional<std::string_view>{i->second}
                            : std::nullopt;
@@ -48,6 +49,7 @@ public:
   }
 
   std::map<std::string, std::string, std::less<>> rows;
+  size_t lookups = 0;
   size_t scanned_rows = 0;
 };
 
