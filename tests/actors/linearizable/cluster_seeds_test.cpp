@@ -333,9 +333,9 @@ COVEY_FULL_RUN_TEST(the seeds find planted bugs) {
   CAF_CHECK(is_found(planted_bug::expire_unlogged));
   CAF_CHECK(is_found(planted_bug::forget_failed_cas));
   // Few seeds find these, so each search starts at such a seed.
-  CAF_CHECK(is_found(planted_bug::read_without_quorum, 218));
-  CAF_CHECK(is_found(planted_bug::read_uncommitted, 430));
-  CAF_CHECK(is_found(planted_bug::keep_voter_id, 142));
+  CAF_CHECK(is_found(planted_bug::read_without_quorum, 232));
+  CAF_CHECK(is_found(planted_bug::read_uncommitted, 432));
+  CAF_CHECK(is_found(planted_bug::keep_voter_id, 235));
 }
 
 } // namespace cluster_seeds_test
