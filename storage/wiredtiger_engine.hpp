@@ -25,6 +25,8 @@ inline constexpr const char* damage_file = "DAMAGED";
 struct wiredtiger_options {
   std::string directory;
   uint32_t shards = 1;
+  /// The event loops that write. The number of compaction threads follows it.
+  uint32_t workers = 1;
   /// Includes the memtables.
   uint64_t cache_mb = 256;
   /// Per shard. Zero derives it from `cache_mb`.

@@ -211,6 +211,7 @@ storage::wiredtiger_options engine_options_of(const node_config& config) {
   storage::wiredtiger_options engine;
   engine.directory = config.node.data_directory;
   engine.shards = config.storage.shards;
+  engine.workers = config.runtime.workers;
   engine.cache_mb = config.storage.cache_mb - row_cache_mb(config);
   engine.type = config.storage.table_type;
   engine.compressor = config.storage.compression;

@@ -46,7 +46,7 @@ public:
   status create_next_log(run_table& table);
   /// Turns the frozen memtable into the newest run.
   status flush(run_table& table);
-  /// Writes the next segment of a merge. Only one compactor may merge.
+  /// Writes the next segment of a merge. One compactor merges each table.
   status merge_step(run_table& table, const core::runs::merge_plan& plan);
   /// The segment to rewrite next on a full disk. `cursor` is as in
   /// `measure_garbage`.

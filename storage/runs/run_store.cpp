@@ -11,6 +11,9 @@ namespace covey::storage {
 
 namespace {
 
+/// Compaction takes about a quarter of the CPU time of the writes.
+constexpr uint32_t workers_per_thread_pair = 4;
+
 /// The figures of one or more tables.
 struct table_figures {
   void add(const table_view& view) {
@@ -63,18 +66,28 @@ std::string conversion_progress(const run_table& table) {
 
 } // namespace
 
+run_store::thread_pair::thread_pair(run_store& store)
+  : flusher(store.context_, store.open_trees(), flush_thread.stopping()),
+    merger(store.context_, store.open_trees(), merge_thread.stopping()) {}
+
 run_store::run_store(const wiredtiger_options& options,
                      wiredtiger_connection& connection,
                      std::function<void()> sync)
-  : context_{options, connection, std::move(sync)}, watches_(options.shards),
-    flusher_(context_, open_trees(), flush_thread_.stopping()),
-    merger_(context_, open_trees(), merge_thread_.stopping()) {}
+  : context_{options, connection, std::move(sync)}, watches_(options.shards) {
+  do
+    threads_.emplace_back(*this);
+  while (threads_.size() < options.shards
+         && threads_.size() * workers_per_thread_pair < options.workers);
+}
 
 run_store::~run_store() {
-  merge_thread_.stop();
-  flush_thread_.stop();
-  merger_.remove_retired_files();
-  flusher_.remove_retired_files();
+  for (auto& x : threads_)
+    x.merge_thread.stop();
+  for (auto& x : threads_) {
+    x.flush_thread.stop();
+    x.merger.remove_retired_files();
+    x.flusher.remove_retired_files();
+  }
 }
 
 failure run_store::recover(store_state state) {
@@ -88,11 +101,13 @@ failure run_store::recover(store_state state) {
     if (const auto& files = found.view.runs->files; !files.empty())
       context_.next_segment
         = std::max(context_.next_segment.load(), files.rbegin()->first + 1);
+    auto& threads = threads_[id % threads_.size()];
     tables_.push_back(
       std::make_unique<run_table>(id, std::move(found.view), found.log,
-                                  memtable_limit(context_.options), [this] {
-                                    flush_thread_.wake();
+                                  memtable_limit(context_.options), [&threads] {
+                                    threads.flush_thread.wake();
                                   }));
+    threads.tables.push_back(tables_.back().get());
     fetched_.emplace_back(context_.options.shards);
     // Otherwise a writer would wait for a flush that never comes.
     if (!context_.options.compacts)
@@ -102,12 +117,14 @@ failure run_store::recover(store_state state) {
 }
 
 void run_store::start_threads() {
-  flush_thread_.start("covey.flush", [this] {
-    return flush_tables();
-  });
-  merge_thread_.start("covey.merge", [this] {
-    return merge_tables();
-  });
+  for (auto& x : threads_) {
+    x.flush_thread.start("covey.flush", [this, &x] {
+      return flush_tables(x);
+    });
+    x.merge_thread.start("covey.merge", [this, &x] {
+      return merge_tables(x);
+    });
+  }
 }
 
 std::unique_ptr<wiredtiger_session> run_store::open_trees() {
@@ -121,57 +138,66 @@ std::unique_ptr<session> run_store::open_session() {
   return make_run_session(open_trees(), tables_, fetched_);
 }
 
-bool run_store::flush_tables() {
+std::unique_lock<std::mutex> run_store::lock_if_full(std::mutex& mutex) const {
+  return context_.connection.disk_full ? std::unique_lock{mutex}
+                                       : std::unique_lock<std::mutex>{};
+}
+
+bool run_store::flush_tables(thread_pair& threads) {
   auto progressed = false;
-  for (auto& table : tables_) {
+  for (auto* table : threads.tables) {
+    auto lock = lock_if_full(flush_mutex_);
     auto result = status::ok;
     if (table->view()->frozen)
-      result = flusher_.flush(*table);
+      result = threads.flusher.flush(*table);
     else if (!table->has_next_log())
-      result = flusher_.create_next_log(*table);
+      result = threads.flusher.create_next_log(*table);
     else
       continue;
     table->set_flush_status(result);
     progressed = progressed || result == status::ok;
-    flusher_.remove_retired_files();
+    threads.flusher.remove_retired_files();
   }
-  flusher_.remove_retired_files();
+  threads.flusher.remove_retired_files();
   if (progressed)
-    merge_thread_.wake();
+    threads.merge_thread.wake();
   return progressed;
 }
 
-bool run_store::merge_tables() {
+bool run_store::merge_tables(thread_pair& threads) {
   auto progressed = false;
-  for (auto& table : tables_) {
+  for (auto* table : threads.tables) {
+    auto lock = lock_if_full(merge_mutex_);
     auto& watch = watches_[table->id()];
-    auto rewritten = rewrite_segment(*table, watch);
+    auto rewritten = rewrite_segment(threads.merger, *table, watch);
     // A merge would take the space that the next rewrite needs.
     auto may_merge = !rewritten
                      || table->view()->runs->manifest.runs.size()
                           >= core::runs::slowdown_runs;
-    progressed
-      = (may_merge && merge_table(*table, watch)) || rewritten || progressed;
-    merger_.remove_retired_files();
+    progressed = (may_merge && merge_table(threads.merger, *table, watch))
+                 || rewritten || progressed;
+    threads.merger.remove_retired_files();
   }
   return progressed;
 }
 
-bool run_store::rewrite_segment(run_table& table, table_watch& watch) {
+bool run_store::rewrite_segment(compactor& merger, run_table& table,
+                                table_watch& watch) {
   auto now = table_watch::clock::now();
   auto plan = context_.connection.disk_full && watch.may_rewrite(now)
-                ? merger_.plan_rewrite(table, watch.rewrite_cursor)
+                ? merger.plan_rewrite(table, watch.rewrite_cursor)
                 : std::nullopt;
   watch.rewrite_space = plan ? plan->rewrite_space() : 0;
   if (!plan)
     return false;
-  if (merger_.rewrite(table, plan->id) == status::ok)
+  if (merger.rewrite(table, plan->id) == status::ok)
     return true;
   watch.rewrite_failed(now, table_watch::clock::now());
   return false;
 }
 
-bool run_store::merge_table(run_table& table, table_watch& watch) {
+bool run_store::merge_table(compactor& merger, run_table& table,
+                            table_watch& watch) {
   auto now = table_watch::clock::now();
   auto view = table.view();
   const auto& manifest = view->runs->manifest;
@@ -186,7 +212,7 @@ bool run_store::merge_table(run_table& table, table_watch& watch) {
   view.reset();
   if (!plan || !watch.may_merge(now))
     return false;
-  if (merger_.merge_step(table, *plan) != status::ok) {
+  if (merger.merge_step(table, *plan) != status::ok) {
     watch.merge_failed(now, table_watch::clock::now());
     return false;
   }

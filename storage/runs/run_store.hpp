@@ -1,4 +1,4 @@
-// The record tables of a store as sorted runs, and their two threads
+// The record tables of a store as sorted runs, and their threads
 // (docs/internals/design/sorted-runs.md).
 
 #pragma once
@@ -39,22 +39,35 @@ public:
   void add_statistics(statistics& out) const;
 
 private:
+  /// Two threads, and the tables that only they flush and merge.
+  struct thread_pair {
+    explicit thread_pair(run_store& store);
+
+    std::vector<run_table*> tables;
+    background_worker flush_thread;
+    background_worker merge_thread;
+    compactor flusher;
+    compactor merger;
+  };
+
   std::unique_ptr<wiredtiger_session> open_trees();
+  /// Locks `mutex` only on a full disk. The reserve has room for a step of
+  /// every table, but below it each step plans with all the space that is left.
+  std::unique_lock<std::mutex> lock_if_full(std::mutex& mutex) const;
   /// These return whether there may be more to do at once.
-  bool flush_tables();
-  bool merge_tables();
-  bool merge_table(run_table& table, table_watch& watch);
-  bool rewrite_segment(run_table& table, table_watch& watch);
+  bool flush_tables(thread_pair& threads);
+  bool merge_tables(thread_pair& threads);
+  bool merge_table(compactor& merger, run_table& table, table_watch& watch);
+  bool rewrite_segment(compactor& merger, run_table& table, table_watch& watch);
 
   compaction_context context_;
   std::vector<std::unique_ptr<run_table>> tables_;
   // By table.
   std::deque<fetched_rows> fetched_;
   std::vector<table_watch> watches_;
-  background_worker flush_thread_;
-  background_worker merge_thread_;
-  compactor flusher_;
-  compactor merger_;
+  std::mutex flush_mutex_;
+  std::mutex merge_mutex_;
+  std::deque<thread_pair> threads_;
 };
 
 } // namespace covey::storage

@@ -84,6 +84,7 @@ void run_table::publish(std::shared_ptr<const run_set> runs, bool flushed) {
   old = view_;
   view_ = std::make_shared<table_view>(
     table_view{old->active, flushed ? nullptr : old->frozen, std::move(runs)});
+  ++view_number_;
   freeze_if_due();
 }
 
@@ -93,6 +94,7 @@ void run_table::freeze_if_due() {
     return;
   view_ = std::make_shared<table_view>(table_view{
     std::make_shared<memtable>(memtable_limit_), view_->active, view_->runs});
+  ++view_number_;
   log_uri_ = log_uri(id_, ++log_);
   has_next_log_ = false;
   freeze_requested_ = false;

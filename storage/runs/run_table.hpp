@@ -34,6 +34,10 @@ public:
     return memtable_limit_;
   }
   std::shared_ptr<const table_view> view() const;
+  /// Rises whenever the view is replaced. Takes no lock.
+  uint64_t view_number() const {
+    return view_number_;
+  }
   write_pace pace() const;
 
   /// Fails if another transaction is writing. With the memtable at twice its
@@ -64,6 +68,7 @@ private:
   mutable std::mutex mutex_;
   std::condition_variable room_;
   std::shared_ptr<const table_view> view_;
+  std::atomic<uint64_t> view_number_{0};
   uint64_t log_;
   std::string log_uri_;
   bool has_next_log_ = false;
