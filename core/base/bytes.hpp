@@ -2,6 +2,9 @@
 
 #pragma once
 
+#include "covey/core/base/string_room.hpp"
+
+#include <cstddef>
 #include <cstdint>
 #include <cstring>
 #include <endian.h>
@@ -12,13 +15,13 @@ namespace covey::core {
 
 /// Appends integers and byte strings to a string that it does not own.
 /// Fixed integers are big endian, so that encoded keys sort as numbers do;
-/// varints are LEB128 (as in Protobuf).
+/// varints are LEB128 (as in Protobuf). It is fastest if the string has room.
 class byte_writer {
 public:
   explicit byte_writer(std::string& out) : out_(out) {}
 
   void u8(uint8_t x) {
-    out_.push_back(static_cast<char>(x));
+    fixed(x);
   }
   void u16(uint16_t x) {
     fixed(htobe16(x));
@@ -30,24 +33,32 @@ public:
     fixed(htobe64(x));
   }
   void varint(uint64_t x) {
-    if (x < 0x80)
-      u8(static_cast<uint8_t>(x));
+    if (auto* to = x < 0x80 ? extend_in_place(out_, 1) : nullptr)
+      *to = static_cast<char>(x);
     else
-      long_varint(x);
+      append_varint(out_, x);
   }
   /// A varint length, then the bytes.
-  void bytes(std::string_view x);
+  void bytes(std::string_view x) {
+    append_bytes(out_, x);
+  }
   /// The bytes alone.
-  void raw(std::string_view x);
+  void raw(std::string_view x) {
+    append_raw(out_, x);
+  }
 
 private:
   template <class T>
   void fixed(T big_endian) {
-    char buf[sizeof(T)];
-    std::memcpy(buf, &big_endian, sizeof(T));
-    out_.append(buf, sizeof(T));
+    if (auto* to = extend_in_place(out_, sizeof(T)))
+      std::memcpy(to, &big_endian, sizeof(T));
+    else
+      out_.append(reinterpret_cast<const char*>(&big_endian), sizeof(T));
   }
-  void long_varint(uint64_t x);
+  // Static, so that a writer needs no place in memory.
+  static void append_varint(std::string& out, uint64_t x);
+  static void append_bytes(std::string& out, std::string_view x);
+  static void append_raw(std::string& out, std::string_view x);
 
   std::string& out_;
 };
@@ -57,7 +68,8 @@ private:
 /// stays false. Views point into the bytes given to the constructor.
 class byte_reader {
 public:
-  explicit byte_reader(std::string_view in) : in_(in) {}
+  explicit byte_reader(std::string_view in)
+    : at_(in.data()), left_(static_cast<ptrdiff_t>(in.size())) {}
 
   uint8_t u8() {
     return fixed<uint8_t>();
@@ -71,53 +83,73 @@ public:
   uint64_t u64() {
     return be64toh(fixed<uint64_t>());
   }
-  uint64_t varint() {
-    // Most are short.
-    if (!ok_ || in_.empty() || static_cast<uint8_t>(in_.front()) >= 0x80)
-      return long_varint();
-    return u8();
+  // Always inline, so that a local reader can stay in registers.
+  [[gnu::always_inline]] uint64_t varint() {
+    if (left_ > 0 && static_cast<uint8_t>(*at_) < 0x80)
+      return static_cast<uint8_t>(*skip(1));
+    auto found = long_varint(at_, left_);
+    if (found.size == 0)
+      fail();
+    skip(found.size);
+    return found.value;
   }
-  std::string_view bytes() {
+  [[gnu::always_inline]] std::string_view bytes() {
     return raw(varint());
   }
-  std::string_view raw(uint64_t n) {
-    if (!ok_ || n > in_.size()) {
-      ok_ = false;
-      return {};
-    }
-    std::string_view result{in_.data(), static_cast<size_t>(n)};
-    in_.remove_prefix(result.size());
-    return result;
+  [[gnu::always_inline]] std::string_view raw(uint64_t n) {
+    if (ok() && n <= static_cast<uint64_t>(left_))
+      return {skip(static_cast<ptrdiff_t>(n)), static_cast<size_t>(n)};
+    fail();
+    return {};
   }
 
   bool ok() const {
-    return ok_;
+    return left_ >= 0;
   }
   /// True when everything was read and nothing failed.
   bool done() const {
-    return ok_ && in_.empty();
+    return left_ == 0;
   }
   size_t remaining() const {
-    return in_.size();
+    return static_cast<size_t>(ok() ? left_ : ~left_);
   }
 
 private:
+  /// Both are zero if the varint is malformed.
+  struct decoded_varint {
+    uint64_t value;
+    ptrdiff_t size;
+  };
+
+  /// The first byte, if there is one, is not the varint's last.
+  static decoded_varint long_varint(const char* at, ptrdiff_t left) noexcept;
+
   /// As it is stored.
   template <class T>
   T fixed() {
+    constexpr ptrdiff_t size = sizeof(T);
     T result = 0;
-    if (!ok_ || in_.size() < sizeof(T)) {
-      ok_ = false;
-      return result;
-    }
-    std::memcpy(&result, in_.data(), sizeof(T));
-    in_.remove_prefix(sizeof(T));
+    if (left_ >= size)
+      std::memcpy(&result, skip(size), sizeof(T));
+    else
+      fail();
     return result;
   }
-  uint64_t long_varint();
+  /// Returns the first skipped byte.
+  const char* skip(ptrdiff_t n) {
+    const auto* first = at_;
+    at_ += n;
+    left_ -= n;
+    return first;
+  }
+  void fail() {
+    left_ = ~static_cast<ptrdiff_t>(remaining());
+  }
 
-  std::string_view in_;
-  bool ok_ = true;
+  const char* at_;
+  /// The number of unread bytes. After a failure its complement, which is
+  /// negative, so that one comparison tests both.
+  ptrdiff_t left_;
 };
 
 } // namespace covey::core

@@ -50,7 +50,7 @@ public:
     auto gap = position_of(key);
     // Later entries move into the gap unless that puts them before their home.
     for (auto i = next(gap); entries_[i].is_used; i = next(i))
-      if (((i - home_of(entries_[i].key)) & mask()) >= ((i - gap) & mask()))
+      if (((i - home_of(entries_[i].key)) & mask_) >= ((i - gap) & mask_))
         entries_[std::exchange(gap, i)] = std::move(entries_[i]);
     entries_[gap] = {};
     if (--size_ == 0 && entries_.size() * sizeof(entry) > KeptBytes)
@@ -64,14 +64,11 @@ private:
     bool is_used = false;
   };
 
-  size_t mask() const {
-    return entries_.size() - 1;
-  }
   size_t next(size_t i) const {
-    return (i + 1) & mask();
+    return (i + 1) & mask_;
   }
   size_t home_of(uint64_t key) const {
-    return ((key ^ key >> 32) * 0x9e3779b97f4a7c15 >> 32) & mask();
+    return ((key ^ key >> 32) * 0x9e3779b97f4a7c15 >> 32) & mask_;
   }
   /// The entry of the key, or the unused one where it belongs.
   size_t probe(uint64_t key) const {
@@ -89,6 +86,7 @@ private:
   void grow() {
     std::vector<entry> old(std::max<size_t>(2 * entries_.size(), 4));
     entries_.swap(old);
+    mask_ = entries_.size() - 1;
     for (auto& x : old)
       if (x.is_used)
         entries_[probe(x.key)] = std::move(x);
@@ -96,6 +94,8 @@ private:
 
   /// The size is zero or a power of two. At most half are used.
   std::vector<entry> entries_;
+  /// One less than the size of `entries_`, which takes a division to compute.
+  size_t mask_ = 0;
   size_t size_ = 0;
 };
 

@@ -9,6 +9,8 @@ namespace covey::core {
 
 /// XXH3_64bits of `bytes` under `seed` (https://github.com/Cyan4973/xxHash).
 /// Frozen: ring positions, keyspace ids, contexts and filters depend on it.
-uint64_t hash64(std::string_view bytes, uint64_t seed = 0);
+uint64_t hash64(std::string_view bytes, uint64_t seed);
+/// The same with seed 0, and faster.
+uint64_t hash64(std::string_view bytes);
 
 } // namespace covey::core

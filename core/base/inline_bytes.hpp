@@ -37,8 +37,11 @@ public:
       size_ = 0;
       return;
     }
-    long_ = {};
-    size_ = static_cast<uint8_t>(bytes.copy(short_.data(), Capacity));
+    if (!long_.empty())
+      long_ = {};
+    size_ = static_cast<uint8_t>(bytes.size());
+    // GCC would replace a memcpy of bounded size with a slower loop.
+    std::char_traits<char>::move(short_.data(), bytes.data(), bytes.size());
   }
 
   std::string_view view() const {

@@ -36,11 +36,13 @@ shared_bytes shared_bytes::take(std::string& bytes) {
   return result;
 }
 
-void shared_bytes::release() noexcept {
-  if (buffer_->references.fetch_sub(1, std::memory_order_acq_rel) != 1)
+void shared_bytes::release(buffer* x) noexcept {
+  // The only owner has nobody to race with, and saves the locked instruction.
+  if (x->references.load(std::memory_order_acquire) != 1
+      && x->references.fetch_sub(1, std::memory_order_acq_rel) != 1)
     return;
-  buffer_->~buffer();
-  ::operator delete(buffer_);
+  x->~buffer();
+  ::operator delete(x);
 }
 
 } // namespace covey::core

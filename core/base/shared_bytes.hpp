@@ -39,18 +39,17 @@ public:
   }
   /// Releases the old buffer itself instead of leaving it in `other`: Clang 14
   /// does not destroy the temporary of `x = {}` inside a template.
-  shared_bytes& operator=(shared_bytes&& other) noexcept {
-    auto* taken = std::exchange(other.buffer_, nullptr);
-    auto range = std::exchange(other.range_, "");
-    if (buffer_ != nullptr)
-      release();
-    buffer_ = taken;
-    range_ = range;
+  [[gnu::always_inline]] shared_bytes&
+  operator=(shared_bytes&& other) noexcept {
+    auto* old = std::exchange(buffer_, std::exchange(other.buffer_, nullptr));
+    range_ = std::exchange(other.range_, "");
+    if (old != nullptr)
+      release(old);
     return *this;
   }
   ~shared_bytes() {
     if (buffer_ != nullptr)
-      release();
+      release(buffer_);
   }
 
   /// Makes one allocation.
@@ -102,7 +101,8 @@ private:
     std::string adopted;
   };
 
-  void release() noexcept;
+  /// Static, so that a temporary needs no place in memory.
+  static void release(buffer* x) noexcept;
 
   buffer* buffer_ = nullptr;
   std::string_view range_{""}; // NOLINT(readability-redundant-string-init)

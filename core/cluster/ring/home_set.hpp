@@ -24,7 +24,11 @@ constexpr bool contains(home_set x, uint32_t home) {
 }
 
 inline uint32_t count(home_set x) {
-  return static_cast<uint32_t>(__builtin_popcount(x));
+  // For the few bits of a set, this beats the library's popcount function.
+  uint32_t result = 0;
+  for (; x != 0; x &= x - 1)
+    ++result;
+  return result;
 }
 
 } // namespace covey::core

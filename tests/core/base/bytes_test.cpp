@@ -95,6 +95,39 @@ CAF_TEST(the bytes after a varint do not change it) {
       }
 }
 
+CAF_TEST(a writer appends the same bytes however much room the string has) {
+  std::mt19937_64 engine{1};
+  for (auto i = 0; i < 3000; ++i) {
+    auto x = engine() >> engine() % 64;
+    std::string text(engine() % 200, 't');
+    std::string actual(engine() % 40, 'a');
+    auto expected = actual;
+    actual.reserve(actual.size() + engine() % 460);
+    for (auto n : {x, uint64_t{text.size()}}) {
+      for (; n >= 0x80; n >>= 7)
+        expected += static_cast<char>(n | 0x80);
+      expected += static_cast<char>(n);
+    }
+    expected.append(text).append("\1\2").append(text);
+    byte_writer out{actual};
+    out.varint(x);
+    out.bytes(text);
+    out.u16(0x0102);
+    out.raw(text);
+    CAF_REQUIRE(actual == expected && actual.c_str()[actual.size()] == '\0');
+  }
+}
+
+CAF_TEST(a truncated varint fails and is not consumed) {
+  auto bytes = varint(UINT64_MAX);
+  for (size_t size = 0; size < bytes.size(); ++size) {
+    byte_reader in{std::string_view{bytes}.substr(0, size)};
+    CAF_CHECK_EQUAL(in.varint(), 0U);
+    CAF_CHECK_EQUAL(in.varint(), 0U);
+    CAF_CHECK(!in.ok() && !in.done() && in.remaining() == size);
+  }
+}
+
 CAF_TEST(a varint beyond 64 bits is malformed) {
   for (const auto& bytes :
        {"\xff\xff\xff\xff\xff\xff\xff\xff\xff\x02"s,
