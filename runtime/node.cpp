@@ -215,12 +215,13 @@ void node::impl::start_actors(node_events events) {
   context->process = measure_process;
   context->cluster.clocks.max_drift_us
     = static_cast<uint64_t>(config.limits.clock_drift.count()) * 1'000;
-  for (auto* budget :
-       {&context->worker.answers, &context->worker.answers_under_way})
-    *budget
-      = std::make_shared<core::answer_budget>(config.limits.answers_mb << 20);
-  context->worker.links_under_way
-    = std::make_shared<core::answer_budget>(config.memory.all_links_mb << 20);
+  auto first_share = [this](uint64_t mb) {
+    return std::make_shared<core::answer_budget>(
+      std::make_shared<core::node_budget>(mb << 20, config.runtime.workers));
+  };
+  context->worker.answers = first_share(config.limits.answers_mb);
+  context->worker.answers_under_way = first_share(config.limits.answers_mb);
+  context->worker.links_under_way = first_share(config.memory.all_links_mb);
   context->memory_limit_bytes = config.memory_request.limit_mb << 20;
   context->log = logger_with_warnings(context);
   context->run = directory->run();

@@ -67,9 +67,9 @@ public:
     : node_identity(x), shared_(x.shared_), me_(x.me_), wall_us(x.wall_us),
       machine_us(x.machine_us), process(x.process), log(x.log), hooks(x.hooks),
       worker(shared_->workers.at(index)) {
-    worker.answers = x.worker.answers;
-    worker.answers_under_way = x.worker.answers_under_way;
-    worker.links_under_way = x.worker.links_under_way;
+    worker.answers = core::next_share(x.worker.answers);
+    worker.answers_under_way = core::next_share(x.worker.answers_under_way);
+    worker.links_under_way = core::next_share(x.worker.links_under_way);
   }
 
   /// As of the first view; a name, an id and a data centre never change.

@@ -27,7 +27,7 @@ struct alignas(64) worker_state {
   node_counters counters;
   /// Only for the worker's own thread. Its gateway publishes the percentiles.
   latency_publisher latency{0};
-  // All workers of a node share the same three budgets.
+  // Each worker has a share of the same three budgets.
   /// Responses held by replicas and coordinators. Reads beyond it are refused.
   std::shared_ptr<core::answer_budget> answers
     = std::make_shared<core::answer_budget>(256ull << 20);

@@ -32,10 +32,6 @@ public:
   uint64_t held() const {
     return budget_.own();
   }
-  /// Lets the other workers know. Call after each batch of work.
-  void report() {
-    budget_.report();
-  }
 
   /// A client starts no command while it has, or expects, this many bytes of
   /// unsent replies.

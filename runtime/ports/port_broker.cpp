@@ -200,7 +200,6 @@ void port_broker::flush() {
     connections_.flush();
     send_requests();
   } while (protocol_.send_collected() || connections_.has_output());
-  memory_.report();
   protocol_.end_turn(connections_.size());
 }
 

@@ -151,14 +151,12 @@ CAF_TEST(client memory is limited for the node and released by its holder) {
   core::client_memory light{node, 16 << 20};
   auto large = heavy.charge();
   large.resize(520 << 20);
-  heavy.report();
   auto small = light.charge();
   small.resize(1 << 20);
   CAF_CHECK(!light.admits_transaction(small.bytes()));
   CAF_CHECK(heavy.must_release(large.bytes()));
   CAF_CHECK(!light.must_release(small.bytes()));
   large.resize(0);
-  heavy.report();
   CAF_CHECK(light.admits_transaction(small.bytes()));
 }
 

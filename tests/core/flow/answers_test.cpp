@@ -59,6 +59,24 @@ CAF_TEST(a charge holds its bytes while it lives) {
   CAF_CHECK_EQUAL(budget->held(), 0u);
 }
 
+CAF_TEST(workers share a limit and report their use in steps) {
+  auto node = std::make_shared<node_budget>(128 << 10, 2);
+  auto first = std::make_shared<answer_budget>(node);
+  auto second = next_share(first);
+  answer_charge charge{first, 1000};
+  CAF_CHECK_EQUAL(first->held(), 1000U);
+  CAF_CHECK_EQUAL(node->reported.load(), 0U);
+  charge.resize((127 << 10) + 1);
+  CAF_CHECK_EQUAL(first->held(), charge.bytes());
+  CAF_CHECK(second->admits(1024) && !second->admits(1025));
+  answer_charge other{second, 5};
+  other.absorb(std::move(charge));
+  CAF_CHECK_EQUAL(first->own(), 0U);
+  CAF_CHECK_EQUAL(second->own(), (127U << 10) + 6);
+  other = {};
+  CAF_CHECK_EQUAL(first->held() + second->held(), 0U);
+}
+
 CAF_TEST(the average follows the sizes of answers up and down) {
   answer_average average;
   for (auto i = 0; i < 200; ++i)
