@@ -1,16 +1,12 @@
 #include "covey/storage/runs/memtable.hpp"
 
-#include "covey/core/base/hash.hpp"
-
-#include <algorithm>
-#include <array>
-#include <endian.h>
+#include <new>
 
 namespace covey::storage {
 
 namespace {
 
-/// A node of the index, with padding.
+/// An entry, its bucket and its place in the order.
 constexpr size_t index_entry_bytes = 80;
 /// About the memory of one small record.
 constexpr size_t bytes_per_bucket = 256;
@@ -21,58 +17,63 @@ void increase(std::atomic<uint64_t>& counter, uint64_t amount) {
                 std::memory_order_relaxed);
 }
 
+/// Returns the start of room for a `Header`, which a copy of `bytes` follows.
+template <class Header>
+char* allocate_with(block_arena& arena, std::string_view bytes) {
+  auto* memory = arena.allocate(sizeof(Header) + bytes.size());
+  std::char_traits<char>::copy(memory + sizeof(Header), bytes.data(),
+                               bytes.size());
+  return memory;
+}
+
 } // namespace
 
-memtable::ordered_key::ordered_key(std::string_view key) : bytes(key) {
-  std::array<uint64_t, 2> words{};
-  key.copy(reinterpret_cast<char*>(words.data()), sizeof(words));
-  head = {be64toh(words[0]), be64toh(words[1])};
-}
-
 memtable::memtable(uint64_t expected_bytes)
-  : index_(*new (arena_.allocate(sizeof(index), alignof(index)))
-             index{&arena_}),
-    buckets_(expected_bytes / bytes_per_bucket + 1) {}
+  : buckets_(expected_bytes / bytes_per_bucket + 1) {}
 
-size_t memtable::bucket_of(std::string_view key) const {
-  return (core::hash64(key) >> 32) * buckets_.size() >> 32;
-}
-
-memtable::entry* memtable::find_entry(size_t bucket,
-                                      std::string_view key) const {
-  auto head = ordered_key{key}.head;
-  auto* x = buckets_[bucket];
-  while (x != nullptr && (x->first.head != head || x->first.bytes != key))
-    x = x->second.next_in_bucket;
+inline memtable::entry* memtable::find_entry(const hashed_key& key) const {
+  auto* x = buckets_[bucket_of(key.hash)].load(std::memory_order_acquire);
+  while (x != nullptr
+         && (x->low_hash != static_cast<uint32_t>(key.hash)
+             || x->key() != key.bytes))
+    x = x->next_in_bucket;
   return x;
 }
 
-memtable::entry& memtable::add_entry(size_t bucket, std::string_view key) {
-  auto* copy = static_cast<char*>(arena_.allocate(key.size(), 1));
-  std::copy(key.begin(), key.end(), copy);
-  auto added = index_.emplace(ordered_key{{copy, key.size()}},
-                              key_state{nullptr, buckets_[bucket]});
-  buckets_[bucket] = &*added.first;
-  increase(bytes_, index_entry_bytes + key.size());
-  return *added.first;
+inline memtable::entry* memtable::add_entry(const hashed_key& key) {
+  auto& bucket = buckets_[bucket_of(key.hash)];
+  auto* added = new (allocate_with<entry>(arena_, key.bytes)) entry{
+    bucket.load(std::memory_order_relaxed), nullptr,
+    static_cast<uint32_t>(key.hash), static_cast<uint32_t>(key.bytes.size())};
+  bucket.store(added, std::memory_order_release);
+  order_.add(added->key());
+  increase(bytes_, index_entry_bytes + key.bytes.size());
+  return added;
 }
 
-void memtable::write(const packed_row& row) {
-  auto bucket = bucket_of(row.key);
-  std::lock_guard<std::mutex> lock{mutex_};
-  auto* found = find_entry(bucket, row.key);
-  auto& x = found != nullptr ? *found : add_entry(bucket, row.key);
-  if (auto replaced = row_at(x, uncommitted))
+inline std::optional<packed_row> memtable::row_at(const entry& x,
+                                                  uint64_t snapshot) {
+  const auto* found = x.newest.load(std::memory_order_acquire);
+  while (found != nullptr && found->commit > snapshot)
+    found = found->older;
+  if (found == nullptr)
+    return std::nullopt;
+  std::string_view value{reinterpret_cast<const char*>(found + 1), found->size};
+  return packed_row{x.key(), value, found->deleted};
+}
+
+void memtable::write(const packed_row& row, uint64_t key_hash) {
+  auto* x = find_entry({row.key, key_hash});
+  if (x == nullptr)
+    x = add_entry({row.key, key_hash});
+  else if (auto replaced = row_at(*x, uncommitted))
     increase(replaced_bytes_, replaced->size());
-  auto size = sizeof(version) + row.value.size();
-  auto* added = new (arena_.allocate(size, alignof(version)))
-    version{x.second.newest, commits_ + 1,
+  const auto* added = new (allocate_with<version>(arena_, row.value))
+    version{x->newest.load(std::memory_order_relaxed), commits_ + 1,
             static_cast<uint32_t>(row.value.size()), row.deleted};
-  std::copy(row.value.begin(), row.value.end(),
-            reinterpret_cast<char*>(added + 1));
-  x.second.newest = added;
-  pending_.push_back(&x);
-  increase(bytes_, size);
+  x->newest.store(added, std::memory_order_release);
+  pending_.push_back(x);
+  increase(bytes_, sizeof(version) + row.value.size());
   increase(written_bytes_, row.size());
 }
 
@@ -82,59 +83,43 @@ void memtable::commit() {
 }
 
 void memtable::rollback() {
-  std::lock_guard<std::mutex> lock{mutex_};
-  // Entries stay, without a version, because a reader may point at them.
+  // Entries and versions stay in memory, because a reader may point at them.
+  // Such a reader took its snapshot earlier, so it skips these versions.
   for (auto* x : pending_) {
     written_bytes_ -= row_at(*x, uncommitted).value_or(packed_row{}).size();
-    x->second.newest = x->second.newest->older;
+    x->newest = x->newest.load()->older;
     if (auto restored = row_at(*x, uncommitted))
       replaced_bytes_ -= restored->size();
   }
   pending_.clear();
 }
 
-std::optional<packed_row> memtable::row_at(const entry& x, uint64_t snapshot) {
-  const auto* found = x.second.newest;
-  while (found != nullptr && found->commit > snapshot)
-    found = found->older;
-  if (found == nullptr)
-    return std::nullopt;
-  std::string_view value{reinterpret_cast<const char*>(found + 1), found->size};
-  return packed_row{x.first.bytes, value, found->deleted};
-}
-
-std::optional<packed_row> memtable::find(std::string_view key,
+std::optional<packed_row> memtable::find(const hashed_key& key,
                                          uint64_t snapshot) const {
-  auto bucket = bucket_of(key);
-  std::lock_guard<std::mutex> lock{mutex_};
-  const auto* x = find_entry(bucket, key);
+  const auto* x = find_entry(key);
   return x == nullptr ? std::nullopt : row_at(*x, snapshot);
 }
 
 memtable::reader::reader(const memtable& rows, std::string_view from,
                          uint64_t snapshot)
-  : rows_(rows), snapshot_(snapshot) {
-  std::lock_guard<std::mutex> lock{rows_.mutex_};
-  position_ = rows_.index_.lower_bound(ordered_key{from});
-}
+  : snapshot_(snapshot), keys_(rows.order_, from) {}
 
 bool memtable::reader::next(packed_row& out) {
-  std::lock_guard<std::mutex> lock{rows_.mutex_};
-  while (position_ != rows_.index_.end())
-    if (auto row = row_at(*position_++, snapshot_)) {
-      out = *row;
-      return true;
-    }
-  return false;
+  return step(false, out);
 }
 
 bool memtable::reader::previous(packed_row& out) {
-  std::lock_guard<std::mutex> lock{rows_.mutex_};
-  while (position_ != rows_.index_.begin())
-    if (auto row = row_at(*--position_, snapshot_)) {
+  return step(true, out);
+}
+
+bool memtable::reader::step(bool backwards, packed_row& out) {
+  while (auto key = backwards ? keys_.previous() : keys_.next()) {
+    const auto* x = reinterpret_cast<const entry*>(key->data()) - 1;
+    if (auto row = row_at(*x, snapshot_)) {
       out = *row;
       return true;
     }
+  }
   return false;
 }
 

@@ -1,15 +1,15 @@
-// The recent writes of a table, sorted in memory.
+// The recent writes of a table, in memory.
 
 #pragma once
 
+#include "covey/core/base/hash.hpp"
 #include "covey/core/runs/packed_rows.hpp"
+#include "covey/storage/engine.hpp"
 #include "covey/storage/runs/block_arena.hpp"
+#include "covey/storage/runs/key_sorter.hpp"
 
 #include <atomic>
 #include <cstdint>
-#include <map>
-#include <memory_resource>
-#include <mutex>
 #include <optional>
 #include <string_view>
 #include <vector>
@@ -21,6 +21,7 @@ using core::runs::packed_row;
 /// One writer, and any number of readers on other threads. Every version of a
 /// row is kept, so a reader sees the state after one commit however long it
 /// reads, and the views that it gets are valid as long as the memtable.
+/// Single keys are found in a hash table, without a lock.
 class memtable {
   struct version {
     const version* older;
@@ -30,32 +31,26 @@ class memtable {
     bool deleted;
   };
 
-  /// The first 16 bytes decide most comparisons without a cache miss. The rows
-  /// of a partition have their first ten in common.
-  struct ordered_key {
-    explicit ordered_key(std::string_view key);
-    bool operator<(const ordered_key& other) const {
-      return head != other.head ? head < other.head : bytes < other.bytes;
+  struct entry {
+    std::string_view key() const {
+      return {reinterpret_cast<const char*>(this + 1), key_size};
     }
 
-    std::pair<uint64_t, uint64_t> head;
-    std::string_view bytes;
+    entry* next_in_bucket;
+    /// Null after a rollback of the key's first write.
+    std::atomic<const version*> newest;
+    /// The bits of the key's hash that do not select the bucket.
+    uint32_t low_hash;
+    /// The key follows this struct.
+    uint32_t key_size;
   };
-
-  /// Entries are in a tree for scans, and in a hash table for single keys.
-  struct key_state {
-    const version* newest = nullptr;
-    std::pair<const ordered_key, key_state>* next_in_bucket = nullptr;
-  };
-
-  using index = std::pmr::map<ordered_key, key_state>;
-  using entry = index::value_type;
 
 public:
   /// The `snapshot` of the writer, which includes its uncommitted rows.
   static constexpr uint64_t uncommitted = UINT64_MAX;
 
-  /// Reads a snapshot in key order, deletion markers included.
+  /// Reads a snapshot in key order, deletion markers included. A reader moves
+  /// in one direction only.
   class reader {
   public:
     reader(const memtable& rows, std::string_view from)
@@ -66,9 +61,10 @@ public:
     bool previous(packed_row& out);
 
   private:
-    const memtable& rows_;
+    bool step(bool backwards, packed_row& out);
+
     uint64_t snapshot_;
-    index::const_iterator position_;
+    key_sorter::cursor keys_;
   };
 
   /// `expected_bytes` sizes the hash table. It is not a limit.
@@ -77,7 +73,10 @@ public:
   memtable& operator=(const memtable&) = delete;
 
   /// Copies the row. Readers see it after `commit`.
-  void write(const packed_row& row);
+  void write(const packed_row& row, uint64_t key_hash);
+  void write(const packed_row& row) {
+    write(row, core::hash64(row.key));
+  }
   void commit();
   void rollback();
 
@@ -85,7 +84,18 @@ public:
   uint64_t commits() const {
     return commits_;
   }
-  std::optional<packed_row> find(std::string_view key, uint64_t snapshot) const;
+  std::optional<packed_row> find(const hashed_key& key,
+                                 uint64_t snapshot) const;
+  std::optional<packed_row> find(std::string_view key,
+                                 uint64_t snapshot) const {
+    return find(hashed_key{key, core::hash64(key)}, snapshot);
+  }
+  /// Starts loading the key's bucket into the CPU's cache.
+  void prefetch(uint64_t key_hash) const {
+    __builtin_prefetch(&buckets_[bucket_of(key_hash)]);
+    // GCC removes calls of a function that only prefetches.
+    asm volatile("");
+  }
 
   /// Memory in use.
   uint64_t bytes() const {
@@ -102,21 +112,22 @@ public:
 
 private:
   static std::optional<packed_row> row_at(const entry& x, uint64_t snapshot);
-  size_t bucket_of(std::string_view key) const;
-  entry* find_entry(size_t bucket, std::string_view key) const;
-  entry& add_entry(size_t bucket, std::string_view key);
+  size_t bucket_of(uint64_t key_hash) const {
+    return (key_hash >> 32) * buckets_.size() >> 32;
+  }
+  entry* find_entry(const hashed_key& key) const;
+  entry* add_entry(const hashed_key& key);
 
-  mutable std::mutex mutex_;
   block_arena arena_;
-  /// Lives in the arena and is never destroyed, which would visit every node.
-  index& index_;
-  std::vector<entry*> buckets_;
+  std::vector<std::atomic<entry*>> buckets_;
   /// The entries of the open transaction, once per write.
   std::vector<entry*> pending_;
   std::atomic<uint64_t> commits_{0};
   std::atomic<uint64_t> bytes_{0};
   std::atomic<uint64_t> written_bytes_{0};
   std::atomic<uint64_t> replaced_bytes_{0};
+  /// Has views of the keys that follow the entries.
+  key_sorter order_;
 };
 
 } // namespace covey::storage

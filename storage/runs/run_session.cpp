@@ -14,7 +14,7 @@ public:
               const std::vector<std::unique_ptr<run_table>>& tables,
               std::deque<fetched_rows>& fetched)
     : trees_(std::move(trees)), tables_(tables), fetched_(fetched),
-      batches_(tables.size()) {}
+      batches_(tables.size()), views_(tables.size()) {}
 
   ~run_session() override {
     finish(false);
@@ -48,18 +48,31 @@ public:
 
   status get(table_id table, std::string_view key,
              std::string_view& value) override {
+    return holds_records(table) ? get_hashed(table, hashed(key), value)
+                                : trees_->get(table, key, value);
+  }
+
+  status get_hashed(table_id table, const hashed_key& key,
+                    std::string_view& value) override {
+    auto result = read(table, key, true, value);
+    return result ? *result : trees_->fail(status::failed);
+  }
+
+  std::optional<status> get_in_memory(table_id table, const hashed_key& key,
+                                      std::string_view& value) override {
+    return read(table, key, false, value);
+  }
+
+  void prefetch(table_id table, const std::vector<uint64_t>& hashes) override {
     if (!holds_records(table))
-      return trees_->get(table, key, value);
-    COVEY_CHECK(!key.empty());
-    auto found = look_up(table, key, true);
-    if (!found)
-      return trees_->fail(status::failed);
-    value = buffer_;
-    return found == presence::present ? status::ok : status::not_found;
+      return;
+    auto view = view_of(table);
+    for (auto hash : hashes)
+      view->active->prefetch(hash);
   }
 
   bool needs_disk(table_id table, std::string_view key) override {
-    return holds_records(table) && !look_up(table, key, false);
+    return holds_records(table) && !look_up(table, hashed(key), false);
   }
 
   write_pace pace(table_id table) override {
@@ -68,13 +81,21 @@ public:
 
   status put(table_id table, std::string_view key,
              std::string_view value) override {
-    return holds_records(table) ? write(table, {key, value, false})
+    return holds_records(table) ? put_hashed(table, hashed(key), value)
                                 : trees_->put(table, key, value);
   }
 
+  status put_hashed(table_id table, const hashed_key& key,
+                    std::string_view value) override {
+    return holds_records(table)
+             ? write(table, {key.bytes, value, false}, key.hash)
+             : trees_->put(table, key.bytes, value);
+  }
+
   status remove(table_id table, std::string_view key) override {
-    return holds_records(table) ? write(table, {key, {}, true})
-                                : trees_->remove(table, key);
+    return holds_records(table)
+             ? write(table, {key, {}, true}, core::hash64(key))
+             : trees_->remove(table, key);
   }
 
   status
@@ -111,26 +132,64 @@ private:
     std::string rows;
   };
 
+  /// The view that was current at the last read. A strong reference would let
+  /// an idle session keep replaced memtables and files.
+  struct known_view {
+    std::weak_ptr<const table_view> view;
+    uint64_t number = 0;
+  };
+
+  static hashed_key hashed(std::string_view key) {
+    return {key, core::hash64(key)};
+  }
+
+  /// Takes the table's lock only if its view has been replaced.
+  std::shared_ptr<const table_view> view_of(table_id table) {
+    auto number = tables_.at(table)->view_number();
+    auto& known = views_[table];
+    auto result = known.view.lock();
+    if (result == nullptr || known.number != number) {
+      result = tables_[table]->view();
+      known = {result, number};
+    }
+    return result;
+  }
+
+  /// Returns nothing where `look_up` does.
+  std::optional<status> read(table_id table, const hashed_key& key,
+                             bool may_read, std::string_view& value) {
+    if (!holds_records(table))
+      return trees_->get(table, key.bytes, value);
+    COVEY_CHECK(!key.bytes.empty());
+    auto found = look_up(table, key, may_read);
+    if (!found)
+      return std::nullopt;
+    value = buffer_;
+    return found == presence::present ? status::ok : status::not_found;
+  }
+
   /// Puts the value in `buffer_`. Nothing if a file could not be read, or had
   /// to be read although `may_read` is false.
-  std::optional<presence> look_up(table_id table, std::string_view key,
+  std::optional<presence> look_up(table_id table, const hashed_key& key,
                                   bool may_read) {
-    auto view = tables_.at(table)->view();
+    auto view = view_of(table);
     auto is_writer = batches_[table].target.rows != nullptr;
-    if (auto row = view->find_in_memory(
-          key, is_writer ? memtable::uncommitted : view->active->commits())) {
+    auto row = view->active->find(key, is_writer ? memtable::uncommitted
+                                                 : view->active->commits());
+    if (!row && view->frozen)
+      row = view->frozen->find(key, memtable::uncommitted);
+    if (row) {
       buffer_.assign(row->value);
       return row->deleted ? presence::deleted : presence::present;
     }
-    auto hash = core::hash64(key);
     for (const auto& run : view->runs->manifest.runs) {
-      const auto* info = view->runs->candidate(run, key, hash);
+      const auto* info = view->runs->candidate(run, key.bytes, key.hash);
       if (info == nullptr)
         continue;
       const auto& file = *view->runs->files.at(info->id);
-      auto found = fetched_[table].find(file, key, buffer_);
+      auto found = fetched_[table].find(file, key.bytes, buffer_);
       if (!found && may_read)
-        found = fetch(table, file, key);
+        found = fetch(table, file, key.bytes);
       if (found != presence::absent)
         return found;
     }
@@ -146,7 +205,7 @@ private:
     return found;
   }
 
-  status write(table_id table, const packed_row& row) {
+  status write(table_id table, const packed_row& row, uint64_t hash) {
     COVEY_CHECK(!row.key.empty());
     if (auto result = trees_->admit_write(table); result != status::ok)
       return result;
@@ -157,7 +216,7 @@ private:
         return trees_->fail(result);
       written_.push_back(table);
     }
-    batch.target.rows->write(row);
+    batch.target.rows->write(row, hash);
     core::runs::append_row(batch.rows, row);
     return status::ok;
   }
@@ -181,6 +240,7 @@ private:
   std::deque<fetched_rows>& fetched_;
   /// By table.
   std::vector<table_batch> batches_;
+  std::vector<known_view> views_;
   /// The tables that the open transaction has written to.
   std::vector<table_id> written_;
   std::string buffer_;
