@@ -5,6 +5,7 @@
 #include "covey/core/base/hash.hpp"
 #include "covey/storage/file_system.hpp"
 
+#include <algorithm>
 #include <cerrno>
 #include <fcntl.h>
 #include <unistd.h>
@@ -26,6 +27,7 @@ bool is_newer(std::string_view bytes) {
          && bytes[name] > marker_magic[name] && bytes[name] <= '9';
 }
 
+/// Without the padding.
 void encode_copy(uint64_t generation, const markers& content,
                  std::string& result) {
   COVEY_CHECK(content.flushed.size() <= max_marked_shards);
@@ -40,7 +42,6 @@ void encode_copy(uint64_t generation, const markers& content,
   for (auto sequence : content.flushed)
     out.u64(sequence);
   out.u64(core::hash64(result));
-  result.resize(copy_size);
 }
 
 } // namespace
@@ -48,6 +49,7 @@ void encode_copy(uint64_t generation, const markers& content,
 std::string encode_markers(const marker_copy& copy) {
   std::string result;
   encode_copy(copy.generation, copy.content, result);
+  result.resize(copy_size);
   return result;
 }
 
@@ -87,7 +89,9 @@ struct marker_file::impl {
   uint64_t generation = 0;
   /// Index of the copy that is known to be on disk; writes go to the other.
   size_t kept = 0;
-  std::string buffer;
+  /// The last copy that was written, without and with its padding.
+  std::string encoded;
+  std::string padded = std::string(copy_size, '\0');
 };
 
 std::optional<marker_file> marker_file::open(const std::string& directory,
@@ -141,13 +145,16 @@ const std::optional<markers>& marker_file::read() const {
 }
 
 bool marker_file::write(const markers& m, bool sync) {
-  auto& bytes = impl_->buffer;
-  encode_copy(impl_->generation + 1, m, bytes);
+  auto& bytes = impl_->padded;
+  std::fill_n(bytes.begin(), impl_->encoded.size(), '\0');
+  encode_copy(impl_->generation + 1, m, impl_->encoded);
+  impl_->encoded.copy(bytes.data(), copy_size);
   if (impl_->file < 0) {
     // The first copy: a crash must leave either this or no file at all.
     failure error;
-    bytes.resize(copies * copy_size);
-    if (!replace_file(impl_->path, bytes, error)) {
+    auto all = bytes;
+    all.resize(copies * copy_size);
+    if (!replace_file(impl_->path, all, error)) {
       errno = error.code;
       return false;
     }

@@ -20,6 +20,9 @@ namespace {
 /// A panicked engine may hang while it gives up; this is how long it may try.
 constexpr std::chrono::seconds give_up_limit{10};
 
+/// The commit that brings the log's buffer to 128 KB writes the buffer out.
+constexpr uint64_t large_commit_bytes = 8 << 10;
+
 /// Without the "[time][process:thread], " that WiredTiger puts in front.
 std::string strip_prefix(std::string_view message) {
   auto end = message.find("], ");
@@ -194,6 +197,29 @@ WT_SESSION* wiredtiger_connection::open_session() {
   if (code == WT_PANIC)
     die("panicked: " + reason(code));
   return code == 0 ? result : nullptr;
+}
+
+int wiredtiger_connection::commit(WT_SESSION* session, uint64_t bytes) {
+  if (bytes < large_commit_bytes)
+    return session->commit_transaction(session, nullptr);
+  ++large_commits_;
+  int code = session->commit_transaction(session, nullptr);
+  --large_commits_;
+  return code;
+}
+
+void wiredtiger_connection::flush_log(WT_SESSION* session, bool sync) {
+  // log_flush sleeps for a whole millisecond if another thread is writing to
+  // the log file. That write usually ends much sooner.
+  if (large_commits_ != 0) {
+    using clock = std::chrono::steady_clock;
+    auto end = clock::now() + std::chrono::milliseconds{1};
+    while (large_commits_ != 0 && clock::now() < end)
+      std::this_thread::yield();
+  }
+  if (int code = session->log_flush(session, sync ? "sync=on" : "sync=off");
+      code != 0)
+    die("cannot flush its log: " + reason(code));
 }
 
 status wiredtiger_connection::translate(int code) {

@@ -39,6 +39,12 @@ public:
   /// A session of snapshot isolation; nullptr only if there are too many.
   WT_SESSION* open_session();
 
+  /// Commits the session's transaction, which has written about `bytes`.
+  int commit(WT_SESSION* session, uint64_t bytes);
+  /// Writes all commits to the log file; with `sync`, to the disk. Ends the
+  /// process if that fails.
+  void flush_log(WT_SESSION* session, bool sync);
+
   /// Turns the result of a WiredTiger call into ours, remembering a full disk.
   status translate(int code);
   /// Logs and ends the process.
@@ -77,6 +83,8 @@ private:
   WT_CONNECTION* connection_ = nullptr;
   std::atomic<bool> serving_{false};
   std::atomic<bool> panicked_{false};
+  /// Commits in progress that are likely to write to the log file themselves.
+  std::atomic<uint32_t> large_commits_{0};
   mutable std::mutex mutex_;
   /// While opening the first complaint, later the last: it tells most.
   std::string complaint_;

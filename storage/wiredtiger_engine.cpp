@@ -355,10 +355,7 @@ private:
   }
 
   void flush_locked(bool sync) {
-    int code = flush_session_->log_flush(flush_session_,
-                                         sync ? "sync=on" : "sync=off");
-    if (code != 0)
-      connection_->die("cannot flush its log: " + connection_->reason(code));
+    connection_->flush_log(flush_session_, sync);
     behind_ = !sync;
     if (sync)
       last_sync_ = steady::now();

@@ -80,6 +80,7 @@ status wiredtiger_session::begin() {
   active_ = result == status::ok;
   outcome_ = status::ok;
   makes_room_ = false;
+  written_bytes_ = 0;
   return result;
 }
 
@@ -90,7 +91,7 @@ status wiredtiger_session::commit() {
     rollback();
     return outcome_;
   }
-  int code = handle_->commit_transaction(handle_, nullptr);
+  int code = connection_.commit(handle_, written_bytes_);
   // Some failures leave the transaction open.
   if (code != 0)
     rollback();
@@ -144,9 +145,12 @@ status wiredtiger_session::put(table_id table, std::string_view key,
   if (cursor == nullptr)
     return outcome_;
   throttle_.count(value.size());
+  written_bytes_ += value.size();
   auto bytes = item(value);
   cursor->set_value(cursor, &bytes);
-  return end_write(cursor, cursor->insert(cursor));
+  // A successful insert leaves the cursor without a position.
+  int code = cursor->insert(cursor);
+  return code == 0 ? status::ok : end_write(cursor, code);
 }
 
 status wiredtiger_session::remove(table_id table, std::string_view key) {
@@ -163,6 +167,7 @@ status wiredtiger_session::append(const std::string& uri, std::string_view key,
   if (outcome_ != status::ok)
     return outcome_;
   throttle_.count(value.size());
+  written_bytes_ += value.size();
   wiredtiger_cursor cursor{handle_, uri};
   cursor.insert(key, value);
   return outcome_ = connection_.translate(cursor.close());

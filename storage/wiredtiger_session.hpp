@@ -80,6 +80,8 @@ private:
   std::string buffer_;
   bool active_ = false;
   bool makes_room_ = false;
+  /// Of the values that the open transaction has written.
+  uint64_t written_bytes_ = 0;
   /// The first failure of the transaction: it decides what commit answers.
   status outcome_ = status::ok;
 };

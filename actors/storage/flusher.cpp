@@ -9,21 +9,20 @@ namespace covey {
 void flusher_state::flush() {
   if (wanted == done)
     return;
-  auto covered = wanted;
   // Raft relies on its votes and entries whatever storage.durability says.
-  auto on_disk = !std::equal(covered.begin() + node->shards, covered.end(),
+  auto on_disk = !std::equal(wanted.begin() + node->shards, wanted.end(),
                              done.begin() + node->shards);
   if (on_disk)
     config.engine->sync();
   else
     on_disk = config.engine->flush();
   ++node->worker.counters.flushes;
-  for (size_t shard = 0; shard < covered.size(); ++shard)
-    if (covered[shard] != done[shard]) {
-      node->worker.counters.flushed_writes += covered[shard] - done[shard];
-      self->send(askers[shard], flushed_atom::value, covered[shard]);
+  for (size_t shard = 0; shard < wanted.size(); ++shard)
+    if (wanted[shard] != done[shard]) {
+      node->worker.counters.flushed_writes += wanted[shard] - done[shard];
+      self->send(askers[shard], flushed_atom::value, wanted[shard]);
     }
-  done = covered;
+  done = wanted;
   if (config.flushed && on_disk)
     config.flushed(done);
 }
