@@ -25,7 +25,14 @@ std::string extension_path(compression x) {
 uint64_t memtables_mb(const wiredtiger_options& options) {
   // A larger memtable would lengthen recovery.
   constexpr uint64_t max_mb_per_shard = 128;
-  return std::min(options.cache_mb / 6, max_mb_per_shard * options.shards);
+  // A smaller one would multiply the work of compaction.
+  constexpr uint64_t min_mb_per_shard = 16;
+  // WiredTiger keeps half of the cache, and all of this.
+  auto kept = std::min<uint64_t>(options.cache_mb, 64);
+  auto raised = std::min({min_mb_per_shard * options.shards,
+                          options.cache_mb / 2, options.cache_mb - kept});
+  return std::clamp(options.cache_mb / 6, raised,
+                    max_mb_per_shard * options.shards);
 }
 
 uint64_t wiredtiger_cache_mb(const wiredtiger_options& options) {

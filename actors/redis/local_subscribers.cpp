@@ -127,7 +127,6 @@ int64_t local_subscribers::deliver(const publication& x) {
 }
 
 void local_subscribers::limit_backlog() {
-  backlog.report();
   if (!backlog.exceeds(backlog.limit()))
     return;
   std::vector<std::pair<size_t, uint64_t>> backlogs;

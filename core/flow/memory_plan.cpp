@@ -13,6 +13,8 @@ constexpr uint64_t shard_mb = 8;
 
 /// An LSM table does not open with much less.
 constexpr uint64_t min_cache_mb = 48;
+/// Three eighths of the cache may hold memtables, and each should have 16 MB.
+constexpr uint64_t cache_mb_per_shard = 48;
 /// The size of the largest request and of the largest reply.
 constexpr uint64_t min_buffer_mb = 32;
 constexpr uint64_t min_raft_log_mb = 16;
@@ -78,8 +80,10 @@ memory_plan plan_at_level(const memory_request& request, uint64_t cache_mb,
 
 memory_plan plan_memory(const memory_request& request) {
   if (request.limit_mb == 0) {
-    auto x = plan_at_level(
-      request, request.cache_mb.value_or(memory_plan{}.cache_mb), full_level);
+    auto cache_mb
+      = std::max(memory_plan{}.cache_mb, cache_mb_per_shard * request.shards);
+    auto x
+      = plan_at_level(request, request.cache_mb.value_or(cache_mb), full_level);
     x.scripts_mb = 0;
     return x;
   }

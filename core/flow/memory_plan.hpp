@@ -30,7 +30,7 @@ struct memory_request {
 /// The initial values are those of a node without a limit. None of them has to
 /// match on other nodes, or limits the size of a value or request.
 struct memory_plan {
-  /// storage.cache-mb.
+  /// storage.cache-mb. More with over five shards.
   uint64_t cache_mb = 256;
   /// limits.inflight-mb.
   uint64_t inflight_mb = 256;

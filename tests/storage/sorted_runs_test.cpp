@@ -3,6 +3,7 @@
 #define CAF_SUITE storage.sorted_runs
 
 #include "covey/storage/layout.hpp"
+#include "covey/storage/wiredtiger_config.hpp"
 #include "covey/tests/storage/every_engine.hpp"
 
 #include <atomic>
@@ -224,6 +225,56 @@ CAF_TEST(a read by another session brings a row into memory) {
   for (uint64_t i = 5000; i < 6000; ++i)
     absent_but_read += writer->needs_disk(0, key(i));
   CAF_CHECK_LESS(absent_but_read, 60);
+}
+
+CAF_TEST(a session follows a new memtable while an old view is still read) {
+  open();
+  fill(0, 1, 10);
+  auto reader = store->open_session();
+  CAF_CHECK_EQUAL(read(*reader, 0, key(0)), expected[key(0)]);
+  store->open_session()->scan(0, "", "", [&](auto, auto) {
+    fill(1, 1000, 1000);
+    fill(0, 1, 20);
+    CAF_CHECK_EQUAL(read(*reader, 0, key(0)), expected[key(0)]);
+    return false;
+  });
+}
+
+CAF_TEST(a node with many workers compacts all shards with several threads) {
+  options.shards = 3;
+  options.workers = 8;
+  open();
+  size_t flush_threads = 0;
+  wait_until([&flush_threads] {
+    flush_threads = 0;
+    for (const auto& task :
+         std::filesystem::directory_iterator{"/proc/self/task"}) {
+      std::string name;
+      std::ifstream{task.path() / "comm"} >> name;
+      flush_threads += name == "covey.flush";
+    }
+    return flush_threads >= 2;
+  });
+  CAF_CHECK_EQUAL(flush_threads, 2U);
+  for (table_id table = 0; table < options.shards; ++table)
+    write(*writer, table, key(0), std::string(300 << 10, 'v'));
+  wait_until([this] {
+    return figure("memtable_flushes") == options.shards;
+  });
+}
+
+CAF_TEST(a shard has a memtable of 16 MB unless the cache is too small) {
+  auto memtable_mb = [](uint64_t cache_mb, uint32_t shards) {
+    wiredtiger_options x;
+    x.cache_mb = cache_mb;
+    x.shards = shards;
+    return memtable_limit(x) >> 20;
+  };
+  CAF_CHECK_EQUAL(memtable_mb(192, 1), 32U);
+  CAF_CHECK_EQUAL(memtable_mb(192, 5), 16U);
+  CAF_CHECK_EQUAL(memtable_mb(1152, 32), 16U);
+  CAF_CHECK_EQUAL(memtable_mb(192, 32), 3U);
+  CAF_CHECK_EQUAL(memtable_mb(48, 1), 8U);
 }
 
 CAF_TEST(writes are stopped when the memtable cannot be flushed) {

@@ -57,11 +57,15 @@ void for_random_nodes(Check check) {
 } // namespace
 
 CAF_TEST(a node without a limit has the defaults of earlier releases) {
-  auto x = node_with(0, 8);
+  auto x = node_with(0, 5);
   CAF_CHECK_EQUAL(budgets_of(plan_memory(x)),
                   (budgets{256, 256, 256, 64, 512, 128, 64, 0}));
   x.link_mb = 100;
   CAF_CHECK_EQUAL(plan_memory(x).all_links_mb, 800U);
+}
+
+CAF_TEST(without a limit the cache grows with the shards) {
+  CAF_CHECK_EQUAL(plan_memory(node_with(0, 32)).cache_mb, 1536U);
 }
 
 CAF_TEST(the budgets for common containers) {
