@@ -169,6 +169,8 @@ struct data_directory::impl {
   markers marks;
   /// The parts of the first shard's mark that count Raft commits, by worker.
   std::vector<uint64_t> partition_sequences;
+  /// Of shard 0 alone.
+  uint64_t first_sequence = 0;
   uint64_t previous_run = 0;
   /// That others have met: later than the previous one if this is an old copy.
   uint64_t newest_run = 0;
@@ -234,6 +236,9 @@ struct data_directory::impl {
       newest_run = std::max(newest_run, run);
     marks.flushed = std::move(held.sequences);
     partition_sequences = std::move(held.partition_sequences);
+    first_sequence = marks.flushed.front()
+                     - std::accumulate(partition_sequences.begin(),
+                                       partition_sequences.end(), uint64_t{0});
     earlier_runs = std::move(held.runs);
     // Of an earlier version, or new.
     if (earlier_runs.empty())
@@ -328,12 +333,16 @@ void data_directory::note_flushed(const std::vector<uint64_t>& sequences,
   auto& hosts = x.partition_sequences;
   COVEY_CHECK(x.inside && sequences.size() >= flushed.size()
               && sequences.size() <= flushed.size() + hosts.size());
-  flushed.front() -= std::accumulate(hosts.begin(), hosts.end(), uint64_t{0});
   for (size_t i = 0; i < sequences.size(); ++i) {
-    auto& mark = i < flushed.size() ? flushed[i] : hosts[i - flushed.size()];
-    mark = std::max(mark, sequences[i]);
+    // The first mark is the sum of these sequences.
+    auto& sequence = i == 0               ? x.first_sequence
+                     : i < flushed.size() ? flushed[i]
+                                          : hosts[i - flushed.size()];
+    auto rise = sequences[i] - std::min(sequences[i], sequence);
+    sequence += rise;
+    if (i == 0 || i >= flushed.size())
+      flushed.front() += rise;
   }
-  flushed.front() += std::accumulate(hosts.begin(), hosts.end(), uint64_t{0});
   bool sync = !x.ever_synced || now_ms - x.synced_ms >= sync_period_ms;
   x.write_marks(sync);
   if (sync) {
