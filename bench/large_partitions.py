@@ -3,7 +3,9 @@
 
 The node has one worker. It first serves 100,000 keys, and then all keys, with 100-byte values and
 uniformly random access. Last, one client reads a second, small keyspace: alone, and while others
-read the large keyspace and its file is dropped from the page cache.
+read the large keyspace and its files are dropped from the page cache.
+
+With --load-only, it instead stores the keys in scattered order, and times each tenth and a restart.
 """
 
 import argparse
@@ -21,8 +23,9 @@ from typing import Any
 import checkout  # noqa: F401
 from partitions import wait_until_healthy
 from redis_types import VALUE, connect, encode, exchange, print_header, print_row
-from tests.harness.cluster import PORT_POOL, Cluster
+from tests.harness.cluster import PORT_POOL, Cluster, wait_until
 from tests.harness.resources import memory_mb
+from tests.harness.resp import Connection
 
 CACHED_KEYS = 100_000
 # redis-benchmark replaces each placeholder with a number of 12 digits.
@@ -59,14 +62,50 @@ def measure_keys(port: int, side: int, requests: int) -> None:
         measure(f"{command[0]}, {side * side:,} keys", line)
 
 
+def row_files(node: Any) -> list[pathlib.Path]:
+    return [node.data / "rows.wt", *node.data.glob("run.rows.*")]
+
+
+def written_bytes(node: Any) -> int:
+    text = pathlib.Path(f"/proc/{node.process.pid}/io").read_text()
+    return int(text.split("wchar:")[1].split()[0])
+
+
+def measure_load(node: Any, port: int, keys: int) -> None:
+    """Among 10^9 x 10^9 possible keys, nearly every SET creates one."""
+    key = "__rand_int__:__rand_int__"
+    tenth = keys // 10
+    print_header("Keys", "SET/s", "Bytes written per byte", "Peak memory, MB")
+    for i in range(1, 11):
+        began, before = time.monotonic(), written_bytes(node)
+        line = benchmark(port, 10**9, "-c", 48, "-P", 16, "-n", tenth, "SET", key, VALUE)
+        subprocess.run(line, capture_output=True, check=True)
+        rate = tenth / (time.monotonic() - began)
+        ratio = (written_bytes(node) - before) / (tenth * (len(key) + len(VALUE)))
+        print_row(f"{i * tenth:,}", f"{rate:,.0f}", f"{ratio:.1f}", f"{memory_mb(node):,}")
+    node.kill()
+    began = time.monotonic()
+    node.start()
+
+    def count_keys() -> int:
+        with contextlib.suppress(OSError), Connection(port) as link:
+            reply = link.run(["DBSIZE"])
+            return int(reply[1:]) if reply.startswith(":") else 0
+        return 0
+
+    wait_until(count_keys, 600, "the node serves its keys")
+    print(f"\nAfter kill -9: {count_keys():,} keys in {time.monotonic() - began:.1f} s.")
+
+
 @contextlib.contextmanager
 def cold_reads(node: Any, port: int, side: int) -> Iterator[None]:
     is_over = threading.Event()
 
     def drop_pages() -> None:
-        with open(node.data / "rows.wt", "rb") as file:
-            while not is_over.wait(0.05):
-                os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+        while not is_over.wait(0.05):
+            for path in row_files(node):
+                with contextlib.suppress(FileNotFoundError), open(path, "rb") as file:
+                    os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
     line = benchmark(port, side, "-c", 8, "-l", "GET", KEY)
     dropper = threading.Thread(target=drop_pages)
@@ -87,6 +126,7 @@ def main() -> None:
     parser.add_argument("--cache-mb", type=int, default=32)
     parser.add_argument("--requests", type=int, default=400_000, help="of each measurement")
     parser.add_argument("--cgroup", type=pathlib.Path, help="a cgroup with a memory limit to join")
+    parser.add_argument("--load-only", action="store_true")
     asked = parser.parse_args()
     port = int(PORT_POOL.take())
     knobs = {"storage.cache-mb": asked.cache_mb, "runtime.workers": 1, "redis.port": port}
@@ -97,6 +137,9 @@ def main() -> None:
         node = cluster["n1"]
         if asked.cgroup:
             (asked.cgroup / "cgroup.procs").write_text(str(node.process.pid))
+        if asked.load_only:
+            measure_load(node, port, asked.keys)
+            return
         small, large = math.isqrt(CACHED_KEYS), math.isqrt(asked.keys)
         for side in small, large:
             load(port, side)
@@ -108,8 +151,8 @@ def main() -> None:
         measure("GET in a small keyspace, alone", neighbour)
         with cold_reads(node, port, large):
             measure("The same during cold reads", neighbour)
-        file_mb = (node.data / "rows.wt").stat().st_size >> 20
-        print(f"\nPeak memory: {memory_mb(node):,} MB. File of the rows: {file_mb:,} MB.")
+        file_mb = sum(x.stat().st_size for x in row_files(node)) >> 20
+        print(f"\nPeak memory: {memory_mb(node):,} MB. Files of the rows: {file_mb:,} MB.")
     finally:
         cluster.kill_all()
         cluster.close()

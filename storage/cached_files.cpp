@@ -41,8 +41,11 @@ uint64_t size_or_zero(const std::string& path) {
 
 } // namespace
 
-cached_files::cached_files(std::vector<std::string> paths, uint64_t max_bytes)
-  : paths_(std::move(paths)), max_bytes_(max_bytes) {
+cached_files::cached_files(std::string directory,
+                           std::vector<std::string> prefixes,
+                           uint64_t max_bytes)
+  : directory_(std::move(directory)), prefixes_(std::move(prefixes)),
+    max_bytes_(max_bytes) {
   check(false);
   worker_.start("covey.cache", [this] {
     auto may_load = checks_before_load_ == 0;
@@ -54,16 +57,28 @@ cached_files::cached_files(std::vector<std::string> paths, uint64_t max_bytes)
   });
 }
 
+std::vector<std::string> cached_files::list_paths() const {
+  std::vector<std::string> result;
+  std::error_code code;
+  for (std::filesystem::directory_iterator i{directory_, code}, end; i != end;
+       i.increment(code))
+    for (const auto& prefix : prefixes_)
+      if (i->path().filename().native().rfind(prefix, 0) == 0)
+        result.push_back(i->path().string());
+  return result;
+}
+
 bool cached_files::check(bool may_load) {
+  auto paths = list_paths();
   uint64_t total = 0;
-  for (const auto& path : paths_)
+  for (const auto& path : paths)
     total += size_or_zero(path);
   if (total > max_bytes_) {
     are_cached_ = false;
     return false;
   }
   auto lacks_parts = false;
-  for (const auto& path : paths_) {
+  for (const auto& path : paths) {
     int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
     if (file < 0)
       continue;

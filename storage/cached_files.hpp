@@ -15,9 +15,10 @@ namespace covey::storage {
 /// they are small, it loads their missing parts on its own thread.
 class cached_files {
 public:
-  /// Files that together exceed `max_bytes` never count as cached. A file that
-  /// does not exist is empty.
-  cached_files(std::vector<std::string> paths, uint64_t max_bytes);
+  /// Of the files in `directory` whose names have one of the prefixes. They
+  /// never count as cached if together they exceed `max_bytes`.
+  cached_files(std::string directory, std::vector<std::string> prefixes,
+               uint64_t max_bytes);
 
   /// As of the last check. Safe to call from any thread.
   bool are_cached() const {
@@ -25,10 +26,12 @@ public:
   }
 
 private:
+  std::vector<std::string> list_paths() const;
   /// Returns whether any part was missing.
   bool check(bool may_load);
 
-  std::vector<std::string> paths_;
+  std::string directory_;
+  std::vector<std::string> prefixes_;
   uint64_t max_bytes_;
   std::atomic<bool> are_cached_{false};
   /// Checks until the next load, so that a machine that is short of memory does

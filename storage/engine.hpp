@@ -138,6 +138,14 @@ public:
     table_id table, std::string_view from, std::string_view to,
     const std::function<bool(std::string_view, std::string_view)>& visit)
     = 0;
+
+  /// Says that the caller can repeat the open transaction's writes to
+  /// `partition_rows_table`. A crash may then lose them even after a flush.
+  virtual void skip_log() {}
+  /// Waits until such writes are as safe as any other commit.
+  virtual status save_unlogged_rows() {
+    return status::ok;
+  }
 };
 
 /// The store of one node. Sessions may be used from different threads, each
@@ -160,6 +168,16 @@ public:
   virtual status add_partition_tables() {
     return status::ok;
   }
+
+  /// The only kind of session that may use `partition_rows_table`. It cannot
+  /// use record tables, or read rows in a transaction that has written some.
+  virtual std::unique_ptr<session> open_partition_session() {
+    return open_session();
+  }
+
+  /// Whether that table may be converted to sorted runs once it outgrows the
+  /// cache. Release 0.4 cannot open the store then. Initially false.
+  virtual void allow_rows_in_runs(bool) {}
 
   /// Whether their rows can be read without waiting for the disk, as of about
   /// a second ago. Cheap enough to call for every transaction.

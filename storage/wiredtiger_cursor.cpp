@@ -44,6 +44,10 @@ bool wiredtiger_cursor::next() {
   return error_ == 0 && moved(cursor_->next(cursor_));
 }
 
+bool wiredtiger_cursor::previous() {
+  return error_ == 0 && moved(cursor_->prev(cursor_));
+}
+
 bool wiredtiger_cursor::insert(std::string_view key, std::string_view value) {
   if (error_ != 0)
     return false;

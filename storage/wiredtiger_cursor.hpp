@@ -60,6 +60,7 @@ public:
   /// Moves to the last key that is not greater than `key`.
   bool seek_floor(std::string_view key);
   bool next();
+  bool previous();
   bool insert(std::string_view key, std::string_view value);
   /// Closing a bulk cursor checkpoints and syncs its file. Returns `error()`.
   int close();

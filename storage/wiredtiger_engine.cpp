@@ -4,7 +4,7 @@
 #include "covey/storage/cached_files.hpp"
 #include "covey/storage/file_system.hpp"
 #include "covey/storage/marker_file.hpp"
-#include "covey/storage/runs/run_store.hpp"
+#include "covey/storage/runs/row_store.hpp"
 #include "covey/storage/tree_shrinker.hpp"
 #include "covey/storage/wiredtiger_config.hpp"
 #include "covey/storage/wiredtiger_connection.hpp"
@@ -45,10 +45,6 @@ uint64_t disk_bytes_for(const write_backlog& backlog,
          + backlog.log_files_to_prepare * (options.log_file_mb << 20);
 }
 
-std::string partition_rows_file(const wiredtiger_options& options) {
-  return options.directory + "/" + table_name(partition_rows_table) + ".wt";
-}
-
 class wiredtiger_engine final : public engine {
 public:
   /// Takes over `connection`. `start` must be called before anything else.
@@ -58,7 +54,8 @@ public:
       flush_session_(connection_->open_session()),
       upkeep_session_(connection_->open_session()),
       checkpoint_session_(connection_->open_session()),
-      partition_files_({partition_rows_file(options)}, options.cache_mb << 20) {
+      partition_files_(options.directory, {"rows.wt", "run.rows."},
+                       options.cache_mb << 20) {
     COVEY_CHECK(flush_session_ != nullptr && upkeep_session_ != nullptr
                 && checkpoint_session_ != nullptr);
     std::chrono::seconds interval{options_.checkpoint_interval_s};
@@ -67,6 +64,8 @@ public:
   }
 
   ~wiredtiger_engine() override {
+    saver_.stop();
+    rows_.reset();
     runs_.reset();
     {
       std::lock_guard<std::mutex> lock{flush_mutex_};
@@ -75,7 +74,6 @@ public:
     wake_.notify_one();
     if (syncer_.joinable())
       syncer_.join();
-    saver_.stop();
     COVEY_CHECK(connection_->open_sessions == 0);
     // Closing makes a checkpoint too, but beside the engine's own threads.
     checkpoint();
@@ -98,7 +96,13 @@ public:
       runs_ = std::make_unique<run_store>(options_, *connection_, [this] {
         sync();
       });
+      rows_
+        = std::make_unique<row_store>(options_, *connection_, *runs_, [this] {
+            saver_.wake();
+          });
       error = runs_->recover(state);
+      if (error.empty())
+        error = rows_->recover();
     }
     if (!error.empty())
       return error;
@@ -108,10 +112,6 @@ public:
       syncer_ = std::thread{[this] {
         sync_now_and_then();
       }};
-    saver_.start("covey.trees", [this] {
-      save_and_shrink();
-      return false;
-    });
     connection_->start_serving();
     if (options_.type == table_type::lsm)
       connection_->log("storage.table-type lsm is deprecated: set it to runs "
@@ -119,6 +119,11 @@ public:
                        false);
     if (runs_ && options_.compacts)
       runs_->start_threads();
+    saver_.start("covey.trees", [this] {
+      save_and_shrink();
+      return rows_ && options_.compacts && has_partition_tables_
+             && rows_->step();
+    });
     return {};
   }
 
@@ -150,6 +155,15 @@ public:
         return connection_->translate(code);
     has_partition_tables_ = true;
     return status::ok;
+  }
+
+  std::unique_ptr<session> open_partition_session() override {
+    return rows_ ? rows_->open_session() : open_session();
+  }
+
+  void allow_rows_in_runs(bool is_allowed) override {
+    if (rows_)
+      rows_->allow_conversion(is_allowed);
   }
 
   bool partition_tables_are_cached() const override {
@@ -209,8 +223,10 @@ public:
     result.emplace_back("partitions_cached", partition_tables_are_cached());
     result.emplace_back("disk_free_bytes",
                         free_bytes(options_.directory).value_or(0));
-    if (runs_)
+    if (runs_) {
       runs_->add_statistics(result);
+      result.emplace_back("unconverted_row_bytes", rows_->unconverted_bytes());
+    }
     return result;
   }
 
@@ -237,7 +253,7 @@ private:
     // Not back and forth with every megabyte.
     auto margin = connection_->disk_full ? floor / 16 : 0;
     // Compaction may use half of the floor.
-    auto working = runs_ ? runs_->working_space() : 0;
+    auto working = runs_ ? runs_->working_space() + rows_->working_space() : 0;
     auto needed = std::max(floor, floor / 2 + working) + margin
                   + disk_bytes_for(backlog, options_);
     disk_room_ = free - std::min<uint64_t>(free, needed);
@@ -397,10 +413,13 @@ private:
   std::atomic<uint64_t> logged_at_save_{0};
   std::map<table_id, tree_shrinker> shrinkers_;
   wiredtiger_file_watch missing_files_;
-  /// Writes checkpoints that make room, and runs the shrinkers and the watch.
+  /// Writes checkpoints that make room, and runs the shrinkers, the watch and
+  /// the steps of `rows_`.
   background_worker saver_;
   /// The record tables, unless they are trees.
   std::unique_ptr<run_store> runs_;
+  /// Exists with `runs_`.
+  std::unique_ptr<row_store> rows_;
 };
 
 } // namespace

@@ -34,6 +34,9 @@ struct wiredtiger_options {
   /// False leaves the files as they are: no flushes, merges or conversion. For
   /// reading only, because the memtables would fill up.
   bool compacts = true;
+  /// False keeps the rows of linearizable keyspaces in their B-tree, and makes
+  /// `reshard` put them back there.
+  bool allows_rows_in_runs = true;
   /// False neither writes nor heeds `damage_file`, for checks of the store.
   bool remembers_damage = true;
   /// Is told of every error of a file, whichever thread meets it. May be null.

@@ -19,6 +19,8 @@ constexpr std::string_view layout_name = "covey store ";
 constexpr std::string_view layout_title = "covey store 1";
 /// Releases without sorted runs would serve stale data, and refuse this title.
 constexpr std::string_view runs_layout_title = "covey store 2";
+/// The same for the rows of linearizable keyspaces.
+constexpr std::string_view rows_layout_title = "covey store 3";
 
 /// What is fixed at creation, by the names of its knobs.
 std::vector<std::pair<std::string, std::string>>
@@ -28,8 +30,9 @@ fixed_knobs(const wiredtiger_options& options) {
           {"storage.compression", to_string(options.compressor)}};
 }
 
-std::string layout_text(const wiredtiger_options& options) {
-  std::string result{options.type == table_type::runs ? runs_layout_title
+std::string layout_text(const wiredtiger_options& options,
+                        std::string_view runs_title = runs_layout_title) {
+  std::string result{options.type == table_type::runs ? runs_title
                                                       : layout_title};
   result += '\n';
   for (const auto& [knob, value] : fixed_knobs(options))
@@ -64,7 +67,8 @@ bool check_layout(const wiredtiger_options& options, const std::string& path,
   std::istringstream in{text};
   std::string title;
   std::getline(in, title);
-  auto known = title == layout_title || title == runs_layout_title;
+  auto known = title == layout_title || title == runs_layout_title
+               || title == rows_layout_title;
   if (!known && !in.eof()
       && title.compare(0, layout_name.size(), layout_name) == 0) {
     error = path + " specifies the unsupported format \"" + title
@@ -75,7 +79,7 @@ bool check_layout(const wiredtiger_options& options, const std::string& path,
   for (const auto& [knob, value] : fixed_knobs(options)) {
     std::string name;
     std::string created;
-    if (!known || has_runs != (title == runs_layout_title)
+    if (!known || has_runs == (title == layout_title)
         || !(in >> name >> created) || name != knob
         || (created != value
             && !is_possible_layout(options.directory, knob, created))) {
@@ -209,6 +213,19 @@ std::optional<uint32_t> stored_shards(const std::string& directory) {
 table_type stored_table_type(const std::string& directory) {
   failure ignored;
   return stored_type(read_file(directory + "/LAYOUT", ignored).value_or(""));
+}
+
+bool has_rows_in_runs(const std::string& directory) {
+  failure ignored;
+  auto text = read_file(directory + "/LAYOUT", ignored).value_or("");
+  return text.substr(0, text.find('\n')) == rows_layout_title;
+}
+
+failure record_rows_in_runs(const wiredtiger_options& options) {
+  failure error;
+  replace_file(options.directory + "/LAYOUT",
+               layout_text(options, rows_layout_title), error);
+  return error;
 }
 
 std::optional<store_state> prepare_store(wiredtiger_options& options,

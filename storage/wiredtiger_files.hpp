@@ -31,6 +31,12 @@ std::optional<uint32_t> stored_shards(const std::string& directory);
 /// The table type of the store in `directory`, or `runs` if there is none.
 table_type stored_table_type(const std::string& directory);
 
+/// Whether LAYOUT says that the rows of linearizable keyspaces are in sorted
+/// runs, or are being converted.
+bool has_rows_in_runs(const std::string& directory);
+/// Makes it say so. Release 0.4 refuses the store from then on.
+failure record_rows_in_runs(const wiredtiger_options& options);
+
 /// The store was created with `created`, and `knob` says `value`.
 failure other_layout(const wiredtiger_options& options, const std::string& knob,
                      const std::string& value, const std::string& created);

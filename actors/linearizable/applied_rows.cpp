@@ -10,8 +10,8 @@ namespace covey {
 namespace {
 
 storage::key_range rows_with_prefix(storage::table_id table,
-                                    const std::string& prefix) {
-  return {table, prefix, core::prefix_end(prefix)};
+                                    std::string_view prefix) {
+  return {table, std::string{prefix}, core::prefix_end(std::string{prefix})};
 }
 
 } // namespace
@@ -60,6 +60,7 @@ void applied_rows::tick(uint64_t now_us, bool is_urgent, bool has_quota) {
   auto max_age_us = std::min(options_.max_age_us,
                              has_quota ? max_age_with_quota_us : UINT64_MAX);
   ticked_us_ = now_us;
+  has_ticked_ = true;
   may_collect_ = true;
   awaits_tick_ = false;
   if (ledger_.has_news()) {
@@ -109,7 +110,7 @@ std::shared_ptr<storage::upkeep_step> applied_rows::next_step() {
 std::vector<uint32_t> applied_rows::finish(storage::upkeep_step& step) {
   has_step_ = false;
   usage_.finish(step.outcome, ticked_us_);
-  awaits_tick_ = step.outcome != storage::status::ok;
+  awaits_tick_ = step.outcome != storage::status::ok || step.should_pause;
   if (auto* ranges = std::exchange(deleting_, nullptr))
     ranges->insert(ranges->begin(), step.doomed.begin(), step.doomed.end());
   cursor_ = step.rows ? step.cursor : std::string{};

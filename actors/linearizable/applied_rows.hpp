@@ -7,6 +7,8 @@
 #include "covey/core/linearizable/write_out_ledger.hpp"
 #include "covey/storage/partitions/upkeep_step.hpp"
 
+#include <utility>
+
 namespace covey {
 
 struct applied_rows_options {
@@ -20,8 +22,7 @@ struct applied_rows_options {
   std::optional<uint64_t> count_pace{};
 };
 
-/// Decides when to write a memtable out, and which rows to delete, in steps of
-/// one transaction each.
+/// Decides when to write a memtable out, and which rows to delete, in steps.
 class applied_rows {
 public:
   explicit applied_rows(const applied_rows_options& options);
@@ -65,6 +66,10 @@ public:
   /// Allows one more step that deletes rows. `is_urgent`: write out at once.
   /// `has_quota`: write out soon, because only rows in the table count.
   void tick(uint64_t now_us, bool is_urgent, bool has_quota = false);
+  /// Whether `tick` was called since the last call.
+  bool take_tick() {
+    return std::exchange(has_ticked_, false);
+  }
   /// Null if there is nothing to do, or the last step has not finished.
   std::shared_ptr<storage::upkeep_step> next_step();
   /// Takes that step back; one that failed is repeated after a tick. Returns
@@ -83,6 +88,7 @@ private:
   std::optional<uint64_t> filling_since_us_;
   bool is_due_ = false;
   bool has_step_ = false;
+  bool has_ticked_ = false;
   bool awaits_tick_ = false;
   bool may_collect_ = false;
   std::string cursor_;

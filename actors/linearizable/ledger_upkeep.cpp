@@ -13,6 +13,8 @@ struct ledger_upkeep::job {
   std::optional<uint32_t> scanned_space;
   /// Otherwise a space that has a count is not scanned.
   bool is_scrub = false;
+  /// A leader has just read most of the rows that are replaced.
+  std::shared_ptr<const storage::shared_row_cache> cache;
 
   core::scan_step scan{};
   /// The spaces that the step has used, and whether each has a count.
@@ -26,8 +28,9 @@ storage::upkeep_step::row_list
 ledger_upkeep::job::run(storage::session& tables,
                         const std::vector<storage::packed_row>& rows) {
   struct open_ledger {
-    open_ledger(storage::session& session, uint32_t space)
-      : table(session, space), ledger(table), loaded(ledger.encode()),
+    open_ledger(storage::session& session, uint32_t space,
+                const storage::shared_row_cache* cached)
+      : table(session, space, cached), ledger(table), loaded(ledger.encode()),
         was_active(ledger.is_active()) {}
 
     table_rows table;
@@ -37,7 +40,7 @@ ledger_upkeep::job::run(storage::session& tables,
   };
   std::map<uint32_t, open_ledger> open;
   auto ledger_of = [&](uint32_t space) -> open_ledger& {
-    return open.try_emplace(space, tables, space).first->second;
+    return open.try_emplace(space, tables, space, cache.get()).first->second;
   };
   if (scanned_space) {
     // A failed scan must not fail the lookups that follow.
@@ -81,6 +84,7 @@ void ledger_upkeep::join(storage::upkeep_step& step, uint64_t now_us) {
   if (!is_enabled_)
     return;
   job_ = std::make_shared<job>();
+  job_->cache = step.cache;
   if (wants_step(now_us)) {
     job_->is_scrub = unchecked_.empty();
     const auto& spaces = job_->is_scrub ? tracked_ : unchecked_;

@@ -5,7 +5,7 @@ namespace covey {
 partition_helper_actor::behavior_type partition_helper(
   partition_helper_actor::stateful_pointer<partition_helper_state> self,
   storage::engine* engine) {
-  self->state.session = engine->open_session();
+  self->state.session = engine->open_partition_session();
   return {[self](partition_job& job) {
     job.run(*self->state.session);
     return job.id;

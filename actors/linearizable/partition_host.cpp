@@ -254,6 +254,8 @@ void partition_host_state::tick() {
     return;
   is_upgraded_ = all_support(core::feature::string_pieces, *node_);
   has_failure_codes_ = all_support(core::feature::release_0_5, *node_);
+  // Both need every member at release 0.5.
+  config_.engine->allow_rows_in_runs(has_failure_codes_);
   if (splits_)
     splits_->update(*view_, now_ms);
   advance_splits();

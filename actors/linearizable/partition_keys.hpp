@@ -5,6 +5,9 @@
 
 #include "covey/core/base/bytes.hpp"
 
+#include <algorithm>
+#include <cstring>
+#include <endian.h>
 #include <string>
 
 namespace covey::partition_key {
@@ -26,12 +29,16 @@ inline std::string entry(uint32_t space, uint64_t index) {
   return result;
 }
 
-/// Overwrites `buffer` with a key of the rows table.
-inline const std::string& row(uint32_t space, std::string_view key,
-                              std::string& buffer) {
-  buffer.clear();
-  core::byte_writer{buffer}.u32(space);
-  return buffer.append(key);
+/// Builds a key of the rows table at the start of `buffer`, which only grows.
+inline std::string_view row(uint32_t space, std::string_view key,
+                            std::string& buffer) {
+  auto prefix = htobe32(space);
+  auto size = sizeof(prefix) + key.size();
+  if (buffer.size() < size)
+    buffer.resize(size);
+  std::memcpy(buffer.data(), &prefix, sizeof(prefix));
+  std::copy(key.begin(), key.end(), buffer.begin() + sizeof(prefix));
+  return {buffer.data(), size};
 }
 
 } // namespace covey::partition_key

@@ -38,6 +38,13 @@ std::string state_key(const core::partition_id& id) {
   return partition_key::state_tag + encode_partition_id(id);
 }
 
+void note_settings(std::string_view effects, core::partition_settings& out) {
+  core::for_each_effect(effects, [&out](std::string_view key, auto value) {
+    if (key == core::row_key::settings)
+      out = core::decode_settings(value.value_or(""));
+  });
+}
+
 } // namespace
 
 partition_store::partition_store(storage::engine& engine,
@@ -45,11 +52,13 @@ partition_store::partition_store(storage::engine& engine,
                                  const applied_rows_options& options)
   : engine_(engine), share_(share), rows_(options) {
   check(engine.add_partition_tables());
-  session_ = engine.open_session();
+  session_ = engine.open_partition_session();
 }
 
 partition_store::~partition_store() {
   fence_->close();
+  if (!failed() && !in_transaction_)
+    store_progress();
 }
 
 void partition_store::check(storage::status result) {
@@ -225,6 +234,7 @@ void partition_store::put(storage::table_id table, std::string_view key,
 }
 
 void partition_store::put_state(uint32_t space) {
+  unstored_.erase(space);
   const auto& [id, state, settings] = copies_.at(space);
   auto written = rows_.ledger().written(space);
   auto has_all_rows = written >= state.applied;
@@ -248,19 +258,12 @@ void partition_store::put_entry(uint32_t space, const core::raft::entry& x) {
     std::string{}.swap(value_);
 }
 
-void partition_store::note_settings(uint32_t space, std::string_view effects) {
-  core::for_each_effect(effects, [&](std::string_view key, auto value) {
-    if (key == core::row_key::settings)
-      copies_.at(space).settings = core::decode_settings(value.value_or(""));
-  });
-}
-
 void partition_store::apply(uint32_t space, const core::raft::entry& x,
                             std::string_view end) {
   require(rows_.apply(space, x.effects.view(), end));
   rows_.ledger().applied(space, x.index);
   if (x.effects.size() <= core::max_settings_effects_bytes)
-    note_settings(space, x.effects.view());
+    note_settings(x.effects.view(), copies_.at(space).settings);
 }
 
 void partition_store::put_snapshot_step(uint32_t space,
@@ -279,7 +282,7 @@ void partition_store::put_snapshot_step(uint32_t space,
       put(storage::partition_rows_table, partition_key::row(space, key, key_),
           value);
     }));
-  note_settings(space, step.page.view());
+  note_settings(step.page.view(), copies_.at(space).settings);
   rows_.ledger().released(space, step.to.index);
 }
 
@@ -287,6 +290,7 @@ void partition_store::discard(uint32_t space) {
   put(raft_log, partition_key::tagged(partition_key::garbage_tag, space),
       encode_partition_id(copies_.at(space).id));
   copies_.erase(space);
+  unstored_.erase(space);
   rows_.discard(space);
 }
 
@@ -305,12 +309,19 @@ void partition_store::write(uint32_t& space, const core::raft::output& out) {
   for (const auto& entry : out.committed)
     apply(space, entry, {});
   if (out.state) {
-    copies_.at(space).state = *out.state;
+    auto& state = copies_.at(space).state;
+    auto is_only_progress
+      = !state.missing && !out.state->missing && state.term == out.state->term
+        && state.vote == out.state->vote && out.copy.steps.empty();
+    state = *out.state;
     if (!out.state->missing) {
       rows_.ledger().released(space, out.state->base.index);
       rows_.usage().track(space);
     }
-    put_state(space);
+    if (is_only_progress)
+      unstored_.insert(space);
+    else
+      put_state(space);
   }
   needs_flush_ = needs_flush_ || out.write != 0;
 }
@@ -324,20 +335,45 @@ void partition_store::commit() {
   auto counts = std::exchange(needs_flush_, false);
   if (counts)
     put_sequence(sequence_ + 1);
-  if (!std::exchange(in_transaction_, false))
-    return;
-  if (failed())
-    session_->rollback();
-  else
-    check(session_->commit());
+  if (std::exchange(in_transaction_, false)) {
+    if (failed())
+      session_->rollback();
+    else
+      check(session_->commit());
+  }
   rows_.commit();
   sequence_ += counts && !failed() ? 1 : 0;
 }
 
+bool partition_store::store_progress() {
+  if (unstored_.empty())
+    return true;
+  auto spaces = unstored_;
+  for (auto space : spaces)
+    put_state(space);
+  commit();
+  // Nothing is lost, so reads go on while this waits for space.
+  if (failure_ == storage::status::disk_full) {
+    failure_ = storage::status::ok;
+    unstored_ = std::move(spaces);
+  }
+  return !failed() && unstored_.empty();
+}
+
 void partition_store::schedule_upkeep(job_queue& jobs) {
-  auto step = failed() ? nullptr : rows_.next_step();
+  if (failed())
+    return;
+  auto step = rows_.next_step();
+  // The table must not get ahead of the stored applied index, and the log must
+  // keep all entries after the stored base.
+  auto is_stored = (rows_.take_tick() || step) && store_progress();
   if (!step)
     return;
+  if (!is_stored) {
+    step->outcome = storage::status::disk_full;
+    rows_.finish(*step);
+    return;
+  }
   auto run = [step, fence = fence_](storage::session& tables) {
     step->run(tables, *fence);
   };

@@ -5,6 +5,7 @@
 
 #include "covey/actors/linearizable/applied_rows.hpp"
 #include "covey/actors/linearizable/job_queue.hpp"
+#include "covey/core/base/flat_set.hpp"
 #include "covey/core/linearizable/batch.hpp"
 #include "covey/core/linearizable/partition_settings.hpp"
 #include "covey/core/raft/node.hpp"
@@ -46,7 +47,9 @@ public:
   /// Returns a space that is not in use, and that no other host can choose.
   uint32_t new_space(const core::partition_id& id);
 
-  /// Adds a replica's output to the open transaction. May change `space`.
+  /// Adds a replica's output to the open transaction. May change `space`. A
+  /// state in which only the applied index or the base has moved is stored
+  /// later: after a tick, before a step of upkeep, or by the destructor.
   void write(uint32_t& space, const core::raft::output& out);
   void remove(uint32_t space);
   /// Ends the transaction, if one is open. If anything in it must be flushed,
@@ -98,6 +101,9 @@ private:
   void load_entries(stored_replica& x);
   void put_sequence(uint64_t value);
   void put_state(uint32_t space);
+  /// Commits the states in `unstored_`. False after a failure or on a full
+  /// disk.
+  bool store_progress();
   void put_entry(uint32_t space, const core::raft::entry& x);
   void put_snapshot_step(uint32_t space, const core::raft::snapshot_step& step);
   void scan_log(std::string_view from, std::string_view to,
@@ -106,7 +112,6 @@ private:
            std::optional<std::string_view> value);
   /// Skips the rows from `end` on, unless `end` is empty.
   void apply(uint32_t space, const core::raft::entry& x, std::string_view end);
-  void note_settings(uint32_t space, std::string_view effects);
   void discard(uint32_t space);
 
   storage::engine& engine_;
@@ -119,6 +124,8 @@ private:
   uint64_t sequence_ = 0;
   uint32_t last_space_ = 0;
   std::map<uint32_t, copy> copies_;
+  /// The spaces whose state is newer than the stored one.
+  core::flat_set<uint32_t> unstored_;
   applied_rows rows_;
   std::shared_ptr<storage::upkeep_fence> fence_
     = std::make_shared<storage::upkeep_fence>();

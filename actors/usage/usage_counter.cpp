@@ -44,7 +44,7 @@ void usage_counter_state::start(const usage_counter_config& config,
                                 const node_context_ptr& node) {
   config_ = config;
   node_ = node;
-  session_ = config.engine->open_session();
+  session_ = config.engine->open_partition_session();
 }
 
 void usage_counter_state::read(const replica_report& replica,

@@ -157,7 +157,7 @@ bool check_partitions(storage::engine& engine) {
     key.remove_prefix(std::min(key.size(), sizeof(uint32_t)));
     damaged += core::is_valid_row(key, value) ? 0 : 1;
   };
-  auto session = engine.open_session();
+  auto session = engine.open_partition_session();
   auto is_readable
     = !store.failed()
       && visit_rows(*session, storage::partition_log_table, {}, {},
@@ -214,6 +214,7 @@ storage::wiredtiger_options engine_options_of(const node_config& config) {
   engine.workers = config.runtime.workers;
   engine.cache_mb = config.storage.cache_mb - row_cache_mb(config);
   engine.type = config.storage.table_type;
+  engine.allows_rows_in_runs = config.storage.linearizable_runs;
   engine.compressor = config.storage.compression;
   engine.leaf_page_kb = config.storage.leaf_page_kb;
   engine.checkpoint_log_mb = config.storage.checkpoint_log_mb;

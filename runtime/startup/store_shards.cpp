@@ -70,7 +70,12 @@ bool settle_shards(node_config& config,
   auto& shards = config.storage.shards;
   if (shards == 0)
     shards = stored.value_or(workers);
-  if (stored && *stored != shards)
+  auto restores_tree
+    = !config.storage.linearizable_runs && storage::has_rows_in_runs(directory);
+  if (restores_tree)
+    spdlog::info("node: storage.linearizable-runs is false, so the rows of "
+                 "linearizable keyspaces return to a B-tree");
+  if (stored && (*stored != shards || restores_tree))
     error = rewrite_store(config, *stored, failures);
   if (error.empty() && shards < workers)
     spdlog::info("node: only {} of {} workers do storage work, because the "

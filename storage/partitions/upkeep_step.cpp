@@ -5,6 +5,8 @@ namespace covey::storage {
 namespace {
 
 constexpr size_t max_step_bytes = 1 << 20;
+/// A smaller write-out is cheaper to log than to keep as a sorted run.
+constexpr size_t min_unlogged_bytes = 512 << 10;
 
 using row_names = std::vector<std::pair<table_id, std::string>>;
 
@@ -51,18 +53,44 @@ status take_doomed_rows(upkeep_step& x, session& tables, row_names& out) {
   return result;
 }
 
-status commit_step(session& tables, const std::vector<packed_row>& written,
-                   const row_names& deleted) {
+status write_next_rows(upkeep_step& x, session& tables, bool skips_log) {
+  auto pace = tables.pace(partition_rows_table);
+  x.should_pause = x.rows && (pace.stopped || pace.bytes_per_second != 0);
+  auto written
+    = x.rows && !pace.stopped ? take_next_rows(x) : std::vector<packed_row>{};
+  auto accounts
+    = x.account ? x.account(tables, written) : upkeep_step::row_list{};
+  for (const auto& [key, value] : accounts)
+    written.push_back({key, value, false});
+  if (written.empty())
+    return status::ok;
   if (auto result = tables.begin(); result != status::ok)
     return result;
-  // The log has these rows already, and is trimmed only after they are written.
+  // The Raft log has these rows, and is trimmed only after they are written.
   tables.make_room();
+  if (skips_log)
+    tables.skip_log();
   // The commit reports the first failure.
   for (const auto& row : written)
     if (row.deleted)
       tables.remove(partition_rows_table, row.key);
     else
       tables.put(partition_rows_table, row.key, row.value);
+  auto result = tables.commit();
+  if (result == status::ok)
+    for (const auto& row : written)
+      x.cache->refresh(row);
+  return result;
+}
+
+status delete_next_rows(upkeep_step& x, session& tables) {
+  row_names deleted;
+  auto result = take_doomed_rows(x, tables, deleted);
+  if (result == status::ok && !deleted.empty())
+    result = tables.begin();
+  if (result != status::ok || deleted.empty())
+    return result;
+  tables.make_room();
   for (const auto& [table, key] : deleted)
     tables.remove(table, key);
   return tables.commit();
@@ -76,22 +104,23 @@ void upkeep_fence::close() {
 }
 
 void upkeep_step::run(session& tables, upkeep_fence& fence) {
-  std::lock_guard<std::mutex> lock{fence.running_};
+  std::unique_lock<std::mutex> lock{fence.running_};
   if (fence.is_closed_)
     return;
   auto next = *this;
-  auto written = rows ? take_next_rows(next) : std::vector<packed_row>{};
-  auto accounts = account ? account(tables, written) : row_list{};
-  for (const auto& [key, value] : accounts)
-    written.push_back({key, value, false});
-  row_names deleted;
-  outcome = take_doomed_rows(next, tables, deleted);
-  if (outcome == status::ok && !(written.empty() && deleted.empty()))
-    outcome = commit_step(tables, written, deleted);
+  auto skips_log
+    = rows
+      && rows->written_bytes() - rows->replaced_bytes() >= min_unlogged_bytes;
+  outcome = write_next_rows(next, tables, skips_log);
+  if (outcome == status::ok)
+    outcome = delete_next_rows(next, tables);
+  // An event loop that closes the fence must not wait for the flush.
+  lock.unlock();
+  if (outcome == status::ok && skips_log && !next.rows)
+    outcome = tables.save_unlogged_rows();
   if (outcome != status::ok)
     return;
-  for (const auto& row : written)
-    cache->refresh(row);
+  next.outcome = status::ok;
   *this = std::move(next);
 }
 

@@ -1,4 +1,4 @@
-// One background transaction on the tables of the partitions.
+// One step of background work on the tables of the partitions.
 
 #pragma once
 
@@ -48,8 +48,10 @@ struct upkeep_step {
   /// For the writes, and again for the deletes.
   size_t max_rows = 0;
   status outcome = status::ok;
+  /// Compaction lags, so the next step should not follow at once.
+  bool should_pause = false;
 
-  /// After a failure, only `outcome` has changed.
+  /// After a failure, only `outcome` has changed, and the step can be repeated.
   void run(session& tables, upkeep_fence& fence);
 };
 

@@ -12,6 +12,7 @@
 #include "covey/storage/wiredtiger_files.hpp"
 
 #include <algorithm>
+#include <numeric>
 #include <set>
 
 namespace covey::storage {
@@ -70,7 +71,9 @@ public:
                 const progress_callback& progress)
     : old_(old), directory_(wanted.directory),
       options_(wanted), shards_{old.shards(), wanted.shards},
-      from_(old.open_session(), progress), records_(from_, shards_) {
+      from_(old, progress), records_(from_, shards_),
+      keeps_rows_in_runs_(wanted.allows_rows_in_runs
+                          && has_rows_in_runs(directory_)) {
     options_.directory = staging_directory(directory_);
     options_.memtable_kb = memtable_limit(wanted) >> 10;
     options_.cache_mb = std::min(options_.cache_mb, staging_cache_mb);
@@ -109,7 +112,8 @@ private:
       if (old_.add_partition_tables() != status::ok
           || store->add_partition_tables() != status::ok)
         return unwritable_store();
-      error = from_.read(table, {}, {}, into(table));
+      if (table != partition_rows_table || !keeps_rows_in_runs_)
+        error = from_.read(table, {}, {}, into(table));
     }
     if (error.empty())
       error = copy_system_table(from_, to, shards_, commits_);
@@ -125,13 +129,22 @@ private:
   failure fill_runs() {
     failure error;
     auto loader = run_loader::open(options_, error);
-    for (table_id shard = 0; shard < shards_.after && error.empty(); ++shard) {
-      error = records_.read(shard, [&loader, shard](auto key, auto value) {
-        return loader->add(shard, key, value);
-      });
+    std::vector<table_id> tables(shards_.after);
+    std::iota(tables.begin(), tables.end(), 0);
+    if (keeps_rows_in_runs_)
+      tables.push_back(partition_rows_table);
+    for (auto table : tables) {
+      auto add = [&loader, table](auto key, auto value) {
+        return loader->add(table, key, value);
+      };
       if (error.empty())
-        error = loader->finish(shard);
+        error = holds_records(table) ? records_.read(table, add)
+                                     : from_.read(table, {}, {}, add);
+      if (error.empty())
+        error = loader->finish(table);
     }
+    if (error.empty() && keeps_rows_in_runs_)
+      error = record_rows_in_runs(options_);
     return error.empty() ? loader->sync() : error;
   }
 
@@ -155,20 +168,27 @@ private:
   shard_counts shards_;
   row_source from_;
   record_splitter records_;
+  bool keeps_rows_in_runs_;
   uint64_t commits_ = 0;
 };
 
 failure check_room_to_reshard(const wiredtiger_options& options) {
   constexpr uint64_t log_files = 3;
+  auto bytes = table_file_bytes(options.directory);
+  auto restores_tree
+    = !options.allows_rows_in_runs && has_rows_in_runs(options.directory);
+  // The pages of a B-tree are not full.
   auto needed
-    = table_file_bytes(options.directory)
+    = bytes + (restores_tree ? bytes / 4 : 0)
       + ((options.min_free_mb + log_files * options.log_file_mb) << 20);
   auto free = free_bytes(options.directory).value_or(needed);
   if (free >= needed)
     return {};
   return "it needs " + std::to_string((needed >> 20) + 1)
          + " MB of free disk space, but " + std::to_string(free >> 20)
-         + " MB are free: free some space, or set storage.shards to 0";
+         + " MB are free: free some space, or set "
+         + (restores_tree ? "storage.linearizable-runs to true"
+                          : "storage.shards to 0");
 }
 
 /// Returns a failure that is never damage, which would set the old store aside.

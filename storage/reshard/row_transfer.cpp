@@ -18,9 +18,14 @@ failure unreadable_table(table_id table) {
 
 } // namespace
 
-row_source::row_source(std::unique_ptr<session> from,
-                       progress_callback progress)
-  : session_(std::move(from)), progress_(std::move(progress)) {}
+row_source::row_source(engine& from, progress_callback progress)
+  : session_(from.open_session()),
+    partition_session_(from.open_partition_session()),
+    progress_(std::move(progress)) {}
+
+session& row_source::session_for(table_id table) {
+  return table == partition_rows_table ? *partition_session_ : *session_;
+}
 
 failure row_source::read(table_id table, std::string from,
                          const std::string& to, const row_sink& sink) {
@@ -38,7 +43,7 @@ failure row_source::read(table_id table, std::string from,
       error = sink(key, value);
       return error.empty();
     };
-    if (session_->scan(table, from, to, visit) != status::ok)
+    if (session_for(table).scan(table, from, to, visit) != status::ok)
       return unreadable_table(table);
     if (error.empty() && progress_ && !progress_(rows_, bytes_))
       error = {failure_kind::passing, "it was cancelled"};
@@ -54,7 +59,7 @@ std::string row_source::first_key(table_id table, const std::string& from,
     result = key;
     return false;
   };
-  if (session_->scan(table, from, {}, visit) != status::ok)
+  if (session_for(table).scan(table, from, {}, visit) != status::ok)
     error = unreadable_table(table);
   return result;
 }

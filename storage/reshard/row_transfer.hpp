@@ -21,7 +21,7 @@ using progress_callback = std::function<bool(uint64_t rows, uint64_t bytes)>;
 /// Reads ranges of any size, in scans that each pin little memory.
 class row_source {
 public:
-  row_source(std::unique_ptr<session> from, progress_callback progress);
+  row_source(engine& from, progress_callback progress);
 
   /// Passes the rows with `from <= key < to` to `sink`, in order. An empty `to`
   /// is the end of the table. `sink` must not use this object.
@@ -32,7 +32,10 @@ public:
                         failure& error);
 
 private:
+  session& session_for(table_id table);
+
   std::unique_ptr<session> session_;
+  std::unique_ptr<session> partition_session_;
   progress_callback progress_;
   uint64_t rows_ = 0;
   uint64_t bytes_ = 0;

@@ -58,8 +58,7 @@ public:
     : from_(from), to_(to), shards_(shards), hints_(shards.after) {
     for (uint32_t shard = 0; shard < shards.before; ++shard) {
       // Without its state row, a shard starts a new incarnation.
-      dropped_.insert(
-        {shard_state_row(shard), manifest_row(shard), hint_totals_row(shard)});
+      dropped_.insert({shard_state_row(shard), hint_totals_row(shard)});
       sequence_rows_.insert(sequence_row(shard));
       trees_rows_.insert(trees_row(shard));
     }
@@ -92,7 +91,7 @@ private:
     else if (trees_rows_.count(key) != 0)
       tree_formats_.emplace_back(value);
     else if (dropped_.count(key) == 0 && !has_prefix(key, "filter/")
-             && !has_prefix(key, "forgotten/"))
+             && !has_prefix(key, "forgotten/") && !has_prefix(key, "manifest/"))
       return to_.put(system_table, key, value);
     return {};
   }

@@ -193,7 +193,8 @@ int compactor::install(run_table& table, const segment_job& job,
       if (auto kept = old->files.find(info.id); kept != old->files.end())
         next->files.insert(*kept);
   for (const auto& [id, file] : old->files)
-    if (next->files.count(id) == 0)
+    // The B-tree of the partitions' rows is emptied instead.
+    if (next->files.count(id) == 0 && (id != 0 || holds_records(table.id())))
       retired_.add(file->uri(), file);
   auto first_log = next->manifest.first_log;
   for (auto log = old->manifest.first_log; log < first_log; ++log)

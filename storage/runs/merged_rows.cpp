@@ -16,15 +16,18 @@ namespace {
 
 class memtable_source final : public merged_rows::source {
 public:
-  memtable_source(const memtable& rows, std::string_view from)
-    : reader_(rows, from) {}
+  memtable_source(const memtable& rows, std::string_view start,
+                  bool is_descending)
+    : reader_(rows, start), is_descending_(is_descending) {}
 
   int next(packed_row& out) override {
-    return reader_.next(out) ? 0 : WT_NOTFOUND;
+    auto has_row = is_descending_ ? reader_.previous(out) : reader_.next(out);
+    return has_row ? 0 : WT_NOTFOUND;
   }
 
 private:
   memtable::reader reader_;
+  bool is_descending_;
 };
 
 /// A buffer that a later scan of this thread can reuse.
@@ -108,21 +111,89 @@ private:
   std::string_view rest_;
 };
 
+/// Reads a run block by block, the greatest key first.
+class descending_run_source final : public merged_rows::source {
+public:
+  descending_run_source(WT_SESSION* session, const run_set& set,
+                        const core::runs::run_info& run, std::string_view from,
+                        std::string_view to)
+    : session_(session), set_(set), run_(run),
+      from_(std::max<std::string_view>(from, run.from)), end_(to),
+      segments_(std::min(run.seek(to) + 1, run.segments.size())) {}
+
+  int next(packed_row& out) override {
+    if (rows_.empty())
+      if (int code = read_block(); code != 0)
+        return code;
+    out = rows_.back();
+    rows_.pop_back();
+    return out.key < from_ ? WT_NOTFOUND : 0;
+  }
+
+private:
+  int read_block() {
+    for (; segments_ > 0 && from_ < end_; --segments_) {
+      const auto& info = run_.segments[segments_ - 1];
+      if (info.ends_before(from_))
+        break;
+      if (info.first_key >= end_)
+        continue;
+      if (int code
+          = set_.files.at(info.id)->read_before(session_, end_, block_.bytes);
+          code != 0)
+        return code;
+      std::string_view rest = block_.bytes;
+      for (packed_row row; core::runs::take_row(rest, row);)
+        rows_.push_back(row);
+      if (!rows_.empty()) {
+        end_ = rows_.front().key;
+        return 0;
+      }
+    }
+    return WT_NOTFOUND;
+  }
+
+  WT_SESSION* session_;
+  const run_set& set_;
+  const core::runs::run_info& run_;
+  std::string_view from_;
+  /// The next block ends before this key.
+  std::string end_;
+  /// The first so many may have further rows.
+  size_t segments_;
+  chunk_buffer block_;
+  std::vector<packed_row> rows_;
+};
+
 } // namespace
 
 merged_rows::merged_rows(WT_SESSION* session, std::string_view from,
-                         std::string_view to)
-  : session_(session), from_(from), to_(to) {}
+                         std::string_view to, order direction)
+  : session_(session), from_(from), to_(to),
+    is_descending_(direction == order::descending) {}
 
 merged_rows::~merged_rows() = default;
 
+void merged_rows::add(const table_view& view) {
+  add(*view.active);
+  if (view.frozen)
+    add(*view.frozen);
+  for (const auto& run : view.runs->manifest.runs)
+    add(*view.runs, run);
+}
+
 void merged_rows::add(const memtable& rows) {
-  inputs_.emplace_back().rows = std::make_unique<memtable_source>(rows, from_);
+  inputs_.emplace_back().rows = std::make_unique<memtable_source>(
+    rows, is_descending_ ? to_ : from_, is_descending_);
 }
 
 void merged_rows::add(const run_set& set, const core::runs::run_info& run) {
-  inputs_.emplace_back().rows
-    = std::make_unique<run_source>(session_, set, run, from_, to_);
+  auto& rows = inputs_.emplace_back().rows;
+  if (is_descending_)
+    rows
+      = std::make_unique<descending_run_source>(session_, set, run, from_, to_);
+  else
+    rows = std::make_unique<run_source>(session_, set, run, from_, to_);
 }
 
 bool merged_rows::next(packed_row& out) {
@@ -139,15 +210,16 @@ bool merged_rows::next(packed_row& out) {
     return false;
   // Of equal keys this finds the first, which is the newest.
   out = std::min_element(inputs_.begin(), inputs_.end(),
-                         [](const input& x, const input& y) {
-                           return x.row.key < y.row.key;
+                         [this](const input& x, const input& y) {
+                           return is_descending_ ? y.row.key < x.row.key
+                                                 : x.row.key < y.row.key;
                          })
           ->row;
   for (auto& x : inputs_) {
     x.consumed = x.row.key == out.key;
     bytes_read_ += x.consumed ? x.row.size() : 0;
   }
-  return to_.empty() || out.key < to_;
+  return is_descending_ ? out.key >= from_ : to_.empty() || out.key < to_;
 }
 
 } // namespace covey::storage

@@ -17,10 +17,15 @@ class merged_rows {
 public:
   class source;
 
-  /// An empty `to` means no upper bound.
-  merged_rows(WT_SESSION* session, std::string_view from, std::string_view to);
+  enum class order : uint8_t { ascending, descending };
+
+  /// An empty `to` means no upper bound, and needs an ascending order.
+  merged_rows(WT_SESSION* session, std::string_view from, std::string_view to,
+              order direction = order::ascending);
   ~merged_rows();
 
+  /// Adds its memtables and all its runs.
+  void add(const table_view& view);
   void add(const memtable& rows);
   void add(const run_set& set, const core::runs::run_info& run);
 
@@ -45,6 +50,7 @@ private:
   WT_SESSION* session_;
   std::string from_;
   std::string to_;
+  bool is_descending_;
   std::vector<input> inputs_;
   int error_ = 0;
   uint64_t bytes_read_ = 0;

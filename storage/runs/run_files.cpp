@@ -18,7 +18,7 @@ namespace {
 constexpr std::string_view file_scheme = "file:";
 
 std::string uri_prefix(const char* kind, table_id table) {
-  return std::string{file_scheme} + kind + "." + std::to_string(table) + ".";
+  return std::string{file_scheme} + kind + "." + run_table_name(table) + ".";
 }
 
 /// Whether `uri` is exactly what `segment_uri` or `log_uri` gives for `table`.
@@ -62,6 +62,10 @@ int drop_file(WT_SESSION* session, const wiredtiger_options& options,
 }
 
 } // namespace
+
+std::string run_table_name(table_id table) {
+  return holds_records(table) ? std::to_string(table) : table_name(table);
+}
 
 std::string segment_uri(table_id table, uint64_t id) {
   return id == 0 ? table_uri(table)

@@ -14,6 +14,8 @@
 
 namespace covey::storage {
 
+/// The number of the shard, or "rows".
+std::string run_table_name(table_id table);
 /// "file:run.0.17.wt". Segment 0 is "table:data.0".
 std::string segment_uri(table_id table, uint64_t id);
 /// "file:log.0.3.wt".

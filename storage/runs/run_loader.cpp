@@ -1,6 +1,7 @@
 #include "covey/storage/runs/run_loader.hpp"
 
 #include "covey/core/runs/compaction_policy.hpp"
+#include "covey/storage/runs/run_files.hpp"
 #include "covey/storage/runs/run_recovery.hpp"
 #include "covey/storage/wiredtiger_config.hpp"
 
@@ -37,7 +38,10 @@ failure run_loader::add(table_id table, std::string_view key,
 }
 
 failure run_loader::finish(table_id table) {
-  if (int code = segment_ ? finish_segment() : 0; code != 0)
+  int code = segment_ ? finish_segment() : 0;
+  if (code == 0)
+    code = create_log(session_.handle(), log_uri(table, manifest_.first_log));
+  if (code != 0)
     return explain(code);
   if (save_manifest(session_, table, std::exchange(manifest_, {}))
       != status::ok)

@@ -6,6 +6,7 @@
 #include "covey/storage/wiredtiger_cursor.hpp"
 #include "covey/storage/wiredtiger_statistics.hpp"
 
+#include <algorithm>
 #include <set>
 
 namespace covey::storage {
@@ -22,7 +23,8 @@ public:
 
   failure run(store_state state, recovered_table& out) {
     auto runs = std::make_shared<run_set>();
-    out.view.active = std::make_shared<memtable>(memtable_limit(options_));
+    out.view.active
+      = std::make_shared<memtable>(memtable_limit_of(options_, table_));
     out.view.runs = runs;
     auto error = check("the list of files",
                        list_run_files(session_.handle(), table_, known_));
@@ -34,6 +36,9 @@ public:
       error = replay_logs(runs->manifest.first_log, out);
     if (!error.empty())
       return error;
+    // Sessions keep cursors on this B-tree, so it is emptied and never dropped.
+    if (!holds_records(table_))
+      used_.insert(table_uri(table_));
     // Last, so that a damaged store keeps every file.
     return check("unused files", remove_unused_files(session_.handle(),
                                                      options_, table_, used_));
@@ -53,7 +58,7 @@ private:
   }
 
   failure load_manifest(store_state state, core::runs::manifest& out) {
-    auto row = manifest_row(table_);
+    auto row = manifest_key(table_);
     std::string_view bytes;
     auto found = session_.get(system_table, row, bytes);
     if (found == status::not_found)
@@ -62,9 +67,9 @@ private:
       return unreadable_row(row);
     auto decoded = core::runs::decode_manifest(bytes);
     if (!decoded && core::runs::has_known_format(bytes))
-      return {failure_kind::damage, "the manifest of shard "
-                                      + std::to_string(table_) + " in "
-                                      + options_.directory + " is corrupt"};
+      return {failure_kind::damage, "the manifest of " + describe_table(table_)
+                                      + " in " + options_.directory
+                                      + " is corrupt"};
     if (!decoded)
       return unknown_row(row);
     out = std::move(*decoded);
@@ -78,7 +83,7 @@ private:
       info.bytes = read_table_bytes(session_.handle(), old_table);
       info.file_bytes = info.bytes;
     } else if (state == store_state::used) {
-      return missing("the manifest of shard " + std::to_string(table_));
+      return missing("the manifest of " + describe_table(table_));
     }
     // A crash may have left the log's file without metadata.
     auto log = log_uri(table_, out.first_log);
@@ -156,11 +161,29 @@ failure recover_table(wiredtiger_session& session,
   return table_recovery{session, connection, options, table}.run(state, out);
 }
 
+std::string manifest_key(table_id table) {
+  return holds_records(table) ? manifest_row(table)
+                              : "manifest/" + run_table_name(table);
+}
+
+uint64_t memtable_limit_of(const wiredtiger_options& options, table_id table) {
+  if (holds_records(table) || options.memtable_kb != 0)
+    return memtable_limit(options);
+  // A little more than the memtables of the partition hosts, so that a
+  // write-out becomes one run.
+  return std::clamp<uint64_t>(options.cache_mb / 5, 3, 80) << 20;
+}
+
+std::string describe_table(table_id table) {
+  return (holds_records(table) ? "shard " : "the linearizable table ")
+         + run_table_name(table);
+}
+
 status save_manifest(session& to, table_id table,
                      const core::runs::manifest& manifest) {
   if (auto result = to.begin(); result != status::ok)
     return result;
-  to.put(system_table, manifest_row(table), core::runs::encode(manifest));
+  to.put(system_table, manifest_key(table), core::runs::encode(manifest));
   return to.commit();
 }
 

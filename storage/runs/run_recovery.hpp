@@ -22,6 +22,15 @@ failure recover_table(wiredtiger_session& session,
                       const wiredtiger_options& options, store_state state,
                       table_id table, recovered_table& out);
 
+/// The key of the table's manifest in the system table.
+std::string manifest_key(table_id table);
+
+/// The size at which the table's memtable is frozen.
+uint64_t memtable_limit_of(const wiredtiger_options& options, table_id table);
+
+/// "shard 0", for messages.
+std::string describe_table(table_id table);
+
 /// Commits the manifest. It is durable after the next sync of the log.
 status save_manifest(session& to, table_id table,
                      const core::runs::manifest& manifest);

@@ -1,7 +1,6 @@
 #include "covey/storage/runs/run_store.hpp"
 
 #include "covey/core/base/check.hpp"
-#include "covey/storage/runs/run_recovery.hpp"
 #include "covey/storage/runs/run_session.hpp"
 #include "covey/storage/wiredtiger_config.hpp"
 
@@ -16,7 +15,7 @@ constexpr uint32_t workers_per_thread_pair = 4;
 
 /// The figures of one or more tables.
 struct table_figures {
-  void add(const table_view& view) {
+  void add(table_id table, const table_view& view) {
     for (const auto* rows : {&std::as_const(*view.active), view.frozen.get()})
       if (rows != nullptr) {
         memtable_bytes += rows->bytes();
@@ -28,6 +27,9 @@ struct table_figures {
       += view.frozen || core::runs::plan_merge(manifest, {}) ? 1 : 0;
     for (const auto& run : manifest.runs)
       for (const auto& info : run.segments) {
+        // The engine measures this B-tree, which shrinks.
+        if (info.is_unconverted() && !holds_records(table))
+          continue;
         const auto& summary = view.runs->files.at(info.id)->summary();
         ++segments;
         segment_bytes += info.file_bytes;
@@ -46,20 +48,20 @@ struct table_figures {
   uint64_t pending_tables = 0;
 };
 
-table_figures figures_of(const std::vector<std::unique_ptr<run_table>>& all) {
+table_figures figures_of(const std::vector<const run_table*>& all) {
   table_figures result;
-  for (const auto& table : all)
-    result.add(*table->view());
+  for (const auto* table : all)
+    result.add(table->id(), *table->view());
   return result;
 }
 
 std::string conversion_progress(const run_table& table) {
   auto runs = table.view()->runs;
-  auto shard = "shard " + std::to_string(table.id());
+  auto name = describe_table(table.id());
   if (!runs->manifest.is_converting())
-    return shard + " is converted to sorted runs";
+    return name + " is converted to sorted runs";
   const auto& all = runs->manifest.runs;
-  return "converting " + shard + " to sorted runs: "
+  return "converting " + name + " to sorted runs: "
          + std::to_string(all.back().bytes() >> 20) + " MB of about "
          + std::to_string(all[all.size() - 2].bytes() >> 20) + " MB written";
 }
@@ -73,7 +75,8 @@ run_store::thread_pair::thread_pair(run_store& store)
 run_store::run_store(const wiredtiger_options& options,
                      wiredtiger_connection& connection,
                      std::function<void()> sync)
-  : context_{options, connection, std::move(sync)}, watches_(options.shards) {
+  : context_{options, connection, std::move(sync)},
+    watches_(options.shards + 1) {
   do
     threads_.emplace_back(*this);
   while (threads_.size() < options.shards
@@ -98,33 +101,75 @@ failure run_store::recover(store_state state) {
                                state, id, found);
     if (!error.empty())
       return error;
-    if (const auto& files = found.view.runs->files; !files.empty())
-      context_.next_segment
-        = std::max(context_.next_segment.load(), files.rbegin()->first + 1);
-    auto& threads = threads_[id % threads_.size()];
     tables_.push_back(
-      std::make_unique<run_table>(id, std::move(found.view), found.log,
-                                  memtable_limit(context_.options), [&threads] {
-                                    threads.flush_thread.wake();
-                                  }));
-    threads.tables.push_back(tables_.back().get());
+      adopt(id, std::move(found), threads_[id % threads_.size()]));
     fetched_.emplace_back(context_.options.shards);
-    // Otherwise a writer would wait for a flush that never comes.
-    if (!context_.options.compacts)
-      tables_.back()->set_flush_status(status::failed);
   }
   return {};
 }
 
+std::unique_ptr<run_table> run_store::adopt(table_id id, recovered_table found,
+                                            thread_pair& threads) {
+  // No thread runs yet if a table has segments.
+  if (const auto& files = found.view.runs->files;
+      !files.empty() && files.rbegin()->first >= context_.next_segment)
+    context_.next_segment = files.rbegin()->first + 1;
+  auto result = std::make_unique<run_table>(
+    id, std::move(found.view), found.log,
+    memtable_limit_of(context_.options, id), [&threads] {
+      threads.flush_thread.wake();
+    });
+  threads.tables.push_back(result.get());
+  // Otherwise a writer would wait for a flush that never comes.
+  if (!context_.options.compacts)
+    result->set_flush_status(status::failed);
+  return result;
+}
+
+failure run_store::add_rows_table(std::function<void()> on_converted) {
+  recovered_table found;
+  auto error
+    = recover_table(*open_trees(), context_.connection, context_.options,
+                    store_state::used, partition_rows_table, found);
+  if (!error.empty())
+    return error;
+  on_converted_ = std::move(on_converted);
+  auto& threads = threads_.emplace_back(*this);
+  owned_rows_table_ = adopt(partition_rows_table, std::move(found), threads);
+  rows_table_ = owned_rows_table_.get();
+  if (has_started_)
+    start(threads);
+  return {};
+}
+
+void run_store::resume_conversion() {
+  awaits_cleanup_ = false;
+  threads_.back().merge_thread.wake();
+}
+
+void run_store::start(thread_pair& threads) {
+  threads.flush_thread.start("covey.flush", [this, &threads] {
+    return flush_tables(threads);
+  });
+  threads.merge_thread.start("covey.merge", [this, &threads] {
+    return merge_tables(threads);
+  });
+}
+
 void run_store::start_threads() {
-  for (auto& x : threads_) {
-    x.flush_thread.start("covey.flush", [this, &x] {
-      return flush_tables(x);
-    });
-    x.merge_thread.start("covey.merge", [this, &x] {
-      return merge_tables(x);
-    });
-  }
+  has_started_ = true;
+  for (auto& x : threads_)
+    start(x);
+}
+
+std::vector<const run_table*> run_store::all_tables() const {
+  std::vector<const run_table*> result;
+  result.reserve(tables_.size() + 1);
+  for (const auto& table : tables_)
+    result.push_back(table.get());
+  if (const auto* rows = rows_table())
+    result.push_back(rows);
+  return result;
 }
 
 std::unique_ptr<wiredtiger_session> run_store::open_trees() {
@@ -168,7 +213,7 @@ bool run_store::merge_tables(thread_pair& threads) {
   auto progressed = false;
   for (auto* table : threads.tables) {
     auto lock = lock_if_full(merge_mutex_);
-    auto& watch = watches_[table->id()];
+    auto& watch = watches_[std::min(table->id(), context_.options.shards)];
     auto rewritten = rewrite_segment(threads.merger, *table, watch);
     // A merge would take the space that the next rewrite needs.
     auto may_merge = !rewritten
@@ -207,31 +252,37 @@ bool run_store::merge_table(compactor& merger, run_table& table,
       && core::runs::flush_frees_space(manifest, condition))
     table.request_freeze();
   auto plan = core::runs::plan_merge(manifest, condition);
-  auto was_converting = manifest.is_converting();
+  auto converts = plan && plan->drops_markers() && manifest.is_converting();
+  auto converts_rows = converts && !holds_records(table.id());
   // The view would keep its memtables alive during the merge.
   view.reset();
-  if (!plan || !watch.may_merge(now))
+  if (!plan || !watch.may_merge(now) || (converts_rows && awaits_cleanup_))
     return false;
   if (merger.merge_step(table, *plan) != status::ok) {
     watch.merge_failed(now, table_watch::clock::now());
     return false;
   }
-  if (was_converting && plan->drops_markers())
+  if (converts)
     context_.connection.log(conversion_progress(table), false);
+  if (converts_rows) {
+    awaits_cleanup_ = true;
+    on_converted_();
+  }
   return true;
 }
 
 uint64_t run_store::disk_bytes() const {
-  auto figures = figures_of(tables_);
+  auto figures = figures_of(all_tables());
   return figures.segment_bytes + figures.log_bytes;
 }
 
 uint64_t run_store::working_space() const {
   uint64_t result = 0;
-  for (const auto& table : tables_)
+  auto tables = all_tables();
+  for (const auto* table : tables)
     result += core::runs::merge_space(table->view()->runs->manifest,
                                       table->memtable_limit());
-  return result + figures_of(tables_).log_bytes;
+  return result + figures_of(tables).log_bytes;
 }
 
 uint64_t run_store::rewrite_space() const {
@@ -242,7 +293,7 @@ uint64_t run_store::rewrite_space() const {
 }
 
 void run_store::add_statistics(statistics& out) const {
-  auto figures = figures_of(tables_);
+  auto figures = figures_of(all_tables());
   uint64_t garbage = 0;
   for (const auto& watch : watches_)
     garbage += watch.garbage_bytes();

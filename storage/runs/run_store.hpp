@@ -1,4 +1,4 @@
-// The record tables of a store as sorted runs, and their threads
+// The tables of a store that are sorted runs, and their threads
 // (docs/internals/design/sorted-runs.md).
 
 #pragma once
@@ -6,6 +6,7 @@
 #include "covey/storage/background_worker.hpp"
 #include "covey/storage/runs/compactor.hpp"
 #include "covey/storage/runs/fetched_rows.hpp"
+#include "covey/storage/runs/run_recovery.hpp"
 #include "covey/storage/runs/table_watch.hpp"
 #include "covey/storage/wiredtiger_files.hpp"
 
@@ -27,8 +28,28 @@ public:
   /// Must be called first.
   failure recover(store_state state);
   void start_threads();
+  /// Syncs WiredTiger's log.
+  void sync() const {
+    context_.sync();
+  }
+
+  /// Opens the runs of `partition_rows_table`, once. Without a manifest, its
+  /// B-tree becomes the oldest run. `on_converted` is called after each step of
+  /// the conversion, by a merge thread.
+  failure add_rows_table(std::function<void()> on_converted);
+  /// Null until then.
+  run_table* rows_table() const {
+    return rows_table_;
+  }
+  /// True at first and after each such step. The next step waits meanwhile.
+  bool awaits_cleanup() const {
+    return awaits_cleanup_;
+  }
+  void resume_conversion();
 
   std::unique_ptr<session> open_session();
+  /// A session of WiredTiger's own tables.
+  std::unique_ptr<wiredtiger_session> open_trees();
 
   /// Of the segments and commit logs.
   uint64_t disk_bytes() const;
@@ -50,7 +71,10 @@ private:
     compactor merger;
   };
 
-  std::unique_ptr<wiredtiger_session> open_trees();
+  std::unique_ptr<run_table> adopt(table_id id, recovered_table found,
+                                   thread_pair& threads);
+  void start(thread_pair& threads);
+  std::vector<const run_table*> all_tables() const;
   /// Locks `mutex` only on a full disk. The reserve has room for a step of
   /// every table, but below it each step plans with all the space that is left.
   std::unique_lock<std::mutex> lock_if_full(std::mutex& mutex) const;
@@ -62,11 +86,18 @@ private:
 
   compaction_context context_;
   std::vector<std::unique_ptr<run_table>> tables_;
-  // By table.
+  std::unique_ptr<run_table> owned_rows_table_;
+  std::atomic<run_table*> rows_table_{nullptr};
+  std::atomic<bool> awaits_cleanup_{true};
+  std::function<void()> on_converted_;
+  /// By shard.
   std::deque<fetched_rows> fetched_;
+  /// By shard, and last for the partitions' rows.
   std::vector<table_watch> watches_;
+  bool has_started_ = false;
   std::mutex flush_mutex_;
   std::mutex merge_mutex_;
+  /// The partitions' rows have the last pair to themselves.
   std::deque<thread_pair> threads_;
 };
 

@@ -71,6 +71,21 @@ void run_table::request_freeze() {
   freeze_if_due();
 }
 
+status run_table::await_flush() {
+  std::unique_lock<std::mutex> lock{mutex_};
+  auto has_commits = view_->active->commits() != 0;
+  auto next_log = log_ + (has_commits ? 1 : 0);
+  freeze_requested_ = freeze_requested_ || has_commits;
+  freeze_if_due();
+  auto is_flushed = [this, next_log] {
+    return view_->runs->manifest.first_log >= next_log;
+  };
+  room_.wait(lock, [this, &is_flushed] {
+    return is_flushed() || flush_status_ != status::ok;
+  });
+  return is_flushed() ? status::ok : flush_status_;
+}
+
 void run_table::set_flush_status(status x) {
   std::lock_guard<std::mutex> lock{mutex_};
   flush_status_ = x;

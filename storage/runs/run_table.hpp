@@ -52,6 +52,8 @@ public:
   bool has_next_log() const;
   /// Freezes the memtable as soon as possible, even if it is not full.
   void request_freeze();
+  /// Waits until the runs have all commits so far. Fails if flushes do.
+  status await_flush();
   /// Reports the outcome of the last attempt to flush.
   void set_flush_status(status x);
 

@@ -26,6 +26,15 @@ bool skip_to(std::string_view& block, std::string_view key) {
   return block.empty();
 }
 
+/// Moves to the last key that is less than `end`.
+bool seek_last_before(wiredtiger_cursor& cursor, std::string_view end) {
+  return cursor.seek_floor(end) && (cursor.key() != end || cursor.previous());
+}
+
+int error_or_damage(const wiredtiger_cursor& cursor) {
+  return cursor.error() != 0 ? cursor.error() : WT_TRY_SALVAGE;
+}
+
 } // namespace
 
 int segment::open(WT_SESSION* session, table_id table,
@@ -40,31 +49,57 @@ int segment::open(WT_SESSION* session, table_id table,
     return cursor.error();
   if (!info.is_unconverted() && !result->summary_)
     return WT_TRY_SALVAGE;
+  if (!holds_records(table))
+    result->hot_blocks_ = std::make_unique<hot_blocks>();
   out = std::move(result);
+  return 0;
+}
+
+template <class Use>
+int segment::visit_block(WT_SESSION* session, std::string_view key,
+                         Use use) const {
+  if (auto hot = hot_blocks_ ? hot_blocks_->find(key) : nullptr) {
+    std::string_view rest = hot->rows;
+    skip_to(rest, key);
+    use(rest);
+    return 0;
+  }
+  wiredtiger_cursor cursor{session, uri_};
+  if (!seek_block(cursor, key))
+    return error_or_damage(cursor);
+  auto first = cursor.key().substr(1);
+  auto rest = cursor.value();
+  if (!skip_to(rest, key))
+    return WT_TRY_SALVAGE;
+  if (rest.empty()) {
+    if (!cursor.next() || cursor.key() == end_of_blocks_key)
+      return cursor.error();
+    first = key;
+    rest = cursor.value();
+  }
+  if (hot_blocks_)
+    hot_blocks_->note_read(first, cursor.value());
+  use(rest);
   return 0;
 }
 
 int segment::get(WT_SESSION* session, std::string_view key, presence& found,
                  std::string& value) const {
   found = presence::absent;
-  wiredtiger_cursor cursor{session, uri_};
   if (!summary_) {
+    wiredtiger_cursor cursor{session, uri_};
     if (cursor.find(key)) {
       found = presence::present;
       value.assign(cursor.value());
     }
     return cursor.error();
   }
-  if (!seek_block(cursor, key))
-    return cursor.error();
-  auto block = cursor.value();
-  if (!skip_to(block, key))
-    return WT_TRY_SALVAGE;
-  if (packed_row row; core::runs::take_row(block, row) && row.key == key) {
-    found = row.deleted ? presence::deleted : presence::present;
-    value.assign(row.value);
-  }
-  return 0;
+  return visit_block(session, key, [&](std::string_view rows) {
+    if (packed_row row; core::runs::take_row(rows, row) && row.key == key) {
+      found = row.deleted ? presence::deleted : presence::present;
+      value.assign(row.value);
+    }
+  });
 }
 
 int segment::read(WT_SESSION* session, std::string_view from, size_t bytes,
@@ -72,9 +107,13 @@ int segment::read(WT_SESSION* session, std::string_view from, size_t bytes,
   rows.clear();
   if (!summary_)
     return read_unconverted(session, from, bytes, rows);
+  if (bytes == 0)
+    return visit_block(session, from, [&rows](std::string_view found) {
+      rows.assign(found);
+    });
   wiredtiger_cursor cursor{session, uri_};
   if (!seek_block(cursor, from))
-    return cursor.error() != 0 ? cursor.error() : WT_TRY_SALVAGE;
+    return error_or_damage(cursor);
   auto block = cursor.value();
   if (!skip_to(block, from))
     return WT_TRY_SALVAGE;
@@ -83,6 +122,25 @@ int segment::read(WT_SESSION* session, std::string_view from, size_t bytes,
          && cursor.key() != end_of_blocks_key)
     rows.append(cursor.value());
   return cursor.error();
+}
+
+int segment::read_before(WT_SESSION* session, std::string_view end,
+                         std::string& rows) const {
+  rows.clear();
+  wiredtiger_cursor cursor{session, uri_};
+  if (!summary_) {
+    if (seek_last_before(cursor, end))
+      core::runs::append_row(rows, {cursor.key(), cursor.value()});
+    return cursor.error();
+  }
+  if (!seek_last_before(cursor, block_key_prefix + std::string{end}))
+    return error_or_damage(cursor);
+  auto block = cursor.value();
+  auto rest = block;
+  if (!skip_to(rest, end))
+    return WT_TRY_SALVAGE;
+  rows.assign(block.substr(0, block.size() - rest.size()));
+  return 0;
 }
 
 int segment::read_unconverted(WT_SESSION* session, std::string_view from,

@@ -5,6 +5,7 @@
 #include "covey/core/runs/manifest.hpp"
 #include "covey/core/runs/segment_summary.hpp"
 #include "covey/storage/engine.hpp"
+#include "covey/storage/runs/hot_blocks.hpp"
 
 #include <wiredtiger.h>
 
@@ -45,7 +46,8 @@ public:
     return !summary_ || summary_->may_contain(key_hash);
   }
 
-  /// Sets `value` if the key is present.
+  /// Sets `value` if the key is present. `key` must not precede the segment's
+  /// first key.
   int get(WT_SESSION* session, std::string_view key, presence& found,
           std::string& value) const;
   /// Replaces `rows` with the packed rows from `from` on, until they exceed
@@ -54,12 +56,22 @@ public:
   int read(WT_SESSION* session, std::string_view from, size_t bytes,
            std::string& rows) const;
 
+  /// Replaces `rows` with some packed rows that end directly before `end`,
+  /// which must follow the segment's first key.
+  int read_before(WT_SESSION* session, std::string_view end,
+                  std::string& rows) const;
+
 private:
+  /// Passes `use` the rows from `key` on of the first block that has any.
+  template <class Use>
+  int visit_block(WT_SESSION* session, std::string_view key, Use use) const;
   int read_unconverted(WT_SESSION* session, std::string_view from, size_t bytes,
                        std::string& rows) const;
 
   std::string uri_;
   std::optional<core::runs::segment_summary> summary_;
+  /// Only for the partitions' rows, whose collections are read in order.
+  std::unique_ptr<hot_blocks> hot_blocks_;
 };
 
 } // namespace covey::storage

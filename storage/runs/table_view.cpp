@@ -2,6 +2,8 @@
 
 #include "covey/core/base/hash.hpp"
 
+#include <algorithm>
+
 namespace covey::storage {
 
 namespace {
@@ -37,6 +39,15 @@ std::optional<packed_row> table_view::find_in_memory(std::string_view key,
                                                      uint64_t snapshot) const {
   auto row = active->find(key, snapshot);
   return row || !frozen ? row : frozen->find(key, memtable::uncommitted);
+}
+
+bool table_view::may_contain(std::string_view key) const {
+  auto hash = core::hash64(key);
+  const auto& all = runs->manifest.runs;
+  return find_in_memory(key, memtable::uncommitted)
+         || std::any_of(all.begin(), all.end(), [&](const auto& run) {
+              return runs->candidate(run, key, hash) != nullptr;
+            });
 }
 
 core::runs::garbage_estimate table_view::estimate_garbage() const {

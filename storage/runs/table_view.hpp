@@ -34,6 +34,8 @@ struct table_view {
   /// The newest row or deletion marker of the key in the memtables.
   std::optional<packed_row> find_in_memory(std::string_view key,
                                            uint64_t snapshot) const;
+  /// False if no memtable or run has the key, even uncommitted. Reads no file.
+  bool may_contain(std::string_view key) const;
   /// Tests sampled keys against newer runs' filters. Reads no file.
   core::runs::garbage_estimate estimate_garbage() const;
 };

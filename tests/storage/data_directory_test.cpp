@@ -319,9 +319,9 @@ CAF_TEST(files of a newer version are refused and not damaged) {
           bytes.replace(at, from.size(), to);
         CAF_REQUIRE(replace_file(*this / name, bytes, error));
       };
-  overwrite("LAYOUT", "covey store 2", "covey store 3");
+  overwrite("LAYOUT", "covey store 2", "covey store 4");
   must_refuse("run the coveyd version that wrote it");
-  overwrite("LAYOUT", "covey store 3", "covey store 2");
+  overwrite("LAYOUT", "covey store 4", "covey store 2");
   overwrite("MARKERS", "coveymk1", "coveymk2");
   must_refuse("written by a newer version");
   overwrite("MARKERS", "coveymk2", "coveymk1");

@@ -130,6 +130,14 @@ public:
   size_t applied() const {
     return history_.size() - 1;
   }
+  /// The applied index in the state on disk.
+  size_t stored_applied() {
+    core::byte_reader in{log().rbegin()->second};
+    in.raw(1 + sizeof(space_));
+    core::raft::stored_state state;
+    CAF_REQUIRE(core::raft::read_state(in, state));
+    return state.applied;
+  }
   uint32_t space() const {
     return space_;
   }
@@ -186,7 +194,7 @@ CAF_TEST(a power loss after any step loses nothing that was synced) {
     for (int i = 0; i <= last; ++i)
       x.step();
     x.engine->sync();
-    auto synced = x.applied();
+    auto synced = x.stored_applied();
     for (int i = 0; i < 3; ++i)
       x.step();
     CAF_REQUIRE(x.open());
@@ -194,7 +202,9 @@ CAF_TEST(a power loss after any step loses nothing that was synced) {
     CAF_REQUIRE(x.is_exact());
     x.settle();
     CAF_REQUIRE(x.table_is_exact());
-    CAF_REQUIRE_EQUAL(x.log().size(), 2U);
+    // Only entries from the stored applied index on remain.
+    CAF_REQUIRE(x.log().begin()->first
+                == partition_key::entry(x.space(), x.applied()));
   }
 }
 
@@ -217,7 +227,8 @@ CAF_TEST(a failed commit or a full disk at any step loses nothing) {
     replica x{8};
     for (int i = 0; i <= last / 2; ++i)
       x.step();
-    auto committed = x.applied();
+    x.engine->sync();
+    auto committed = x.stored_applied();
     if (last % 2 == 0)
       x.engine->fail_commits(1);
     else
@@ -263,6 +274,7 @@ CAF_TEST(a missing or damaged entry that is not written out fails the load) {
       replica x{9};
       while (x.applied() < 6)
         x.apply_entry();
+      x.store.reset();
       x.engine->sync();
       auto entry = x.log().find(partition_key::entry(x.space(), index));
       if (is_missing)
@@ -271,6 +283,18 @@ CAF_TEST(a missing or damaged entry that is not written out fails the load) {
         entry->second.pop_back();
       CAF_CHECK(!x.open());
     }
+}
+
+CAF_TEST(the applied index is stored after a tick and not with each entry) {
+  replica x{15};
+  x.apply_entry();
+  x.engine->sync();
+  CAF_CHECK(x.is_exact());
+  CAF_CHECK_EQUAL(x.stored_applied(), 1U);
+  x.store->rows().tick(0, false);
+  x.store->schedule_upkeep(x.jobs);
+  x.engine->sync();
+  CAF_CHECK_EQUAL(x.stored_applied(), 2U);
 }
 
 CAF_TEST(a job of a closed store writes nothing) {

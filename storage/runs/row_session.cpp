@@ -1,0 +1,219 @@
+#include "covey/storage/runs/row_session.hpp"
+
+#include "covey/core/base/check.hpp"
+#include "covey/core/base/hash.hpp"
+#include "covey/storage/runs/merged_rows.hpp"
+
+#include <utility>
+
+namespace covey::storage {
+
+namespace {
+
+class row_session final : public session {
+public:
+  using visitor = std::function<bool(std::string_view, std::string_view)>;
+
+  row_session(std::unique_ptr<wiredtiger_session> trees, shared_rows& rows,
+              std::function<void()> on_tree_growth)
+    : trees_(std::move(trees)), rows_(rows),
+      on_tree_growth_(std::move(on_tree_growth)) {}
+
+  status begin() override {
+    return trees_->begin();
+  }
+
+  status commit() override {
+    auto written = std::exchange(open_, {});
+    return written.rows.empty() ? trees_->commit() : commit_to_runs(written);
+  }
+
+  void rollback() override {
+    trees_->rollback();
+    open_ = {};
+  }
+
+  void make_room() override {
+    trees_->make_room();
+  }
+
+  void skip_log() override {
+    open_.skips_log = true;
+  }
+
+  status save_unlogged_rows() override {
+    if (auto* runs = rows_.acquire().table)
+      return runs->await_flush();
+    on_tree_growth_();
+    return status::ok;
+  }
+
+  write_pace pace(table_id table) override {
+    auto* runs = lease_for(table).table;
+    return runs != nullptr ? runs->pace() : write_pace{};
+  }
+
+  status get(table_id table, std::string_view key,
+             std::string_view& value) override {
+    auto lease = lease_for(table);
+    if (lease.table == nullptr)
+      return trees_->get(table, key, value);
+    COVEY_CHECK(open_.rows.empty());
+    auto found = presence::absent;
+    if (look_up(*lease.table->view(), key, found) != 0)
+      return trees_->fail(status::failed);
+    value = buffer_;
+    return found == presence::present ? status::ok : status::not_found;
+  }
+
+  status put(table_id table, std::string_view key,
+             std::string_view value) override {
+    return writes_runs(table) ? write({key, value, false})
+                              : trees_->put(table, key, value);
+  }
+
+  status remove(table_id table, std::string_view key) override {
+    return writes_runs(table) ? write({key, {}, true})
+                              : trees_->remove(table, key);
+  }
+
+  status scan(table_id table, std::string_view from, std::string_view to,
+              const visitor& visit) override {
+    auto lease = lease_for(table);
+    if (lease.table == nullptr)
+      return trees_->scan(table, from, to, visit);
+    return scan_runs(*lease.table, rows_.begin_scan(from, to, false),
+                     merged_rows::order::ascending, visit);
+  }
+
+  status scan_backwards(table_id table, std::string_view from,
+                        std::string_view to, const visitor& visit) override {
+    auto lease = lease_for(table);
+    if (lease.table == nullptr)
+      return trees_->scan_backwards(table, from, to, visit);
+    return scan_runs(*lease.table, rows_.begin_scan(from, to, true),
+                     merged_rows::order::descending, visit);
+  }
+
+private:
+  /// What a transaction writes to `partition_rows_table`.
+  struct transaction {
+    shared_rows::lease lease;
+    /// Packed. Empty if the writes go to the B-tree.
+    std::string rows;
+    bool skips_log = false;
+  };
+
+  shared_rows::lease lease_for(table_id table) const {
+    return table == partition_rows_table ? rows_.acquire()
+                                         : shared_rows::lease{};
+  }
+
+  bool writes_runs(table_id table) {
+    if (table != partition_rows_table)
+      return false;
+    if (!open_.lease.token)
+      open_.lease = rows_.acquire();
+    return open_.lease.table != nullptr;
+  }
+
+  status write(const packed_row& row) {
+    COVEY_CHECK(!row.key.empty());
+    auto result = trees_->admit_write(partition_rows_table);
+    if (result == status::ok)
+      core::runs::append_row(open_.rows, row);
+    return result;
+  }
+
+  status commit_to_runs(const transaction& x) {
+    auto& table = *x.lease.table;
+    std::lock_guard<std::mutex> lock{rows_.write_mutex()};
+    run_table::write_target target;
+    if (auto result = table.begin_write(target); result != status::ok) {
+      trees_->rollback();
+      return result;
+    }
+    auto view = table.view();
+    std::string_view rest = x.rows;
+    // Most elements leave a queue before they are written out, and need no
+    // deletion marker.
+    for (packed_row row; core::runs::take_row(rest, row);)
+      if (!row.deleted || view->may_contain(row.key))
+        target.rows->write(row);
+    // Even without rows: recovery counts the commits to find the next key.
+    std::string key;
+    core::byte_writer{key}.u64(target.rows->commits());
+    trees_->append(
+      *target.log_uri, key,
+      std::string_view{x.rows.data(), x.skips_log ? 0 : x.rows.size()});
+    auto result = trees_->commit();
+    if (result == status::ok) {
+      target.rows->commit();
+      rows_.note_commit(x.rows);
+    } else {
+      target.rows->rollback();
+    }
+    table.end_write();
+    return result;
+  }
+
+  /// Puts the value in `buffer_`, and returns WiredTiger's error code.
+  int look_up(const table_view& view, std::string_view key, presence& found) {
+    if (auto row = view.find_in_memory(key, view.active->commits())) {
+      found = row->deleted ? presence::deleted : presence::present;
+      buffer_.assign(row->value);
+      return 0;
+    }
+    auto hash = core::hash64(key);
+    for (const auto& run : view.runs->manifest.runs)
+      if (const auto* info = view.runs->candidate(run, key, hash)) {
+        int code = view.runs->files.at(info->id)->get(trees_->handle(), key,
+                                                      found, buffer_);
+        if (code != 0 || found != presence::absent)
+          return code;
+      }
+    return 0;
+  }
+
+  status scan_runs(const run_table& table, shared_rows::scan_range range,
+                   merged_rows::order direction, const visitor& visit) {
+    constexpr size_t min_remembered_markers = 32;
+    if (!range.to.empty() && range.from >= range.to)
+      return status::ok;
+    auto view = table.view();
+    merged_rows rows{trees_->handle(), range.from, range.to, direction};
+    rows.add(*view);
+    packed_row row;
+    size_t markers = 0;
+    auto has_row = rows.next(row);
+    for (; has_row && row.deleted; ++markers)
+      has_row = rows.next(row);
+    if (markers >= min_remembered_markers && rows.error() == 0) {
+      if (has_row && direction == merged_rows::order::ascending)
+        range.to = row.key;
+      else if (has_row)
+        range.from.assign(row.key).push_back('\0');
+      rows_.note_empty(range);
+    }
+    while (has_row && (row.deleted || visit(row.key, row.value)))
+      has_row = rows.next(row);
+    return rows.error() == 0 ? status::ok : status::failed;
+  }
+
+  std::unique_ptr<wiredtiger_session> trees_;
+  shared_rows& rows_;
+  std::function<void()> on_tree_growth_;
+  transaction open_;
+  std::string buffer_;
+};
+
+} // namespace
+
+std::unique_ptr<session>
+make_row_session(std::unique_ptr<wiredtiger_session> trees, shared_rows& rows,
+                 std::function<void()> on_tree_growth) {
+  return std::make_unique<row_session>(std::move(trees), rows,
+                                       std::move(on_tree_growth));
+}
+
+} // namespace covey::storage
