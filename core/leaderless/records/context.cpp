@@ -2,6 +2,7 @@
 
 #include "covey/core/base/bytes.hpp"
 #include "covey/core/base/check.hpp"
+#include "covey/core/leaderless/records/context_decoder.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -19,7 +20,9 @@ bool inc_less(const dot& x, const dot& y) {
 /// First entry of `xs` under `inc` or a higher incarnation.
 template <class Entries>
 auto lower_bound_inc(Entries& xs, incarnation inc) {
-  return std::lower_bound(xs.begin(), xs.end(), dot{inc, 0});
+  return std::partition_point(xs.begin(), xs.end(), [inc](const dot& d) {
+    return d.inc < inc;
+  });
 }
 
 bool valid(const dot& d) {
@@ -53,10 +56,6 @@ void unite(context::entries& xs, const context::entries& other, Less less) {
   xs = std::move(both);
 }
 
-// Fewest bytes that a vector entry and a dot take.
-constexpr size_t min_entry_size = 9;
-constexpr size_t min_dot_size = 2;
-
 } // namespace
 
 bool context::is_canonical() const {
@@ -81,9 +80,8 @@ std::optional<context> context::from_parts(entries vector, entries singles) {
   return result;
 }
 
-bool context::covers(const dot& d) const {
-  return counter(d.inc) >= d.counter
-         || std::binary_search(singles_.begin(), singles_.end(), d);
+bool context::has_single(const dot& d) const {
+  return std::binary_search(singles_.begin(), singles_.end(), d);
 }
 
 bool context::covers(const context& other) const {
@@ -131,22 +129,17 @@ void context::join(const context& other) {
   }
   if (missing)
     unite(vector_, other.vector_, inc_less);
-  if (!other.singles_.empty())
+  auto is_covered = [this](const dot& d) {
+    return counter(d.inc) >= d.counter;
+  };
+  if (!std::all_of(other.singles_.begin(), other.singles_.end(), is_covered))
     unite(singles_, other.singles_, std::less<>{});
   compact();
 }
 
-uint64_t context::counter(incarnation inc) const {
+uint64_t context::search_counter(incarnation inc) const {
   auto i = lower_bound_inc(vector_, inc);
   return i != vector_.end() && i->inc == inc ? i->counter : 0;
-}
-
-uint64_t context::highest(incarnation inc) const {
-  auto result = counter(inc);
-  for (const auto& d : singles_)
-    if (d.inc == inc)
-      result = std::max(result, d.counter);
-  return result;
 }
 
 void context::forget(incarnation inc) {
@@ -211,32 +204,9 @@ void encode(const context& c, byte_writer& out) {
     encode(d, c.vector(), out);
 }
 
-bool context::decode(byte_reader& in) {
-  clear();
-  auto n = in.varint();
-  if (n > in.remaining() / min_entry_size)
-    return false;
-  vector_.reserve(n);
-  for (; n > 0; --n) {
-    auto inc = in.u64();
-    vector_.push_back({inc, in.varint()});
-  }
-  n = in.varint();
-  if (!in.ok() || n > in.remaining() / min_dot_size)
-    return false;
-  singles_.reserve(n);
-  for (; n > 0; --n) {
-    auto d = decode_dot(in, vector_);
-    if (!d)
-      return false;
-    singles_.push_back(*d);
-  }
-  return is_canonical();
-}
-
 std::optional<context> decode_context(byte_reader& in) {
   context result;
-  if (!result.decode(in))
+  if (!context_decoder::read(in, result))
     return std::nullopt;
   return result;
 }
@@ -253,12 +223,8 @@ void encode(const dot& d, const context::entries& vector, byte_writer& out) {
 }
 
 std::optional<dot> decode_dot(byte_reader& in, const context::entries& vector) {
-  auto index = in.varint();
-  if (index > vector.size())
-    return std::nullopt;
-  auto inc = index == 0 ? in.u64() : vector[index - 1].inc;
-  dot result{inc, in.varint()};
-  if (!in.ok() || !valid(result))
+  dot result;
+  if (!context_decoder::read(in, vector, result))
     return std::nullopt;
   return result;
 }

@@ -4,6 +4,7 @@
 
 #include "covey/core/leaderless/records/dot.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <optional>
 #include <vector>
@@ -29,9 +30,6 @@ public:
   /// `singles()` promise. For decoders.
   static std::optional<context> from_parts(entries vector, entries singles);
 
-  /// As `decode_context`, but reuses this object's memory. The contents are
-  /// unspecified after a failure.
-  bool decode(byte_reader& in);
   /// Keeps the memory.
   void clear() {
     vector_.clear();
@@ -39,7 +37,9 @@ public:
   }
 
   /// True if `d` is in the set.
-  bool covers(const dot& d) const;
+  bool covers(const dot& d) const {
+    return counter(d.inc) >= d.counter || (!singles_.empty() && has_single(d));
+  }
   /// True if every dot that `other` claims is claimed here.
   bool covers(const context& other) const;
 
@@ -50,9 +50,22 @@ public:
   void join(const context& other);
 
   /// Counter of the vector part for `inc`; zero if it has no entry.
-  uint64_t counter(incarnation inc) const;
+  uint64_t counter(incarnation inc) const {
+    if (vector_.size() > max_scanned)
+      return search_counter(inc);
+    for (const auto& d : vector_)
+      if (d.inc == inc)
+        return d.counter;
+    return 0;
+  }
   /// Highest counter claimed for `inc` in either part; zero if none.
-  uint64_t highest(incarnation inc) const;
+  uint64_t highest(incarnation inc) const {
+    auto result = counter(inc);
+    for (const auto& d : singles_)
+      if (d.inc == inc)
+        result = std::max(result, d.counter);
+    return result;
+  }
 
   /// Removes the entry of `inc` from both parts. Only for bounding clocks.
   void forget(incarnation inc);
@@ -75,6 +88,13 @@ public:
   }
 
 private:
+  friend struct context_decoder;
+
+  /// Up to this many entries, a scan is faster than a binary search.
+  static constexpr size_t max_scanned = 8;
+
+  uint64_t search_counter(incarnation inc) const;
+  bool has_single(const dot& d) const;
   bool is_canonical() const;
   void compact();
 

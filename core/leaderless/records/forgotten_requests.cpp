@@ -84,6 +84,8 @@ void forgotten_requests::end_generation() {
 
 void forgotten_requests::dropped(const std::vector<executed_request>& requests,
                                  const record& now, bool outlives) {
+  if (requests.empty())
+    return;
   auto add = [&](executed_request e) {
     e.superseded |= outlives && is_replaced(now, e);
     const auto* known = newer_.find(e.request);

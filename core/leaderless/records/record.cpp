@@ -9,7 +9,6 @@
 #include <cstring>
 #include <endian.h>
 #include <iterator>
-#include <string>
 #include <tuple>
 #include <utility>
 
@@ -148,28 +147,47 @@ void bound(record& r, conflict_policy policy,
 void keep_winner(std::vector<sibling>& siblings) {
   if (siblings.size() < 2)
     return;
-  auto winner = siblings.front();
-  for (const auto& s : siblings) {
-    if (s.id == winner.id)
-      winner = later_state(s, winner);
-    else if (rank_less(winner, s))
-      winner = s;
+  auto& winner = siblings.front();
+  for (auto s = siblings.begin() + 1; s != siblings.end(); ++s) {
+    if (s->id == winner.id)
+      winner = later_state(*s, winner);
+    else if (rank_less(winner, *s))
+      winner = *s;
   }
-  siblings.assign(1, winner);
+  siblings.erase(siblings.begin() + 1, siblings.end());
+}
+
+bool same_request(const executed_request& a, const executed_request& b) {
+  return std::tie(a.request, a.id, a.stamp, a.superseded)
+         == std::tie(b.request, b.id, b.stamp, b.superseded);
+}
+
+/// `buffer` needs 8 bytes for each of the three lists, and 16 for each dot.
+/// DO NOT REORDER: leaves of Merkle trees are compared across nodes.
+uint64_t hash_version_in(char* buffer, const record& r) {
+  auto* out = buffer;
+  auto write = [&out](uint64_t x) {
+    x = htobe64(x);
+    std::memcpy(out, &x, sizeof x);
+    out += sizeof x;
+  };
+  auto write_dot = [&write](const dot& d) {
+    write(d.inc);
+    write(d.counter);
+  };
+  write(r.seen.vector().size());
+  for (const auto& d : r.seen.vector())
+    write_dot(d);
+  write(r.seen.singles().size());
+  for (const auto& d : r.seen.singles())
+    write_dot(d);
+  write(r.siblings.size());
+  for (const auto& s : r.siblings)
+    write_dot(s.id);
+  return hash64({buffer, static_cast<size_t>(out - buffer)});
 }
 
 } // namespace
-
-bool newer(const executed_request& x, const executed_request& y) {
-  return std::tie(y.stamp, y.id) < std::tie(x.stamp, x.id);
-}
-
-uint64_t record::highest_stamp() const {
-  uint64_t result = 0;
-  for (const auto& s : siblings)
-    result = std::max(result, s.stamp);
-  return result;
-}
 
 std::optional<executed_request> find_executed(const record& r,
                                               const request_id& id) {
@@ -268,6 +286,37 @@ void merge_into(record& out, const record& x, const record& y,
   bound(out, policy, dropped);
 }
 
+[[gnu::flatten]] bool supersedes(const record& incoming, const record& stored,
+                                 conflict_policy policy,
+                                 std::vector<executed_request>& dropped) {
+  if (incoming.siblings.size() != 1 || !incoming.seen.singles().empty()
+      || !stored.seen.singles().empty())
+    return false;
+  const auto& fresh = incoming.siblings.front();
+  if (stored.seen.covers(fresh.id))
+    return false;
+  for (const auto& d : stored.seen.vector())
+    if (incoming.seen.counter(d.inc) < d.counter)
+      return false;
+  auto is_lww = policy == conflict_policy::lww;
+  for (const auto& s : stored.siblings)
+    if (is_lww && !rank_less(s, fresh))
+      return false;
+  dropped.clear();
+  join_executed(stored, incoming, policy, dropped);
+  for (const auto& e : dropped)
+    if (!is_lww && e.superseded && e.request == fresh.request)
+      return false;
+  auto kept_end = dropped.begin()
+                  + static_cast<ptrdiff_t>(
+                    std::min(dropped.size(), remembered_requests(policy)));
+  if (!std::equal(dropped.begin(), kept_end, incoming.executed.begin(),
+                  incoming.executed.end(), same_request))
+    return false;
+  dropped.erase(dropped.begin(), kept_end);
+  return true;
+}
+
 bool same_contents(const record& x, const record& y) {
   auto same_sibling = [](const sibling& a, const sibling& b) {
     auto fields = [](const sibling& s) {
@@ -276,10 +325,6 @@ bool same_contents(const record& x, const record& y) {
     };
     return fields(a) == fields(b) && a.value.size() == b.value.size()
            && (a.value.data() == b.value.data() || a.value == b.value);
-  };
-  auto same_request = [](const executed_request& a, const executed_request& b) {
-    return std::tie(a.request, a.id, a.stamp, a.superseded)
-           == std::tie(b.request, b.id, b.stamp, b.superseded);
   };
   return x.seen == y.seen
          && std::equal(x.siblings.begin(), x.siblings.end(), y.siblings.begin(),
@@ -307,39 +352,15 @@ bool same_version(const record& x, const record& y) {
                        });
 }
 
-// DO NOT REORDER: leaves of Merkle trees are compared across nodes.
-uint64_t version_hash(const record& r) {
+[[gnu::flatten]] uint64_t version_hash(const record& r) {
   auto dots
     = r.seen.vector().size() + r.seen.singles().size() + r.siblings.size();
   auto size = 8 * (3 + 2 * dots);
   // Every write hashes two versions: nearly all fit in here.
   std::array<char, 512> few;
-  std::string many;
-  auto* out = few.data();
-  if (size > few.size()) {
-    many.resize(size);
-    out = many.data();
-  }
-  std::string_view bytes{out, size};
-  auto write = [&out](uint64_t x) {
-    x = htobe64(x);
-    std::memcpy(out, &x, sizeof x);
-    out += sizeof x;
-  };
-  auto write_dot = [&write](const dot& d) {
-    write(d.inc);
-    write(d.counter);
-  };
-  write(r.seen.vector().size());
-  for (const auto& d : r.seen.vector())
-    write_dot(d);
-  write(r.seen.singles().size());
-  for (const auto& d : r.seen.singles())
-    write_dot(d);
-  write(r.siblings.size());
-  for (const auto& s : r.siblings)
-    write_dot(s.id);
-  return hash64(bytes);
+  if (size <= few.size())
+    return hash_version_in(few.data(), r);
+  return hash_version_in(std::vector<char>(size).data(), r);
 }
 
 void strip_values(record& r) {

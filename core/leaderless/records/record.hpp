@@ -6,6 +6,7 @@
 #include "covey/core/cluster/ring/conflict_policy.hpp"
 #include "covey/core/leaderless/records/context.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -54,7 +55,9 @@ struct executed_request {
 };
 
 /// The order of `record::executed`: by (stamp, dot).
-bool newer(const executed_request& x, const executed_request& y);
+inline bool newer(const executed_request& x, const executed_request& y) {
+  return x.stamp != y.stamp ? x.stamp > y.stamp : y.id < x.id;
+}
 
 /// What a replica stores for one key.
 struct record {
@@ -84,7 +87,12 @@ struct record {
     executed.clear();
   }
   /// Highest stamp of any sibling; zero if there is none.
-  uint64_t highest_stamp() const;
+  uint64_t highest_stamp() const {
+    uint64_t result = 0;
+    for (const auto& s : siblings)
+      result = std::max(result, s.stamp);
+    return result;
+  }
 };
 
 /// One write as its coordinating shard applies it.
@@ -130,6 +138,12 @@ record merge(const record& x, const record& y, conflict_policy policy,
 void merge_into(record& out, const record& x, const record& y,
                 conflict_policy policy, std::vector<executed_request>* dropped);
 
+/// A shortcut for the usual merge. True only if `merge(stored, incoming)` has
+/// the contents of `incoming` and a version other than that of `stored`. It
+/// then sets `dropped` to the requests that the merge drops.
+bool supersedes(const record& incoming, const record& stored,
+                conflict_policy policy, std::vector<executed_request>& dropped);
+
 /// True if both encode to the same bytes.
 bool same_contents(const record& x, const record& y);
 
@@ -166,16 +180,15 @@ std::optional<record> decode_record(std::string_view bytes);
 /// after a failure.
 bool decode_into(record& out, std::string_view bytes);
 
-/// The start of an encoded record that has one sibling.
+/// A record that has one sibling.
 struct single_value {
-  /// Without its lineage.
   sibling value;
   /// The encoded `record::seen`.
   std::string_view context;
 };
 
-/// Nothing unless the record has exactly one sibling. Allocates nothing, and
-/// checks only what it needs to find the sibling. Views point into `bytes`.
+/// Like `decode_record`, but returns nothing unless the record has exactly one
+/// sibling. Allocates only in the first calls of a thread.
 std::optional<single_value> read_single_value(std::string_view bytes);
 
 } // namespace covey::core

@@ -2,9 +2,9 @@
 
 #include "covey/core/base/bytes.hpp"
 #include "covey/core/base/check.hpp"
+#include "covey/core/leaderless/records/context_decoder.hpp"
 #include "covey/core/leaderless/records/record.hpp"
 
-#include <tuple>
 #include <utility>
 
 namespace covey::core {
@@ -54,8 +54,10 @@ void encode_sibling(const sibling& s, const context& seen, byte_writer& out) {
   out.bytes(s.value);
 }
 
-/// Reads what follows the dot of a sibling into `out`, which has its defaults.
-bool decode_after_dot(byte_reader& in, sibling& out) {
+/// `out` must have its default values.
+bool decode_sibling(byte_reader& in, const context& seen, sibling& out) {
+  if (!context_decoder::read(in, seen.vector(), out.id) || !seen.covers(out.id))
+    return false;
   out.stamp = in.varint();
   auto flags = in.u8();
   out.entry = static_cast<entry_kind>(flags >> entry_shift);
@@ -72,22 +74,6 @@ bool decode_after_dot(byte_reader& in, sibling& out) {
   }
   out.value = in.bytes();
   return in.ok() && out.entry <= entry_kind::expiry;
-}
-
-std::optional<sibling> decode_sibling(byte_reader& in, const context& seen) {
-  sibling result;
-  auto id = decode_dot(in, seen.vector());
-  if (!id || !seen.covers(*id) || !decode_after_dot(in, result))
-    return std::nullopt;
-  result.id = *id;
-  return result;
-}
-
-void skip_vector_entries(byte_reader& in, uint64_t count) {
-  for (; count > 0 && in.ok(); --count) {
-    in.u64();
-    in.varint();
-  }
 }
 
 /// Index of the sibling that `e` executed; the number of siblings if none.
@@ -115,65 +101,79 @@ void encode_executed(const executed_request& e, const record& r,
   encode_request(e.request, out);
 }
 
-std::optional<executed_request> decode_executed(byte_reader& in,
-                                                const record& r) {
-  executed_request result;
+bool decode_executed(byte_reader& in, const record& r, executed_request& out) {
   auto flags = in.u8();
   if ((flags & ~(superseded_bit | of_sibling_bit)) != 0)
-    return std::nullopt;
-  result.superseded = (flags & superseded_bit) != 0;
+    return false;
+  out.superseded = (flags & superseded_bit) != 0;
   if ((flags & of_sibling_bit) != 0) {
     auto index = in.varint();
-    if (!in.ok() || index >= r.siblings.size())
-      return std::nullopt;
+    if (index >= r.siblings.size())
+      return false;
     const auto& s = r.siblings[index];
-    result.id = s.id;
-    result.stamp = s.stamp;
-    result.request = s.request;
+    out.id = s.id;
+    out.stamp = s.stamp;
+    out.request = s.request;
   } else {
-    auto id = decode_dot(in, r.seen.vector());
-    if (!id)
-      return std::nullopt;
-    result.id = *id;
-    result.stamp = in.varint();
-    result.request = decode_request(in);
+    if (!context_decoder::read(in, r.seen.vector(), out.id))
+      return false;
+    out.stamp = in.varint();
+    out.request = decode_request(in);
   }
-  if (!in.ok() || !result.request)
-    return std::nullopt;
-  return result;
+  return static_cast<bool>(out.request);
 }
 
-bool decode_siblings(byte_reader& in, record& r) {
+bool decode_siblings(byte_reader& in, size_t max_siblings, record& r) {
   auto n = in.varint();
-  if (!in.ok() || n > in.remaining() / min_sibling_size)
+  if (n > max_siblings)
     return false;
-  r.siblings.reserve(n);
-  for (; n > 0; --n) {
-    auto s = decode_sibling(in, r.seen);
-    if (!s || (!r.siblings.empty() && !(r.siblings.back().id < s->id)))
+  if (n > r.siblings.capacity())
+    r.siblings.reserve(n);
+  for (dot previous; n > 0; --n) {
+    auto& s = r.siblings.emplace_back();
+    if (!decode_sibling(in, r.seen, s) || !(previous < s.id))
       return false;
-    r.siblings.push_back(*s);
+    previous = s.id;
   }
   return true;
 }
 
 bool decode_all_executed(byte_reader& in, record& r) {
   auto n = in.varint();
-  if (!in.ok() || n > record::max_executed)
+  if (n > record::max_executed)
     return false;
-  r.executed.reserve(n);
-  for (; n > 0; --n) {
-    auto e = decode_executed(in, r);
-    if (!e)
+  if (n > r.executed.capacity())
+    r.executed.reserve(n);
+  for (size_t i = 0; i < n; ++i) {
+    auto& e = r.executed.emplace_back();
+    if (!decode_executed(in, r, e) || (i > 0 && !newer(r.executed[i - 1], e)))
       return false;
-    if (!r.executed.empty()) {
-      const auto& newer = r.executed.back();
-      if (!(std::tie(e->stamp, e->id) < std::tie(newer.stamp, newer.id)))
-        return false;
-    }
-    r.executed.push_back(*e);
   }
   return true;
+}
+
+/// Sets `context_bytes` to the encoded `out.seen`. Flattened, so that the
+/// reader stays in registers.
+[[gnu::flatten, gnu::noinline]] bool
+decode_whole(std::string_view bytes, size_t max_siblings, record& out,
+             std::string_view& context_bytes) {
+  out.siblings.clear();
+  out.executed.clear();
+  byte_reader in{bytes};
+  if (in.u8() != record_format || !context_decoder::read(in, out.seen))
+    return false;
+  context_bytes = {bytes.data() + 1, bytes.size() - 1 - in.remaining()};
+  if (!decode_siblings(in, max_siblings, out) || !decode_all_executed(in, out))
+    return false;
+  // The rest of the extension is for later releases.
+  byte_reader extension{in.bytes()};
+  if (extension.u8() == lineage_tag)
+    for (auto& s : out.siblings)
+      if (s.id.inc == update_incarnation) {
+        s.lineage = extension.bytes();
+        break;
+      }
+  return in.done();
 }
 
 } // namespace
@@ -183,7 +183,8 @@ void encode(const record& r, std::string& out) {
                 + 48 * (r.siblings.size() + r.executed.size());
   for (const auto& s : r.siblings)
     size += s.value.size() + s.lineage.size();
-  out.reserve(out.size() + size);
+  if (out.size() + size > out.capacity())
+    out.reserve(out.size() + size);
   byte_writer writer{out};
   writer.u8(record_format);
   encode(r.seen, writer);
@@ -207,47 +208,18 @@ void encode(const record& r, std::string& out) {
 }
 
 bool decode_into(record& out, std::string_view bytes) {
-  out.clear();
-  byte_reader in{bytes};
-  if (in.u8() != record_format || !out.seen.decode(in)
-      || !decode_siblings(in, out) || !decode_all_executed(in, out))
-    return false;
-  // The rest of the extension is for later releases.
-  byte_reader extension{in.bytes()};
-  if (extension.u8() == lineage_tag)
-    for (auto& s : out.siblings)
-      if (s.id.inc == update_incarnation) {
-        s.lineage = extension.bytes();
-        break;
-      }
-  return in.done();
+  std::string_view context_bytes;
+  return decode_whole(bytes, bytes.size() / min_sibling_size, out,
+                      context_bytes);
 }
 
-[[gnu::flatten]] std::optional<single_value>
-read_single_value(std::string_view bytes) {
-  byte_reader in{bytes};
-  if (in.u8() != record_format)
+std::optional<single_value> read_single_value(std::string_view bytes) {
+  static thread_local record scratch;
+  std::string_view context_bytes;
+  if (!decode_whole(bytes, 1, scratch, context_bytes)
+      || scratch.siblings.empty())
     return std::nullopt;
-  auto entries = in.varint();
-  auto vector = in;
-  skip_vector_entries(in, entries);
-  for (auto singles = in.varint(); singles > 0 && in.ok(); --singles) {
-    if (in.varint() == 0)
-      in.u64();
-    in.varint();
-  }
-  std::optional<single_value> result{std::in_place};
-  result->context = bytes.substr(1, bytes.size() - 1 - in.remaining());
-  auto siblings = in.varint();
-  auto index = in.varint();
-  auto& value = result->value;
-  if (index != 0)
-    skip_vector_entries(vector, index - 1);
-  value.id.inc = index != 0 ? vector.u64() : in.u64();
-  value.id.counter = in.varint();
-  if (siblings != 1 || index > entries || !decode_after_dot(in, value))
-    result.reset();
-  return result;
+  return single_value{scratch.siblings.front(), context_bytes};
 }
 
 std::optional<record> decode_record(std::string_view bytes) {

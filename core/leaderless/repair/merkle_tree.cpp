@@ -5,6 +5,8 @@
 #include "covey/core/base/hash.hpp"
 
 #include <array>
+#include <cstring>
+#include <endian.h>
 #include <numeric>
 
 namespace covey::core {
@@ -19,11 +21,9 @@ constexpr uint64_t too_few = merkle_tree::keys_per_leaf / 4;
 // DO NOT CHANGE: leaves are compared across nodes (messages/trees.hpp has the
 // number of this function).
 uint64_t entry_hash(uint64_t key_hash, uint64_t version) {
-  std::array<char, 16> bytes;
-  for (size_t i = 0; i < 8; ++i) {
-    bytes[i] = static_cast<char>(key_hash >> (56 - 8 * i));
-    bytes[8 + i] = static_cast<char>(version >> (56 - 8 * i));
-  }
+  std::array<uint64_t, 2> words{htobe64(key_hash), htobe64(version)};
+  std::array<char, sizeof(words)> bytes;
+  std::memcpy(bytes.data(), words.data(), bytes.size());
   return hash64({bytes.data(), bytes.size()});
 }
 
